@@ -101,7 +101,7 @@ test('a guest continues when its source comes back online', { skip }, async (t) 
     readers: 4 });
   const { provider, host, hash, boot } = await site(t, disk);
   const guest = boot(reads);
-  await until('it reads', () => guest.isReading);
+  await guest.untilReading();
   const { held_bytes: before } = await host.status(hash);
   await until('some has come', async () =>
     (await host.status(hash)).held_bytes > before + MB);

@@ -68,7 +68,8 @@ export const guestArguments = (reads) => [
   '-accel', 'tcg', '-m', '256', '-nodefaults', '-no-reboot',
   '-kernel', join(process.env.GUEST, 'kernel'),
   '-initrd', join(process.env.GUEST, 'initrd'),
-  '-append', `console=ttyS0 quiet panic=-1 read=${reads.piece / 1024} ` +
+  // On a busy machine, the kernel's check of the timer can fail, which ends in a panic.
+  '-append', `console=ttyS0 quiet panic=-1 no_timer_check read=${reads.piece / 1024} ` +
     `readers=${reads.lists.map((list) => list.join(',')).join('/')}`];
 
 export class Guest {
@@ -105,9 +106,10 @@ export class Guest {
     }
   }
 
-  /** True as soon as it reads its disk. */
-  get isReading() {
-    return this.#heard.has('it reads');
+  /** Waits until the guest reads its disk, and fails if the guest ends first. Like `ended`, this has
+   * no deadline of its own: an emulated boot takes minutes on a busy machine. */
+  async untilReading() {
+    while (!this.#heard.has('it reads')) await Promise.race([once(this.#child.stdout, 'data'), this.ended]);
   }
 
   get isRunning() {
