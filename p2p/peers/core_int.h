@@ -93,12 +93,12 @@ struct core_peer {
     bool is_listed;      /* belongs in this node's link record */
     bool is_asked;       /* CORE_WANT, and not yet connected nor failed */
     bool is_dialling, dial_is_node;
-    bool is_refused;   /* refused NODE_ALPN, the last time it was tried */
-    bool has_proof;    /* connected, and it knows the cluster's secret */
-    struct hash proof; /* as it sent it last */
+    bool is_refused;       /* refused NODE_ALPN, the last time it was tried */
+    bool has_proof;        /* connected, and it knows the cluster's secret */
+    struct hash proof;     /* as it sent it last */
     uint64_t proof_end_ms; /* until then, `proof` covers a new connection */
-    bool is_try_node;  /* kind IROH: try NODE_ALPN first all the same */
-    bool is_redial;    /* a new address arrived during the dial */
+    bool is_try_node;      /* kind IROH: try NODE_ALPN first all the same */
+    bool is_redial;        /* a new address arrived during the dial */
     bool
         has_left; /* it closed the last link, and not because the link was unwanted */
     bool is_failed;   /* without a connection: FAILED, not DISCONNECTED */

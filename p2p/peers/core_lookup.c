@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "base/feature_level.h"
+#include "base/minmax.h"
 #include "peers/core_int.h"
 #include "peers/lookup_tree.h"
 
@@ -27,6 +28,11 @@
 #define ROUND_MS 500
 #define TREE_MS 1000 /* no further round starts after this time */
 #define MAX_ROUNDS 4
+
+/* A lookup dials the members that the tree has not reached in time, which makes busy machines and
+ * slow networks slower still. Its waits therefore follow the response times of its links. */
+#define FIRST_RESPONSE_MS 1500
+#define TREE_HOPS 4 /* response times that ROUND_MS and TREE_MS grow by */
 
 #define GAP_MS 500
 #define CACHE_FIRST_MS 7500 /* doubles with each repetition */
@@ -64,6 +70,7 @@ struct lookup_target {
     unsigned asks;      /* direct queries so far */
     unsigned waits;     /* times that it entered TARGET_DIALLING */
     unsigned failures;  /* rounds in which its parent did not reach it */
+    bool is_link;       /* it was asked at the beginning */
     bool is_likely, is_in_graph, takes_query, was_dialled;
 };
 
@@ -76,7 +83,8 @@ struct core_lookup {
     size_t name_len; /* 0: a lookup by hash */
     enum lookup_stage stage;
     uint64_t begun_ms, stage_ms, tree_ms; /* tree_ms 0: no tree yet */
-    uint64_t numbers[MAX_ROUNDS];         /* request numbers of the rounds */
+    uint64_t link_ms; /* the slowest response of a link so far; 0: none */
+    uint64_t numbers[MAX_ROUNDS]; /* request numbers of the rounds */
     unsigned rounds, copies;
     bool is_found, is_over;
     struct topology *graph;
@@ -306,6 +314,8 @@ void core_lookup_response(struct core *c, struct core_conn *conn,
 
     if (t == NULL)
         return;
+    if (t->is_link && t->asks == 1)
+        l->link_ms = max_u64(c->now - l->begun_ms, 1);
     t->state = TARGET_DONE;
     l->is_found |= is_found;
     c->lookups_ms = c->now;
@@ -419,7 +429,7 @@ static void end_round(struct core_lookup *l)
 
 static bool is_round_over(const struct core *c, const struct core_lookup *l)
 {
-    if (c->now - l->stage_ms >= ROUND_MS)
+    if (c->now - l->stage_ms >= ROUND_MS + TREE_HOPS * l->link_ms)
         return true;
     for (size_t i = 0; i < l->len; i++)
         if (l->targets[i].root_conn != 0)
@@ -590,9 +600,11 @@ static bool is_waiting(const struct core_lookup *l)
            0;
 }
 
-static bool is_stage_over(const struct core *c, const struct core_lookup *l)
+static bool are_links_done(const struct core *c, const struct core_lookup *l)
 {
-    return !is_waiting(l) || c->now - l->stage_ms >= STAGE_MS;
+    return !is_waiting(l) ||
+           c->now - l->begun_ms >=
+               (l->link_ms != 0 ? l->link_ms + STAGE_MS : FIRST_RESPONSE_MS);
 }
 
 static void leave_links(struct core *c, struct core_lookup *l)
@@ -641,7 +653,7 @@ static void leave_hints(struct core *c, struct core_lookup *l)
 
 static void advance_stage(struct core *c, struct core_lookup *l)
 {
-    if (l->stage == STAGE_LINKS && is_searching(l) && is_stage_over(c, l))
+    if (l->stage == STAGE_LINKS && is_searching(l) && are_links_done(c, l))
         leave_links(c, l);
     if (l->stage == STAGE_HINTS && is_searching(l)) {
         ask_new_links(c, l);
@@ -653,7 +665,8 @@ static void advance_stage(struct core *c, struct core_lookup *l)
     while (l->stage == STAGE_TREE && is_round_over(c, l)) {
         end_round(l);
         if (is_searching(l) && count_targets(l, TARGET_OPEN) > 0 &&
-            l->rounds < MAX_ROUNDS && c->now - l->tree_ms < TREE_MS)
+            l->rounds < MAX_ROUNDS &&
+            c->now - l->tree_ms < TREE_MS + TREE_HOPS * l->link_ms)
             start_round(c, l);
         else
             l->stage = STAGE_DIRECT;
@@ -730,8 +743,10 @@ static void mark_asked(const struct core *c, struct core_lookup *l)
         struct lookup_target *t = find_target(l, &conn->peer->p.id);
 
         if (t != NULL && core_takes_question(c, conn, type))
-            *t = (struct lookup_target){
-                .state = TARGET_ASKED, .conn = conn->number, .asks = 1};
+            *t = (struct lookup_target){.state = TARGET_ASKED,
+                                        .conn = conn->number,
+                                        .asks = 1,
+                                        .is_link = true};
     }
 }
 

@@ -445,6 +445,17 @@ TEST(lookup, members_die_return_and_are_partitioned)
     world_free(w);
 }
 
+TEST(lookup, a_slow_tree_causes_no_dials)
+{
+    struct world *w = cluster(5, 0);
+
+    w->delay_ms = 150;
+    cost(w);
+    CHECK_EQ_U64(count_missing(look(w, 3, false, LOOKUP_MEMBERS)), 0);
+    CHECK_EQ_U64(cost(w).dials, 0);
+    world_free(w);
+}
+
 TEST(lookup, a_third_of_the_members_cannot_forward)
 {
     struct world *w = cluster(3, 3);
