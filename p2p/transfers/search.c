@@ -7,7 +7,9 @@
  * only the failure of a transfer without sources, by SEARCH_TIMEOUT_MS a round.
  *
  * Members without a link are expensive to ask. A transfer with given sources asks them only if it
- * is still running after FAR_LATER_MS, and later rounds accept a cached result.
+ * is still running after FAR_LATER_MS, and later rounds accept a cached result. A transfer does not
+ * ask them while it spares nodes: every node of a rollout would dial the few complete holders,
+ * which are the spared nodes.
  *
  * A peer with a bad reputation becomes a reserve (scheduler.h). Sources that
  * the request names are used whatever their reputation. */
@@ -192,7 +194,9 @@ static void on_timer(struct timer *timer, void *arg)
     s->asked_ms = loop_now_ms(s->transfer->transfers->cfg.loop);
     q->search = s;
     s->inquiry = q;
-    if (s->is_done)
+    if (s->transfer->sources.spared_len > 0)
+        s->reach = SEARCH_LINKS;
+    else if (s->is_done)
         s->reach = SEARCH_MEMBERS_CACHED;
     else if (s->is_repeated)
         s->reach = SEARCH_MEMBERS;

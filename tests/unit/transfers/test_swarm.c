@@ -505,6 +505,30 @@ TEST(swarm, a_peer_that_the_first_query_missed_is_asked_again)
     close_good(GOOD);
 }
 
+TEST(swarm, a_transfer_that_spares_nodes_asks_only_the_links)
+{
+    struct transfer_request rq;
+    struct transfer_info *info;
+    uint64_t id;
+
+    open_known();
+    knows(&good[1], PEER_HAS_NOT_BEEN_ASKED);
+    rq = (struct transfer_request){.hash = hash,
+                                   .sources = &good[0].at,
+                                   .sources_len = 1,
+                                   .spared = &good[0].at.id,
+                                   .spared_len = 1,
+                                   .spare_ms = 600000};
+    CHECK_OK(transfer_start(node.transfers, &rq, NULL, NULL, &id));
+    RUN_UNTIL(world.loop, answered == 2);
+    CHECK(inquiry.reach == SEARCH_LINKS);
+    transfers_announced(node.transfers, &good[1].at.id, &hash);
+    info = node_wait(&node, id);
+    check_whole(info);
+    free(info);
+    close_good(GOOD);
+}
+
 TEST(swarm, where_nobody_answers_it_is_a_matter_of_time)
 {
     struct transfer_info *info;
