@@ -334,6 +334,26 @@ TEST(loss, a_long_path_is_told_of_before_it_loses_anything)
     pair_free(p);
 }
 
+TEST(loss, an_older_connection_shows_that_a_delay_is_a_queue)
+{
+    unsigned told = 0;
+    struct pair *p = choosing(&told);
+    struct relay *r = relay_new(p->loop, 24);
+    struct conn *first;
+
+    cross(r, p, 1000);
+    first = p->a.c;
+    r->delay_ms = 60;
+    p->b.flows_len = 0;
+    CHECK_OK(quic_dial_fresh(p->a.q, &p->b.key.id, udp_bound(r->side[0]), 1,
+                             PAIR_ALPN, 15000, peer_on_dialled, &p->a, NULL));
+    RUN_UNTIL(p->loop, p->a.c != first && p->b.accepted == 2);
+    one_transfer(p, 100000);
+    CHECK_EQ_U64(told, 0);
+    relay_free(r);
+    pair_free(p);
+}
+
 TEST(loss, a_path_that_loses_packets_because_it_is_full_is_not)
 {
     unsigned told = 0;
