@@ -576,7 +576,8 @@ static uint64_t earliest_start(const struct attempt *a,
     for (size_t i = 0; i < a->len && kind != QUIC_NO_DETOUR; i++) {
         const struct candidate *other = &a->candidates[i];
         uint64_t until_ms =
-            a->detour_at_ms + (a->has_pong ? DETOUR_PONG_MS : 0);
+            max_u64(a->detour_at_ms + (a->has_pong ? DETOUR_PONG_MS : 0),
+                    a->q->behind_until_ms);
 
         /* The pong shows that the refusal came from the peer itself. */
         if (other->err == ERR_REFUSED && a->has_pong)

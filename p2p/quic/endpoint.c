@@ -491,6 +491,11 @@ uint64_t quic_dial_slack_ms(const struct quic *q)
     return overload_slack_ms(quic_mean_rtt_ms(q));
 }
 
+bool quic_is_behind(const struct quic *q)
+{
+    return loop_now_ms(q->loop) < q->behind_until_ms;
+}
+
 void quic_get_stats(const struct quic *q, struct quic_stats *out)
 {
     *out = q->stats;
@@ -709,6 +714,8 @@ void quic_dispatch(struct quic *q, const struct quic_datagram *d)
 {
     q->stats.datagrams_rx++;
     q->stats.bytes_rx += d->len;
+    if (d->delay_ms > OVERLOAD_BACKGROUND_MS)
+        q->behind_until_ms = loop_now_ms(q->loop) + OVERLOAD_BEHIND_MS;
     if (disco_is(d->bytes, d->len))
         ping_received(q, d);
     else if (disco_is_stun(d->bytes, d->len))

@@ -289,6 +289,11 @@ uint64_t quic_mean_rtt_ms(const struct quic *q);
  * unless all peers are slow, when an abandoned handshake would only add to their load. */
 uint64_t quic_dial_slack_ms(const struct quic *q);
 
+/* Has this node read datagrams late in the last seconds, because it cannot keep up? The silence of a
+ * peer then proves nothing, because its response may be waiting in the socket. No dial starts a
+ * relay circuit meanwhile. */
+bool quic_is_behind(const struct quic *q);
+
 /* Counters since the start, for the metrics; all only rise but the gauges. */
 struct quic_stats {
     uint64_t conns_open;    /* gauge */

@@ -62,6 +62,7 @@ struct quic {
     struct defer flush;
     struct list attempts; /* dial.c */
     size_t dials_len;
+    uint64_t behind_until_ms; /* see quic_is_behind() */
     struct ping ping;
     struct quic_detour detour; /* `send` NULL: there is none */
     struct lossy_path lossy[QUIC_MAX_LOSSY];

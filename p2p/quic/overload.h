@@ -18,6 +18,7 @@ struct conn;
 #define OVERLOAD_BACKLOG_MS 1000
 #define OVERLOAD_BACKGROUND_MS 500
 #define OVERLOAD_HANDSHAKE_MS 4000 /* most dials have been abandoned by then */
+#define OVERLOAD_BEHIND_MS 5000    /* see quic_is_behind() */
 
 /* Should a datagram be dropped that has waited `delay_ms` in a backlog? `c` is its connection, or
  * NULL if it has none. */

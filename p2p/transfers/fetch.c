@@ -604,6 +604,7 @@ static void stop_stalled(struct fetch *f, uint32_t id)
 {
     struct fetch_request *rq = find_request(f, id);
     struct fetch_event ev = {.kind = FETCH_ENDED, .id = id, .err = ERR_TIMEOUT};
+    const struct quic *quic = f->cfg.transfers->quic;
     struct source *s;
     char what[80];
 
@@ -613,9 +614,10 @@ static void stop_stalled(struct fetch *f, uint32_t id)
         restart_timeout(f, id);
         return;
     }
-    /* It waits for a stream, or its bytes wait for a worker or the disk
-     * here. */
-    if (rq->is_refused || (rq->getter != NULL && getter_is_busy(rq->getter))) {
+    /* It waits for a stream, or its bytes wait for a worker, the disk or the
+     * loop here. */
+    if (rq->is_refused || (rq->getter != NULL && getter_is_busy(rq->getter)) ||
+        (quic != NULL && quic_is_behind(quic))) {
         note_activity(rq);
         return;
     }

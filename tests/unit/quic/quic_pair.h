@@ -290,6 +290,20 @@ static UNUSED enum err peer_try_dial(struct peer *p, const struct node_id *id,
     return p->status;
 }
 
+/* A UDP socket that never answers. */
+static UNUSED int mute_socket(struct addr *out)
+{
+    int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    struct sockaddr_in sin = {.sin_family = AF_INET,
+                              .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof(sin);
+
+    CHECK(fd >= 0 && bind(fd, (struct sockaddr *)&sin, sizeof(sin)) == 0);
+    CHECK(getsockname(fd, (struct sockaddr *)&sin, &len) == 0);
+    CHECK_OK(addr_from_sockaddr((struct sockaddr *)&sin, out));
+    return fd;
+}
+
 static UNUSED void peer_dial(struct peer *p, const struct peer *to)
 {
     enum err e = peer_try_dial(p, &to->key.id, &to->addr, 1, PAIR_ALPN, 10000);

@@ -3,20 +3,6 @@
 
 #include "quic_pair.h"
 
-/* A UDP socket that never answers. */
-static int mute_socket(struct addr *out)
-{
-    int fd = socket(AF_INET, SOCK_DGRAM, 0);
-    struct sockaddr_in sin = {.sin_family = AF_INET,
-                              .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    socklen_t len = sizeof(sin);
-
-    CHECK(fd >= 0 && bind(fd, (struct sockaddr *)&sin, sizeof(sin)) == 0);
-    CHECK(getsockname(fd, (struct sockaddr *)&sin, &len) == 0);
-    CHECK_OK(addr_from_sockaddr((struct sockaddr *)&sin, out));
-    return fd;
-}
-
 TEST(dial, a_connection_is_used_again)
 {
     struct pair *p = pair_new();

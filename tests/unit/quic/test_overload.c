@@ -1,4 +1,6 @@
 /* An endpoint that cannot keep up, and the probes for a peer that cannot. */
+#include <unistd.h>
+
 #include "quic/conn_int.h"
 #include "quic/endpoint_int.h"
 #include "quic/overload.h"
@@ -41,6 +43,48 @@ TEST(overload, background_traffic_is_dropped_first_and_control_traffic_never)
     CHECK(is_shed(&p->a, false, OVERLOAD_HANDSHAKE_MS + 1));
     CHECK(conn_is_open(p->a.c));
     pair_free(p);
+}
+
+/* The direct addresses of the peer have been silent for long, so a dial tries the circuit soon. */
+static size_t find_circuit(const struct node_id *peer, const struct addr *addrs,
+                           size_t len,
+                           struct quic_way out[static QUIC_WAYS_MAX], void *arg)
+{
+    static const uint8_t id[QUIC_DETOUR_ID] = {1};
+
+    *out = (struct quic_way){.silent_ms = UINT64_MAX};
+    quic_detour_addr(id, QUIC_BY_NODES, &out->addr);
+    return 1;
+}
+
+static void count_datagram(const struct addr *to, const uint8_t *datagram,
+                           size_t len, void *arg)
+{
+    ++*(unsigned *)arg;
+}
+
+TEST(overload, a_node_that_is_behind_opens_no_circuit)
+{
+    struct pair *p = pair_new();
+    uint8_t seed[KEY_SEED_LEN] = {99};
+    unsigned sent = 0;
+    struct key silent;
+    struct addr mute;
+    int fd = mute_socket(&mute);
+
+    key_from_seed(seed, &silent);
+    quic_set_detour(p->a.q, &(struct quic_detour){.find = find_circuit,
+                                                  .send = count_datagram,
+                                                  .arg = &sent});
+    CHECK(!is_shed(&p->a, true, OVERLOAD_BACKGROUND_MS));
+    CHECK(!quic_is_behind(p->a.q));
+    CHECK(!is_shed(&p->a, true, OVERLOAD_BACKGROUND_MS + 1));
+    CHECK_OK(quic_dial(p->a.q, &silent.id, &mute, 1, PAIR_ALPN, 60000,
+                       peer_on_dialled, &p->a, NULL));
+    RUN_UNTIL(p->loop, sent > 0);
+    CHECK(!quic_is_behind(p->a.q));
+    pair_free(p);
+    close(fd);
 }
 
 /* The clocks of the endpoint run ahead of the kernel's by this much. */
