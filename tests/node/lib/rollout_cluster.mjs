@@ -30,6 +30,10 @@ const slowLink = (nodes) => ({ delay: 58, rate: 4 * nodes, buffer: 20 * nodes })
 // complete image would take CRAWL_S, so that the states last while pictures are taken.
 const REACH_S = 20;
 const CRAWL_S = 800;
+// A node of a large cluster gets a few percent of a core. It therefore has fewer links, waits longer
+// for its peers, and reports less progress. Three quarters of the nodes get the image in advance.
+const LARGE_ARGS = ['--peers.max_links=8', '--peers.dead_after=30s'];
+const LARGE_CRAWL_S = 20_000;
 const FULL_BYTES = 16 * MIB;
 
 const NAMES = {
@@ -48,6 +52,7 @@ function planNodes(count) {
   for (const [i, plan] of plans.filter((it) => it.site === slowSite).entries())
     Object.assign(plan, { isSlow: true, share: 0.08 + 0.05 * (i % 3) });
   for (const [i, plan] of fast.entries()) plan.share = i < 2 || i % 3 === 0 ? 1 : 0.3 + 0.1 * ((i * 7) % 5);
+  if (count > MOST_DELAYED) for (const [i, plan] of plans.entries()) if (i % 4 !== 2) plan.share = 1;
   Object.assign(fast.at(-1), { kind: 'dead', share: 0.3 });
   fast[fast.length > 2 ? 1 : 0].kind = 'inUse';
   if (count >= 12)
@@ -90,6 +95,7 @@ async function formCluster(scope, plans) {
     cluster: '', discovery: ['exchange'], env,
     args: [`--node.name=${plan.name}`, `--node.labels=site=${plan.site}`, '--p2p.max_udp_payload=1452',
       `--store.quota=${plan.kind === 'full' ? FULL_BYTES : '1GiB'}`,
+      ...sites ? [] : LARGE_ARGS,
       ...plan.kind === 'refusing' ? [`--trust.publishers=${newPublisher(scope).entry('debian')}`] : []],
   }), { name: plan.name, plan });
   const founder = await start(plans[0]);
@@ -133,12 +139,16 @@ async function rollOut(nodes, dead, size) {
   const [origin] = nodes;
   const arriving = nodes.filter(({ plan }) => plan.share > 0 && plan.share < 1);
   await mapLimited(arriving, 4, (node) => limit(node, node.plan.share * size / REACH_S));
-  await origin.api('PUT', `${IMAGE}?os=linux&arch=amd64`, { body: randomBytes(size) });
+  const { hash } = await origin.api('PUT', `${IMAGE}?os=linux&arch=amd64`, { body: randomBytes(size) });
+  if (nodes.length > MOST_DELAYED) {
+    await mapLimited(nodes.filter(({ plan }) => plan.share === 1), 2, (node) => node.fetch({ hash }, STEP_MS));
+    await untilQuiet(nodes);
+  }
   await origin.api('PUT', `${IMAGE}/placement`, { json: { replicas: 'all' } });
   await untilEach(arriving, 'each download has its share', async (node) => {
     const { items } = await node.api('GET', '/transfers');
     if (!items.some((it) => it.size === size && it.bytes_done >= node.plan.share * size)) return false;
-    await (node === dead ? node.kill9() : limit(node, size / CRAWL_S));
+    await (node === dead ? node.kill9() : limit(node, size / (nodes.length > MOST_DELAYED ? LARGE_CRAWL_S : CRAWL_S)));
     return true;
   }, STEP_MS);
   console.error('waiting for the reports');
@@ -177,6 +187,7 @@ export async function startRollout(scope, count, size) {
   if (count <= 12) await addConfiguration(scope, nodes);
   await full?.addBytes(randomBytes(FULL_BYTES - MIB / 2), { tag: 'backup.tar' });
   if (draining) await origin.api('PUT', `/cluster/members/${draining.id}/drain`);
+  await untilQuiet(nodes);
   console.error('rolling out the image');
   await rollOut(nodes, dead, size);
   await NbdClient.open(scope, inUse.socket, 'debian:13');
