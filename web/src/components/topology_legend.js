@@ -11,10 +11,13 @@ import { nodes } from '../state/topology.js';
 
 const mostNames = 10;
 
+/** A line can then break between names, but not at a hyphen in a name. @type {(text: string) => unknown} */
+const words = (text) => text.split(' ').map((word) => html`${' '}<bdi>${word}</bdi>`);
+
 /** @type {(sign: unknown, word: string, members: GraphNode[], isNamed?: boolean) => unknown} */
 const entry = (sign, word, members, isNamed = true) => members.length > 0 && html`
   <li key=${word}>${sign}<span><b>${members.length} ${word}</b>${
-    isNamed && `: ${someOf(members.map(nodeName).sort(byName), mostNames)}`}</span></li>`;
+    isNamed && [':', words(someOf(members.map(nodeName).sort(byName), mostNames))]}</span></li>`;
 
 export function Legend() {
   const all = nodes.value;

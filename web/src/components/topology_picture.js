@@ -84,13 +84,16 @@ function plan(width) {
     ...connect(single, ({ from, to }) => [from, to].map((end) => placeOf(end.members[0])))] };
 }
 
+/** A name that does not fit loses its beginning, because names mostly differ at the end. @type {(name: string) => unknown} */
+const endOf = (name) => html`<span dir="rtl"><bdi>${name}</bdi></span>`;
+
 /** @type {(it: Bundle & { box: Box }) => unknown} */
 function linkLabel(it) {
   const [problem, figures] = [problemOf(it), figuresOf(it, units.value === 'bits')];
   const [from, to] = [siteName(it.from.name), siteName(it.to.name)];
   return html`
     <div class=${`map-label ${it.look}`} style=${styleOf(it.box)} title=${`${from}, ${to}: ${count(it.links, 'link')}`}>
-      <p><span>${from}</span>${!it.isMoving ? '–' : it.isMutual ? '⇄' : '→'}<span>${to}</span></p>
+      <p>${endOf(from)}${!it.isMoving ? '–' : it.isMutual ? '⇄' : '→'}${endOf(to)}</p>
       <p><b>${figures[0]}</b><span>${figures[1]}</span>${problem && html`<b>${problem}</b>`}</p></div>`;
 }
 
