@@ -151,8 +151,6 @@ void core_promote_links(struct core *c)
             continue;
         conn->is_temporary = false;
         core_update_state(c, conn->peer);
-        if (conn->peer->p.is_member)
-            core_notify(c, conn->peer, CORE_NEWS_MEMBER);
         if (conn->capabilities & NODE_CAP_RECORDS)
             core_offer_all(c, conn);
     }

@@ -102,7 +102,8 @@ static void on_left(struct core *c, struct core_peer *cp)
 {
     /* A request that was dialled while the link proved membership can arrive after either end has
      * closed that link as unwanted. */
-    if (cp->has_proof && !cp->has_left && !cp->is_failed)
+    if (cp->has_proof && !cp->has_left && !cp->is_failed &&
+        c->cfg.members == NULL)
         cp->proof_end_ms = c->now + c->cfg.dial_ms;
     else
         cp->proof = (struct hash){{0}};
@@ -135,6 +136,7 @@ static bool publishes_records(const struct core *c, const struct node_id *id)
 static void update_listed(struct core *c, struct core_peer *cp)
 {
     const struct core_conn *link = core_conn(c, cp->p.conn);
+    bool was_temporary = cp->p.is_temporary;
     bool is_listed =
         cp->p.state == PEER_CONNECTED &&
         (link != NULL ? !link->is_temporary
@@ -143,7 +145,10 @@ static void update_listed(struct core *c, struct core_peer *cp)
     if (is_listed != cp->is_listed)
         core_links_changed(c);
     cp->is_listed = is_listed;
-    cp->p.is_temporary = link != NULL && link->is_temporary;
+    if (link != NULL || cp->p.state != PEER_CONNECTED)
+        cp->p.is_temporary = link != NULL && link->is_temporary;
+    if (was_temporary && !cp->p.is_temporary && cp->p.is_member)
+        core_notify(c, cp, CORE_NEWS_MEMBER);
 }
 
 void core_update_state(struct core *c, struct core_peer *cp)
@@ -445,8 +450,11 @@ void core_on_up(struct core *c, const struct core_event *e)
         set_present(cp, conn);
     core_update_state(c, cp);
     /* A new link carries a proof of its own. */
-    if (!conn->is_node && cp->p.conn == 0 && c->now < cp->proof_end_ms)
+    if (!conn->is_node && cp->p.conn == 0 && !cp->has_proof &&
+        c->now < cp->proof_end_ms) {
         check_proof(c, cp);
+        cp->p.is_temporary = cp->has_proof;
+    }
 }
 
 /* ---- members of the cluster ---------------------------------------------*/

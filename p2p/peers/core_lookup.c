@@ -30,8 +30,8 @@
 #define MAX_ROUNDS 4
 
 /* A lookup dials the members that the tree has not reached in time, which makes busy machines and
- * slow networks slower still. Its waits therefore follow the response times of its links. */
-#define FIRST_RESPONSE_MS 1500
+ * slow networks slower still. Its waits therefore follow the median response time of its links. */
+#define FIRST_RESPONSE_MS 1000
 #define TREE_HOPS 4 /* response times that ROUND_MS and TREE_MS grow by */
 
 #define GAP_MS 500
@@ -70,7 +70,6 @@ struct lookup_target {
     unsigned asks;      /* direct queries so far */
     unsigned waits;     /* times that it entered TARGET_DIALLING */
     unsigned failures;  /* rounds in which its parent did not reach it */
-    bool is_link;       /* it was asked at the beginning */
     bool is_likely, is_in_graph, takes_query, was_dialled;
 };
 
@@ -83,7 +82,9 @@ struct core_lookup {
     size_t name_len; /* 0: a lookup by hash */
     enum lookup_stage stage;
     uint64_t begun_ms, stage_ms, tree_ms; /* tree_ms 0: no tree yet */
-    uint64_t link_ms; /* the slowest response of a link so far; 0: none */
+    uint64_t
+        link_ms; /* that median, as far as it is known; 0: no response yet */
+    size_t links_to_time;         /* responses until it is known */
     uint64_t numbers[MAX_ROUNDS]; /* request numbers of the rounds */
     unsigned rounds, copies;
     bool is_found, is_over;
@@ -314,8 +315,10 @@ void core_lookup_response(struct core *c, struct core_conn *conn,
 
     if (t == NULL)
         return;
-    if (t->is_link && t->asks == 1)
+    if (l->links_to_time > 0 && !t->was_dialled) {
+        l->links_to_time--;
         l->link_ms = max_u64(c->now - l->begun_ms, 1);
+    }
     t->state = TARGET_DONE;
     l->is_found |= is_found;
     c->lookups_ms = c->now;
@@ -743,11 +746,10 @@ static void mark_asked(const struct core *c, struct core_lookup *l)
         struct lookup_target *t = find_target(l, &conn->peer->p.id);
 
         if (t != NULL && core_takes_question(c, conn, type))
-            *t = (struct lookup_target){.state = TARGET_ASKED,
-                                        .conn = conn->number,
-                                        .asks = 1,
-                                        .is_link = true};
+            *t = (struct lookup_target){
+                .state = TARGET_ASKED, .conn = conn->number, .asks = 1};
     }
+    l->links_to_time = (count_targets(l, TARGET_ASKED) + 1) / 2;
 }
 
 void core_begin_lookup(struct core *c, const struct core_event *e)

@@ -118,9 +118,9 @@ struct peer {
     bool is_banned;
     bool is_inbound_only; /* it has no address to dial */
     bool is_member;       /* CONNECTED, and it knows the cluster's secret */
-    bool is_temporary;    /* its link was dialled for a single use */
-    bool was_dialled;     /* we opened the present connection */
-    struct addr remote;   /* CONNECTED: its address */
+    bool is_temporary;  /* it is connected for a single use, not by the mesh */
+    bool was_dialled;   /* we opened the present connection */
+    struct addr remote; /* CONNECTED: its address */
     bool has_observed;
     struct addr observed; /* our address as the peer sees it */
     int reputation;

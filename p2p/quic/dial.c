@@ -46,6 +46,7 @@ struct attempt {
     uint64_t detour_at_ms;
     uint64_t detour_wait_ms; /* from the beginning of the silence */
     bool has_late_detours;  /* the circuits were looked up again at that time */
+    bool is_long_silent;    /* for DETOUR_BEHIND_MAX_MS, in a series of dials */
     bool has_pong;          /* a direct address has responded to a ping */
     uint64_t https_at_ms;   /* a relayed circuit has a lead until then */
     uint64_t start_at_ms;   /* next QUIC start */
@@ -434,6 +435,8 @@ void dial_close_all(struct quic *q)
 /* On a slow or overloaded network, the wait grows by this many of the longest round trips. */
 #define DETOUR_RTTS 8
 #define DETOUR_SLOW_MAX_MS 2000
+/* A node that stays behind (quic_is_behind()) must still reach a peer without a direct path. */
+#define DETOUR_BEHIND_MAX_MS 30000
 #define RELAY_LEAD_MS 1000
 
 static void release_candidates(struct attempt *a)
@@ -577,7 +580,7 @@ static uint64_t earliest_start(const struct attempt *a,
         const struct candidate *other = &a->candidates[i];
         uint64_t until_ms =
             max_u64(a->detour_at_ms + (a->has_pong ? DETOUR_PONG_MS : 0),
-                    a->q->behind_until_ms);
+                    a->is_long_silent ? 0 : a->q->behind_until_ms);
 
         /* The pong shows that the refusal came from the peer itself. */
         if (other->err == ERR_REFUSED && a->has_pong)
@@ -816,6 +819,7 @@ static void add_detours(struct attempt *a, const struct addr *addrs,
         if (!a->is_blind && ways[k].silent_ms >= a->detour_wait_ms &&
             a->detour_at_ms > soon_ms)
             a->detour_at_ms = soon_ms;
+        a->is_long_silent |= ways[k].silent_ms >= DETOUR_BEHIND_MAX_MS;
         add_address(a, &ways[k].addr);
         for (size_t i = 0; i < a->len && ways[k].is_open; i++)
             if (a->candidates[i].state == CANDIDATE_WAITING &&

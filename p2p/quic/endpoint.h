@@ -290,8 +290,8 @@ uint64_t quic_mean_rtt_ms(const struct quic *q);
 uint64_t quic_dial_slack_ms(const struct quic *q);
 
 /* Has this node read datagrams late in the last seconds, because it cannot keep up? The silence of a
- * peer then proves nothing, because its response may be waiting in the socket. No dial starts a
- * relay circuit meanwhile. */
+ * peer then proves nothing, because its response may be waiting in the socket. Dials postpone
+ * their relay circuits meanwhile. */
 bool quic_is_behind(const struct quic *q);
 
 /* Counters since the start, for the metrics; all only rise but the gauges. */

@@ -8,9 +8,7 @@
  * open connection. */
 #include <string.h>
 
-#include "base/minmax.h"
 #include "quic/conn_int.h"
-#include "quic/endpoint_int.h"
 
 #define LOSSY_NS (UINT64_C(3600) * CLOCK_NS_PER_S)
 
@@ -63,33 +61,11 @@ static void remember(struct quic *q, const struct addr *remote, uint64_t now_ns)
     p->until_ns = now_ns + LOSSY_NS;
 }
 
-/* The round-trip time of the path without queueing. A connection that began on a congested path, or
- * between busy nodes, has never measured that time, but an older connection may have. */
-static uint64_t least_rtt_ns(const struct conn *c, const struct addr *remote)
-{
-    uint64_t least = UINT64_MAX;
-
-    LIST_FOREACH (it, tmp, &c->q->conns) {
-        const struct conn *other = LIST_ENTRY(it, struct conn, node);
-        ngtcp2_conn_info info;
-        struct addr at;
-
-        if (!conn_is_open(other))
-            continue;
-        conn_remote(other, &at);
-        if (!addr_equal(&at, remote))
-            continue;
-        ngtcp2_conn_get_conn_info(other->ng, &info);
-        least = min_u64(least, info.min_rtt);
-    }
-    return least;
-}
-
 /* True if packets were queued on the path. An overflowing queue adds a large
  * share to the RTT. */
-static bool was_full(const struct loss_watch *w, uint64_t least_ns)
+static bool was_full(const struct loss_watch *w, const ngtcp2_conn_info *info)
 {
-    return w->rtt_ns > least_ns + least_ns / 8 + CLOCK_NS_PER_MS;
+    return w->rtt_ns > info->min_rtt + info->min_rtt / 8 + CLOCK_NS_PER_MS;
 }
 
 static bool notify_watch(struct conn *c)
@@ -100,12 +76,12 @@ static bool notify_watch(struct conn *c)
 }
 
 /* Once per round trip, check for losses and classify them. */
-static void count_losses(struct conn *c, uint64_t least_ns)
+static void count_losses(struct conn *c, const ngtcp2_conn_info *info)
 {
     struct loss_watch *w = &c->losses;
     uint64_t lost = conn_count_lost(c);
 
-    if (lost > w->lost && was_full(w, least_ns))
+    if (lost > w->lost && was_full(w, info))
         w->full++;
     else if (lost > w->lost)
         w->random++;
@@ -113,17 +89,36 @@ static void count_losses(struct conn *c, uint64_t least_ns)
     w->rtt_ns = 0;
 }
 
-static bool is_lossy(const struct loss_watch *w, uint64_t least_ns)
+/* A connection that began on a congested path, or between busy nodes, has never measured the round
+ * trip without queueing. An older connection on the same path may have. */
+static bool is_path_long(const struct quic *q, const struct addr *remote)
 {
-    return least_ns >= LONG_RTT_NS ||
-           w->random >= LOSSES_LEAST + LOSSES_PER_FULL * w->full;
+    LIST_FOREACH (it, tmp, &q->conns) {
+        const struct conn *c = LIST_ENTRY(it, struct conn, node);
+        ngtcp2_conn_info info;
+        struct addr at;
+
+        conn_remote(c, &at);
+        if (!conn_is_open(c) || !addr_equal(&at, remote))
+            continue;
+        ngtcp2_conn_get_conn_info(c->ng, &info);
+        if (info.min_rtt < LONG_RTT_NS)
+            return false;
+    }
+    return true;
+}
+
+static bool is_lossy(const struct conn *c, const ngtcp2_conn_info *info,
+                     const struct addr *remote)
+{
+    return (info->min_rtt >= LONG_RTT_NS && is_path_long(c->q, remote)) ||
+           c->losses.random >= LOSSES_LEAST + LOSSES_PER_FULL * c->losses.full;
 }
 
 void lossy_look(struct conn *c, const ngtcp2_conn_info *info, uint64_t now_ns)
 {
     struct loss_watch *w = &c->losses;
     struct addr remote;
-    uint64_t least_ns;
 
     if (!w->is_on || info->min_rtt < RTT_LEAST_NS ||
         info->min_rtt == UINT64_MAX)
@@ -137,10 +132,9 @@ void lossy_look(struct conn *c, const ngtcp2_conn_info *info, uint64_t now_ns)
     if (now_ns < w->due_ns)
         return;
     w->due_ns = now_ns + info->smoothed_rtt;
+    count_losses(c, info);
     conn_remote(c, &remote);
-    least_ns = min_u64(info->min_rtt, least_rtt_ns(c, &remote));
-    count_losses(c, least_ns);
-    if (!is_lossy(w, least_ns))
+    if (!is_lossy(c, info, &remote))
         return;
     remember(c->q, &remote, now_ns);
     w->is_on = !notify_watch(c);

@@ -734,6 +734,7 @@ static void on_timer(struct timer *t, void *arg)
 
     check_pace(f);
     fetch_feed(f, (struct fetch_event){.kind = FETCH_TIME});
+    arm_timer(f); /* also if stop_stalled() has only moved a deadline */
 }
 
 static void on_room(struct conn_wait *w)

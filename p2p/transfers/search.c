@@ -7,9 +7,9 @@
  * only the failure of a transfer without sources, by SEARCH_TIMEOUT_MS a round.
  *
  * Members without a link are expensive to ask. A transfer with given sources asks them only if it
- * is still running after FAR_LATER_MS, and later rounds accept a cached result. A transfer does not
- * ask them while it spares nodes: every node of a rollout would dial the few complete holders,
- * which are the spared nodes.
+ * is still running after FAR_LATER_MS, and later rounds accept a cached result. An attempt that spares
+ * nodes does not ask them: every node of a rollout would dial the few complete holders, which are
+ * the spared nodes. If that attempt fails, the next one asks them.
  *
  * A peer with a bad reputation becomes a reserve (scheduler.h). Sources that
  * the request names are used whatever their reputation. */

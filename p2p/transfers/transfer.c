@@ -758,7 +758,8 @@ static bool may_retry(const struct transfer *t, enum err e)
         has_hope = !s->is_asked_only && s->info.state == SOURCE_FAILED &&
                    is_temporary(s->info.err);
     }
-    return has_hope;
+    /* An attempt that spared nodes has searched only the links. */
+    return has_hope || t->sources.spared_len > 0;
 }
 
 static void log_retry(const struct transfer *t, uint64_t pause)
@@ -844,17 +845,19 @@ static void fail_import_fetch(struct transfer *t, enum err e,
 void transfer_fail(struct transfer *t, enum err e, const struct errmsg *em)
 {
     struct errmsg why = em != NULL ? *em : (struct errmsg){0};
+    bool has_retry;
 
     assert(t->state == TRANSFER_RUNNING);
     e = transfer_explain_failure(t, e, &why);
-    sources_stop_sparing(&t->sources);
     note_room(t);
     reset_attempts(t, e);
+    has_retry = may_retry(t, e);
+    sources_stop_sparing(&t->sources);
     if (t->import != NULL && !transfer_lacks_hash(t) && !is_local_fault(e))
         fail_import_fetch(t, e, &why);
     else if (t->import == NULL && t->transfers->is_held && !is_local_fault(e))
         wait_for_endpoint(t, e, &why);
-    else if (may_retry(t, e))
+    else if (has_retry)
         wait_for_retry(t, e, &why);
     else
         transfer_end(t, TRANSFER_FAILED, e, &why);

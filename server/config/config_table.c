@@ -467,7 +467,7 @@ const struct setting config_settings[] = {
     DURATION("transfers.stall_timeout", transfers.stall_timeout_ms, "10s", 100,
              HOUR,
              "stop using a peer for a transfer if the peer has sent nothing "
-             "for this long",
+             "for this long, unless this node is too busy to read its socket",
              SHARED | LIVE),
 
     SPEED(

@@ -337,10 +337,13 @@ TEST(loss, a_long_path_is_told_of_before_it_loses_anything)
 TEST(loss, an_older_connection_shows_that_a_delay_is_a_queue)
 {
     unsigned told = 0;
-    struct pair *p = choosing(&told);
-    struct relay *r = relay_new(p->loop, 24);
+    struct pair *p;
+    struct relay *r;
     struct conn *first;
 
+    uses_cpu_time = true;
+    p = choosing(&told);
+    r = relay_new(p->loop, 24);
     cross(r, p, 1000);
     first = p->a.c;
     r->delay_ms = 60;
@@ -352,6 +355,7 @@ TEST(loss, an_older_connection_shows_that_a_delay_is_a_queue)
     CHECK_EQ_U64(told, 0);
     relay_free(r);
     pair_free(p);
+    uses_cpu_time = false;
 }
 
 TEST(loss, a_path_that_loses_packets_because_it_is_full_is_not)

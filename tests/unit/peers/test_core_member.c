@@ -83,6 +83,21 @@ TEST(core_member, the_proof_covers_a_dial_that_crosses_the_end_of_the_link)
     CHECK(!is_member_after(NODE_CLOSE_DEAD, 100, false));
 }
 
+TEST(core_member, a_member_without_a_link_is_temporary_until_it_links_again)
+{
+    struct rig r;
+
+    start(&r, "ours");
+    prove(&r, LOWER, "ours");
+    rig_closed(&r, CONN, NODE_CLOSE_UNWANTED);
+    rig_up(&r, LOWER, CONN + 1, false, false);
+    CHECK(rig_peer(&r, LOWER)->is_temporary);
+    greet(&r, LOWER);
+    CHECK(!rig_peer(&r, LOWER)->is_temporary);
+    CHECK(rig_tells(&r, LOWER, CORE_NEWS_MEMBER));
+    rig_clear(&r);
+}
+
 TEST(core_member, one_with_another_secret_is_a_peer_like_any)
 {
     struct rig r;

@@ -45,14 +45,13 @@ TEST(overload, background_traffic_is_dropped_first_and_control_traffic_never)
     pair_free(p);
 }
 
-/* The direct addresses of the peer have been silent for long, so a dial tries the circuit soon. */
 static size_t find_circuit(const struct node_id *peer, const struct addr *addrs,
                            size_t len,
                            struct quic_way out[static QUIC_WAYS_MAX], void *arg)
 {
     static const uint8_t id[QUIC_DETOUR_ID] = {1};
 
-    *out = (struct quic_way){.silent_ms = UINT64_MAX};
+    *out = (struct quic_way){0};
     quic_detour_addr(id, QUIC_BY_NODES, &out->addr);
     return 1;
 }

@@ -6,6 +6,7 @@
 #include "nodes.h"
 #include "quic/endpoint_int.h"
 #include "raw.h"
+#include "transfers/transfer_int.h"
 
 #define LARGE 48000005
 #define SMALL 16000005
@@ -209,6 +210,33 @@ TEST(swarm, silence_and_noise_hold_nobody_up)
     }
 }
 
+TEST(swarm,
+     a_node_that_is_behind_gives_up_a_silent_source_after_it_has_caught_up)
+{
+    struct node_addr source;
+    struct transfer_request rq = {.sources = &source, .sources_len = 1};
+    struct transfer_info *info = malloc(sizeof *info);
+    struct errmsg em = {0};
+    uint64_t id;
+
+    size = SMALL;
+    open_good(0);
+    evil = (struct evil){.mode = EVIL_SILENT};
+    CHECK_OK(evil_set_blob(&evil, make_bytes(size, 1), size));
+    CHECK_OK(evil_open(&evil, world.loop, 3, "127.0.0.1:0", &em));
+    node_addr_init(&source, &evil.key.id);
+    CHECK_OK(node_addr_add(&source, &evil.at));
+    node.quic->behind_until_ms = loop_now_ms(world.loop) + 3000;
+    CHECK_OK(transfer_start(node.transfers, &rq, NULL, NULL, &id));
+    RUN_UNTIL(world.loop, node_has_ended(&node, id, info) ||
+                              strstr(info->error, "sent nothing") != NULL);
+    CHECK(!quic_is_behind(node.quic));
+    free(info);
+    evil_close(&evil);
+    close_good(0);
+    size = LARGE;
+}
+
 /* ---- partial holders ----------------------------------------------------*/
 
 static void write_get(struct buf *b, const struct ranges *chunks)
@@ -295,6 +323,7 @@ TEST(swarm, two_halves_complete_each_other)
 struct known {
     struct node_addr at;
     enum peer_has has;
+    bool is_unlinked;
 };
 
 static struct known known[4];
@@ -310,7 +339,11 @@ static void on_answer(struct defer *d)
 {
     (void)d;
     for (size_t i = 0; i < known_len; i++)
-        inquiry.found(&known[i].at, known[i].has, inquiry.to);
+        inquiry.found(&known[i].at,
+                      known[i].is_unlinked && inquiry.reach == SEARCH_LINKS
+                          ? PEER_HAS_NOT_BEEN_ASKED
+                          : known[i].has,
+                      inquiry.to);
     answered++;
     inquiry.done(inquiry.to);
 }
@@ -505,28 +538,28 @@ TEST(swarm, a_peer_that_the_first_query_missed_is_asked_again)
     close_good(GOOD);
 }
 
-TEST(swarm, a_transfer_that_spares_nodes_asks_only_the_links)
+TEST(swarm, a_transfer_that_spares_nodes_asks_only_the_links_until_it_fails)
 {
-    struct transfer_request rq;
+    struct transfer_request rq = {
+        .sources_len = 1, .spared_len = 1, .spare_ms = 100};
     struct transfer_info *info;
     uint64_t id;
 
     open_known();
-    knows(&good[1], PEER_HAS_NOT_BEEN_ASKED);
-    rq = (struct transfer_request){.hash = hash,
-                                   .sources = &good[0].at,
-                                   .sources_len = 1,
-                                   .spared = &good[0].at.id,
-                                   .spared_len = 1,
-                                   .spare_ms = 600000};
+    node.transfers->cfg.max_attempts = 100;
+    node_open(&good[GOOD], &world, 20); /* it lacks the blob */
+    knows(&good[1], PEER_HAS_ALL);
+    known[0].is_unlinked = true;
+    rq.hash = hash;
+    rq.sources = &good[GOOD].at;
+    rq.spared = &good[GOOD].at.id;
     CHECK_OK(transfer_start(node.transfers, &rq, NULL, NULL, &id));
     RUN_UNTIL(world.loop, answered == 2);
     CHECK(inquiry.reach == SEARCH_LINKS);
-    transfers_announced(node.transfers, &good[1].at.id, &hash);
     info = node_wait(&node, id);
     check_whole(info);
     free(info);
-    close_good(GOOD);
+    close_good(GOOD + 1);
 }
 
 TEST(swarm, where_nobody_answers_it_is_a_matter_of_time)
