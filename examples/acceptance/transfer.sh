@@ -24,8 +24,8 @@ cancel() {
 }
 
 check 'Each node has found the other, and knows its address'
-eventually shows "$there_id.*connected.*:[0-9]+" here peers
-eventually shows "$here_id.*connected.*:[0-9]+" there peers
+eventually shows "$there_id.*[[:space:]]connected[[:space:]].*:[0-9]+" here peers
+eventually shows "$here_id.*[[:space:]]connected[[:space:]].*:[0-9]+" there peers
 
 check 'Each discovery source is running, or is off'
 for node in here there; do
