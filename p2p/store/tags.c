@@ -150,12 +150,14 @@ enum err tag_row_set(struct db *db, const struct store_tag *tag)
     return e == ERR_OK ? refs_keep(db, &tag->hash) : e;
 }
 
-static enum err tag_row_hold(struct db *db, const struct store_tag *tag)
+/* `is_complete`: an open handle has all of the blob, although its row may not show that yet. */
+static enum err tag_row_hold(struct db *db, const struct store_tag *tag,
+                             bool is_complete)
 {
     struct row row;
     enum err e = row_get(db, &tag->hash, &row);
 
-    if (e == ERR_OK && row.state == ROW_PARTIAL)
+    if (e == ERR_OK && row.state == ROW_PARTIAL && !is_complete)
         e = ERR_NOT_FOUND;
     if (e == ERR_OK && row.owner != ROW_ASKED && row.owner != ROW_HELD)
         e = set_owner(db, &tag->hash, &row, ROW_HELD);
@@ -259,7 +261,8 @@ struct tag_request {
     store_tag_fn *found;
     store_tag_test_fn *test;
     bool is_delete;
-    bool is_by_blob; /* a list of the tags that need tag.hash */
+    bool is_complete; /* see tag_row_hold() */
+    bool is_by_blob;  /* a list of the tags that need tag.hash */
     void *arg;
 };
 
@@ -321,14 +324,16 @@ static enum err hold_tag(struct db *db, void *arg)
     struct tag_request *r = arg;
 
     r->had_old = tag_row_get(db, r->tag.name, &r->old) == ERR_OK;
-    return tag_row_hold(db, &r->tag);
+    return tag_row_hold(db, &r->tag, r->is_complete);
 }
 
 void store_tag_hold(struct store *s, const struct store_tag *tag,
                     store_done_fn *done, void *arg)
 {
     struct tag_request r = {.store = s, .done = done, .arg = arg};
+    struct blob *b = table_peek(s, &tag->hash);
 
+    r.is_complete = b != NULL && blob_is_complete(b);
     r.tag.hash = tag->hash;
     r.tag.is_sequence = tag->is_sequence;
     start_request(&r, tag->name, STORE_WRITE, hold_tag, answer_set);

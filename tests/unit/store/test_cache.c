@@ -374,6 +374,33 @@ TEST(cache, what_a_tag_holds_stays_as_long_as_that)
     fixture_close(&f);
 }
 
+TEST(cache, a_tag_holds_a_blob_whose_row_is_not_yet_complete)
+{
+    uint8_t *bytes = make_bytes(1000, 4);
+    struct answer a = {0};
+    struct store_stats st;
+    struct fixture f;
+    struct hash h;
+
+    open_with_quota(&f, QUOTA);
+    hash_bytes(bytes, 1000, &h);
+    store_want_cached(f.store, &h, got_blob, &a);
+    wait_for(&f, &a);
+    CHECK_OK(a.e);
+    CHECK_OK(blob_set_size(a.blob, 1000));
+    hold(&f, "pin", &h, ERR_NOT_FOUND);
+    CHECK_OK(blob_write_data(a.blob, 0, &(struct iovec){bytes, 1000}, 1));
+    CHECK_OK(blob_mark_held(a.blob, 0, 1));
+    hold(&f, "pin", &h, ERR_OK);
+    blob_unref(a.blob);
+    fixture_reopen(&f);
+    check_made(&f, &h, 1000, 4);
+    store_get_stats(f.store, &st);
+    CHECK_EQ_U64(st.cached, 0);
+    free(bytes);
+    fixture_close(&f);
+}
+
 TEST(cache, goes_least_often_used_first_if_that_is_wished)
 {
     struct fixture f;
