@@ -45,13 +45,15 @@ TEST(overload, background_traffic_is_dropped_first_and_control_traffic_never)
     pair_free(p);
 }
 
+static uint64_t silent_ms; /* of the direct addresses, in earlier dials */
+
 static size_t find_circuit(const struct node_id *peer, const struct addr *addrs,
                            size_t len,
                            struct quic_way out[static QUIC_WAYS_MAX], void *arg)
 {
     static const uint8_t id[QUIC_DETOUR_ID] = {1};
 
-    *out = (struct quic_way){0};
+    *out = (struct quic_way){.silent_ms = silent_ms};
     quic_detour_addr(id, QUIC_BY_NODES, &out->addr);
     return 1;
 }
@@ -62,26 +64,38 @@ static void count_datagram(const struct addr *to, const uint8_t *datagram,
     ++*(unsigned *)arg;
 }
 
-TEST(overload, a_node_that_is_behind_opens_no_circuit)
+TEST(overload, a_node_that_is_behind_postpones_circuits_for_a_limited_time)
 {
     struct pair *p = pair_new();
     uint8_t seed[KEY_SEED_LEN] = {99};
     unsigned sent = 0;
     struct key silent;
+    struct dial *first;
     struct addr mute;
     int fd = mute_socket(&mute);
 
     key_from_seed(seed, &silent);
+    /* The end of the direct handshake would start the circuit too. */
+    p->a.q->cfg.handshake_timeout_ms = 600000;
     quic_set_detour(p->a.q, &(struct quic_detour){.find = find_circuit,
                                                   .send = count_datagram,
                                                   .arg = &sent});
     CHECK(!is_shed(&p->a, true, OVERLOAD_BACKGROUND_MS));
     CHECK(!quic_is_behind(p->a.q));
     CHECK(!is_shed(&p->a, true, OVERLOAD_BACKGROUND_MS + 1));
-    CHECK_OK(quic_dial(p->a.q, &silent.id, &mute, 1, PAIR_ALPN, 60000,
-                       peer_on_dialled, &p->a, NULL));
+    CHECK_OK(quic_dial(p->a.q, &silent.id, &mute, 1, PAIR_ALPN, 600000,
+                       peer_on_dialled, &p->a, &first));
     RUN_UNTIL(p->loop, sent > 0);
     CHECK(!quic_is_behind(p->a.q));
+
+    quic_dial_cancel(first);
+    RUN_UNTIL(p->loop, p->a.q->conns_len == 1 && p->a.q->lingering_len == 0);
+    sent = 0;
+    p->a.q->behind_until_ms = UINT64_MAX;
+    silent_ms = 30000;
+    CHECK_OK(quic_dial(p->a.q, &silent.id, &mute, 1, PAIR_ALPN, 600000,
+                       peer_on_dialled, &p->a, NULL));
+    RUN_UNTIL(p->loop, sent > 0);
     pair_free(p);
     close(fd);
 }
