@@ -96,7 +96,7 @@ struct core_peer {
     bool is_refused;       /* refused NODE_ALPN, the last time it was tried */
     bool has_proof;        /* connected, and it knows the cluster's secret */
     struct hash proof;     /* as it sent it last */
-    uint64_t proof_end_ms; /* until then, `proof` covers a new connection */
+    uint64_t proof_end_ms; /* of its one extension; 0: not yet extended */
     bool is_try_node;      /* kind IROH: try NODE_ALPN first all the same */
     bool is_redial;        /* a new address arrived during the dial */
     bool

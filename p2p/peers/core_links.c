@@ -101,9 +101,10 @@ static void on_connected(struct core *c, struct core_peer *cp)
 static void on_left(struct core *c, struct core_peer *cp)
 {
     /* A request that was dialled while the link proved membership can arrive after either end has
-     * closed that link as unwanted. */
-    if (cp->has_proof && !cp->has_left && !cp->is_failed &&
-        c->cfg.members == NULL)
+     * closed that link as unwanted. A proof is extended only once, or a series of such
+     * connections would keep it valid after the peer has joined another cluster. */
+    if (cp->has_proof && cp->proof_end_ms == 0 && !cp->has_left &&
+        !cp->is_failed && c->cfg.members == NULL)
         cp->proof_end_ms = c->now + c->cfg.dial_ms;
     else
         cp->proof = (struct hash){{0}};
@@ -546,9 +547,17 @@ enum err core_read_member(struct core *c, struct core_conn *conn,
     if (e != ERR_OK || cp->p.conn != conn->number)
         return e;
     cp->proof = got;
+    cp->proof_end_ms = 0;
     check_proof(c, cp);
     core_note_proof(c, cp);
     return ERR_OK;
+}
+
+static void revoke_proof(struct core *c, struct core_peer *cp)
+{
+    cp->proof = (struct hash){{0}};
+    cp->has_proof = false;
+    core_update_member(c, cp);
 }
 
 /* The peer may have changed to the new cluster before this node, so the proof that it
@@ -772,6 +781,11 @@ static void on_node_closed(struct core *c, struct core_peer *cp,
 {
     if (cp->p.state == PEER_CONNECTED)
         cp->p.last_heard_ms = c->wall;
+    /* A peer that refuses this node is no member, although connections of other protocols
+     * may stay open. */
+    if ((e->code == NODE_CLOSE_FOREIGN || e->code == NODE_CLOSE_REMOVED) &&
+        cp->p.conn == 0)
+        revoke_proof(c, cp);
     switch (e->code) {
     case NODE_CLOSE_DUPLICATE:
         /* The peer got HELLO on the other connection, and its own is on its

@@ -70,8 +70,8 @@ test('three commands form a cluster of three nodes, and a non-member sees nothin
     }
 
     assert.equal(await get(stranger, 'after'), undefined);
-    // Its documents still dial their former neighbours for gossip, which any node may do.
-    // Such a connection counts as `connected` until it has been unused for 30 s.
+    // Its documents still dial their former neighbours for gossip, which any node may do, so
+    // those neighbours may count as `connected`.
     await until('the fourth one has lost its membership', async () => {
       const { items } = await stranger.api('GET', '/peers');
       return items.every((p) => !p.member) && items.some((p) => /not a member/.test(p.last_error));

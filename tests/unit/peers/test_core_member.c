@@ -98,6 +98,49 @@ TEST(core_member, a_member_without_a_link_is_temporary_until_it_links_again)
     rig_clear(&r);
 }
 
+TEST(core_member, a_series_of_connections_does_not_renew_the_proof)
+{
+    struct rig r;
+
+    start(&r, "ours");
+    for (int proofs = 0; proofs < 2; proofs++) {
+        prove(&r, LOWER, "ours");
+        rig_closed(&r, CONN, NODE_CLOSE_UNWANTED);
+        for (uint64_t n = 1; n <= 2; n++) {
+            rig_up(&r, LOWER, CONN + n, false, false);
+            CHECK(rig_peer(&r, LOWER)->is_member == (n == 1));
+            rig_closed(&r, CONN + n, NODE_CLOSE_BYE);
+        }
+        greet(&r, LOWER);
+    }
+    rig_clear(&r);
+}
+
+/* Whether a peer that keeps another connection is a member after it closed its link with `code`. */
+static bool is_member_without_link(enum node_close code)
+{
+    struct rig r;
+    bool is_member;
+
+    start(&r, "ours");
+    prove(&r, LOWER, "ours");
+    rig_up(&r, LOWER, CONN + 1, false, false);
+    rig_closed(&r, CONN, code);
+    is_member = rig_peer(&r, LOWER)->is_member;
+    rig_closed(&r, CONN + 1, NODE_CLOSE_BYE);
+    rig_up(&r, LOWER, CONN + 2, false, false);
+    is_member |= rig_peer(&r, LOWER)->is_member;
+    rig_clear(&r);
+    return is_member;
+}
+
+TEST(core_member, a_refusal_revokes_the_proof)
+{
+    CHECK(is_member_without_link(NODE_CLOSE_UNWANTED));
+    CHECK(!is_member_without_link(NODE_CLOSE_FOREIGN));
+    CHECK(!is_member_without_link(NODE_CLOSE_REMOVED));
+}
+
 TEST(core_member, one_with_another_secret_is_a_peer_like_any)
 {
     struct rig r;
