@@ -5,6 +5,7 @@
  *   3. its result becomes the exit code, its message one line of text */
 #include <fcntl.h>
 #include <locale.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -249,6 +250,9 @@ int main(int argc, char **argv)
     enum err e;
 
     fill_standard_streams();
+    /* The messages of clients that share a terminal or a log do not mix within a line. A prompt
+     * therefore needs fflush(). */
+    setvbuf(stderr, NULL, _IOLBF, BUFSIZ);
     setlocale(LC_ALL, "C");
     interrupt_install();
     e = run(argc, (const char *const *)argv, &exit_code, &em);

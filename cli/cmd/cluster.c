@@ -410,6 +410,7 @@ bool cluster_confirm(const char *question)
     char answer[8] = "";
 
     fprintf(stderr, "%s [y/N] ", question);
+    fflush(stderr);
     return fgets(answer, sizeof answer, stdin) != NULL &&
            (answer[0] == 'y' || answer[0] == 'Y');
 }

@@ -183,8 +183,10 @@ void progress_erase(void)
 {
     unsigned lines = atomic_exchange(&shown_lines, 0);
 
-    if (lines > 0)
-        fputs(lines > 1 ? "\r\033[J" : "\r\033[K", stderr);
+    if (lines == 0)
+        return;
+    fputs(lines > 1 ? "\r\033[J" : "\r\033[K", stderr);
+    fflush(stderr);
 }
 
 void progress_end(struct progress *p)

@@ -33,8 +33,10 @@ enum err secret_from_file(const char *path, const char *what,
     int failure = errno;
     size_t len = 0;
 
-    if (is_stdin && isatty(STDIN_FILENO))
+    if (is_stdin && isatty(STDIN_FILENO)) {
         fprintf(stderr, "Paste the %s: ", what);
+        fflush(stderr);
+    }
     if (f != NULL)
         failure = read_text(f, out, &len);
     if (f != NULL && !is_stdin)

@@ -138,6 +138,7 @@ static enum err confirm_pin(struct cli *c, const struct opts *o,
         fputs("Does `sudo firn remote status` on the node print the same "
               "fingerprint? [y/N] ",
               stderr);
+        fflush(stderr);
         if (fgets(answer, sizeof answer, stdin) != NULL &&
             (*answer == 'y' || *answer == 'Y'))
             return ERR_OK;

@@ -1,5 +1,6 @@
 // firn with a node that misbehaves in ways in which a real one does not.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -396,4 +397,12 @@ test('output that cannot be written is an error', async (t) => {
   const { code: got } = await onTerminal(
     ['sh', '-c', `${program} help > /dev/full`]);
   return assert.equal(got, code.failed);
+});
+
+test('the messages of concurrent clients do not mix within a line', async () => {
+  const { err } = await firn(['x'.repeat(200)]);
+  const all = execFileSync('sh', ['-c', 'for i in $(seq 40); do "$0" "$1" & done 2>&1; wait',
+    program, 'x'.repeat(200)], { encoding: 'utf8' });
+  assert.match(err, /^firn: .*xxx/);
+  assert.deepEqual(all.split('\n').sort(), err.repeat(40).split('\n').sort());
 });

@@ -109,9 +109,9 @@ describe('members of which one votes', () => {
     await until('the replica is reported', async () => (await voter.api('GET', '/configs'))
       .items[0]?.holders.some((it) => it.node === d.id));
     const drain = voter.spawn(['cluster', 'drain', d.id]);
-    await within(STEP_MS, 'the drain waits', new Promise((resolve) => {
-      drain.stderr.on('data', (text) => /configurations/.test(text) && resolve());
-    }));
+    let notes = '';
+    drain.stderr.on('data', (text) => { notes += text; });
+    await until('the drain waits', () => /configurations/.test(notes));
     await d.api('PUT', '/access', { json: { peers: 'members' } });
     assert.equal((await drain.done).code, code.ok);
     assert.ok((await voter.api('GET', '/configs/only')).holders.some((it) => it.node !== d.id));
