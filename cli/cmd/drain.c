@@ -76,20 +76,24 @@ static bool is_only_holder(const json_t *configuration, const char *id)
 
 /* Count the configurations whose current revision no other online member has, and print their
  * names below `heading`, unless that is NULL. An older node has none. */
-static size_t check_configs(struct cli *c, const char *id, const char *heading)
+static enum err check_configs(struct cli *c, const char *id,
+                              const char *heading, size_t *count,
+                              struct errmsg *em)
 {
     const json_t *item;
     json_t *list = NULL;
-    size_t i, count = 0;
+    size_t i;
+    enum err e =
+        api_call(c, "GET", "/api/v1/configs?allow_stale=true", NULL, &list, em);
 
-    if (api_call(c, "GET", "/api/v1/configs?allow_stale=true", NULL, &list,
-                 NULL) != ERR_OK)
-        return 0;
+    *count = 0;
+    if (e != ERR_OK)
+        return strcmp(c->problem, "route_not_found") == 0 ? ERR_OK : e;
     json_array_foreach(json_object_get(list, "items"), i, item)
     {
         if (!is_only_holder(item, id))
             continue;
-        if (count++ == 0 && heading != NULL)
+        if ((*count)++ == 0 && heading != NULL)
             term_line(stderr, heading);
         if (heading != NULL) {
             fputs("  ", stderr);
@@ -97,16 +101,32 @@ static size_t check_configs(struct cli *c, const char *id, const char *heading)
         }
     }
     json_decref(list);
-    return count;
+    return ERR_OK;
+}
+
+/* Like check_configs(), but a failure is only a warning. */
+static bool has_last_configs(struct cli *c, const char *id, const char *heading)
+{
+    size_t count;
+
+    if (check_configs(c, id, heading, &count, NULL) != ERR_OK)
+        fputs("Warning: could not check whether the cluster loses "
+              "configurations.\n",
+              stderr);
+    return count > 0;
 }
 
 /* The state of a drain covers only images. */
 static enum err wait_for_configs(struct cli *c, const char *name,
                                  const char *id, struct errmsg *em)
 {
+    size_t count;
+    enum err e;
+
     for (unsigned i = 0; i < CONFIG_POLLS && !interrupt_seen(); i++) {
-        if (check_configs(c, id, NULL) == 0)
-            return ERR_OK;
+        e = check_configs(c, id, NULL, &count, em);
+        if (e != ERR_OK || count == 0)
+            return e;
         if (i == 0)
             cli_note(c,
                      "Draining %s: waiting for the replicas of configurations.",
@@ -115,9 +135,10 @@ static enum err wait_for_configs(struct cli *c, const char *name,
     }
     if (interrupt_seen())
         return ERR_CANCELLED;
-    if (check_configs(c, id,
-                      "No other member has copied these configurations:") == 0)
-        return ERR_OK;
+    e = check_configs(
+        c, id, "No other member has copied these configurations:", &count, em);
+    if (e != ERR_OK || count == 0)
+        return e;
     err_set(em,
             "The drain of %.64s has not finished.\nIt resumes by itself when "
             "you start or add a node, or free space.",
@@ -208,7 +229,7 @@ static const char *warn_about_loss(struct cli *c, const char *id,
     snprintf(heading, sizeof heading,
              "Warning: without %s, no online member has these configurations:",
              name);
-    loses_configs = check_configs(c, id, heading) > 0;
+    loses_configs = has_last_configs(c, id, heading);
     if (loses_images)
         return "Continue without these images?";
     return loses_configs ? "Continue without these configurations?" : NULL;
@@ -273,7 +294,7 @@ static void note_copying(struct cli *c, const char *id, const char *name)
 
     if (call_drain(c, "GET", id, &drain, NULL) != ERR_OK)
         warn_unchecked(c);
-    if (api_u64(drain, "at_risk", 0) > 0 || check_configs(c, id, NULL) > 0)
+    if (api_u64(drain, "at_risk", 0) > 0 || has_last_configs(c, id, NULL))
         cli_note(c,
                  "Some images or configurations are only on %s. Keep it "
                  "running until the other members have copied them.",
