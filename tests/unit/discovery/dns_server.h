@@ -169,6 +169,13 @@ static inline void dns_server_start(struct dns_server *s, struct loop *l,
     CHECK(uv_udp_recv_start(&s->udp, dns_alloc, dns_on_question) == 0);
 }
 
+/* Makes the port unreachable for clients, but keeps it reserved. The system could give a closed
+ * port to the server of another test, or to the client itself. */
+static inline void dns_server_block(struct dns_server *s)
+{
+    CHECK(uv_udp_connect(&s->udp, &s->addr.sa) == 0);
+}
+
 /* loop_free() waits for it. */
 static inline void dns_server_stop(struct dns_server *s)
 {

@@ -135,24 +135,21 @@ TEST(dns_source, no_server_is_a_failure_until_one_answers)
     struct dns_server dns;
     struct names n;
     struct watch w;
-    struct addr gone;
 
     make_names(&n);
     watch_open(&w);
     dns_server_start(&dns, w.loop, (const struct dns_rule[]){{NULL}});
-    gone = dns.addr;
-    dns_server_stop(&dns);
-    loop_run_once(w.loop, 0);
+    dns_server_block(&dns);
     CHECK_OK(watch_start(&w, &dns_source,
                          (struct discovery_config){.domains = domains,
                                                    .domains_len = 1,
-                                                   .dns_servers = &gone,
+                                                   .dns_servers = &dns.addr,
                                                    .dns_servers_len = 1},
                          NULL));
     discovery_resolve(w.d, &n.id);
     WATCH_UNTIL(&w, watch_status(&w).state == DISCOVERY_FAILED);
     CHECK(strstr(watch_status(&w).error, "discovery.dns.servers") != NULL);
-    watch_close(&w);
+    stop(&w, &dns);
 }
 
 TEST(dns_source, no_more_than_so_many_at_a_time)

@@ -143,25 +143,14 @@ TEST(resolver, each_way_to_get_no_answer)
 TEST(resolver, no_server_at_all)
 {
     static const struct dns_rule rules[] = {{NULL}};
-    struct resolver_config cfg;
-    struct resolver *r;
-    struct addr gone;
     struct world w;
 
     open_world(&w, rules);
-    /* A port that was just in use, and is not any more. */
-    gone = w.dns.addr;
-    close_world(&w);
-    memset(&w, 0, sizeof w);
-    CHECK_OK(loop_new(&w.loop));
-    cfg = (struct resolver_config){
-        .loop = w.loop, .servers = &gone, .servers_len = 1, .try_ms = 20};
-    CHECK_OK(resolver_new(&cfg, &r));
-    CHECK_OK(resolver_txt(r, "a.example", on_txt, &w));
+    dns_server_block(&w.dns);
+    CHECK_OK(resolver_txt(w.r, "a.example", on_txt, &w));
     run_until_answers(&w, 1);
     CHECK(w.status == ERR_UNREACHABLE || w.status == ERR_TIMEOUT);
-    resolver_free(r);
-    loop_free(w.loop);
+    close_world(&w);
 }
 
 TEST(resolver, freeing_ends_what_is_under_way_without_a_call)
