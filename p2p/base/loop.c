@@ -101,9 +101,10 @@ static void on_idle(uv_idle_t *h)
     (void)h;
 }
 
+/* libuv before 1.45 can run this timer before it polls, and would then poll without a limit. */
 static void on_wait_over(uv_timer_t *h)
 {
-    (void)h;
+    uv_stop(h->loop);
 }
 
 enum err loop_new(struct loop **out)

@@ -56,6 +56,30 @@ TEST(loop, making_and_freeing_leaves_nothing)
     loop_free(NULL);
 }
 
+static void outlast_wait(struct timer *t, void *arg)
+{
+    uint64_t end_ms = clock_mono_ms() + 20;
+
+    while (clock_mono_ms() < end_ms)
+        continue;
+    uv_update_time(loop_uv(arg));
+}
+
+TEST(loop, a_round_ends_if_its_time_limit_expires_before_the_poll)
+{
+    struct loop *l = fresh_loop();
+    struct timer *slow = fresh_timer(l, outlast_wait, l);
+    struct timer *late = fresh_timer(l, note_arg, "L");
+
+    timer_start(late, 10000);
+    timer_start(slow, 0);
+    loop_run_once(l, 5);
+    CHECK_STR(trace, "");
+    timer_free(slow);
+    timer_free(late);
+    loop_free(l);
+}
+
 static void restart_at_once(struct timer *t, void *arg)
 {
     timer_start(t, 0);
