@@ -666,6 +666,14 @@ static void set_error(struct transfer *t, enum err e, const struct errmsg *em)
     if (e != ERR_OK)
         snprintf(t->error, sizeof t->error, "%s",
                  em != NULL && em->text[0] != '\0' ? em->text : err_text(e));
+    /* A write that exceeds the quota fails like one on a full disk. */
+    if (e == ERR_NO_SPACE && strstr(t->error, "store.quota") == NULL &&
+        store_is_limited_by_quota(t->transfers->cfg.store)) {
+        size_t len = strlen(t->error);
+
+        snprintf(t->error + len, sizeof t->error - len,
+                 " because of store.quota");
+    }
 }
 
 void transfer_call_ready(struct transfer *t)

@@ -1,6 +1,7 @@
 // The lifetime of blobs: files of collections, cached files, and a full store.
 
 import assert from 'node:assert/strict';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { before, test } from 'node:test';
@@ -260,4 +261,18 @@ test('prune deletes cached files, and with `untagged` also blobs without a tag',
   }
   await gone(files, own);
   assert.deepEqual(await listed(own), [tagged]);
+});
+
+test('a transfer that exceeds the quota names the setting, whatever its size', async (t) => {
+  const cluster = randomUUID();
+  const [source, full] = await Promise.all([[], ['--store.quota=1KiB']]
+    .map((args) => Firnd.start(t, { cluster, args })));
+  await full.connect(source.peer);
+  await until('the nodes are linked', () => source.isLinkedTo(full.id));
+  for (const size of [10_000, 20_000, 200_000, 5_000_000]) {
+    const { hash } = await source.addBytes(randomBytes(size));
+    const { state, error } = await full.tryFetch({ hash, peers: [source.peer] });
+    assert.equal(state, 'failed', `${size} bytes`);
+    assert.match(JSON.stringify(error), /because of store\.quota/, `${size} bytes`);
+  }
 });
