@@ -247,6 +247,8 @@ TEST(transfer_queue, a_pause_frees_the_place_and_keeps_what_is_verified)
     large = node_add_made(&a, SIZE, 1);
     small = node_add_made(&a, 30000, 2);
     one = start(&large, &a.at, PRIORITY_NORMAL);
+    /* A transfer joins the queue after a lookup in the store, and two lookups end in any order. */
+    RUN_UNTIL(world.loop, look(one)->state == TRANSFER_RUNNING);
     two = start(&small, &a.at, PRIORITY_NORMAL);
     wait_position(two, 1);
     RUN_UNTIL(world.loop, look(one)->bytes_done > 1000000);
