@@ -265,13 +265,13 @@ test('prune deletes cached files, and with `untagged` also blobs without a tag',
 
 test('a transfer that exceeds the quota names the setting, whatever its size', async (t) => {
   const cluster = randomUUID();
-  const [source, full] = await Promise.all([[], ['--store.quota=1KiB']]
+  const [holder, full] = await Promise.all([[], ['--store.quota=1KiB']]
     .map((args) => Firnd.start(t, { cluster, args })));
-  await full.connect(source.peer);
-  await until('the nodes are linked', () => source.isLinkedTo(full.id));
+  await full.connect(holder.peer);
+  await until('the nodes are linked', () => holder.isLinkedTo(full.id));
   for (const size of [10_000, 20_000, 200_000, 5_000_000]) {
-    const { hash } = await source.addBytes(randomBytes(size));
-    const { state, error } = await full.tryFetch({ hash, peers: [source.peer] });
+    const { hash } = await holder.addBytes(randomBytes(size));
+    const { state, error } = await full.tryFetch({ hash, peers: [holder.peer] });
     assert.equal(state, 'failed', `${size} bytes`);
     assert.match(JSON.stringify(error), /because of store\.quota/, `${size} bytes`);
   }
