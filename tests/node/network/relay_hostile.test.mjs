@@ -1,6 +1,8 @@
 // Malicious members that act as relays.
 
 import assert from 'node:assert/strict';
+import { generateKeyPairSync } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 import { join, pathOf, startHosts } from '../lib/cables.mjs';
@@ -23,6 +25,18 @@ const liar = (name, nodes, env) => ({
   program: process.env.EVIL_NODE,
   env: { EVIL_LINKS: Object.values(nodes).map((node) => node.id).join(), ...env },
 });
+
+/** Data directories by name, with keys that give the nodes ascending ids in the order of `names`. */
+function dirsInIdOrder(t, names) {
+  const hex = (text) => Buffer.from(text, 'base64url').toString('hex');
+  const keys = names.map(() => generateKeyPairSync('ed25519').privateKey.export({ format: 'jwk' }))
+    .sort((p, q) => hex(p.x) < hex(q.x) ? -1 : 1);
+  return Object.fromEntries(names.map((name, i) => {
+    const dir = tempDir(t);
+    writeFileSync(`${dir}/key`, `${hex(keys[i].d)}\n`, { mode: 0o600 });
+    return [name, dir];
+  }));
+}
 
 const skip = !process.env.EVIL_NODE ? 'EVIL_NODE is not set' : netnsMissing();
 
@@ -53,9 +67,12 @@ test('in a ring of five nodes, one falsely claims links to all others', { skip }
 
 test('a node that advertises the best path but forwards nothing is bypassed', { skip },
   async (t) => {
+    // The topology takes the round-trip time of a link from the end with the lower id.
+    const dirs = dirsInIdOrder(t, ['b', 'a', 'c', 'd']);
     const { nodes } = await startHosts(t, ['a', 'c', 'd', 'b'],
       [['a', 'b'], ['b', 'c'], ['a', 'd'], ['d', 'c']],
-      (name, others) => name === 'b' ? liar(name, others, { EVIL_RELAY: 'swallow' }) : {});
+      (name, others) =>
+        ({ dir: dirs[name], ...name === 'b' && liar(name, others, { EVIL_RELAY: 'swallow' }) }));
     const { a, b, c, d } = nodes;
     await join(nodes, 'a', [['b', 'a'], ['d', 'a'], ['c', 'd']]);
     await until('b has told of its links', async () => (await a.topology()).links
