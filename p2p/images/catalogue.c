@@ -1219,6 +1219,11 @@ void catalogue_agreed(struct catalogue *c)
         notify_changed(c);
 }
 
+void catalogue_restart_agreeing(struct catalogue *c)
+{
+    c->agreeing++;
+}
+
 /* ---- writing ------------------------------------------------------------*/
 
 /* A queued write to the catalogue. */

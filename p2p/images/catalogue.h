@@ -299,6 +299,8 @@ ERR_RESULT enum err catalogue_agree(struct catalogue *c, const char *name,
                                     const char *channel,
                                     const struct channel_target *target);
 void catalogue_agreed(struct catalogue *c);
+/* Make the next catalogue_agreed() ignore the reports so far, because all keys were replaced. */
+void catalogue_restart_agreeing(struct catalogue *c);
 /* The revision that was last reported for the channel, or 0. */
 uint64_t catalogue_agreed_revision(const struct catalogue *c, const char *name,
                                    const char *channel);

@@ -134,7 +134,7 @@ struct catalogue {
     /* catalogue_version_id() -> struct list of COPY records; with the version "", of LEASE
      * records */
     struct map copies;
-    unsigned agreeing;            /* number of calls to catalogue_agreed() */
+    unsigned agreeing;            /* numbers the reads of all Raft channels */
     struct record_index images;   /* in the order of catalogue_next() */
     struct record_index by_hash;  /* the same records, by content */
     struct record_index refused;  /* ordered like `images`, but absent there */

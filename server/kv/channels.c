@@ -22,6 +22,7 @@ struct node_channels {
     struct catalogue *catalogue;
     struct kv_follow *keys;
     json_t *signatures;  /* see read_key() */
+    uint64_t resets;     /* node_kv_resets() when the latest read began */
     struct list changes; /* struct channel_change, in progress */
 };
 
@@ -105,9 +106,16 @@ static bool read_key(json_t *signatures, const struct kv_entry *e,
     return true;
 }
 
+/* A channel that was read from the leader outlasts one read of this node's keys, which may lag. It
+ * must not outlast the keys of its cluster. */
 static void begin_keys(void *arg)
 {
-    (void)json_object_clear(((struct node_channels *)arg)->signatures);
+    struct node_channels *ch = arg;
+
+    (void)json_object_clear(ch->signatures);
+    if (ch->resets != node_kv_resets(ch->kv))
+        catalogue_restart_agreeing(ch->catalogue);
+    ch->resets = node_kv_resets(ch->kv);
 }
 
 /* If memory runs out, the catalogue's own entry for the channel stays in effect. */

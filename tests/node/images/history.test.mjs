@@ -114,6 +114,20 @@ describe('the history of channels', { concurrency: 3 }, () => {
     assert.equal(await movesOf(node), '2>1 1>2 2>1 2>2 1>2 >1');
   });
 
+  test('a channel of a former cluster does not appear in the next one', async (t) => {
+    const [a, b] = await startCluster(t, 2);
+    const [other] = await startCluster(t, 1);
+    await addVersions([a, b], 1);
+    await move(a, 1);
+    await until('the member has the key', async () =>
+      (await b.api('GET', '/cluster/kv?prefix=firn/channels/&consistency=local', asOwner(b))).items.length === 1);
+    assert.equal(await versionOf(b), '1');
+    await b.quiet('cluster', 'leave');
+    await admit(other, b);
+    await addVersions([other, b], 1);
+    assert.deepEqual((await b.api('GET', '/images')).items[0].channels, []);
+  });
+
   test('moves by a released node block a rollback, and the history is readable without a majority', { skip: old.skip }, async (t) => {
     const [released] = await startCluster(t, 1, { options: { program: old.firnd } });
     const node = await addMember(t, released);
