@@ -119,6 +119,21 @@ static bool is_isolated(const struct node *n)
     return true;
 }
 
+/* The last member has lost no contact, because the others have left or were removed. */
+static bool is_cut_off(const struct node *n)
+{
+    const struct cluster_member *m;
+    size_t it = 0;
+
+    if (n->cluster.now == NULL)
+        return true;
+    while ((m = members_next(n->cluster.now->members, &it)) != NULL) {
+        if (!node_id_equal(&m->id, &n->key.id))
+            return is_isolated(n);
+    }
+    return false;
+}
+
 /* Two related settings arrive as separate writes, so they may conflict until the second write
  * arrives. A conflict is therefore logged only if it lasts. "" ends the conflict. */
 static void note_conflict(struct node_settings *s, const char *text)
@@ -188,7 +203,7 @@ static void on_tick(struct timer *t, void *arg)
                   s->problem);
     }
     if (s->trial_end_ms != 0) {
-        s->isolated_ms += is_isolated(s->cfg.node) ? TICK_MS : 0;
+        s->isolated_ms += is_cut_off(s->cfg.node) ? TICK_MS : 0;
         if (s->isolated_ms >= ISOLATED_MS) {
             roll_back(s);
         } else if (now_ms >= s->trial_end_ms) {
@@ -197,7 +212,7 @@ static void on_tick(struct timer *t, void *arg)
             save_settings(s);
         }
     } else if (s->retry_ms != 0 && now_ms >= s->retry_ms &&
-               !is_isolated(s->cfg.node)) {
+               !is_cut_off(s->cfg.node)) {
         begin_trial(s);
     }
     if (s->trial_end_ms == 0 && s->retry_ms == 0 && s->report_ms == 0)

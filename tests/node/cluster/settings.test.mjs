@@ -151,6 +151,17 @@ test('a node that loses all members after a change rolls it back until they retu
     assert.equal((await setting(a, 'peers.dead_after')).text, '40s');
   });
 
+test('the last member applies a change that it rolled back once the others are removed', async (t) => {
+  const [a, b] = await startCluster(t, 2);
+  await set(a, '--all', 'peers.dead_after=40s');
+  await untilLogged(a, 'peers.dead_after is 40s');
+  await b.stop();
+  await untilLogged(a, 'restored the previous settings');
+  await a.succeed(['cluster', 'remove', b.id]);
+  await untilLogged(a, 'peers.dead_after is 40s', 2);
+  assert.equal((await a.api('GET', '/config')).trouble, null);
+});
+
 const old = releasedPrograms('0.2.0');
 
 test('values as people type them reach a released member, and work through it',
