@@ -52,7 +52,7 @@ static const struct opt ls_options[] = {
 
 static const struct opt get_options[] = {
     {"output", 'o', "FILE", OPT_FILES,
-     "write to FILE; \"-\" is standard output"},
+     "write or replace FILE; \"-\" is standard output"},
     {"force", 'f', NULL, OPT_NOTHING,
      "replace a file that differs, or a device's data"},
     {"keep", 'k', NULL, OPT_NOTHING,
