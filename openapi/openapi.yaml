@@ -5263,7 +5263,8 @@ paths:
       summary: List the images that depend on a member
       description: |
         Reports the progress of a drain. For a member that is not draining, the response shows what
-        a drain would have to copy. Check `at_risk` before a member leaves or is removed.
+        a drain would have to copy. Check `at_risk` and `configurations_at_risk` before a member
+        leaves or is removed.
       parameters:
         - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
@@ -5273,7 +5274,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Drain"}
-              example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: none, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
+              example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: none, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, configurations_at_risk: 0, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
         "404": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
@@ -5297,7 +5298,7 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Drain"}
-              example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: copying, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
+              example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: copying, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, configurations_at_risk: 0, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -8778,11 +8779,12 @@ components:
         state:
           type: string
           enum: [none, copying, blocked, done]
-          description: "`none`: the member is not draining. `blocked`: none of the remaining images can be copied at present."
+          description: "`none`: the member is not draining. `blocked`: none of the remaining images and configurations can be copied at present."
         images: {type: integer, description: Versions of which the member has a replica.}
         remaining: {type: integer, description: Versions that have too few replicas without the member.}
         remaining_bytes: {type: integer, description: "Total size of the remaining versions, without holes."}
         at_risk: {type: integer, description: Versions of which no other online member has a replica.}
+        configurations_at_risk: {type: integer, description: "Configurations whose current revision the member has, and no other online member. `GET /configs` lists their holders."}
         items:
           type: array
           maxItems: 1000

@@ -15,8 +15,8 @@
 /* A drain counts as blocked only after this many polls in a row, because the nodes learn of each
  * other's replicas and free space with a delay. */
 #define BLOCKED_POLLS 5
-#define CONFIG_POLLS                                                           \
-    120 /* the longest wait for the replicas of configurations */
+/* The longest wait for the replicas of configurations. */
+#define CONFIG_POLLS 120
 
 static enum err call_drain(struct cli *c, const char *method, const char *id,
                            json_t **out, struct errmsg *em)
@@ -116,7 +116,24 @@ static bool has_last_configs(struct cli *c, const char *id, const char *heading)
     return count > 0;
 }
 
-/* The state of a drain covers only images. */
+/* Fails, and names the configurations, if any depends on the member. */
+static enum err report_configs(struct cli *c, const char *name, const char *id,
+                               struct errmsg *em)
+{
+    size_t count;
+    enum err e = check_configs(
+        c, id, "No other member has copied these configurations:", &count, em);
+
+    if (e != ERR_OK || count == 0)
+        return e;
+    err_set(em,
+            "The drain of %.64s has not finished.\nIt resumes by itself when "
+            "you start or add a node, or free space.",
+            name);
+    return ERR_CONFLICT;
+}
+
+/* In version 0.3.0, the state of a drain covers only images. */
 static enum err wait_for_configs(struct cli *c, const char *name,
                                  const char *id, struct errmsg *em)
 {
@@ -133,17 +150,7 @@ static enum err wait_for_configs(struct cli *c, const char *name,
                      name);
         nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
     }
-    if (interrupt_seen())
-        return ERR_CANCELLED;
-    e = check_configs(
-        c, id, "No other member has copied these configurations:", &count, em);
-    if (e != ERR_OK || count == 0)
-        return e;
-    err_set(em,
-            "The drain of %.64s has not finished.\nIt resumes by itself when "
-            "you start or add a node, or free space.",
-            name);
-    return ERR_CONFLICT;
+    return interrupt_seen() ? ERR_CANCELLED : report_configs(c, name, id, em);
 }
 
 /* ---- before a removal ---------------------------------------------------*/
@@ -347,17 +354,21 @@ static void print_remaining(FILE *f, const json_t *drain)
 static void describe_remaining(const json_t *drain, char *out, size_t size)
 {
     uint64_t remaining = api_u64(drain, "remaining", 0);
-    char bytes[HUMAN_SIZE];
+    uint64_t configs = api_u64(drain, "configurations_at_risk", 0);
+    char bytes[HUMAN_SIZE], more[48] = "";
 
     human_size(api_u64(drain, "remaining_bytes", 0), bytes);
-    snprintf(out, size, "%" PRIu64 " image%s (%s)", remaining,
-             remaining == 1 ? "" : "s", bytes);
+    if (configs > 0)
+        snprintf(more, sizeof more, " and %" PRIu64 " configuration%s", configs,
+                 configs == 1 ? "" : "s");
+    snprintf(out, size, "%" PRIu64 " image%s (%s)%s", remaining,
+             remaining == 1 ? "" : "s", bytes, more);
 }
 
 static enum err show_status(struct cli *c, const char *name,
                             const json_t *drain)
 {
-    char remaining[80];
+    char remaining[128];
 
     if (c->json)
         return cli_print_json(drain);
@@ -373,15 +384,23 @@ static enum err show_status(struct cli *c, const char *name,
     return ERR_OK;
 }
 
-/* Poll until the drain is done, blocked or undone. `*drain` is the latest response. */
+static bool has_only_configs_left(const json_t *drain)
+{
+    return (has_state(drain, "copying") || has_state(drain, "blocked")) &&
+           api_u64(drain, "remaining", 0) == 0;
+}
+
+/* Poll until the drain is done, blocked or undone, or configurations have delayed it too long.
+ * `*drain` is the latest response. */
 static enum err wait_for_drain(struct cli *c, const char *name, const char *id,
                                json_t **drain, struct errmsg *em)
 {
-    char shown[80] = "", remaining[80];
-    unsigned blocked = 0;
+    char shown[128] = "", remaining[128];
+    unsigned blocked = 0, config_polls = 0;
     enum err e = ERR_OK;
 
     while (e == ERR_OK && blocked < BLOCKED_POLLS &&
+           config_polls < CONFIG_POLLS &&
            (has_state(*drain, "copying") || has_state(*drain, "blocked"))) {
         describe_remaining(*drain, remaining, sizeof remaining);
         if (strcmp(remaining, shown) != 0)
@@ -393,6 +412,7 @@ static enum err wait_for_drain(struct cli *c, const char *name, const char *id,
         e = interrupt_seen() ? ERR_CANCELLED
                              : call_drain(c, "GET", id, drain, em);
         blocked = has_state(*drain, "blocked") ? blocked + 1 : 0;
+        config_polls += has_only_configs_left(*drain);
     }
     if (e == ERR_CANCELLED)
         err_set(em, "Stopped waiting, but the drain continues. To end it, add "
@@ -441,7 +461,11 @@ static enum err drain_member(struct cli *c, const struct opts *o,
                (opts_has(o, "status") || opts_has(o, "no-wait"))) {
         e = show_status(c, name, drain);
     } else if (e == ERR_OK) {
-        e = wait_for_drain(c, name, id, &drain, em);
+        /* The loop repeats if the configurations were copied just after the last poll. */
+        do
+            e = wait_for_drain(c, name, id, &drain, em);
+        while (e == ERR_OK && has_only_configs_left(drain) &&
+               (e = report_configs(c, name, id, em)) == ERR_OK);
         if (e == ERR_OK && has_state(drain, "done"))
             e = wait_for_configs(c, name, id, em);
         if (e == ERR_OK)

@@ -377,6 +377,11 @@ void config_replicas_survey(struct config_replicas *k)
     survey_nodes(k->cfg.survey);
 }
 
+bool config_node_is_online(struct node *n, const struct node_id *id)
+{
+    return node_id_equal(id, &n->key.id) || node_is_online(n, id);
+}
+
 /* The roster lacks a member that has just joined, and can lack one of an older release. */
 struct config_replica_count config_replicas_count(struct config_replicas *k,
                                                   const struct configuration *c,
@@ -392,9 +397,8 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
          (m = members_next(n->cluster.now->members, &it)) != NULL;) {
         size_t node = roster_find(roster, &m->id);
         bool is_self = node_id_equal(&m->id, &n->key.id);
-        bool is_online = node != ROSTER_NONE
-                             ? roster->status[node].is_online
-                             : is_self || node_is_online(n, &m->id);
+        bool is_online = node != ROSTER_NONE ? roster->status[node].is_online
+                                             : config_node_is_online(n, &m->id);
         bool is_able =
             node != ROSTER_NONE
                 ? can_hold(roster, node)
@@ -410,6 +414,44 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
             out.has_candidate |= is_able && is_online;
             out.is_elsewhere |= holds;
         }
+    }
+    return out;
+}
+
+static bool is_only_holder(struct node *n, const struct configuration *c,
+                           const struct node_id *id)
+{
+    bool holds = false;
+
+    for (size_t i = 0; c->record.len > 0 && i < c->holders_len; i++) {
+        const struct config_holder *h = &c->holders[i];
+
+        if (!node_is_member(n, &h->node) || node_is_consumer(n, &h->node) ||
+            !config_holding_has(&h->holding, &c->record.at[0].hash))
+            continue;
+        if (node_id_equal(&h->node, id))
+            holds = true;
+        else if (config_node_is_online(n, &h->node))
+            return false;
+    }
+    return holds;
+}
+
+struct config_drain config_replicas_drain(const struct config_replicas *k,
+                                          const struct node_id *id)
+{
+    struct config_drain out = {0};
+    const struct configuration *c;
+
+    for (size_t it = 0; (c = configs_next(k->cfg.configs, &it)) != NULL;) {
+        struct chosen chosen;
+
+        if (!is_only_holder(k->cfg.node, c, id))
+            continue;
+        chosen = choose(k, c);
+        out.at_risk++;
+        out.copying += config_node_is_online(k->cfg.node, id) &&
+                       (chosen.has_self || chosen.others_len > 0);
     }
     return out;
 }

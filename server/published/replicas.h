@@ -54,6 +54,9 @@ void config_replicas_keep(struct config_replicas *k, const char *name,
                           const struct hash *hash, configs_done_fn *done,
                           void *arg);
 
+/* Like node_is_online(), but also true for this node. */
+bool config_node_is_online(struct node *n, const struct node_id *id);
+
 struct config_replica_count {
     size_t online;     /* members that are online and report the content */
     size_t wanted;     /* CONFIG_REPLICAS, or fewer in a small cluster */
@@ -68,6 +71,17 @@ void config_replicas_survey(struct config_replicas *k);
 struct config_replica_count config_replicas_count(struct config_replicas *k,
                                                   const struct configuration *c,
                                                   const struct hash *hash);
+
+/* The configurations whose current revision a member has, and no other online member. */
+struct config_drain {
+    size_t at_risk;
+    size_t copying; /* those of them that another member can fetch */
+};
+
+/* Like config_replicas_count(), this needs config_replicas_survey(). `copying` is meaningful only
+ * while the member is draining. */
+struct config_drain config_replicas_drain(const struct config_replicas *k,
+                                          const struct node_id *id);
 
 /* [any] Is this the tag of a replica? Only this module may set or delete such a tag.
  * If the result is true, `name` is that of the configuration. */

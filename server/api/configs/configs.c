@@ -220,11 +220,6 @@ const char *config_node_name(const struct node *n, const struct node_id *id)
     return node_id_equal(id, &n->key.id) ? n->name : node_name_of(n, id);
 }
 
-bool config_node_is_online(struct node *n, const struct node_id *id)
-{
-    return node_id_equal(id, &n->key.id) || node_is_online(n, id);
-}
-
 static json_t *json_holders(struct node *n, const struct configuration *c)
 {
     json_t *list = json_array();

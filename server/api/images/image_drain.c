@@ -1,5 +1,5 @@
-/* GET, PUT and DELETE of a member's drain: the images that depend on the member, and the progress
- * of copying them to other nodes. */
+/* GET, PUT and DELETE of a member's drain: the images and configurations that depend on the
+ * member, and the progress of copying them to other nodes. */
 #include <stdio.h>
 
 #include "base/feature_level.h"
@@ -9,6 +9,7 @@
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/published/replicas.h"
 
 #define ITEMS_MAX 1000
 
@@ -26,6 +27,7 @@ struct drain_job {
     bool is_draining;
     size_t images, remaining, copying, at_risk;
     uint64_t bytes_remaining;
+    struct config_drain configs;
     /* The images without an online replica elsewhere, and the other remaining images. */
     json_t *first, *rest;
 };
@@ -105,6 +107,9 @@ static void read_drain(enum err e, void *arg)
         struct survey *s = copies_survey(d->job.daemon->copies);
 
         d->is_draining = survey_is_draining(s, &d->node);
+        config_replicas_survey(d->job.daemon->config_replicas);
+        d->configs =
+            config_replicas_drain(d->job.daemon->config_replicas, &d->node);
         d->first = json_array();
         d->rest = json_array();
         drain_list(s, &d->node, add_item, d);
@@ -203,9 +208,9 @@ static const char *state_of(const struct drain_job *d)
 {
     if (!d->is_draining)
         return "none";
-    if (d->remaining == 0)
+    if (d->remaining + d->configs.at_risk == 0)
         return "done";
-    return d->copying > 0 ? "copying" : "blocked";
+    return d->copying + d->configs.copying > 0 ? "copying" : "blocked";
 }
 
 static void reply_drain(struct call *c)
@@ -224,12 +229,13 @@ static void reply_drain(struct call *c)
         reply_no_content(c);
     } else {
         reply_json(c, 200,
-                   json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:O}", "node",
+                   json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:O}", "node",
                              json_node_id(&d->node), "state", state_of(d),
                              "images", json_u64(d->images), "remaining",
                              json_u64(d->remaining), "remaining_bytes",
                              json_u64(d->bytes_remaining), "at_risk",
-                             json_u64(d->at_risk), "items", d->first));
+                             json_u64(d->at_risk), "configurations_at_risk",
+                             json_u64(d->configs.at_risk), "items", d->first));
         reply_etag(c, drain_etag(d->is_draining), ETAG_PARTIAL);
         reply_header(c, "Cache-Control", "no-store");
     }

@@ -111,12 +111,31 @@ describe('members of which one votes', () => {
     const drain = voter.spawn(['cluster', 'drain', d.id]);
     let notes = '';
     drain.stderr.on('data', (text) => { notes += text; });
-    await until('the drain waits', () => /configurations/.test(notes));
+    await until('the drain waits', () => /1 configuration/.test(notes));
+    const status = await voter.api('GET', `/cluster/members/${d.id}/drain`);
+    assert.deepEqual([status.state, status.remaining, status.configurations_at_risk], ['copying', 0, 1]);
     await d.api('PUT', '/access', { json: { peers: 'members' } });
     assert.equal((await drain.done).code, code.ok);
     assert.ok((await voter.api('GET', '/configs/only')).holders.some((it) => it.node !== d.id));
     await until('the other members have their replicas', async () =>
       (await voter.api('GET', '/configs/only')).holders.filter((it) => it.node !== d.id).length === 3);
+  });
+
+  test('a drain is blocked while no other member can take a configuration', async (t) => {
+    const [voter, b] = await startMembers(t, 2);
+    await until('the cluster can drain', async () => (await voter.api('GET', '/cluster')).feature_level.current >= 3);
+    await b.stop();
+    await untilSeen(voter, [b], 'offline');
+    await put(voter, 'only', { a: 'only' });
+    await untilReplicas(voter, 'only', 1);
+    await voter.fails(['cluster', 'drain', voter.id], code.failed, /configurations:\n {2}only\n/);
+    assert.equal((await voter.api('GET', `/cluster/members/${voter.id}/drain`)).state, 'blocked');
+    assert.match((await voter.succeed(['cluster', 'drain', '--status', voter.id])).out,
+      /is draining, with .* 1 configuration left to copy/);
+    await b.restart({ samePort: true });
+    await until('the drain is done', async () =>
+      (await voter.api('GET', `/cluster/members/${voter.id}/drain`)).state === 'done');
+    assert.equal((await tagsOf(b, 'only')).length, 1);
   });
 
   test('a minority of the members keeps replicas while the voters have a majority', async (t) => {

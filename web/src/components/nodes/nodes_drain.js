@@ -16,7 +16,8 @@ import { Check, reloadCluster } from './nodes_join.js';
 const mostListed = 8;
 
 /** @type {(drain: Rest.Drain) => string} */
-export const leftToCopy = (drain) => `${count(drain.remaining, 'image')} (${size(drain.remaining_bytes)})`;
+export const leftToCopy = ({ remaining, remaining_bytes: bytes, configurations_at_risk: configs }) =>
+  `${count(remaining, 'image')} (${size(bytes)})${configs ? ` and ${count(configs, 'configuration')}` : ''}`;
 
 /**
  * `all` is the number of images, of which the node lists at most a thousand.
@@ -43,7 +44,7 @@ export function DrainProgress({ row: { name, drain } }) {
   return html`
     <section class=${`drain-progress ${state}`} aria-label="Drain">
       <p role="status">${state === 'done' ? `${name} is drained, and can be removed without losing an image.`
-        : state === 'blocked' ? 'The drain cannot finish. It resumes when you start or add a node, free space, or lower the number of replicas.'
+        : state === 'blocked' ? `The drain cannot finish, with ${leftToCopy(drain)} left to copy. It resumes when you start or add a node, free space, or lower the number of replicas.`
           : `Draining: ${leftToCopy(drain)} left to copy.`}</p>
       <${Bar} label="Images that other nodes have"
         percent=${state === 'done' ? 100 : percent(Math.max(0, images - remaining), images || 1)} />
@@ -65,7 +66,7 @@ async function startDrain({ id, name }) {
     title: `Drain ${name}?`, confirm: 'Drain', run: () => changeDrain('PUT', id),
     body: html`
       <p>${name} takes no more replicas of images. Nothing is deleted, and you can end the drain at any time.</p>
-      ${drain.remaining ? html`<p>Other nodes will copy ${leftToCopy(drain)}:</p><${Remaining} drain=${drain} />`
+      ${drain.remaining || drain.configurations_at_risk ? html`<p>Other nodes will copy ${leftToCopy(drain)}:</p><${Remaining} drain=${drain} />`
         : html`<p>No image has to be copied.</p>`}`,
   });
   if (answer) go('nodes', id);
