@@ -51,7 +51,8 @@ export function MapTools() {
       </select>
       <p class="map-summary">${statusOf && html`<a href=${hrefOf(`${kind}s`, ...names)}>${visible(titleOf(path))}</a>${
         ` is ${kind === 'image' ? 'complete' : 'applied'} on ${found.filter((it) => statusTones[it.kind] === 'good').length} of ${
-          count(found.length, 'node')}.`}`}</p>
+          count(found.length, 'node')}.`}${
+        kind === 'image' && found.some((it) => it.kind === 'none') && ' Cached copies are not counted.'}`}</p>
       <${Button} kind="small" icon=${isPaused.value ? 'play' : 'pause'}
         onClick=${() => setPaused(!isPaused.value)}>${isPaused.value ? 'Resume' : 'Pause'}</${Button}>
     </div>

@@ -59,7 +59,7 @@ export function storageUsage(s) {
 /** @type {Record<string, string>} by the code of a failure */
 const reasons = {
   not_found: 'no node has the file', timeout: 'no node with the file responded',
-  unreachable: 'no node with the file is reachable', no_space: 'the disk is full',
+  unreachable: 'no node with the file is reachable', no_space: 'the disk or store.quota is full',
   mismatch: 'the received data was corrupt',
 };
 const longest = 100; // maximum length of a reason
