@@ -13,15 +13,33 @@ struct raw {
     struct stream *s;
     bool fin, closed;
     size_t got;
+    unsigned answers; /* that have arrived completely */
+    unsigned
+        prefix_len; /* of the next answer: the bytes of its length so far */
+    uint32_t left;  /* and the bytes that it lacks */
 };
 
 static struct raw raw;
 
+/* An answer may arrive in several pieces. */
+static void count_answers(const uint8_t *bytes, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        if (raw.prefix_len < sizeof raw.left) {
+            raw.left = raw.left << 8 | bytes[i];
+            raw.prefix_len++;
+        } else if (--raw.left == 0) {
+            raw.answers++;
+            raw.prefix_len = 0;
+        }
+    }
+}
+
 static void on_raw_data(struct stream *s, const uint8_t *bytes, size_t len,
                         bool fin, void *arg)
 {
-    (void)bytes;
     (void)arg;
+    count_answers(bytes, len);
     raw.got += len;
     raw.fin |= fin;
     stream_consume(s, len);
@@ -100,9 +118,9 @@ static void say_init(const struct node_id *doc)
 
 static void wait_answer(void)
 {
-    size_t had = raw.got;
+    unsigned had = raw.answers;
 
-    RUN_UNTIL(world.loop, raw.got > had);
+    RUN_UNTIL(world.loop, raw.answers > had);
 }
 
 static void wait_end(enum err want)
@@ -275,9 +293,9 @@ TEST(hostile, messages_without_end_come_to_one)
     open_all();
     say_init(&world.doc.id);
     while (node.ended == 0) {
-        size_t had = raw.got;
+        unsigned had = raw.answers;
 
-        RUN_UNTIL(world.loop, raw.got > had || node.ended == 1);
+        RUN_UNTIL(world.loop, raw.answers > had || node.ended == 1);
         if (node.ended == 1 || raw.s == NULL)
             break;
         frame_init(&f);
