@@ -997,7 +997,8 @@ static const struct cmd cluster_subcommands[] = {
          "other nodes copy the images that exist only there or would fall "
          "below\n"
          "their number of replicas. The command waits until that is done, and\n"
-         "fails if an image cannot be copied.\n"
+         "fails if an image cannot be copied. It also waits until another\n"
+         "member has the current revision of each configuration.\n"
          "\n"
          "Run the command on any member. The drain continues without it, also\n"
          "across restarts, until the node is removed or --undo is given.",

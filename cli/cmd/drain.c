@@ -522,8 +522,7 @@ enum err cmd_cluster_drain(struct cli *c, const struct opts *o,
 const struct opt drain_options[] = {
     {"no-wait", 0, NULL, OPT_NOTHING,
      "start the drain, but do not wait for it"},
-    {"status", 0, NULL, OPT_NOTHING,
-     "only show the images that depend on the node"},
+    {"status", 0, NULL, OPT_NOTHING, "only show what depends on the node"},
     {"undo", 0, NULL, OPT_NOTHING, "let the node take replicas again"},
     {0},
 };

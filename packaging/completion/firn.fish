@@ -432,7 +432,7 @@ complete -c firn -n '__firn_in cluster prepare' -F
 complete -c firn -n '__firn_at cluster ' -a ls -d 'list the nodes of the cluster'
 complete -c firn -n '__firn_at cluster ' -a drain -d 'move the images of a node to other nodes'
 complete -c firn -n '__firn_in cluster drain' -l no-wait -d 'start the drain, but do not wait for it'
-complete -c firn -n '__firn_in cluster drain' -l status -d 'only show the images that depend on the node'
+complete -c firn -n '__firn_in cluster drain' -l status -d 'only show what depends on the node'
 complete -c firn -n '__firn_in cluster drain' -l undo -d 'let the node take replicas again'
 complete -c firn -n '__firn_at cluster ' -a remove -d 'remove nodes from the cluster'
 complete -c firn -n '__firn_in cluster remove' -l keep-invitations -d 'do not revoke the reusable invitations'

@@ -66,7 +66,7 @@ async function startDrain({ id, name }) {
     title: `Drain ${name}?`, confirm: 'Drain', run: () => changeDrain('PUT', id),
     body: html`
       <p>${name} takes no more replicas of images. Nothing is deleted, and you can end the drain at any time.</p>
-      ${drain.remaining || drain.configurations_at_risk ? html`<p>Other nodes will copy ${leftToCopy(drain)}:</p><${Remaining} drain=${drain} />`
+      ${drain.remaining || drain.configurations_at_risk ? html`<p>Other nodes will copy ${leftToCopy(drain)}${drain.remaining ? ':' : '.'}</p><${Remaining} drain=${drain} />`
         : html`<p>No image has to be copied.</p>`}`,
   });
   if (answer) go('nodes', id);
