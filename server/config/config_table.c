@@ -646,9 +646,9 @@ static const char page_top[] =
     "\n"
     "If a node loses contact with all other nodes within two minutes of a "
     "settings change, it reverts\n"
-    "to its previous settings until contact is restored. Only the settings "
-    "marked *shared* below\n"
-    "can be set for the cluster.\n";
+    "to its previous settings until contact is restored. The last member of a "
+    "cluster does not revert.\n"
+    "Only the settings marked *shared* below can be set for the cluster.\n";
 
 /* Escapes "|", which would end the table cell. */
 static void put_cell(FILE *out, const char *text)
