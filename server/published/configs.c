@@ -20,6 +20,8 @@ struct configs {
     struct kv_follow *keys;
     uint64_t pass;   /* counts the reads of all keys */
     uint64_t resets; /* node_kv_resets() at the end of the last read */
+    /* node_kv_revision() at the start of the current read, and of the last complete one. */
+    uint64_t reading_revision, loaded_revision;
     bool is_loaded;
     struct kv_watcher watcher;
     uint64_t seen; /* the latest revision that was examined for news */
@@ -122,11 +124,15 @@ static bool was_reset(const struct configs *k)
 
 static void begin_keys(void *arg)
 {
-    ((struct configs *)arg)->pass++;
+    struct configs *k = arg;
+
+    k->pass++;
+    k->reading_revision = node_kv_revision(k->cfg.kv);
 }
 
-void configs_take_key(struct configs *k, const struct kv_entry *e)
+static void take_key(const struct kv_entry *e, void *arg)
 {
+    struct configs *k = arg;
     struct config_holding holding;
     struct config_key key;
 
@@ -138,9 +144,11 @@ void configs_take_key(struct configs *k, const struct kv_entry *e)
         configs_note_holding(k, key.name, &key.node, &holding);
 }
 
-static void take_key(const struct kv_entry *e, void *arg)
+/* The response of the leader can arrive after the copy has seen a later change of the key. */
+void configs_take_key(struct configs *k, const struct kv_entry *e)
 {
-    configs_take_key(arg, e);
+    if (e->revision > k->loaded_revision || was_reset(k))
+        take_key(e, k);
 }
 
 static void drop_stale_holders(const struct configs *k, struct configuration *c)
@@ -168,6 +176,7 @@ static void end_keys(void *arg)
         }
     }
     k->resets = node_kv_resets(k->cfg.kv);
+    k->loaded_revision = k->reading_revision;
     k->is_loaded = true;
     k->cfg.changed(k->cfg.arg);
 }

@@ -1,6 +1,7 @@
 /* GET, PUT and DELETE of a member's drain: the images and configurations that depend on the
  * member, and the progress of copying them to other nodes. */
 #include <stdio.h>
+#include <string.h>
 
 #include "base/feature_level.h"
 #include "images/copies.h"
@@ -9,9 +10,13 @@
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/kv/kv.h"
+#include "server/kv/walk.h"
 #include "server/published/replicas.h"
 
 #define ITEMS_MAX 1000
+/* A node that has just started finds the leader within this time, even during an election. */
+#define LEADER_WAIT_MS 5000
 
 /* In the job, the parameters are above the dashed line and the results below it. */
 
@@ -28,6 +33,7 @@ struct drain_job {
     size_t images, remaining, copying, at_risk;
     uint64_t bytes_remaining;
     struct config_drain configs;
+    struct kv_walk walk; /* of the keys of configurations */
     /* The images without an online replica elsewhere, and the other remaining images. */
     json_t *first, *rest;
 };
@@ -97,6 +103,53 @@ static void add_item(const struct drain_item *item, void *arg)
         *list = json_push(*list, json_item(item));
 }
 
+static const char *state_of(const struct drain_job *d)
+{
+    if (!d->is_draining)
+        return "none";
+    if (d->remaining + d->configs.at_risk == 0)
+        return "done";
+    return d->copying + d->configs.copying > 0 ? "copying" : "blocked";
+}
+
+static void read_configs(struct drain_job *d)
+{
+    config_replicas_survey(d->job.daemon->config_replicas);
+    d->configs =
+        config_replicas_drain(d->job.daemon->config_replicas, &d->node);
+}
+
+static bool copy_key(struct kv_walk *w, const struct kv_entry *entry)
+{
+    struct drain_job *d = LIST_ENTRY(w, struct drain_job, walk);
+
+    if (job_is_open(&d->job))
+        configs_take_key(d->job.daemon->configs, entry);
+    return true;
+}
+
+/* Without a leader, this node's own keys decide, so that a dead voter can be drained. */
+static void on_keys_copied(struct kv_walk *w, enum err e)
+{
+    struct drain_job *d = LIST_ENTRY(w, struct drain_job, walk);
+    bool is_open = e != ERR_CLOSED && job_is_open(&d->job);
+
+    if (is_open)
+        read_configs(d);
+    job_finish(&d->job, is_open ? ERR_OK : ERR_CLOSED);
+}
+
+/* A node that has just joined or started lacks the latest keys, and "done" invites a removal. */
+static void confirm_with_leader(struct drain_job *d)
+{
+    d->walk = (struct kv_walk){.prefix = CONFIG_KEY_PREFIX,
+                               .source = KV_WALK_LEADER,
+                               .timeout_ms = LEADER_WAIT_MS,
+                               .visit = copy_key,
+                               .done = on_keys_copied};
+    kv_walk_start(&d->walk, node_kv_consensus(d->job.daemon->kv));
+}
+
 static void read_drain(enum err e, void *arg)
 {
     struct drain_job *d = arg;
@@ -107,9 +160,7 @@ static void read_drain(enum err e, void *arg)
         struct survey *s = copies_survey(d->job.daemon->copies);
 
         d->is_draining = survey_is_draining(s, &d->node);
-        config_replicas_survey(d->job.daemon->config_replicas);
-        d->configs =
-            config_replicas_drain(d->job.daemon->config_replicas, &d->node);
+        read_configs(d);
         d->first = json_array();
         d->rest = json_array();
         drain_list(s, &d->node, add_item, d);
@@ -118,7 +169,10 @@ static void read_drain(enum err e, void *arg)
         while (json_array_size(d->first) > ITEMS_MAX)
             json_array_remove(d->first, json_array_size(d->first) - 1);
     }
-    job_finish(&d->job, e);
+    if (e == ERR_OK && strcmp(state_of(d), "done") == 0)
+        confirm_with_leader(d);
+    else
+        job_finish(&d->job, e);
 }
 
 /* Without a member list, the nodes of the catalogue count as members too, because a node that is
@@ -203,15 +257,6 @@ static void release_drain(void *arg)
 }
 
 /* ---- http ---------------------------------------------------------------*/
-
-static const char *state_of(const struct drain_job *d)
-{
-    if (!d->is_draining)
-        return "none";
-    if (d->remaining + d->configs.at_risk == 0)
-        return "done";
-    return d->copying + d->configs.copying > 0 ? "copying" : "blocked";
-}
 
 static void reply_drain(struct call *c)
 {

@@ -121,6 +121,29 @@ describe('members of which one votes', () => {
       (await voter.api('GET', '/configs/only')).holders.filter((it) => it.node !== d.id).length === 3);
   });
 
+  test('a member that lacks the latest keys does not report a drain as done', async (t) => {
+    const [, absent, d] = await startMembers(t, 3);
+    const route = `/cluster/members/${d.id}/drain`;
+    await until('the cluster can drain', async () => (await d.api('GET', '/cluster')).feature_level.current >= 3);
+    await d.api('PUT', route);
+    await until('the member knows of the drain', async () => (await absent.api('GET', route)).state === 'done');
+    await absent.stop();
+    await d.api('PUT', '/access', { json: { peers: [] } });
+    await d.api('PUT', '/configs/only?wait=0', tarOf({ a: 'only' }));
+    await until('the replica is reported', async () => (await d.api('GET', route)).configurations_at_risk === 1);
+    await absent.restart({ samePort: true });
+    const { state, configurations_at_risk: atRisk } = await absent.api('GET', route);
+    assert.notEqual(state, 'done');
+    assert.equal(atRisk, 1);
+  });
+
+  test('a drain finishes while no leader exists', async (t) => {
+    const [voter, b] = await startMembers(t, 2);
+    await until('the cluster can drain', async () => (await b.api('GET', '/cluster')).feature_level.current >= 3);
+    await voter.stop();
+    assert.equal((await b.api('PUT', `/cluster/members/${voter.id}/drain`)).state, 'done');
+  });
+
   test('a drain is blocked while no other member can take a configuration', async (t) => {
     const [voter, b] = await startMembers(t, 2);
     await until('the cluster can drain', async () => (await voter.api('GET', '/cluster')).feature_level.current >= 3);
