@@ -5264,7 +5264,8 @@ paths:
       description: |
         Reports the progress of a drain. For a member that is not draining, the response shows what
         a drain would have to copy. Check `at_risk` and `configurations_at_risk` before a member
-        leaves or is removed.
+        leaves or is removed. A node that has just started or joined waits up to 10 seconds for the
+        other members before it reports that nothing is at risk.
       parameters:
         - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
@@ -5285,7 +5286,7 @@ paths:
       summary: Drain a member
       description: |
         Takes the member out of placement. Other nodes copy the images that exist only on that
-        member or would fall below their number of replicas. The request returns at once, and any
+        member or would fall below their number of replicas. The request does not wait for the copies, and any
         member accepts it. A cluster with a member list needs feature level 3.
       parameters:
         - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
@@ -8784,7 +8785,9 @@ components:
         remaining: {type: integer, description: Versions that have too few replicas without the member.}
         remaining_bytes: {type: integer, description: "Total size of the remaining versions, without holes."}
         at_risk: {type: integer, description: Versions of which no other online member has a replica.}
-        configurations_at_risk: {type: integer, description: "Configurations whose current revision the member has, and no other online member. `GET /configs` lists their holders."}
+        configurations_at_risk: {type: integer, description: "Configurations whose current revision the member has, and no other member that is online and not draining."}
+        configurations: {type: array, items: {type: string}, description: "The names of those configurations, as far as the caller may read them."}
+        stale: {type: boolean, description: "The responding node has no leader or has not caught up with the other members, so it may not know all images and configurations."}
         items:
           type: array
           maxItems: 1000

@@ -17,6 +17,7 @@
 #define BLOCKED_POLLS 5
 /* The longest wait for the replicas of configurations. */
 #define CONFIG_POLLS 120
+#define UNCOPIED_CONFIGS "No other member has copied these configurations:"
 
 static enum err call_drain(struct cli *c, const char *method, const char *id,
                            json_t **out, struct errmsg *em)
@@ -54,6 +55,16 @@ static void print_omitted(FILE *f, uint64_t all, size_t listed)
 {
     if (all > listed)
         fprintf(f, "  and %" PRIu64 " more\n", all - listed);
+}
+
+/* This line is not a note: --quiet and --json must not hide it. */
+static void warn_if_stale(const json_t *drain)
+{
+    if (json_is_true(json_object_get(drain, "stale")))
+        fputs("Warning: this node has no leader or has not caught up with the "
+              "other members, so it may not know all images and "
+              "configurations.\n",
+              stderr);
 }
 
 /* ---- configurations -----------------------------------------------------*/
@@ -116,19 +127,12 @@ static bool has_last_configs(struct cli *c, const char *id, const char *heading)
     return count > 0;
 }
 
-/* Fails, and names the configurations, if any depends on the member. */
-static enum err report_configs(struct cli *c, const char *name, const char *id,
-                               struct errmsg *em)
+static enum err fail_for_configs(const char *name, struct errmsg *em)
 {
-    size_t count;
-    enum err e = check_configs(
-        c, id, "No other member has copied these configurations:", &count, em);
-
-    if (e != ERR_OK || count == 0)
-        return e;
     err_set(em,
             "The drain of %.64s has not finished.\nIt resumes by itself when "
-            "you start or add a node, or free space.",
+            "you start or add a node, or free space. A majority of the voters "
+            "must be online.",
             name);
     return ERR_CONFLICT;
 }
@@ -150,7 +154,10 @@ static enum err wait_for_configs(struct cli *c, const char *name,
                      name);
         nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
     }
-    return interrupt_seen() ? ERR_CANCELLED : report_configs(c, name, id, em);
+    if (interrupt_seen())
+        return ERR_CANCELLED;
+    e = check_configs(c, id, UNCOPIED_CONFIGS, &count, em);
+    return e != ERR_OK || count == 0 ? e : fail_for_configs(name, em);
 }
 
 /* ---- before a removal ---------------------------------------------------*/
@@ -232,6 +239,7 @@ static const char *warn_about_loss(struct cli *c, const char *id,
     loses_images = api_u64(drain, "at_risk", 0) > 0;
     if (loses_images)
         print_loss(drain, name);
+    warn_if_stale(drain);
     json_decref(drain);
     snprintf(heading, sizeof heading,
              "Warning: without %s, no online member has these configurations:",
@@ -351,6 +359,23 @@ static void print_remaining(FILE *f, const json_t *drain)
     print_omitted(f, api_u64(drain, "remaining", 0), json_array_size(items));
 }
 
+/* The list omits the names that the caller may not read. */
+static void print_configs(FILE *f, const json_t *drain)
+{
+    const json_t *names = json_object_get(drain, "configurations"), *name;
+    uint64_t count = api_u64(drain, "configurations_at_risk", 0);
+    size_t i;
+
+    if (count > 0)
+        term_line(f, UNCOPIED_CONFIGS);
+    json_array_foreach(names, i, name)
+    {
+        fputs("  ", f);
+        term_line(f, json_is_string(name) ? json_string_value(name) : "");
+    }
+    print_omitted(f, count, json_array_size(names));
+}
+
 static void describe_remaining(const json_t *drain, char *out, size_t size)
 {
     uint64_t remaining = api_u64(drain, "remaining", 0);
@@ -370,6 +395,7 @@ static enum err show_status(struct cli *c, const char *name,
 {
     char remaining[128];
 
+    warn_if_stale(drain);
     if (c->json)
         return cli_print_json(drain);
     describe_remaining(drain, remaining, sizeof remaining);
@@ -381,6 +407,7 @@ static enum err show_status(struct cli *c, const char *name,
     else
         printf(" is draining, with %s left to copy.\n", remaining);
     print_remaining(stdout, drain);
+    print_configs(stdout, drain);
     return ERR_OK;
 }
 
@@ -425,6 +452,7 @@ static enum err report_end(struct cli *c, const char *name, const json_t *drain,
 {
     enum err e = c->json ? cli_print_json(drain) : ERR_OK;
 
+    warn_if_stale(drain);
     if (has_state(drain, "done")) {
         cli_note(c,
                  "%s is drained, and can be removed without losing an image.",
@@ -435,6 +463,9 @@ static enum err report_end(struct cli *c, const char *name, const json_t *drain,
         err_set(em, "The drain of %.64s was undone.", name);
         return ERR_CANCELLED;
     }
+    print_configs(stderr, drain);
+    if (has_only_configs_left(drain))
+        return fail_for_configs(name, em);
     fputs("These images cannot be copied:\n", stderr);
     print_remaining(stderr, drain);
     err_set(em,
@@ -461,11 +492,7 @@ static enum err drain_member(struct cli *c, const struct opts *o,
                (opts_has(o, "status") || opts_has(o, "no-wait"))) {
         e = show_status(c, name, drain);
     } else if (e == ERR_OK) {
-        /* The loop repeats if the configurations were copied just after the last poll. */
-        do
-            e = wait_for_drain(c, name, id, &drain, em);
-        while (e == ERR_OK && has_only_configs_left(drain) &&
-               (e = report_configs(c, name, id, em)) == ERR_OK);
+        e = wait_for_drain(c, name, id, &drain, em);
         if (e == ERR_OK && has_state(drain, "done"))
             e = wait_for_configs(c, name, id, em);
         if (e == ERR_OK)

@@ -281,6 +281,9 @@ void doc_sync(struct doc *doc, const struct node_addr *peer, doc_sync_fn *done,
  * known to have the document? */
 bool doc_has_peer(const struct doc *doc, const struct node_id *peer);
 
+/* Has a sync of the document succeeded since this node started? */
+bool doc_has_synced(const struct doc *doc);
+
 /* Totals of the syncs with one peer since the start. */
 struct doc_sync_peer {
     struct node_id id;

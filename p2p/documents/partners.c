@@ -701,6 +701,17 @@ bool doc_has_peer(const struct doc *doc, const struct node_id *peer)
     return map_get(&doc->partners.by_id, peer) != NULL;
 }
 
+bool doc_has_synced(const struct doc *doc)
+{
+    const struct partner *p;
+
+    for (size_t it = 0;
+         (p = map_next(&doc->partners.by_id, &it, NULL)) != NULL;)
+        if (p->stats.last_ok_ms > 0)
+            return true;
+    return false;
+}
+
 size_t doc_sync_peers(const struct doc *doc, struct doc_sync_peer *out,
                       size_t max)
 {

@@ -547,6 +547,7 @@ static struct doc *find_document(struct catalogue *c)
     if (!c->has_doc || !node_id_equal(&info.id, &c->doc) ||
         !hash_equal(&cluster, &c->cluster)) {
         c->has_doc = true;
+        c->opened_ms = loop_now_ms(c->cfg.loop);
         c->cluster = cluster;
         c->doc = info.id;
         c->is_due = true;
@@ -677,7 +678,7 @@ void catalogue_sync(struct catalogue *c, catalogue_done_fn *done, void *arg)
         done(ERR_NOT_FOUND, arg);
         return;
     }
-    if (c->known == c->changes) {
+    if (catalogue_is_read(c)) {
         done(ERR_OK, arg);
         return;
     }
@@ -690,6 +691,27 @@ void catalogue_sync(struct catalogue *c, catalogue_done_fn *done, void *arg)
         (struct catalogue_wait){.number = c->changes, .done = done, .arg = arg};
     list_push_back(&c->waits, &w->list);
     schedule_read(c);
+}
+
+bool catalogue_is_read(const struct catalogue *c)
+{
+    return c->known == c->changes;
+}
+
+bool catalogue_has_caught_up(const struct catalogue *c)
+{
+    const struct doc *doc = docs_shared(c->cfg.docs, c->cfg.document);
+
+    for (size_t i = 0; i < c->missing.len; i++)
+        if (c->missing.at[i]->kind == ENTRY_IMAGE ||
+            c->missing.at[i]->kind == ENTRY_COPY)
+            return false;
+    return doc != NULL && doc_has_synced(doc) && !doc_is_stale(doc);
+}
+
+uint64_t catalogue_age_ms(const struct catalogue *c)
+{
+    return loop_now_ms(c->cfg.loop) - c->opened_ms;
 }
 
 /* ---- looking up ------------------------------------------------------------*/

@@ -154,6 +154,14 @@ typedef void catalogue_done_fn(enum err e, void *arg);
 /* Wait until every entry that this node has received is in memory. `done` may run inside the
  * call. The result is ERR_NOT_FOUND if this node does not have the document. */
 void catalogue_sync(struct catalogue *c, catalogue_done_fn *done, void *arg);
+/* Is every entry that this node has received in memory? */
+bool catalogue_is_read(const struct catalogue *c);
+
+/* Has this node synced the document with another node, and received the values of all versions and
+ * replicas? Until then, it can lack the versions that were added while it was offline. */
+bool catalogue_has_caught_up(const struct catalogue *c);
+/* The time since the node started or changed its cluster. */
+uint64_t catalogue_age_ms(const struct catalogue *c);
 
 /* ---- reading ------------------------------------------------------------*/
 

@@ -123,6 +123,7 @@ struct catalogue {
     struct docs_listener listener;
     struct node_id doc; /* the document that the records are from */
     bool has_doc;
+    uint64_t opened_ms;    /* loop time at which `doc` was set */
     struct hash cluster;   /* for which the records were verified */
     bool is_guarded;       /* see catalogue.h; set by each full read */
     struct node_id author; /* the author of this node's entries */

@@ -418,9 +418,12 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
     return out;
 }
 
-static bool is_only_holder(struct node *n, const struct configuration *c,
+/* Members that are drained together must not rely on each other. */
+static bool is_only_holder(const struct config_replicas *k,
+                           const struct configuration *c,
                            const struct node_id *id)
 {
+    struct node *n = k->cfg.node;
     bool holds = false;
 
     for (size_t i = 0; c->record.len > 0 && i < c->holders_len; i++) {
@@ -431,29 +434,30 @@ static bool is_only_holder(struct node *n, const struct configuration *c,
             continue;
         if (node_id_equal(&h->node, id))
             holds = true;
-        else if (config_node_is_online(n, &h->node))
+        else if (config_node_is_online(n, &h->node) &&
+                 !survey_is_draining(k->cfg.survey, &h->node))
             return false;
     }
     return holds;
 }
 
-struct config_drain config_replicas_drain(const struct config_replicas *k,
-                                          const struct node_id *id)
+void config_replicas_drain(const struct config_replicas *k,
+                           const struct node_id *id, config_drain_fn *fn,
+                           void *arg)
 {
-    struct config_drain out = {0};
     const struct configuration *c;
 
     for (size_t it = 0; (c = configs_next(k->cfg.configs, &it)) != NULL;) {
         struct chosen chosen;
 
-        if (!is_only_holder(k->cfg.node, c, id))
+        if (!is_only_holder(k, c, id))
             continue;
         chosen = choose(k, c);
-        out.at_risk++;
-        out.copying += config_node_is_online(k->cfg.node, id) &&
-                       (chosen.has_self || chosen.others_len > 0);
+        fn(c->name,
+           config_node_is_online(k->cfg.node, id) &&
+               (chosen.has_self || chosen.others_len > 0),
+           arg);
     }
-    return out;
 }
 
 /* ---- the holding ----------------------------------------------------------*/

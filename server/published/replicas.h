@@ -72,16 +72,13 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
                                                   const struct configuration *c,
                                                   const struct hash *hash);
 
-/* The configurations whose current revision a member has, and no other online member. */
-struct config_drain {
-    size_t at_risk;
-    size_t copying; /* those of them that another member can fetch */
-};
-
-/* Like config_replicas_count(), this needs config_replicas_survey(). `copying` is meaningful only
- * while the member is draining. */
-struct config_drain config_replicas_drain(const struct config_replicas *k,
-                                          const struct node_id *id);
+/* Call `fn` for each configuration whose current revision the member has, and no other member that
+ * is online and not draining. `is_copying` means that another member can fetch the revision, and is
+ * meaningful only while the member is draining. This needs config_replicas_survey(). */
+typedef void config_drain_fn(const char *name, bool is_copying, void *arg);
+void config_replicas_drain(const struct config_replicas *k,
+                           const struct node_id *id, config_drain_fn *fn,
+                           void *arg);
 
 /* [any] Is this the tag of a replica? Only this module may set or delete such a tag.
  * If the result is true, `name` is that of the configuration. */

@@ -4,9 +4,12 @@
 #include <string.h>
 
 #include "base/feature_level.h"
+#include "base/minmax.h"
 #include "images/copies.h"
 #include "images/drain.h"
 #include "server/api/auth/login.h"
+#include "server/api/configs/configs.h"
+#include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -15,8 +18,19 @@
 #include "server/published/replicas.h"
 
 #define ITEMS_MAX 1000
-/* A node that has just started finds the leader within this time, even during an election. */
-#define LEADER_WAIT_MS 5000
+/* For this time after a start or a join, a request may wait for the leader and the catalogue. */
+#define CATCH_UP_MS 10000
+
+struct progress {
+    bool is_complete; /* false: memory ran out */
+    bool is_draining;
+    size_t images, remaining, at_risk;
+    size_t copying; /* images and configurations */
+    uint64_t bytes_remaining;
+    /* The images without an online replica elsewhere, and the other remaining images. */
+    json_t *first, *rest;
+    json_t *configs; /* the names of the configurations at risk */
+};
 
 /* In the job, the parameters are above the dashed line and the results below it. */
 
@@ -29,16 +43,13 @@ struct drain_job {
               1]; /* for the audit log, which outlasts the member */
     bool is_refused;
     enum problem refusal;
-    bool is_draining;
-    size_t images, remaining, copying, at_risk;
-    uint64_t bytes_remaining;
-    struct config_drain configs;
-    struct kv_walk walk; /* of the keys of configurations */
-    /* The images without an online replica elsewhere, and the other remaining images. */
-    json_t *first, *rest;
+    struct progress progress;
+    bool is_stale; /* this node may lack images or revisions */
+    struct kv_walk walk;
+    struct long_poll poll;
 };
 
-/* ---- on the loop --------------------------------------------------------*/
+/* ---- the progress -------------------------------------------------------*/
 
 static json_t *json_reason(const struct drain_item *item)
 {
@@ -87,36 +98,101 @@ static json_t *json_item(const struct drain_item *item)
 
 static void add_item(const struct drain_item *item, void *arg)
 {
-    struct drain_job *d = arg;
-    json_t **list = item->online_elsewhere == 0 ? &d->first : &d->rest;
+    struct progress *p = arg;
+    json_t **list = item->online_elsewhere == 0 ? &p->first : &p->rest;
 
-    d->images++;
+    p->images++;
     if (item->state == DRAIN_SAFE)
         return;
-    d->remaining++;
-    d->copying += item->state == DRAIN_COPYING;
-    d->at_risk += item->online_elsewhere == 0;
-    if (__builtin_add_overflow(d->bytes_remaining, item->image->allocated,
-                               &d->bytes_remaining))
-        d->bytes_remaining = UINT64_MAX;
+    p->remaining++;
+    p->copying += item->state == DRAIN_COPYING;
+    p->at_risk += item->online_elsewhere == 0;
+    if (__builtin_add_overflow(p->bytes_remaining, item->image->allocated,
+                               &p->bytes_remaining))
+        p->bytes_remaining = UINT64_MAX;
     if (json_array_size(*list) < ITEMS_MAX)
         *list = json_push(*list, json_item(item));
 }
 
-static const char *state_of(const struct drain_job *d)
+static void add_config(const char *name, bool is_copying, void *arg)
 {
-    if (!d->is_draining)
-        return "none";
-    if (d->remaining + d->configs.at_risk == 0)
-        return "done";
-    return d->copying + d->configs.copying > 0 ? "copying" : "blocked";
+    struct progress *p = arg;
+
+    p->copying += is_copying;
+    p->configs = json_push(p->configs, json_string(name));
 }
 
-static void read_configs(struct drain_job *d)
+static void clear_progress(struct progress *p)
 {
-    config_replicas_survey(d->job.daemon->config_replicas);
-    d->configs =
-        config_replicas_drain(d->job.daemon->config_replicas, &d->node);
+    json_decref(p->first);
+    json_decref(p->rest);
+    json_decref(p->configs);
+    *p = (struct progress){0};
+}
+
+static void read_progress(struct drain_job *d)
+{
+    struct daemon *daemon = d->job.daemon;
+    struct survey *s = copies_survey(daemon->copies);
+    struct progress *p = &d->progress;
+
+    clear_progress(p);
+    p->is_draining = survey_is_draining(s, &d->node);
+    p->first = json_array();
+    p->rest = json_array();
+    p->configs = json_array();
+    config_replicas_survey(daemon->config_replicas);
+    config_replicas_drain(daemon->config_replicas, &d->node, add_config, p);
+    drain_list(s, &d->node, add_item, p);
+    p->is_complete =
+        p->configs != NULL && json_array_extend(p->first, p->rest) == 0;
+    while (json_array_size(p->first) > ITEMS_MAX)
+        json_array_remove(p->first, json_array_size(p->first) - 1);
+}
+
+static const char *state_of(const struct progress *p)
+{
+    if (!p->is_draining)
+        return "none";
+    if (p->remaining + json_array_size(p->configs) == 0)
+        return "done";
+    return p->copying > 0 ? "copying" : "blocked";
+}
+
+/* ---- confirming that nothing is lost ------------------------------------*/
+
+static bool has_caught_up(const struct drain_job *d)
+{
+    struct survey *s = copies_survey(d->job.daemon->copies);
+
+    survey_nodes(s);
+    return s->roster.len + s->unreported <= 1 ||
+           catalogue_has_caught_up(s->catalogue);
+}
+
+static uint64_t catch_up_left_ms(const struct drain_job *d)
+{
+    uint64_t age_ms = catalogue_age_ms(d->job.daemon->images);
+
+    return age_ms < CATCH_UP_MS ? CATCH_UP_MS - age_ms : 0;
+}
+
+static bool is_catalogue_ready(struct long_poll *p)
+{
+    const struct drain_job *d = LIST_ENTRY(p, struct drain_job, poll);
+
+    return !job_is_open(&d->job) ||
+           (catalogue_is_read(d->job.daemon->images) && has_caught_up(d));
+}
+
+static void read_again(struct long_poll *p)
+{
+    struct drain_job *d = LIST_ENTRY(p, struct drain_job, poll);
+
+    if (!job_is_open(&d->job))
+        return;
+    d->is_stale |= !has_caught_up(d);
+    read_progress(d);
 }
 
 static bool copy_key(struct kv_walk *w, const struct kv_entry *entry)
@@ -128,51 +204,71 @@ static bool copy_key(struct kv_walk *w, const struct kv_entry *entry)
     return true;
 }
 
-/* Without a leader, this node's own keys decide, so that a dead voter can be drained. */
+/* A missing leader is no error, so that a dead voter can be drained. */
 static void on_keys_copied(struct kv_walk *w, enum err e)
 {
     struct drain_job *d = LIST_ENTRY(w, struct drain_job, walk);
-    bool is_open = e != ERR_CLOSED && job_is_open(&d->job);
 
-    if (is_open)
-        read_configs(d);
-    job_finish(&d->job, is_open ? ERR_OK : ERR_CLOSED);
+    if (e == ERR_CLOSED || !job_is_open(&d->job)) {
+        job_finish(&d->job, ERR_CLOSED);
+        return;
+    }
+    d->is_stale =
+        e != ERR_UNSUPPORTED && (e != ERR_OK || w->source == KV_WALK_LOCAL);
+    d->poll = (struct long_poll){.wait_ms = catch_up_left_ms(d),
+                                 .source = LONG_POLL_IMAGES,
+                                 .is_ready = is_catalogue_ready,
+                                 .detach = read_again};
+    if (long_poll_start(&d->poll, &d->job) && is_catalogue_ready(&d->poll))
+        long_poll_end(&d->poll, ERR_OK);
 }
 
-/* A node that has just joined or started lacks the latest keys, and "done" invites a removal. */
-static void confirm_with_leader(struct drain_job *d)
+/* Read the configurations from the leader, wait for the catalogue, and read the progress again. */
+static void confirm(struct drain_job *d)
 {
-    d->walk = (struct kv_walk){.prefix = CONFIG_KEY_PREFIX,
-                               .source = KV_WALK_LEADER,
-                               .timeout_ms = LEADER_WAIT_MS,
-                               .visit = copy_key,
-                               .done = on_keys_copied};
+    uint64_t left_ms = catch_up_left_ms(d);
+
+    job_clear_timeout(&d->job);
+    d->walk = (struct kv_walk){
+        .prefix = CONFIG_KEY_PREFIX,
+        .source =
+            left_ms > KV_STALE_AFTER_MS ? KV_WALK_LEADER : KV_WALK_FRESHEST,
+        .timeout_ms = max_u64(left_ms, KV_STALE_AFTER_MS),
+        .visit = copy_key,
+        .done = on_keys_copied};
     kv_walk_start(&d->walk, node_kv_consensus(d->job.daemon->kv));
 }
+
+/* A result without a loss invites a removal. The dashboard polls members that are not draining, so
+ * only a node that may still be catching up confirms their result. */
+static bool needs_confirmation(const struct drain_job *d)
+{
+    const struct progress *p = &d->progress;
+
+    if (p->is_draining)
+        return strcmp(state_of(p), "done") == 0;
+    return p->at_risk + json_array_size(p->configs) == 0 && !d->is_change &&
+           catch_up_left_ms(d) > 0;
+}
+
+/* ---- the request, on the loop -------------------------------------------*/
 
 static void read_drain(enum err e, void *arg)
 {
     struct drain_job *d = arg;
 
-    if (e == ERR_OK && !job_is_open(&d->job))
-        e = ERR_CLOSED;
-    if (e == ERR_OK) {
-        struct survey *s = copies_survey(d->job.daemon->copies);
-
-        d->is_draining = survey_is_draining(s, &d->node);
-        read_configs(d);
-        d->first = json_array();
-        d->rest = json_array();
-        drain_list(s, &d->node, add_item, d);
-        if (json_array_extend(d->first, d->rest) != 0)
-            e = ERR_NOMEM;
-        while (json_array_size(d->first) > ITEMS_MAX)
-            json_array_remove(d->first, json_array_size(d->first) - 1);
+    if (e != ERR_OK || !job_is_open(&d->job)) {
+        job_finish(&d->job, e != ERR_OK ? e : ERR_CLOSED);
+        return;
     }
-    if (e == ERR_OK && strcmp(state_of(d), "done") == 0)
-        confirm_with_leader(d);
-    else
-        job_finish(&d->job, e);
+    read_progress(d);
+    if (needs_confirmation(d)) {
+        confirm(d);
+        return;
+    }
+    d->is_stale = config_copy_fault(d->job.daemon) == ERR_UNREACHABLE ||
+                  !has_caught_up(d);
+    job_finish(&d->job, ERR_OK);
 }
 
 /* Without a member list, the nodes of the catalogue count as members too, because a node that is
@@ -252,11 +348,35 @@ static void release_drain(void *arg)
 {
     struct drain_job *d = arg;
 
-    json_decref(d->first);
-    json_decref(d->rest);
+    clear_progress(&d->progress);
 }
 
 /* ---- http ---------------------------------------------------------------*/
+
+static json_t *json_drain(const struct call *c, const struct drain_job *d)
+{
+    const struct progress *p = &d->progress;
+    json_t *names, *name;
+    size_t i;
+
+    if (!p->is_complete)
+        return NULL;
+    names = json_array();
+    json_array_foreach(p->configs, i, name)
+    {
+        if (caller_may_name(&c->caller, SCOPE_CONFIGS_READ,
+                            json_string_value(name)))
+            names = json_push(names, json_incref(name));
+    }
+    return json_pack("{s:o, s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:O}",
+                     "node", json_node_id(&d->node), "state", state_of(p),
+                     "stale", d->is_stale, "images", json_u64(p->images),
+                     "remaining", json_u64(p->remaining), "remaining_bytes",
+                     json_u64(p->bytes_remaining), "at_risk",
+                     json_u64(p->at_risk), "configurations_at_risk",
+                     json_u64(json_array_size(p->configs)), "configurations",
+                     names, "items", p->first);
+}
 
 static void reply_drain(struct call *c)
 {
@@ -273,15 +393,8 @@ static void reply_drain(struct call *c)
     } else if (d->is_change && !d->is_start) {
         reply_no_content(c);
     } else {
-        reply_json(c, 200,
-                   json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:O}", "node",
-                             json_node_id(&d->node), "state", state_of(d),
-                             "images", json_u64(d->images), "remaining",
-                             json_u64(d->remaining), "remaining_bytes",
-                             json_u64(d->bytes_remaining), "at_risk",
-                             json_u64(d->at_risk), "configurations_at_risk",
-                             json_u64(d->configs.at_risk), "items", d->first));
-        reply_etag(c, drain_etag(d->is_draining), ETAG_PARTIAL);
+        reply_json(c, 200, json_drain(c, d));
+        reply_etag(c, drain_etag(d->progress.is_draining), ETAG_PARTIAL);
         reply_header(c, "Cache-Control", "no-store");
     }
 }

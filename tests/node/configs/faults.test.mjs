@@ -137,11 +137,30 @@ describe('members of which one votes', () => {
     assert.equal(atRisk, 1);
   });
 
-  test('a drain finishes while no leader exists', async (t) => {
+  test('a drain finishes with a warning while no leader exists', async (t) => {
     const [voter, b] = await startMembers(t, 2);
     await until('the cluster can drain', async () => (await b.api('GET', '/cluster')).feature_level.current >= 3);
     await voter.stop();
-    assert.equal((await b.api('PUT', `/cluster/members/${voter.id}/drain`)).state, 'done');
+    const { out, err } = await b.succeed(['--json', 'cluster', 'drain', voter.id]);
+    const { state, stale } = JSON.parse(out);
+    assert.deepEqual([state, stale], ['done', true]);
+    assert.match(err, /^Warning: this node has no leader/);
+  });
+
+  test('members that are drained together do not rely on each other', async (t) => {
+    const nodes = await startMembers(t, 2);
+    const [voter, b] = nodes;
+    await until('the cluster can drain', async () => (await voter.api('GET', '/cluster')).feature_level.current >= 3);
+    await put(voter, 'both', { a: 'both' });
+    await untilReplicas(voter, 'both', 2);
+    const first = await voter.api('PUT', `/cluster/members/${b.id}/drain`);
+    assert.deepEqual([first.state, first.stale], ['done', false]);
+    await voter.api('PUT', `/cluster/members/${voter.id}/drain`);
+    await until('a drain is blocked', async () => {
+      const drains = await Promise.all(nodes.map(({ id }) => voter.api('GET', `/cluster/members/${id}/drain`)));
+      assert.ok(drains.some(({ state }) => state !== 'done'));
+      return drains.some(({ state, configurations }) => state === 'blocked' && configurations.includes('both'));
+    });
   });
 
   test('a drain is blocked while no other member can take a configuration', async (t) => {
@@ -154,7 +173,7 @@ describe('members of which one votes', () => {
     await voter.fails(['cluster', 'drain', voter.id], code.failed, /configurations:\n {2}only\n/);
     assert.equal((await voter.api('GET', `/cluster/members/${voter.id}/drain`)).state, 'blocked');
     assert.match((await voter.succeed(['cluster', 'drain', '--status', voter.id])).out,
-      /is draining, with .* 1 configuration left to copy/);
+      /is draining, with .* 1 configuration left to copy\.\n.*configurations:\n {2}only\n/);
     await b.restart({ samePort: true });
     await until('the drain is done', async () =>
       (await voter.api('GET', `/cluster/members/${voter.id}/drain`)).state === 'done');

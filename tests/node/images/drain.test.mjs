@@ -94,6 +94,20 @@ describe('members that leave', { concurrency: 4 }, () => {
     await until('the drain lacks a source', isBlockedBy('no_source'));
   });
 
+  test('a member that was offline learns of new images before it reports a drain as done', async (t) => {
+    const nodes = await startNamed(t, 'abc');
+    const [a, b, c] = nodes;
+    await formAtLevel3(nodes);
+    await untilAllKnown(nodes);
+    await b.stop();
+    await c.addImage('new:1');
+    await untilHolds(a, c, 1);
+    await c.stop();
+    await b.restart({ samePort: true });
+    const drain = await b.api('PUT', `/cluster/members/${c.id}/drain`);
+    assert.deepEqual([drain.remaining, drain.at_risk], [1, 1]);
+  });
+
   test('leave and remove name the images that the cluster loses', async (t) => {
     const nodes = await startNamed(t, 'abc');
     const [a, b, c] = nodes;

@@ -35,6 +35,10 @@ const Remaining = ({ drain }) => html`
   <${ImageList} items=${drain.items} all=${drain.remaining} remark=${
     (/** @type {Rest.Drain['items'][0]} */ it) => it.state !== 'copying' && it.reason} />`;
 
+/** @type {(drain: Rest.Drain) => unknown} */
+const staleWarning = ({ stale }) => stale && html`<p class="problem">This node has no leader or has not caught up with
+  the other members, so it may not know all images and configurations.</p>`;
+
 // ---- drain ------------------------------------------------------------------
 
 /** @param {{ row: NodeRow }} props */
@@ -46,6 +50,7 @@ export function DrainProgress({ row: { name, drain } }) {
       <p role="status">${state === 'done' ? `${name} is drained, and can be removed without losing an image.`
         : state === 'blocked' ? `The drain cannot finish, with ${leftToCopy(drain)} left to copy. It resumes when you start or add a node, free space, or lower the number of replicas.`
           : `Draining: ${leftToCopy(drain)} left to copy.`}</p>
+      ${staleWarning(drain)}
       <${Bar} label="Images that other nodes have"
         percent=${state === 'done' ? 100 : percent(Math.max(0, images - remaining), images || 1)} />
       ${remaining > 0 && html`<${Remaining} drain=${drain} />`}
@@ -86,7 +91,7 @@ async function lostImages({ id, name }) {
   const drain = await call('GET', routes.memberDrain(id)).catch(() => null);
   if (!drain) return html`<p class="problem">The check whether the cluster loses images has failed.</p>`;
   if (!drain.at_risk) return html`<p>No image is lost.${drain.remaining > 0 &&
-    ` ${count(drain.remaining, 'image')} will have too few replicas until other nodes have copied them.`}</p>`;
+    ` ${count(drain.remaining, 'image')} will have too few replicas until other nodes have copied them.`}</p>${staleWarning(drain)}`;
   return html`
     <div class="problem">
       <p>Without ${name}, the cluster has no replica of these images:</p>
