@@ -1849,23 +1849,27 @@ void consensus_hint_voters(struct consensus *c, const struct node_id *ids,
     reconcile(c);
 }
 
-/* Would the online voters still be a majority without this member? */
+/* Can the member disappear without a handover? The other voters must be able to elect a leader while
+ * the member is still listed. While a former member is listed, the voters are being changed, and this
+ * node's list may be out of date. */
 static bool can_spare(const struct consensus *c, const struct node_id *id)
 {
-    size_t others = 0, online = 0;
+    size_t voters = 0, online = 0;
 
     for (size_t i = 0; i < c->state.servers_len; i++) {
         const struct consensus_server *s = &c->servers[i];
         const struct member_status *m = map_get(&c->statuses, &s->node);
 
-        if (s->role != CONSENSUS_VOTER || node_id_equal(&s->node, id))
+        if (s->role != CONSENSUS_VOTER)
             continue;
-        others++;
-        online += m != NULL && !status_is_consumer(m) &&
+        if (m == NULL)
+            return false;
+        voters++;
+        online += !node_id_equal(&s->node, id) && !status_is_consumer(m) &&
                   status_absent_ms(c, m) == 0 &&
                   consensus_is_responsive(c, &s->node);
     }
-    return 2 * online > others;
+    return 2 * online > voters;
 }
 
 void consensus_leave(struct consensus *c, const struct node_id *id,

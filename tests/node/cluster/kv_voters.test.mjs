@@ -165,6 +165,22 @@ describe('health predicts the outcome of a write', { concurrency: true }, () => 
   });
 });
 
+// Removals in quick succession pass through this state. The offline member makes it last.
+test('the keys stay writable when the leader of two voters is removed', async (t) => {
+  const nodes = await startCluster(t, 4);
+  await until('three members vote', async () => (await votersAndOthers(nodes))[0].length === 3);
+  const [[first, ...two], [standby]] = await votersAndOthers(nodes);
+  await put(first, 'k', 'old');
+  await untilLocal(standby, 'k');
+  await standby.stop();
+  await two[0].api('DELETE', `/cluster/members/${first.id}`);
+  for (const node of two) await untilVoters(node, two);
+  const leader = await leaderOf(two);
+  const last = two.find((node) => node !== leader);
+  await last.api('DELETE', `/cluster/members/${leader.id}`);
+  await until('a write succeeds', async () => (await put(last, 'k', 'new')).status === 200);
+});
+
 describe('the Raft data of a former cluster', { concurrency: true }, () => {
   const formerOf = (node) =>
     readdirSync(join(node.dir, 'raft')).filter((name) => name.startsWith('former.')).sort();
