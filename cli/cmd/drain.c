@@ -57,10 +57,15 @@ static void print_omitted(FILE *f, uint64_t all, size_t listed)
         fprintf(f, "  and %" PRIu64 " more\n", all - listed);
 }
 
+static bool is_stale(const json_t *drain)
+{
+    return json_is_true(json_object_get(drain, "stale"));
+}
+
 /* This line is not a note: --quiet and --json must not hide it. */
 static void warn_if_stale(const json_t *drain)
 {
-    if (json_is_true(json_object_get(drain, "stale")))
+    if (is_stale(drain))
         fputs("Warning: this node has no leader or has not caught up with the "
               "other members, so it may not know all images and "
               "configurations.\n",
@@ -232,7 +237,8 @@ static const char *warn_about_loss(struct cli *c, const char *id,
 {
     json_t *drain = NULL;
     char heading[160];
-    bool loses_images, loses_configs;
+    const char *question;
+    bool loses_images;
 
     if (call_drain(c, "GET", id, &drain, NULL) != ERR_OK)
         warn_unchecked(c);
@@ -240,14 +246,14 @@ static const char *warn_about_loss(struct cli *c, const char *id,
     if (loses_images)
         print_loss(drain, name);
     warn_if_stale(drain);
+    question = is_stale(drain) ? "Continue anyway?" : NULL;
     json_decref(drain);
     snprintf(heading, sizeof heading,
              "Warning: without %s, no online member has these configurations:",
              name);
-    loses_configs = has_last_configs(c, id, heading);
-    if (loses_images)
-        return "Continue without these images?";
-    return loses_configs ? "Continue without these configurations?" : NULL;
+    if (has_last_configs(c, id, heading))
+        question = "Continue without these configurations?";
+    return loses_images ? "Continue without these images?" : question;
 }
 
 enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/feature_level.h"
-#include "base/minmax.h"
 #include "images/copies.h"
 #include "images/drain.h"
 #include "server/api/auth/login.h"
@@ -13,6 +12,7 @@
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/http/server.h"
 #include "server/kv/kv.h"
 #include "server/kv/walk.h"
 #include "server/published/replicas.h"
@@ -21,7 +21,7 @@
 /* For this time after a start or a join, a request may wait for the leader and the catalogue. */
 #define CATCH_UP_MS 10000
 
-struct progress {
+struct drain_progress {
     bool is_complete; /* false: memory ran out */
     bool is_draining;
     size_t images, remaining, at_risk;
@@ -43,9 +43,10 @@ struct drain_job {
               1]; /* for the audit log, which outlasts the member */
     bool is_refused;
     enum problem refusal;
-    struct progress progress;
+    struct drain_progress progress;
     bool is_stale; /* this node may lack images or revisions */
     struct kv_walk walk;
+    unsigned attempts; /* of the walk */
     struct long_poll poll;
 };
 
@@ -98,7 +99,7 @@ static json_t *json_item(const struct drain_item *item)
 
 static void add_item(const struct drain_item *item, void *arg)
 {
-    struct progress *p = arg;
+    struct drain_progress *p = arg;
     json_t **list = item->online_elsewhere == 0 ? &p->first : &p->rest;
 
     p->images++;
@@ -116,25 +117,25 @@ static void add_item(const struct drain_item *item, void *arg)
 
 static void add_config(const char *name, bool is_copying, void *arg)
 {
-    struct progress *p = arg;
+    struct drain_progress *p = arg;
 
     p->copying += is_copying;
     p->configs = json_push(p->configs, json_string(name));
 }
 
-static void clear_progress(struct progress *p)
+static void clear_progress(struct drain_progress *p)
 {
     json_decref(p->first);
     json_decref(p->rest);
     json_decref(p->configs);
-    *p = (struct progress){0};
+    *p = (struct drain_progress){0};
 }
 
 static void read_progress(struct drain_job *d)
 {
     struct daemon *daemon = d->job.daemon;
     struct survey *s = copies_survey(daemon->copies);
-    struct progress *p = &d->progress;
+    struct drain_progress *p = &d->progress;
 
     clear_progress(p);
     p->is_draining = survey_is_draining(s, &d->node);
@@ -150,7 +151,7 @@ static void read_progress(struct drain_job *d)
         json_array_remove(p->first, json_array_size(p->first) - 1);
 }
 
-static const char *state_of(const struct progress *p)
+static const char *state_of(const struct drain_progress *p)
 {
     if (!p->is_draining)
         return "none";
@@ -174,7 +175,9 @@ static uint64_t catch_up_left_ms(const struct drain_job *d)
 {
     uint64_t age_ms = catalogue_age_ms(d->job.daemon->images);
 
-    return age_ms < CATCH_UP_MS ? CATCH_UP_MS - age_ms : 0;
+    return age_ms < CATCH_UP_MS && !api_is_stopping(d->job.daemon->api)
+               ? CATCH_UP_MS - age_ms
+               : 0;
 }
 
 static bool is_catalogue_ready(struct long_poll *p)
@@ -204,6 +207,8 @@ static bool copy_key(struct kv_walk *w, const struct kv_entry *entry)
     return true;
 }
 
+static void confirm(struct drain_job *d);
+
 /* A missing leader is no error, so that a dead voter can be drained. */
 static void on_keys_copied(struct kv_walk *w, enum err e)
 {
@@ -211,6 +216,12 @@ static void on_keys_copied(struct kv_walk *w, enum err e)
 
     if (e == ERR_CLOSED || !job_is_open(&d->job)) {
         job_finish(&d->job, ERR_CLOSED);
+        return;
+    }
+    /* Each attempt is short, so that it does not delay a shutdown. */
+    if ((e == ERR_UNREACHABLE || e == ERR_TIMEOUT) && catch_up_left_ms(d) > 0 &&
+        ++d->attempts < CATCH_UP_MS / KV_STALE_AFTER_MS) {
+        confirm(d);
         return;
     }
     d->is_stale =
@@ -226,14 +237,11 @@ static void on_keys_copied(struct kv_walk *w, enum err e)
 /* Read the configurations from the leader, wait for the catalogue, and read the progress again. */
 static void confirm(struct drain_job *d)
 {
-    uint64_t left_ms = catch_up_left_ms(d);
-
     job_clear_timeout(&d->job);
     d->walk = (struct kv_walk){
         .prefix = CONFIG_KEY_PREFIX,
-        .source =
-            left_ms > KV_STALE_AFTER_MS ? KV_WALK_LEADER : KV_WALK_FRESHEST,
-        .timeout_ms = max_u64(left_ms, KV_STALE_AFTER_MS),
+        .source = catch_up_left_ms(d) > 0 ? KV_WALK_LEADER : KV_WALK_FRESHEST,
+        .timeout_ms = KV_STALE_AFTER_MS,
         .visit = copy_key,
         .done = on_keys_copied};
     kv_walk_start(&d->walk, node_kv_consensus(d->job.daemon->kv));
@@ -243,7 +251,7 @@ static void confirm(struct drain_job *d)
  * only a node that may still be catching up confirms their result. */
 static bool needs_confirmation(const struct drain_job *d)
 {
-    const struct progress *p = &d->progress;
+    const struct drain_progress *p = &d->progress;
 
     if (p->is_draining)
         return strcmp(state_of(p), "done") == 0;
@@ -355,7 +363,7 @@ static void release_drain(void *arg)
 
 static json_t *json_drain(const struct call *c, const struct drain_job *d)
 {
-    const struct progress *p = &d->progress;
+    const struct drain_progress *p = &d->progress;
     json_t *names, *name;
     size_t i;
 

@@ -145,6 +145,9 @@ describe('members of which one votes', () => {
     const { state, stale } = JSON.parse(out);
     assert.deepEqual([state, stale], ['done', true]);
     assert.match(err, /^Warning: this node has no leader/);
+    const refused = await b.terminal(['cluster', 'remove', voter.id], { input: 'n\n' });
+    assert.match(refused.screen, /has no leader[^]*Continue anyway\?/);
+    assert.equal(refused.code, code.cancelled);
   });
 
   test('members that are drained together do not rely on each other', async (t) => {
