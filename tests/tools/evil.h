@@ -55,6 +55,7 @@ struct evil {
     struct addr at;
     enum evil_mode mode;
     uint64_t n;
+    uint16_t max_udp_payload; /* bytes; 0: the default of QUIC */
     uint8_t *data; /* of the blob; owned */
     uint64_t size;
     uint8_t *outboard;
@@ -339,6 +340,8 @@ static inline enum err evil_open(struct evil *e, struct loop *l, uint8_t seed,
     qc.listen_len = 1;
     qc.protocols = &protocol;
     qc.protocols_len = 1;
+    if (e->max_udp_payload != 0)
+        qc.max_udp_payload = e->max_udp_payload;
     err = quic_open(&qc, &e->quic, em);
     if (err == ERR_OK)
         (void)quic_bound(e->quic, &e->at, 1);

@@ -1,10 +1,11 @@
 /* A provider of blobs that misbehaves, for tests of real daemons.
  *
- *     evil_provider MODE [N] [--size=BYTES] [--file=PATH] [--listen=ADDR]
+ *     evil_provider MODE [N] [--size=BYTES] [--file=PATH] [--listen=ADDR] [--ethernet]
  *
  * Prints one JSON line with how to reach it and what it offers, then runs
  * until SIGTERM comes or the one who started it is gone. The blob is the file,
- * or BYTES bytes (default 1000003) of byte i = i mod 251. */
+ * or BYTES bytes (default 1000003) of byte i = i mod 251. With --ethernet, packets are as small as
+ * on Ethernet. */
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -21,6 +22,7 @@ struct options {
     uint64_t size;
     const char *file;
     const char *listen;
+    bool is_ethernet;
 };
 
 static volatile sig_atomic_t stopped;
@@ -40,7 +42,7 @@ static const char *const mode_names[] = {
 static int usage(void)
 {
     fputs("usage: evil_provider MODE [N] [--size=BYTES] [--file=PATH] "
-          "[--listen=ADDR]\n",
+          "[--listen=ADDR] [--ethernet]\n",
           stderr);
 #define EVIL_HELP(name, text, help) fprintf(stderr, "  %-13s %s\n", text, help);
     EVIL_MODES(EVIL_HELP)
@@ -70,6 +72,8 @@ static bool parse(int argc, char **argv, struct options *o)
             o->file = argv[i] + 7;
         else if (strncmp(argv[i], "--listen=", 9) == 0)
             o->listen = argv[i] + 9;
+        else if (strcmp(argv[i], "--ethernet") == 0)
+            o->is_ethernet = true;
         else if (sscanf(argv[i], "%" SCNu64, &o->n) != 1)
             return false;
     }
@@ -151,6 +155,7 @@ int main(int argc, char **argv)
     signal(SIGINT, on_signal);
     evil.mode = o.mode;
     evil.n = o.n;
+    evil.max_udp_payload = o.is_ethernet ? 1452 : 0;
     retires_first_id = o.mode == EVIL_RETIRE_ID;
     data = make_blob(&o, &size);
     if (data == NULL || evil_set_blob(&evil, data, size) != ERR_OK ||

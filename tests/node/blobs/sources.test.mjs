@@ -16,8 +16,6 @@ import { until } from '../lib/wait.mjs';
 
 const SIZE = 8_000_001;
 const BYTES = pattern(SIZE);
-const GROUP = 16384;
-const LARGEST_PACKET = 65000;
 const NOWHERE = 'ab'.repeat(32);
 // The content must be the pattern of the evil provider, which compression would speed up.
 const SLOW = ['--limits.upload=1MiB', '--transfers.compression=off'];
@@ -135,8 +133,9 @@ test('a lie costs a group, whatever is lied about', async (t) => {
   const good = await Firnd.start(t);
   const { hash } = await good.addBytes(BYTES);
   for (const lie of lies) {
+    // The rest of the packet with the lie is wasted too, and a loopback packet can exceed a group.
     const [liar, sink] = await Promise.all([
-      startEvil(t, lie, { size: SIZE }), Firnd.start(t)]);
+      startEvil(t, `${lie} --ethernet`, { size: SIZE }), Firnd.start(t)]);
     assert.equal(liar.hash, hash);
     const { state, sources: [named] } = await timed('failure with a malicious source, ms',
       () => outcome(sink, { hash, peers: [liar.peer] }));
@@ -144,9 +143,7 @@ test('a lie costs a group, whatever is lied about', async (t) => {
       ['failed', liar.id, 'failed'], lie);
     assert.match(named.error.code, /mismatch|too_large/, lie);
     const { wasted } = await received(sink);
-    // A lie at the beginning ends the request, and the rest of its packet is wasted too.
-    const limit = lie === 'wrong-byte 5000000' ? GROUP : GROUP + LARGEST_PACKET;
-    assert.ok(wasted <= limit, `${lie}: ${wasted}`);
+    assert.ok(wasted <= 16384, `${lie}: ${wasted}`);
     // Correct bytes are kept, and not requested again. A slow transfer would add the
     // malicious peer as a source.
     await liar.stop();
