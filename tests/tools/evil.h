@@ -56,7 +56,7 @@ struct evil {
     enum evil_mode mode;
     uint64_t n;
     uint16_t max_udp_payload; /* bytes; 0: the default of QUIC */
-    uint8_t *data; /* of the blob; owned */
+    uint8_t *data;            /* of the blob; owned */
     uint64_t size;
     uint8_t *outboard;
     struct hash hash;
