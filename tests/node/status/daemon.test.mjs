@@ -184,7 +184,7 @@ test('one of two addresses for HTTP taken: the other one serves',
     assert.deepEqual(info.http_listening, [node.http]);
     assert.equal(info.http_not_bound.length, 1);
     assert.ok(info.http_not_bound[0].includes(`${at}: the address is in use`));
-    assert.ok(node.log.includes(at), node.log);
+    await until('the log names the address', () => node.log.includes(at));
     const ready = await node.call('GET', '/readyz?verbose');
     assert.equal(ready.status, 200);
     assert.match(String(ready.body),
