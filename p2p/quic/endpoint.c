@@ -710,6 +710,7 @@ static void dispatch_quic(struct quic *q, const struct quic_datagram *d)
     }
 }
 
+/* A circuit or a tunnel can deliver an empty datagram, which would make ngtcp2 abort. */
 void quic_dispatch(struct quic *q, const struct quic_datagram *d)
 {
     q->stats.datagrams_rx++;
@@ -718,7 +719,7 @@ void quic_dispatch(struct quic *q, const struct quic_datagram *d)
         q->behind_until_ms = loop_now_ms(q->loop) + OVERLOAD_BEHIND_MS;
     if (disco_is(d->bytes, d->len))
         ping_received(q, d);
-    else if (disco_is_stun(d->bytes, d->len))
+    else if (d->len == 0 || disco_is_stun(d->bytes, d->len))
         q->stats.datagrams_dropped++;
     else
         dispatch_quic(q, d);

@@ -180,8 +180,8 @@ void quic_close(struct quic *q, quic_closed_fn *done, void *arg);
 
 /* Once; `d` is copied. */
 void quic_set_detour(struct quic *q, const struct quic_detour *d);
-/* A datagram has come that way; `from` is where answers go. Not from within a callback of a
- * connection or a stream. */
+/* A datagram has come that way; `from` is where answers go. The bytes are untrusted, and `len` may
+ * be 0. Not from within a callback of a connection or a stream. */
 void quic_detour_received(struct quic *q, const struct addr *from,
                           const uint8_t *datagram, size_t len);
 

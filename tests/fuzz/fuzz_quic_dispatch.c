@@ -2,7 +2,8 @@
 /* Every datagram that can come to an endpoint, from a stranger or for one of
  * its connections: the input is a row of datagrams, each with two bytes of
  * length in front. A length with the top bit set means: put the id of a
- * connection in handshake in, where a short packet has it. */
+ * connection in handshake in, where a short packet has it. Each input arrives
+ * twice: over UDP, and through a tunnel. */
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +22,11 @@ static void on_accept(struct conn *c, void *arg)
 {
     (void)c;
     (void)arg;
+}
+
+static void send_to_tunnel(const struct addr *to, const uint8_t *datagram,
+                           size_t len, void *arg)
+{
 }
 
 static void open_once(void)
@@ -47,20 +53,21 @@ static void open_once(void)
     cfg.protocols_len = 1;
     if (quic_open(&cfg, &q, NULL) != ERR_OK)
         abort();
+    quic_set_detour(q, &(struct quic_detour){.send = send_to_tunnel});
 }
 
 /* Answers go nowhere: a datagram without a socket. But a connection wants
  * one, so those in handshake use the real one, to an address that nobody
  * listens on. */
-static void dispatch(const uint8_t *bytes, size_t len, bool for_conn)
+static void dispatch(const struct addr *from, const uint8_t *bytes, size_t len,
+                     bool for_conn)
 {
-    struct quic_datagram d = {.len = len, .udp = q->sockets[0]};
+    struct quic_datagram d = {
+        .len = len, .udp = q->sockets[0], .remote = *from};
     uint8_t *copy = malloc(len != 0 ? len : 1);
 
-    if (copy == NULL || len == 0) {
-        free(copy);
+    if (copy == NULL)
         return;
-    }
     /* A block of its own, so that reading past it is noticed. */
     memcpy(copy, bytes, len);
     if (for_conn && len > QUIC_CID_LEN + 1 && !list_is_empty(&q->conns)) {
@@ -71,8 +78,6 @@ static void dispatch(const uint8_t *bytes, size_t len, bool for_conn)
     }
     d.bytes = copy;
     d.now_ns = clock_mono_ns();
-    if (addr_parse("127.0.0.1:9", &d.remote, NULL) != ERR_OK)
-        abort();
     d.local = *udp_bound(q->sockets[0]);
     quic_dispatch(q, &d);
     free(copy);
@@ -90,11 +95,9 @@ static void drop_conns(void)
     }
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static void dispatch_all(const struct addr *from, const uint8_t *data,
+                         size_t size)
 {
-    open_once();
     while (size >= 2) {
         size_t len = (size_t)(data[0] & 0x7f) << 8 | data[1];
         bool for_conn = (data[0] & 0x80) != 0;
@@ -103,11 +106,26 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         size -= 2;
         if (len > size)
             len = size;
-        dispatch(data, len, for_conn);
+        dispatch(from, data, len, for_conn);
         data += len;
         size -= len;
         loop_run_once(loop, 0);
     }
     drop_conns();
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    static const uint8_t tunnel[QUIC_DETOUR_ID];
+    struct addr from;
+
+    open_once();
+    if (addr_parse("127.0.0.1:9", &from, NULL) != ERR_OK)
+        abort();
+    dispatch_all(&from, data, size);
+    quic_detour_addr(tunnel, QUIC_BY_HTTPS, &from);
+    dispatch_all(&from, data, size);
     return 0;
 }

@@ -14,6 +14,7 @@ import { listen } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
 const UPGRADE = 'GET /firn/relay HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: firn-relay\r\n\r\n';
+const DATAGRAM_FRAME = 1;
 const p2pPort = (node) => Number(node.p2p[0].split(':')[1]);
 const httpPort = (node) => Number(new URL(node.url('')).port);
 
@@ -64,6 +65,22 @@ describe('listeners', { concurrency: true }, () => {
     for (let i = 0; i < 90; i++) await idleTunnel(t, node, `127.0.0.${2 + (i % 8)}`);
     await node.addBytes(Buffer.alloc(1 << 20, 1));
     assert.doesNotMatch(node.log, /cannot accept/);
+  });
+
+  test('datagrams of any length from a tunnel without a key are dropped', async (t) => {
+    const node = await Firnd.start(t);
+    const tunnel = await idleTunnel(t, node, '127.0.0.1');
+    const lengths = [...Array(64).keys(), 1199, 1200, 65527];
+    const fills = [0x00, 0xff]; // a short header and a long header
+    for (const length of lengths) {
+      for (const fill of fills) {
+        const head = Buffer.from([0, 0, 0, 0, DATAGRAM_FRAME]);
+        head.writeUInt32LE(length);
+        tunnel.write(Buffer.concat([head, Buffer.alloc(length, fill)]));
+      }
+    }
+    await until('the node has dropped them all', async () =>
+      await node.metric('firn_quic_datagrams_dropped_total') === lengths.length * fills.length);
   });
 
   test('without descriptors the listeners pause, and continue later', async (t) => {

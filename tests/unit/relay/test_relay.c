@@ -241,6 +241,32 @@ TEST(relay, a_stream_crosses_three_hops)
     net_close();
 }
 
+TEST(relay, an_empty_datagram_is_dropped)
+{
+    const struct quic_detour *detour;
+    const struct quic_stats *stats;
+    struct addr remote;
+    struct flow f;
+    uint64_t dropped;
+
+    net_open(3, 10);
+    cable(0, 1);
+    cable(1, 2);
+    CHECK_OK(dial(0, &net.hosts[2].p.key.id));
+    detour = &net.hosts[0].p.q->detour;
+    stats = &net.hosts[2].p.q->stats;
+    dropped = stats->datagrams_dropped;
+    conn_remote(net.hosts[0].p.c, &remote);
+    detour->send(&remote, (const uint8_t *)"", 0, detour->arg);
+    RUN_UNTIL(net.loop, stats->datagrams_dropped > dropped);
+
+    net.hosts[2].p.next = (struct flow){.finish = true, .reply = true};
+    flow_open(&net.hosts[0].p, &f, 1000, true);
+    RUN_UNTIL(net.loop, f.closed);
+    CHECK_EQ_U64(net.hosts[2].p.flows[0].got, 1000);
+    net_close();
+}
+
 TEST(relay, altered_bytes_are_never_delivered)
 {
     struct flow f;
