@@ -1219,6 +1219,7 @@ static int start_raft(struct raft_process *proc)
     raft_uv_set_segment_size(&proc->io, SEGMENT_BYTES);
     raft_uv_set_disk_retry(&proc->io, DISK_RETRY_MS);
     process_guard_snapshots(proc);
+    process_guard_metadata(proc);
     proc->start = proc->io.start;
     proc->io.start = on_start;
     proc->io.send = on_send;

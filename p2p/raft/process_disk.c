@@ -82,6 +82,41 @@ void process_fail_start(struct raft_process *proc, int rc)
     process_fail(proc, PROCESS_FAILED, "Raft cannot start: %s", reason);
 }
 
+/* ---- the term and the vote ------------------------------------------------*/
+
+/* After such a failure, libraft would free the received entries twice and then abort. A failure
+ * at startup reaches process_fail_start(). If open() fails, the reason is only in errno. */
+static int check_stored(struct raft_process *proc, const char *what, int rc)
+{
+    if (rc != 0 && proc->is_started)
+        process_fail(
+            proc, PROCESS_FAILED, "Raft cannot store its %s in %s: %s%s", what,
+            proc->cfg.dir, proc->io.errmsg, errno != 0 ? strerror(errno) : "");
+    return rc;
+}
+
+static int store_term(struct raft_io *io, raft_term term)
+{
+    struct raft_process *proc = process_of(io);
+
+    return check_stored(proc, "term", proc->set_term(io, term));
+}
+
+static int store_vote(struct raft_io *io, raft_id id)
+{
+    struct raft_process *proc = process_of(io);
+
+    return check_stored(proc, "vote", proc->set_vote(io, id));
+}
+
+void process_guard_metadata(struct raft_process *proc)
+{
+    proc->set_term = proc->io.set_term;
+    proc->io.set_term = store_term;
+    proc->set_vote = proc->io.set_vote;
+    proc->io.set_vote = store_vote;
+}
+
 /* ---- free space -----------------------------------------------------------*/
 
 void process_note_capacity(struct raft_process *proc,

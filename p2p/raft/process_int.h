@@ -51,6 +51,8 @@ struct raft_process {
                 struct raft_entry **entries, size_t *len);
     int (*snapshot_get)(struct raft_io *io, struct raft_io_snapshot_get *req,
                         raft_io_snapshot_get_cb done);
+    int (*set_term)(struct raft_io *io, raft_term term);
+    int (*set_vote)(struct raft_io *io, raft_id id);
     raft_io_tick_cb tick;
     raft_io_recv_cb receive;
     struct buf message;   /* being sent */
@@ -135,6 +137,9 @@ ERR_RESULT enum err process_restore(struct raft_process *proc,
 void process_probe_disk(struct raft_process *proc);
 /* Call process_fail() with an explanation of the error that libraft returned at startup. */
 _Noreturn void process_fail_start(struct raft_process *proc, int rc);
+/* Make the running process exit with an explanation if it cannot store its term or vote. Call
+ * this before raft_init(). */
+void process_guard_metadata(struct raft_process *proc);
 /* Record the free log space that a server reports in `m`, an AppendEntries result. */
 void process_note_capacity(struct raft_process *proc,
                            const struct raft_message *m);

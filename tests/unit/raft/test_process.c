@@ -1,9 +1,11 @@
 /* The Raft process, with this test as its node and as the leader. */
+#include <errno.h>
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/inotify.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -340,4 +342,31 @@ TEST(process, entries_that_a_snapshot_has_replaced_are_not_appended_again)
     CHECK_EQ_U64(state.servers_len, 4);
     CHECK(state.changes == 4 || state.changes == 5);
     (void)end_process();
+}
+
+/* For a new term, libraft writes the term to the file "metadata1", and then the vote to
+ * "metadata2". */
+static void check_failure_to_store(const char *file, const char *message)
+{
+    char path[PATH_MAX];
+
+    start_process(FEATURE_LEVEL_MAX);
+    CHECK_EQ_U64(receive_any_frame(), FRAME_STATE);
+    snprintf(path, sizeof path, "%s/%s", test_dir(), file);
+    CHECK(mkdir(path, 0700) == 0);
+    send_lists(2, 2);
+    CHECK_EQ_U64(receive_frame(), FRAME_FAILURE);
+    CHECK(strstr(frame, message) != NULL && strstr(frame, file) != NULL &&
+          strstr(frame, strerror(EISDIR)) != NULL);
+    CHECK_EQ_U64(end_process(), PROCESS_FAILED);
+}
+
+TEST(process, a_failure_to_store_the_term_is_reported)
+{
+    check_failure_to_store("metadata1", "cannot store its term");
+}
+
+TEST(process, a_failure_to_store_the_vote_is_reported)
+{
+    check_failure_to_store("metadata2", "cannot store its vote");
 }
