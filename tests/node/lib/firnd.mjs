@@ -103,6 +103,10 @@ export class Firnd extends Client {
     scope.after(async () => {
       try {
         await node.#end();
+      } catch (error) {
+        // If the test has already failed, node:test omits this error, which may be the cause.
+        console.error(error.message);
+        throw error;
       } finally {
         await node.kill9();
         if (dir === undefined) removeDir(node.dir);

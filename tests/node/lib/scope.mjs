@@ -1,6 +1,7 @@
 // Cleaning up: by `after` of a test's context, or elsewhere by a Scope. Processes and
 // folders of the tests are gone when this process ends, in any case.
 
+import { setMaxListeners } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -69,12 +70,18 @@ export async function scoped(fn) {
 export function tempDir(scope, under = process.env.FIRN_TMP ?? tmpdir()) {
   const dir = mkdtempSync(join(under, 'firn-test-'));
   folders.add(dir);
-  scope.after(() => removeDir(dir));
+  // The hooks of a test run in the order of their registration, so a hook would remove the
+  // directory before the node that uses it has stopped. The test's signal follows all hooks.
+  if (scope.signal) {
+    setMaxListeners(0, scope.signal);
+    scope.signal.addEventListener('abort', () => removeDir(dir));
+  } else {
+    scope.after(() => removeDir(dir));
+  }
   return dir;
 }
 
-/** Hooks of a test run in the order of their registration, so a node may still be writing
- * into a folder that was made before it. */
+/** A process that has just been killed may still be writing into the directory. */
 export function removeDir(dir) {
   for (let left = 20; existsSync(dir); left--) {
     try {
