@@ -46,7 +46,7 @@ describe('ephemeral members', { concurrency: true }, () => {
       lost.every(({ id }) => auditFile(kept).includes(`"expireMember","target":"${id}"`)));
     assert.deepEqual(await membersOf(leader), idsOf([a, b, kept]));
     assert.deepEqual(await expiriesAt(leader), idsOf(lost));
-    assert.match(leader.log, new RegExp(`ephemeral member ${lost[0].id.slice(0, 10)} .* expired`));
+    await leader.untilLogged(new RegExp(`ephemeral member ${lost[0].id.slice(0, 10)} .* expired`));
     assert.equal((await invitationsOf(leader)).length, 2);
   });
 

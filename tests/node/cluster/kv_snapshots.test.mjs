@@ -46,14 +46,14 @@ describe('snapshots', { concurrency: true }, () => {
     for (const path of snapshotsOf(a)) flipBit(path);
     const b = await addMember(t, a);
     assert.equal(await untilLocal(b, 'released'), VALUE);
-    assert.match(a.log, /snapshot .* is damaged; this node takes a new one/);
+    await a.untilLogged(/snapshot .* is damaged; this node takes a new one/);
 
     await b.stop();
     flipBit(snapshotsOf(b)[0]);
     rmSync(join(b.dir, 'raft/state'), { force: true });
     await b.restart({ samePort: true });
     assert.equal(await untilLocal(b, 'released'), VALUE);
-    assert.match(b.log, /rejoins Raft: its Raft snapshot is damaged/);
+    await b.untilLogged(/rejoins Raft: its Raft snapshot is damaged/);
   });
 
   test('a leader survives damaged metadata of its snapshot', async (t) => {
@@ -81,7 +81,7 @@ describe('snapshots', { concurrency: true }, () => {
       older = readFileSync(state);
       flipBit(path);
     });
-    assert.match(a.log, /snapshot .* is damaged; this node rebuilds it/);
+    await a.untilLogged(/snapshot .* is damaged; this node rebuilds it/);
 
     // The saved keys are behind the next snapshot, so the log has to fill the gap.
     await callKey(a, 'PUT', 'later', { body: 'kept' });

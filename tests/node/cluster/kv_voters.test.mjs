@@ -59,7 +59,7 @@ describe('a member that cannot run Raft', { concurrency: 3 }, () => {
         await until('the founder has no part in Raft', async () =>
           (await keysOf(a)).state === 'failed');
         assert.match((await keysOf(a)).error, reason);
-        assert.match(a.log, reason);
+        await a.untilLogged(reason);
 
         const revisions = [];
         for (const node of [...others, a]) {
@@ -109,7 +109,7 @@ describe('a member that cannot run Raft', { concurrency: 3 }, () => {
     writeFileSync(join(c.dir, 'raft/metadata1'), Buffer.alloc(32));
     await c.restart({ samePort: true });
     assert.equal(await untilLocal(c, 'k'), 'kept');
-    assert.match(c.log, /rejoins Raft: its Raft log is damaged/);
+    await c.untilLogged(/rejoins Raft: its Raft log is damaged/);
     await untilVoters(c, [a, b, c]);
   });
 

@@ -95,7 +95,7 @@ test('a host applies and serves neither an unsigned nor a replayed revision, als
   await check(4, /counter/);
   assert.deepEqual((await history(host, 'app')).map((it) => it.revision), [2, 1]);
   assert.ok(!(await tagsOf(host, 'app')).some((tag) => tag.endsWith(unsigned.hash)));
-  assert.match(host.log, /refused the configuration app: it is not signed \(revision 3\); claimed writer: \S/);
+  await host.untilLogged(/refused the configuration app: it is not signed \(revision 3\); claimed writer: \S/);
 
   // The accepted revision leaves the record, and the old signature is the only one that remains.
   for (let i = 5; i <= 12; i++) await putUnsigned('app', `${i}`);

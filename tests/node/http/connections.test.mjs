@@ -49,6 +49,7 @@ for (const [limit, words] of [
     await until('the oldest are closed', () => first.every((r) => !r.isOpen));
     assert.ok(leaked.at(-1).isOpen);
     assert.ok(await metric(node, 'firn_http_idle_closed_total') >= 50);
+    await node.untilLogged(words);
     assert.equal(node.log.match(words)?.length, 1, node.log);
     assert.equal(node.log.match(/ warn /g).length, 1, 'told once');
 

@@ -220,6 +220,14 @@ export class Firnd extends Client {
     return anonymousBytes(this.pid);
   }
 
+  /** Wait until the log matches `pattern`. A line can arrive after its effect is visible, and even
+   * after the process has ended. */
+  async untilLogged(pattern) {
+    await until(`the log matches ${pattern}`, () => this.log.search(pattern) >= 0).catch((error) => {
+      throw new Error(`${error.message}\n${this.log}`, { cause: error });
+    });
+  }
+
   /** Stops reading the log, or starts again. */
   holdLog(isHeld) {
     if (isHeld) this.#process.stderr.pause();

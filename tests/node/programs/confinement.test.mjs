@@ -56,7 +56,7 @@ test('secret files that fsGroup has opened to the group become private again', a
   assert.equal(node.id, id);
   for (const path of secrets) assert.equal(statSync(path).mode & 0o777, 0o600, path);
   await node.stop();
-  assert.match(node.log, /\/key was accessible to other users \(mode 0660\)/);
+  await node.untilLogged(/\/key was accessible to other users \(mode 0660\)/);
 });
 
 test('an accessible key of another user is refused and left unchanged', async (t) => {

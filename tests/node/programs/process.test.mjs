@@ -55,8 +55,8 @@ test('a terminal that closes is an orderly stop', async (t) => {
   await events;
   process.kill(node.pid, 'SIGHUP'); // by the kernel, and again by the shell
   assert.equal(await node.stop(STEP_MS, 'SIGHUP'), 0);
-  assert.match(node.log, /stop: Hangup\n/);
-  assert.match(node.log, /node: stopped\n/);
+  await node.untilLogged(/stop: Hangup\n/);
+  await node.untilLogged(/node: stopped\n/);
 });
 
 test('a signal that timeout(1) sends twice is one request to stop', async (t) => {
@@ -69,7 +69,7 @@ test('a signal that timeout(1) sends twice is one request to stop', async (t) =>
     process.kill(node.pid, 'SIGTERM');
   }
   assert.equal(await stopped, 0);
-  assert.match(node.log, /node: stopped\n/);
+  await node.untilLogged(/node: stopped\n/);
 });
 
 test('nohup, and signals that have no meaning here', async (t) => {
@@ -80,5 +80,5 @@ test('nohup, and signals that have no meaning here', async (t) => {
     assert.equal((await node.call('GET', '/livez')).status, 200, signal);
   }
   assert.equal(await node.stop(), 0);
-  assert.match(node.log, /stop: Terminated\n/);
+  await node.untilLogged(/stop: Terminated\n/);
 });
