@@ -17,6 +17,9 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
+/* A slow target defines this, to limit the mutations of each file in standalone.c. */
+extern const size_t fuzz_mutations;
+
 /* Calls of `name` from other files go to __wrap_name(), which the target defines;
  * __real_name() is the original. cmake/fuzz.cmake reads these lines. */
 #define MOCK(name) __typeof__(name) __wrap_##name, __real_##name
@@ -106,10 +109,15 @@ static inline void fuzz_remove_dir(void)
 /* A private directory, which is removed at exit. */
 static inline const char *fuzz_dir(void)
 {
-    static char dir[sizeof "/tmp/firn-fuzz-XXXXXX"];
+    static char dir[32]; /* short, because it holds Unix sockets */
 
     if (*dir == '\0') {
-        memcpy(dir, "/tmp/firn-fuzz-XXXXXX", sizeof dir);
+        const char *tmp = getenv("TMPDIR");
+
+        if (tmp == NULL || *tmp != '/' ||
+            strlen(tmp) + sizeof "/firn-fuzz-XXXXXX" > sizeof dir)
+            tmp = "/tmp";
+        snprintf(dir, sizeof dir, "%.14s/firn-fuzz-XXXXXX", tmp);
         REQUIRE(mkdtemp(dir) != NULL && atexit(fuzz_remove_dir) == 0);
     }
     return dir;

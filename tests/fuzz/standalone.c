@@ -23,6 +23,9 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
+/* Defined by slow targets only. */
+extern const size_t fuzz_mutations __attribute__((weak));
+
 /* The sanitizers' way to say that the end has come; absent without them. */
 void __sanitizer_set_death_callback(void (*fn)(void)) __attribute__((weak));
 
@@ -184,10 +187,11 @@ static uint64_t seed_of(const struct input *in)
 static void run_mutations(const struct input *in)
 {
     size_t count = MUTATION_BYTES / (in->len + 1);
+    size_t limit = &fuzz_mutations != NULL ? fuzz_mutations : MUTATIONS;
     uint64_t state = seed_of(in);
     struct input m = {.ptr = must(malloc(in->len + GROWTH_MAX))};
 
-    for (size_t i = 0; i < count && i < MUTATIONS; i++) {
+    for (size_t i = 0; i < count && i < limit; i++) {
         if (in->len > 0)
             memcpy(m.ptr, in->ptr, in->len);
         m.len = in->len;
