@@ -1,5 +1,5 @@
 /* One real node for all inputs, with its REST interface on a Unix socket. It has no peers
- * and no discovery, and no images or Raft. */
+ * and no discovery. */
 #pragma once
 
 #include <errno.h>
@@ -10,6 +10,7 @@
 #include <sys/un.h>
 
 #include "fuzz.h"
+#include "raft/process.h"
 #include "server/daemon.h"
 #include "server/http/server.h"
 #include "server/node/node.h"
@@ -39,16 +40,26 @@ int __wrap_fdatasync(int fd)
     return 0;
 }
 
+/* A member of a cluster starts its own program again as the Raft process. */
+__attribute__((constructor)) static void run_raft(int argc, char **argv)
+{
+    if (argc == 3 && strcmp(argv[1], PROCESS_FLAG) == 0)
+        _exit((int)process_run((int)strtol(argv[2], NULL, 10)));
+}
+
 static inline void real_close(void)
 {
     daemon_stop(real.daemon);
     loop_run(real.node->loop);
     daemon_free(real.daemon);
     config_clear(&real.config);
+    buf_clear(&real.request);
+    buf_clear(&real.response);
 }
 
-/* `flag`: one more setting. False: the node is open already. */
-static inline bool real_open(const char *flag)
+/* `more`: settings, ended by NULL. `has_services`: as daemon_open_services(). The caller calls
+ * real_close(). */
+static inline void real_start(const char *const *more, bool has_services)
 {
     char dir[64], listen[64];
     const char *const flags[] = {dir,
@@ -59,24 +70,34 @@ static inline bool real_open(const char *flag)
                                  "--discovery.dns.enabled=false",
                                  "--store.min_free=0",
                                  "--workers.threads=1",
-                                 "--http.threads=1",
-                                 flag};
+                                 "--http.threads=1"};
     struct errmsg em = {0};
 
-    if (real.node != NULL)
-        return false;
     log_setup(LOG_OFF, LOG_TEXT);
     snprintf(dir, sizeof dir, "--data_dir=%s/node", fuzz_dir());
     snprintf(listen, sizeof listen, "--http.listen=unix:%s/api", fuzz_dir());
     REQUIRE_OK(config_init(&real.config));
     for (size_t i = 0; i < sizeof flags / sizeof *flags; i++)
         REQUIRE_OK(config_read_flag(&real.config, flags[i], &em));
+    for (; *more != NULL; more++)
+        REQUIRE_OK(config_read_flag(&real.config, *more, &em));
     REQUIRE_OK(daemon_new(&real.config, &real.daemon, &em));
+    if (has_services)
+        REQUIRE_OK(daemon_open_services(real.daemon, &em));
     REQUIRE_OK(daemon_serve(real.daemon, &em));
     real.node = real.daemon->node;
     real.api = real.daemon->api;
     buf_init(&real.request, SIZE_MAX);
     buf_init(&real.response, SIZE_MAX);
+}
+
+/* A node without images and Raft, until exit. `flag`: one more setting. False: the node is open
+ * already. */
+static inline bool real_open(const char *flag)
+{
+    if (real.node != NULL)
+        return false;
+    real_start((const char *const[]){flag, NULL}, false);
     REQUIRE(atexit(real_close) == 0);
     return true;
 }
