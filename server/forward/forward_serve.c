@@ -349,10 +349,12 @@ static void on_log(void *cls, const char *fmt, va_list args)
     log_debug(LOG_HTTP, "libmicrohttpd: %s", line);
 }
 
-/* Keep percent escapes, as for local clients: uri.c decodes them. */
-static size_t keep_escapes(void *cls, struct MHD_Connection *conn, char *text)
+static void on_connection(void *cls, struct MHD_Connection *conn,
+                          void **context,
+                          enum MHD_ConnectionNotificationCode code)
 {
-    return strlen(text);
+    if (code == MHD_CONNECTION_NOTIFY_CLOSED)
+        call_on_closed(cls, conn);
 }
 
 static void *on_target(void *cls, const char *target,
@@ -383,9 +385,10 @@ static enum err start_daemon(struct forward_server *s)
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)c->http_connection_memory,
         MHD_OPTION_CONNECTION_TIMEOUT,
         (unsigned)((c->http_idle_timeout_ms + 999) / 1000),
-        MHD_OPTION_UNESCAPE_CALLBACK, keep_escapes, NULL,
+        MHD_OPTION_UNESCAPE_CALLBACK, call_on_unescape, NULL,
         MHD_OPTION_URI_LOG_CALLBACK, on_target, s, MHD_OPTION_NOTIFY_COMPLETED,
-        call_on_completed, NULL, MHD_OPTION_END);
+        call_on_completed, NULL, MHD_OPTION_NOTIFY_CONNECTION, on_connection,
+        s->api, MHD_OPTION_END);
     return s->daemon != NULL ? ERR_OK : ERR_LIMIT;
 }
 

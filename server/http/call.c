@@ -42,6 +42,8 @@ static const struct api_hooks *hooks_of(const struct call *c)
 
 const char *call_header(const struct call *c, const char *name)
 {
+    if (c->is_abandoned)
+        return NULL;
     return MHD_lookup_connection_value(c->conn, MHD_HEADER_KIND, name);
 }
 
@@ -904,16 +906,23 @@ static bool is_by_socket(struct MHD_Connection *conn)
     return info != NULL && info->client_addr->sa_family == AF_UNIX;
 }
 
+/* After call_on_target(), libmicrohttpd parses the query in place, and stores each parameter in the
+ * connection's buffer. A long query would exhaust that buffer, and uri.c parses a copy anyway. */
+static void hide_query(const char *target)
+{
+    char *mark = strchr(target, '?');
+
+    if (mark != NULL)
+        mark[1] = '\0';
+}
+
 void *call_on_target(struct api *api, const struct addr *listen,
                      const char *target, struct MHD_Connection *conn)
 {
-    uint64_t number = api_call_begins(api, conn);
     struct call *c = calloc(1, sizeof *c);
 
-    if (c == NULL) {
-        api_call_ends(api, conn);
+    if (c == NULL)
         return NULL;
-    }
     c->api = api;
     c->daemon = api_daemon(api);
     c->config = api_config(api);
@@ -923,9 +932,28 @@ void *call_on_target(struct api *api, const struct addr *listen,
     c->is_by_socket = is_by_socket(conn);
     c->started_ns = clock_mono_ns();
     snprintf(c->id, sizeof c->id, "%s-%" PRIu64, api_context(api)->boot,
-             number);
+             api_call_begins(api, c));
     c->target = strdup(target);
+    hide_query(target);
     return c;
+}
+
+/* Leaves the target encoded; uri.c decodes it strictly.
+ *
+ * libmicrohttpd 0.9.75 also finds a query behind a NUL byte, where hide_query() does not. If that
+ * query exhausts the buffer, the library queues a refusal but never sends it, and spins until the
+ * connection times out. This is its last callback before that. */
+size_t call_on_unescape(void *cls, struct MHD_Connection *conn, char *text)
+{
+    if (MHD_get_connection_info(conn, MHD_CONNECTION_INFO_HTTP_STATUS) !=
+        NULL) {
+        shutdown(
+            MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CONNECTION_FD)
+                ->connect_fd,
+            SHUT_RDWR);
+        MHD_set_connection_option(conn, MHD_CONNECTION_OPTION_TIMEOUT, 1u);
+    }
+    return strlen(text);
 }
 
 enum MHD_Result call_on_request(void *cls, struct MHD_Connection *conn,
@@ -967,14 +995,8 @@ static void count_call(struct call *c)
                   c->status, (double)took / 1e6);
 }
 
-void call_on_completed(void *cls, struct MHD_Connection *conn, void **context,
-                       enum MHD_RequestTerminationCode why)
+static void end_call(struct call *c)
 {
-    struct call *c = *context;
-
-    *context = NULL;
-    if (c == NULL)
-        return;
     hooks_of(c)->audit(c);
     count_call(c);
     if (c->state_free != NULL)
@@ -988,6 +1010,26 @@ void call_on_completed(void *cls, struct MHD_Connection *conn, void **context,
     condition_clear(&c->condition);
     uri_clear(&c->uri);
     free(c->target);
-    api_call_ends(c->api, conn);
+    api_call_ends(c->api, c);
     free(c);
+}
+
+void call_on_completed(void *cls, struct MHD_Connection *conn, void **context,
+                       enum MHD_RequestTerminationCode why)
+{
+    if (*context != NULL)
+        end_call(*context);
+    *context = NULL;
+}
+
+/* libmicrohttpd omits call_on_completed() if it finds a second error in a request (0.9.75), if it
+ * cannot allocate its own refusal, or if epoll_ctl() fails (1.0 as well). */
+void call_on_closed(struct api *api, struct MHD_Connection *conn)
+{
+    struct call *c = api_find_call(api, conn);
+
+    if (c == NULL)
+        return;
+    c->is_abandoned = true;
+    end_call(c);
 }

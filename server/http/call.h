@@ -22,6 +22,7 @@
 #include "base/addr.h"
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/list.h"
 #include "crypto/id.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
@@ -60,6 +61,7 @@ typedef size_t call_take_fn(struct call *c, const char *bytes, size_t len);
 #define CALL_MAX_PATH_ARGS 2
 
 struct call {
+    struct list node; /* belongs to server.c */
     struct api *api;
     struct daemon *daemon;
     const struct config *config;
@@ -71,7 +73,9 @@ struct call {
     char id[CALL_ID_SIZE];     /* X-Request-Id */
     uint64_t started_ns;
 
-    bool has_begun;    /* the headers have arrived */
+    bool has_begun; /* the headers have arrived */
+    bool
+        is_abandoned; /* libmicrohttpd has freed the headers; see call_on_closed() */
     bool is_head;      /* HEAD */
     bool expects_100;  /* the client waits before it sends the body */
     bool is_chunked;   /* body of unknown length */
@@ -163,12 +167,15 @@ void call_attach(struct call *c, int fd);
 /* Called by libmicrohttpd; see serve() in server.c. */
 void *call_on_target(struct api *api, const struct addr *listen,
                      const char *target, struct MHD_Connection *conn);
+size_t call_on_unescape(void *cls, struct MHD_Connection *conn, char *text);
 enum MHD_Result call_on_request(void *cls, struct MHD_Connection *conn,
                                 const char *url, const char *method,
                                 const char *version, const char *data,
                                 size_t *len, void **context);
 void call_on_completed(void *cls, struct MHD_Connection *conn, void **context,
                        enum MHD_RequestTerminationCode why);
+/* Must run for each MHD_CONNECTION_NOTIFY_CLOSED. */
+void call_on_closed(struct api *api, struct MHD_Connection *conn);
 
 /* ---- Host and Origin ------------------------------------------------------
  *

@@ -78,7 +78,7 @@ struct api {
     pthread_cond_t changed;
     _Atomic enum state state; /* changed under the lock */
     size_t suspended;
-    size_t running; /* calls */
+    struct list calls; /* that are running */
 
     struct mailbox *mailbox; /* from the stopping thread to the loop */
     struct mail drained;
@@ -227,12 +227,12 @@ struct api *api_of_connection(struct MHD_Connection *conn)
     return p != NULL ? client_api(p) : NULL;
 }
 
-uint64_t api_call_begins(struct api *api, struct MHD_Connection *conn)
+uint64_t api_call_begins(struct api *api, struct call *c)
 {
     pthread_mutex_lock(&api->lock);
-    api->running++;
+    list_push_back(&api->calls, &c->node);
     pthread_mutex_unlock(&api->lock);
-    client_has_target(client_of(conn));
+    client_has_target(client_of(c->conn));
     atomic_fetch_add(&api->stats.calls, 1);
     return atomic_fetch_add(&api->number, 1) + 1;
 }
@@ -270,14 +270,29 @@ void api_call_owes_body(struct api *api, struct MHD_Connection *conn, bool owes)
         (void)client_has_headers(client_of(conn));
 }
 
-void api_call_ends(struct api *api, struct MHD_Connection *conn)
+void api_call_ends(struct api *api, struct call *c)
 {
-    client_waits(client_of(conn));
+    client_waits(client_of(c->conn));
     pthread_mutex_lock(&api->lock);
-    api->running--;
+    list_remove(&c->node);
+    atomic_fetch_sub(&api->stats.calls, 1);
     pthread_cond_broadcast(&api->changed);
     pthread_mutex_unlock(&api->lock);
-    atomic_fetch_sub(&api->stats.calls, 1);
+}
+
+struct call *api_find_call(struct api *api, const struct MHD_Connection *conn)
+{
+    struct call *found = NULL;
+
+    pthread_mutex_lock(&api->lock);
+    LIST_FOREACH (it, tmp, &api->calls) {
+        struct call *c = LIST_ENTRY(it, struct call, node);
+
+        if (c->conn == conn)
+            found = c;
+    }
+    pthread_mutex_unlock(&api->lock);
+    return found;
 }
 
 /* ---- connections --------------------------------------------------------*/
@@ -299,6 +314,7 @@ static void on_connection(void *cls, struct MHD_Connection *conn,
         if (api_is_guarded(l->api, &l->addr))
             plain_text_detect(conn);
     } else {
+        call_on_closed(l->api, conn);
         atomic_fetch_sub(&l->api->stats.connections, 1);
         clients_remove(*context);
         *context = NULL;
@@ -453,11 +469,11 @@ static void wait_for_calls(struct api *api)
     struct timespec until = deadline_in(api->config->http_drain_timeout_ms);
     int timed_out = 0;
 
-    while (api->running > 0 && timed_out == 0)
+    while (!list_is_empty(&api->calls) && timed_out == 0)
         timed_out = pthread_cond_timedwait(&api->changed, &api->lock, &until);
-    if (api->running > 0)
+    if (!list_is_empty(&api->calls))
         log_warn(LOG_HTTP, "stop: %zu requests were cut off after %llu ms",
-                 api->running,
+                 (size_t)atomic_load(&api->stats.calls),
                  (unsigned long long)api->config->http_drain_timeout_ms);
 }
 
@@ -558,12 +574,6 @@ static void on_log(void *cls, const char *fmt, va_list args)
         nanosleep(&(struct timespec){.tv_nsec = ACCEPT_PAUSE_NS}, NULL);
 }
 
-/* Leave the target encoded; uri.c decodes it strictly. */
-static size_t keep_escapes(void *cls, struct MHD_Connection *conn, char *text)
-{
-    return strlen(text);
-}
-
 static void *on_target(void *cls, const char *target,
                        struct MHD_Connection *conn)
 {
@@ -621,7 +631,7 @@ static enum err serve(struct listener *l, struct errmsg *em)
         mhd_connection_limit(c), MHD_OPTION_CONNECTION_MEMORY_LIMIT,
         (size_t)c->http_connection_memory, MHD_OPTION_CONNECTION_TIMEOUT,
         (unsigned)((c->http_idle_timeout_ms + 999) / 1000),
-        MHD_OPTION_UNESCAPE_CALLBACK, keep_escapes, NULL,
+        MHD_OPTION_UNESCAPE_CALLBACK, call_on_unescape, NULL,
         MHD_OPTION_URI_LOG_CALLBACK, on_target, l, MHD_OPTION_NOTIFY_COMPLETED,
         call_on_completed, NULL, MHD_OPTION_NOTIFY_CONNECTION, on_connection, l,
         MHD_OPTION_ARRAY, tls, MHD_OPTION_END);
@@ -860,6 +870,7 @@ enum err api_new(const struct api_context *context, struct api **out,
         return ERR_NOMEM;
     api->config = context->node->config;
     api->context = *context;
+    list_init(&api->calls);
     pthread_mutex_init(&api->lock, NULL);
     pthread_cond_init(&api->changed, NULL);
     api->remote.listener =
@@ -892,7 +903,7 @@ void api_free(struct api *api)
         return;
     if (api->state != STOPPED)
         close_listeners(api);
-    assert(api->suspended == 0 && api->running == 0);
+    assert(api->suspended == 0 && list_is_empty(&api->calls));
     for (size_t i = 0; i < api->listeners_len; i++)
         clients_free(api->listeners[i].clients);
     clients_free(api->remote.listener.clients);

@@ -168,12 +168,14 @@ bool api_is_stopping(const struct api *api);
 
 /* [http] Report the progress of a call. api_call_begins() returns the number of the
  * call. api_call_has_headers() returns false if the connection exceeds the limit. */
-uint64_t api_call_begins(struct api *api, struct MHD_Connection *conn);
+uint64_t api_call_begins(struct api *api, struct call *c);
 bool api_call_has_headers(struct api *api, struct MHD_Connection *conn);
 /* Report whether the body of an unauthenticated call is outstanding. */
 void api_call_owes_body(struct api *api, struct MHD_Connection *conn,
                         bool owes);
-void api_call_ends(struct api *api, struct MHD_Connection *conn);
+void api_call_ends(struct api *api, struct call *c);
+/* [http] The call of `conn` that has begun and not ended, or NULL. */
+struct call *api_find_call(struct api *api, const struct MHD_Connection *conn);
 
 /* [http] Report the start or end of an upload. During an upload, the server checks
  * whether the client has disconnected. */

@@ -253,6 +253,34 @@ test('header bombs are refused', async () => {
   await assertAlive();
 });
 
+test('requests that exhaust the buffer of their connection end at once and leave no call', async (t) => {
+  // The idle timeout must not be what ends these connections.
+  const own = await Firnd.start(t, { args: ['--http.idle_timeout=1h'] });
+  const head = (target, fields = '') => `GET ${target} HTTP/1.1\r\nHost: ${own.http}\r\n${fields}${END}`;
+  const send = async (text) => {
+    const raw = await Raw.open(own.http);
+    await raw.send(text);
+    return raw.rest();
+  };
+
+  problem(answers(await send(head(`/version?${'a&'.repeat(2000)}`)))[0], 400, 'bad_request');
+  problem(answers(await send(head(`/version?${'a=b&'.repeat(3000)}`)))[0], 414, 'uri_too_long');
+  // The library's behaviour depends on how many bytes of the buffer remain.
+  for (let spare = 0; spare < 64; spare += 16) {
+    const path = `/${'x'.repeat(spare)}`;
+    const cookies = `Cookie: ${'a=b;'.repeat(3000)}\r\n`;
+    for (const request of [
+      head(`${path}\0?${'a&'.repeat(3000)}`),
+      head(path, cookies),
+      head(path, `${cookies}Content-Length: x\r\n`),
+      head(path, 'a:b\r\n'.repeat(3000)),
+    ]) assert.match(await send(request), /^HTTP\/1\.1 4|^$/);
+  }
+  await until('only the request for the metrics is running', async () =>
+    /^firn_http_requests_running 1$/m.test(await send(head('/metrics'))));
+  assert.equal(await own.stop(), 0);
+});
+
 test('pipelined requests are answered in order', async () => {
   const one = (path, end = '') =>
     `GET ${path} HTTP/1.1\r\n${host()}${end}\r\n`;
