@@ -367,12 +367,13 @@ static void fill_settings(struct conn *c, const ngtcp2_path *path,
     s->max_window = q->cfg.max_conn_window;
     s->max_stream_window = q->cfg.max_stream_window;
     s->max_tx_udp_payload_size = q->cfg.max_udp_payload;
+    /* Never set no_pmtud: ngtcp2 then aborts when a peer returns to its previous address. If the
+     * list is empty, the payload limit excludes ngtcp2's default probes as well. */
     s->pmtud_probes = q->probes;
     s->pmtud_probeslen = q->probes_len;
     while (is_detour(path) && s->pmtud_probeslen > 0 &&
            q->probes[s->pmtud_probeslen - 1] > DETOUR_PROBE)
         s->pmtud_probeslen--;
-    s->no_pmtud = s->pmtud_probeslen == 0;
 }
 
 static void fill_params(const struct quic *q, ngtcp2_transport_params *p)

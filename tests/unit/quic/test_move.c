@@ -20,7 +20,7 @@ struct box {
     bool has_client, has_answered;
     struct in_addr answer_to; /* 0: where the client sends from */
     ssize_t max_bytes;        /* longer datagrams are lost; 0: none */
-    bool drops_all;
+    bool drops_all, drops_answers;
     /* Sends the first packet of a connection from one socket and the others from the other
      * one, in both directions, and hears both. */
     bool is_iroh;
@@ -69,7 +69,7 @@ static void answer(struct box *b, const char *bytes, ssize_t n)
     int from = b->is_iroh && b->has_answered ? b->front2 : b->front;
 
     b->has_answered |= n >= QUIC_FIRST;
-    if (b->has_client && fits(b, n))
+    if (b->has_client && !b->drops_answers && fits(b, n))
         (void)!sendto(from, bytes, (size_t)n, 0,
                       (const struct sockaddr *)&b->client, sizeof(b->client));
 }
@@ -118,8 +118,9 @@ static void box_turn(struct box *b)
         }                                                                      \
     } while (0)
 
+/* `max_udp_payload` is that of the server; 0: the default. */
 static struct pair *pair_through_box(struct box *b, const char *client_listens,
-                                     bool is_iroh)
+                                     bool is_iroh, size_t max_udp_payload)
 {
     struct pair *p = calloc(1, sizeof(*p));
     struct quic_config ca, cb;
@@ -128,6 +129,8 @@ static struct pair *pair_through_box(struct box *b, const char *client_listens,
     CHECK(p != NULL);
     pair_defaults(p, &ca, &cb);
     CHECK_OK(addr_parse(client_listens, &listen, NULL));
+    if (max_udp_payload != 0)
+        cb.max_udp_payload = max_udp_payload;
     peer_open_with(&p->b, &cb);
     ca.listen = &listen;
     peer_open_with(&p->a, &ca);
@@ -142,7 +145,7 @@ static struct pair *pair_through_box(struct box *b, const char *client_listens,
 
 static struct pair *pair_through(struct box *b, const char *client_listens)
 {
-    return pair_through_box(b, client_listens, false);
+    return pair_through_box(b, client_listens, false, 0);
 }
 
 static struct addr remote_of(const struct conn *c)
@@ -156,7 +159,7 @@ static struct addr remote_of(const struct conn *c)
 TEST(move, both_ends_may_change_their_addresses_during_the_handshake)
 {
     struct box b;
-    struct pair *p = pair_through_box(&b, "127.0.0.1:0", true);
+    struct pair *p = pair_through_box(&b, "127.0.0.1:0", true, 0);
     struct flow f;
 
     p->b.next = (struct flow){.to_send = 300000, .finish = true, .reply = true};
@@ -188,6 +191,46 @@ TEST(move, a_client_that_comes_from_another_address_is_followed)
     CHECK(remote_of(p->b.c).in.sin_addr.s_addr != before.in.sin_addr.s_addr);
     box_clear(&b);
     pair_free(p);
+}
+
+static bool is_seen_at(const struct conn *c, const struct addr *a)
+{
+    struct addr remote = remote_of(c);
+
+    return addr_equal(&remote, a);
+}
+
+/* ngtcp2 restarts path MTU discovery when the client returns before its new address is
+ * validated. */
+TEST(move, a_client_may_return_to_its_address_at_any_payload_limit)
+{
+    static const size_t limits[] = {1200, 1201, 1452, 65527};
+
+    for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
+        struct box b;
+        struct pair *p = pair_through_box(&b, "127.0.0.1:0", false, limits[i]);
+        struct addr first = remote_of(p->b.c);
+        struct flow f;
+
+        p->b.next = (struct flow){.finish = true, .reply = true};
+        flow_open(&p->a, &f, 1000, true);
+        RUN_BOX_UNTIL(p->loop, &b, f.closed);
+        conn_set_keep_alive(p->a.c, 10);
+        b.back = 1;
+        b.drops_answers = true;
+        RUN_BOX_UNTIL(p->loop, &b, !is_seen_at(p->b.c, &first));
+        b.back = 0;
+        b.drops_answers = false;
+        RUN_BOX_UNTIL(p->loop, &b, is_seen_at(p->b.c, &first));
+
+        p->b.next.to_send = 100000;
+        flow_open(&p->a, &f, 1000, true);
+        RUN_BOX_UNTIL(p->loop, &b, f.closed);
+        CHECK_ERR(f.err, ERR_OK);
+        CHECK_EQ_U64(f.got, 100000);
+        box_clear(&b);
+        pair_free(p);
+    }
 }
 
 TEST(move, an_idle_client_is_followed_by_its_keep_alive)
