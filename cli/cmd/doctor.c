@@ -1749,14 +1749,34 @@ static void check_configs(struct doctor *d)
 
 /* ---- signing ---- */
 
+/* Signing is optional, so neither state is a problem. The check is not named "signing", because
+ * scripts take "ok signing" to mean that the node is protected. */
+static void say_signatures(struct doctor *d, bool is_verifying)
+{
+    if (is_verifying)
+        doctor_say(d, DOCTOR_OK, "signatures", NULL,
+                   "the node verifies signatures, for the names that `firn "
+                   "publisher ls` lists");
+    else
+        doctor_say(d, DOCTOR_OK, "signatures", NULL,
+                   "the node does not verify signatures, because "
+                   "trust.publishers is not set");
+}
+
 static void check_trust(struct doctor *d)
 {
     json_t *v = NULL;
+    enum err e = api_call(d->c, "GET", "/api/v1/trust", NULL, &v, NULL);
     size_t publishers;
 
-    if (api_call(d->c, "GET", "/api/v1/trust", NULL, &v, NULL) != ERR_OK)
+    if (e == ERR_NOT_FOUND)
+        doctor_say(d, DOCTOR_OK, "signatures", NULL,
+                   "the node does not verify signatures, because that needs "
+                   "firnd 0.4.0 or later");
+    if (e != ERR_OK)
         return;
     publishers = json_array_size(json_object_get(v, "publishers"));
+    say_signatures(d, publishers > 0);
     if (*api_str(v, "counters_error") != '\0')
         doctor_say(d, DOCTOR_FAIL, "signing",
                    "Free space on the disk of the data directory before you "

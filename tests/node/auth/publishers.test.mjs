@@ -55,6 +55,11 @@ test('publisher new writes a private key file, and never replaces one', { skip }
   assert.equal(entry, `publisher ${key} *`);
 });
 
+test('doctor distinguishes a node that verifies signatures from one that does not', { skip }, async () => {
+  assert.match((await host.cli(['doctor'])).out, /^ok +signatures the node verifies signatures/m);
+  assert.match((await member.cli(['doctor'])).out, /^ok +signatures the node does not verify signatures/m);
+});
+
 test('firn and minisign use the keys and verify the signatures of each other', { skip }, async () => {
   await publish('both', 'one', 'stock.key');
   const first = await untilSignedBy('both', 1, 'stock');

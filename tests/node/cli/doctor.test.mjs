@@ -204,6 +204,24 @@ test('an older node, or one that refuses, gets the checks that are possible', as
   assert.equal(lines(refused.out)[0].text, 'Access is denied.');
 });
 
+test('doctor says whether the node verifies signatures, and neither state is a problem', async (t) => {
+  const signatures = async (trust) => {
+    const fake = await fakeNode(t, { 'GET /api/v1/node': { json: healthyNode }, 'GET /api/v1/trust': trust });
+    return lines((await fake.cli(['doctor', '--json'])).out)
+      .filter((f) => f.check.startsWith('sign')).map((f) => `${f.verdict} ${f.check}: ${f.text}`).join('\n');
+  };
+  const publishers = [{ label: 'ci', patterns: ['*'] }];
+  assert.match(await signatures({ json: { publishers, refused: 0 } }),
+    /^ok signatures: the node verifies .*\nok signing: the node trusts publishers \(1\), and refuses nothing$/);
+  assert.match(await signatures({ json: { publishers, refused: 2 } }),
+    /^ok signatures: the node verifies .*\nwarn signing: .*\(2\)$/);
+  assert.match(await signatures({ json: { publishers: [], refused: 0 } }),
+    /^ok signatures: the node does not verify .*trust\.publishers is not set$/);
+  assert.match(await signatures(problem(404, 'not_found', 'No such route.')),
+    /^ok signatures: the node does not verify .*0\.4\.0 or later$/);
+  assert.equal(await signatures(problem(403, 'scope_missing', 'Access is denied.')), '');
+});
+
 // A free port, so that no node is there, and what firn says of this machine.
 async function alone(t, { dir, env = {}, args = [] } = {}) {
   const port = await freePort();
