@@ -48,6 +48,12 @@ test('the example settings are good when they are taken as they are', (t) => {
   assert.equal(got.status, 0, got.stderr);
 });
 
+test('writing the manual pages fails if a program cannot start', (t) => {
+  const script = fileURLToPath(new URL('../../../packaging/man', import.meta.url));
+  for (const programs of [['false', process.env.FIRND], [process.env.FIRN, 'false']])
+    assert.equal(spawnSync(script, [...programs, '1', tempDir(t)]).status, 1);
+});
+
 const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
 
 test('systemd finds nothing wrong with it, and it is exposed to little',
