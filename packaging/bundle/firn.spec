@@ -37,6 +37,8 @@ find usr '(' -name firn -o ! -type d ')' -prune -printf '/%%p\n' >'%{_builddir}/
 if [ -e /usr/local/bin/firnd ]; then
     echo "firn: /usr/local/bin/firnd is used instead of this package, until it is removed" >&2
 fi
+# The package does not own this directory, because an upgrade would then reset its mode.
+[ -d /etc/firn ] || mkdir -m 755 /etc/firn || :
 # Without systemd there is no service, so no need for its user.
 if command -v systemd-sysusers >/dev/null; then
     systemd-sysusers firn.conf || :

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """packaging/bundle/libraries.py makes a relocatable tree, and rejects one that
-would not run with glibc 2.34 alone."""
+would not run with glibc 2.34 alone. security_updates.py names the bundled
+libraries that lack a security update."""
+import json
 import subprocess
 import sys
 import tempfile
@@ -68,6 +70,59 @@ class Libraries(unittest.TestCase):
     def test_run_path_that_libraries_do_not_inherit(self):
         self.build(run_path=RUN_PATH.replace("disable", "enable"))
         self.assert_rejected("firn has the run paths")
+
+
+class SecurityUpdates(unittest.TestCase):
+    def check(self, bundled: str, offers: list[tuple[str, str]],
+              suites: str = "bookworm bookworm-security",
+              apt_status: int = 0) -> tuple[int, str]:
+        """The result for a bundle with this version of libtls, if apt offers
+        these versions from these suites."""
+        top = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        table = "".join(
+            f"  libtls | {version} | http://mirror/debian {suite}/main amd64 "
+            "Packages\n" for version, suite in offers)
+        for name, script in {
+            "apt-cache": f"printf '{table}'; exit {apt_status}",
+            "apt-get": f"printf '%s\\n' {suites}",
+        }.items():
+            (top / name).write_text(f"#!/bin/sh\n{script}\n")
+            (top / name).chmod(0o755)
+        (top / "list").write_text(json.dumps({"components": [
+            {"name": "libtls", "version": bundled, "purl": "pkg:deb/libtls"},
+            {"name": "libtls", "version": "0.1", "purl": "pkg:npm/libtls"}]}))
+        result = subprocess.run(
+            [sys.executable, SCRIPT.with_name("security_updates.py"), "list"],
+            cwd=top, env={"PATH": f"{top}:/usr/bin:/bin"}, text=True,
+            capture_output=True, check=False)
+        return result.returncode, result.stderr
+
+    def test_waiting_update_is_named(self) -> None:
+        status, text = self.check("3-2+deb12u9", [
+            ("3-2+deb12u12", "bookworm"),
+            ("3-2+deb12u11", "bookworm-security"),
+            ("3-2+deb12u10", "bookworm-security")])
+        self.assertEqual(status, 1)
+        self.assertIn("  libtls 3-2+deb12u9 -> 3-2+deb12u11\n", text)
+
+    def test_installed_or_superseded_update_passes(self) -> None:
+        for version in ("3-2+deb12u1", "3-2+deb12u2"):
+            self.assertEqual(
+                self.check(version, [("3-2+deb12u1", "bookworm-security")]),
+                (0, ""))
+
+    def test_other_updates_pass(self) -> None:
+        self.assertEqual(self.check("3-2", [
+            ("4-1~bpo12+1", "bookworm-backports"), ("3-2+b1", "bookworm")]),
+            (0, ""))
+
+    def test_missing_security_source_fails(self) -> None:
+        status, text = self.check("3-2", [], suites="bookworm")
+        self.assertEqual(status, 1)
+        self.assertIn("no list of security updates", text)
+
+    def test_failure_of_apt_fails(self) -> None:
+        self.assertEqual(self.check("3-2", [], apt_status=100)[0], 1)
 
 
 if __name__ == "__main__":

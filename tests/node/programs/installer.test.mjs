@@ -121,6 +121,15 @@ test('root installs, upgrades and uninstalls, and data and settings remain', asR
   assert.match(root.run('/2/install --uninstall', 1), /not installed in \/usr\/local/);
 });
 
+test('the installer creates the settings directory, and an upgrade keeps its mode', asRoot, (t) => {
+  const root = busyboxRoot(t, { systemd: false });
+  root.run('/1/install --prefix /opt/firn; test ! -e /etc/firn');
+  root.run('/1/install');
+  assert.equal(root.mode('etc/firn'), 0o755);
+  root.run('chmod 700 /etc/firn; /2/install');
+  assert.equal(root.mode('etc/firn'), 0o700);
+});
+
 test('an upgrade restarts neither a disabled service nor the mount of 0.3.0', asRoot, (t) => {
   const root = busyboxRoot(t);
   root.run('/1/install --no-start');
@@ -146,6 +155,7 @@ test('a refused or failed upgrade leaves the installed version intact', asRoot, 
     writeBundle(join(root.dir, name), '3', files);
     assert.match(root.run(`ulimit -f 100; /${name}/install`, 1), message);
   }
+  assert.match(root.run('cp -a /2 /partial; rm -r /partial/share; /partial/install', 1), /bundle is incomplete/);
   assert.match(root.run('/2/install --join missing', 1), /Cannot read the invitation/);
   assert.match(root.run('/2/install --join /2/install', 1), /contains no invitation/);
   assert.equal(root.read('etc/firn/join'), INVITATION);
