@@ -28,7 +28,7 @@ static uint64_t check_value(uint64_t first, size_t groups)
     struct hash expected = hash_zeros(first, groups), value;
     uint64_t before = zeros_hashed_groups();
 
-    zeros_value(16 * TIB, first, groups, &value);
+    zeros_value(64 * TIB, first, groups, &value);
     if (!hash_equal(&value, &expected))
         test_fail(__FILE__, __LINE__, "wrong value from group %llu on",
                   (unsigned long long)first);
@@ -69,20 +69,25 @@ TEST(zeros, other_values_are_hashed_once)
             CHECK_EQ_U64(check_value(at, 64), round == 0 ? 64 : 0);
 }
 
-TEST(zeros, a_damaged_export_is_refused)
+TEST(zeros, only_an_intact_export_fills_the_cache)
 {
+    const uint64_t first = 2 * TABLE_END;
     struct buf b;
 
-    (void)check_value(128, 64);
+    CHECK_EQ_U64(check_value(first, STEP), STEP);
     buf_init(&b, ZEROS_EXPORT_MAX);
     CHECK_OK(zeros_export(&b));
+    /* Steps that are 16 TiB apart share an entry, so this evicts the value. */
+    CHECK_EQ_U64(check_value(first + 16 * TIB / TREE_GROUP, STEP), STEP);
+
     for (size_t i = 0; i < b.len; i++) {
         CHECK_ERR(zeros_import(b.ptr, i), ERR_CORRUPT);
         b.ptr[i] ^= 1;
         CHECK_ERR(zeros_import(b.ptr, b.len), ERR_CORRUPT);
         b.ptr[i] ^= 1;
     }
+    CHECK(!zeros_has_step(first));
     CHECK_OK(zeros_import(b.ptr, b.len));
-    CHECK_EQ_U64(check_value(128, 64), 0);
+    CHECK_EQ_U64(check_value(first, STEP), 0);
     buf_clear(&b);
 }

@@ -220,18 +220,33 @@ static void tune_stall(struct transfers_config *bc, struct quic_config *qc)
     bc->stall_timeout_ms = 1000;
 }
 
-static uint64_t bytes_from_sources(uint64_t id)
+/* Have all `count` sources sent data, and at least `least_bytes` together? */
+static bool have_sources_sent(uint64_t id, size_t count, uint64_t least_bytes)
 {
     const struct transfer *t = map_get(&b.transfers->by_id, &id);
     uint64_t bytes = 0;
 
-    for (size_t i = 0; i < t->sources.len; i++)
+    for (size_t i = 0; i < t->sources.len; i++) {
+        if (t->sources.at[i]->info.bytes == 0)
+            return false;
         bytes += t->sources.at[i]->info.bytes;
-    return bytes;
+    }
+    return t->sources.len == count && bytes >= least_bytes;
 }
 
-/* Each source sends a piece when it is its turn. The limit stays low for several stall timeouts.
- * The first requests grow with the RTT, so on a busy machine some sources get no work. */
+/* The first request to a source grows with the least RTT of its connection. On a busy machine
+ * a handshake can take so long that one request covers the blob, so take more samples. */
+static void measure_rtt(struct node *source, uint64_t seed)
+{
+    for (uint64_t i = 0; i < 8; i++) {
+        struct hash h = node_add_made(source, 100, 100 * seed + i);
+
+        node_fetch(&b, &h, false, source);
+    }
+}
+
+/* Each source sends a piece when it is its turn. The limit stays low for several stall
+ * timeouts. */
 TEST(limited, several_sources_are_not_blamed_either)
 {
     struct limits_config cfg = {.total = {[LIMIT_DOWN] = MB / 20}};
@@ -243,14 +258,15 @@ TEST(limited, several_sources_are_not_blamed_either)
 
     world_open(&world);
     node_open_tuned(&b, &world, 9, tune_stall);
-    set(&b, &cfg);
     for (uint8_t i = 0; i < 4; i++) {
         node_open(&from[i], &world, i + 1);
         h = node_add_made(&from[i], SIZE, 1);
         all[i] = &from[i];
+        measure_rtt(&from[i], i + 1);
     }
+    set(&b, &cfg);
     id = node_start(&b, &h, false, all, 4);
-    RUN_UNTIL(world.loop, bytes_from_sources(id) >= MB / 5);
+    RUN_UNTIL(world.loop, have_sources_sent(id, 4, MB / 5));
     cfg.total[LIMIT_DOWN] = 2 * MB;
     set(&b, &cfg);
     info = node_wait(&b, id);
