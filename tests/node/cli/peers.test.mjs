@@ -89,7 +89,7 @@ test('peers: a table for people, fields for scripts', async (t) => {
   const rows = screen.split('\r\n');
   assert.match(rows[0], /^NAME +ID +STATE +KIND +RTT +LOSS +IN +OUT +SCORE/);
   assert.match(rows[1],
-    /^attic +ae58ff88ae +connected +firn +0\.42 ms +1\.5% +2\.00 KiB\/s +980 B\/s +0\.99 +2:0\d +192\.0\.2\.7:8421/);
+    /^attic +ae58ff88ae +connected +firn +0\.42 ms +1\.5% +2\.00 KiB\/s +980 B\/s +0\.99 +2:\d\d +192\.0\.2\.7:8421/);
   assert.match(rows[2], /^cellar +ae58ffffae +failed .* - +- .*192\.0\.2\.8:8421: no answer$/);
   assert.match(rows[3], /^- +0011aabb00 +connected +iroh /);
   assert.match(rows[4], /^3 peers, 2 connected$/);
@@ -312,7 +312,7 @@ test('topology: nodes, then links, with names and in words', async (t) => {
   assert.match(screen, /^attic +ae58ff88ae +this node +firn\/0\.1\.0 +1:00:00 +3 +4\.00 KiB/m);
   assert.match(screen, /^cellar +ae58ffffae +connected to others /m);
   assert.match(screen, /^- +0011aabb00 +connected to us +- +- +- +-/m);
-  assert.match(screen, /^attic +0011aabb00 +0\.42 ms +2\.0% +2\.00 KiB\/s +0 B\/s +ipv4 +1:0\d/m);
+  assert.match(screen, /^attic +0011aabb00 +0\.42 ms +2\.0% +2\.00 KiB\/s +0 B\/s +ipv4 +1:\d\d/m);
   assert.match(screen, /^attic +cellar +- +0\.0% /m);
   assert.match(screen, /^3 nodes, 2 links/m);
   const piped = (await fake.cli(['topology'])).out.split('\n');

@@ -17,11 +17,13 @@ test('status fits on one screen', async (t) => {
   await b.connect(a.peer);
 
   await t.test('it shows this node', async () => {
-    const out = await a.output(['status']);
+    // Members exchange their state in transfers, so the rates are not zero.
+    const out = await until('no transfer is running', async () =>
+      (await a.output(['status'])).match(/^.*^transfers {2}0 running, 0 waiting;.*$/ms)?.[0]);
     assert.match(out, /^attic works\n/);
     assert.match(out, /^storage {4}3\.00 MiB used, \S+ [KMGT]iB free$/m);
     assert.match(out, /^peers {6}1 connected, 1 known$/m);
-    assert.match(out, /^transfers {2}0 running, 0 waiting; 0 B\/s in, 0 B\/s out$/m);
+    assert.match(out, /^transfers .*; [\d.]+ (Ki)?B\/s in, [\d.]+ (Ki)?B\/s out$/m);
     const [v] = lines(await a.output(['status', '--json']));
     assert.deepEqual([v.id, v.problems, v.storage.used >= 3 << 20], [a.id, [], true]);
   });
