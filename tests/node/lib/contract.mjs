@@ -24,6 +24,7 @@ function close(schema) {
 export class Contract {
   #doc = openapi();
   #ajv = new Ajv2020({ strict: false, allErrors: true });
+  #operations;
   #seen = new Map(); // operationId -> statuses answered
   #compiled = new Map(); // a schema as JSON -> its validator
 
@@ -36,7 +37,7 @@ export class Contract {
   }
 
   operations() {
-    return Object.entries(this.#doc.paths).flatMap(([path, item]) =>
+    return this.#operations ??= Object.entries(this.#doc.paths).flatMap(([path, item]) =>
       METHODS.filter((m) => item[m]).map((method) => ({
         path, method, ...item[method],
         parameters: [...(item.parameters ?? []),

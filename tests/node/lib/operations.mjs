@@ -4,14 +4,19 @@ import { readFileSync } from 'node:fs';
 
 import { CORE_SCHEMA, load } from 'js-yaml';
 
-/** openapi.yaml, parsed. The package `yaml` would need a second for it. */
-export const openapi = () => load(
+let parsed;
+
+// The package `yaml` would need a second for the file.
+const shared = () => parsed ??= load(
   readFileSync(new URL('../../../openapi/openapi.yaml', import.meta.url), 'utf8'), { schema: CORE_SCHEMA });
+
+/** openapi.yaml, parsed. The caller may change the result. */
+export const openapi = () => structuredClone(shared());
 
 /** { id, method, scope, path }: the scope that it needs, and something in place of each
  * parameter in the path. */
 export function operations() {
-  return Object.entries(openapi().paths).flatMap(([path, methods]) =>
+  return Object.entries(shared().paths).flatMap(([path, methods]) =>
     Object.entries(methods).filter(([, { operationId }]) => operationId)
       .map(([method, { operationId, security }]) => ({
         id: operationId, method: method.toUpperCase(), scope: security[0]?.token[0],
