@@ -6,8 +6,9 @@
 # tests/fault. Each kind is also a label: ctest -L fault. The other labels:
 #
 #   quick   scripts/test --quick
+#   rest    scripts/test runs it only with --rest or --all
 #   tsan    runs threads, and so also under ThreadSanitizer
-#   ci      .ci/run runs it under the sanitizers too
+#   ci      .ci/run runs it under ASan too
 
 # firn_add_test(NAME COMMAND WORD... [NEEDS TARGET...] [LABELS LABEL...] [IN_MEMORY]
 #               [PROPERTIES NAME VALUE...])

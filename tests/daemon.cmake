@@ -17,6 +17,10 @@ set(sanitized_in_ci auth/audit blobs/hostile blobs/interop browser/uploads cli/m
   cluster/kv_leaders configs/publish docs/contract docs/hostile http/contract http/malformed
   images/contract images/nbd import/imports network/relay_hostile programs/process
   services/calls status/logs uploads/protocol)
+# scripts/test runs these and the quick ones by default, and the others with --rest.
+set(default ${quick} auth/tokens blobs/api blobs/interop browser/tour cli/basics cli/help
+  cluster/kv docs/interop http/contract images/images images/nbd import/imports
+  network/transfers programs/manual promises status/daemon)
 # Tests in which requests, callbacks or buffers pass between threads.
 set(threaded "^(configs|http|import|services|uploads)/|^blobs/(api|collections|folders|packs|\
 pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd|overlays)$|\
@@ -62,7 +66,7 @@ find_program(APT_PROGRAM apt-get)
 if(QEMU_PROGRAM AND APT_PROGRAM)
   add_test(NAME node/guest COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/images/guest ${builds}/guest)
   set_tests_properties(node/guest PROPERTIES
-    FIXTURES_SETUP guest SKIP_RETURN_CODE 77 LABELS daemon TIMEOUT 300 COST 100)
+    FIXTURES_SETUP guest SKIP_RETURN_CODE 77 LABELS "daemon;rest" TIMEOUT 300 COST 100)
 endif()
 
 file(GLOB releases RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/released CONFIGURE_DEPENDS
@@ -71,7 +75,7 @@ foreach(version ${releases})
   add_test(NAME node/build-${version}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/build ${version} ${builds}/released)
   set_tests_properties(node/build-${version} PROPERTIES
-    FIXTURES_SETUP ${version} LABELS daemon PROCESSORS 2 TIMEOUT 900 COST 100)
+    FIXTURES_SETUP ${version} LABELS "daemon;rest" PROCESSORS 2 TIMEOUT 900 COST 100)
 endforeach()
 
 # ---- the environment -----------------------------------------------------------
@@ -116,7 +120,10 @@ foreach(name ${names})
   if(name IN_LIST quick)
     list(APPEND labels quick)
   endif()
-  if(name IN_LIST sanitized_in_ci AND NOT FIRN_SANITIZE STREQUAL "thread")
+  if(NOT name IN_LIST default)
+    list(APPEND labels rest)
+  endif()
+  if(name IN_LIST sanitized_in_ci)
     list(APPEND labels ci)
   endif()
   if(name MATCHES ${threaded})
@@ -163,9 +170,15 @@ foreach(name ${names})
   set(options ASAN_OPTIONS=${asan}:${log} UBSAN_OPTIONS=print_stacktrace=1:${log}
     TSAN_OPTIONS=${tsan}:${log})
 
-  # tests/skips reads TAP, which later versions of Node.js do not print by default.
+  # With this variable, each start of Node.js parses all certificates.
+  if(isolated)
+    list(APPEND options NODE_EXTRA_CA_CERTS=)
+  endif()
+
+  # tests/skips reads TAP, which later versions of Node.js do not print by default. The option
+  # --test would run the file in a second process.
   firn_add_test(node/${name}
-    COMMAND ${isolated} ${NODE_PROGRAM} --test --test-reporter=tap ${file}
+    COMMAND ${isolated} ${NODE_PROGRAM} --test-reporter=tap ${file}
     NEEDS ${needs} LABELS ${labels} ${place}
     PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/node
       ENVIRONMENT "${environment};${options}" FIXTURES_REQUIRED "${fixtures}"
