@@ -11,8 +11,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/subprocess.h"
 #include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/secret.h"
@@ -36,6 +38,8 @@
 /* Seconds for which a starting VM waits for the NBD server. qemu also retries after a permanent
  * error, such as a missing permission, and reports the error only after this time. */
 #define OPEN_TIMEOUT_S 120
+/* The first major version of qemu with that option. Earlier ones refuse a file that has it. */
+#define OPEN_TIMEOUT_QEMU 7
 /* Seconds for which the node waits for the header of a signed image. */
 #define HEADER_TIMEOUT_S "30"
 
@@ -49,6 +53,7 @@ struct overlay {
     bool is_loopback; /* the address is on this host */
     struct addr here; /* that address, if `is_loopback` */
     bool has_nbd;
+    bool has_old_qemu;   /* if `has_nbd`: the overlay lacks open-timeout */
     struct path nbd_url; /* if `has_nbd` */
     char *backing;
     json_t *registration; /* NULL: the node has not registered the file */
@@ -178,10 +183,38 @@ static void start_lease(struct cli *c, const json_t *image)
     path_clear(&p);
 }
 
+static enum err check_interrupt(void *arg)
+{
+    return interrupt_seen() ? ERR_CANCELLED : ERR_OK;
+}
+
+/* The major version of the qemu-img in PATH, which stands for the qemu of this host; 0: unknown. */
+static unsigned long find_qemu_version(void)
+{
+    static const char prefix[] = "qemu-img version ";
+    char program[PATH_MAX], text[64] = "";
+    int out = memfd_create("version", MFD_CLOEXEC);
+    struct subprocess p = {
+        .argv = (const char *const[]){program, "--version", NULL},
+        .fds = {out, out},
+        .fds_len = 3,
+        .poll = check_interrupt};
+
+    if (out < 0)
+        return 0;
+    if (subprocess_find("qemu-img", program) && subprocess_run(&p) == ERR_OK)
+        (void)!pread(out, text, sizeof text - 1, 0);
+    close(out);
+    return strncmp(text, prefix, strlen(prefix)) == 0
+               ? strtoul(text + strlen(prefix), NULL, 10)
+               : 0;
+}
+
 static enum err use_nbd(struct cli *c, struct overlay *v, const json_t *image,
                         struct errmsg *em)
 {
     struct image_nbd nbd;
+    unsigned long qemu;
     enum err e = image_nbd_find(image, &nbd, em);
 
     if (e == ERR_OK && !http_is_here(c->http, &(struct addr){0})) {
@@ -194,19 +227,21 @@ static enum err use_nbd(struct cli *c, struct overlay *v, const json_t *image,
         return e;
     start_lease(c, image);
     v->has_nbd = true;
+    qemu = find_qemu_version();
+    v->has_old_qemu = qemu > 0 && qemu < OPEN_TIMEOUT_QEMU;
     image_nbd_url(&v->nbd_url, &nbd);
     /* The JSON output also has the HTTP address, unless the node has none. */
     if (c->json && image_base_url(c, v->base, NULL) == ERR_OK)
         image_disk_url(&v->url, v->base, image, NULL);
     else
         image_nbd_url(&v->url, &nbd);
-    return set_backing(v,
-                       json_pack("{s:{s:s, s:{s:s, s:s}, s:s, s:i, s:i}}",
-                                 "file", "driver", "nbd", "server", "type",
-                                 "unix", "path", nbd.socket, "export",
-                                 nbd.export, "reconnect-delay", READ_TIMEOUT_S,
-                                 "open-timeout", OPEN_TIMEOUT_S),
-                       em);
+    return set_backing(
+        v,
+        json_pack("{s:{s:s, s:{s:s, s:s}, s:s, s:i, s:o*}}", "file", "driver",
+                  "nbd", "server", "type", "unix", "path", nbd.socket, "export",
+                  nbd.export, "reconnect-delay", READ_TIMEOUT_S, "open-timeout",
+                  v->has_old_qemu ? NULL : json_integer(OPEN_TIMEOUT_S)),
+        em);
 }
 
 static enum err choose_backing(struct cli *c, const struct opts *o,
@@ -429,6 +464,9 @@ static enum err print_overlay(struct cli *c, struct overlay *v,
             c,
             "Warning: qemu accepts only a certificate that this host trusts. "
             "Set http.tls_cert on the node, or run a node on this host.");
+    if (v->has_old_qemu)
+        cli_note(c, "The qemu of this host is older than 7.0, so the node must "
+                    "be running when the VM starts.");
     if (!c->json)
         return ERR_OK;
     result = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*, s:O*}", "name", name,

@@ -238,6 +238,20 @@ describe('the NBD server', { concurrency: 2 }, () => {
     assertBytes(readFileSync(`${file}.copy`), bytes);
   });
 
+  test('an overlay waits for a starting node, unless the qemu of the host would refuse that option', async (t) => {
+    const host = await startWithNbd(t);
+    await host.addImage('disk:1');
+    for (const [version, waits] of [['6.2.0 (Debian 1:6.2+dfsg-2ubuntu6)', false], ['7.0.0', true], ['10.1.3', true],
+      [undefined, true]]) {
+      const cwd = tempDir(t);
+      if (version) writeFileSync(join(cwd, 'qemu-img'), `#!/bin/sh\necho 'qemu-img version ${version}'\n`, { mode: 0o755 });
+      const { err } = await host.succeed(['images', 'overlay', 'disk:1', 'vm.qcow2'], { cwd, env: { PATH: cwd } });
+      const { file } = JSON.parse(readFileSync(join(cwd, 'vm.qcow2'), 'latin1').match(/json:([^\0]+)/)[1]);
+      assert.deepEqual([file['reconnect-delay'], file['open-timeout']], [600, waits ? 120 : undefined], version);
+      assert.equal(/older than 7\.0/.test(err), !waits, err);
+    }
+  });
+
   test('an overlay uses HTTP if that is requested, or if NBD is not available', async (t) => {
     const { source, host, hash, file } = await startPair(t);
     const driverOf = (name) => readFileSync(`${file}.${name}`, 'latin1').match(/"driver":"(\w+)"/)[1];
