@@ -14,6 +14,26 @@ void image_print_field(const char *title, const char *text)
     term_line(stdout, text);
 }
 
+/* Scripts rely on the line "in use", and must not read "no" for the base of a stopped VM. */
+static void print_overlay_nodes(const json_t *overlays)
+{
+    json_t *printed = json_object();
+    const json_t *overlay;
+    char text[128];
+    size_t i;
+
+    json_array_foreach(overlays, i, overlay)
+    {
+        if (json_object_get(printed, api_str(overlay, "node")) != NULL)
+            continue;
+        json_object_set_new(printed, api_str(overlay, "node"), json_true());
+        snprintf(text, sizeof text, "%.64s: base of an overlay",
+                 image_overlay_node(overlay));
+        image_print_field("in use", text);
+    }
+    json_decref(printed);
+}
+
 static void print_users(const json_t *image)
 {
     const json_t *users = json_object_get(image, "in_use"), *user;
@@ -24,6 +44,8 @@ static void print_users(const json_t *image)
     if (users != NULL &&
         json_array_size(users) + json_array_size(overlays) == 0)
         image_print_field("in use", "no");
+    if (json_array_size(users) == 0)
+        print_overlay_nodes(overlays);
     json_array_foreach(users, i, user)
     {
         const char *name = api_str(user, "name");

@@ -60,7 +60,8 @@ describe('registered overlays', { concurrency: 4 }, () => {
     assert.equal(await keep(a), `base:1\tkept\tthe base of the overlay ${file} on b`);
     assert.match((await a.succeed(['images', 'ls', '--in-use'])).out, /^base:1\t.*\tb\n$/);
     assert.match((await a.terminal(['images', 'ls'])).screen, /IN USE[^]*base:1 .* yes +b /);
-    assert.ok((await a.succeed(['images', 'show', 'base:1'])).out.includes(`overlay\tb: ${file}\n`));
+    assert.ok((await a.succeed(['images', 'show', 'base:1'])).out
+      .includes(`in use\tb: base of an overlay\noverlay\tb: ${file}\n`));
 
     renameSync(file, renamed);
     await b.succeed(['images', 'overlay', 'base:2', file]);
