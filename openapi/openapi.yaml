@@ -1910,6 +1910,7 @@ paths:
         - {name: follow, in: query, description: Passed on to the target., schema: {type: boolean}}
         - {name: timeout, in: query, description: Passed on to the target., schema: {type: number, minimum: 0.1, maximum: 3600}}
         - {name: format, in: query, description: Passed on to the target., schema: {type: string}}
+        - {name: owner, in: query, description: "As in `resolve`. Needs `fetch=peers`.", schema: {type: string}}
       responses:
         "307": {$ref: "#/components/responses/Redirect"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -1929,6 +1930,7 @@ paths:
         - {name: download, in: query, description: Passed on to the target., schema: {type: string, maxLength: 255}}
         - {name: fetch, in: query, description: Passed on to the target., schema: {type: string, enum: [peers]}}
         - {name: timeout, in: query, description: Passed on to the target., schema: {type: number, minimum: 0.1, maximum: 3600}}
+        - {name: owner, in: query, description: "As in `resolve`. Needs `fetch=peers`.", schema: {type: string}}
       responses:
         "307": {$ref: "#/components/responses/Redirect"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -4323,6 +4325,10 @@ paths:
           in: query
           description: Choose the newest version in the cluster. Implies `peers`.
           schema: {type: boolean, default: false}
+        - name: owner
+          in: query
+          description: The name or id of a member. Only a tag or file name that this member has added matches. Implies `newest`.
+          schema: {type: string}
       responses:
         "200":
           description: The matches.
@@ -6771,6 +6777,7 @@ components:
         Location: {description: May be relative to the requested address., required: true, schema: {type: string}}
         X-Firn-Name-State: {description: "For a tag with `fetch=peers`: the `state` of `NameVersion`.", schema: {type: string}}
         X-Firn-Name-Age: {description: "For a tag with `fetch=peers`: the `age_s` of `NameVersion`.", schema: {type: string}}
+        X-Firn-Name-Replaces: {description: "For a tag with `fetch=peers`: the hash in `replaces` of `NameVersion`.", schema: {type: string}}
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
     Limits:
       description: The current limits.
@@ -8503,6 +8510,13 @@ components:
         added: {description: "Without an owner, the time of a download.", oneOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         age_s: {type: [integer, "null"], minimum: 0, description: The seconds since `added`.}
         others: {type: array, maxItems: 8, description: Nodes that have added other content under the name., items: {$ref: "#/components/schemas/NameOwner"}}
+        replaces:
+          type: object
+          description: The latest content that this node has added under the name. Present only if other content was chosen, and the request has no `owner`.
+          required: [owner, hash]
+          properties:
+            owner: {$ref: "#/components/schemas/NameOwner"}
+            hash: {$ref: "#/components/schemas/Hash"}
     NameOwner:
       type: object
       required: [id, name]
@@ -8882,6 +8896,7 @@ components:
             unpack: {type: boolean}
             convert: {type: string}
             member: {type: string, description: The path in the archive that the request named.}
+            note: {type: string, description: "The `note` of the import."}
         format: {$ref: "#/components/schemas/ImageFormat", readOnly: true}
         virtual_size: {type: integer, description: Bytes of the disk that a guest sees., readOnly: true}
         allocated_size: {type: integer, description: "Bytes that a copy occupies, without holes. Absent if an older node added the version.", readOnly: true}
@@ -9322,7 +9337,7 @@ components:
         url: {type: string, maxLength: 8191, description: "An http or https URL, or `oci://REGISTRY/REPOSITORY:TAG` or `…@sha256:HEX` (`oci+http://` without TLS). Its credentials and query are used only for the download. An OCI reference excludes `checksum` and `unpack: false`."}
         checksum: {type: string, description: "Of the file as it is downloaded: `sha256:HEX`, `sha512:HEX`, or the URL of a sums file."}
         keyring: {type: string, writeOnly: true, description: "Binary OpenPGP public keys in base64. `checksum` must be the URL of a sums file that these keys have signed."}
-        unpack: {type: boolean, default: true, description: "Decompress the file, and extract the only disk of an archive."}
+        unpack: {type: boolean, default: true, description: "Decompress the file, and extract the only disk of an archive. An archive with several disks, or none, is kept."}
         convert: {type: string, enum: [raw], description: "Unpack the file, extract its disk, and convert that with `qemu-img`."}
         member: {type: string, minLength: 1, maxLength: 1023, description: "Unpack the file, and extract this path from the archive."}
         headers: {type: object, writeOnly: true, additionalProperties: {type: string}, description: "Request headers, such as `Authorization`. They are sent only to the host of `url`, and are never shown."}
@@ -9352,6 +9367,7 @@ components:
         phase: {type: [string, "null"], enum: [preparing, waiting, downloading, unpacking, converting, fetching, publishing, null], description: Null unless the transfer is running.}
         waiting_for: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/NodeId"}], description: The member that is downloading the file.}
         bytes_unpacked: {$ref: "#/components/schemas/Bytes", description: Downloaded bytes that have been processed.}
+        note: {type: [string, "null"], description: "A message that names the files that were dropped from an archive, or the disks of an archive that was kept. It is not kept across a restart."}
     Transfer:
       type: object
       required: [id, hash, format, state, size, bytes_done, bytes_fetched, rate_bps, sources, tag, name, keep, error, created, started, ended, direction, priority, position, max_bps, deadline, attempts, next_attempt, requests, base, bytes_copied, bytes_wire, saved_zeros, saved_compression, remaining_s]

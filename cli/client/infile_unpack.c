@@ -177,13 +177,15 @@ enum err infile_make_regular(const struct cli *c, struct infile *f,
     return e;
 }
 
-static enum err extract_file(struct local_unpack *u, const struct opts *o,
-                             bool is_image, char name[static PATH_MAX])
+static enum err extract_file(const struct cli *c, struct local_unpack *u,
+                             const struct opts *o, bool is_image,
+                             char name[static PATH_MAX])
 {
     const struct extract_config cfg = {.opens_archives =
                                            is_image || opts_has(o, "convert") ||
                                            opts_has(o, "member"),
                                        .member = opts_value(o, "member"),
+                                       .needs_disk = opts_has(o, "convert"),
                                        .temp_dir = find_temp_dir(),
                                        .max_bytes = RESULT_MAX,
                                        .poll = check_interrupt};
@@ -195,6 +197,8 @@ static enum err extract_file(struct local_unpack *u, const struct opts *o,
         return fail_temp(e, u->em);
     if (e != ERR_OK)
         return e == ERR_INVALID ? ERR_PARSE : e; /* the command line is valid */
+    if (*result.note != '\0')
+        cli_note(c, "%s", result.note);
     if (result.fd >= 0) {
         u->out = result.fd;
         take_temp(u);
@@ -267,7 +271,7 @@ enum err infile_unpack(const struct cli *c, const struct opts *o, bool is_image,
     if (e == ERR_OK && !is_plain_file(f))
         e = unpack_file(c, &u, name);
     if (e == ERR_OK)
-        e = extract_file(&u, o, is_image, name);
+        e = extract_file(c, &u, o, is_image, name);
     if (e == ERR_OK && format != NULL)
         e = convert_file(&u, name);
     if (u.out >= 0)

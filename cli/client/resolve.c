@@ -336,33 +336,31 @@ static void put_version(struct buf *out, const json_t *newest)
     }
 }
 
-/* Returns false if the state needs no warning. */
-static bool put_warning(struct buf *out, const json_t *response)
+/* Appends a sentence and a space, unless the state needs no warning. */
+static void put_state(struct buf *out, const json_t *response)
 {
     const json_t *newest = json_object_get(response, "newest");
     const char *state = api_str(newest, "state");
     const char *name = api_str(response, "what");
 
     if (newest == NULL || strcmp(state, "current") == 0)
-        return false;
-    (void)!buf_printf(out, "firn: warning: ");
+        return;
     if (strcmp(state, "incomplete") == 0) {
         (void)put_members(out, json_object_get(response, "missing"), NULL);
-        (void)!buf_printf(out, " did not respond, and may have a newer %s.",
+        (void)!buf_printf(out, " did not respond, and may have a newer %s. ",
                           name);
-        return true;
+        return;
     }
     if (strcmp(state, "unordered") == 0) {
-        (void)!buf_printf(out, "a node of 0.3.0 or older may have a newer %s.",
+        (void)!buf_printf(out, "a node of 0.3.0 or older may have a newer %s. ",
                           name);
-        return true;
+        return;
     }
     put_member(out, json_object_get(newest, "owner"));
     if (strcmp(state, "removed") == 0)
-        (void)!buf_printf(out, " has removed %s; only copies are left.", name);
+        (void)!buf_printf(out, " has removed %s; only copies are left. ", name);
     else
-        (void)!buf_printf(out, " is offline, and may have a newer %s.", name);
-    return true;
+        (void)!buf_printf(out, " is offline, and may have a newer %s. ", name);
 }
 
 /* A warning is printed even with --quiet and --json, because scripts get stale files too. */
@@ -370,16 +368,25 @@ static void note_version(struct cli *c, const json_t *response)
 {
     const json_t *newest = json_object_get(response, "newest");
     const json_t *others = json_object_get(newest, "others");
+    const json_t *own =
+        json_object_get(json_object_get(newest, "replaces"), "owner");
+    bool is_warning =
+        own != NULL ||
+        (newest != NULL && strcmp(api_str(newest, "state"), "current") != 0);
     struct buf line;
-    bool is_warning;
 
     buf_init(&line, SIZE_MAX / 2);
-    is_warning = put_warning(&line, response);
-    (void)!buf_printf(&line, "%sUsing ", is_warning ? " " : "");
+    (void)!buf_printf(&line, "%s", is_warning ? "firn: warning: " : "");
+    put_state(&line, response);
+    (void)!buf_printf(&line, "Using ");
     put_version(&line, newest);
     if (json_array_size(others) > 0) {
         (void)!buf_printf(&line, ", not the %s of ", api_str(response, "what"));
         (void)put_members(&line, others, NULL);
+    }
+    if (own != NULL) {
+        (void)!buf_printf(&line, ". For this node's own version, add --owner ");
+        put_member(&line, own);
     }
     if (buf_add(&line, ".", sizeof ".") == ERR_OK) {
         if (is_warning)
@@ -452,14 +459,15 @@ enum err resolve_hash(struct cli *c, const char *word, struct resolved *out,
                       struct errmsg *em)
 {
     if (!text_is_hash(word))
-        return resolve_source(c, word, false, out, em);
+        return resolve_source(c, word, out, em);
     *out = (struct resolved){0};
     snprintf(out->hash, sizeof out->hash, "%s", word);
     return ERR_OK;
 }
 
-/* `flag` is a parameter that is set to true, or NULL. */
-static enum err query_resolve(struct cli *c, const char *word, const char *flag,
+/* `param` is a further parameter with this `value`, or NULL. */
+static enum err query_resolve(struct cli *c, const char *word,
+                              const char *param, const char *value,
                               json_t **out, struct errmsg *em)
 {
     struct path p;
@@ -467,8 +475,8 @@ static enum err query_resolve(struct cli *c, const char *word, const char *flag,
 
     path_start(&p, "/api/v1/resolve");
     path_query(&p, "what", word);
-    if (flag != NULL)
-        path_query(&p, flag, "true");
+    if (param != NULL)
+        path_query(&p, param, value);
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
     path_clear(&p);
     return e;
@@ -476,14 +484,18 @@ static enum err query_resolve(struct cli *c, const char *word, const char *flag,
 
 /* An older node refuses `newest`, and prefers any version that it has. */
 static enum err query_matches(struct cli *c, const char *word, bool ask_peers,
-                              json_t **out, struct errmsg *em)
+                              const char *owner, json_t **out,
+                              struct errmsg *em)
 {
-    enum err e = query_resolve(c, word, ask_peers ? "newest" : NULL, out, em);
+    enum err e;
 
+    if (owner != NULL)
+        return query_resolve(c, word, "owner", owner, out, em);
+    e = query_resolve(c, word, ask_peers ? "newest" : NULL, "true", out, em);
     if (e == ERR_OK || !ask_peers || strcmp(c->problem, "invalid_request") != 0)
         return e;
     err_set(em, "%s", "");
-    e = query_resolve(c, word, "peers", out, em);
+    e = query_resolve(c, word, "peers", "true", out, em);
     if (e == ERR_OK && is_local_name(*out))
         cli_note(c, "This node is too old to ask others for a newer %s.", word);
     return e;
@@ -498,12 +510,13 @@ size_t resolve_name_len(const char *word)
     return len;
 }
 
-enum err resolve_source(struct cli *c, const char *word, bool ask_peers,
-                        struct resolved *out, struct errmsg *em)
+static enum err resolve_word(struct cli *c, const char *word, bool ask_peers,
+                             const char *owner, struct resolved *out,
+                             struct errmsg *em)
 {
     size_t len = resolve_name_len(word);
     json_t *response = NULL;
-    enum err e = query_matches(c, word, ask_peers, &response, em);
+    enum err e = query_matches(c, word, ask_peers, owner, &response, em);
 
     /* The word is tried unchanged first, because a tag may end with a slash. */
     if (e == ERR_OK && word[len] != '\0' &&
@@ -512,9 +525,17 @@ enum err resolve_source(struct cli *c, const char *word, bool ask_peers,
 
         json_decref(response);
         response = NULL;
-        e = name != NULL ? query_matches(c, name, ask_peers, &response, em)
-                         : ERR_NOMEM;
+        e = name != NULL
+                ? query_matches(c, name, ask_peers, owner, &response, em)
+                : ERR_NOMEM;
         free(name);
+    }
+    if (e == ERR_OK && owner != NULL &&
+        json_object_get(response, "newest") == NULL) {
+        resolve_note_missing(c, response);
+        err_set(em, "No version of \"%s\" that %s has added was found.", word,
+                owner);
+        e = ERR_NOT_FOUND;
     }
     if (e == ERR_OK && ask_peers)
         merge_sent(c, json_object_get(response, "matches"));
@@ -524,6 +545,18 @@ enum err resolve_source(struct cli *c, const char *word, bool ask_peers,
     return e;
 }
 
+enum err resolve_source(struct cli *c, const char *word, struct resolved *out,
+                        struct errmsg *em)
+{
+    return resolve_word(c, word, false, NULL, out, em);
+}
+
+enum err resolve_newest(struct cli *c, const char *word, const char *owner,
+                        struct resolved *out, struct errmsg *em)
+{
+    return resolve_word(c, word, true, owner, out, em);
+}
+
 bool resolve_is_folder(struct cli *c, const char *word)
 {
     json_t *response = NULL;
@@ -531,7 +564,7 @@ bool resolve_is_folder(struct cli *c, const char *word)
     bool is_folder = false;
     size_t i;
 
-    (void)!query_resolve(c, word, "peers", &response, NULL);
+    (void)!query_resolve(c, word, "peers", "true", &response, NULL);
     json_array_foreach(json_object_get(response, "matches"), i, v)
     {
         is_folder |= is_collection(v);
@@ -543,7 +576,7 @@ bool resolve_is_folder(struct cli *c, const char *word)
 enum err resolve_local(struct cli *c, const char *word, struct resolved *out,
                        struct errmsg *em)
 {
-    enum err e = resolve_source(c, word, false, out, em);
+    enum err e = resolve_source(c, word, out, em);
 
     if (e != ERR_NOT_FOUND || !text_is_hash(word))
         return e;

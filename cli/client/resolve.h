@@ -27,12 +27,20 @@ struct resolved {
 ERR_RESULT enum err resolve_hash(struct cli *c, const char *word,
                                  struct resolved *out, struct errmsg *em);
 
-/* As resolve_hash(), but also looks up the metadata of a complete hash. With
- * `ask_peers`, a name means its newest content in the cluster, and a warning is
- * printed if that may be outdated. Only then can `peers` be set, and the caller
- * releases it. */
+/* As resolve_hash(), but also looks up the metadata of a complete hash. */
 ERR_RESULT enum err resolve_source(struct cli *c, const char *word,
-                                   bool ask_peers, struct resolved *out,
+                                   struct resolved *out, struct errmsg *em);
+
+/* The option of each command that calls resolve_newest(), whose warning names it. */
+#define RESOLVE_OPT_OWNER                                                      \
+    {"owner", 0, "NODE", OPT_NODES,                                            \
+     "use the version of a name that this member added"}
+
+/* As resolve_source(), but a name means its newest content in the cluster, or that of `owner`
+ * unless this is NULL. A warning is printed if the content may be outdated, or replaces the node's
+ * own. Only this function sets `peers`, which the caller releases. */
+ERR_RESULT enum err resolve_newest(struct cli *c, const char *word,
+                                   const char *owner, struct resolved *out,
                                    struct errmsg *em);
 
 /* Does `word` name a collection on this node or on another one? False after an error. */

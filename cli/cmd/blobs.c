@@ -128,6 +128,7 @@ static enum err add_url(struct cli *c, const struct opts *o, const char *url)
                    json_pack("{s:s*}", "tag", opts_value(o, "tag")), &v, &em);
 
     cli_redact_url(url, name, sizeof name);
+    import_print_note(c, json_object_get(v, "import"));
     if (e == ERR_OK)
         e = opts_has(o, "detach") ? import_print_started(c, v)
                                   : print_added(c, name, v);
@@ -511,7 +512,7 @@ static enum err query_providers(struct cli *c, const struct opts *o,
     enum err e = opts_seconds(o, "timeout", &timeout_s, em);
 
     if (e == ERR_OK)
-        e = get_resolve(c, opts_arg(o, 0), hash, em);
+        e = get_resolve(c, opts_arg(o, 0), opts_value(o, "owner"), hash, em);
     if (e != ERR_OK)
         return e;
     snprintf(timeout, sizeof timeout, "%u", timeout_s);
@@ -777,6 +778,7 @@ static const struct opt ticket_options[] = {
 static const struct opt providers_options[] = {
     {"timeout", 0, "SECONDS", OPT_NOTHING,
      "time to wait for responses (default 2, at most 30)"},
+    RESOLVE_OPT_OWNER,
     {0},
 };
 

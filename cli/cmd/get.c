@@ -793,12 +793,14 @@ static void explain_path(struct cli *c, const char *word, struct errmsg *em)
     free(top);
 }
 
-static enum err find_named(struct cli *c, const char *word,
+static enum err find_named(struct cli *c, const char *word, const char *owner,
                            struct get_source *out, struct errmsg *em)
 {
     struct resolved resolved;
-    enum err e = resolve_source(c, word, true, &resolved, em);
+    enum err e = resolve_newest(c, word, owner, &resolved, em);
 
+    if (e != ERR_OK && owner != NULL)
+        return e;
     if (e == ERR_NOT_FOUND && strchr(word, ':') != NULL)
         return find_image(c, word, out, em);
     if (e == ERR_NOT_FOUND) {
@@ -820,12 +822,12 @@ static enum err find_named(struct cli *c, const char *word,
     return ERR_OK;
 }
 
-enum err get_resolve(struct cli *c, const char *word,
+enum err get_resolve(struct cli *c, const char *word, const char *owner,
                      char out[static HASH_TEXT_SIZE], struct errmsg *em)
 {
     struct get_source src = {0};
     bool is_hash = text_is_hash(word);
-    enum err e = is_hash ? ERR_OK : find_named(c, word, &src, em);
+    enum err e = is_hash ? ERR_OK : find_named(c, word, owner, &src, em);
 
     snprintf(out, HASH_TEXT_SIZE, "%s", is_hash ? word : src.hash);
     json_decref(src.peers);
@@ -856,7 +858,7 @@ static enum err find_source(struct cli *c, const struct opts *o,
     else if (text_is_hash(pasted) && hash_parse(pasted, &h) == ERR_OK)
         hash_format(&h, out->hash);
     else
-        return find_named(c, word, out, em);
+        return find_named(c, word, opts_value(o, "owner"), out, em);
     if (!opts_has(o, "sequence"))
         return ERR_OK;
     if (out->ticket != NULL) {
@@ -874,7 +876,7 @@ static enum err find_details(struct cli *c, struct get_source *src,
                              struct errmsg *em)
 {
     struct resolved resolved;
-    enum err e = resolve_source(c, src->hash, true, &resolved, em);
+    enum err e = resolve_newest(c, src->hash, NULL, &resolved, em);
 
     if (e == ERR_OK) {
         json_decref(resolved.peers);
@@ -1043,6 +1045,7 @@ static const struct opt get_options[] = {
      "write to FILE; \"-\" is standard output"},
     {"peer", 'p', "ID@IP:PORT", OPT_NOTHING,
      "also try this node; can be repeated"},
+    RESOLVE_OPT_OWNER,
     {"base", 'b', "WHAT", OPT_THINGS,
      "fetch only what differs from this older version"},
     {"tag", 't', "NAME", OPT_TAGS, "tag the download on the node"},
@@ -1077,8 +1080,9 @@ const struct cmd get_commands[] = {
          "Write a file or folder into the current directory. WHAT is a ticket\n"
          "(printed by `firn send`), a tag, a file name, a hash, or an image\n"
          "such as debian:12.4. A name means the content that any member added\n"
-         "last; a warning is printed if an offline member may have newer "
-         "content.\n"
+         "last. A warning is printed if an offline member may have newer\n"
+         "content, or if this node has added other content; --owner then\n"
+         "selects the member.\n"
          "\n"
          "Local files that are already identical are skipped. Without\n"
          "--force, a file that differs is not replaced, and existing files\n"

@@ -32,8 +32,10 @@ struct get_source {
     char archive[16]; /* of an image that is not a disk: its type, or "" */
 };
 
-/* Resolve a hash, a tag, a file name or an image as `firn get` does, which includes other nodes. */
+/* Resolve a hash, a tag, a file name or an image as `firn get` does, which includes other nodes.
+ * `owner` is the value of --owner, or NULL. */
 ERR_RESULT enum err get_resolve(struct cli *c, const char *word,
+                                const char *owner,
                                 char out[static HASH_TEXT_SIZE],
                                 struct errmsg *em);
 

@@ -240,6 +240,12 @@ enum err import_run(struct cli *c, const struct opts *o, const char *path,
                                                 : follow(c, path, transfer, em);
 }
 
+void import_print_note(const struct cli *c, const json_t *import)
+{
+    if (*api_str(import, "note") != '\0')
+        cli_note(c, "%s", api_str(import, "note"));
+}
+
 enum err import_print_started(const struct cli *c, const json_t *transfer)
 {
     if (c->json)

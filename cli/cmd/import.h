@@ -46,6 +46,9 @@ ERR_RESULT enum err import_run(struct cli *c, const struct opts *o,
                                const char *path, const char *url, json_t *body,
                                json_t **transfer, struct errmsg *em);
 
+/* Print the field `note` of a transfer's `import` or of an image's `origin`, which may be NULL. */
+void import_print_note(const struct cli *c, const json_t *import);
+
 /* Print the result of --detach. */
 ERR_RESULT enum err import_print_started(const struct cli *c,
                                          const json_t *transfer);

@@ -192,10 +192,10 @@ void transfer_import_fail(struct transfer_importer *i, enum err e,
         transfer_end(t, TRANSFER_FAILED, e, em);
 }
 
-const struct store_import *transfers_find_import(struct transfers *ts,
-                                                 const char *key,
-                                                 struct hash *hash,
-                                                 uint64_t *ended_ms)
+const struct transfer_import *transfers_find_import(struct transfers *ts,
+                                                    const char *key,
+                                                    struct hash *hash,
+                                                    uint64_t *ended_ms)
 {
     for (struct list *it = ts->transfers.prev; it != &ts->transfers;
          it = it->prev) {
@@ -205,7 +205,7 @@ const struct store_import *transfers_find_import(struct transfers *ts,
             strcmp(t->import->saved.key, key) == 0) {
             *hash = t->hash;
             *ended_ms = t->ended_ms;
-            return &t->import->saved;
+            return t->import;
         }
     }
     return NULL;

@@ -42,6 +42,8 @@ struct transfer_import {
     bool has_holder; /* WAITING: another node is downloading */
     struct node_id holder;
     uint64_t unpacked_bytes; /* of the downloaded bytes */
+    char note
+        [ERRMSG_MAX]; /* what became of an archive, as valid text; not saved */
 };
 
 /* The current bottleneck of a download. */
@@ -114,10 +116,10 @@ void transfer_import_fail(struct transfer_importer *i, enum err e,
 /* Find the latest import that completed with this key; `*ended_ms` is wall clock.
  * Returns NULL if the history has none. The result is borrowed until control returns to
  * the loop. */
-const struct store_import *transfers_find_import(struct transfers *ts,
-                                                 const char *key,
-                                                 struct hash *hash,
-                                                 uint64_t *ended_ms);
+const struct transfer_import *transfers_find_import(struct transfers *ts,
+                                                    const char *key,
+                                                    struct hash *hash,
+                                                    uint64_t *ended_ms);
 
 /* The id of the latest import of "NAME:VERSION", or 0 if there is none. */
 uint64_t transfers_find_image_import(struct transfers *ts, const char *image);

@@ -100,26 +100,33 @@ static enum disk_rank rank_file(const struct archive_file *f)
     return has_disk_size ? RANK_POSSIBLE : RANK_NONE;
 }
 
-static void choose_file(struct disk_choice *c, const struct archive_file *f)
+static void path_list_add(struct path_list *l, const char *path)
 {
-    const char *name = path_last_part(f->path);
+    size_t len = strlen(l->text);
+    char text[sizeof l->text / 2];
 
-    c->index = f->index;
-    c->is_appliance = is_appliance(name);
-    utf8_copy_text(c->name, sizeof c->name, name, strlen(name));
+    l->len++;
+    if (len > 0 && l->text[len - 1] == '.')
+        return;
+    utf8_copy_text(text, sizeof text, path, strlen(path));
+    if (len + strlen(text) + sizeof ", \"\", ..." <= sizeof l->text)
+        snprintf(l->text + len, sizeof l->text - len, "%s\"%s\"",
+                 len > 0 ? ", " : "", text);
+    else
+        snprintf(l->text + len, sizeof l->text - len, ", ...");
 }
 
-static void list_disk(struct disk_choice *c, const char *path)
+static void choose_file(struct disk_choice *c, size_t index, const char *path)
 {
-    size_t len = strlen(c->list);
-    char text[sizeof c->list / 2];
+    const char *name = path_last_part(path);
 
-    utf8_copy_text(text, sizeof text, path, strlen(path));
-    if (len + strlen(text) + sizeof ", \"\", ..." <= sizeof c->list)
-        snprintf(c->list + len, sizeof c->list - len, "%s\"%s\"",
-                 len > 0 ? ", " : "", text);
-    else if (c->list[len - 1] != '.')
-        snprintf(c->list + len, sizeof c->list - len, ", ...");
+    if (c->has_choice)
+        path_list_add(&c->dropped, c->path);
+    c->has_choice = true;
+    c->index = index;
+    c->is_appliance = is_appliance(name);
+    utf8_copy_text(c->name, sizeof c->name, name, strlen(name));
+    utf8_copy_text(c->path, sizeof c->path, path, strlen(path));
 }
 
 /* A layer deletes NAME from the layers below it with an empty file ".wh.NAME", and all their files
@@ -145,25 +152,25 @@ bool disk_choice_add(struct disk_choice *c, const struct archive_file *file)
 {
     const char *path = skip_root(file->path);
     enum disk_rank rank = rank_file(file);
+    bool is_chosen;
 
     if (c->folder != NULL && !is_layer_candidate(c, path))
         return true;
     /* As in tar, the last of several files with one path counts. */
-    if (c->member != NULL && strcmp(path, skip_root(c->member)) == 0) {
-        c->has_member = true;
-        choose_file(c, file);
-    }
+    is_chosen = c->member != NULL && strcmp(path, skip_root(c->member)) == 0;
+    c->has_member |= is_chosen;
     c->is_tree |= ++c->files > TREE_FILES || is_in_system_folder(path);
     if (rank > c->rank && !c->has_member) {
         c->rank = rank;
-        c->disks = 0;
-        c->list[0] = '\0';
-        choose_file(c, file);
+        c->disks = (struct path_list){0};
+        is_chosen = true;
     }
-    if (rank == c->rank && rank != RANK_NONE) {
-        c->disks++;
-        list_disk(c, path);
-    }
+    if (rank == c->rank && rank != RANK_NONE)
+        path_list_add(&c->disks, path);
+    if (is_chosen)
+        choose_file(c, file->index, path);
+    else
+        path_list_add(&c->dropped, path);
     return c->member != NULL || c->folder != NULL || !c->is_tree;
 }
 
@@ -176,7 +183,7 @@ void disk_choice_add_link(struct disk_choice *c, const char *path)
 enum err disk_choice_finish(const struct disk_choice *c, struct errmsg *em)
 {
     bool is_doubtful = c->is_tree || (c->rank == RANK_POSSIBLE && c->files > 1);
-    size_t disks = is_doubtful && c->folder == NULL ? 0 : c->disks;
+    size_t disks = is_doubtful && c->folder == NULL ? 0 : c->disks.len;
 
     if (c->has_member || (disks == 1 && (c->member == NULL || c->is_appliance)))
         return ERR_OK;
@@ -187,11 +194,9 @@ enum err disk_choice_finish(const struct disk_choice *c, struct errmsg *em)
                 c->folder);
     else if (c->member != NULL && c->folder == NULL)
         err_set(em, "the archive has no file \"%.100s\"%s%s", c->member,
-                disks > 0 ? "; its disks are " : "", disks > 0 ? c->list : "");
-    else if (c->member == NULL && disks > 0)
-        err_set(em, "the archive has %zu disks; choose one with --member: %s",
-                disks, c->list);
+                disks > 0 ? "; its disks are " : "",
+                disks > 0 ? c->disks.text : "");
     else
-        return ERR_NOT_FOUND;
+        return c->member == NULL && disks > 0 ? ERR_CONFLICT : ERR_NOT_FOUND;
     return ERR_INVALID;
 }

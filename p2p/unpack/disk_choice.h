@@ -27,23 +27,30 @@ struct archive_file {
 
 enum disk_rank { RANK_NONE, RANK_POSSIBLE, RANK_ISO, RANK_DISK };
 
-/* Begin with zeros, and set `member` and `folder`. */
+struct path_list {
+    size_t len;
+    char text[300]; /* the first paths, quoted, for a message */
+};
+
+/* Begin with zeros, and set `member` and `folder`. `dropped` may continue an outer archive's list. */
 struct disk_choice {
     const char *member; /* the path that the user has named, or NULL */
     /* Not NULL: the archive is a layer of a container image, and only this top-level folder counts. */
     const char *folder;
 
     /* The result: */
-    bool has_member; /* `member` was found */
-    size_t index;    /* of the chosen file */
-    char name[256];  /* its file name, as valid text */
+    bool has_member;          /* `member` was found */
+    size_t index;             /* of the chosen file */
+    char name[256];           /* its file name, as valid text */
+    struct path_list dropped; /* all other regular files */
+    struct path_list disks;   /* the files of the highest rank */
 
     /* Private: */
     size_t files;
     bool is_tree, is_appliance, hides_files;
     enum disk_rank rank; /* the highest so far */
-    size_t disks;        /* files of that rank */
-    char list[300];      /* their paths, for a message */
+    bool has_choice;
+    char path[150]; /* of the chosen file, as valid text */
 };
 
 /* Consider the next regular file. Returns false if further files cannot change the result. */
@@ -55,7 +62,7 @@ void disk_choice_add_link(struct disk_choice *c, const char *path);
 /* If `member` is absent but the archive contains a single appliance, such as an OVA in a zip
  * file, that appliance is chosen.
  *   ERR_NOT_FOUND  there is no disk, and no `member`, or a layer lacks `member`; `em` is unchanged
- *   ERR_INVALID    there are several disks, or `member` is absent, or a layer hides files of
- *                  `folder` and has no disk */
+ *   ERR_CONFLICT   there are several disks, and no `member`; `em` is unchanged
+ *   ERR_INVALID    `member` is absent, or a layer hides files of `folder` and has no disk */
 ERR_RESULT enum err disk_choice_finish(const struct disk_choice *c,
                                        struct errmsg *em);

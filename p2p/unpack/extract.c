@@ -8,6 +8,7 @@
 #include <archive_entry.h>
 #include <errno.h>
 #include <locale.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -49,6 +50,9 @@ struct extraction {
     const char *member, *folder; /* NULL once they have been found */
     struct extract_result *result;
     struct errmsg *em;
+    struct path_list dropped; /* from all archives */
+    struct path_list
+        kept_disks; /* of the innermost archive, if it has several */
 
     /* Of the current layer: */
     int in, out; /* `out` is -1 until there is something to write */
@@ -324,11 +328,21 @@ static enum err extract_entry(struct extraction *x, size_t index)
 
 static enum err extract_disk(struct extraction *x)
 {
-    struct disk_choice choice = {.member = x->member, .folder = x->folder};
+    struct disk_choice choice = {
+        .member = x->member, .folder = x->folder, .dropped = x->dropped};
     enum err e = choose_disk(x, &choice);
 
+    if (e == ERR_CONFLICT && (x->cfg->needs_disk || x->cfg->folder != NULL)) {
+        err_set(x->em,
+                "the archive has %zu disks; choose one with --member: %s",
+                choice.disks.len, choice.disks.text);
+        return ERR_INVALID;
+    }
+    if (e == ERR_CONFLICT)
+        x->kept_disks = choice.disks;
     if (e != ERR_OK)
-        return e == ERR_NOT_FOUND ? ERR_OK : e;
+        return e == ERR_NOT_FOUND || e == ERR_CONFLICT ? ERR_OK : e;
+    x->dropped = choice.dropped;
     if (choice.has_member)
         x->member = NULL;
     x->folder = NULL;
@@ -389,6 +403,24 @@ static enum err remove_layers(struct extraction *x)
     return ERR_TOO_LARGE;
 }
 
+static void write_note(const struct extraction *x)
+{
+    char text[4 * sizeof x->result->note] = "";
+    int len = 0;
+
+    if (x->kept_disks.len > 0)
+        len = snprintf(text, sizeof text,
+                       "The archive was kept, because it has %zu disks; choose "
+                       "one with --member: %s.",
+                       x->kept_disks.len, x->kept_disks.text);
+    if (x->dropped.len > 0)
+        len += snprintf(text + len, sizeof text - (size_t)len,
+                        "%sExtracted \"%s\", and dropped %zu other file%s: %s.",
+                        len > 0 ? " " : "", x->result->name, x->dropped.len,
+                        x->dropped.len > 1 ? "s" : "", x->dropped.text);
+    utf8_copy_text(x->result->note, sizeof x->result->note, text, (size_t)len);
+}
+
 enum err extract_run(const struct extract_config *cfg, int in,
                      struct extract_result *out, struct errmsg *em)
 {
@@ -422,6 +454,8 @@ enum err extract_run(const struct extract_config *cfg, int in,
         close(out->fd);
         out->fd = -1;
     }
+    if (e == ERR_OK)
+        write_note(x);
     free(x);
     return e;
 }

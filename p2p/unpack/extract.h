@@ -19,6 +19,8 @@ struct extract_config {
     /* Open tar, zip, 7z and cpio archives. Otherwise only compression is removed. */
     bool opens_archives;
     const char *member; /* the path to extract; NULL: the only disk */
+    bool
+        needs_disk; /* refuse an archive with several disks instead of keeping it */
     /* Not NULL: the file is a layer of a container image, with the disk in this folder. */
     const char *folder;
     const char *temp_dir;
@@ -35,14 +37,18 @@ bool extract_is_needed(const struct extract_config *cfg, const void *head,
 
 struct extract_result {
     /* A sparse file without a name, which the caller closes. -1: the input has no packaging,
-     * or is an archive without a disk. */
+     * or is an archive without a single disk. */
     int fd;
     /* The file name of the innermost member, as valid text; "": no archive was opened. */
     char name[256];
+    /* Sentences for the user, as valid text: the disks of an archive that was kept, and the files
+     * that were dropped. "": neither. */
+    char note[ERRMSG_MAX];
 };
 
 /* `in` is a regular file; its position may change.
- *   ERR_INVALID    the archive has several disks, or lacks `member`; `em` lists the disks
+ *   ERR_INVALID    the archive lacks `member`, or has several disks with `needs_disk` or `folder`;
+ *                  `em` lists the disks
  *   ERR_NOT_FOUND  `folder` has no disk, or lacks `member`; `em` is unchanged
  *   ERR_PARSE, ERR_TRUNCATED  a layer is damaged, encrypted or not supported
  *   ERR_TOO_LARGE  a layer exceeds `max_bytes`, or there are too many layers

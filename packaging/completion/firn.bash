@@ -22,7 +22,7 @@ _firn()
     done
     case $cmd in
         send) kind=files; options=" --to --tag --exclude --skip-unreadable --times --checksum --url --node --json --quiet --verbose --help " ;;
-        get) kind=sources; options=" --output --peer --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --delete --dry-run --checksum --keep --url --node --json --quiet --verbose --help " ;;
+        get) kind=sources; options=" --output --peer --owner --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --delete --dry-run --checksum --keep --url --node --json --quiet --verbose --help " ;;
         add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
         ls) kind=things; options=" --state --tag --long --url --node --json --quiet --verbose --help " ;;
         rm) kind=things; options=" --force --url --node --json --quiet --verbose --help " ;;
@@ -31,15 +31,15 @@ _firn()
         untag) kind=tags; options=" --url --node --json --quiet --verbose --help " ;;
         ticket) kind=things; options=" --named --endpoint --sequence --url --node --json --quiet --verbose --help " ;;
         verify) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
-        providers) kind=things; options=" --timeout --url --node --json --quiet --verbose --help " ;;
+        providers) kind=things; options=" --timeout --owner --url --node --json --quiet --verbose --help " ;;
         prune) kind=nothing; options=" --dry-run --untagged --url --node --json --quiet --verbose --help " ;;
         shares) kind=nothing; options=" --revoke --url --node --json --quiet --verbose --help " ;;
         uploads) kind=uploads-commands; options=" --url --node --json --quiet --verbose --help " ;;
         uploads\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         uploads\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         images) kind=images-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        images\ add) kind=files; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --no-unpack --if-changed --url --node --json --quiet --verbose --help " ;;
-        images\ import) kind=nothing; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --no-unpack --if-changed --url --node --json --quiet --verbose --help " ;;
+        images\ add) kind=files; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --no-unpack --if-changed --owner --url --node --json --quiet --verbose --help " ;;
+        images\ import) kind=nothing; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --no-unpack --if-changed --owner --url --node --json --quiet --verbose --help " ;;
         images\ ls) kind=images; options=" --os --arch --label --format --in-use --overlays --refused --url --node --json --quiet --verbose --help " ;;
         images\ show) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
@@ -162,6 +162,7 @@ _firn()
         send:--exclude) kind=files ;;
         get:--output|get:-o) kind=files ;;
         get:--peer|get:-p) kind=nothing ;;
+        get:--owner) kind=nodes ;;
         get:--base|get:-b) kind=things ;;
         get:--tag|get:-t) kind=tags ;;
         get:--timeout) kind=nothing ;;
@@ -180,6 +181,7 @@ _firn()
         ls:--state|ls:-s) kind=nothing ;;
         ls:--tag|ls:-t) kind=tags ;;
         providers:--timeout) kind=nothing ;;
+        providers:--owner) kind=nodes ;;
         shares:--revoke) kind=things ;;
         images\ add:--os) kind=nothing ;;
         images\ add:--arch) kind=nothing ;;
@@ -194,6 +196,7 @@ _firn()
         images\ add:--convert) kind=nothing ;;
         images\ add:--priority) kind=nothing ;;
         images\ add:--max-rate) kind=nothing ;;
+        images\ add:--owner) kind=nodes ;;
         images\ import:--os) kind=nothing ;;
         images\ import:--arch) kind=nothing ;;
         images\ import:--description) kind=nothing ;;
@@ -207,6 +210,7 @@ _firn()
         images\ import:--convert) kind=nothing ;;
         images\ import:--priority) kind=nothing ;;
         images\ import:--max-rate) kind=nothing ;;
+        images\ import:--owner) kind=nodes ;;
         images\ ls:--os) kind=nothing ;;
         images\ ls:--arch) kind=nothing ;;
         images\ ls:--label|images\ ls:-l) kind=nothing ;;

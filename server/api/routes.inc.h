@@ -111,7 +111,7 @@ ROUTE("GET", V1 "/shares", "listShares", "cursor limit", BODY_NONE,
 ROUTE("DELETE", V1 "/shares/{id}", "deleteShare", "", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_share_delete)
 
-ROUTE("GET", V1 "/resolve", "resolve", "what peers newest", BODY_NONE,
+ROUTE("GET", V1 "/resolve", "resolve", "what peers newest owner", BODY_NONE,
       SCOPE_BLOBS_READ, handle_resolve)
 ROUTE("GET", V1 "/collections", "listCollections", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_collection_list)
@@ -212,10 +212,11 @@ ROUTE("POST", V1 "/cluster/recover", "recoverKeys", "", BODY_NONE, SCOPE_ADMIN,
 ROUTE("GET", V1 "/tags", "listTags", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_tag_list)
 ROUTE("GET", V1 "/tags/{name}/content", "getTagContent",
-      "download fetch follow timeout format", BODY_NONE, SCOPE_BLOBS_READ,
+      "download fetch follow timeout format owner", BODY_NONE, SCOPE_BLOBS_READ,
       handle_tag_content)
 ROUTE("GET", V1 "/tags/{name}/content/{+path}", "getTagFile",
-      "download fetch timeout", BODY_NONE, SCOPE_BLOBS_READ, handle_tag_content)
+      "download fetch timeout owner", BODY_NONE, SCOPE_BLOBS_READ,
+      handle_tag_content)
 ROUTE("GET", V1 "/tags/{*name}", "getTag", "", BODY_NONE, SCOPE_BLOBS_READ,
       handle_tag_get)
 ROUTE_IF("PUT", V1 "/tags/{*name}", "putTag", "", BODY_JSON, SCOPE_BLOBS_WRITE,

@@ -63,10 +63,18 @@ static void fail(struct import *im, enum err e, const char *message)
     transfer_import_fail(&im->importer, e, &em);
 }
 
+static void set_note(const struct import *im, const char *note)
+{
+    struct transfer_import *shown = im->importer.shown;
+
+    snprintf(shown->note, sizeof shown->note, "%s", note);
+}
+
 static void use_earlier(struct import *im, enum import_source found)
 {
-    import_adopt(known(im), im->earlier.url, im->earlier.checksum,
-                 im->earlier.etag);
+    import_adopt(known(im), im->earlier.saved.url, im->earlier.saved.checksum,
+                 im->earlier.saved.etag);
+    set_note(im, im->earlier.note);
     im->found = found;
     transfer_import_found(&im->importer, &im->hash, NULL, NULL);
 }
@@ -200,6 +208,7 @@ static void on_downloaded(enum err e, const struct origin_result *r,
     }
     checksum_format(&r->checksum, known(im)->checksum);
     snprintf(known(im)->etag, sizeof known(im)->etag, "%s", r->etag);
+    set_note(im, r->note);
     if (is_image(im))
         store_add_keep(r->add, STORE_KEEP_CACHE);
     im->is_busy = true;
@@ -223,8 +232,8 @@ static void download(struct import *im)
     cfg.max_bytes = n->config->import_max_bytes;
     cfg.limits = transfers_limits(n->transfers);
     cfg.limit = &im->limit;
-    if (im->is_conditional && im->earlier.etag[0] != '\0')
-        cfg.if_none_match = im->earlier.etag;
+    if (im->is_conditional && im->earlier.saved.etag[0] != '\0')
+        cfg.if_none_match = im->earlier.saved.etag;
     if (has_checksum(im))
         e = checksum_parse(known(im)->checksum, &cfg.checksum, &em);
     if (e == ERR_OK)
@@ -285,6 +294,7 @@ static void on_lock(const struct import_claim *claim, void *arg)
     } else if (claim->is_complete) {
         import_adopt(known(im), claim->origin.url, claim->origin.checksum,
                      claim->origin.etag);
+        set_note(im, claim->note);
         im->hash = claim->hash;
         im->found = FROM_MEMBER;
         im->revision = claim->revision;
@@ -349,7 +359,7 @@ static void check_history(struct import *im)
     const struct image *image =
         find_image(im, im->request.version, &is_version);
     uint64_t ended_ms;
-    const struct store_import *earlier = transfers_find_import(
+    const struct transfer_import *earlier = transfers_find_import(
         im->all->cfg.node->transfers, known(im)->key, &im->hash, &ended_ms);
 
     if (earlier == NULL ||
@@ -482,6 +492,7 @@ static void finish(struct import *im, enum err e)
 
     if (im->found == FROM_ORIGIN) {
         import_lock_complete(im->lock, &im->hash, known(im),
+                             im->importer.shown->note,
                              has_checksum(im) ? KV_TTL_MAX_MS : 2 * lease_ms);
         im->lock = NULL;
     }
@@ -514,7 +525,8 @@ void import_publish(struct transfer_importer *i)
         .request = &im->request,
         .works = &im->all->works,
         .hash = im->hash,
-        .origin = import_origin_json(&im->request, known(im), im->signer),
+        .origin = import_origin_json(&im->request, known(im), im->signer,
+                                     i->shown->note),
         .done = on_published};
     im->is_busy = true;
     image_publish_start(&im->publish);

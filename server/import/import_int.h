@@ -55,7 +55,7 @@ struct import {
     enum import_source found;
     /* `hash` is a local result, which is valid if the origin still has this ETag. */
     bool is_conditional;
-    struct store_import earlier;
+    struct transfer_import earlier;
     bool has_source;
     struct node_id source;
     uint64_t revision; /* FROM_MEMBER: of the result */

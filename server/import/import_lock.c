@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/loop.h"
+#include "base/text.h"
 #include "server/kv/kv.h"
 
 #define CALL_MS 10000
@@ -47,19 +48,21 @@ static bool copy_text(const char *text, char *out, size_t size)
 bool import_claim_parse(struct slice value, struct import_claim *out)
 {
     json_t *v = json_loadb((const char *)value.ptr, value.len, 0, NULL);
-    const char *node, *hash = NULL, *url = "", *checksum = "", *etag = "";
+    const char *node, *hash = NULL, *url = "", *checksum = "", *etag = "",
+                      *note = "";
     struct store_import *o = &out->origin;
     bool is_valid;
 
     *out = (struct import_claim){0};
-    is_valid = json_unpack(v, "{s:s, s?s, s?s, s?s, s?s}", "node", &node,
+    is_valid = json_unpack(v, "{s:s, s?s, s?s, s?s, s?s, s?s}", "node", &node,
                            "hash", &hash, "url", &url, "checksum", &checksum,
-                           "etag", &etag) == 0 &&
+                           "etag", &etag, "note", &note) == 0 &&
                node_id_parse(node, &out->node, NULL) == ERR_OK &&
                (hash == NULL || hash_parse(hash, &out->hash) == ERR_OK) &&
                copy_text(url, o->url, sizeof o->url) &&
                copy_text(checksum, o->checksum, sizeof o->checksum) &&
                copy_text(etag, o->etag, sizeof o->etag);
+    utf8_copy_text(out->note, sizeof out->note, note, strlen(note));
     out->is_complete = hash != NULL;
     json_decref(v);
     return is_valid;
@@ -278,16 +281,18 @@ void import_lock_release(struct import_lock *l)
 }
 
 void import_lock_complete(struct import_lock *l, const struct hash *hash,
-                          const struct store_import *origin, uint64_t ttl_ms)
+                          const struct store_import *origin, const char *note,
+                          uint64_t ttl_ms)
 {
     char hex[HASH_TEXT_SIZE], *value;
 
     if (l == NULL)
         return;
     hash_format(hash, hex);
-    value = format_claim(l, json_pack("{s:s, s:s, s:s, s:s}", "hash", hex,
+    value = format_claim(l, json_pack("{s:s, s:s, s:s, s:s, s:s*}", "hash", hex,
                                       "url", origin->url, "checksum",
-                                      origin->checksum, "etag", origin->etag));
+                                      origin->checksum, "etag", origin->etag,
+                                      "note", *note != '\0' ? note : NULL));
     if (value != NULL)
         write_key(l,
                   (struct kv_command){.kind = KV_PUT,

@@ -27,9 +27,10 @@ struct node_kv;
 /* The value of the key. */
 struct import_claim {
     struct node_id node;
-    bool is_complete; /* `node` has the result, and the next two are valid */
+    bool is_complete; /* `node` has the result, and the next three are valid */
     struct hash hash;
     struct store_import origin; /* only `url`, `checksum` and `etag` */
+    char note[ERRMSG_MAX];      /* as in struct transfer_import */
     uint64_t revision;          /* of the key */
 };
 
@@ -62,6 +63,7 @@ ERR_RESULT enum err import_lock_new(const struct import_lock_config *cfg,
 void import_lock_release(struct import_lock *l);
 /* Replace the lock with the result of the download, which stays for `ttl_ms`. */
 void import_lock_complete(struct import_lock *l, const struct hash *hash,
-                          const struct store_import *origin, uint64_t ttl_ms);
+                          const struct store_import *origin, const char *note,
+                          uint64_t ttl_ms);
 /* Leave the key until its lease ends, since this node expects to continue. */
 void import_lock_suspend(struct import_lock *l);

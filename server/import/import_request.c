@@ -137,19 +137,19 @@ static const char *public_sums_url(const struct import_request *rq)
 
 json_t *import_origin_json(const struct import_request *rq,
                            const struct store_import *result,
-                           const char *signer)
+                           const char *signer, const char *note)
 {
     char etag[sizeof result->etag];
 
     snprintf(etag, sizeof etag, "%.*s", (int)origin_etag_len(result->etag),
              result->etag);
-    return json_pack("{s:s, s:b, s:s*, s:s*, s:s*, s:b, s:s*, s:s*, s:s*}",
-                     "url", result->url, "redacted", (int)is_redacted(rq),
-                     "etag", or_null(etag), "checksum",
-                     or_null(result->checksum), "checksum_url",
-                     public_sums_url(rq), "unpack", (int)rq->unpacks, "convert",
-                     rq->converts ? "raw" : NULL, "member", or_null(rq->member),
-                     "signed_by", or_null(signer));
+    return json_pack(
+        "{s:s, s:b, s:s*, s:s*, s:s*, s:b, s:s*, s:s*, s:s*, s:s*}", "url",
+        result->url, "redacted", (int)is_redacted(rq), "etag", or_null(etag),
+        "checksum", or_null(result->checksum), "checksum_url",
+        public_sums_url(rq), "unpack", (int)rq->unpacks, "convert",
+        rq->converts ? "raw" : NULL, "member", or_null(rq->member), "signed_by",
+        or_null(signer), "note", or_null(note));
 }
 
 void import_adopt(struct store_import *to, const char *url,

@@ -61,10 +61,10 @@ ERR_RESULT enum err import_key(const struct import_request *rq,
                                char out[static HASH_TEXT_SIZE]);
 
 /* The member `origin` of a version's metadata, or NULL if out of memory. `signer` is the
- * fingerprint of the key that has signed the sums file, or "". */
+ * fingerprint of the key that has signed the sums file, or "". `note` is that of the transfer. */
 json_t *import_origin_json(const struct import_request *rq,
                            const struct store_import *result,
-                           const char *signer);
+                           const char *signer, const char *note);
 
 enum import_match {
     IMPORT_UNKNOWN, /* only a download can show whether the content is the same */

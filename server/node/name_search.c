@@ -22,6 +22,8 @@ struct name_search {
     enum err err;
     name_result_fn *done;
     void *arg;
+    bool has_owner;
+    struct node_id owner;
     /* The search only learns the version of `content`, which was found under another name. */
     bool is_follow_up;
     struct hash content;
@@ -78,14 +80,29 @@ static enum name_state find_state(const struct name_search *s,
 {
     if (o->version.origin == NAME_SEEN && o->is_owner_offline)
         return NAME_STATE_OWNER_OFFLINE;
-    for (size_t i = 0; i < s->len; i++)
+    for (size_t i = 0; !s->has_owner && i < s->len; i++)
         if (s->offers[i].version.origin == NAME_UNKNOWN &&
             newest_is_rival(s->offers, s->len, i, o))
             return NAME_STATE_UNORDERED;
-    if (s->result.missing_len > 0)
+    if (!s->has_owner && s->result.missing_len > 0)
         return NAME_STATE_INCOMPLETE;
     return o->version.origin == NAME_SEEN ? NAME_STATE_REMOVED
                                           : NAME_STATE_CURRENT;
+}
+
+/* This node's offers are in the order of their places, so the first one is its latest version. */
+static void compare_own(const struct name_search *s, struct newest_name *newest)
+{
+    for (size_t i = 0; i < s->len; i++) {
+        const struct name_offer *o = &s->offers[i];
+
+        if (is_self(s, &o->node) && o->version.origin == NAME_OWN) {
+            newest->own_hash = o->hash;
+            newest->replaces_own = !is_self(s, &newest->owner) &&
+                                   !hash_equal(&o->hash, &newest->match.hash);
+            return;
+        }
+    }
 }
 
 static void describe_newest(const struct name_search *s,
@@ -167,6 +184,34 @@ static void drop_other_content(struct name_search *s)
     s->len = len;
 }
 
+/* A node that reports no versions counts as the owner of all its matches. */
+static bool is_from_owner(const struct name_offer *o,
+                          const struct node_id *owner)
+{
+    if (o->version.origin == NAME_SEEN)
+        return node_id_equal(&o->version.owner, owner);
+    return o->version.origin != NAME_COPY && node_id_equal(&o->node, owner);
+}
+
+/* Moves the offers that may be chosen to the front, and returns their number. The other offers
+ * remain as sources of the same content. */
+static size_t select_candidates(struct name_search *s)
+{
+    size_t len = 0;
+
+    if (!s->has_owner)
+        return s->len;
+    for (size_t i = 0; i < s->len; i++) {
+        struct name_offer offer = s->offers[i];
+
+        if (is_from_owner(&offer, &s->owner)) {
+            s->offers[i] = s->offers[len];
+            s->offers[len++] = offer;
+        }
+    }
+    return len;
+}
+
 static void end_search(struct name_search *s)
 {
     const struct name_offer *chosen;
@@ -179,13 +224,18 @@ static void end_search(struct name_search *s)
          o++)
         o->is_owner_offline =
             o->version.origin == NAME_SEEN && is_offline(s, &o->version.owner);
-    e = s->err == ERR_OK ? newest_choose(s->offers, s->len, &chosen) : s->err;
+    e = s->err == ERR_OK
+            ? newest_choose(s->offers, select_candidates(s), &chosen)
+            : s->err;
     s->result.is_ambiguous = e == ERR_CONFLICT;
     if (e == ERR_OK) {
         describe_newest(s, chosen, &newest);
+        s->result.newest = &newest;
+    }
+    if (e == ERR_OK && !s->has_owner) {
+        compare_own(s, &newest);
         save_newest(s, &newest);
         follow_file_name(s, &newest);
-        s->result.newest = &newest;
     }
     if (s->done != NULL)
         s->done(s->err, s->err == ERR_OK ? &s->result : NULL, s->arg);
@@ -277,11 +327,15 @@ static bool start_search(const struct name_search *config, const char *name)
     return true;
 }
 
-void name_search_start(struct node *n, const char *name, name_result_fn *done,
+void name_search_start(struct node *n, const char *name,
+                       const struct node_id *owner, name_result_fn *done,
                        void *arg)
 {
-    const struct name_search config = {.node = n, .done = done, .arg = arg};
+    struct name_search config = {
+        .node = n, .done = done, .arg = arg, .has_owner = owner != NULL};
 
+    if (owner != NULL)
+        config.owner = *owner;
     if (!start_search(&config, name) && done != NULL)
         done(ERR_NOMEM, NULL, arg);
 }

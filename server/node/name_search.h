@@ -41,6 +41,9 @@ struct newest_name {
     uint64_t added_ms;
     struct node_id rivals[NAME_RIVALS_MAX]; /* they have added other content */
     size_t rivals_len;
+    /* This node has added `own_hash` under the name, and another owner's content outdates it. */
+    bool replaces_own;
+    struct hash own_hash;
 };
 
 /* Borrowed for the callback. */
@@ -58,6 +61,8 @@ struct name_result {
 typedef void name_result_fn(enum err e, const struct name_result *r, void *arg);
 
 /* `name` is copied. A hash, and a prefix of a local hash, have no newest content. `done` runs once,
- * and inside the call only if memory runs out. If it is NULL, the search only saves its result. */
-void name_search_start(struct node *n, const char *name, name_result_fn *done,
+ * and inside the call only if memory runs out. If it is NULL, the search only saves its result.
+ * Unless `owner` is NULL, only the versions of that node count, and the result is not saved. */
+void name_search_start(struct node *n, const char *name,
+                       const struct node_id *owner, name_result_fn *done,
                        void *arg);

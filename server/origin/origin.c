@@ -281,6 +281,7 @@ static enum err extract_image(struct origin *o)
     if (ftruncate(o->image_fd, (off_t)o->result.size) != 0)
         return err_from_errno(errno);
     e = extract_run(&o->extract, o->image_fd, &result, &o->em);
+    memcpy(o->result.note, result.note, sizeof o->result.note);
     if (e == ERR_OK && result.fd >= 0) {
         close(o->image_fd);
         o->image_fd = result.fd;
@@ -453,6 +454,7 @@ static enum err read_file(struct origin *o)
              o->spool_path);
     o->extract = (struct extract_config){.opens_archives = o->cfg.extracts,
                                          .member = o->member,
+                                         .needs_disk = o->cfg.converts,
                                          .temp_dir = o->temp_dir,
                                          .max_bytes = o->cfg.max_bytes,
                                          .poll = check_space,

@@ -73,6 +73,7 @@ struct origin_result {
     char signer[GPGV_FINGERPRINT_SIZE];
     /* The ETag, followed after a redirect by an id of the final URL. Printable ASCII; "": none */
     char etag[ORIGIN_ETAG_SIZE];
+    char note[ERRMSG_MAX];      /* as of extract_run() */
     const char *compression;    /* as of unpack_run() */
     const char *converted_from; /* as of convert_to_raw() */
     uint64_t downloaded_bytes;  /* the size of the file at the origin */

@@ -246,7 +246,7 @@ static enum err find_folder(struct cli *c, char *word, struct resolved *out,
     for (;;) {
         enum err e = strlen(word) > MANIFEST_PART_MAX || *word == '\0'
                          ? ERR_NOT_FOUND
-                         : resolve_source(c, word, false, out, em);
+                         : resolve_source(c, word, out, em);
         char *slash = strrchr(word, '/');
 
         *below = cut != NULL ? cut + 1 : "";

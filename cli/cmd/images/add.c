@@ -347,8 +347,8 @@ static enum err send_file(struct cli *c, const struct opts *o,
 
 /* ---- adding a file from the cluster ---- */
 
-static enum err find_blob(struct cli *c, struct add_request *w,
-                          struct errmsg *em)
+static enum err find_blob(struct cli *c, const struct opts *o,
+                          struct add_request *w, struct errmsg *em)
 {
     enum err e = ERR_NOT_FOUND;
 
@@ -361,10 +361,11 @@ static enum err find_blob(struct cli *c, struct add_request *w,
         return ERR_NOT_FOUND;
     }
     if (!text_is_hash(w->file))
-        e = resolve_source(c, w->file, true, &w->resolved, em);
+        e = resolve_newest(c, w->file, opts_value(o, "owner"), &w->resolved,
+                           em);
     else
         e = resolve_local(c, w->file, &w->resolved, em);
-    if (e == ERR_NOT_FOUND)
+    if (e == ERR_NOT_FOUND && !opts_has(o, "owner"))
         err_set(em, "there is no file %s, either locally or on the node",
                 w->file);
     if (e == ERR_OK && w->resolved.is_collection) {
@@ -713,6 +714,7 @@ static enum err print_added(const struct cli *c, const struct add_request *w,
     /* The name may be that of a file that has been unpacked. */
     image_warn_if_archive(c, image,
                           w->url != NULL || w->is_unpacked ? "" : w->file);
+    import_print_note(c, json_object_get(image, "origin"));
     if (image_readers(image, api_str(image, "hash"), true, readers,
                       sizeof readers))
         cli_note(c,
@@ -750,7 +752,7 @@ static enum err add_image(struct cli *c, const struct opts *o,
         return ERR_INVALID;
     }
     if (e == ERR_OK && !w->is_file)
-        e = find_blob(c, w, em);
+        e = find_blob(c, o, w, em);
     if (e == ERR_OK)
         e = check_version(c, w, em);
     if (e != ERR_OK)

@@ -1,5 +1,6 @@
 /* The options and help of `firn images`. */
 
+#include "cli/client/resolve.h"
 #include "cli/client/signer.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
@@ -20,6 +21,7 @@ static const struct opt add_options[] = {
      "keep a compressed file or an archive as it is"},
     {"if-changed", 0, NULL, OPT_NOTHING,
      "for a URL: add nothing if it equals the latest"},
+    RESOLVE_OPT_OWNER,
     {0},
 };
 

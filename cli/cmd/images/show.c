@@ -120,6 +120,7 @@ static void print_image(const json_t *image, const char *ref)
     print_parent(json_object_get(image, "parent"));
     image_print_field("origin", api_str(origin, "url"));
     image_print_field("member", api_str(origin, "member"));
+    image_print_field("note", api_str(origin, "note"));
     image_print_field("etag", api_str(origin, "etag"));
     image_print_field("checksum", api_str(origin, "checksum"));
     image_print_field("sums key", api_str(origin, "signed_by"));

@@ -186,6 +186,10 @@ void upload_finish_job(struct http_job *job, enum err e);
 bool read_hashes_param(struct call *c, struct hash *out, size_t cap,
                        size_t *len_out);
 
+/* [http] Read the query parameter `owner`, which node_names.c has turned into an id. False: replied.
+ * In resolve.c. */
+bool read_owner_param(struct call *c, bool *has_owner, struct node_id *out);
+
 /* Tags that only their owner may set. The table is in tags.c. */
 struct tag_family {
     bool (*parse)(const char *tag, char name[static IMAGE_NAME_SIZE]);

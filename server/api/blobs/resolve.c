@@ -17,7 +17,8 @@
 struct resolve_job {
     struct http_job job;
     char what[STORE_NAME_MAX + 1];
-    bool asks_peers, wants_newest;
+    bool asks_peers, wants_newest, has_owner;
+    struct node_id owner;
     /* ---- */
     enum store_level level;
     struct store_match matches[STORE_MATCHES_MAX]; /* items are copies */
@@ -120,10 +121,15 @@ static json_t *json_newest(const struct node *n, const struct newest_name *v)
     for (size_t i = 0; i < v->rivals_len; i++)
         others = json_push(others, json_member(n, &v->rivals[i]));
     return json_pack(
-        "{s:s, s:o, s:o, s:o, s:o}", "state", name_state_text(v->state),
+        "{s:s, s:o, s:o, s:o, s:o, s:o*}", "state", name_state_text(v->state),
         "owner", v->has_owner ? json_member(n, &v->owner) : json_null(),
         "added", json_time(v->added_ms), "age_s",
-        v->added_ms != 0 ? json_u64(age_s) : json_null(), "others", others);
+        v->added_ms != 0 ? json_u64(age_s) : json_null(), "others", others,
+        "replaces",
+        v->replaces_own
+            ? json_pack("{s:o, s:o}", "owner", json_member(n, &n->key.id),
+                        "hash", json_hash(&v->own_hash))
+            : NULL);
 }
 
 /* The store then describes the newest blob, or else resolves the text by itself. */
@@ -146,10 +152,11 @@ static void on_searched(enum err e, const struct name_result *result, void *arg)
         r->newest = json_newest(r->job.node, result->newest);
         e = r->newest != NULL ? keep_found(r, &result->newest->match, 1)
                               : ERR_NOMEM;
-    } else {
+    } else if (!r->has_owner) {
         e = keep_found(r, result->found, result->found_len);
     }
-    if (e != ERR_OK || result->is_ambiguous)
+    if (e != ERR_OK || result->is_ambiguous ||
+        (r->has_owner && result->newest == NULL))
         job_finish(&r->job, e);
     else
         store_resolve(r->job.node->store, what, resolved, r);
@@ -162,7 +169,10 @@ static void resolve_run(void *arg)
     if (image_protects_word(&r->job, r->what))
         r->asks_peers = r->wants_newest = false;
     if (r->wants_newest && tag_family_of(r->what, NULL) == NULL)
-        name_search_start(r->job.node, r->what, on_searched, r);
+        name_search_start(r->job.node, r->what, r->has_owner ? &r->owner : NULL,
+                          on_searched, r);
+    else if (r->has_owner)
+        job_finish(&r->job, ERR_OK);
     else
         store_resolve(r->job.node->store, r->what, resolved, r);
 }
@@ -287,6 +297,18 @@ static void resolve_answered(struct call *c)
             r->missing));
 }
 
+bool read_owner_param(struct call *c, bool *has_owner, struct node_id *out)
+{
+    const char *text = uri_param(&c->uri, "owner");
+
+    *has_owner = text != NULL;
+    if (text == NULL || node_id_parse(text, out, NULL) == ERR_OK)
+        return true;
+    reply_problem(c, PROBLEM_NODE_NOT_FOUND,
+                  "no member has the name or id %.100s", text);
+    return false;
+}
+
 void handle_resolve(struct call *c)
 {
     struct resolve_job *r =
@@ -301,8 +323,10 @@ void handle_resolve(struct call *c)
         return;
     }
     if (!read_flag(c, "peers", &r->asks_peers) ||
-        !read_flag(c, "newest", &r->wants_newest))
+        !read_flag(c, "newest", &r->wants_newest) ||
+        !read_owner_param(c, &r->has_owner, &r->owner))
         return;
+    r->wants_newest |= r->has_owner;
     r->asks_peers |= r->wants_newest;
     memcpy(r->what, what, strlen(what) + 1);
     if (r->asks_peers && r->job.timeout_ms != 0)

@@ -32,7 +32,8 @@
 struct tag_content_job {
     struct redirect_job redirect;
     char name[STORE_TAG_MAX + 1];
-    bool has_path, has_format, asks_peers;
+    bool has_path, has_format, asks_peers, has_owner;
+    struct node_id owner;
     bool has_fetched; /* the second job, which takes over `newest` */
     struct long_poll poll;
     /* ---- */
@@ -196,16 +197,30 @@ static void get_run(void *arg)
     struct node *n = get->redirect.job.node;
 
     if (get->asks_peers && !image_protects_word(&get->redirect.job, get->name))
-        name_search_start(n, get->name, on_searched, get);
+        name_search_start(n, get->name, get->has_owner ? &get->owner : NULL,
+                          on_searched, get);
+    else if (get->has_owner)
+        job_finish(&get->redirect.job, ERR_NOT_FOUND);
     else
         store_tag_get(n->store, get->name, on_tag, get);
 }
 
 /* ---- http -----------------------------------------------------------------*/
 
-/* GET /collections/{hash} refuses the parameters of a fetch, which is over by now. */
-static void reply_collection(struct call *c)
+static bool is_param(const char *param, const char *name)
 {
+    return strncmp(param, name, strlen(name)) == 0 &&
+           param[strlen(name)] == '=';
+}
+
+/* Every target refuses `owner`. GET /collections/{hash} also refuses the parameters of a fetch,
+ * which is over by now. */
+static void redirect_to_newest(struct call *c,
+                               const struct tag_content_job *get)
+{
+    bool is_collection =
+        !get->has_path && strncmp(get->redirect.target, "collections/",
+                                  strlen("collections/")) == 0;
     char query[URI_MAX], kept[URI_MAX] = "", *rest = query;
     size_t len = 0;
 
@@ -213,23 +228,27 @@ static void reply_collection(struct call *c)
     while (rest != NULL && len < sizeof kept) {
         const char *param = strsep(&rest, "&");
 
-        if (strncmp(param, "fetch=", strlen("fetch=")) != 0 &&
-            strncmp(param, "timeout=", strlen("timeout=")) != 0)
+        if (!is_param(param, "owner") &&
+            !(is_collection &&
+              (is_param(param, "fetch") || is_param(param, "timeout"))))
             len += (size_t)snprintf(kept + len, sizeof kept - len, "%s%s",
                                     len > 0 ? "&" : "", param);
     }
-    reply_redirect_with(c, NULL, kept);
+    reply_redirect_with(c, c->uri.rest, kept);
 }
 
 static void add_version(struct call *c, const struct newest_name *v)
 {
-    char age[24];
+    char age[24], hash[HASH_TEXT_SIZE];
 
     reply_header(c, "X-Firn-Name-State", name_state_text(v->state));
     snprintf(age, sizeof age, "%" PRIu64,
              sub_or_zero(clock_wall_ms(), v->added_ms) / 1000);
     if (v->added_ms != 0)
         reply_header(c, "X-Firn-Name-Age", age);
+    hash_format(&v->own_hash, hash);
+    if (v->replaces_own)
+        reply_header(c, "X-Firn-Name-Replaces", hash);
 }
 
 static void reply_content(struct call *c);
@@ -270,7 +289,6 @@ static void continue_after_fetch(struct call *c)
 static void reply_content(struct call *c)
 {
     const struct tag_content_job *get = c->job;
-    const char *target = get->redirect.target;
 
     if (get->redirect.job.err == ERR_CONFLICT) {
         reply_problem(c, PROBLEM_FETCH_FAILED,
@@ -287,13 +305,12 @@ static void reply_content(struct call *c)
         continue_after_fetch(c);
         return;
     }
-    if (get->has_newest && !get->has_path &&
-        strncmp(target, "collections/", strlen("collections/")) == 0)
-        reply_collection(c);
-    else
+    if (!get->has_newest) {
         reply_redirect(c, c->uri.rest);
-    if (get->has_newest)
-        add_version(c, &get->newest);
+        return;
+    }
+    redirect_to_newest(c, get);
+    add_version(c, &get->newest);
 }
 
 void handle_tag_content(struct call *c)
@@ -301,8 +318,13 @@ void handle_tag_content(struct call *c)
     struct tag_content_job *get = redirect_job_new(c, sizeof *get, get_run);
     const char *fetch = uri_param(&c->uri, "fetch");
 
-    if (get == NULL || !check_tag(c, "?name", c->args[0]))
+    if (get == NULL || !check_tag(c, "?name", c->args[0]) ||
+        !read_owner_param(c, &get->has_owner, &get->owner))
         return;
+    if (get->has_owner && fetch == NULL) {
+        reply_invalid(c, "?owner", "this parameter needs fetch=peers");
+        return;
+    }
     snprintf(get->name, sizeof get->name, "%s", c->args[0]);
     get->has_path = c->uri.rest != NULL;
     get->has_format = uri_param(&c->uri, "format") != NULL;

@@ -168,7 +168,7 @@ static void start_now(struct transfer_start_job *start)
         store_keep(n->store, &start->request.hash);
     /* A ticket has the name, but not its owner or its time. */
     if (start->request.name != NULL && start->request.name[0] != '\0')
-        name_search_start(n, start->request.name, NULL, NULL);
+        name_search_start(n, start->request.name, NULL, NULL, NULL);
     e = transfer_start(n->transfers, &start->request, start_ready, start, &id);
     if (e == ERR_LIMIT && job_is_open(&start->job))
         err_set(&start->job.em, "at most %d transfers may wait",
@@ -473,12 +473,13 @@ static json_t *json_import(const struct transfer_import *i)
     snprintf(etag, sizeof etag, "%.*s", (int)origin_etag_len(i->saved.etag),
              i->saved.etag);
     return json_pack(
-        "{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "url", json_text(i->saved.url),
-        "image", json_text(i->saved.image), "checksum",
+        "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "url",
+        json_text(i->saved.url), "image", json_text(i->saved.image), "checksum",
         json_text(i->saved.checksum), "etag", json_text(etag), "phase",
         json_text(import_phase_name(i->phase)), "waiting_for",
         i->has_holder ? json_node_id(&i->holder) : json_null(),
-        "bytes_unpacked", json_u64(i->unpacked_bytes));
+        "bytes_unpacked", json_u64(i->unpacked_bytes), "note",
+        json_text(i->note));
 }
 
 json_t *json_transfer(const struct transfer_info *t, const char *tag)

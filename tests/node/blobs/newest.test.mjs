@@ -5,8 +5,9 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
-import { formCluster, startNode, startWithSecret, untilLinked } from '../lib/cluster.mjs';
+import { admit, formCluster, startNode, startWithSecret, untilLinked } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
+import { Contract } from '../lib/contract.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -81,6 +82,60 @@ test('of two members the later one wins, although the clock of the other is ahea
   }
 });
 
+test('a node warns if another member outdates its own tag, and --owner selects either version', async (t) => {
+  const nodes = await Promise.all(['elm', 'fir', 'oak'].map((name) => startNode(t, { name })));
+  const [elm, fir, oak] = nodes;
+  await formCluster([elm, fir]);
+  await admit(elm, oak, '--consumer');
+  await untilLinked(elm, fir, oak);
+  await untilLinked(fir, oak);
+  const { hash } = await elm.addBytes(Buffer.from('of elm'), { tag: 'nightly' });
+  await put(elm, 'site/index', 'of elm');
+  await fir.addBytes(Buffer.from('of fir'), { tag: 'nightly' });
+  await put(fir, 'site/index', 'of fir');
+  const cwd = tempDir(t);
+  const restore = (node, ...flags) => until('all members respond', async () => {
+    const { code, err } = await node.cli(['get', 'nightly', '-o', 'restored', ...flags], { cwd });
+    if (/did not respond|incomplete/.test(err) || (fir.isRunning && /is offline/.test(err))) return undefined;
+    assert.equal(code, 0, err);
+    return { text: readFileSync(join(cwd, 'restored'), 'utf8'), err };
+  });
+  await until('elm is the only provider of its version', async () =>
+    (await oak.cli(['providers', 'nightly', '--owner', 'elm'])).out.match(/^\w+/gm)?.join() === elm.id);
+  const warning = /^firn: warning: .*the version that fir added .* add --owner elm\.$/m;
+  for (const flags of [[], ['-q'], ['--json']]) {
+    const { text, err } = await restore(elm, ...flags);
+    assert.equal(text, 'of fir');
+    assert.match(err, warning);
+  }
+  for (const node of nodes) {
+    for (const owner of ['elm', 'fir'])
+      assert.deepEqual(await restore(node, '-q', '--owner', owner), { text: `of ${owner}`, err: '' });
+  }
+  for (const node of [fir, oak]) assert.deepEqual(await restore(node, '-q'), { text: 'of fir', err: '' });
+  await elm.fails(['get', 'nightly', '--owner', 'oak'], 4, /No version of "nightly" that oak has added/, { cwd });
+  await elm.fails(['get', 'nightly', '--owner', 'nobody'], 4, /not a member/, { cwd });
+
+  assert.match((await elm.succeed(['images', 'add', '-q', 'backup:1', 'nightly'], { cwd })).err, warning);
+  await elm.succeed(['images', 'add', 'backup:2', 'nightly', '--owner', 'elm'], { cwd });
+  assert.equal((await elm.api('GET', '/images/backup/2')).hash, hash);
+
+  const { newest } = await elm.api('GET', '/resolve?what=nightly&newest=true');
+  new Contract().checkData('NameVersion', newest);
+  assert.deepEqual(newest.replaces, { owner: { id: elm.id, name: 'elm' }, hash });
+  const { headers } = await download(elm, 'nightly/content?fetch=peers', { redirect: 'manual' });
+  assert.equal(headers.get('x-firn-name-replaces'), hash);
+  for (const path of ['nightly/content?', 'site/content?format=tar&', 'site/content/site/index?'])
+    assert.ok((await download(oak, `${path}owner=elm&fetch=peers`)).body.includes('of elm'), path);
+  assert.equal((await download(elm, 'nightly/content?owner=elm')).status, 400);
+
+  await fir.stop();
+  const { text, err } = await restore(oak, '-q', '--owner', 'fir');
+  assert.equal(text, 'of fir');
+  assert.match(err, /warning: fir is offline/);
+  assert.deepEqual(await restore(elm, '-q', '--owner', 'elm'), { text: 'of elm', err: '' });
+});
+
 test('a version that is added after the clock was set back is the newest', async () => {
   writeFileSync(clock, String(DAY_S + 10));
   await put(atlas, 'clock.txt', 'before');
@@ -147,6 +202,9 @@ test('the versions of a released node are ordered, and it finds those of a new n
     assert.equal(refused.code, 1);
     assert.match(refused.err, /warning: a node of 0.3.0 or older may have a newer both.*--delete is refused/s);
     await elder.fails(['get', '--delete', 'both'], 1, /--delete is refused/, { cwd });
+    await elder.fails(['get', '--owner', 'young', 'both'], 2, /too old/, { cwd });
+    await until('the version of the released node is selected', async () =>
+      /both\/later/.test((await reader.cli(['get', '--owner', 'elder', '--dry-run', 'both'], { cwd: tempDir(t) })).out));
 
     // The released node cannot order versions, so it must not see the reader's outdated copy.
     await young.addBytes(Buffer.from('1'), { tag: 'moved' });

@@ -94,10 +94,41 @@ test('an OVA, a Vagrant box and a VHD are converted', async () => {
   await assertRefuses(/has a parent disk/, urlOf('child.vhd'), '--convert', 'raw');
 });
 
+test('an archive with several disks is kept, unless a conversion needs one of them', async () => {
+  sh('gzip -k two.tar');
+  const disks = /2 disks; choose one with --member: "disk.raw", "data.img"/;
+  for (const source of [urlOf('two.tar.gz'), 'two.tar.gz']) {
+    const { image, err } = await assertAdds(read('two.tar'), source, '--unpack');
+    assert.equal(image.archive, 'tar');
+    assert.match(err, disks);
+    await assertRefuses(disks, source, '--convert', 'raw');
+  }
+});
+
+test('the files that an extraction drops are named', async () => {
+  sh(`cp data.img vmlinux; tar czf micro.tar.gz vmlinux seed.iso disk.raw; tar cf inner.ova vm.ovf disk.raw
+    zip -q outer.zip README inner.ova; mkdir many; for i in $(seq 90); do echo $i >many/file-$i; done
+    tar cf many.tar disk.raw many`);
+  const note = 'Extracted "disk.raw", and dropped 2 other files: "vmlinux", "seed.iso".';
+  const [url, checksum] = [urlOf('micro.tar.gz'), digest(read('micro.tar.gz'))];
+  for (const args of [['micro.tar.gz', '--unpack'], [url], [url, '--member', 'disk.raw']])
+    assert.ok((await assertAdds(disk, ...args)).err.includes(note), args.join(' '));
+  // With --if-changed, the version comes from the history of an unpublished download.
+  await node.succeed(['images', 'add', 'micro:1', url, '--checksum', checksum, '--if-changed']);
+  const [image, transfer] = await Promise.all(['', '/import'].map((path) => node.api('GET', `/images/micro/1${path}`)));
+  new Contract().checkData('Image', image);
+  assert.deepEqual([image.origin.note, transfer.import.note], [note, note]);
+  assert.ok((await node.output(['images', 'show', 'micro:1'])).includes(`note\t${note}\n`));
+  assert.ok((await node.succeed(['add', url, '--member', 'disk.raw'])).err.includes(note));
+
+  assert.match((await assertAdds(disk, urlOf('outer.zip'))).err, /dropped 2 other files: "README", "vm.ovf"\.$/m);
+  assert.match((await assertAdds(disk, urlOf('many.tar'))).err, /dropped 90 other files: "many.*", \.\.\./);
+  sh('tar cf only.tar disk.raw');
+  assert.equal((await assertAdds(disk, urlOf('only.tar'))).image.origin.note, undefined);
+});
+
 test('--member chooses among several disks', async () => {
   const url = urlOf('two.tar');
-  for (const source of [[url], ['two.tar', '--unpack']])
-    await assertRefuses(/2 disks; choose one with --member: "disk.raw", "data.img"/, ...source);
   await assertRefuses(/no file "nope"; its disks are "disk.raw"/, url, '--member', 'nope');
   await assertRefuses(/--member needs a tar/, urlOf('disk.raw'), '--member', 'disk.raw');
   await assertRefuses(/cannot be combined/, url, '--member', 'disk.raw', '--no-unpack');

@@ -1,15 +1,17 @@
 // Imports in a cluster: the origin is read once, whatever happens to the node that reads it.
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 
 import { addMember, startCluster } from '../lib/cluster.mjs';
-import { noise } from '../lib/content.mjs';
+import { noise, writeFiles } from '../lib/content.mjs';
 import {
   LISTED, noNginx, startImport, startNginx, sum, untilEnded, untilPhase, untilTransfer, xz,
 } from '../lib/imports.mjs';
 import { callKey, leaderOf } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const released = releasedPrograms('0.2.0');
@@ -66,6 +68,15 @@ test('five nodes share the download of an image', { skip: noNginx }, async (t) =
       assert.deepEqual([image.hash, image.conflict, image.state, image.origin.checksum],
         [hash, false, 'complete', checksum]);
     }
+  });
+
+  await t.test('and each of them names the files that were dropped from an archive', async () => {
+    const cwd = writeFiles(tempDir(t), { 'disk.raw': data.subarray(0, 4096), vmlinux: 'kernel' });
+    const file = execFileSync('tar', ['cf', '-', 'disk.raw', 'vmlinux'], { cwd });
+    const json = { url: nginx.put('micro.tar', file), checksum: sum(file) };
+    const started = await Promise.all(nodes.map((node, i) => startImport(node, `micro/${i}`, json)));
+    for (const transfer of await completed(nodes, started)) assert.match(transfer.import.note, /dropped .*"vmlinux"/);
+    assert.equal((await nginx.responses('micro.tar')).length, 1);
   });
 
   await t.test('also if the leader downloads, is killed, and restarts within its lease', async () => {
