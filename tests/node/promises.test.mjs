@@ -61,16 +61,16 @@ for (const version of versionsWith('offer.json')) {
   });
 }
 
-for (const version of versionsWith('metrics.txt')) {
-  test(`metrics of ${version}`, async (t) => {
-    const [node, other] = await startNodes(t, ['atlas', 'birch'], { args: ['--store.quota=1GiB'] });
-    await formCluster([node, other]);
-    await until('the nodes are connected', () => node.isConnectedTo(other.id));
-    const text = String((await node.call('GET', '/metrics')).body);
-    none(readFileSync(releasedFile(version, 'metrics.txt'), 'utf8').trim().split('\n')
-      .filter((name) => !text.includes(`# TYPE ${name} `)));
-  });
-}
+test('metrics of the released versions', async (t) => {
+  const [node, other] = await startNodes(t, ['atlas', 'birch'], { args: ['--store.quota=1GiB'] });
+  await formCluster([node, other]);
+  await until('the nodes are connected', () => node.isConnectedTo(other.id));
+  await until('the keys can be written', async () => await node.metric('firn_keys_ready') === 1);
+  const text = String((await node.call('GET', '/metrics')).body);
+  none(versionsWith('metrics.txt').flatMap((version) =>
+    readFileSync(releasedFile(version, 'metrics.txt'), 'utf8').trim().split('\n')
+      .filter((name) => !text.includes(`# TYPE ${name} `)).map((name) => `${version}: ${name}`)));
+});
 
 const HEADER = fileURLToPath(new URL('../../lib/firn.h', import.meta.url));
 const withoutComments = (header) =>

@@ -1,5 +1,5 @@
-// The data of a released cluster open completely. Members a and b were stopped, and c was
-// killed. The ports are fixed, because members, invitations and a service have stored them.
+// The data of a released cluster open completely. Member c was killed, and the others were
+// stopped. The ports are fixed, because members, invitations and a service have stored them.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -19,17 +19,17 @@ import { scoped, tempDir } from './lib/scope.mjs';
 import { uploadFiles } from './lib/uploads.mjs';
 import { until } from './lib/wait.mjs';
 
-const NAMES = ['a', 'b', 'c'];
+const NAMES = ['a', 'b', 'c', 'd', 'e']; // in the order of `ids`
 const WEB_PORT = 9100; // the service, and the origin of the imported image
 
 const readText = (...path) => readFileSync(join(...path), 'utf8');
 const get = (node, path) => node.api('GET', path, asOwner(node));
 const isValid = ({ expires }) => Date.parse(expires) > Date.now();
 
-async function startMember(scope, top, name) {
+async function startMember(scope, top, name, stored) {
   const node = await startNode(scope, {
     name, dir: join(top, name), listen: `127.0.0.1:${9001 + NAMES.indexOf(name)}`,
-    discovery: ['exchange'], args: [`--import.allowed_hosts=127.0.0.1:${WEB_PORT}`],
+    discovery: ['exchange'], args: [`--import.allowed_hosts=127.0.0.1:${WEB_PORT}`, ...stored.args?.[name] ?? []],
   });
   node.cliOptions = { env: { FIRN_DATA_DIR: node.dir } }; // b has a password
   return node;
@@ -58,7 +58,7 @@ async function checkResponses(node, responses = {}) {
 async function checkAlone(node, name, stored) {
   assert.equal(node.id, stored.ids[NAMES.indexOf(name)]);
   await checkResponses(node, stored.alone?.[name]);
-  await node.succeed(['verify', ...stored.blobs[name]]);
+  if (stored.blobs[name].length > 0) await node.succeed(['verify', ...stored.blobs[name]]);
   for (const hash of stored.blobs[name]) {
     // checkFiles() reads the large images.
     if ((await get(node, `/blobs/${hash}/status`)).size > 4 << 20) continue;
@@ -73,13 +73,7 @@ async function checkKeys({ a, b, c }, stored) {
       (await node.cli(['kv', 'set', 'written', node.id])).code === code.ok);
     for (const [key, value] of Object.entries(stored.keys))
       assert.equal(await node.output(['kv', 'get', key]), value);
-    assert.equal(await node.output(['docs', 'get', 'cluster-config', 'motd']), 'hello');
-    await until('the shared setting applies', async () =>
-      (await get(node, '/limits')).upload_bytes_per_s === 77 << 20);
   }
-  assert.deepEqual((await a.quiet('kv', 'ls', 'many/')).split('\n'),
-    Array.from({ length: 300 }, (_, i) => `many/${i}`)
-      .filter((key) => !key.match(stored.deleted_keys)).sort());
 }
 
 async function checkFiles(members, stored, out) {
@@ -89,10 +83,22 @@ async function checkFiles(members, stored, out) {
     assert.equal(await sha256(join(out, path)), sum, path);
   for (const [path, attributes] of Object.entries(stored.attributes ?? {}))
     assert.deepEqual(restrict(statSync(join(out, path)), attributes), attributes, path);
+}
+
+/** The clusters of 0.2.0 and 0.3.0 have these in common. */
+async function checkBasics({ a, b, c, out }, stored) {
+  for (const node of [a, b, c]) {
+    assert.equal(await node.output(['docs', 'get', 'cluster-config', 'motd']), 'hello');
+    await until('the shared setting applies', async () =>
+      (await get(node, '/limits')).upload_bytes_per_s === 77 << 20);
+  }
+  assert.deepEqual((await a.quiet('kv', 'ls', 'many/')).split('\n'),
+    Array.from({ length: 300 }, (_, i) => `many/${i}`)
+      .filter((key) => !key.match(stored.deleted_keys)).sort());
   assert.ok(statSync(join(out, 'folder/bin/run')).mode & 0o100);
   assert.equal(readlinkSync(join(out, 'folder/link')), 'readme.txt');
   assert.ok(statSync(join(out, 'folder/nothing')).isDirectory());
-  assert.match(await members.c.output(['images', 'ls', '--os', 'linux', '--label', 'team=web']),
+  assert.match(await c.output(['images', 'ls', '--os', 'linux', '--label', 'team=web']),
     /debian/);
 }
 
@@ -107,22 +113,24 @@ async function checkLogins(node, { token, path, users, password }) {
 }
 
 /** Starts the cluster twice. Before each start, every member runs alone, so that no peer can
- * repair its data. `checkMore` receives { t, a, b, c, out, isRestart }. */
+ * repair its data. `checkMore` receives { t, out, isRestart } and the members by their names. */
 async function checkCluster(parent, top, stored, checkMore) {
+  const names = NAMES.slice(0, stored.ids.length);
   for (const isRestart of [false, true]) {
     await parent.test(isRestart ? 'after a restart' : 'at the first start', async (t) => {
-      for (const name of NAMES)
-        await scoped(async (scope) => checkAlone(await startMember(scope, top, name), name, stored));
+      for (const name of names)
+        await scoped(async (scope) => checkAlone(await startMember(scope, top, name, stored), name, stored));
 
-      const [a, b, c] = await Promise.all(NAMES.map((name) => startMember(t, top, name)));
-      const members = { a, b, c };
-      await untilLinked(a, c);
+      const members = Object.fromEntries(await Promise.all(
+        names.map(async (name) => [name, await startMember(t, top, name, stored)])));
+      const { a, b, c, ...consumers } = members;
+      await untilLinked(a, c, ...Object.values(consumers));
       await until('b is linked', async () => await a.isLinkedTo(b.id) && c.isLinkedTo(b.id));
       const cluster = await clusterOf(a);
       assert.equal(cluster.name, 'released');
       assert.deepEqual(cluster.members.map(({ id }) => id), [...stored.ids].sort());
       await checkKeys(members, stored);
-      for (const name of NAMES) await checkResponses(members[name], stored.together?.[name]);
+      for (const name of names) await checkResponses(members[name], stored.together?.[name]);
       const out = tempDir(t);
       await checkFiles(members, stored, out);
       await until('the cluster uses the highest feature level', async () => {
@@ -137,7 +145,9 @@ async function checkCluster(parent, top, stored, checkMore) {
 test('a cluster of 0.2.0 has all its data, before and after its level rises', async (t) => {
   const top = unpackReleased(tempDir(t), '0.2.0', 'cluster');
   const stored = releasedData('0.2.0');
-  await checkCluster(t, top, stored, async ({ b }) => {
+  await checkCluster(t, top, stored, async (start) => {
+    const { b } = start;
+    await checkBasics(start, stored);
     await checkLogins(b,
       { token: readText(top, 'scraper'), path: '/metrics', users: ['admin'], password: stored.password });
     assert.match(await b.output(['audit']), /prometheus/);
@@ -221,7 +231,7 @@ test('a cluster of 0.3.0 has all its data', async (t) => {
   const stored = releasedData('0.3.0');
   const secrets = JSON.parse(readText(top, 'secrets.json'));
   // On any date and machine, the uploads expire tomorrow and were written before a reboot.
-  for (const path of NAMES.flatMap((name) => uploadFiles({ dir: join(top, name) }, '.json'))) {
+  for (const path of ['a', 'b', 'c'].flatMap((name) => uploadFiles({ dir: join(top, name) }, '.json'))) {
     writeFileSync(path,
       JSON.stringify({ ...JSON.parse(readText(path)), expires_ms: Date.now() + 86_400_000, boot: '' }));
   }
@@ -230,6 +240,7 @@ test('a cluster of 0.3.0 has all its data', async (t) => {
 
   await checkCluster(t, top, stored, async (start) => {
     const { b, isRestart } = start;
+    await checkBasics(start, stored);
     await checkLogins(b,
       { token: secrets.token, path: '/api/v1/configs', users: ['admin', 'anna'], password: stored.password });
     await until('b can call the service of c', async () => String(
@@ -238,5 +249,96 @@ test('a cluster of 0.3.0 has all its data', async (t) => {
     await checkConfigurations(start, stored, join(top, 'follower'));
     for (const upload of stored.uploads) await checkUpload(start[upload.member], upload, isRestart);
     await checkAdmission(start, stored, secrets);
+  });
+});
+
+/** The token and the user anna may use only the names in their rules. */
+async function checkNameRules(node, { token, password }) {
+  const session = await node.call('POST', '/api/v1/session', { json: { user: 'anna', password } });
+  const anna = { cookie: session.headers.get('set-cookie').split(';')[0] };
+  const builds = { authorization: `Bearer ${token}` };
+  for (const [headers, path, status] of [
+    [anna, '/images/plain/1', 200], [anna, '/images/web/1', 403],
+    [builds, '/cluster/kv/ci/released', 200], [builds, '/cluster/kv/written', 403],
+    [builds, '/images/plain/1', 403], [builds, '/configs/ci-conf', 404], [builds, '/configs/nginx', 403],
+  ]) assert.equal((await node.call('GET', `/api/v1${path}`, { headers })).status, status, path);
+}
+
+/** d has joined as a consumer, and e was demoted. The invitation must work until it expires. */
+async function checkConsumers({ t, a, d, e, isRestart }, stored, invitation) {
+  for (const node of [d, e]) {
+    assert.equal(await node.output(['kv', 'get', 'ci/released']), stored.keys['ci/released']);
+    await node.fails(['kv', 'set', 'written', 'no'], code.failed, /consumer/);
+    assert.match(await node.output(['config', 'ls']), /^store\.eviction\tfifo/m);
+  }
+  if (!isRestart) return;
+  const node = await startNode(t);
+  const joined = await node.cli(['cluster', 'join', invitation]);
+  assert.equal(joined.code === code.ok, isValid({ expires: stored.invitation_expires }), joined.err);
+  if (joined.code !== code.ok) return;
+  await until('a lists another consumer', async () =>
+    (await clusterOf(a)).members.find(({ id }) => id === node.id)?.consumer);
+}
+
+/** Overlays, a pin and the history of a channel keep their versions. */
+async function checkRetention({ a, c, isRestart }, { removed_base: base }) {
+  await until('a knows all overlays', async () =>
+    await a.quiet('images', 'keep', 'plain', '--last', '1', '--dry-run') === 'plain:3');
+  // A prune deletes cached files that the second start still expects.
+  if (isRestart) await c.succeed(['prune']);
+  assert.equal(digest(await get(c, `/images/debian/0/disk?hash=${base.hash}`)), base.sha256);
+  assert.equal((await get(c, '/images/debian/1')).state, 'complete');
+}
+
+/** Each follower continues from its state. The command records the revisions for which it has run. */
+async function checkFollowers({ a, b, c, d, isRestart }, cwd) {
+  const follow = async (node, name, ...flags) => [
+    (await node.cli(['follow', name, `applied/${name}`, '--once', ...flags,
+      '--exec', `echo $FIRN_FOLLOW_REVISION >>${name}.reloads`], { cwd })).code,
+    readText(cwd, 'applied', name, 'number'), readText(cwd, `${name}.reloads`)];
+  // Revision 3 of motd repeats the signature of revision 1. Only the stored key and counter reveal that.
+  assert.deepEqual(await follow(a, 'motd'), [code.failed, '2\n', '1\n2\n']);
+  assert.deepEqual(await follow(c, 'retried'), [code.ok, '1\n', '1\n']);
+  assert.deepEqual(await follow(d, 'watched', '--in-place', '--links'), [code.ok, '2\n', '1\n2\n']);
+  if (!isRestart) return;
+
+  const { ino } = statSync(join(cwd, 'applied/watched'));
+  for (const [node, name, ...flags] of [[a, 'motd', '--sign', 'ci.key'], [d, 'watched', '--links']]) {
+    writeFileSync(join(cwd, 'source', name, 'number'), 'next\n');
+    const { revision } = JSON.parse(await b.output(['publish', '--json', name, `source/${name}`, ...flags], { cwd }));
+    await until('the revision has arrived', async () => (await get(node, `/configs/${name}`)).revision === revision);
+  }
+  assert.deepEqual(await follow(a, 'motd'), [code.ok, 'next\n', '1\n2\n4\n']);
+  assert.deepEqual(await follow(d, 'watched', '--in-place', '--links'), [code.ok, 'next\n', '1\n2\n3\n']);
+  assert.equal(statSync(join(cwd, 'applied/watched')).ino, ino);
+}
+
+/** New changes build on the stored counter, history and policy. */
+async function checkChanges({ a, b, c, d }, cwd) {
+  await b.succeed(['images', 'promote', 'debian:1', 'stable', '--sign', 'ci.key'], { cwd });
+  await b.succeed(['images', 'rollback', 'plain:testing']);
+  await a.addImage('plain:6');
+  for (const [node, path, expected] of [
+    [d, 'debian/stable', { version: '1' }], [d, 'plain/testing', { version: '4' }],
+    [b, 'plain/6', { state: 'complete' }], [c, 'plain/6', { state: 'complete' }],
+  ]) {
+    await until(`${path} has changed`, async () => isDeepStrictEqual(expected,
+      restrict((await node.call('GET', `/api/v1/images/${path}`, asOwner(node))).body, expected)));
+  }
+}
+
+// b, c and d trust ci.key. They must keep refusing the unsigned debian:3 and revision 3 of nginx,
+// and a replayed move of debian:stable; data.json has their responses.
+test('a cluster of 0.4.0 has all its data', async (t) => {
+  const top = unpackReleased(tempDir(t), '0.4.0', 'cluster');
+  const stored = releasedData('0.4.0');
+  const { token, invitation } = JSON.parse(readText(top, 'secrets.json'));
+  const client = join(top, 'client');
+  await checkCluster(t, top, stored, async (start) => {
+    await checkNameRules(start.b, { token, password: stored.password });
+    await checkRetention(start, stored);
+    await checkFollowers(start, client);
+    if (start.isRestart) await checkChanges(start, client);
+    await checkConsumers(start, stored, invitation);
   });
 });

@@ -1,5 +1,5 @@
-// Members of this version and of 0.3.0 exchange every kind of data, and a rolling upgrade keeps
-// it. Until its upgrade, each member is operated with the client of the other version.
+// Members of this version and of a released one exchange every kind of data, and a rolling upgrade
+// keeps it. Until its upgrade, each member is operated with the client of the other version.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -7,15 +7,18 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
-import { formCluster, keysOf, startNode, untilLinked, untilVoters } from './lib/cluster.mjs';
+import { admit, formCluster, keysOf, startNode, untilLinked, untilVoters } from './lib/cluster.mjs';
 import { configHelpers } from './lib/configs.mjs';
 import { startOrigin } from './lib/origin.mjs';
 import { asOwner, releasedPrograms } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
+import { newPublisher } from './lib/signing.mjs';
 import { hasReplica } from './lib/stored.mjs';
 import { until } from './lib/wait.mjs';
 
-const old = releasedPrograms('0.3.0');
+// `level` is the highest feature level. With level 4 came consumers, and also signatures.
+const v030 = { ...releasedPrograms('0.3.0'), level: 3 };
+const v040 = { ...releasedPrograms('0.4.0'), level: 4 };
 const current = { firnd: process.env.FIRND, firn: process.env.FIRN };
 
 async function start(scope, name, daemon, client, options) {
@@ -24,8 +27,9 @@ async function start(scope, name, daemon, client, options) {
   return Object.assign(node, { name });
 }
 
-/** Store one of everything on `node`, under the node's name. Returns the contents. */
-async function produce(scope, node) {
+/** Store one of everything on `node`, under the node's name. `sign` has the options that sign.
+ * Returns the contents. */
+async function produce(scope, node, sign) {
   const { name } = node;
   const small = Buffer.from(name);
   const large = randomBytes(100_000);
@@ -34,13 +38,13 @@ async function produce(scope, node) {
     [`${name}.bin`]: large, [`${name}/small`]: small, [`${name}/below/large`]: large,
   });
   for (const path of [`${name}.bin`, name]) await node.succeed(['add', path], { cwd });
-  await node.succeed(['publish', name, name], { cwd });
+  await node.succeed(['publish', name, name, ...sign], { cwd });
   for (const [i, disk] of disks.entries()) {
     writeFileSync(join(cwd, 'disk.raw'), disk);
-    await node.succeed(['images', 'add', `${name}:${i + 1}`, 'disk.raw'], { cwd });
+    await node.succeed(['images', 'add', `${name}:${i + 1}`, 'disk.raw', ...sign], { cwd });
   }
   await node.succeed(['images', 'copies', `${name}:1`, 'all']);
-  await node.succeed(['images', 'promote', `${name}:1`, 'stable']);
+  await node.succeed(['images', 'promote', `${name}:1`, 'stable', ...sign]);
   await node.succeed(['docs', 'set', 'cluster-config', name, 'entry']);
   await node.succeed(['kv', 'set', `${name}/old`, '1']);
   await node.succeed(['kv', 'txn'], { input: JSON.stringify({
@@ -85,26 +89,42 @@ const untilLimit = (nodes, mib) => until('the shared setting applies on all memb
   (await Promise.all(nodes.map((node) => node.api('GET', '/limits'))))
     .every((limits) => limits.upload_bytes_per_s === mib << 20));
 
-async function mixAndUpgrade(scope, leading, other) {
+/** A consumer of `version` joins through `member`, reads its signed image, and cannot write. */
+async function checkConsumer(scope, version, member, { disks }, args) {
+  const node = await admit(member, await start(scope, `reader-${member.name}`, version, version, { args }), '--consumer');
+  const cwd = tempDir(scope);
+  await until('the consumer has the image', async () =>
+    (await node.cli(['images', 'get', `${member.name}:stable`, '-o', 'disk'], { cwd })).code === 0);
+  assert.ok(readFileSync(join(cwd, 'disk')).equals(disks[0]));
+  await node.fails(['kv', 'set', 'key', 'value'], 1, /consumer/);
+  assert.equal(await node.stop(), 0);
+}
+
+async function mixAndUpgrade(scope, old, leading) {
+  const other = leading === old ? current : old;
+  const publisher = old.level >= 4 && newPublisher(scope);
+  const args = publisher ? [`--trust.publishers=${publisher.entry()}`] : [];
   const nodes = await Promise.all([
-    start(scope, 'atlas', leading, other, { args: ['--cluster.max_feature_level=3'] }),
-    start(scope, 'birch', other, leading),
-    start(scope, 'cedar', old, current)]);
+    start(scope, 'atlas', leading, other, { args: [`--cluster.max_feature_level=${old.level}`, ...args] }),
+    start(scope, 'birch', other, leading, { args }),
+    start(scope, 'cedar', old, current, { args })]);
   await formCluster(nodes);
   await untilVoters(nodes, 3);
   assert.equal((await keysOf(nodes[1])).leader, nodes[0].id);
 
-  const stored = await Promise.all([0, 1].map((i) => produce(scope, nodes[i])));
+  const stored = await Promise.all([0, 1].map((i) => produce(scope, nodes[i], publisher ? ['--sign', publisher.file] : [])));
   await Promise.all([0, 1].map((i) => consume(scope, nodes[1 - i], nodes[i], stored[i])));
   for (const i of [0, 1]) {
     await nodes[i].succeed(['config', 'set', '--all', `limits.upload=${70 + i}MiB`]);
     await untilLimit(nodes, 70 + i);
   }
+  for (const [i, version] of old.level >= 4 ? [other, leading].entries() : [])
+    await checkConsumer(scope, version, nodes[i], stored[i], args);
 
   for (const i of [leading === old ? 0 : 1, 2]) {
     const { name, dir, p2p: [listen] } = nodes[i];
     assert.equal(await nodes[i].stop(), 0);
-    nodes[i] = await start(scope, name, current, current, { dir, listen });
+    nodes[i] = await start(scope, name, current, current, { dir, listen, args });
     await untilLinked(nodes[i], ...nodes.filter((node) => node !== nodes[i]));
     await untilVoters(nodes, 3);
     await until('a key can be written', async () => (await nodes[i].cli(['kv', 'set', name, 'upgraded'])).code === 0);
@@ -115,9 +135,11 @@ async function mixAndUpgrade(scope, leading, other) {
 }
 
 // In scopes of their own: an upgraded node must stop before its predecessor's folder is removed.
-describe('a cluster with 0.3.0', { concurrency: true }, () => {
-  test('a leader of 0.3.0 works with current members, and through an upgrade', { skip: old.skip },
-    () => scoped((scope) => mixAndUpgrade(scope, old, current)));
-  test('a current leader works with members of 0.3.0, and through their upgrade', { skip: old.skip },
-    () => scoped((scope) => mixAndUpgrade(scope, current, old)));
+describe('a mixed cluster', { concurrency: true }, () => {
+  test('a leader of 0.3.0 works with current members, and through an upgrade', { skip: v030.skip },
+    () => scoped((scope) => mixAndUpgrade(scope, v030, v030)));
+  test('a current leader works with members of 0.3.0, and through their upgrade', { skip: v030.skip },
+    () => scoped((scope) => mixAndUpgrade(scope, v030, current)));
+  test('a leader of 0.4.0 works with current members and consumers, and through an upgrade', { skip: v040.skip },
+    () => scoped((scope) => mixAndUpgrade(scope, v040, v040)));
 });
