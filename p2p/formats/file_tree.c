@@ -1165,15 +1165,16 @@ static enum err show_top(const struct tree_writer *w, const struct slice *path,
 {
     char part[MANIFEST_PART_MAX + 1], name[MANIFEST_PART_MAX + 1];
     size_t at = 0;
-    int fd;
+    struct stat st;
 
     next_top(w->root, path, &at, part);
     at = 0;
     next_part(path, &at, name);
-    fd = strcmp(part, name) != 0 ? open_below(w->root, part) : -1;
-    if (fd < 0)
+    /* The folder already has its final mode, which may forbid opening it. */
+    if (strcmp(part, name) == 0 ||
+        fstatat(w->root, part, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+        !S_ISDIR(st.st_mode))
         return ERR_OK; /* a file of another process can have this name */
-    close(fd);
     if (renameat(w->root, part, w->root, name) == 0)
         return ERR_OK;
     err_set(em, "%s: %s; the downloaded files remain in %s", name,
