@@ -36,11 +36,13 @@ struct input {
 
 static struct input running;
 static char crash_path[64];
+static int crash_dir; /* a target may change the working directory */
 static unsigned long runs;
 
 static void save_crash(void)
 {
-    int fd = open(crash_path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    int fd = openat(crash_dir, crash_path,
+                    O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
 
     if (fd < 0)
         return;
@@ -61,6 +63,7 @@ static void watch_crashes(void)
     static const int fatal[] = {SIGABRT, SIGSEGV, SIGBUS, SIGILL, SIGFPE};
 
     snprintf(crash_path, sizeof crash_path, "crash-%ld.bin", (long)getpid());
+    crash_dir = open(".", O_PATH | O_CLOEXEC);
     if (__sanitizer_set_death_callback != NULL) {
         __sanitizer_set_death_callback(save_crash);
         return;
