@@ -52,10 +52,10 @@ static enum err print_made(const struct cli *c, const struct backup *b)
     json_t *v;
 
     if (c->json) {
-        v = json_pack("{s:s, s:I, s:I, s:I, s:I}", "dir", b->to, "blobs",
+        v = json_pack("{s:s, s:I, s:I, s:I, s:I, s:I}", "dir", b->to, "blobs",
                       (json_int_t)b->blobs, "bytes", (json_int_t)b->bytes,
                       "copied_bytes", (json_int_t)b->copied_bytes, "lost",
-                      (json_int_t)b->lost);
+                      (json_int_t)b->lost, "kept", (json_int_t)b->kept);
         e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
         json_decref(v);
         return e;
@@ -91,6 +91,13 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
             e = print_made(c, &b);
     }
     json_decref(node);
+    /* --quiet and --json do not suppress this warning. */
+    if (e == ERR_OK && b.kept > 0)
+        cli_note(&(struct cli){0},
+                 "Warning: %" PRIu64
+                 " %s damaged or incomplete on the node, so "
+                 "the backup keeps its earlier copy. See `firn verify`.",
+                 b.kept, b.kept == 1 ? "file is" : "files are");
     if (e == ERR_OK && b.lost > 0) {
         err_set(em,
                 "backup: copied all but %" PRIu64

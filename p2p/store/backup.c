@@ -7,6 +7,9 @@
  * Packs and files of whole blobs never change, so each can be copied at any time. Rows are read
  * from the copy of the database, so that the node's log can be restarted.
  *
+ * The backup may have the last good copy of a blob. A blob's files are therefore replaced only by
+ * files that are complete and have the right hash.
+ *
  * Files are copied as a reflink, as a hard link, or byte by byte. A reflink shares the
  * bytes until one side is written; a hard link shares the file. Which of them works is
  * tried once. Holes stay holes. */
@@ -27,6 +30,7 @@
 
 #include "base/err.h"
 #include "base/io.h"
+#include "crypto/tree.h"
 #include "store/backup.h"
 #include "store/db.h"
 #include "store/files.h"
@@ -229,12 +233,14 @@ struct backup_work {
     struct backup *b;
     struct cloner cloner;
     struct errmsg *em;
-    struct stat owner;        /* of `from` */
-    int from, to;             /* directories */
-    int from_blobs, to_blobs; /* blobs/ in them */
-    sqlite3 *db;              /* the copy */
-    uint64_t missing;         /* rows without files */
-    uint64_t missing_mark;    /* which: XOR of their first bytes */
+    struct stat owner;          /* of `from` */
+    int from, to;               /* directories */
+    int from_blobs, to_blobs;   /* blobs/ in them */
+    sqlite3 *db;                /* the copy */
+    sqlite3 *earlier_db;        /* of the earlier backup, or NULL */
+    sqlite3_stmt *earlier_size; /* NULL if that database is unusable */
+    uint64_t missing;           /* rows without files */
+    uint64_t missing_mark;      /* which: XOR of their first bytes */
 };
 
 static bool is_stopped(const struct backup_work *w)
@@ -604,13 +610,118 @@ static uint64_t first_bytes(const struct hash *h)
     return v;
 }
 
+/* A damaged database must not prevent the backup that replaces it, so errors are ignored. */
+static void open_earlier_db(struct backup_work *w)
+{
+    if (open_db(w, w->b->to, "firn.db", SQLITE_OPEN_READONLY, &w->earlier_db) ==
+        ERR_OK)
+        (void)sqlite3_prepare_v2(w->earlier_db,
+                                 "SELECT size FROM blobs WHERE hash = ?1 "
+                                 "AND state > 0 AND content IS NULL",
+                                 -1, &w->earlier_size, NULL);
+    err_set(w->em, "%s", "");
+}
+
+static void close_earlier_db(struct backup_work *w)
+{
+    sqlite3_finalize(w->earlier_size);
+    sqlite3_close(w->earlier_db);
+}
+
+/* The size of the blob if the earlier backup has it complete, or 0. */
+static int64_t find_earlier_size(struct backup_work *w, const struct hash *h)
+{
+    sqlite3_stmt *st = w->earlier_size;
+    int64_t size;
+
+    if (st == NULL)
+        return 0;
+    sqlite3_bind_blob(st, 1, h->b, HASH_SIZE, SQLITE_TRANSIENT);
+    size = sqlite3_step(st) == SQLITE_ROW ? sqlite3_column_int64(st, 0) : 0;
+    sqlite3_reset(st);
+    return size;
+}
+
+/* Does the node's file `name` have this hash? False after an error or an interrupt. */
+static bool has_hash(struct backup_work *w, const char *name,
+                     const struct hash *h)
+{
+    int fd = openat(w->from_blobs, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    uint8_t piece[16 * TREE_GROUP];
+    struct hasher hasher;
+    struct hash found;
+    ssize_t n;
+
+    if (fd < 0)
+        return false;
+    hasher_init(&hasher, NULL, NULL);
+    do
+        n = read(fd, piece, sizeof piece);
+    while (n > 0 && hasher_feed(&hasher, piece, (size_t)n) == ERR_OK &&
+           !is_stopped(w));
+    close(fd);
+    return n == 0 && hasher_finish(&hasher, &found) == ERR_OK &&
+           hash_equal(&found, h);
+}
+
+/* The size of the earlier backup's complete copy if the node's copy is worse, or 0. A complete
+ * blob without a file may have been deleted just now, which copy_until_whole() finds out. */
+static int64_t find_better_copy(struct backup_work *w, const struct hash *h,
+                                bool is_whole)
+{
+    char name[FILES_NAME_SIZE];
+    struct stat ours, theirs;
+    int64_t size;
+
+    files_name(h, FILE_DATA, name);
+    if (fstatat(w->to_blobs, name, &ours, AT_SYMLINK_NOFOLLOW) != 0)
+        return 0;
+    if (is_whole &&
+        (fstatat(w->from_blobs, name, &theirs, AT_SYMLINK_NOFOLLOW) != 0 ||
+         is_same(&ours, &theirs)))
+        return 0;
+    size = find_earlier_size(w, h);
+    if (size == 0 || size != ours.st_size || (is_whole && has_hash(w, name, h)))
+        return 0;
+    /* A hard link shares the damage, and the node may be writing to it. */
+    return fstatat(w->from_blobs, name, &theirs, AT_SYMLINK_NOFOLLOW) == 0 &&
+                   ours.st_dev == theirs.st_dev && ours.st_ino == theirs.st_ino
+               ? 0
+               : size;
+}
+
+/* State 1 is complete, but makes a restored node verify the files. */
+static enum err keep_earlier_copy(struct backup_work *w, const struct hash *h,
+                                  int64_t size)
+{
+    sqlite3_stmt *st;
+    bool is_done;
+
+    if (sqlite3_prepare_v2(w->db,
+                           "UPDATE blobs SET state = 1, proven = 1, size = ?2, "
+                           "held = ?2 WHERE hash = ?1",
+                           -1, &st, NULL) != SQLITE_OK)
+        return db_failed(w, w->db, "write firn.db");
+    sqlite3_bind_blob(st, 1, h->b, HASH_SIZE, SQLITE_STATIC);
+    sqlite3_bind_int64(st, 2, size);
+    is_done = sqlite3_step(st) == SQLITE_DONE;
+    sqlite3_finalize(st);
+    w->b->kept++;
+    return is_done ? ERR_OK : db_failed(w, w->db, "write firn.db");
+}
+
 static enum err copy_blob(struct backup_work *w, const struct hash *h,
                           bool is_whole)
 {
     enum clone_kind kind = is_whole ? CLONE_IMMUTABLE : CLONE_CHANGING;
+    int64_t kept_size = find_better_copy(w, h, is_whole);
     char name[FILES_NAME_SIZE];
     enum err e = ERR_OK;
 
+    if (is_stopped(w))
+        return ERR_CANCELLED;
+    if (kept_size > 0)
+        return keep_earlier_copy(w, h, kept_size);
     for (int which = FILE_DATA; which <= FILE_TREE && e == ERR_OK; which++) {
         files_name(h, (enum file_kind)which, name);
         e = clone_file(&w->cloner, w->from_blobs, w->to_blobs, name, kind);
@@ -636,15 +747,15 @@ static enum err copy_blobs(struct backup_work *w)
 
     if (sqlite3_prepare_v2(w->db,
                            "SELECT hash, state > 0 FROM blobs "
-                           "WHERE content IS NULL AND size > 0 ORDER BY hash",
+                           "WHERE content IS NULL AND (size > 0 OR state = 0) "
+                           "ORDER BY hash",
                            -1, &st, NULL) != SQLITE_OK)
         return db_failed(w, w->db, "read firn.db");
     while ((rc = sqlite3_step(st)) == SQLITE_ROW && e == ERR_OK) {
         if (sqlite3_column_bytes(st, 0) != HASH_SIZE)
             continue;
         memcpy(h.b, sqlite3_column_blob(st, 0), HASH_SIZE);
-        e = is_stopped(w) ? ERR_CANCELLED
-                          : copy_blob(w, &h, sqlite3_column_int(st, 1) != 0);
+        e = copy_blob(w, &h, sqlite3_column_int(st, 1) != 0);
     }
     if (e == ERR_OK && rc != SQLITE_DONE)
         e = db_failed(w, w->db, "read firn.db");
@@ -710,7 +821,7 @@ static enum err copy_until_whole(struct backup_work *w)
             e = copy_db(w);
         if (e == ERR_OK)
             e = copy_keys(w);
-        w->missing = w->missing_mark = 0;
+        w->missing = w->missing_mark = w->b->kept = 0;
         /* Packs come first, because the node rewrites them after deletions. */
         if (e == ERR_OK)
             e = copy_packs(w);
@@ -861,8 +972,11 @@ enum err backup_make(struct backup *b, struct errmsg *em)
 
     if (e == ERR_OK)
         e = open_to(&w);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        open_earlier_db(&w);
         e = copy_until_whole(&w);
+        close_earlier_db(&w);
+    }
     if (e == ERR_OK)
         e = count_blobs(&w);
     if (e == ERR_OK)

@@ -25,6 +25,8 @@ struct backup {
     uint64_t blobs, bytes; /* without those of documents */
     uint64_t copied_bytes; /* that take up new space; without the database */
     uint64_t lost;         /* blobs whose files are missing in `from` */
+    uint64_t
+        kept; /* blobs that are damaged in `from`, and stay as in the earlier backup */
 };
 
 /* ERR_INVALID    `from` is no data directory, or `to` may not be written to

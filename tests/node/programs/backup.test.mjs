@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync,
-  writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync,
+  utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -14,6 +14,7 @@ import { startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd, startInVain } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { fileOf, stateOf } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const SMALL = Number(process.env.FIRN_BACKUP_BLOBS ?? 600);
@@ -115,6 +116,32 @@ test('values that are replaced and blobs that go meanwhile leave no gap',
     const { items } = await copy.blobs({ state: 'partial' });
     assert.deepEqual(items, []);
   });
+
+test('a backup keeps its copy of a file that the node has lost or damaged', async (t) => {
+  const node = await startNode(t);
+  const dir = join(tempDir(t), 'backup');
+  const files = ['lost', 'overwritten', 'touched'].map((name) => content(name, 1_000_000));
+  const [lost, overwritten, touched] = await Promise.all(files.map(async (bytes) => (await node.addBytes(bytes)).hash));
+  await backup(node, `${dir}.linked`);
+  execFileSync('cp', ['-a', `${dir}.linked`, dir]);
+
+  await node.stop();
+  rmSync(fileOf(node, lost));
+  await node.restart();
+  await until('the node has noticed the loss', async () => await stateOf(node, lost) !== 'complete');
+  await node.stop();
+  writeFileSync(fileOf(node, overwritten), noise(1_000_000));
+  utimesSync(fileOf(node, touched), 1, 1);
+  for (const round of [1, 2]) {
+    const { out, err } = await succeed(['backup', dir, '--data-dir', node.dir, '--json']);
+    assert.deepEqual([lines(out)[0].kept, lines(out)[0].blobs], [2, 3], `backup ${round}`);
+    assert.match(err, /Warning: 2 files are damaged or incomplete on the node/);
+  }
+
+  const copy = await restored(t, dir);
+  for (const [i, hash] of [lost, overwritten, touched].entries())
+    assert.ok((await copy.getBytes(hash)).equals(files[i]));
+});
 
 test('a backup that breaks off leaves the one before it whole', async (t) => {
   const node = await startNode(t);
