@@ -253,6 +253,8 @@ int main(int argc, char **argv)
     /* The messages of clients that share a terminal or a log do not mix within a line. A prompt
      * therefore needs fflush(). */
     setvbuf(stderr, NULL, _IOLBF, BUFSIZ);
+    /* Content can follow a password, and is read from the descriptor. */
+    setvbuf(stdin, NULL, _IONBF, 0);
     setlocale(LC_ALL, "C");
     interrupt_install();
     e = run(argc, (const char *const *)argv, &exit_code, &em);

@@ -2,12 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
 import { code, fails, lines, succeed } from '../lib/cli.mjs';
-import { addMember, startCluster } from '../lib/cluster.mjs';
+import { addMember, startCluster, startNode } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { setPassword } from '../lib/login.mjs';
@@ -136,4 +137,13 @@ test('a token sees only the refusals of objects that it may read', { skip }, asy
   await setPassword(host);
   const limited = await host.api('GET', '/trust', { headers: { authorization } });
   assert.deepEqual([limited.refusals, limited.truncated], [[], true]);
+});
+
+test('an image can follow the password of its key on standard input', { skip }, async (t) => {
+  const node = await startNode(t);
+  execFileSync('minisign', ['-G', '-s', 'locked', '-p', 'locked.pub'], { cwd: dir, input: 'sesame\nsesame\n', stdio: 'pipe' });
+  const disk = randomBytes(100_000);
+  await node.succeed(['images', 'add', 'os:1', '-', '--sign', join(dir, 'locked')],
+    { input: Buffer.concat([Buffer.from('sesame\n'), disk]) });
+  assert.ok((await node.api('GET', '/images/os/1/content')).equals(disk));
 });
