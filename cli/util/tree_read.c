@@ -58,9 +58,51 @@ static void clear_items(struct tree_scan *w)
 
 /* ---- exclusions ---- */
 
+/* The first two adjacent asterisks that are not escaped, or NULL. */
+static const char *find_double_star(const char *pattern)
+{
+    for (const char *at = pattern; *at != '\0'; at++) {
+        if (at[0] == '*' && at[1] == '*')
+            return at;
+        if (at[0] == '\\' && at[1] != '\0')
+            at++;
+    }
+    return NULL;
+}
+
+/* As fnmatch() for a path, but a double asterisk also matches slashes. If it is a whole part of
+ * the pattern, it can also match no folder. */
 static bool glob_matches(const char *pattern, const char *path)
 {
-    return fnmatch(pattern, path, FNM_PATHNAME) == 0;
+    const char *stars = find_double_star(pattern), *tail, *slash;
+    char part[MANIFEST_PATH_MAX + 1];
+    int head_len;
+
+    if (stars == NULL)
+        return fnmatch(pattern, path, FNM_PATHNAME) == 0;
+    head_len = (int)(stars - pattern);
+    tail = stars + strspn(stars, "*") - 1; /* begins with one asterisk */
+
+    snprintf(part, sizeof part, "%.*s%s", head_len, pattern, tail);
+    if (glob_matches(part, path))
+        return true;
+    if ((head_len == 0 || stars[-1] == '/') && tail[1] == '/') {
+        snprintf(part, sizeof part, "%.*s%s", head_len, pattern, tail + 2);
+        if (glob_matches(part, path))
+            return true;
+    }
+    /* The head ends in one folder, and the tail begins in that folder or in a deeper one. */
+    snprintf(part, sizeof part, "%.*s*", head_len, pattern);
+    if (fnmatch(part, path, FNM_PATHNAME | FNM_LEADING_DIR) != 0)
+        return false;
+    slash = strchr(path, '/');
+    for (int i = 0; i < head_len && slash != NULL; i++)
+        if (pattern[i] == '/')
+            slash = strchr(slash + 1, '/');
+    for (; slash != NULL; slash = strchr(slash + 1, '/'))
+        if (glob_matches(tail, slash + 1))
+            return true;
+    return false;
 }
 
 /* `inner` is the suffix of `source` that starts at the "/" after the folder

@@ -99,6 +99,19 @@ test('send handles unreadable and excluded entries', async (t) => {
     assert.match(await errorOf('add', 'odd', '--exclude', 'odd'), /not added: odd: it matches/);
   });
 
+  await t.test('** in a pattern of --exclude crosses folders', async (tt) => {
+    const keys = ['p/certs/a.key', 'p/certs/live/b.key', 'p/certs/live/www/c.key'];
+    const all = [...keys, 'p/certs/live/www/c.pem', 'p/d.key', 'p/certs2/e.key'].sort();
+    const cwd = writeFiles(tempDir(tt), Object.fromEntries(all.map((path) => [path, path])));
+    for (const [pattern, ...gone] of [
+      ['certs/**/*.key', ...keys], ['/certs/**.key', ...keys], ['**/certs/**/**/?.key', ...keys],
+      ['certs/*/*.key', keys[1]], ['ce**/c.key', keys[2]], ['/*/**/b.key', keys[1]], ['/live/**'], ['certs/\\**'],
+    ]) {
+      const hash = await node.output(['add', '-q', '--exclude', pattern, 'p'], { cwd });
+      assert.deepEqual((await pathsOf(hash)).sort(), all.filter((path) => !gone.includes(path)), pattern);
+    }
+  });
+
   await t.test('--exclude takes names, ends of paths, and paths from the top', async (tt) => {
     const all = ['p/a.tmp', 'p/build/x', 'p/keep', 'p/src/b.tmp', 'p/src/build', 'p/src/keep'];
     const cwd = writeFiles(tempDir(tt), Object.fromEntries(all.map((path) => [path, path])));
