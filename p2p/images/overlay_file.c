@@ -10,6 +10,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "base/io.h"
 #include "crypto/hash.h"
 
 /* Returns 0 or an errno. Links are followed. */
@@ -107,20 +108,23 @@ static bool is_known(const char *path, const struct dirent *entry, size_t level,
            fingerprint == f->dirs[level - 1];
 }
 
-/* Search `dir` for the new name of the part of `path` that follows it, and update `path`. */
-static bool follow_rename(char path[static OVERLAY_PATH_SIZE], const char *dir,
-                          size_t level, const struct overlay_file *f)
+/* Search `dir` for the new name of the part of `path` that follows it, and update `path`.
+ * Returns OVERLAY_DELETED only if the complete listing lacks that part. */
+static enum overlay_presence follow_rename(char path[static OVERLAY_PATH_SIZE],
+                                           const char *dir, size_t level,
+                                           const struct overlay_file *f)
 {
     const char *rest = strchrnul(path + strlen(dir) + 1, '/');
     char other[3 * OVERLAY_PATH_SIZE];
     const struct dirent *entry;
     bool is_found = false;
+    enum err listed = ERR_OK;
     DIR *d = opendir(dir);
     int len = 0;
 
     if (d == NULL)
-        return false;
-    while (!is_found && (entry = readdir(d)) != NULL) {
+        return OVERLAY_HIDDEN;
+    while (!is_found && (entry = io_read_folder(d, &listed)) != NULL) {
         len = snprintf(other, sizeof other, "%s/%s", dir[1] != '\0' ? dir : "",
                        entry->d_name);
         is_found = is_known(other, entry, level, f);
@@ -129,7 +133,9 @@ static bool follow_rename(char path[static OVERLAY_PATH_SIZE], const char *dir,
     snprintf(other + len, sizeof other - (size_t)len, "%s", rest);
     if (is_found && overlay_path_is_valid(other))
         memcpy(path, other, strlen(other) + 1);
-    return is_found;
+    if (is_found)
+        return OVERLAY_PRESENT;
+    return listed == ERR_OK ? OVERLAY_DELETED : OVERLAY_HIDDEN;
 }
 
 /* A link whose target is missing may point to a volume that is not mounted. */
@@ -151,6 +157,7 @@ static enum overlay_presence search_file(char path[static OVERLAY_PATH_SIZE],
     snprintf(dir, sizeof dir, "%s", path);
     for (size_t level = 0; level < OVERLAY_FILE_DIRS; level++) {
         bool is_missing = is_absent(dir);
+        enum overlay_presence found;
 
         if ((level > 0 && !is_missing) || !go_up(dir))
             break;
@@ -158,10 +165,9 @@ static enum overlay_presence search_file(char path[static OVERLAY_PATH_SIZE],
             continue;
         if (fingerprint != f->dirs[level])
             break;
-        if (follow_rename(path, dir, level, f))
-            return OVERLAY_PRESENT;
-        if (is_missing)
-            return OVERLAY_DELETED;
+        found = follow_rename(path, dir, level, f);
+        if (found == OVERLAY_PRESENT || is_missing)
+            return found;
         /* Another file at the path may be a copy of the overlay, as after a restore. */
         return access(path, F_OK) == 0 ? OVERLAY_PRESENT : OVERLAY_HIDDEN;
     }

@@ -6,7 +6,7 @@
  *   1. an earlier check found the very file that the client described by its id; and
  *   2. the nearest directory above the path that still exists is the same directory as then, on the
  *      same mount as the file; and
- *   3. that directory does not have the file, or its directory, under a new name.
+ *   3. that directory can be listed, and does not have the file, or its directory, under a new name.
  *
  * A file's id is "INODE:SECONDS.NANOSECONDS" with its time of birth, as `stat -c %i:%.9W` prints it.
  * A client that does not know the id learns nothing about a path. No file is opened.

@@ -123,3 +123,21 @@ TEST(overlay_file, a_renamed_file_is_followed_and_a_replaced_file_is_present)
     CHECK(check() == OVERLAY_PRESENT);
     clean_up();
 }
+
+/* libvirt's directory of images has mode 0711. */
+TEST(overlay_file, a_directory_that_cannot_be_listed_proves_nothing)
+{
+    bool is_root = geteuid() == 0;
+
+    prepare();
+    CHECK(check() == OVERLAY_PRESENT);
+    CHECK(rename(path, "vms/web/renamed") == 0);
+    CHECK(chmod(".", 0711) == 0 && chmod("vms", 0711) == 0 &&
+          chmod("vms/web", 0311) == 0);
+    CHECK(!is_root || seteuid(65534) == 0);
+    CHECK(check() == OVERLAY_HIDDEN);
+    CHECK(!is_root || seteuid(0) == 0);
+    CHECK(chmod("vms/web", 0700) == 0);
+    CHECK(check() == OVERLAY_PRESENT);
+    clean_up();
+}
