@@ -70,6 +70,7 @@ static enum err find_base(struct commit *m, bool is_signed)
     struct image_ref ref;
     const char *hash;
     enum err e = image_find_registration(m->c, m->file, m->overlay.backing,
+                                         is_raw(m->overlay.backing_format),
                                          &m->base, m->em);
 
     if (e != ERR_OK)

@@ -181,12 +181,13 @@ ERR_RESULT enum err image_register_overlay(struct cli *c,
                                            const struct image_ref *base,
                                            const char *hash, const char *file,
                                            json_t **out, struct errmsg *em);
-/* Find the registration of `file`, whose header has the backing file name `backing`. The caller
- * releases *out. Errors are those of api_call(), and:
- *   ERR_NOT_FOUND  the file is not registered, or `backing` is not its registered base */
+/* Find the registration of `file`, whose header has the backing file name `backing`. `is_raw`:
+ * the header gives that file a raw format. The caller releases *out. Errors are those of api_call(), and:
+ *   ERR_NOT_FOUND  the file is not registered, or `backing` is not its registered base
+ *   ERR_CONFLICT   `backing` is another overlay */
 ERR_RESULT enum err image_find_registration(struct cli *c, const char *file,
-                                            const char *backing, json_t **out,
-                                            struct errmsg *em);
+                                            const char *backing, bool is_raw,
+                                            json_t **out, struct errmsg *em);
 /* Print a note if the node will not notice the deletion of this overlay. */
 void image_note_if_hidden(const struct cli *c, const json_t *overlay);
 /* The name of an overlay's node, or else its id. */

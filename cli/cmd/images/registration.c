@@ -392,20 +392,60 @@ static enum err check_registration(struct cli *c, const json_t *overlay,
     return check_backing_path(c, &base, file, backing, is_unknown, em);
 }
 
-enum err image_find_registration(struct cli *c, const char *file,
-                                 const char *backing, json_t **out,
-                                 struct errmsg *em)
+/* The caller releases `s->found`, also after an error. */
+static enum err search_place(struct cli *c, const char *file,
+                             struct overlay_search *s, struct errmsg *em)
 {
     /* No id contains a slash, so only the place can match. */
-    struct overlay_search s = {.id = "/", .found = json_array()};
+    *s = (struct overlay_search){.id = "/", .found = json_array()};
+    find_place(file, &s->place);
+    return explain_old_node(
+        c, pages_walk_all(c, OVERLAYS_PATH, collect_match, s, em), em);
+}
+
+/* After an external snapshot, the backing file is an overlay with writes that `base` lacks. The
+ * header is untrusted, so that file is not opened: it is recognized by its registration, or, if its
+ * name identifies no image, because it cannot be a copy of the base. */
+static enum err check_not_snapshot(struct cli *c, const char *file,
+                                   const char *backing, const json_t *base,
+                                   bool is_unknown, struct errmsg *em)
+{
+    char path[PATH_MAX + BACKING_SIZE];
+    struct overlay_search s;
+    struct stat st;
+    enum err e;
+
+    snprintf(path, sizeof path, "%.*s%s",
+             *backing == '/' ? 0 : (int)(path_last_part(file) - file), file,
+             backing);
+    if (stat(path, &st) != 0)
+        return ERR_OK;
+    e = search_place(c, path, &s, em);
+    if (e == ERR_OK && (json_array_size(s.found) > 0 ||
+                        (is_unknown && S_ISREG(st.st_mode) &&
+                         (uint64_t)st.st_size != api_u64(base, "size", 0)))) {
+        err_set(em,
+                "The backing file of %s is not %s:%s, but probably another "
+                "overlay, as after an external snapshot.\n"
+                "Merge the snapshot with `virsh blockcommit` or `qemu-img "
+                "commit`, and commit the overlay that remains.",
+                file, api_str(base, "name"), api_str(base, "version"));
+        e = ERR_CONFLICT;
+    }
+    json_decref(s.found);
+    return e;
+}
+
+enum err image_find_registration(struct cli *c, const char *file,
+                                 const char *backing, bool is_raw, json_t **out,
+                                 struct errmsg *em)
+{
+    struct overlay_search s;
     const json_t *overlay;
     bool is_unknown = false;
     size_t i;
-    enum err e;
+    enum err e = search_place(c, file, &s, em);
 
-    find_place(file, &s.place);
-    e = explain_old_node(
-        c, pages_walk_all(c, OVERLAYS_PATH, collect_match, &s, em), em);
     if (e == ERR_OK && json_array_size(s.found) == 0) {
         err_set(em,
                 "The overlay is not registered, or this login lacks "
@@ -428,6 +468,9 @@ enum err image_find_registration(struct cli *c, const char *file,
             e = ERR_CONFLICT;
         }
     }
+    if (e == ERR_OK && !is_raw)
+        e = check_not_snapshot(c, file, backing, json_array_get(s.found, 0),
+                               is_unknown, em);
     if (e == ERR_OK)
         *out = json_incref(json_array_get(s.found, 0));
     /* --quiet and --json do not suppress this warning. It omits the name, which may contain a token. */

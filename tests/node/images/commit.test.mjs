@@ -147,6 +147,32 @@ describe('images commit', { concurrency: 3, skip: noQemu }, () => {
     }
   });
 
+  test('an external snapshot is refused until it is merged', async (t) => {
+    const { node, dir, base } = await startLab(t);
+    await qemuImg('convert', '-O', 'qcow2', base, join(dir, 'copy'));
+    await node.succeed(['images', 'add', 'qcow2:1', join(dir, 'copy')]);
+    const file = await newOverlay(node, dir, 'vm', 'qcow2:1');
+    await write(file, 'write -P 1 100k 5k');
+    const stack = async (name, backing) => {
+      await qemuImg('create', '-f', 'qcow2', '-F', 'qcow2', '-b', backing, join(dir, name));
+      await write(join(dir, name), 'write -P 2 2M 5k');
+      await node.succeed(['images', 'overlay', '--register', 'qcow2:1', join(dir, name)]);
+      return join(dir, name);
+    };
+    const refused = (top) => node.fails(['images', 'commit', top, 'web:1'], code.failed, /external snapshot/);
+    const snapshot = await stack('snapshot', file);
+    await refused(snapshot);
+    await node.succeed(['images', 'overlay', '--unregister', snapshot]);
+    await refused(await stack('second', 'snapshot'));
+    assert.equal(await statusOf(node, 'web:1'), 404);
+
+    await qemuImg('commit', snapshot);
+    for (const [top, ref] of [[file, 'web:1'], [await stack('of-a-copy', 'copy'), 'web:2']]) {
+      await node.succeed(['images', 'commit', top, ref]);
+      await qemuImg('compare', '-F', 'raw', top, node.nbd(ref));
+    }
+  });
+
   test('the node fetches the base first, also for a token that is limited to images', async (t) => {
     const { node: source, dir } = await startLab(t, { cluster: 'lab' });
     const node = await startWithNbd(t, { cluster: 'lab' });
