@@ -593,8 +593,10 @@ static void handle_write(struct raft_process *proc, uint64_t number,
     enum err status = ERR_UNREACHABLE;
     struct kv_command c;
 
-    /* An unreadable command in the log would stop every member: see process_apply(). */
-    if (kv_read_command(command.ptr, command.len, &c) != ERR_OK) {
+    /* An unreadable command in the log would stop every member: see process_apply(). libraft
+     * refuses an unpadded one only after it has freed the buffer and advanced its log. */
+    if (command.len % 8 != 0 ||
+        kv_read_command(command.ptr, command.len, &c) != ERR_OK) {
         send_status(proc, number, ERR_PARSE);
         return;
     }
