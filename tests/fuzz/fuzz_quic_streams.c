@@ -7,6 +7,7 @@
  * 6; 0 is the newest of the protocol, whichever side opened it) and the flag AT_ONCE; one byte
  * with the row of `protocols` or `requests`; and data with its length as a varint. */
 #include <sys/stat.h>
+#include <sys/wait.h>
 
 #include "base/frames.h"
 #include "base/minmax.h"
@@ -22,7 +23,7 @@
 #include "quic/conn.h"
 #include "quic/endpoint_int.h"
 #include "quic/stream.h"
-#include "raft/consensus.h"
+#include "raft/consensus_int.h"
 #include "real_node.inc.h"
 #include "relay/relay.h"
 #include "server/kv/kv.h"
@@ -37,8 +38,7 @@
 #define ROUND_MS 4
 #define ROUNDS_MAX 40 /* after one step */
 #define QUIET_ROUNDS 2
-/* A member can change the daemon permanently, for example by ending its Raft epoch. */
-#define INPUTS_PER_DAEMON 200
+#define INPUTS_PER_DAEMON 200 /* a member can change the daemon permanently */
 #define BLOB_BYTES (20 * 16384 + 100)
 
 const size_t fuzz_mutations = 8;
@@ -57,6 +57,11 @@ enum action {
     SKIP,  /* 100 ms times the first byte */
     REQUEST,
     ACTIONS
+};
+
+struct input_step {
+    uint8_t head, row;
+    struct slice data;
 };
 
 /* The daemon must serve exactly these. The corpus has a conversation for each, and depends on
@@ -339,6 +344,37 @@ uint64_t __wrap_rng_u64(void)
     return is_starting ? 1 : __real_rng_u64();
 }
 
+static unsigned inputs_left; /* before the daemon is replaced */
+
+/* The daemon would never be the leader again. */
+MOCK(consensus_retire);
+void __wrap_consensus_retire(struct consensus *c, uint64_t epoch,
+                             const char *why)
+{
+    inputs_left = 0;
+    __real_consensus_retire(c, epoch, why);
+}
+
+void __sanitizer_set_death_callback(void (*fn)(void)) __attribute__((weak));
+
+/* Before run_raft(). The exit code of a sanitizer is also a regular one of the Raft process. */
+__attribute__((constructor(101))) static void abort_after_reports(void)
+{
+    if (__sanitizer_set_death_callback != NULL)
+        __sanitizer_set_death_callback(abort);
+}
+
+/* The daemon would just restart a Raft process that has crashed. */
+MOCK(waitpid);
+pid_t __wrap_waitpid(pid_t pid, int *status, int options)
+{
+    pid_t ended = __real_waitpid(pid, status, options);
+
+    if (ended > 0 && status != NULL)
+        REQUIRE(WIFEXITED(*status) || WTERMSIG(*status) == SIGKILL);
+    return ended;
+}
+
 static void prepare(const char *line, const char *body)
 {
     REQUIRE(real_call(line, slice_of_string(body)) / 100 == 2);
@@ -547,37 +583,116 @@ static void end_input(void)
     member.clients_len = 0;
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
+static size_t parse_steps(const uint8_t *data, size_t len,
+                          struct input_step out[static STEPS_MAX])
 {
-    static unsigned inputs;
-    struct slice bytes;
-    uint8_t head, row;
+    struct input_step *s = out;
     struct cursor c;
     uint64_t size;
 
+    cursor_init(&c, data, len);
+    while (s < out + STEPS_MAX && cursor_u8(&c, &s->head) &&
+           cursor_u8(&c, &s->row) && cursor_varint(&c, &size) &&
+           cursor_slice(&c, min_u64(size, cursor_left(&c)), &s->data))
+        s++;
+    return (size_t)(s - out);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
+{
+    struct input_step steps[STEPS_MAX];
+
     if (len == 0 || len > STREAM_COPY_MAX)
         return 0;
-    if (inputs++ % INPUTS_PER_DAEMON == 0) {
-        if (inputs > 1)
+    if (inputs_left == 0) {
+        bool is_first = real.node == NULL;
+
+        if (!is_first)
             close_daemon();
         open_daemon();
-        REQUIRE(inputs > 1 || atexit(close_daemon) == 0);
+        REQUIRE(!is_first || atexit(close_daemon) == 0);
+        inputs_left = INPUTS_PER_DAEMON;
     }
-    cursor_init(&c, data, len);
-    for (int i = 0; i < STEPS_MAX && cursor_u8(&c, &head) &&
-                    cursor_u8(&c, &row) && cursor_varint(&c, &size);
-         i++) {
-        enum action action = (head & 15) % ACTIONS;
+    inputs_left--;
+    for (size_t i = 0, n = parse_steps(data, len, steps); i < n; i++) {
+        enum action action = (steps[i].head & 15) % ACTIONS;
+        size_t row = steps[i].row % COUNT(protocols);
+        bool is_call = action != DIAL && row == find_row(NODE_CALLS_ALPN);
 
-        row %= COUNT(protocols);
-        REQUIRE(cursor_slice(&c, min_u64(size, cursor_left(&c)), &bytes));
-        run_step(action, row, head >> 4 & (AGES - 1), bytes);
-        if ((head & AT_ONCE) == 0)
-            await_reaction(action == REQUEST ? 1
-                           : action != DIAL && row == find_row(NODE_CALLS_ALPN)
-                               ? 2
-                               : 0);
+        run_step(action, row, steps[i].head >> 4 & (AGES - 1), steps[i].data);
+        if ((steps[i].head & AT_ONCE) == 0)
+            await_reaction(action == REQUEST ? 1 : 2 * is_call);
     }
     end_input();
     return 0;
+}
+
+/* ---- mutations of libFuzzer -----------------------------------------------*/
+
+size_t LLVMFuzzerMutate(uint8_t *data, size_t len, size_t max)
+    __attribute__((weak));
+size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t len, size_t max,
+                               unsigned seed);
+
+static void add_step(struct buf *out, uint8_t head, uint8_t row,
+                     struct slice data)
+{
+    REQUIRE_OK(buf_add(out, (uint8_t[]){head, row}, 2));
+    REQUIRE_OK(buf_add_varint(out, data.len));
+    REQUIRE_OK(buf_add(out, data.ptr, data.len));
+}
+
+static void add_mutated(struct buf *out, struct input_step s, unsigned *seed)
+{
+    size_t cut = (size_t)rand_r(seed) % (s.data.len + 1);
+    uint8_t other = rand_r(seed) % ACTIONS | (rand_r(seed) & (AT_ONCE | 16));
+    uint8_t bytes[4096];
+
+    switch (rand_r(seed) % 8) {
+    case 0:
+        add_step(out, other, s.row, s.data);
+        break;
+    case 1: /* interrupt the data */
+        add_step(out, s.head, s.row, (struct slice){s.data.ptr, cut});
+        add_step(out, other, s.row, fuzz_after(s.data, cut));
+        break;
+    case 2:
+    case 3: /* act while the daemon works */
+        add_step(out, s.head ^ (rand_r(seed) & AT_ONCE), s.row, s.data);
+        add_step(out, other, s.row, s.data);
+        break;
+    case 4:
+        add_step(out, s.head, s.row, s.data);
+        add_step(out, other, (uint8_t)rand_r(seed), s.data);
+        break;
+    default:
+        s.data.len = min_u64(s.data.len, sizeof bytes);
+        if (s.data.len > 0)
+            memcpy(bytes, s.data.ptr, s.data.len);
+        s.data.ptr = bytes;
+        s.data.len = LLVMFuzzerMutate(bytes, s.data.len, sizeof bytes);
+        add_step(out, s.head, s.row, s.data);
+    }
+}
+
+/* An input takes milliseconds, and most mutations of its bytes would only cut it short. */
+size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t len, size_t max,
+                               unsigned seed)
+{
+    struct input_step steps[STEPS_MAX];
+    size_t n = parse_steps(data, len, steps), chosen = seed % (n + 1);
+    struct buf out;
+
+    if (chosen == n)
+        return LLVMFuzzerMutate(data, len, max);
+    buf_init(&out, SIZE_MAX);
+    for (size_t i = 0; i < n; i++)
+        if (i == chosen)
+            add_mutated(&out, steps[i], &seed);
+        else
+            add_step(&out, steps[i].head, steps[i].row, steps[i].data);
+    len = min_u64(out.len, max);
+    memcpy(data, out.ptr, len);
+    buf_clear(&out);
+    return len;
 }
