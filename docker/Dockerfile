@@ -13,22 +13,25 @@ RUN apt-get install -q -y --no-install-recommends ca-certificates
 COPY . .
 RUN scripts/build run && \
     DESTDIR=/out cmake --install build/run --prefix /usr --strip
-# The packages whose libraries the programs load.
-RUN ldd /out/usr/bin/* | awk '$2 == "=>" { print $3 }' | sort -u | \
-    xargs realpath | xargs dpkg-query --search | cut -d: -f1 | sort -u >/packages
+# The packages whose libraries the programs load. dpkg lists some libraries in /lib and
+# others in /usr/lib, so the patterns match both. A pipe would hide a failed lookup.
+RUN ldd /out/usr/bin/* >/libraries && \
+    awk '$2 == "=>" { sub("^/usr", "", $3); print "*" $3 }' /libraries >/patterns && \
+    xargs dpkg-query --search </patterns >/owners && \
+    awk -F: '!/^diversion / && !seen[$1]++ { print $1 }' /owners >/packages
 
 FROM $BASE
 # With the source of backports, which install-deps adds for ngtcp2 and libraft.
 COPY --from=build /etc/apt /etc/apt
+COPY --from=build /packages /packages
 # Of the documentation only the licences, as in the base image.
-RUN --mount=type=bind,from=build,source=/packages,target=/packages \
-    apt-get update -q && \
+RUN apt-get update -q && \
     xargs apt-get install -q -y --no-install-recommends \
         -o 'Dpkg::Options::=--path-exclude=/usr/share/doc/*/[!c]*' \
         -o 'Dpkg::Options::=--path-exclude=/usr/share/doc/*/changelog*' \
         -o 'Dpkg::Options::=--path-exclude=/usr/share/man/*' \
         -o 'Dpkg::Options::=--path-exclude=/usr/share/locale/*' </packages && \
-    rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/*-old \
+    rm -rf /packages /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/*-old \
         /var/lib/dpkg/*-old /var/log/*
 # For imports from https URLs. The package would bring OpenSSL with it.
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
@@ -39,6 +42,8 @@ COPY --from=build /out/usr/bin /usr/bin
 RUN useradd --no-log-init --uid 8421 --gid 0 --home-dir /var/lib/firn firn && \
     install -d -o firn -g 0 -m 770 /var/lib/firn
 USER 8421:0
+# The build fails if a program cannot start.
+RUN firnd --version && firn --version
 VOLUME /var/lib/firn
 
 # There is no avahi-daemon here. HTTP is for this container only, until
