@@ -1,12 +1,13 @@
 # shellcheck shell=bash
 # Steps and containers with systemd, for the scripts of this folder. The script sets
-# $work (its temporary folder), $net (the prefix of its containers' names) and $system
-# (the prefix of each line of output).
+# $work (its temporary folder), $cache (a folder for bare systems), $net (the prefix of its
+# containers' names) and $system (the prefix of each line of output).
 #
 # Text in single quotes is run on the machines:
 # shellcheck disable=SC2016,SC2034,SC2154
 
 declare -A names=([12]=bookworm [13]=trixie)
+own_release=$(sed 's/\..*//' /etc/debian_version)
 
 # step "TEXT" COMMAND...: what the command prints is shown only if it fails.
 step() {
@@ -23,6 +24,14 @@ step() {
         $(((${EPOCHREALTIME/./} - begin) / 100000 % 10))
 }
 
+# debian_tar NAME RELEASE [PACKAGE]...: makes $cache/NAME.tar, without backports.
+debian_tar() {
+    [ ! -e "$cache/$1.tar" ] || return 0
+    mmdebstrap --variant=minbase --include="ca-certificates ${*:3}" "${names[$2]}" "$work/new.tar"
+    mv "$work/new.tar" "$cache/$1.tar"
+}
+
+systemd_packages=(systemd systemd-sysv procps rpm sudo)
 limits=(--ulimit nofile=20000:20000 --ulimit nproc=10000:10000)
 
 # boot MACHINE PODMAN_ARGUMENT... IMAGE: returns when systemd has started all services.
@@ -39,8 +48,9 @@ boot() {
 }
 
 # on MACHINE SCRIPT: as root, until a command fails. `fails COMMAND` expects that.
+# $timeout_s overrides the time limit.
 on() {
-    podman --runtime runc exec "$net-$1" timeout 600 bash -eo pipefail -c \
+    podman --runtime runc exec "$net-$1" timeout "${timeout_s:-600}" bash -eo pipefail -c \
         'fails() { ! "$@" || exit 1; }
         '"$2"
 }
