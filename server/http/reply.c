@@ -377,6 +377,9 @@ static enum problem peer_problem(enum err e)
         return PROBLEM_PEER_UNREACHABLE;
     case ERR_TIMEOUT:
         return PROBLEM_PEER_TIMEOUT;
+    case ERR_NO_SPACE:
+        return PROBLEM_NO_SPACE;
+    case ERR_BUSY:
     case ERR_LIMIT:
     case ERR_NOMEM:
         return PROBLEM_TOO_BUSY;
