@@ -141,17 +141,29 @@ static inline void real_end_request(void)
     shutdown(real.client, SHUT_WR);
 }
 
+/* Read until the node closes the connection. False: `max_ms` has passed first. Time in which this
+ * thread did not run is not counted. */
+static inline bool real_wait(uint64_t max_ms)
+{
+    struct loop *loop = real.node->loop;
+    struct poller *p;
+
+    REQUIRE_OK(poller_new(loop, real.client, read_response, NULL, &p));
+    poller_want(p, true, false);
+    while (!real.has_response && max_ms > 0) {
+        uint64_t before_ms = clock_mono_ms();
+
+        loop_run_once(loop, 1);
+        max_ms -= clock_mono_ms() != before_ms;
+    }
+    poller_free(p);
+    return real.has_response;
+}
+
 /* Read until the node closes the connection. Returns the first status; 0: none. */
 static inline unsigned real_finish(void)
 {
-    struct poller *p;
-
-    REQUIRE_OK(
-        poller_new(real.node->loop, real.client, read_response, NULL, &p));
-    poller_want(p, true, false);
-    while (!real.has_response)
-        loop_run_once(real.node->loop, 100);
-    poller_free(p);
+    REQUIRE(real_wait(UINT64_MAX));
     close(real.client);
     REQUIRE_OK(buf_add_u8(&real.response, '\0'));
     if (--real.response.len == 0)
