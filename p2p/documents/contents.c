@@ -522,16 +522,15 @@ static enum err scan_step(struct db *db, void *arg)
 
 static void add_lacking(const struct content_scan *s)
 {
-    const uint8_t *at = s->lacking.ptr, *end = at + s->lacking.len;
-
-    while (at < end) {
+    for (size_t offset = 0; offset < s->lacking.len;) {
+        const uint8_t *at = s->lacking.ptr + offset;
         struct lack lack;
         struct slice key;
         struct content_want *w = NULL;
 
         memcpy(&lack, at, sizeof lack);
         key = (struct slice){at + sizeof lack, lack.key_len};
-        at = key.ptr + key.len;
+        offset += sizeof lack + key.len;
         if (policy_wants(&s->doc->policy, key))
             w = want_get(s->doc, &lack.hash, lack.size, false);
         if (w != NULL && !list_is_linked(&w->node))

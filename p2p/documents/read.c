@@ -147,8 +147,10 @@ static void on_page(enum err e, void *arg)
     for (size_t i = 0; i < p->len; i++) {
         p->items[i].key.ptr = key;
         p->items[i].value.ptr = value;
-        key += p->items[i].key.len;
-        value += p->items[i].value.len;
+        if (key != NULL)
+            key += p->items[i].key.len;
+        if (value != NULL)
+            value += p->items[i].value.len;
     }
     if (e != ERR_OK)
         page = (struct doc_page){0};

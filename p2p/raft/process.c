@@ -1025,14 +1025,14 @@ static enum err keep_old(struct raft_process *proc, struct slice bytes)
 /* Load the file "state". A missing or damaged file is ignored. */
 static enum err load_saved_keys(struct raft_process *proc)
 {
-    struct slice bytes;
+    struct slice bytes = {0};
     struct buf file;
     enum err e;
 
     buf_init(&file, RAFT_MESSAGE_MAX + (1u << 20));
     e = read_state(proc, &file);
-    bytes = process_bytes(file.ptr + HASH_SIZE,
-                          file.len > HASH_SIZE ? file.len - HASH_SIZE : 0);
+    if (file.len > HASH_SIZE)
+        bytes = process_bytes(file.ptr + HASH_SIZE, file.len - HASH_SIZE);
     if (e == ERR_OK && bytes.len > sizeof(uint64_t))
         e = proc->cfg.is_first ? keep_old(proc, bytes)
                                : process_restore(proc, bytes);
