@@ -18,7 +18,6 @@
 
 #include "base/minmax.h"
 #include "crypto/password.h"
-#include "images/catalogue.h"
 #include "no_network.inc.h"
 #include "real_node.inc.h"
 #include "server/api/routes.h"
@@ -31,7 +30,7 @@
 /* The client then disconnects, because the call probably waits for a peer. */
 #define WAIT_MS 40
 /* Successful or abandoned writes, after which the node is replaced. */
-#define CHANGES_MAX 150
+#define CHANGES_MAX 400
 
 const size_t fuzz_mutations = 1;
 
@@ -59,6 +58,7 @@ static const char *const fixtures[] = {
 };
 
 static json_t *fixture_values, *values; /* of $NAME */
+static char cluster_secret[128];
 static unsigned changes;
 
 /* ---- confinement --------------------------------------------------------*/
@@ -126,7 +126,8 @@ pid_t __wrap_waitpid(pid_t pid, int *out, int options)
     int status = 0;
 
     pid = __real_waitpid(pid, &status, options);
-    REQUIRE(!WIFSIGNALED(status) || WTERMSIG(status) == SIGKILL);
+    REQUIRE(WIFSIGNALED(status) ? WTERMSIG(status) == SIGKILL
+                                : WEXITSTATUS(status) != PROCESS_FAILED);
     if (out != NULL)
         *out = status;
     return pid;
@@ -386,6 +387,8 @@ static void create_node(void)
                            clock_wall_ms()));
     REQUIRE_OK(cluster_publish(real.node));
     fixture_values = json_copy(values);
+    snprintf(cluster_secret, sizeof cluster_secret, "%s",
+             node_cluster_secret(real.node));
     changes = 0;
 }
 
@@ -408,15 +411,13 @@ static void remove_node(void)
     values = fixture_values = NULL;
 }
 
-/* Most writes need a node that is connected, and still in the cluster of its fixtures. */
-static bool is_node_usable(void)
+static bool is_in_first_cluster(void)
 {
     const struct node *n = real.node;
-    bool is_version;
 
-    return n->quic != NULL && !n->cluster.is_changing &&
+    return !n->cluster.is_changing &&
            strcmp(node_cluster_state(n), "member") == 0 &&
-           catalogue_find(real.daemon->images, "a", "1", &is_version) != NULL;
+           strcmp(node_cluster_secret(n), cluster_secret) == 0;
 }
 
 static void run_input(struct slice input)
@@ -426,8 +427,10 @@ static void run_input(struct slice input)
     REQUIRE(json_object_update(values, fixture_values) == 0);
     for (int i = 0; i < REQUESTS_MAX && input.len > 0; i++)
         (void)run_request(cut(&input, SEPARATOR), WAIT_MS);
-    if (changes >= CHANGES_MAX || !is_node_usable())
+    if (changes >= CHANGES_MAX || !is_in_first_cluster())
         remove_node();
+    else if (real.node->quic == NULL)
+        (void)run_request(slice_of("startP2p"), UINT64_MAX);
 }
 
 /* Deletions come last and in reverse order, so that each write finds its resource. */
