@@ -40,8 +40,9 @@ int __wrap_fdatasync(int fd)
     return 0;
 }
 
-/* A member of a cluster starts its own program again as the Raft process. */
-__attribute__((constructor)) static void run_raft(int argc, char **argv)
+/* A member of a cluster starts its own program again as the Raft process. That process has
+ * inherited its namespaces, so this runs before the constructor of no_network.inc.h. */
+__attribute__((constructor(101))) static void run_raft(int argc, char **argv)
 {
     if (argc == 3 && strcmp(argv[1], PROCESS_FLAG) == 0)
         _exit((int)process_run((int)strtol(argv[2], NULL, 10)));
