@@ -272,7 +272,8 @@ test('requests that exhaust the buffer of their connection end at once and leave
     for (const request of [
       head(`${path}\0?${'a&'.repeat(3000)}`),
       head(path, cookies),
-      head(path, `${cookies}Content-Length: x\r\n`),
+      // The unread body leaves space for the first refusal, so that the second error is found.
+      head(path, `${cookies}Content-Length: x\r\n`) + 'x'.repeat(2000),
       head(path, 'a:b\r\n'.repeat(3000)),
     ]) assert.match(await send(request), /^HTTP\/1\.1 4|^$/);
   }
