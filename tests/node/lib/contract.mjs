@@ -37,12 +37,13 @@ export class Contract {
   }
 
   operations() {
-    return this.#operations ??= Object.entries(this.#doc.paths).flatMap(([path, item]) =>
+    this.#operations ??= Object.entries(this.#doc.paths).flatMap(([path, item]) =>
       METHODS.filter((m) => item[m]).map((method) => ({
         path, method, ...item[method],
         parameters: [...(item.parameters ?? []),
           ...(item[method].parameters ?? [])].map((p) => this.#deref(p)),
       })));
+    return this.#operations;
   }
 
   operation(id) {

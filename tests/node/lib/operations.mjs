@@ -7,8 +7,11 @@ import { CORE_SCHEMA, load } from 'js-yaml';
 let parsed;
 
 // The package `yaml` would need a second for the file.
-const shared = () => parsed ??= load(
-  readFileSync(new URL('../../../openapi/openapi.yaml', import.meta.url), 'utf8'), { schema: CORE_SCHEMA });
+function shared() {
+  parsed ??= load(
+    readFileSync(new URL('../../../openapi/openapi.yaml', import.meta.url), 'utf8'), { schema: CORE_SCHEMA });
+  return parsed;
+}
 
 /** openapi.yaml, parsed. The caller may change the result. */
 export const openapi = () => structuredClone(shared());
