@@ -96,12 +96,14 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
         cli_note(&(struct cli){0},
                  "Warning: %" PRIu64
                  " %s damaged or incomplete on the node, so "
-                 "the backup keeps its earlier copy. See `firn verify`.",
+                 "the backup keeps its earlier copy. `firn ls` shows which are "
+                 "incomplete.",
                  b.kept, b.kept == 1 ? "file is" : "files are");
     if (e == ERR_OK && b.lost > 0) {
         err_set(em,
                 "backup: copied all but %" PRIu64
-                " files, whose data is missing on disk; `firn verify` "
+                " files, whose data is missing on disk; `firn ls -q | xargs "
+                "firn verify` "
                 "identifies them",
                 b.lost);
         return ERR_CORRUPT;

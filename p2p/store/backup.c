@@ -16,6 +16,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <linux/fs.h>
 #include <sqlite3.h>
@@ -35,6 +36,7 @@
 #include "store/db.h"
 #include "store/files.h"
 #include "store/pack/pack_file.h"
+#include "store/pack/record.h"
 
 #define DB_NEW "firn.db.new"
 #define STEP_PAGES 1024
@@ -233,14 +235,13 @@ struct backup_work {
     struct backup *b;
     struct cloner cloner;
     struct errmsg *em;
-    struct stat owner;          /* of `from` */
-    int from, to;               /* directories */
-    int from_blobs, to_blobs;   /* blobs/ in them */
-    sqlite3 *db;                /* the copy */
-    sqlite3 *earlier_db;        /* of the earlier backup, or NULL */
-    sqlite3_stmt *earlier_size; /* NULL if that database is unusable */
-    uint64_t missing;           /* rows without files */
-    uint64_t missing_mark;      /* which: XOR of their first bytes */
+    struct stat owner;        /* of `from` */
+    int from, to;             /* directories */
+    int from_blobs, to_blobs; /* blobs/ in them */
+    sqlite3 *db;              /* the copy */
+    sqlite3 *earlier_db;      /* of the earlier backup, or NULL */
+    uint64_t missing;         /* rows without files */
+    uint64_t missing_mark;    /* which: XOR of their first bytes */
 };
 
 static bool is_stopped(const struct backup_work *w)
@@ -610,36 +611,63 @@ static uint64_t first_bytes(const struct hash *h)
     return v;
 }
 
-/* A damaged database must not prevent the backup that replaces it, so errors are ignored. */
-static void open_earlier_db(struct backup_work *w)
+/* A complete blob of the earlier backup. */
+struct earlier_blob {
+    int64_t size;     /* bytes */
+    int64_t location; /* in a pack; 0: the blob has its own files */
+};
+
+/* Errors count as no row: a damaged database must not prevent the backup that replaces it. */
+static bool find_earlier_blob(struct backup_work *w, const struct hash *h,
+                              struct earlier_blob *out)
 {
-    if (open_db(w, w->b->to, "firn.db", SQLITE_OPEN_READONLY, &w->earlier_db) ==
-        ERR_OK)
-        (void)sqlite3_prepare_v2(w->earlier_db,
-                                 "SELECT size FROM blobs WHERE hash = ?1 "
-                                 "AND state > 0 AND content IS NULL",
-                                 -1, &w->earlier_size, NULL);
-    err_set(w->em, "%s", "");
+    sqlite3_stmt *st;
+    bool is_found;
+
+    if (w->earlier_db == NULL ||
+        sqlite3_prepare_v2(w->earlier_db,
+                           "SELECT size, content FROM blobs WHERE hash = ?1 "
+                           "AND state > 0 AND ifnull(content, 0) <= 0",
+                           -1, &st, NULL) != SQLITE_OK)
+        return false;
+    sqlite3_bind_blob(st, 1, h->b, HASH_SIZE, SQLITE_STATIC);
+    is_found = sqlite3_step(st) == SQLITE_ROW;
+    *out = (struct earlier_blob){.size = sqlite3_column_int64(st, 0),
+                                 .location = sqlite3_column_int64(st, 1)};
+    sqlite3_finalize(st);
+    return is_found;
 }
 
-static void close_earlier_db(struct backup_work *w)
+/* The size in bytes of a pack that the earlier backup has in full, or 0. */
+static int64_t find_earlier_pack(struct backup_work *w, uint64_t id)
 {
-    sqlite3_finalize(w->earlier_size);
-    sqlite3_close(w->earlier_db);
-}
+    char name[PACK_NAME_SIZE];
+    struct stat file;
+    sqlite3_stmt *st;
+    bool is_complete;
 
-/* The size of the blob if the earlier backup has it complete, or 0. */
-static int64_t find_earlier_size(struct backup_work *w, const struct hash *h)
-{
-    sqlite3_stmt *st = w->earlier_size;
-    int64_t size;
-
-    if (st == NULL)
+    pack_name(id, PACK_RECORDS, name);
+    if (w->earlier_db == NULL ||
+        fstatat(w->to_blobs, name, &file, AT_SYMLINK_NOFOLLOW) != 0 ||
+        sqlite3_prepare_v2(w->earlier_db,
+                           "SELECT bytes FROM packs WHERE id = ?1", -1, &st,
+                           NULL) != SQLITE_OK)
         return 0;
-    sqlite3_bind_blob(st, 1, h->b, HASH_SIZE, SQLITE_TRANSIENT);
-    size = sqlite3_step(st) == SQLITE_ROW ? sqlite3_column_int64(st, 0) : 0;
-    sqlite3_reset(st);
-    return size;
+    db_bind_u64(st, 1, id);
+    is_complete = sqlite3_step(st) == SQLITE_ROW &&
+                  sqlite3_column_int64(st, 0) == file.st_size;
+    sqlite3_finalize(st);
+    return is_complete ? file.st_size : 0;
+}
+
+/* A hard link shares all damage with the node's file. */
+static bool is_linked(struct backup_work *w, const char *name)
+{
+    struct stat ours, theirs;
+
+    return fstatat(w->to_blobs, name, &ours, AT_SYMLINK_NOFOLLOW) == 0 &&
+           fstatat(w->from_blobs, name, &theirs, AT_SYMLINK_NOFOLLOW) == 0 &&
+           ours.st_dev == theirs.st_dev && ours.st_ino == theirs.st_ino;
 }
 
 /* Does the node's file `name` have this hash? False after an error or an interrupt. */
@@ -664,64 +692,73 @@ static bool has_hash(struct backup_work *w, const char *name,
            hash_equal(&found, h);
 }
 
-/* The size of the earlier backup's complete copy if the node's copy is worse, or 0. A complete
- * blob without a file may have been deleted just now, which copy_until_whole() finds out. */
-static int64_t find_better_copy(struct backup_work *w, const struct hash *h,
-                                bool is_whole)
+/* Does the earlier backup have a complete copy, while the node does not? A complete blob without a
+ * file may have been deleted just now, which copy_until_whole() finds out. */
+static bool has_better_copy(struct backup_work *w, const struct hash *h,
+                            bool is_whole, struct earlier_blob *out)
 {
-    char name[FILES_NAME_SIZE];
+    char name[FILES_NAME_SIZE], pack[PACK_NAME_SIZE];
     struct stat ours, theirs;
-    int64_t size;
+    bool has_file;
 
     files_name(h, FILE_DATA, name);
-    if (fstatat(w->to_blobs, name, &ours, AT_SYMLINK_NOFOLLOW) != 0)
-        return 0;
+    has_file = fstatat(w->to_blobs, name, &ours, AT_SYMLINK_NOFOLLOW) == 0;
     if (is_whole &&
-        (fstatat(w->from_blobs, name, &theirs, AT_SYMLINK_NOFOLLOW) != 0 ||
+        (!has_file ||
+         fstatat(w->from_blobs, name, &theirs, AT_SYMLINK_NOFOLLOW) != 0 ||
          is_same(&ours, &theirs)))
-        return 0;
-    size = find_earlier_size(w, h);
-    if (size == 0 || size != ours.st_size || (is_whole && has_hash(w, name, h)))
-        return 0;
-    /* A hard link shares the damage, and the node may be writing to it. */
-    return fstatat(w->from_blobs, name, &theirs, AT_SYMLINK_NOFOLLOW) == 0 &&
-                   ours.st_dev == theirs.st_dev && ours.st_ino == theirs.st_ino
-               ? 0
-               : size;
+        return false;
+    if (!find_earlier_blob(w, h, out) || (is_whole && has_hash(w, name, h)))
+        return false;
+    if (out->location == 0)
+        return has_file && ours.st_size == out->size && !is_linked(w, name);
+    pack_name(pack_id_of(out->location), PACK_RECORDS, pack);
+    return find_earlier_pack(w, pack_id_of(out->location)) > 0 &&
+           !is_linked(w, pack);
 }
 
-/* State 1 is complete, but makes a restored node verify the files. */
+/* State 1 makes a restored node verify the blob's files. A record of a pack is verified whenever
+ * it is read. */
 static enum err keep_earlier_copy(struct backup_work *w, const struct hash *h,
-                                  int64_t size)
+                                  const struct earlier_blob *blob)
 {
-    sqlite3_stmt *st;
-    bool is_done;
+    uint64_t pack = pack_id_of(blob->location);
+    char hex[HASH_TEXT_SIZE], sql[512];
+    int len;
 
-    if (sqlite3_prepare_v2(w->db,
-                           "UPDATE blobs SET state = 1, proven = 1, size = ?2, "
-                           "held = ?2 WHERE hash = ?1",
-                           -1, &st, NULL) != SQLITE_OK)
-        return db_failed(w, w->db, "write firn.db");
-    sqlite3_bind_blob(st, 1, h->b, HASH_SIZE, SQLITE_STATIC);
-    sqlite3_bind_int64(st, 2, size);
-    is_done = sqlite3_step(st) == SQLITE_DONE;
-    sqlite3_finalize(st);
+    hash_format(h, hex);
+    len = snprintf(sql, sizeof sql,
+                   "UPDATE blobs SET state = %d, proven = 1, size = %" PRId64
+                   ", held = %" PRId64 ", content = nullif(%" PRId64
+                   ", 0) WHERE hash = x'%s';",
+                   blob->location != 0 ? 2 : 1, blob->size, blob->size,
+                   blob->location, hex);
+    if (blob->location != 0)
+        snprintf(sql + len, sizeof sql - (size_t)len,
+                 "UPDATE blobs SET holes = 0 WHERE hash = x'%s';"
+                 "INSERT INTO packs VALUES (%" PRIu64 ", %" PRId64 ", %" PRId64
+                 ") ON CONFLICT DO UPDATE SET live = live + excluded.live",
+                 hex, pack, find_earlier_pack(w, pack),
+                 PACK_HEADER + blob->size);
     w->b->kept++;
-    return is_done ? ERR_OK : db_failed(w, w->db, "write firn.db");
+    return sqlite3_exec(w->db, sql, NULL, NULL, NULL) == SQLITE_OK
+               ? ERR_OK
+               : db_failed(w, w->db, "write firn.db");
 }
 
 static enum err copy_blob(struct backup_work *w, const struct hash *h,
                           bool is_whole)
 {
     enum clone_kind kind = is_whole ? CLONE_IMMUTABLE : CLONE_CHANGING;
-    int64_t kept_size = find_better_copy(w, h, is_whole);
+    struct earlier_blob earlier;
+    bool is_kept = has_better_copy(w, h, is_whole, &earlier);
     char name[FILES_NAME_SIZE];
     enum err e = ERR_OK;
 
     if (is_stopped(w))
         return ERR_CANCELLED;
-    if (kept_size > 0)
-        return keep_earlier_copy(w, h, kept_size);
+    if (is_kept)
+        return keep_earlier_copy(w, h, &earlier);
     for (int which = FILE_DATA; which <= FILE_TREE && e == ERR_OK; which++) {
         files_name(h, (enum file_kind)which, name);
         e = clone_file(&w->cloner, w->from_blobs, w->to_blobs, name, kind);
@@ -777,6 +814,10 @@ static enum err copy_pack(struct backup_work *w, uint64_t id, uint64_t blobs)
     if (e != ERR_OK)
         return e;
     pack_name(id, PACK_RECORDS, name);
+    /* A pack never changes, so a difference from the earlier copy is damage. */
+    if (find_earlier_pack(w, id) > 0 &&
+        faccessat(w->from_blobs, name, F_OK, 0) == 0)
+        return ERR_OK;
     e = clone_file(&w->cloner, w->from_blobs, w->to_blobs, name,
                    CLONE_IMMUTABLE);
     if (e == ERR_NOT_FOUND) {
@@ -973,9 +1014,12 @@ enum err backup_make(struct backup *b, struct errmsg *em)
     if (e == ERR_OK)
         e = open_to(&w);
     if (e == ERR_OK) {
-        open_earlier_db(&w);
+        /* A first backup has none. */
+        (void)open_db(&w, b->to, "firn.db", SQLITE_OPEN_READONLY,
+                      &w.earlier_db);
+        err_set(em, "%s", "");
         e = copy_until_whole(&w);
-        close_earlier_db(&w);
+        sqlite3_close(w.earlier_db);
     }
     if (e == ERR_OK)
         e = count_blobs(&w);

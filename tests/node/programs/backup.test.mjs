@@ -143,6 +143,32 @@ test('a backup keeps its copy of a file that the node has lost or damaged', asyn
     assert.ok((await copy.getBytes(hash)).equals(files[i]));
 });
 
+test('a backup keeps its copy of a pack that the node has lost or damaged', async (t) => {
+  for (const damage of [rmSync, (path) => writeFileSync(path, noise(statSync(path).size))]) {
+    const node = await startNode(t);
+    const [cwd, dir] = [tempDir(t), join(tempDir(t), 'backup')];
+    mkdirSync(join(cwd, 'site'));
+    for (const name of 'abc') writeFileSync(join(cwd, 'site', name), content(name, 100_000));
+    await node.succeed(['add', 'site'], { cwd });
+    await backup(node, `${dir}.linked`);
+    execFileSync('cp', ['-a', `${dir}.linked`, dir]);
+
+    const packs = join(node.dir, 'blobs/packs');
+    for (const name of readdirSync(packs).filter((it) => it.endsWith('.pack'))) damage(join(packs, name));
+    await node.cli(['backup', dir]);
+    await node.cli(['verify', 'site']);
+    await node.stop();
+    for (const round of [1, 2]) {
+      const { out } = await succeed(['backup', dir, '--data-dir', node.dir, '--json']);
+      assert.equal(lines(out)[0].kept, 3, `backup ${round}`);
+    }
+
+    const to = tempDir(t);
+    await (await restored(t, dir)).succeed(['get', 'site'], { cwd: to });
+    execFileSync('diff', ['-r', cwd, to]);
+  }
+});
+
 test('a backup that breaks off leaves the one before it whole', async (t) => {
   const node = await startNode(t);
   const dir = join(tempDir(t), 'backup');
