@@ -242,7 +242,8 @@ enum err collection_add(struct cli *c, const struct opts *o,
                         const char *const *paths, size_t len, json_t **out,
                         struct errmsg *em)
 {
-    struct tree_read_config config = {.opts = o, .note = note_path, .arg = c};
+    struct tree_read_config config = {
+        .opts = o, .cli = c, .note = note_path, .arg = c};
     struct tree_list l = {0};
     enum err e = tree_read(paths, len, &config, &l, em);
 

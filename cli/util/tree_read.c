@@ -33,7 +33,8 @@ struct tree_scan {
     struct tree_item *items;
     size_t len;
     size_t cap;
-    uid_t user; /* the effective user */
+    uid_t user;             /* the effective user */
+    uint64_t used_patterns; /* of --exclude; see pattern_bit() */
     size_t unreadable;
     struct errmsg first; /* the first unreadable path and its error */
     const struct tree_read_config *config;
@@ -123,9 +124,17 @@ static bool pattern_matches(const char *pattern, const char *source,
     return false;
 }
 
-bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
-                      bool is_folder)
+/* The bit of a pattern in a set. All patterns from the 64th on share one. */
+static uint64_t pattern_bit(size_t index)
 {
+    return UINT64_C(1) << (index < 63 ? index : 63);
+}
+
+/* The set of the patterns of --exclude that match. */
+static uint64_t find_exclusions(const struct opts *o, const char *source,
+                                size_t name_at, bool is_folder)
+{
+    uint64_t found = 0;
     const char *given;
 
     for (size_t i = 0; (given = opts_nth(o, "exclude", i)) != NULL; i++) {
@@ -136,9 +145,31 @@ bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
             len--;
         snprintf(pattern, sizeof pattern, "%.*s", (int)len, given);
         if (pattern_matches(pattern, source, strchr(source + name_at, '/')))
-            return true;
+            found |= pattern_bit(i);
     }
-    return false;
+    return found;
+}
+
+bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
+                      bool is_folder)
+{
+    return find_exclusions(o, source, name_at, is_folder) != 0;
+}
+
+/* Users mistake such a pattern for a local path, and then share what it should protect. */
+static void note_unused_patterns(const struct tree_scan *w)
+{
+    const char *given;
+
+    for (size_t i = 0;
+         (given = opts_nth(w->config->opts, "exclude", i)) != NULL; i++)
+        if ((w->used_patterns & pattern_bit(i)) == 0 &&
+            (*given == '/' || strncmp(given, "./", 2) == 0))
+            cli_note(
+                w->config->cli,
+                "Warning: --exclude %s matches nothing. Such a pattern starts "
+                "inside a folder that the command names.",
+                given);
 }
 
 /* ---- one file, folder or link ---- */
@@ -215,14 +246,15 @@ static enum err read_item(struct tree_scan *w, char *source, size_t name_at,
 {
     const char *reason = find_reason(source + name_at, st);
     const char *slash = strrchr(source + name_at, '/');
+    uint64_t patterns =
+        find_exclusions(w->config->opts, source, name_at, S_ISDIR(st->st_mode));
     char target[MANIFEST_PATH_MAX + 1];
     char *copy = NULL;
 
-    if (tree_is_excluded(w->config->opts, source, name_at,
-                         S_ISDIR(st->st_mode)) ||
-        (S_ISDIR(st->st_mode) && slash != NULL &&
-         w->config->skips_folder != NULL &&
-         w->config->skips_folder(slash + 1))) {
+    w->used_patterns |= patterns;
+    if (patterns != 0 || (S_ISDIR(st->st_mode) && slash != NULL &&
+                          w->config->skips_folder != NULL &&
+                          w->config->skips_folder(slash + 1))) {
         free(source);
         return ERR_OK;
     }
@@ -452,6 +484,8 @@ enum err tree_read(const char *const *paths, size_t len,
         else if (w.items[i].entry.kind == MANIFEST_FOLDER)
             e = read_folder(&w, i);
     }
+    if (e == ERR_OK && config->cli != NULL)
+        note_unused_patterns(&w);
     drop_unreadable(&w);
     if (e == ERR_OK && w.unreadable > 0 &&
         !opts_has(config->opts, "skip-unreadable"))

@@ -27,10 +27,13 @@ struct tree_list {
     uint64_t bytes; /* total size of the files */
 };
 
+struct cli;
+
 struct tree_read_config {
     const struct opts *opts; /* --exclude, --skip-unreadable and --times */
     /* Excludes folders below `paths` by their own name. May be NULL. */
     bool (*skips_folder)(const char *name);
+    const struct cli *cli; /* for a warning about --exclude; may be NULL */
     tree_note_fn *note;
     void *arg; /* passed to `note` */
 };

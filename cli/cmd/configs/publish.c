@@ -195,7 +195,7 @@ static enum err publish_path(struct cli *c, const struct opts *o,
 {
     struct tree_list list = {0};
     struct signer *signer = NULL;
-    enum err e = publish_tree_read(opts_arg(o, 1), o, &list, em);
+    enum err e = publish_tree_read(c, opts_arg(o, 1), o, &list, em);
 
     if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);

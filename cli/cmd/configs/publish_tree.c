@@ -96,11 +96,13 @@ static enum err check_link(const char *path, struct tree_list *list, size_t i,
     return ERR_CONFLICT;
 }
 
-enum err publish_tree_read(const char *path, const struct opts *o,
-                           struct tree_list *out, struct errmsg *em)
+enum err publish_tree_read(const struct cli *c, const char *path,
+                           const struct opts *o, struct tree_list *out,
+                           struct errmsg *em)
 {
     struct omissions omitted = {0};
     const struct tree_read_config config = {.opts = o,
+                                            .cli = c,
                                             .skips_folder = target_is_work_name,
                                             .note = note_omission,
                                             .arg = &omitted};
