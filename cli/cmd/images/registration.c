@@ -405,7 +405,8 @@ static enum err search_place(struct cli *c, const char *file,
 
 /* After an external snapshot, the backing file is an overlay with writes that `base` lacks. The
  * header is untrusted, so that file is not opened: it is recognized by its registration, or, if its
- * name identifies no image, because it cannot be a copy of the base. */
+ * name identifies no image, because it cannot be a copy of the base. `base` may be NULL
+ * unless `is_unknown`. */
 static enum err check_not_snapshot(struct cli *c, const char *file,
                                    const char *backing, const json_t *base,
                                    bool is_unknown, struct errmsg *em)
@@ -425,11 +426,11 @@ static enum err check_not_snapshot(struct cli *c, const char *file,
                         (is_unknown && S_ISREG(st.st_mode) &&
                          (uint64_t)st.st_size != api_u64(base, "size", 0)))) {
         err_set(em,
-                "The backing file of %s is not %s:%s, but probably another "
+                "The backing file of %s is not an image, but probably another "
                 "overlay, as after an external snapshot.\n"
                 "Merge the snapshot with `virsh blockcommit` or `qemu-img "
                 "commit`, and commit the overlay that remains.",
-                file, api_str(base, "name"), api_str(base, "version"));
+                file);
         e = ERR_CONFLICT;
     }
     json_decref(s.found);
@@ -446,6 +447,9 @@ enum err image_find_registration(struct cli *c, const char *file,
     size_t i;
     enum err e = search_place(c, file, &s, em);
 
+    /* Registering a snapshot would not help. */
+    if (e == ERR_OK && json_array_size(s.found) == 0 && !is_raw)
+        e = check_not_snapshot(c, file, backing, NULL, false, em);
     if (e == ERR_OK && json_array_size(s.found) == 0) {
         err_set(em,
                 "The overlay is not registered, or this login lacks "

@@ -163,6 +163,7 @@ describe('images commit', { concurrency: 3, skip: noQemu }, () => {
     const snapshot = await stack('snapshot', file);
     await refused(snapshot);
     await node.succeed(['images', 'overlay', '--unregister', snapshot]);
+    await refused(snapshot);
     await refused(await stack('second', 'snapshot'));
     assert.equal(await statusOf(node, 'web:1'), 404);
 
