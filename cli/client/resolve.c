@@ -532,7 +532,8 @@ static enum err resolve_word(struct cli *c, const char *word, bool ask_peers,
     }
     if (e == ERR_OK && owner != NULL &&
         json_object_get(response, "newest") == NULL) {
-        resolve_note_missing(c, response);
+        /* Also with --quiet: the owner may only be offline. */
+        resolve_note_missing(&(struct cli){0}, response);
         err_set(em, "No version of \"%s\" that %s has added was found.", word,
                 owner);
         e = ERR_NOT_FOUND;
