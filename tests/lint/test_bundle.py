@@ -80,7 +80,7 @@ class SecurityUpdates(unittest.TestCase):
         these versions from these suites."""
         top = Path(self.enterContext(tempfile.TemporaryDirectory()))
         table = "".join(
-            f"  libtls | {version} | http://mirror/debian {suite}/main amd64 "
+            f"  libtls | {version} | MIRROR {suite}/main amd64 "
             "Packages\n" for version, suite in offers)
         for name, script in {
             "apt-cache": f"printf '{table}'; exit {apt_status}",
