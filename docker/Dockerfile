@@ -11,7 +11,8 @@ COPY scripts/install-deps scripts/
 RUN scripts/install-deps build
 RUN apt-get install -q -y --no-install-recommends ca-certificates
 COPY . .
-RUN scripts/build run && \
+# The shared libarchive would add ICU, which has 36 MB.
+RUN cmake --preset run -DFIRN_STATIC_ARCHIVE=ON && scripts/build run && \
     DESTDIR=/out cmake --install build/run --prefix /usr --strip
 # The packages whose libraries the programs load. dpkg lists some libraries in /lib and
 # others in /usr/lib, so the patterns match both. A pipe would hide a failed lookup.
