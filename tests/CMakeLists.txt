@@ -26,6 +26,13 @@ function(firn_add_test name)
   file(APPEND ${PROJECT_BINARY_DIR}/test-targets "${name} ${targets}\n")
 endfunction()
 
+# Hundreds of test programs link the same libraries. firnd and firn keep the default linker.
+include(CheckLinkerFlag)
+check_linker_flag(C -fuse-ld=mold has_mold)
+if(has_mold AND NOT CMAKE_CROSSCOMPILING)
+  add_link_options(-fuse-ld=mold -Wl,--no-threads)
+endif()
+
 file(GLOB test_lib CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/lib/*.c)
 add_library(firn_test_lib STATIC ${test_lib})
 target_include_directories(firn_test_lib PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/lib)

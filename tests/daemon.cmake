@@ -102,6 +102,9 @@ endif()
 set(asan use_sigaltstack=0:quarantine_size_mb=16:verify_asan_link_order=0)
 set(tsan suppressions=${CMAKE_CURRENT_SOURCE_DIR}/unit/lib/tsan.txt)
 
+# A test process is too short-lived to profit from optimised WebAssembly or parallel collection.
+set(v8_options --liftoff-only --single-threaded-gc --min-semi-space-size=16)
+
 # ---- the tests -----------------------------------------------------------------
 
 file(GLOB names RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node CONFIGURE_DEPENDS
@@ -178,7 +181,7 @@ foreach(name ${names})
   # tests/skips reads TAP, which later versions of Node.js do not print by default. The option
   # --test would run the file in a second process.
   firn_add_test(node/${name}
-    COMMAND ${isolated} ${NODE_PROGRAM} --test-reporter=tap ${file}
+    COMMAND ${isolated} ${NODE_PROGRAM} ${v8_options} --test-reporter=tap ${file}
     NEEDS ${needs} LABELS ${labels} ${place}
     PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/node
       ENVIRONMENT "${environment};${options}" FIXTURES_REQUIRED "${fixtures}"
