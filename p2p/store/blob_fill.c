@@ -618,15 +618,35 @@ enum err fill_files(struct blob *b, uint64_t size, int data_fd, int tree_fd)
     return e;
 }
 
+/* The add has committed the complete row, so the bytes must not count a second time. Locked. */
+static void take_added_row(struct blob *b)
+{
+    struct store *s = b->store;
+
+    if (b->is_counted) {
+        pthread_mutex_lock(&s->stats_lock);
+        s->held_ahead -= (int64_t)(b->held_bytes - b->row_held);
+        s->holes_ahead -= (int64_t)(b->hole_bytes - b->row_holes);
+        pthread_mutex_unlock(&s->stats_lock);
+    }
+    b->row_held = b->held_bytes;
+    b->row_holes = b->hole_bytes;
+}
+
 /* Locked. */
 static enum err hold_all(struct blob *b)
 {
+    bool was_counted = b->is_counted;
     enum err e = ERR_OK;
 
+    take_added_row(b);
+    b->is_counted = false;
     b->is_unsure = false;
     b->is_damaged = false;
     if (!b->is_complete)
         e = blob_gain(b, 0, blob_groups(b));
+    take_added_row(b);
+    b->is_counted = was_counted;
     b->news &= ~(unsigned)NEWS_COMPLETE; /* the add announces it */
     b->is_flushed = true;
     b->row_version++;

@@ -68,7 +68,9 @@ struct blob {
     uint64_t row_held;        /* held bytes by the row */
     uint64_t row_holes;       /* hole_bytes by the row */
     struct row keep_row;      /* being written */
-    struct ranges keep_held;  /* being written, if keep_with_held */
+    uint64_t followed_held,
+        followed_holes;      /* its share of those in the tally */
+    struct ranges keep_held; /* being written, if keep_with_held */
     bool keep_with_held;
     bool keep_was_doubted; /* as is_doubted, when the save began */
     unsigned keep_row_version, keep_held_version;
@@ -185,6 +187,10 @@ void blob_on_news(struct letter *l);
 
 /* Start the next step that is due: write the row, flush, or save. */
 void blob_keep(struct blob *b);
+
+/* The handle has no user any more. Eviction sees only rows, so the row of a partial blob must now
+ * show its held bytes. */
+void blob_keep_idle(struct blob *b);
 
 /* ---- blobs of at most one group, with content in the database: blob_small.c ------*/
 

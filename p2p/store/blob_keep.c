@@ -195,6 +195,7 @@ static void describe_row(struct blob *b)
                                                      : ROW_UNFLUSHED,
     };
     b->keep_row_version = b->row_version;
+    b->followed_held = b->followed_holes = 0;
 }
 
 /* Has a document or an add brought the content meanwhile? Then the row is newer than
@@ -235,20 +236,29 @@ static enum err put_row(struct job *j, struct db *db)
     if (e == ERR_OK)
         e = b->keep_with_held ? row_set_held(db, &b->hash, &b->keep_held)
                               : row_forget_held(db, &b->hash);
-    return e;
+    if (e != ERR_OK)
+        return e;
+    b->followed_held = new->held_bytes - old.held_bytes;
+    b->followed_holes = new->hole_bytes - old.hole_bytes;
+    db->tally.followed_held += b->followed_held;
+    db->tally.followed_holes += b->followed_holes;
+    return ERR_OK;
 }
 
+/* The commit has subtracted what the row gained. Replace that amount by the handle's own. */
 static void note_row(struct blob *b, const struct row *row)
 {
     struct store *s = b->store;
 
     pthread_mutex_lock(&b->lock);
+    pthread_mutex_lock(&s->stats_lock);
+    s->held_ahead += (int64_t)b->followed_held;
+    s->holes_ahead += (int64_t)b->followed_holes;
     if (b->is_counted) {
-        pthread_mutex_lock(&s->stats_lock);
         s->held_ahead -= (int64_t)(row->held_bytes - b->row_held);
         s->holes_ahead -= (int64_t)(row->hole_bytes - b->row_holes);
-        pthread_mutex_unlock(&s->stats_lock);
     }
+    pthread_mutex_unlock(&s->stats_lock);
     b->row_held = row->held_bytes;
     b->row_holes = row->hole_bytes;
     pthread_mutex_unlock(&b->lock);
@@ -389,6 +399,19 @@ void blob_keep(struct blob *b)
         start_save(b);
     else
         pthread_mutex_unlock(&b->lock);
+}
+
+void blob_keep_idle(struct blob *b)
+{
+    bool is_behind;
+
+    pthread_mutex_lock(&b->lock);
+    is_behind = !b->is_complete && b->held_bytes != b->row_held &&
+                b->held_version != b->keep_held_version;
+    b->row_version += is_behind;
+    pthread_mutex_unlock(&b->lock);
+    if (is_behind)
+        blob_keep(b);
 }
 
 static void retry_later(struct blob *b)

@@ -16,9 +16,11 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/map.h"
+#include "base/minmax.h"
 #include "store/blob_int.h"
 #include "store/cache_stats.h"
 #include "store/doc_refs.h"
+#include "store/eviction.h"
 #include "store/list.h"
 #include "store/pack/reclaim.h"
 #include "store/store_int.h"
@@ -37,6 +39,8 @@
 struct room_waiter {
     struct list node;
     uint64_t bytes;
+    /* It arrived during a run, which may have passed a blob that has been closed since. */
+    bool is_late;
     store_done_fn *done;
     void *arg;
 };
@@ -55,7 +59,9 @@ struct cache {
     struct letter wake;
     atomic_bool is_woken;
     atomic_ullong empty_until_ms; /* on the monotonic clock */
-    struct list waiters;          /* struct room_waiter */
+    atomic_bool has_closed; /* a cached blob, since the latest run began */
+    atomic_bool is_stuck;   /* the latest run could not restore the headroom */
+    struct list waiters;    /* struct room_waiter */
     bool is_running, is_stopped;
     bool is_save_due;    /* of `used` */
     bool waits_for_fade; /* or for the rewriting of packs */
@@ -80,24 +86,48 @@ uint64_t cache_allocated(const struct store *s)
     return n > 0 ? (uint64_t)n : 0;
 }
 
-static uint64_t used_bytes(struct store *s, uint64_t *cached)
+struct space_use {
+    uint64_t used;
+    uint64_t cached; /* of `used`; an upper bound of what an eviction frees */
+    uint64_t dead;   /* of `used`; in packs, which can always be rewritten */
+};
+
+static struct space_use measure_use(struct store *s)
 {
     int64_t adding = atomic_load(&s->adding);
     const struct tally *t = &s->tally;
+    struct space_use u;
     int64_t used;
-    uint64_t dead;
 
     pthread_mutex_lock(&s->stats_lock);
-    dead = t->pack_dead;
+    u.dead = t->pack_dead;
     used = (int64_t)cache_allocated(s) + adding - (int64_t)t->landed;
-    *cached = t->bytes_cached - t->holes_cached +
-              (t->cached > 0 ? t->bytes_contents - t->holes_contents : 0);
+    u.cached = t->bytes_cached - t->holes_cached +
+               (t->cached > 0 ? t->bytes_contents - t->holes_contents : 0);
     pthread_mutex_unlock(&s->stats_lock);
-    if (clock_mono_ms() < atomic_load(&s->cache->empty_until_ms))
-        *cached = 0;
-    /* Dead bytes in packs take space, and can be freed like cached files. */
-    *cached += dead;
-    return (used > 0 ? (uint64_t)used : 0) + dead;
+    u.used = (used > 0 ? (uint64_t)used : 0) + u.dead;
+    return u;
+}
+
+static bool was_just_empty(const struct cache *c)
+{
+    return clock_mono_ms() < atomic_load(&c->empty_until_ms);
+}
+
+static uint64_t estimate_evictable(const struct cache *c,
+                                   const struct space_use *u)
+{
+    bool is_empty = was_just_empty(c) && !atomic_load(&c->has_closed);
+
+    return (is_empty ? 0 : u->cached) + u->dead;
+}
+
+static uint64_t used_bytes(struct store *s, uint64_t *cached)
+{
+    struct space_use u = measure_use(s);
+
+    *cached = estimate_evictable(s->cache, &u);
+    return u.used;
 }
 
 static int64_t quota_balance(struct store *s)
@@ -138,11 +168,22 @@ static void wake(struct store *s)
 
 void cache_check(struct store *s)
 {
-    uint64_t cached;
+    struct space_use u = measure_use(s);
+    int64_t left;
 
-    (void)used_bytes(s, &cached);
-    if (cached > 0 && balance(s) < headroom(s))
+    if (estimate_evictable(s->cache, &u) == 0)
+        return;
+    left = balance(s);
+    if (left >= headroom(s))
+        atomic_store(&s->cache->is_stuck, false);
+    /* The headroom alone does not justify evicting a download before its client has opened it. */
+    else if (left < 0 || u.dead > 0 || !was_just_empty(s->cache))
         wake(s);
+}
+
+void cache_note_closed(struct store *s)
+{
+    atomic_store(&s->cache->has_closed, true);
 }
 
 void store_set_room(struct store *s, uint64_t quota, uint64_t min_free,
@@ -174,12 +215,15 @@ enum err cache_check_room(struct store *s, uint64_t bytes)
 
 uint64_t cache_quota_left(struct store *s)
 {
-    uint64_t cached, used;
+    struct space_use u;
 
     if (s->quota == 0)
         return INT64_MAX;
-    used = used_bytes(s, &cached);
-    return s->quota + cached > used ? s->quota + cached - used : 0;
+    u = measure_use(s);
+    /* Writes may run ahead of an eviction, but not again after that eviction has failed. */
+    if (u.used > s->quota && atomic_load(&s->cache->is_stuck))
+        u.cached = 0;
+    return sub_or_zero(s->quota + estimate_evictable(s->cache, &u), u.used);
 }
 
 uint64_t cache_reserve_left(struct store *s)
@@ -232,6 +276,26 @@ bool store_has_room(struct store *s, uint64_t bytes)
     int64_t left = balance(s);
 
     return left >= 0 && (uint64_t)left >= bytes;
+}
+
+bool store_has_quota(struct store *s, uint64_t bytes)
+{
+    int64_t left = s->quota != 0 ? quota_balance(s) : INT64_MAX;
+
+    return left >= 0 && (uint64_t)left >= bytes;
+}
+
+bool store_may_fit(struct store *s, uint64_t bytes)
+{
+    struct space_use u = measure_use(s);
+    int64_t left = balance(s) + (int64_t)(u.cached + u.dead);
+
+    return bytes <= (left > 0 ? (uint64_t)left : 0);
+}
+
+bool blob_is_cached(const struct blob *b)
+{
+    return atomic_load(&b->is_cached);
 }
 
 bool store_is_limited_by_quota(struct store *s)
@@ -292,6 +356,67 @@ void store_keep_until(struct store *s, const struct hash *h, uint64_t until_ms)
     struct keeping k = {.hash = *h, .until_ms = until_ms};
 
     store_step_copy(s, STORE_WRITE, keep_until, NULL, &k, sizeof k);
+}
+
+struct abandoning {
+    struct store *store;
+    struct hash hash;
+    bool is_refused, is_cached;
+};
+
+static enum err find_partial_use(struct db *db, const struct hash *h,
+                                 bool *is_needed)
+{
+    char **tags = NULL;
+    size_t len = 0;
+    enum err e = row_is_damaged(db, h, is_needed);
+
+    if (e == ERR_OK && !*is_needed)
+        e = refs_find(db, h, is_needed);
+    if (e == ERR_OK && !*is_needed)
+        e = tag_rows_of(db, h, &tags, &len);
+    free(tags);
+    *is_needed |= len > 0;
+    return e;
+}
+
+static enum err abandon_row(struct db *db, void *arg)
+{
+    struct abandoning *a = arg;
+    bool is_needed = false;
+    struct row old, new;
+    enum err e = row_get(db, &a->hash, &old);
+
+    if (e != ERR_OK || old.state != ROW_PARTIAL ||
+        (old.owner == ROW_CACHED && !a->is_refused))
+        return e;
+    e = find_partial_use(db, &a->hash, &is_needed);
+    if (e != ERR_OK || is_needed)
+        return e;
+    new = old;
+    new.owner = ROW_CACHED;
+    new.used_ms = clock_wall_ms();
+    a->is_cached = true;
+    return row_put(db, &a->hash, &old, &new);
+}
+
+static void finish_abandon(enum err e, void *arg)
+{
+    const struct abandoning *a = arg;
+
+    if (e == ERR_OK && a->is_cached)
+        table_release(a->store, &a->hash);
+}
+
+void store_abandon(struct store *s, const struct hash *h, bool is_refused)
+{
+    struct abandoning a = {.store = s, .hash = *h, .is_refused = is_refused};
+    const struct blob *b = table_peek(s, h);
+
+    /* The row may not show yet that the blob has been complete. */
+    if (b == NULL || (!blob_is_complete(b) && !blob_is_damaged(b)))
+        store_step_copy(s, STORE_WRITE, abandon_row, finish_abandon, &a,
+                        sizeof a);
 }
 
 static void take_uses(struct cache *c)
@@ -359,9 +484,13 @@ static void answer_waiters(struct cache *c, bool is_over)
     LIST_FOREACH (it, tmp, &c->waiters) {
         struct room_waiter *w = LIST_ENTRY(it, struct room_waiter, node);
 
-        if (is_over || left >= (int64_t)w->bytes) {
+        if ((is_over && (!w->is_late || c->is_stopped)) ||
+            left >= (int64_t)w->bytes) {
             list_remove(it);
             list_push_back(&due, it);
+        } else if (is_over) {
+            w->is_late = false;
+            wake(c->store);
         }
     }
     while ((node = list_pop_front(&due)) != NULL) {
@@ -392,10 +521,17 @@ static int64_t wanted(const struct cache *c)
 
 static void end_run(struct cache *c, bool is_empty)
 {
+    struct space_use u = measure_use(c->store);
+
     c->is_running = false;
     c->has_after = false;
+    atomic_store(&c->is_stuck, is_empty);
     if (is_empty)
         atomic_store(&c->empty_until_ms, clock_mono_ms() + EMPTY_MS);
+    /* No event reports the end of a protection. */
+    if (is_empty && !c->is_stopped && c->store->quota != 0 &&
+        u.used > c->store->quota && u.cached > 0)
+        timer_start(c->timer, EMPTY_MS);
     answer_waiters(c, true);
 }
 
@@ -423,8 +559,10 @@ static void one_removed(enum err e, void *arg)
     struct cached_row *row = arg;
     struct cache *c = row->owner;
 
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         count_freed(c->store, row->bytes);
+        atomic_store(&c->is_stuck, false);
+    }
     lot_ended(c);
 }
 
@@ -516,6 +654,7 @@ static void start_run(struct cache *c)
     if (c->is_running)
         return;
     c->is_running = true;
+    atomic_store(&c->has_closed, false);
     next_step(c);
 }
 
@@ -536,7 +675,10 @@ void store_make_room(struct store *s, uint64_t bytes, store_done_fn *done,
         done(ERR_NOMEM, arg);
         return;
     }
-    *w = (struct room_waiter){.bytes = bytes, .done = done, .arg = arg};
+    *w = (struct room_waiter){.bytes = bytes,
+                              .is_late = s->cache->is_running,
+                              .done = done,
+                              .arg = arg};
     list_push_back(&s->cache->waiters, &w->node);
     wake(s);
 }

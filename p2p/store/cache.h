@@ -28,6 +28,9 @@ void cache_free(struct store *s); /* [loop] after its last job has ended */
 /* [loop] A cached blob was opened. This counts as a use once the blob is complete. */
 void cache_note_use(struct store *s, const struct blob *b);
 
+/* [loop] The last reference on a cached blob was released, so the blob may be evictable now. */
+void cache_note_closed(struct store *s);
+
 /* [loop] See store_protect(). */
 bool cache_is_protected(const struct store *s, const struct hash *h);
 

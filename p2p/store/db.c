@@ -483,6 +483,11 @@ static void publish_tally(struct store *s)
     bool has_more_dead = s->db.sure.pack_dead > s->tally.pack_dead;
 
     pthread_mutex_lock(&s->stats_lock);
+    /* Otherwise these bytes would count twice until the loop has seen the commit. */
+    s->held_ahead -=
+        (int64_t)(s->db.sure.followed_held - s->tally.followed_held);
+    s->holes_ahead -=
+        (int64_t)(s->db.sure.followed_holes - s->tally.followed_holes);
     s->tally = s->db.sure;
     s->commits++;
     pthread_mutex_unlock(&s->stats_lock);

@@ -350,6 +350,8 @@ struct tally {
     /* Held bytes that take no disk space: of all rows, ROW_DOCS, ROW_CACHED. */
     uint64_t holes, holes_contents, holes_cached;
     uint64_t landed; /* bytes written by adds that have a row now */
+    /* Bytes that rows have taken over from the handles of partial blobs; both wrap around. */
+    uint64_t followed_held, followed_holes;
     uint64_t tags;
     uint64_t pack_dead; /* bytes in packs that no row refers to */
     uint64_t damaged;   /* blobs that wait for a repair */

@@ -7,6 +7,7 @@
  *
  * Files are removed last. If a crash leaves some of them, the sweep after the start
  * (sweep.c) finds the note and removes them. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -105,16 +106,38 @@ static enum err delete_content(struct db *db, const struct row *row)
     return db_done(db, st);
 }
 
+#define DAMAGE_NOTE_SIZE (sizeof "damaged:" + HASH_TEXT_SIZE)
+
+static void name_damage_note(const struct hash *h,
+                             char out[static DAMAGE_NOTE_SIZE])
+{
+    char text[HASH_TEXT_SIZE];
+
+    hash_format(h, text);
+    snprintf(out, DAMAGE_NOTE_SIZE, "damaged:%s", text);
+}
+
+enum err row_is_damaged(struct db *db, const struct hash *h, bool *out)
+{
+    char name[DAMAGE_NOTE_SIZE];
+    enum err e;
+
+    name_damage_note(h, name);
+    e = db_meta_get(db, name, &(int64_t){0});
+    *out = e == ERR_OK;
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
 /* The row of a damaged blob looks like that of an interrupted download. A note in `meta`
  * tells them apart, so that the repair continues after a restart. */
 static enum err note_damage(struct db *db, const struct hash *h,
                             bool is_damaged)
 {
-    char name[sizeof "damaged:" + HASH_TEXT_SIZE] = "damaged:";
+    char name[DAMAGE_NOTE_SIZE];
     sqlite3_stmt *st = db_stmt(db, DB_META_DELETE);
     enum err e;
 
-    hash_format(h, name + strlen(name));
+    name_damage_note(h, name);
     db_bind_text(st, 1, name);
     e = db_done(db, st);
     if (e != ERR_OK)

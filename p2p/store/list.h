@@ -69,6 +69,10 @@ ERR_RESULT enum err row_set_owner(struct db *db, const struct hash *h,
 ERR_RESULT enum err rows_damaged(struct db *db, struct hash *out, size_t max,
                                  size_t *len);
 
+/* Is the blob one of those? */
+ERR_RESULT enum err row_is_damaged(struct db *db, const struct hash *h,
+                                   bool *out);
+
 /* A by-product was used so many times, or added again (0). No row, or one of ROW_ASKED: no
  * change. */
 ERR_RESULT enum err row_use(struct db *db, const struct hash *h,

@@ -475,8 +475,12 @@ void blob_on_returned(struct letter *l)
     list_push_back(&s->idle, &b->idle);
     s->idle_len += idle_weight(b);
     atomic_fetch_or(&b->refs, BLOB_IDLE);
-    if (!atomic_load(&s->is_closing))
-        table_trim(s, s->max_idle);
+    if (atomic_load(&s->is_closing))
+        return;
+    if (b->is_cached)
+        cache_note_closed(s);
+    blob_keep_idle(b);
+    table_trim(s, s->max_idle);
 }
 
 /* ---- opening --------------------------------------------------------------*/

@@ -1,6 +1,7 @@
 /* By-products go when room is needed, and nothing else does. */
 #include "fixture.h"
 #include "store/cache_stats.h"
+#include "store/eviction.h"
 
 #define MIB ((uint64_t)1 << 20)
 #define QUOTA (10 * MIB)
@@ -225,6 +226,89 @@ TEST(cache, writes_that_are_not_held_yet_count_against_the_quota)
     fixture_close(&f);
 }
 
+/* A download that holds its first `len` bytes, and whose row does not show them yet. */
+static struct blob *begin_download(struct fixture *f, const char *name,
+                                   size_t len)
+{
+    struct iovec part = {make_bytes(len, 2), len};
+    struct blob *b;
+    struct hash h;
+
+    hash_bytes(name, strlen(name), &h);
+    b = want_blob(f, &h);
+    CHECK_OK(blob_set_size(b, 2 * len));
+    loop_run_once(f->loop, 1);
+    CHECK_OK(blob_write_data(b, 0, &part, 1));
+    CHECK_OK(blob_mark_held(b, 0, len / STORE_INLINE_MAX));
+    free(part.iov_base);
+    return b;
+}
+
+TEST(cache, an_abandoned_download_is_evicted_unless_a_tag_needs_it)
+{
+    static const char *const names[] = {"abandoned", "tagged"};
+    struct fixture f;
+    struct hash h[2];
+
+    open_with_quota(&f, QUOTA);
+    for (size_t i = 0; i < 2; i++) {
+        struct blob *b = begin_download(&f, names[i], 4 * MIB);
+
+        h[i] = *blob_hash(b);
+        blob_unref(b);
+    }
+    CHECK_OK(set_tag(&f, "tag", &h[1]));
+    CHECK(!store_may_fit(f.store, 5 * MIB));
+    for (size_t i = 0; i < 2; i++)
+        store_abandon(f.store, &h[i], false);
+    WAIT_UNTIL(&f, store_may_fit(f.store, 5 * MIB));
+    CHECK_ERR(make_room(&f, QUOTA), ERR_NO_SPACE);
+    CHECK(!is_held(&f, &h[0]) && is_held(&f, &h[1]));
+    fixture_close(&f);
+}
+
+TEST(cache, a_download_counts_once_while_its_row_is_written)
+{
+    struct fixture f;
+
+    open_with_quota(&f, QUOTA);
+    blob_unref(begin_download(&f, "fetched", 4 * MIB));
+    for (int i = 0; i < 20; i++) {
+        /* The commit arrives while the loop stands still. */
+        for (uint64_t end = clock_mono_ms() + 2; clock_mono_ms() < end;)
+            CHECK_EQ_U64(store_used(f.store), 4 * MIB);
+        loop_run_once(f.loop, 0);
+    }
+    fixture_close(&f);
+}
+
+TEST(cache, a_failed_eviction_stops_further_writes_beyond_the_quota)
+{
+    struct iovec part = {make_bytes(MIB, 3), MIB};
+    struct answer next = {0};
+    struct blob *reader, *b;
+    struct fixture f;
+    struct hash h;
+
+    open_with_quota(&f, QUOTA);
+    h = add_cached(&f, 8 * MIB, 1);
+    CHECK_OK(get_blob(&f, &h, &reader));
+    b = begin_download(&f, "fetched", 3 * MIB);
+    CHECK_ERR(make_room(&f, 0), ERR_NO_SPACE);
+    /* A new cached file makes the store expect that an eviction succeeds again. */
+    hash_bytes("next", 4, &h);
+    store_want_cached(f.store, &h, got_blob, &next);
+    wait_for(&f, &next);
+    blob_unref(next.blob);
+    CHECK_ERR(blob_write_data(b, 3 * MIB, &part, 1), ERR_NO_SPACE);
+    blob_unref(reader);
+    WAIT_UNTIL(&f, store_has_quota(f.store, MIB));
+    CHECK_OK(blob_write_data(b, 3 * MIB, &part, 1));
+    blob_unref(b);
+    free(part.iov_base);
+    fixture_close(&f);
+}
+
 TEST(cache, of_small_blobs_that_come_together_those_fail_that_do_not_fit)
 {
     static const size_t sizes[] = {1000, 16000, 2000};
@@ -434,8 +518,7 @@ TEST(cache, fifo_evicts_in_the_order_of_arrival_despite_reads)
     open_with_policy(&f, QUOTA, STORE_FIFO);
     for (unsigned i = 0; i < 4; i++)
         h[i] = add_cached(&f, 2 * MIB, 10 + i);
-    /* The latest add also counts as used space for a moment, which would evict a second blob. */
-    WAIT_UNTIL(&f, store_used(f.store) == 0);
+    CHECK_EQ_U64(store_used(f.store), 0);
     for (unsigned i = 3; i-- > 0;)
         read_blob(&f, &h[i]);
     CHECK_OK(make_room(&f, 3 * MIB));

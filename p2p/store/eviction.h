@@ -1,0 +1,28 @@
+/* For callers that wait for an eviction before they write. store_room() is only an estimate, because
+ * a cached file may be open or protected; store_make_room() has the final say.
+ *
+ * Thread: as each function says. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct blob;
+struct hash;
+struct store;
+
+/* [any] Would `bytes` more bytes fit if all cached files were evicted? If not, store_make_room()
+ * would empty the cache and still fail. */
+bool store_may_fit(struct store *s, uint64_t bytes);
+
+/* [any] As store_has_room(), but for the quota alone. */
+bool store_has_quota(struct store *s, uint64_t bytes);
+
+/* [any] Is the blob a cached file, which can be evicted once its handles are released? */
+bool blob_is_cached(const struct blob *b);
+
+/* [loop] No download of this blob remains. If it is partial, it becomes a cached file, from which a
+ * later download can resume until its space is needed. A damaged blob, and one that a tag, a
+ * document or a collection needs, does not change. With `is_refused`, the blob did not fit, and
+ * store_keep_until() no longer applies to it. Errors are ignored. */
+void store_abandon(struct store *s, const struct hash *h, bool is_refused);
