@@ -4,7 +4,8 @@
  *     request the end of the new version   proves its size; not if it is known
  *     compare the trees                    on a worker, as far as parents are known
  *       parents are missing                request them, and compare on
- *     list the groups to copy -> `compared`
+ *     list the groups to copy
+ *     evict, or give up the base           if the new version needs the space -> `compared`
  *     copy                                 on a worker, BASE_COPY_STEP at a time;
  *                                          first what a reader waits for (pull.h)
  *
@@ -33,6 +34,7 @@
 #include "crypto/tree_diff.h"
 #include "crypto/zeros.h"
 #include "store/blob.h"
+#include "store/eviction.h"
 #include "transfers/blob_fetch.h"
 #include "transfers/sources.h"
 #include "transfers/transfer_int.h"
@@ -353,18 +355,20 @@ static bool is_usable(const struct blob *base)
            is_proven;
 }
 
-/* store_room() counts a cached base as evictable, but an open blob is not evicted. The new version
- * is assumed to have the holes of the base. */
-static bool fits_beside_base(const struct base_copy *bc)
+/* The bytes that the new version has yet to allocate. Unless its space is known, it is assumed to
+ * have the holes of the base. */
+static uint64_t estimate_need(const struct base_copy *bc)
 {
-    struct store *s = module_of(bc)->cfg.store;
-    uint64_t base = blob_allocated_bytes(bc->base);
-    uint64_t need = base + sub_or_zero(bc->size, blob_size(bc->base, NULL));
+    uint64_t need = transfers_known_space(module_of(bc), &bc->cfg.hash);
 
-    need += tree_outboard_size(need);
+    if (need == 0)
+        need = blob_space_needed(bc->base) +
+               sub_or_zero(bc->size, blob_size(bc->base, NULL));
+    if (bc->size != 0)
+        need = min_u64(need, bc->size);
     if (bc->blob != NULL)
         need = sub_or_zero(need, blob_allocated_bytes(bc->blob));
-    return store_has_room(s, need) || store_room(s) >= need + base;
+    return need + tree_outboard_size(need);
 }
 
 static void drop_base(struct base_copy *bc)
@@ -383,8 +387,6 @@ static void report_groups(struct base_copy *bc)
                                 .blob = bc->blob,
                                 .is_optional = bc->cfg.is_optional};
 
-    if (bc->cfg.is_optional && bc->base != NULL && !fits_beside_base(bc))
-        drop_base(bc);
     if (is_usable(bc->base) && !is_small)
         c.base = bc->base;
     /* Without memory for the list nothing is copied. */
@@ -392,6 +394,33 @@ static void report_groups(struct base_copy *bc)
         ranges_clear(&bc->todo);
     loop_defer(module_of(bc)->cfg.loop, &bc->next);
     bc->cfg.ops->compared(&c, bc->cfg.arg);
+}
+
+static void on_evicted(enum err e, struct blob *unused, void *arg)
+{
+    struct base_copy *bc = arg;
+
+    bc->want = NULL;
+    if (e != ERR_OK)
+        drop_base(bc);
+    report_groups(bc);
+}
+
+/* Other cached files are evicted first. If that is not enough, the base is closed, so that the
+ * fetch can evict it too. */
+static void free_space_beside_base(struct base_copy *bc)
+{
+    struct store *s = module_of(bc)->cfg.store;
+    uint64_t need = bc->base != NULL ? estimate_need(bc) : 0, own;
+
+    if (need == 0 || store_has_room(s, need)) {
+        report_groups(bc);
+        return;
+    }
+    own = blob_is_cached(bc->base) ? blob_allocated_bytes(bc->base) : 0;
+    if (!store_may_fit(s, need + own) ||
+        want_room(s, need, on_evicted, bc, &bc->want) != ERR_OK)
+        on_evicted(ERR_NO_SPACE, NULL, bc);
 }
 
 /* What was found to be the same until now is copied. */
@@ -402,7 +431,7 @@ static void finish_compare(struct base_copy *bc)
     if (bc->is_begun)
         submit_work(bc, STEP_LIST);
     else
-        report_groups(bc);
+        free_space_beside_base(bc);
 }
 
 /* ---- sources ------------------------------------------------------------*/
@@ -671,7 +700,7 @@ static void on_worked(struct work *w)
         on_compared(bc);
         break;
     case STEP_LIST:
-        report_groups(bc);
+        free_space_beside_base(bc);
         break;
     case STEP_COPY:
         on_copied(bc);

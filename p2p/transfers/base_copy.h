@@ -6,7 +6,8 @@
  * The groups are found by comparing the hash trees of both (crypto/tree_diff.h). A source
  * that speaks `/firn/blobs/1` sends what is needed of the new tree. Without one, without a
  * base, or with one that is no larger than a group, nothing is the same, which is no
- * error. Blocks that have moved are found later, during the fetch (matcher.h).
+ * error. The same holds if the new version does not fit beside the base, which cannot be evicted
+ * while it is open. Blocks that have moved are found later, during the fetch (matcher.h).
  *
  * Thread: the loop; the callbacks too, never inside a call. */
 #pragma once
@@ -52,8 +53,7 @@ struct base_copy_config {
     struct sources *sources;
     bool is_searching; /* more may be found: base_copy_searched() */
     bool is_cached;    /* a new blob is a by-product */
-    /* The node chose the base, not the user. The base is then not used if the blob may fit only
-     * after the base is evicted; see also matcher_config.is_base_private. */
+    /* The node chose the base, not the user; see matcher_config.is_base_private. */
     bool is_optional;
     const struct base_copy_ops *ops;
     void *arg;

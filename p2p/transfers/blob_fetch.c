@@ -21,6 +21,7 @@
 #include "blobs/blob_wire.h"
 #include "blobs/blobs_limits.h"
 #include "crypto/tree.h"
+#include "store/eviction.h"
 #include "store/store.h"
 #include "transfers/base_copy.h"
 #include "transfers/blob_fetch.h"
@@ -77,6 +78,21 @@ enum err want_look_up(struct store *s, const struct hash *h,
 
     if (e == ERR_OK)
         store_get(s, h, want_on_blob, *out);
+    return e;
+}
+
+static void want_on_room(enum err e, void *arg)
+{
+    want_on_blob(e, NULL, arg);
+}
+
+enum err want_room(struct store *s, uint64_t bytes, store_blob_fn *done,
+                   void *arg, struct blob_want **out)
+{
+    enum err e = want_new(done, arg, out);
+
+    if (e == ERR_OK)
+        store_make_room(s, bytes, want_on_room, *out);
     return e;
 }
 
@@ -263,8 +279,9 @@ struct blob_fetch {
     struct fetch *fetch;
     struct matcher *matcher; /* NULL: there is no base */
     struct puts *puts;
-    struct blob_want *want; /* asked of the store */
-    struct defer tell;      /* reports that nothing was missing, or no room */
+    struct blob_want *want;     /* asked of the store */
+    struct blob_want *eviction; /* the fetch is held until it has ended */
+    struct defer tell; /* reports that nothing was missing, or no room */
     struct claims claims;
     struct timer *patience; /* with a claim that others contradict */
     uint64_t held_before;
@@ -343,6 +360,7 @@ static void finish_without_room(struct blob_fetch *bf)
     struct store *s = bf->cfg.transfers->cfg.store;
     struct errmsg em = {0};
 
+    release_room(bf, bf->promised);
     err_set(&em,
             "no space left on the device: %" PRIu64 " of %" PRIu64
             " bytes remain to be fetched, but the free space is only %" PRIu64
@@ -355,28 +373,59 @@ static void finish_without_room(struct blob_fetch *bf)
 /* The plain stream does not announce the zeros of a blob, although they are stored as holes. */
 static void expect_known_space(const struct transfers *ts, struct blob *b)
 {
-    const struct transfers_peers *p = &ts->peers;
-    uint64_t space =
-        p->space_needed != NULL ? p->space_needed(blob_hash(b), p->arg) : 0;
+    uint64_t space = transfers_known_space(ts, blob_hash(b));
 
     if (space > 0)
         blob_expect_space(b, space);
 }
 
-bool blob_fetch_fits(const struct transfers *ts, struct blob *b)
+static bool may_fit(const struct transfers *ts, struct blob *b)
 {
     struct store *s = ts->cfg.store;
 
     if (store_has_room(s, blob_space_missing(b)))
         return true;
     expect_known_space(ts, b);
-    /* store_room() counts the held part of a cached blob as evictable. */
+    /* store_may_fit() counts the held part of a cached blob as evictable. */
     return !store_exceeds_quota(s, blob_space_needed(b)) &&
-           blob_space_missing(b) <= store_room(s);
+           store_may_fit(s, blob_space_missing(b));
+}
+
+bool blob_fetch_fits(const struct transfers *ts, struct blob *b)
+{
+    return may_fit(ts, b) &&
+           store_has_quota(ts->cfg.store, blob_space_missing(b));
+}
+
+static void refuse_blob(struct blob_fetch *bf)
+{
+    release_room(bf, bf->promised);
+    bf->has_no_room = true;
+    fetch_hold(bf->fetch, true);
+    loop_defer(bf->cfg.transfers->cfg.loop, &bf->tell);
+}
+
+/* A fetch that waited beside this one may have failed and released its reservation since the
+ * eviction ended, so the store is asked again. */
+static void on_evicted(enum err e, struct blob *unused, void *arg)
+{
+    struct blob_fetch *bf = arg;
+
+    bf->eviction = NULL;
+    if (!store_has_quota(bf->cfg.transfers->cfg.store, 0)) {
+        refuse_blob(bf);
+        return;
+    }
+    bf->had_room = true;
+    fetch_hold(bf->fetch, false);
+    pulls_on_progress(bf->cfg.transfers, bf->blob);
 }
 
 /* Only for a proven size, since a wrong claim must not take room from others. A
- * failure is reported from the loop, since an answer is being handled here. */
+ * failure is reported from the loop, since an answer is being handled here.
+ *
+ * A full disk stops a write, but the quota does not while cached files exist. Under the quota, the
+ * fetch therefore waits until the eviction has shown that enough of them can be deleted. */
 static void reserve_room(struct blob_fetch *bf)
 {
     struct store *s = bf->cfg.transfers->cfg.store;
@@ -384,14 +433,18 @@ static void reserve_room(struct blob_fetch *bf)
     bf->is_room_pending = false;
     if (bf->size <= TREE_GROUP)
         return;
-    if (!blob_fetch_fits(bf->cfg.transfers, bf->blob)) {
-        bf->has_no_room = true;
-        loop_defer(bf->cfg.transfers->cfg.loop, &bf->tell);
+    if (!may_fit(bf->cfg.transfers, bf->blob)) {
+        refuse_blob(bf);
         return;
     }
     bf->promised = bytes_to_come(bf);
-    bf->had_room = true;
     store_promise(s, (int64_t)bf->promised);
+    bf->had_room = bf->promised == 0 || store_has_quota(s, 0);
+    if (bf->had_room)
+        return;
+    fetch_hold(bf->fetch, true);
+    if (want_room(s, 0, on_evicted, bf, &bf->eviction) != ERR_OK)
+        refuse_blob(bf);
 }
 
 /* ---- asking -------------------------------------------------------------*/
@@ -795,14 +848,18 @@ static void fetch_bytes_early(struct blob_fetch *bf, const struct ranges *first)
 
 static void start_fetch(struct blob_fetch *bf, const struct ranges *first)
 {
+    const struct transfers *ts = bf->cfg.transfers;
+
     if (first != NULL && !ranges_is_empty(first))
         fetch_bytes_early(bf, first);
     fetch_start(bf->fetch);
     if (!bf->size_known)
         return;
-    /* Only a source can tell how much of the rest is zeros. */
-    bf->is_room_pending =
-        !store_has_room(bf->cfg.transfers->cfg.store, bytes_to_come(bf));
+    /* Only a source can tell how much of the rest is zeros. A VM repeats a refused read, however,
+     * and each answer of a source would add to a blob that cannot be completed. */
+    bf->is_room_pending = !store_has_room(ts->cfg.store, bytes_to_come(bf)) &&
+                          (transfers_known_space(ts, &bf->cfg.hash) == 0 ||
+                           !transfers_was_refused(ts, &bf->cfg.hash));
     if (!bf->is_room_pending)
         reserve_room(bf);
     fetch_count(bf->fetch, tree_groups(bf->size));
@@ -850,6 +907,7 @@ void blob_fetch_free(struct blob_fetch *bf)
     fetch_free(bf->fetch);
     puts_free(bf->puts);
     want_cancel(bf->want);
+    want_cancel(bf->eviction);
     timer_free(bf->patience);
     loop_defer_cancel(&bf->tell);
     blob_unref(bf->blob);

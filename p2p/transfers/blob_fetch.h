@@ -69,8 +69,9 @@ struct blob_fetch_progress {
 void blob_fetch_get_progress(const struct blob_fetch *bf,
                              struct blob_fetch_progress *out);
 
-/* Returns whether the store has space for the missing data of `b`, whose size is proven, if
- * it evicts cached files. Space that a fetch has reserved counts as used. */
+/* Returns whether the store has space for the missing data of `b`, whose size is proven. That
+ * space may depend on an eviction on the disk, but not under the quota. Space that a fetch has
+ * reserved counts as used. */
 bool blob_fetch_fits(const struct transfers *ts, struct blob *b);
 
 /* Before or after the end. May be NULL. */
@@ -149,6 +150,11 @@ ERR_RESULT enum err want_look_up(struct store *s, const struct hash *h,
 ERR_RESULT enum err want_start(struct store *s, const struct hash *h,
                                bool is_cached, store_blob_fn *done, void *arg,
                                struct blob_want **out);
+
+/* The same for store_make_room(). `done` gets no blob. */
+ERR_RESULT enum err want_room(struct store *s, uint64_t bytes,
+                              store_blob_fn *done, void *arg,
+                              struct blob_want **out);
 
 /* `done` will not run. Not after it has. May be NULL. */
 void want_cancel(struct blob_want *w);

@@ -25,9 +25,12 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "blobs/blobs_limits.h"
+#include "crypto/tree.h"
 #include "store/blob.h"
+#include "store/eviction.h"
 #include "transfers/base_copy.h"
 #include "transfers/blob_fetch.h"
 #include "transfers/transfer.h"
@@ -278,6 +281,75 @@ static void on_children(enum err e, void *arg)
         complete_or_fetch(t);
 }
 
+/* ---- checking the space in advance --------------------------------------*/
+
+static bool has_reserved(const struct transfer *t)
+{
+    struct blob_fetch_progress p = {0};
+
+    if (t != NULL && t->blob_fetch != NULL)
+        blob_fetch_get_progress(t->blob_fetch, &p);
+    return p.had_room;
+}
+
+/* The bytes of other blobs that have passed the check, but whose download has not begun. */
+static uint64_t sum_checked_space(const struct transfer *t)
+{
+    const struct transfers *ts = t->transfers;
+    uint64_t sum = 0;
+
+    LIST_FOREACH (it, tmp, &ts->transfers) {
+        const struct transfer *other = LIST_ENTRY(it, struct transfer, node);
+
+        if (other->checked_space > 0 && other->state < TRANSFER_COMPLETED &&
+            !hash_equal(&other->hash, &t->hash) && other->shown == 0 &&
+            !has_reserved(map_get(&ts->owners, &other->hash)))
+            sum += other->checked_space;
+    }
+    return sum;
+}
+
+static void on_space_checked(enum err e, struct blob *unused, void *arg)
+{
+    struct transfer *t = arg;
+    struct store *s = t->transfers->cfg.store;
+    struct errmsg em = {0};
+
+    t->want = NULL;
+    /* Another transfer of the blob may have reserved its space meanwhile. */
+    if (e == ERR_OK || has_reserved(map_get(&t->transfers->owners, &t->hash))) {
+        fetch_or_wait(t);
+        return;
+    }
+    err_set(&em,
+            "no space left on the device: %" PRIu64
+            " bytes remain to be fetched, but the free space is only %" PRIu64,
+            t->checked_space, sub_or_zero(store_room(s), sum_checked_space(t)));
+    transfer_end(t, TRANSFER_FAILED, e, e == ERR_NO_SPACE ? &em : NULL);
+}
+
+static void check_space(struct transfer *t)
+{
+    struct store *s = t->transfers->cfg.store;
+    uint64_t need = transfers_known_space(t->transfers, &t->hash);
+    enum err e = ERR_NO_SPACE;
+
+    t->checks_space = false;
+    if (t->root != NULL)
+        need = sub_or_zero(need, blob_allocated_bytes(t->root));
+    t->checked_space = need;
+    need += tree_outboard_size(need) + sum_checked_space(t);
+    if (t->checked_space == 0 || store_has_room(s, need) ||
+        has_reserved(map_get(&t->transfers->owners, &t->hash))) {
+        fetch_or_wait(t);
+        return;
+    }
+    if (store_may_fit(s, need))
+        e = want_room(s, need, on_space_checked, t, &t->want);
+    if (e != ERR_OK)
+        on_space_checked(e, NULL, t);
+}
+
 /* ---- the root -----------------------------------------------------------*/
 
 static void on_root_held(struct transfer *t)
@@ -311,6 +383,8 @@ static void on_looked_up(enum err e, struct blob *b, void *arg)
         fail_for_good(t, e, "query the store");
     else if (b != NULL && blob_is_complete(b))
         on_root_held(t);
+    else if (t->checks_space)
+        check_space(t);
     else
         fetch_or_wait(t);
 }
@@ -390,6 +464,7 @@ static void on_base_compared(const struct base_comparison *c, void *arg)
 
     if (t->root == NULL && c->blob != NULL)
         t->root = blob_ref(c->blob);
+    t->has_cached_base = c->base != NULL && blob_is_cached(c->base);
     fetch_groups(t, c);
 }
 
@@ -701,6 +776,23 @@ static void finish_stop(struct transfer *t)
     transfers_release_place(t);
 }
 
+/* Nothing else would ever delete the part that was fetched. */
+static void abandon_blob(const struct transfer *t)
+{
+    const struct transfers *ts = t->transfers;
+
+    if (t->is_sequence || transfer_lacks_hash(t) || ts->is_closing)
+        return;
+    LIST_FOREACH (it, tmp, &ts->transfers) {
+        const struct transfer *other = LIST_ENTRY(it, struct transfer, node);
+
+        if (other->state < TRANSFER_COMPLETED &&
+            hash_equal(&other->hash, &t->hash))
+            return;
+    }
+    store_abandon(ts->cfg.store, &t->hash, t->err == ERR_NO_SPACE);
+}
+
 void transfer_end(struct transfer *t, enum transfer_state state, enum err e,
                   const struct errmsg *em)
 {
@@ -718,8 +810,10 @@ void transfer_end(struct transfer *t, enum transfer_state state, enum err e,
     set_error(t, e, em);
     count_end(t);
     log_end(t);
-    if (state != TRANSFER_COMPLETED)
+    if (state != TRANSFER_COMPLETED) {
+        abandon_blob(t);
         pulls_on_failure(t);
+    }
     finish_stop(t);
 }
 
@@ -741,10 +835,10 @@ static bool is_local_fault(enum err e)
 }
 
 /* There was room for the blob, and something else took it: it may become free
- * again. A blob that never fitted fails at once. */
+ * again. A blob that never fitted fails at once, unless its base was in the way. */
 static bool may_find_room(const struct transfer *t, enum err e)
 {
-    return e == ERR_NO_SPACE && t->had_room;
+    return e == ERR_NO_SPACE && (t->had_room || t->has_cached_base);
 }
 
 static bool may_retry(const struct transfer *t, enum err e)
@@ -826,15 +920,6 @@ static void reset_attempts(struct transfer *t, enum err e)
     backoff_reset(&t->backoff);
 }
 
-static void note_room(struct transfer *t)
-{
-    struct blob_fetch_progress p = {0};
-
-    if (t->blob_fetch != NULL)
-        blob_fetch_get_progress(t->blob_fetch, &p);
-    t->had_room |= p.had_room;
-}
-
 /* An import that peers cannot supply still has its origin, so the importer decides, and the
  * attempt does not count. */
 static void fail_import_fetch(struct transfer *t, enum err e,
@@ -857,9 +942,12 @@ void transfer_fail(struct transfer *t, enum err e, const struct errmsg *em)
 
     assert(t->state == TRANSFER_RUNNING);
     e = transfer_explain_failure(t, e, &why);
-    note_room(t);
+    t->had_room |= has_reserved(t);
     reset_attempts(t, e);
     has_retry = may_retry(t, e);
+    if (e == ERR_NO_SPACE && t->has_cached_base)
+        t->has_base = false;
+    t->has_cached_base = false;
     sources_stop_sparing(&t->sources);
     if (t->import != NULL && !transfer_lacks_hash(t) && !is_local_fault(e))
         fail_import_fetch(t, e, &why);

@@ -10,7 +10,8 @@
  *     QUEUED, RUNNING, PAUSED --transfer_cancel--> CANCELLED
  *
  * What was verified is kept when a source fails or the transfer ends; another
- * source, or a later transfer, asks only for the rest. A complete local blob
+ * source, or a later transfer, asks only for the rest. When the last transfer of
+ * a partial blob has ended, that blob is a cached file. A complete local blob
  * is COMPLETED at once and opens no connection.
  *
  * Transfers run by priority, then by their place in the queue. A running
@@ -118,6 +119,9 @@ struct transfer_request {
                                 copied from it (base_copy.h); or NULL; copied.
                                 A collection also finds older ones by itself */
     bool is_base_optional;   /* see base_copy_config.is_optional */
+    /* If transfers_peers knows the space of the blob, evict for it before `ready` runs, and fail
+     * at once with ERR_NO_SPACE if it does not fit. */
+    bool checks_space;
     /* Nodes that many others download from. They are not used for `spare_ms`, and afterwards only
      * if no other source has missing data. A waiting reader or a failed attempt lifts this
      * restriction. The array is copied. */
@@ -226,6 +230,9 @@ struct transfer_restored {
  * The function prefers one that has not ended. Returns false if there is none. */
 bool transfer_find_restored(struct transfers *ts, const struct hash *hash,
                             struct transfer_restored *out);
+
+/* Did the latest transfer of this blob that has ended fail for lack of space? */
+bool transfers_was_refused(const struct transfers *ts, const struct hash *hash);
 
 /* Watch an existing transfer. ERR_NOT_FOUND: no such transfer. ERR_CONFLICT: it has ended or has a
  * watcher. */

@@ -118,7 +118,10 @@ struct transfer {
     struct sources sources;
     struct ranges first; /* bytes wanted before all others */
     bool has_base;
-    bool is_base_optional; /* see transfer_request */
+    bool is_base_optional;  /* see transfer_request */
+    bool has_cached_base;   /* this attempt keeps it from being evicted */
+    bool checks_space;      /* see transfer_request; cleared by the check */
+    uint64_t checked_space; /* bytes that the check found room for */
     struct hash base;
     struct limit_own own;                   /* priority, speed limit */
     uint64_t deadline_ms;                   /* wall clock; 0: none */
@@ -404,3 +407,7 @@ void transfer_save(struct transfer *t);
 /* Before `t` is freed: its row stays, or is deleted. */
 void transfer_forget_row(struct transfer *t);
 void transfer_delete_row(struct transfer *t);
+
+/* The bytes that transfers_peers expects the complete blob to allocate; 0: unknown. */
+uint64_t transfers_known_space(const struct transfers *ts,
+                               const struct hash *h);

@@ -468,6 +468,7 @@ static enum err fill_transfer(struct transfer *t,
     t->is_sequence = rq->is_sequence;
     t->has_base = rq->base != NULL && !hash_equal(rq->base, &rq->hash);
     t->is_base_optional = rq->is_base_optional;
+    t->checks_space = rq->checks_space;
     if (t->has_base)
         t->base = *rq->base;
     t->keep = rq->keep;
@@ -492,6 +493,25 @@ static enum err fill_transfer(struct transfer *t,
     }
     e = fill_sources(t, rq);
     return e == ERR_OK ? fill_first(t, rq) : e;
+}
+
+uint64_t transfers_known_space(const struct transfers *ts, const struct hash *h)
+{
+    const struct transfers_peers *p = &ts->peers;
+
+    return p->space_needed != NULL ? p->space_needed(h, p->arg) : 0;
+}
+
+bool transfers_was_refused(const struct transfers *ts, const struct hash *hash)
+{
+    for (const struct list *it = ts->transfers.prev; it != &ts->transfers;
+         it = it->prev) {
+        const struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+
+        if (t->state >= TRANSFER_COMPLETED && hash_equal(&t->hash, hash))
+            return t->state == TRANSFER_FAILED && t->err == ERR_NO_SPACE;
+    }
+    return false;
 }
 
 struct transfer *transfer_new(struct transfers *ts)
