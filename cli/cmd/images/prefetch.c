@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli/cmd/images/images.h"
+#include "cli/cmd/transfers.h"
 #include "cli/util/table.h"
 
 #define PIN_TAG "pinned:"
@@ -152,7 +153,8 @@ static void pin_tag(const struct image_ref *ref, char *out, size_t size)
 enum err cmd_images_pin(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     char tag[2 * IMAGE_REF_SIZE + 16];
-    json_t *image = NULL, *body;
+    json_t *image = NULL, *transfer = NULL, *body;
+    struct transfer_view view;
     struct image_ref ref;
     enum err e = image_from_arg(c, o, &ref, &image, em);
 
@@ -160,9 +162,15 @@ enum err cmd_images_pin(struct cli *c, const struct opts *o, struct errmsg *em)
         pin_tag(&ref, tag, sizeof tag);
         body = json_pack("{s:s, s:s, s:s}", "hash", api_str(image, "hash"),
                          "tag", tag, "keep", "cache");
-        e = start_on(c, NULL, body, em);
+        e = api_call(c, "POST", "/api/v1/transfers", body, &transfer, em);
         json_decref(body);
     }
+    if (e == ERR_OK) {
+        transfer_read(transfer, &view);
+        if (transfer_is_over(&view))
+            e = transfer_result(c, &view, em);
+    }
+    json_decref(transfer);
     if (e == ERR_OK && strcmp(api_str(image, "state"), "complete") != 0)
         cli_note(c, "The node is fetching the image; `firn transfers` shows "
                     "the progress.");
