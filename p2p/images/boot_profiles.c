@@ -150,7 +150,8 @@ static void on_tick(struct timer *t, void *arg)
     bool is_over;
 
     while ((w = map_next(&b->images, &it, NULL)) != NULL) {
-        if (!w->is_retained) {
+        if (!w->is_retained &&
+            !transfers_was_refused(b->cfg.transfers, &w->hash)) {
             w->is_retained = true;
             store_keep_until(b->cfg.store, &w->hash, clock_wall_ms() + STAY_MS);
         }

@@ -10,8 +10,8 @@
  *
  *     drop expired leases -> save the file
  *     -> publish the leases as entries lease/NAME/VERSION/HASH/NODE/
- *     -> tag each leased blob and each base of an overlay that is no longer in the catalogue,
- *        and remove all other lease tags */
+ *     -> of the leased blobs and the bases of overlays that are no longer in the catalogue, tag
+ *        the former replicas and those that are in use here; remove the tags of all other blobs */
 #include "images/leases.h"
 
 #include <assert.h>
@@ -36,6 +36,7 @@
 #define QUIET_MS 1000
 #define TAGS_MAX 256 /* lease tags checked in one pass */
 #define LINE_SIZE 400
+#define REPLICA_TAG "image:"
 
 struct lease {
     struct disk_address address; /* `hash` is set even if `has_hash` is false */
@@ -63,6 +64,10 @@ struct leases {
     struct map own; /* address_id() -> struct lease */
     struct removed_bases bases;
     struct signed_disks signed_disks;
+    /* The replicas that this process released because their versions were removed. A lease may
+     * arrive after the removal. Maps a hash to the wall-clock time of the release. */
+    struct map former_replicas;
+    struct store_watcher watcher;
 
     uint64_t changes; /* counter of changes to `own` */
     uint64_t saving;  /* value of `changes` when `text` was built */
@@ -489,9 +494,8 @@ next_overlay(const struct leases *l, struct overlay_filter f, size_t *it)
                                    : NULL;
 }
 
-static bool is_in_use(const struct hash *hash, void *arg)
+static bool is_in_use(const struct leases *l, const struct hash *hash)
 {
-    const struct leases *l = arg;
     const struct lease *lease;
 
     for (size_t it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;)
@@ -649,9 +653,71 @@ static bool has_removed_base(const struct leases *l,
            NULL;
 }
 
-/* Collect the leased blobs and the bases that are no longer in the catalogue, as the keys of `out`.
- * The leases of non-members are ignored, because a non-member could otherwise fill the store
+/* The leases of non-members are ignored, because a non-member could otherwise fill the store
  * with removed images. */
+static bool leases_removed_content(const struct leases *l,
+                                   const struct catalogue_record *r)
+{
+    return (is_current(r->read_ms) || r->has_overlay) &&
+           (r->is_own || !l->cfg.catalogue->is_guarded) &&
+           catalogue_entry(l->cfg.catalogue, r->image.name, r->image.version,
+                           &r->image.hash) == NULL;
+}
+
+static void note_former_replica(enum store_change change, const struct hash *h,
+                                uint64_t size, const char *tag, void *arg)
+{
+    struct leases *l = arg;
+    char text[STORE_TAG_MAX + 1], *version = text;
+    const char *name;
+
+    if (change != STORE_UNTAGGED ||
+        strncmp(tag, REPLICA_TAG, strlen(REPLICA_TAG)) != 0)
+        return;
+    snprintf(text, sizeof text, "%s", tag + strlen(REPLICA_TAG));
+    name = strsep(&version, ":");
+    if (version != NULL &&
+        catalogue_entry(l->cfg.catalogue, name, version, h) == NULL &&
+        map_set(&l->former_replicas, h, (void *)(uintptr_t)clock_wall_ms()) ==
+            ERR_OK)
+        leases_reconcile(l);
+}
+
+static void forget_former_replicas(struct leases *l)
+{
+    const void *key, *ms;
+    struct hash hash;
+
+    for (size_t it = 0;
+         (ms = map_next(&l->former_replicas, &it, &key)) != NULL;) {
+        memcpy(&hash, key, sizeof hash);
+        if (!is_current((uintptr_t)ms))
+            map_remove(&l->former_replicas, &hash);
+    }
+}
+
+/* Besides the disks that are in use, two kinds of cached files stay: a former replica that is about
+ * to get its tag, and a removed base until the node of its overlay has fetched it. The latter may
+ * be the last copy. */
+static bool is_protected(const struct hash *hash, void *arg)
+{
+    const struct leases *l = arg;
+    const struct overlay_filter f = {.hash = hash};
+    bool is_former = map_get(&l->former_replicas, hash) != NULL;
+    const struct registered_overlay *overlay;
+    const struct catalogue_record *r;
+
+    for (size_t it = 0; is_former && (r = next_entry(l, &it)) != NULL;)
+        if (hash_equal(&r->image.hash, hash) && leases_removed_content(l, r))
+            return true;
+    for (size_t it = 0; (overlay = next_overlay(l, f, &it)) != NULL;)
+        if ((is_former || overlay->base != BASE_COMPLETE) &&
+            has_removed_base(l, overlay))
+            return true;
+    return is_in_use(l, hash);
+}
+
+/* Collect the leased blobs and the bases that are no longer in the catalogue, as the keys of `out`. */
 static enum err find_removed(struct leases *l, struct map *out)
 {
     const struct registered_overlay *overlay;
@@ -660,10 +726,7 @@ static enum err find_removed(struct leases *l, struct map *out)
     enum err e = ERR_OK;
 
     while (e == ERR_OK && (r = next_entry(l, &it)) != NULL)
-        if ((is_current(r->read_ms) || r->has_overlay) &&
-            (r->is_own || !l->cfg.catalogue->is_guarded) &&
-            catalogue_entry(l->cfg.catalogue, r->image.name, r->image.version,
-                            &r->image.hash) == NULL)
+        if (leases_removed_content(l, r))
             e = map_set(out, &r->image.hash, l);
     for (it = 0;
          e == ERR_OK &&
@@ -701,7 +764,8 @@ static void update_tags(enum err e, const struct store_tag *tags, size_t len,
             map_remove(&untagged, &tags[i].hash) == NULL)
             store_tag_delete(l->cfg.store, tags[i].name, NULL, NULL);
     while (map_next(&untagged, &it, &hash) != NULL)
-        tag_content(l, hash);
+        if (map_get(&l->former_replicas, hash) != NULL || is_in_use(l, hash))
+            tag_content(l, hash);
     map_clear(&untagged);
     end_call(e, l);
 }
@@ -840,6 +904,7 @@ static void expire_leases(struct timer *t, void *arg)
         return;
     update_uses(t, l);
     lease_bases(l);
+    forget_former_replicas(l);
     while ((lease = map_next(&l->own, &it, NULL)) != NULL)
         if (has_expired(lease))
             drop_lease(l, lease);
@@ -1032,6 +1097,7 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
     l->cfg = *cfg;
     snprintf(l->path, sizeof l->path, "%s/disk-leases", cfg->data_dir);
     map_init(&l->own, HASH_SIZE, SIZE_MAX);
+    map_init(&l->former_replicas, HASH_SIZE, SIZE_MAX);
     signed_disks_init(&l->signed_disks, cfg->catalogue);
     list_init(&l->waiters);
     l->bases = (struct removed_bases){.loop = cfg->loop,
@@ -1060,8 +1126,12 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
     timer_start_repeat(l->timer, RECONCILE_MS);
     if (l->own.len > 0)
         schedule_update(l, 0);
-    if (cfg->store != NULL)
-        store_protect(cfg->store, is_in_use, l);
+    if (cfg->store != NULL) {
+        store_protect(cfg->store, is_protected, l);
+        l->watcher =
+            (struct store_watcher){.fn = note_former_replica, .arg = l};
+        store_watch(cfg->store, &l->watcher);
+    }
     *out = l;
     return ERR_OK;
 }
@@ -1076,6 +1146,8 @@ void leases_free(struct leases *l)
     l->is_closing = true;
     if (l->cfg.store != NULL)
         store_protect(l->cfg.store, NULL, NULL);
+    if (l->watcher.fn != NULL)
+        store_unwatch(&l->watcher);
     timer_free(l->timer);
     timer_free(l->use_timer);
     loop_defer_cancel(&l->defer);
@@ -1085,6 +1157,7 @@ void leases_free(struct leases *l)
     while ((lease = map_next(&l->own, &it, NULL)) != NULL)
         free(lease);
     map_clear(&l->own);
+    map_clear(&l->former_replicas);
     signed_disks_clear(&l->signed_disks);
     free(l);
 }

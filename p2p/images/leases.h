@@ -8,10 +8,10 @@
  *     added again with other content, or loses a conflict. The node saves its
  *     leases in a file, so this guarantee survives restarts and changes of cluster.
  *   - The catalogue lists the node as a reader of that content.
- *   - If the content is no longer in the catalogue, every node that has the
- *     complete blob keeps it under a tag. The reading node may still need to fetch parts of the
- *     blob. The tag is LEASE_TAG followed by the hash. Without a cluster, only the reading node
- *     sets the tag.
+ *   - If the content is no longer in the catalogue, the nodes that had a replica keep it under a
+ *     tag, because the reading node may still need to fetch parts of the blob. So does a node that
+ *     uses the disk. Other copies get no tag, so that they are as easy to delete as before. The tag
+ *     is LEASE_TAG followed by the hash. Without a cluster, only the reading node sets the tag.
  *
  * A lease also records whether VMs use its disk now (disk_use.h). While a disk is in use, its lease
  * does not expire, and the store neither evicts nor prunes its blob, complete or not. usage.h reads

@@ -164,6 +164,13 @@ static uint64_t first_missing(const struct blob *b, uint64_t from)
     return group * TREE_GROUP > from ? group * TREE_GROUP : from;
 }
 
+static void finish_open(struct blob_open_job *get, enum err e)
+{
+    if (get->on_result != NULL && job_is_open(&get->job))
+        get->on_result(get, e);
+    job_finish(&get->job, e);
+}
+
 /* The HTTP thread gets a share of the reading only if it still has bytes to wait for. */
 static void finish_pull(enum err e, const struct errmsg *em, void *arg)
 {
@@ -178,7 +185,7 @@ static void finish_pull(enum err e, const struct errmsg *em, void *arg)
         end_pull(get->reading);
         get->reading = NULL;
     }
-    job_finish(&get->job, e);
+    finish_open(get, e);
 }
 
 /* The status line is not sent before the first byte has arrived. For a damaged blob, that is
@@ -256,7 +263,7 @@ static void start_pull(struct blob_open_job *get)
     get->is_off = get->job.node->quic == NULL;
     e = get->is_off ? ERR_UNREACHABLE : open_reading(get);
     if (e != ERR_OK) {
-        job_finish(&get->job, e);
+        finish_open(get, e);
         return;
     }
     job_clear_timeout(&get->job);
@@ -288,7 +295,7 @@ static void on_blob(enum err e, struct blob *b, void *arg)
     if (needs_pull(get, e))
         start_pull(get);
     else
-        job_finish(&get->job, e);
+        finish_open(get, e);
 }
 
 static void open_blob(struct blob_open_job *get)

@@ -66,6 +66,8 @@ struct blob_open_job {
     uint64_t wait_ms;  /* for each wait of the pull */
     bool has_base;
     struct hash base; /* as transfer_request.base */
+    /* Runs on the loop with the result, unless the job was closed before. May be NULL. */
+    void (*on_result)(struct blob_open_job *get, enum err e);
     /* ---- */
     bool is_hit;             /* the blob was complete */
     bool is_miss;            /* the blob was absent or partial */

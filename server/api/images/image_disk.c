@@ -46,6 +46,15 @@ static bool has_holder(const struct blob_open_job *get)
     return catalogue->list_holders(&get->hash, &id, 1, catalogue->arg) > 0;
 }
 
+/* A disk that does not fit has no VM, and must not keep its fragment for a day. */
+static void note_use(struct blob_open_job *get, enum err e)
+{
+    const struct disk_job *job = LIST_ENTRY(get, struct disk_job, get);
+
+    if (!job->is_head && e != ERR_NO_SPACE)
+        leases_note_read(get->job.daemon->leases, &job->disk.address);
+}
+
 static void on_resolved(enum err e, void *arg)
 {
     struct disk_job *job = arg;
@@ -65,8 +74,7 @@ static void on_resolved(enum err e, void *arg)
     get->has_base = job->disk.has_base;
     get->base = job->disk.base;
     note_read(job);
-    if (!job->is_head)
-        leases_note_read(get->job.daemon->leases, &job->disk.address);
+    get->on_result = note_use;
     get->has_holder = !job->disk.is_local && has_holder(get);
     job->is_leased = true;
     blob_open_run(get);

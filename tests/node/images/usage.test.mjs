@@ -138,6 +138,51 @@ describe('images in use', { concurrency: 4 }, () => {
     assert.equal(await stateOf(b, used.hash), 'partial');
   });
 
+  test('a quota that holds one version suffices for updates, and is never exceeded', async (t) => {
+    const MIB = 1 << 20;
+    const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b', ['--store.quota=6MiB'])]);
+    const images = [];
+    for (const bytes = randomBytes(4 * MIB); images.length < 4;) {
+      const ref = `os:${images.length + 1}`;
+      randomBytes(4096).copy(bytes, MIB);
+      images.push({ ref, ...await a.api('PUT', pathOf({ ref }), { body: bytes }), bytes: Buffer.from(bytes) });
+    }
+    const [first, second, third, fourth] = images;
+    const large = await a.addImage('large:1', 7 * MIB);
+    await until('b knows the images', async () => (await b.api('GET', '/images')).items.length === 5);
+    const allocated = async () => (await b.api('GET', '/storage')).allocated;
+    const fetch = async (json, state) => {
+      const { id } = await b.api('POST', '/transfers', { json });
+      await until(`the transfer is ${state}`, async () => (await b.api('GET', `/transfers/${id}`)).state === state);
+    };
+
+    await fetch({ hash: first.hash, keep: 'cache' }, 'completed');
+    await b.fails(['images', 'pin', large.ref], code.failed, /no space left.*store\.quota/);
+    assert.equal(await b.metric('firn_gc_blobs_total'), 0);
+    await fetch({ hash: second.hash, keep: 'cache' }, 'completed');
+    const client = await NbdClient.open(t, b.socket, third.ref);
+    assert.ok((await client.read(0, 4 * MIB)).equals(third.bytes), 'a cached base makes way');
+
+    // The open disk cannot be evicted, although it is a cached file.
+    await b.fails(['images', 'pin', fourth.ref], code.failed, /no space left/);
+    for (let i = 0; i < 5; i++)
+      assert.equal((await b.call('GET', `/api/v1${pathOf(fourth)}/disk`)).status, 507);
+    assert.ok(await allocated() <= 6 * MIB);
+    assert.deepEqual((await b.api('GET', pathOf(fourth))).in_use, []);
+
+    // Neither the deletion of a version that was read nor a failed download makes anything stay.
+    await fetch({ hash: large.hash }, 'failed');
+    client.socket.destroy();
+    await seesUsers(b, third, '');
+    await until('a knows the reader', async () => (await a.api('GET', pathOf(third))).readers.length > 0);
+    await a.api('DELETE', pathOf(third));
+    await until('the former replica is leased', async () =>
+      (await a.api('GET', '/tags')).items.some((tag) => tag.name === `image-lease:${third.hash}`));
+    await until('b knows of the deletion', async () => (await b.api('GET', '/images')).items.length === 4);
+    await b.succeed(['prune']);
+    for (const { hash } of [...images, large]) assert.equal(await stateOf(b, hash), 'absent');
+  });
+
   test('keep deletes only older versions without a channel or a user', async (t) => {
     const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b')]);
     const images = [];
