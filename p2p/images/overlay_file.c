@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -18,7 +19,7 @@ static int read_status(const char *path, struct statx *st,
                        char id[static OVERLAY_FILE_ID_SIZE])
 {
     if (statx(AT_FDCWD, path, AT_NO_AUTOMOUNT,
-              STATX_TYPE | STATX_INO | STATX_BTIME, st) != 0)
+              STATX_TYPE | STATX_NLINK | STATX_INO | STATX_BTIME, st) != 0)
         return errno;
     if ((st->stx_mask & STATX_BTIME) == 0)
         st->stx_btime = (struct statx_timestamp){0};
@@ -108,11 +109,9 @@ static bool is_known(const char *path, const struct dirent *entry, size_t level,
            fingerprint == f->dirs[level - 1];
 }
 
-/* Search `dir` for the new name of the part of `path` that follows it, and update `path`.
- * Returns OVERLAY_DELETED only if the complete listing lacks that part. */
-static enum overlay_presence follow_rename(char path[static OVERLAY_PATH_SIZE],
-                                           const char *dir, size_t level,
-                                           const struct overlay_file *f)
+/* Search `dir` for the new name of the part of `path` that follows it, and update `path`. */
+static void follow_rename(char path[static OVERLAY_PATH_SIZE], const char *dir,
+                          size_t level, const struct overlay_file *f)
 {
     const char *rest = strchrnul(path + strlen(dir) + 1, '/');
     char other[3 * OVERLAY_PATH_SIZE];
@@ -123,7 +122,7 @@ static enum overlay_presence follow_rename(char path[static OVERLAY_PATH_SIZE],
     int len = 0;
 
     if (d == NULL)
-        return OVERLAY_HIDDEN;
+        return;
     while (!is_found && (entry = io_read_folder(d, &listed)) != NULL) {
         len = snprintf(other, sizeof other, "%s/%s", dir[1] != '\0' ? dir : "",
                        entry->d_name);
@@ -133,9 +132,6 @@ static enum overlay_presence follow_rename(char path[static OVERLAY_PATH_SIZE],
     snprintf(other + len, sizeof other - (size_t)len, "%s", rest);
     if (is_found && overlay_path_is_valid(other))
         memcpy(path, other, strlen(other) + 1);
-    if (is_found)
-        return OVERLAY_PRESENT;
-    return listed == ERR_OK ? OVERLAY_DELETED : OVERLAY_HIDDEN;
 }
 
 /* A link whose target is missing may point to a volume that is not mounted. */
@@ -146,9 +142,10 @@ static bool is_absent(const char *path)
     return lstat(path, &st) != 0 && errno == ENOENT;
 }
 
-/* The file that an earlier check found is not at `path`. */
-static enum overlay_presence search_file(char path[static OVERLAY_PATH_SIZE],
-                                         const struct overlay_file *f)
+/* The file that an earlier check found is not at `path`. Returns true if it was renamed, or if its
+ * directory has another file at the path, which may be a restored copy. */
+static bool search_file(char path[static OVERLAY_PATH_SIZE],
+                        const struct overlay_file *f)
 {
     char dir[OVERLAY_PATH_SIZE];
     uint64_t fingerprint = 0;
@@ -156,31 +153,105 @@ static enum overlay_presence search_file(char path[static OVERLAY_PATH_SIZE],
 
     snprintf(dir, sizeof dir, "%s", path);
     for (size_t level = 0; level < OVERLAY_FILE_DIRS; level++) {
-        bool is_missing = is_absent(dir);
-        enum overlay_presence found;
-
-        if ((level > 0 && !is_missing) || !go_up(dir))
+        if ((level > 0 && !is_absent(dir)) || !go_up(dir))
             break;
         if (read_directory(dir, &st, &fingerprint) != 0)
             continue;
         if (fingerprint != f->dirs[level])
             break;
-        found = follow_rename(path, dir, level, f);
-        if (found == OVERLAY_PRESENT || is_missing)
-            return found;
-        /* Another file at the path may be a copy of the overlay, as after a restore. */
-        return access(path, F_OK) == 0 ? OVERLAY_PRESENT : OVERLAY_HIDDEN;
+        follow_rename(path, dir, level, f);
+        return access(path, F_OK) == 0;
     }
-    return OVERLAY_HIDDEN;
+    return false;
 }
 
-enum overlay_presence overlay_file_check(char path[static OVERLAY_PATH_SIZE],
-                                         struct overlay_file *f)
+/* ---- proof of a deletion ------------------------------------------------- */
+
+/* Unlike an open descriptor, a watch neither keeps the file's blocks nor blocks an unmount. A
+ * directory reports only the removal of one name, which proves nothing if the file has others. */
+static void watch_file(int inotify, const char *path, const struct statx *st,
+                       struct overlay_file *f)
 {
+    char dir[OVERLAY_PATH_SIZE];
+
+    if (f->watch != 0 && f->watches_directory && st->stx_nlink > 1)
+        f->watch = 0;
+    if (f->watch != 0 || inotify < 0)
+        return;
+    snprintf(dir, sizeof dir, "%s", path);
+    f->watch = inotify_add_watch(inotify, path, IN_DELETE_SELF);
+    f->watches_directory = f->watch < 0;
+    if (f->watches_directory && st->stx_nlink == 1 && go_up(dir))
+        f->watch = inotify_add_watch(inotify, dir, IN_DELETE | IN_MOVE);
+    /* The path may have changed before the watch began. */
+    if (f->watch < 0 || !is_same_file(path, f, &(struct statx){0}))
+        f->watch = 0;
+}
+
+static void apply_event(const struct inotify_event *e, struct checked_file *c)
+{
+    struct overlay_file *f = &c->file;
+
+    if ((e->mask & IN_Q_OVERFLOW) != 0) {
+        /* After a lost event, the name may belong to another file. */
+        if (f->watches_directory)
+            f->watch = 0;
+        return;
+    }
+    if (e->wd != f->watch ||
+        (e->len > 0 && strcmp(e->name, strrchr(c->path, '/') + 1) != 0))
+        return;
+    f->was_deleted =
+        (e->mask & (IN_DELETE_SELF | IN_DELETE | IN_MOVED_TO)) != 0;
+    f->watch = 0;
+}
+
+static void read_events(int inotify, struct checked_file *files, size_t len)
+{
+    _Alignas(struct inotify_event) char bytes[4096];
+    ssize_t got;
+
+    while (inotify >= 0 && (got = read(inotify, bytes, sizeof bytes)) > 0) {
+        for (size_t at = 0; at < (size_t)got;) {
+            const struct inotify_event *e = (const void *)(bytes + at);
+
+            for (size_t i = 0; i < len; i++)
+                apply_event(e, &files[i]);
+            at += sizeof *e + e->len;
+        }
+    }
+}
+
+static enum overlay_presence check_file(int inotify, char *path,
+                                        struct overlay_file *f)
+{
+    bool was_seen = f->dirs[0] != 0, is_occupied = false;
+    char id[OVERLAY_FILE_ID_SIZE];
     struct statx st;
 
-    if (!is_same_file(path, f, &st))
-        return f->dirs[0] != 0 ? search_file(path, f) : OVERLAY_HIDDEN;
+    /* The file that has replaced the overlay is taken for the overlay from now on. */
+    if (f->was_deleted && read_status(path, &st, id) == 0 &&
+        S_ISREG(st.stx_mode)) {
+        memcpy(f->id, id, sizeof id);
+        f->was_deleted = false;
+    }
+    if (was_seen && !f->was_deleted && !is_same_file(path, f, &st))
+        is_occupied = search_file(path, f);
+    f->may_be_elsewhere = false;
+    if (f->was_deleted)
+        return OVERLAY_DELETED;
+    if (!is_same_file(path, f, &st)) {
+        f->may_be_elsewhere = was_seen;
+        return is_occupied ? OVERLAY_PRESENT : OVERLAY_HIDDEN;
+    }
     record_directories(path, st, f);
+    watch_file(inotify, path, &st, f);
     return OVERLAY_PRESENT;
+}
+
+void overlay_files_check(int inotify, struct checked_file *files, size_t len)
+{
+    read_events(inotify, files, len);
+    for (size_t i = 0; i < len; i++)
+        files[i].presence = check_file(inotify, files[i].path, &files[i].file);
 }

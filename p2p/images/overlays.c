@@ -13,6 +13,7 @@
  * registration then drops it from its file, and deletes the entry. */
 #include "images/overlays.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <pthread.h>
@@ -20,6 +21,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
+#include <unistd.h>
 
 #include "base/array.h"
 #include "base/log.h"
@@ -38,6 +41,7 @@
 #define FIRST_CHECK_MS 5000
 #define RETRY_FIRST_MS 50
 #define RETRY_MAX_MS 60000
+#define MOVED_SUFFIX " (moved)"
 
 struct own_overlay {
     struct registered_overlay r;
@@ -45,6 +49,8 @@ struct own_overlay {
     uint64_t missing_ms; /* since when, by the loop's clock; 0: not missing */
     bool is_checked;
     bool was_renamed;    /* according to the latest check */
+    bool is_displaced;   /* the running check still has the earlier path */
+    bool was_replaced;   /* likewise: another file has taken over its id */
     bool is_overwritten; /* another overlay was renamed to this path */
 };
 
@@ -53,12 +59,10 @@ struct own_overlay {
 struct overlay_check {
     atomic_int owners; /* the loop, and the thread until it has finished */
     uint64_t started_ms;
+    int inotify; /* its own descriptor, or -1 */
     size_t len;
-    struct checked_file {
-        char id[OVERLAY_ID_SIZE], path[OVERLAY_PATH_SIZE];
-        struct overlay_file file;
-        enum overlay_presence presence;
-    } files[];
+    char (*ids)[OVERLAY_ID_SIZE]; /* of the registrations; follows `files` */
+    struct checked_file files[];
 };
 
 /* A call of overlays_register() that has not completed. */
@@ -81,6 +85,7 @@ struct overlays {
 
     struct overlay_check *check; /* NULL unless one is running */
     uint64_t check_due_ms;
+    int inotify; /* -1 until a check needs it */
 
     uint64_t changes; /* counter of changes to `own` */
     uint64_t saving;  /* value of `changes` when `text` was built */
@@ -154,6 +159,26 @@ static void end_own(struct overlays *o, struct own_overlay *v, const char *why)
     note_change(o);
 }
 
+/* Another overlay has the path of `v` now. If the file of `v` may have been moved away, its
+ * registration stays, under a path that no client takes for that other overlay. */
+static void displace_own(struct overlays *o, struct own_overlay *v,
+                         const char *why)
+{
+    size_t len = strlen(v->r.path);
+
+    if (v->r.is_ended || !v->file.may_be_elsewhere) {
+        end_own(o, v, why);
+        return;
+    }
+    if (len + sizeof MOVED_SUFFIX > sizeof v->r.path)
+        return;
+    memcpy(v->r.path + len, MOVED_SUFFIX, sizeof MOVED_SUFFIX);
+    v->r.is_visible = false;
+    v->is_overwritten = false;
+    v->is_displaced = true;
+    note_change(o);
+}
+
 /* ---- keys and values ----------------------------------------------------- */
 
 static void format_key(const struct registered_overlay *r,
@@ -185,8 +210,10 @@ static char *format_value(const struct registered_overlay *r,
         failed |=
             json_array_append_new(dirs, json_integer((json_int_t)f->dirs[i]));
     if (f != NULL)
-        failed |= json_object_set_new(v, "dirs", dirs) |
-                  json_object_set_new(v, "file_id", json_string(f->id));
+        failed |=
+            json_object_set_new(v, "dirs", dirs) |
+            json_object_set_new(v, "file_id", json_string(f->id)) |
+            json_object_set_new(v, "deleted", json_boolean(f->was_deleted));
     text = failed ? NULL : json_dumps(v, JSON_COMPACT);
     json_decref(v);
     return text;
@@ -200,6 +227,7 @@ static void parse_file(const json_t *value, struct overlay_file *f)
 
     if (id != NULL)
         utf8_copy_text(f->id, sizeof f->id, id, strlen(id));
+    f->was_deleted = json_is_true(json_object_get(value, "deleted"));
     for (size_t i = 0; i < OVERLAY_FILE_DIRS; i++)
         f->dirs[i] = (uint64_t)json_integer_value(
             json_array_get(json_object_get(value, "dirs"), i));
@@ -310,17 +338,18 @@ static void finish_save(struct work *work)
 
 static void release_check(struct overlay_check *check)
 {
-    if (check != NULL && atomic_fetch_sub(&check->owners, 1) == 1)
-        free(check);
+    if (check == NULL || atomic_fetch_sub(&check->owners, 1) > 1)
+        return;
+    if (check->inotify >= 0)
+        close(check->inotify);
+    free(check);
 }
 
 static void *run_check(void *arg)
 {
     struct overlay_check *check = arg;
 
-    for (size_t i = 0; i < check->len; i++)
-        check->files[i].presence =
-            overlay_file_check(check->files[i].path, &check->files[i].file);
+    overlay_files_check(check->inotify, check->files, check->len);
     release_check(check);
     return NULL;
 }
@@ -334,19 +363,27 @@ static void start_check(struct overlays *o, uint64_t now_ms)
     if (o->check != NULL || o->len == 0 || now_ms < o->check_due_ms)
         return;
     o->check_due_ms = now_ms + CHECK_MS;
-    check = calloc(1, sizeof *check + o->len * sizeof *check->files);
+    check = calloc(1, sizeof *check +
+                          o->len * (sizeof *check->files + OVERLAY_ID_SIZE));
     if (check == NULL)
         return;
     atomic_init(&check->owners, 2);
     check->started_ms = now_ms;
     check->len = o->len;
+    check->ids = (void *)(check->files + o->len);
+    /* Without inotify, no overlay counts as deleted. */
+    if (o->inotify < 0)
+        o->inotify = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+    check->inotify = fcntl(o->inotify, F_DUPFD_CLOEXEC, 0);
     for (size_t i = 0; i < o->len; i++) {
-        memcpy(check->files[i].id, o->own[i].r.id, OVERLAY_ID_SIZE);
+        o->own[i].is_displaced = false;
+        memcpy(check->ids[i], o->own[i].r.id, OVERLAY_ID_SIZE);
         memcpy(check->files[i].path, o->own[i].r.path, OVERLAY_PATH_SIZE);
         check->files[i].file = o->own[i].file;
     }
     if (pthread_create(&thread, NULL, run_check, check) != 0) {
-        free(check);
+        atomic_store(&check->owners, 1);
+        release_check(check);
         return;
     }
     pthread_detach(thread);
@@ -356,12 +393,20 @@ static void start_check(struct overlays *o, uint64_t now_ms)
 static void apply_result(struct overlays *o, struct own_overlay *v,
                          const struct checked_file *f, uint64_t at_ms)
 {
+    const struct overlay_file old = v->file;
     bool is_visible = f->presence != OVERLAY_HIDDEN;
 
+    v->file = f->file;
+    if (v->is_displaced)
+        return;
     v->is_checked = true;
     v->was_renamed = strcmp(f->path, v->r.path) != 0;
-    if (v->is_overwritten && !v->was_renamed && f->presence == OVERLAY_PRESENT)
-        end_own(o, v, "another overlay has replaced the file");
+    v->was_replaced = strcmp(old.id, v->file.id) != 0;
+    if (v->is_overwritten && !v->was_renamed &&
+        f->presence == OVERLAY_PRESENT) {
+        displace_own(o, v, "another overlay has replaced the file");
+        return;
+    }
     v->is_overwritten = false;
     if (f->presence != OVERLAY_DELETED)
         v->missing_ms = 0;
@@ -369,12 +414,12 @@ static void apply_result(struct overlays *o, struct own_overlay *v,
         v->missing_ms = at_ms;
     else if (at_ms - v->missing_ms >= MISSING_MS)
         end_own(o, v, "the file was deleted");
-    if (is_visible == v->r.is_visible && strcmp(f->path, v->r.path) == 0 &&
-        memcmp(f->file.dirs, v->file.dirs, sizeof v->file.dirs) == 0)
+    if (is_visible == v->r.is_visible && !v->was_renamed && !v->was_replaced &&
+        old.was_deleted == v->file.was_deleted &&
+        memcmp(old.dirs, v->file.dirs, sizeof old.dirs) == 0)
         return;
     v->r.is_visible = is_visible;
     memcpy(v->r.path, f->path, sizeof v->r.path);
-    v->file = f->file;
     note_change(o);
 }
 
@@ -382,10 +427,11 @@ static void apply_result(struct overlays *o, struct own_overlay *v,
 static void mark_overwritten(struct overlays *o, const struct own_overlay *by)
 {
     for (struct own_overlay *v = o->own; v < o->own + o->len; v++)
-        v->is_overwritten |= strcmp(v->r.path, by->r.path) == 0 &&
-                             strcmp(v->r.host, by->r.host) == 0 &&
-                             strcmp(v->file.id, by->file.id) != 0 &&
-                             v->is_checked && !v->was_renamed;
+        v->is_overwritten |=
+            strcmp(v->r.path, by->r.path) == 0 &&
+            strcmp(v->r.host, by->r.host) == 0 &&
+            (v->was_replaced || strcmp(v->file.id, by->file.id) != 0) &&
+            v->is_checked && !v->was_renamed;
 }
 
 static void apply_check(struct overlays *o)
@@ -396,7 +442,7 @@ static void apply_check(struct overlays *o)
         return;
     /* `own` keeps its order, and only grows at its end. */
     for (size_t i = 0, k = 0; i < check->len && k < o->len; i++)
-        if (strcmp(check->files[i].id, o->own[k].r.id) == 0)
+        if (strcmp(check->ids[i], o->own[k].r.id) == 0)
             apply_result(o, &o->own[k++], &check->files[i], check->started_ms);
     for (size_t i = 0; i < o->len; i++)
         if (o->own[i].was_renamed)
@@ -476,6 +522,16 @@ static bool publish_own(struct overlays *o, struct own_overlay *v)
     return true;
 }
 
+/* Registrations of one file, or of unreadable files in one directory, share a watch. */
+static void drop_watch(struct overlays *o, int watch)
+{
+    for (size_t i = 0; i < o->len; i++)
+        if (o->own[i].file.watch == watch && !o->own[i].r.is_ended)
+            return;
+    if (watch != 0)
+        (void)inotify_rm_watch(o->inotify, watch);
+}
+
 /* Each write triggers another pass. The backoff keeps a write that fails, or that loses against a
  * later timestamp, from repeating in a tight loop. */
 static void publish(enum err e, void *arg)
@@ -488,6 +544,8 @@ static void publish(enum err e, void *arg)
         for (size_t i = 0; i < o->len; i++)
             if (publish_own(o, &o->own[i]))
                 o->own[kept++] = o->own[i];
+            else
+                drop_watch(o, o->own[i].file.watch);
         if (kept < o->len) {
             o->len = kept;
             note_change(o);
@@ -500,19 +558,29 @@ static void publish(enum err e, void *arg)
 
 /* ---- the pass ------------------------------------------------------------ */
 
+static bool has_same_base(const struct registered_overlay *a,
+                          const struct registered_overlay *b)
+{
+    return hash_equal(&a->hash, &b->hash) && strcmp(a->name, b->name) == 0 &&
+           strcmp(a->version, b->version) == 0 &&
+           a->is_by_name == b->is_by_name;
+}
+
 /* This runs after the check, which has moved the registrations of renamed files out of the way. */
 static void end_replaced(struct overlays *o, const struct own_overlay *new,
                          bool replaces)
 {
     for (struct own_overlay *v = o->own; v < new; v++) {
-        bool is_repeated = hash_equal(&v->r.hash, &new->r.hash) &&
-                           strcmp(v->r.name, new->r.name) == 0 &&
-                           strcmp(v->r.version, new->r.version) == 0 &&
-                           v->r.is_by_name == new->r.is_by_name;
-
-        if ((replaces || is_repeated) && strcmp(v->r.host, new->r.host) == 0 &&
-            strcmp(v->r.path, new->r.path) == 0)
-            end_own(o, v, "the path was registered again");
+        if ((!replaces && !has_same_base(&v->r, &new->r)) ||
+            strcmp(v->r.host, new->r.host) != 0)
+            continue;
+        if (strcmp(v->r.path, new->r.path) == 0)
+            displace_own(o, v, "the path was registered again");
+        /* The new registration must be able to see the file, or a client could guess its id. */
+        else if (v->file.may_be_elsewhere && new->r.is_visible &&
+                 strcmp(v->file.id, new->file.id) == 0 &&
+                 has_same_base(&v->r, &new->r))
+            end_own(o, v, "the file was registered under its new path");
     }
 }
 
@@ -717,6 +785,7 @@ enum err overlays_new(const struct overlays_config *cfg, struct overlays **out)
     o->cfg = *cfg;
     snprintf(o->path, sizeof o->path, "%s/overlays", cfg->data_dir);
     list_init(&o->waiters);
+    o->inotify = -1;
     buf_init(&o->text, SIZE_MAX);
     backoff_init(&o->save_backoff, CHECK_MS, RETRY_MAX_MS);
     backoff_init(&o->publish_backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
@@ -751,6 +820,8 @@ void overlays_free(struct overlays *o)
     LIST_FOREACH (it, tmp, &o->waiters)
         finish_waiter(LIST_ENTRY(it, struct overlay_waiter, list), ERR_CLOSED);
     release_check(o->check);
+    if (o->inotify >= 0)
+        close(o->inotify);
     free(o->own);
     free(o);
 }

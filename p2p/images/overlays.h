@@ -100,7 +100,8 @@ void overlays_set_base(struct overlays *o, const struct registered_overlay *r,
 
 /* Register the overlay that `r` describes from `name` to `path`, and set `r->id`. `file_id` is as
  * in overlay_file.h, or "". The call ends this node's earlier registrations of the same host, path
- * and base; with `replaces`, also those of another base.
+ * and base; with `replaces`, also those of another base. A registration whose file may have been
+ * moved away is not ended: " (moved)" is appended to its path. It ends when that file is registered.
  *
  * `done` runs when the node has checked the file and saved the registration, possibly inside
  * this call. After an error of the file system, the registration counts, and the node tries again

@@ -148,6 +148,21 @@ describe('registered overlays', { concurrency: 4 }, () => {
     assert.equal((await overlaysOf(node))[0].version, '2');
   });
 
+  test('a moved overlay keeps its base, also if its path is used again', async (t) => {
+    const { nodes: [node] } = await startLab(t, 'a');
+    const [file, moved] = [join(folder(t), 'vm.qcow2'), join(folder(t), 'vm.qcow2')];
+    await node.succeed(['images', 'overlay', 'base:1', file]);
+    renameSync(file, moved);
+    for (let i = 0; i < 2; i++) {
+      rmSync(file, { force: true });
+      await node.succeed(['images', 'overlay', 'base:2', file]);
+    }
+    await sees(node, [file, `${file} (moved)`]);
+    assert.match(await keep(node), /^base:1\tkept/);
+    await node.succeed(['images', 'overlay', '--register', 'base:1', moved]);
+    await sees(node, [file, moved].sort());
+  });
+
   test('--register checks a backing file in the mount', { skip: noQemu }, async (t) => {
     const { nodes: [node] } = await startLab(t, 'a');
     const file = join(folder(t), 'vm.qcow2');
