@@ -403,10 +403,18 @@ static enum err search_place(struct cli *c, const char *file,
         c, pages_walk_all(c, OVERLAYS_PATH, collect_match, s, em), em);
 }
 
+/* qemu takes a name with a colon before its first slash for the address of a protocol. */
+static bool names_local_file(const char *backing)
+{
+    return backing[strcspn(backing, ":/")] != ':' ||
+           strncmp(backing, "file:", strlen("file:")) == 0 ||
+           strstr(backing, "\"filename\"") != NULL;
+}
+
 /* After an external snapshot, the backing file is an overlay with writes that `base` lacks. The
- * header is untrusted, so that file is not opened: it is recognized by its registration, or, if its
- * name identifies no image, because it cannot be a copy of the base. `base` may be NULL
- * unless `is_unknown`. */
+ * header is untrusted, so that file is not opened: it is recognized by its registration, or because it
+ * cannot be a copy of the base. Its name proves nothing, as an overlay may be named like an image. If
+ * the name identifies no image, a local file that cannot be examined is refused too. `base` may be NULL. */
 static enum err check_not_snapshot(struct cli *c, const char *file,
                                    const char *backing, const json_t *base,
                                    bool is_unknown, struct errmsg *em)
@@ -414,17 +422,19 @@ static enum err check_not_snapshot(struct cli *c, const char *file,
     char path[PATH_MAX + BACKING_SIZE];
     struct overlay_search s;
     struct stat st;
+    bool is_other;
     enum err e;
 
     snprintf(path, sizeof path, "%.*s%s",
              *backing == '/' ? 0 : (int)(path_last_part(file) - file), file,
              backing);
     if (stat(path, &st) != 0)
-        return ERR_OK;
+        is_other = is_unknown && names_local_file(backing);
+    else
+        is_other = base != NULL && S_ISREG(st.st_mode) &&
+                   (uint64_t)st.st_size != api_u64(base, "size", 0);
     e = search_place(c, path, &s, em);
-    if (e == ERR_OK && (json_array_size(s.found) > 0 ||
-                        (is_unknown && S_ISREG(st.st_mode) &&
-                         (uint64_t)st.st_size != api_u64(base, "size", 0)))) {
+    if (e == ERR_OK && (json_array_size(s.found) > 0 || is_other)) {
         err_set(em,
                 "The backing file of %s is not an image, but probably another "
                 "overlay, as after an external snapshot.\n"

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { copyFileSync, readdirSync, readFileSync, realpathSync, statSync, truncateSync, utimesSync, writeFileSync }
-  from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, statSync, truncateSync, utimesSync,
+  writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -165,6 +165,14 @@ describe('images commit', { concurrency: 3, skip: noQemu }, () => {
     await node.succeed(['images', 'overlay', '--unregister', snapshot]);
     await refused(snapshot);
     await refused(await stack('second', 'snapshot'));
+    // The lower overlay is named like the base in the mount, and then is missing.
+    mkdirSync(join(dir, 'qcow2'));
+    await qemuImg('create', '-f', 'qcow2', '-F', 'qcow2', '-b', file, join(dir, 'qcow2/1'));
+    await refused(await stack('disguised', 'qcow2/1'));
+    const orphan = await stack('orphan', 'second');
+    await node.succeed(['images', 'overlay', '--unregister', join(dir, 'second')]);
+    rmSync(join(dir, 'second'));
+    await refused(orphan);
     assert.equal(await statusOf(node, 'web:1'), 404);
 
     await qemuImg('commit', snapshot);
