@@ -136,16 +136,15 @@ test('vm.sh starts a VM from an image by its name', { skip: guestMissing() }, as
   assert.deepEqual((await guest.ended).sums, expected(disk, reads));
 });
 
-for (const [protocol, address, ...patterns] of [
-  ['HTTP', 'http://127.0.0.1:8420/api/v1/blobs/ab?fetch=peers&timeout=600',
-    /name='api\/v1\/blobs\/ab' query='fetch=peers&amp;timeout=600'/, /<host name='127.0.0.1' port='8420'\/>/],
-  ['NBD', 'nbd+unix:///debian:12@ab?socket=/run/nbd.sock',
-    /protocol='nbd' name='debian:12@ab'/, /<host transport='unix' socket='\/run\/nbd.sock'\/>/],
+for (const [protocol, ...args] of [
+  ['HTTP', 'http://127.0.0.1:8420/api/v1/blobs/ab?fetch=peers&timeout=600', 'raw'],
+  ['NBD', 'nbd+unix:///debian:12@ab?socket=/run/nbd.sock', 'raw'],
+  ['an overlay alone'],
 ]) {
   test(`vm_libvirt.sh prints what libvirt accepts, for ${protocol}`, async (t) => {
-    const { stdout } = await run(example('vm_libvirt.sh'),
-      [address, 'raw', '/var/lib/o.qcow2']);
-    for (const pattern of patterns) assert.match(stdout, pattern);
+    const { stdout } = await run(example('vm_libvirt.sh'), [...args, '/var/lib/o&.qcow2']);
+    assert.match(stdout, /<source file='\/var\/lib\/o&amp;.qcow2'\/>/);
+    assert.doesNotMatch(stdout, /backingStore/, 'only the overlay may name its base');
     const file = join(tempDir(t), 'vm.xml');
     writeFileSync(file, stdout);
     await run('virt-xml-validate', [file, 'domain']).catch((e) => {
