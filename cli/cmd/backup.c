@@ -45,6 +45,32 @@ static enum err ask_data_dir(struct cli *c, json_t **node, const char **out,
     return ERR_OK;
 }
 
+static json_t *json_omissions(const struct backup_omissions *o)
+{
+    json_t *names = json_array();
+
+    for (size_t i = 0; i < o->count && i < BACKUP_NAMED_MAX; i++)
+        json_array_append_new(names, json_string(o->names[i]));
+    return json_pack("{s:I, s:o}", "count", (json_int_t)o->count, "names",
+                     names);
+}
+
+/* --quiet and --json do not suppress this warning. */
+static void warn_of_incomplete(const struct backup_omissions *o)
+{
+    struct errmsg names = {0};
+
+    for (size_t i = 0; i < o->count && i < BACKUP_NAMED_MAX; i++)
+        err_append(&names, "%s%.64s", i > 0 ? ", " : "", o->names[i]);
+    if (o->count > BACKUP_NAMED_MAX)
+        err_append(&names, " and %" PRIu64 " more",
+                   o->count - BACKUP_NAMED_MAX);
+    cli_note(&(struct cli){0},
+             "Warning: the backup has no complete copy of %s, because the node "
+             "has none. Add or fetch %s again, and repeat the backup.",
+             names.text, o->count == 1 ? "that file" : "those files");
+}
+
 static enum err print_made(const struct cli *c, const struct backup *b)
 {
     char all[HUMAN_SIZE], copied[HUMAN_SIZE];
@@ -52,10 +78,12 @@ static enum err print_made(const struct cli *c, const struct backup *b)
     json_t *v;
 
     if (c->json) {
-        v = json_pack("{s:s, s:I, s:I, s:I, s:I, s:I}", "dir", b->to, "blobs",
-                      (json_int_t)b->blobs, "bytes", (json_int_t)b->bytes,
-                      "copied_bytes", (json_int_t)b->copied_bytes, "lost",
-                      (json_int_t)b->lost, "kept", (json_int_t)b->kept);
+        v = json_pack(
+            "{s:s, s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "dir", b->to, "blobs",
+            (json_int_t)b->blobs, "bytes", (json_int_t)b->bytes, "copied_bytes",
+            (json_int_t)b->copied_bytes, "lost", (json_int_t)b->lost, "kept",
+            (json_int_t)b->kept, "incomplete", json_omissions(&b->incomplete),
+            "unlisted", json_omissions(&b->unlisted));
         e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
         json_decref(v);
         return e;
@@ -99,6 +127,8 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
                  "the backup keeps its earlier copy. `firn ls` shows which are "
                  "incomplete.",
                  b.kept, b.kept == 1 ? "file is" : "files are");
+    if (e == ERR_OK && b.incomplete.count > 0)
+        warn_of_incomplete(&b.incomplete);
     if (e == ERR_OK && b.lost > 0) {
         err_set(em,
                 "backup: copied all but %" PRIu64

@@ -16,6 +16,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <linux/fs.h>
@@ -31,6 +32,7 @@
 
 #include "base/err.h"
 #include "base/io.h"
+#include "base/text.h"
 #include "crypto/tree.h"
 #include "store/backup.h"
 #include "store/db.h"
@@ -48,6 +50,83 @@
 /* A name that neither a blob nor anything else of a data directory has. */
 #define TEMP_SUFFIX ".copy"
 #define NAME_SIZE 128
+
+/* ---- the files of a data directory ---------------------------------------*/
+
+enum data_file_kind {
+    DATA_UNLISTED,
+    DATA_COPIED,    /* a small file that is copied as it is */
+    DATA_FOLDER,    /* its files are listed too */
+    DATA_STORE,     /* the database, and the blobs that its rows name */
+    DATA_DISPOSABLE /* a restored node needs none of it */
+};
+
+/* Every file that a node creates. The first pattern that matches a path decides. */
+static const struct {
+    const char *pattern;
+    enum data_file_kind kind;
+} data_files[] = {
+    {"*.new", DATA_DISPOSABLE}, /* being written */
+    {"*.part", DATA_DISPOSABLE},
+    {"firn.db*", DATA_STORE},
+    {"blobs", DATA_STORE}, /* without unfinished uploads */
+
+    {"access", DATA_COPIED},
+    {"cluster", DATA_COPIED},
+    {"counters", DATA_COPIED},
+    {"disk-leases", DATA_COPIED},
+    {"http.crt", DATA_COPIED},
+    {"http.key", DATA_COPIED},
+    {"key", DATA_COPIED},
+    {"key.old.*", DATA_COPIED},
+    {"limits", DATA_COPIED},
+    {"overlays", DATA_COPIED},
+    {"remote", DATA_COPIED},
+    {"services", DATA_COPIED},
+    {"settings", DATA_COPIED},
+    {"token-rules", DATA_COPIED},
+    {"tokens", DATA_COPIED},
+    {"users", DATA_COPIED},
+    {"keys", DATA_FOLDER},
+    {"keys/.*", DATA_DISPOSABLE},
+    {"keys/*", DATA_COPIED},
+    {"raft", DATA_FOLDER},
+    {"raft/member", DATA_COPIED},
+    {"raft/state", DATA_COPIED},
+    {"raft/state.old", DATA_COPIED}, /* the only keys of a rejoining member */
+
+    /* A member that voted with an old log could lose acknowledged writes. */
+    {"raft/*", DATA_DISPOSABLE},
+    /* Records of the past, which a restore must not rewrite. */
+    {"audit", DATA_DISPOSABLE},
+    {"audit.old", DATA_DISPOSABLE},
+    {"history", DATA_DISPOSABLE},
+    {"logs", DATA_DISPOSABLE},
+    /* Unfinished downloads from URLs. */
+    {"imports", DATA_DISPOSABLE},
+    /* The node creates these again. */
+    {"lock", DATA_DISPOSABLE},
+    {"owner", DATA_DISPOSABLE},
+    {"presence", DATA_DISPOSABLE},
+    {"reserve", DATA_DISPOSABLE},
+    {"zeros.cache", DATA_DISPOSABLE},
+    {"*.sock", DATA_DISPOSABLE},
+    {"lost+found", DATA_DISPOSABLE},
+};
+
+/* `path` is relative to the data directory. */
+static enum data_file_kind kind_of_file(const char *path)
+{
+    for (size_t i = 0; i < sizeof data_files / sizeof *data_files; i++)
+        if (fnmatch(data_files[i].pattern, path, 0) == 0)
+            return data_files[i].kind;
+    return DATA_UNLISTED;
+}
+
+static bool is_dots(const char *name)
+{
+    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
+}
 
 /* ---- copying one file --------------------------------------------------------*/
 
@@ -279,33 +358,14 @@ static enum err make_dir(struct backup_work *w, int at, const char *name)
     return ERR_OK;
 }
 
-/* Files beside the database: ceilings, the key of the node, those it had before, and what
- * its HTTP clients know it by. */
-static bool is_setting(const char *name)
-{
-    static const char *const names[] = {
-        "limits",  "overlays", "key",   "tokens",   "http.key", "http.crt",
-        "cluster", "access",   "users", "services", "counters", "token-rules"};
-
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        if (strcmp(name, names[i]) == 0)
-            return true;
-    }
-    return strncmp(name, "key.old.", 8) == 0;
-}
-
 /* May this name be in a backup? Files of an interrupted backup may, too. */
 static bool is_ours(const char *name)
 {
-    static const char *const names[] = {".",     "..",   "lost+found",
-                                        "blobs", "keys", "raft"};
+    enum data_file_kind kind = kind_of_file(name);
 
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        if (strcmp(name, names[i]) == 0)
-            return true;
-    }
-    return is_setting(name) || strncmp(name, "firn.db", 7) == 0 ||
-           strstr(name, ".copy") != NULL;
+    return (kind != DATA_UNLISTED && kind != DATA_DISPOSABLE) ||
+           is_dots(name) || strcmp(name, "lost+found") == 0 ||
+           strcmp(name, DB_NEW) == 0 || strstr(name, TEMP_SUFFIX) != NULL;
 }
 
 /* Refuse a directory with other files, and one that a node has used as its data
@@ -537,19 +597,17 @@ static enum err copy_small(struct backup_work *w, int from, int to,
     return e == ERR_NOT_FOUND ? ERR_OK : e;
 }
 
-static bool is_key(const char *name)
+static void note_omission(struct backup_omissions *o, const char *name)
 {
-    return name[0] != '.';
+    if (o->count < BACKUP_NAMED_MAX)
+        utf8_copy_text(o->names[o->count], sizeof *o->names, name,
+                       strlen(name));
+    o->count++;
 }
 
-/* Not the log: who votes with an old one could lose what others have confirmed. */
-static bool is_raft(const char *name)
-{
-    return strcmp(name, "member") == 0 || strcmp(name, "state") == 0;
-}
-
-static enum err copy_all(struct backup_work *w, int from, int to,
-                         bool (*is_wanted)(const char *name))
+/* `prefix` is the path of the two directories, with its slash. */
+static enum err copy_listed(struct backup_work *w, int from, int to,
+                            const char *prefix)
 {
     DIR *d = files_list(from, ".");
     const struct dirent *ent;
@@ -558,8 +616,15 @@ static enum err copy_all(struct backup_work *w, int from, int to,
     if (d == NULL)
         return failed(w, "list", w->b->from);
     while (e == ERR_OK && (ent = io_read_folder(d, &listed)) != NULL) {
-        if (is_wanted(ent->d_name))
+        char path[NAME_SIZE + NAME_MAX + 1];
+        enum data_file_kind kind;
+
+        snprintf(path, sizeof path, "%s%s", prefix, ent->d_name);
+        kind = is_dots(ent->d_name) ? DATA_DISPOSABLE : kind_of_file(path);
+        if (kind == DATA_COPIED)
             e = copy_small(w, from, to, ent->d_name);
+        else if (kind == DATA_UNLISTED)
+            note_omission(&w->b->unlisted, path);
     }
     if (listed != ERR_OK)
         e = failed(w, "list", w->b->from);
@@ -568,21 +633,22 @@ static enum err copy_all(struct backup_work *w, int from, int to,
 }
 
 /* Files of a folder, if there is one. */
-static enum err copy_folder(struct backup_work *w, const char *name,
-                            bool (*is_wanted)(const char *name))
+static enum err copy_folder(struct backup_work *w, const char *name)
 {
+    char prefix[NAME_SIZE];
     int from = -1, to = -1;
     enum err e;
 
     if (faccessat(w->from, name, F_OK, 0) != 0 && errno == ENOENT)
         return ERR_OK;
+    snprintf(prefix, sizeof prefix, "%s/", name);
     e = open_dir(w, w->from, name, &from);
     if (e == ERR_OK)
         e = make_dir(w, w->to, name);
     if (e == ERR_OK)
         e = open_dir(w, w->to, name, &to);
     if (e == ERR_OK)
-        e = copy_all(w, from, to, is_wanted);
+        e = copy_listed(w, from, to, prefix);
     if (from >= 0)
         close(from);
     if (to >= 0)
@@ -594,11 +660,14 @@ static enum err copy_folder(struct backup_work *w, const char *name,
  * or deleted meanwhile has its key. */
 static enum err copy_keys(struct backup_work *w)
 {
-    enum err e = copy_all(w, w->from, w->to, is_setting);
+    enum err e;
 
-    if (e == ERR_OK)
-        e = copy_folder(w, "keys", is_key);
-    return e == ERR_OK ? copy_folder(w, "raft", is_raft) : e;
+    w->b->unlisted.count = 0;
+    e = copy_listed(w, w->from, w->to, "");
+    for (size_t i = 0; i < sizeof data_files / sizeof *data_files; i++)
+        if (e == ERR_OK && data_files[i].kind == DATA_FOLDER)
+            e = copy_folder(w, data_files[i].pattern);
+    return e;
 }
 
 /* ---- blobs --------------------------------------------------------------*/
@@ -908,6 +977,42 @@ static enum err count_blobs(struct backup_work *w)
     return ERR_OK;
 }
 
+/* The partial blobs that the node keeps, each by its latest name, a tag or its hash. A blob counts if
+ * it is damaged, or if it was requested for itself (owner 0) and no transfer is fetching it. Disks that
+ * are read on demand are partial by design, and cached files (owner 3) are not kept. */
+#define INCOMPLETE_BLOBS                                                       \
+    "SELECT coalesce((SELECT CAST(name AS TEXT) FROM names WHERE hash = "      \
+    "b.hash ORDER BY added_ms DESC), (SELECT min(name) FROM tags WHERE hash "  \
+    "= b.hash), lower(hex(hash))) FROM blobs b WHERE state = 0 AND "           \
+    "owner <> 3 AND (EXISTS (SELECT 1 FROM meta WHERE name = 'damaged:' || "   \
+    "lower(hex(b.hash))) OR (owner = 0 AND lower(hex(hash)) NOT IN "           \
+    "(SELECT hash FROM transfers WHERE ended_ms = 0))) ORDER BY 1"
+
+static enum err list_incomplete(struct backup_work *w)
+{
+    sqlite3_stmt *st;
+    enum err e = ERR_OK;
+    int rc;
+
+    /* Old layouts have no names. */
+    if (sqlite3_exec(w->db, "SELECT 1 FROM names LIMIT 0", NULL, NULL, NULL) !=
+            SQLITE_OK &&
+        sqlite3_exec(w->db, "CREATE TEMP TABLE names (hash, name, added_ms)",
+                     NULL, NULL, NULL) != SQLITE_OK)
+        return db_failed(w, w->db, "read firn.db");
+    if (sqlite3_prepare_v2(w->db, INCOMPLETE_BLOBS, -1, &st, NULL) != SQLITE_OK)
+        return db_failed(w, w->db, "read firn.db");
+    while ((rc = sqlite3_step(st)) == SQLITE_ROW) {
+        const char *name = (const char *)sqlite3_column_text(st, 0);
+
+        note_omission(&w->b->incomplete, name != NULL ? name : "");
+    }
+    if (rc != SQLITE_DONE)
+        e = db_failed(w, w->db, "read firn.db");
+    sqlite3_finalize(st);
+    return e;
+}
+
 static enum err replace_db(struct backup_work *w)
 {
     /* These exist if an earlier backup was opened with sqlite3. */
@@ -1023,6 +1128,8 @@ enum err backup_make(struct backup *b, struct errmsg *em)
     }
     if (e == ERR_OK)
         e = count_blobs(&w);
+    if (e == ERR_OK)
+        e = list_incomplete(&w);
     if (e == ERR_OK)
         e = replace_db(&w);
     if (e == ERR_OK) {

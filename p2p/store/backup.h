@@ -16,6 +16,14 @@
 
 #include "base/err.h"
 
+#define BACKUP_NAMED_MAX 5
+
+/* Files that the backup lacks, and the names of the first ones in UTF-8. */
+struct backup_omissions {
+    uint64_t count;
+    char names[BACKUP_NAMED_MAX][128];
+};
+
 struct backup {
     const char *from;         /* a data directory */
     const char *to;           /* new, empty, or an earlier backup of it */
@@ -27,6 +35,10 @@ struct backup {
     uint64_t lost;         /* blobs whose files are missing in `from` */
     uint64_t
         kept; /* blobs that are damaged in `from`, and stay as in the earlier backup */
+    /* Blobs that the node keeps, but that are complete neither there nor in the backup. */
+    struct backup_omissions incomplete;
+    /* Files in `from` that are neither copied nor known to be disposable. */
+    struct backup_omissions unlisted;
 };
 
 /* ERR_INVALID    `from` is no data directory, or `to` may not be written to

@@ -11,8 +11,11 @@ import { test } from 'node:test';
 
 import { code, fails, lines, succeed } from '../lib/cli.mjs';
 import { startNode } from '../lib/cluster.mjs';
+import { configHelpers } from '../lib/configs.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd, startInVain } from '../lib/firnd.mjs';
+import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
+import { asOwner } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf, stateOf } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -78,6 +81,40 @@ test('a backup of a running node has all, and the next one what is new',
     assert.equal((await copy.api('GET', '/tokens')).items[0].name, 'laptop');
   });
 
+test('every file of a node that has used every feature is copied, or listed as disposable', async (t) => {
+  const dir = join(tempDir(t), 'backup');
+  const node = await startWithNbd(t, { cluster: '' });
+  await node.stop();
+  execFileSync(process.env.FIRND, ['--new-identity', `--data_dir=${node.dir}`], { stdio: 'ignore' });
+  await node.restart();
+  await node.quiet('cluster', 'new');
+  await node.quiet('kv', 'set', 'key', 'value');
+  await node.succeed(['config', 'set', 'images.grace=5m']);
+  await configHelpers(t).put(node, 'web', { a: '1' });
+  await node.api('POST', '/docs', { json: { name: 'notes' } });
+  await node.api('PATCH', '/limits', { json: { upload_bytes_per_s: 123456 } });
+  await node.api('PUT', '/services/web', { json: { address: `unix:${tempDir(t)}/web.sock` } });
+  await node.api('PUT', '/images/os/1', { body: Buffer.concat([noise(65536), Buffer.alloc(4 << 20)]) });
+  await node.succeed(['images', 'overlay', 'os:1', 'vm.qcow2'], { cwd: tempDir(t) });
+  await node.api('GET', '/images/os/1/disk', { headers: { range: 'bytes=0-511' } });
+  await NbdClient.open(t, node.socket, 'os:1');
+  await node.succeed(['send', 'a'], { cwd: configHelpers(t).folderOf({ a: '1' }) });
+  await node.succeed(['token', 'new', 'ci', '--rule', 'images:write=ci-*'], { env: { FIRN_TOKEN: node.ownerToken() } });
+  const owner = asOwner(node);
+  await node.api('PUT', '/users/admin', { ...owner, json: { password: 'a long enough password', role: 'admin' } });
+  await node.api('PUT', '/remote', owner);
+  const saved = ['access', 'cluster', 'disk-leases', 'http.crt', 'http.key', 'key', 'keys/author', 'limits', 'overlays',
+    'raft/member', 'raft/state', 'remote', 'services', 'settings', 'token-rules', 'tokens', 'users'];
+  await node.stop();
+
+  const copy = async () => lines((await succeed(['backup', dir, '--data-dir', node.dir, '--json'])).out)[0];
+  assert.deepEqual((await copy()).unlisted.names, [], 'add these files to data_files in p2p/store/backup.c');
+  for (const name of [...saved, readdirSync(node.dir).find((it) => it.startsWith('key.old.'))])
+    assert.ok(readFileSync(join(dir, name)).equals(readFileSync(join(node.dir, name))), name);
+  writeFileSync(join(node.dir, 'novelty'), '');
+  assert.deepEqual((await copy()).unlisted, { count: 1, names: ['novelty'] });
+});
+
 // Each value has its own file, which is deleted when the next value is written. A
 // backup without one of these files would have a key without a value.
 test('values that are replaced and blobs that go meanwhile leave no gap',
@@ -135,8 +172,13 @@ test('a backup keeps its copy of a file that the node has lost or damaged', asyn
   for (const round of [1, 2]) {
     const { out, err } = await succeed(['backup', dir, '--data-dir', node.dir, '--json']);
     assert.deepEqual([lines(out)[0].kept, lines(out)[0].blobs], [2, 3], `backup ${round}`);
+    assert.equal(lines(out)[0].incomplete.count, 0);
     assert.match(err, /Warning: 2 files are damaged or incomplete on the node/);
   }
+
+  const first = await succeed(['backup', `${dir}.first`, '--data-dir', node.dir, '--json']);
+  assert.deepEqual(lines(first.out)[0].incomplete, { count: 1, names: [lost] });
+  assert.match(first.err, new RegExp(`Warning: the backup has no complete copy of ${lost}`));
 
   const copy = await restored(t, dir);
   for (const [i, hash] of [lost, overwritten, touched].entries())
@@ -211,7 +253,7 @@ test('a transfer that was under way goes on from the backup', async (t) => {
   await until('some has come', async () =>
     (await node.transfer(id)).bytes_done > 100_000);
   const dir = join(tempDir(t), 'backup');
-  await backup(node, dir);
+  assert.equal((await backup(node, dir)).incomplete.count, 0);
   await node.kill9();
   const copy = await restored(t, dir);
   await copy.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
