@@ -8504,8 +8504,8 @@ components:
       properties:
         state:
           type: string
-          enum: [current, incomplete, owner_offline, unordered, removed]
-          description: "`incomplete`: a member in `missing` may have a newer version. `owner_offline`: so may the owner. `unordered`: so may a member of 0.3.0 or older, which has other content and reports no times. `removed`: only copies are left."
+          enum: [current, incomplete, owner_offline, unordered, reverted, removed]
+          description: "`incomplete`: a member in `missing` may have a newer version. `owner_offline`: so may the owner. `unordered`: so may a member of 0.3.0 or older, which has other content and reports no times. `reverted`: see `newer`. `removed`: only copies are left."
         owner: {description: The node that added this version; null if unknown., oneOf: [{$ref: "#/components/schemas/NameOwner"}, {type: "null"}]}
         added: {description: "Without an owner, the time of a download.", oneOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         age_s: {type: [integer, "null"], minimum: 0, description: The seconds since `added`.}
@@ -8517,6 +8517,29 @@ components:
           properties:
             owner: {$ref: "#/components/schemas/NameOwner"}
             hash: {$ref: "#/components/schemas/Hash"}
+        newer:
+          type: object
+          description: A newer version that this node has found before, and that its owner no longer offers, as after a removal or a restore.
+          required: [owner, hash]
+          properties:
+            owner: {$ref: "#/components/schemas/NameOwner"}
+            hash: {$ref: "#/components/schemas/Hash"}
+    Site:
+      type: object
+      required: [name, members, voters, loses_majority, lost_images, lost_configs]
+      properties:
+        name: {type: string}
+        members: {type: integer, minimum: 1}
+        voters: {type: integer, minimum: 0}
+        loses_majority: {type: boolean, description: The voters outside this site are not a majority.}
+        lost_images: {$ref: "#/components/schemas/SiteContent", description: The versions whose replicas are all in this site.}
+        lost_configs: {$ref: "#/components/schemas/SiteContent", description: The configurations whose current revision has replicas only in this site.}
+    SiteContent:
+      type: object
+      required: [count, names]
+      properties:
+        count: {type: integer, minimum: 0}
+        names: {type: array, maxItems: 3, items: {type: string}}
     NameOwner:
       type: object
       required: [id, name]

@@ -356,6 +356,14 @@ static void put_state(struct buf *out, const json_t *response)
                           name);
         return;
     }
+    if (strcmp(state, "reverted") == 0) {
+        put_member(out,
+                   json_object_get(json_object_get(newest, "newer"), "owner"));
+        (void)!buf_printf(
+            out, " had a newer %s, which was removed, or lost in a restore. ",
+            name);
+        return;
+    }
     put_member(out, json_object_get(newest, "owner"));
     if (strcmp(state, "removed") == 0)
         (void)!buf_printf(out, " has removed %s; only copies are left. ", name);

@@ -1095,7 +1095,8 @@ enum err get_files(struct cli *c, const struct opts *o,
     /* The target may have a newer version, whose files no online member has. */
     if (src->is_stale && opts_has(o, "delete")) {
         err_set(em, "this version may be outdated, so --delete is refused\n"
-                    "Use --force, which deletes nothing, or a ticket.");
+                    "Use --force, which deletes nothing, or a ticket; or send "
+                    "the intended version again.");
         return ERR_CONFLICT;
     }
     buf_init(&g.notes, SIZE_MAX / 2);

@@ -345,7 +345,8 @@ static enum err find_name(struct resolve_request *r, struct db *db)
     e = add_matches(r, db, st, STORE_LEVEL_NAME);
     for (size_t i = 0; i < r->len && e == ERR_OK; i++)
         e = version_of_name(db, r->text, &r->matches[i]);
-    return e == ERR_OK ? apply_seen(r, db) : e;
+    /* With a slash, the text could name a row of store_set_latest(). */
+    return e == ERR_OK && strchr(r->text, '/') == NULL ? apply_seen(r, db) : e;
 }
 
 /* The smallest and the largest hash that begin with the digits. */

@@ -7,7 +7,8 @@
 #include "store/list.h"
 #include "store/store_int.h"
 
-#define KEY_SIZE (sizeof "tagged:" + STORE_NAME_MAX)
+#define SEEN_NAME_SIZE (STORE_NAME_MAX + 1 + NODE_ID_HEX_SIZE)
+#define KEY_SIZE (sizeof "tagged:" + SEEN_NAME_SIZE)
 /* hash, owner, u64 LE time, u8 is_sequence, u32 BE day of the search */
 #define DAY_SIZE 4
 #define SEEN_SIZE (HASH_SIZE + NODE_ID_LEN + 8 + 1 + DAY_SIZE)
@@ -106,8 +107,10 @@ enum err version_get_seen(struct db *db, const char *name,
 }
 
 struct seen_request {
-    char name[STORE_NAME_MAX + 1];
+    char name[SEEN_NAME_SIZE];
     struct store_seen seen;
+    store_latest_fn *done; /* of a read */
+    void *arg;
 };
 
 /* Big-endian, because SQLite compares the bytes. */
@@ -160,4 +163,54 @@ void store_set_seen(struct store *s, const char *name,
 
     snprintf(r.name, sizeof r.name, "%s", name);
     store_step_copy(s, STORE_WRITE, put_seen, on_seen_put, &r, sizeof r);
+}
+
+/* ---- the newest version that was ever found -------------------------------*/
+
+/* No name that members search for contains a slash. */
+static void name_latest(const char *name, const struct node_id *owner,
+                        char out[static SEEN_NAME_SIZE])
+{
+    char id[NODE_ID_HEX_SIZE] = "";
+
+    if (owner != NULL)
+        node_id_hex(owner, id);
+    snprintf(out, SEEN_NAME_SIZE, "%s/%s", name, id);
+}
+
+static enum err read_latest(struct db *db, void *arg)
+{
+    struct seen_request *r = arg;
+    enum err e = version_get_seen(db, r->name, &r->seen);
+
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
+static void on_latest_read(enum err e, void *arg)
+{
+    const struct seen_request *r = arg;
+
+    r->done(e == ERR_OK && r->seen.version.origin == NAME_SEEN ? &r->seen
+                                                               : NULL,
+            r->arg);
+}
+
+void store_get_latest(struct store *s, const char *name,
+                      const struct node_id *owner, store_latest_fn *done,
+                      void *arg)
+{
+    struct seen_request r = {.done = done, .arg = arg};
+
+    name_latest(name, owner, r.name);
+    store_step_copy(s, STORE_READ, read_latest, on_latest_read, &r, sizeof r);
+}
+
+void store_set_latest(struct store *s, const char *name,
+                      const struct node_id *owner,
+                      const struct store_seen *latest)
+{
+    char key[SEEN_NAME_SIZE];
+
+    name_latest(name, owner, key);
+    store_set_seen(s, key, latest);
 }

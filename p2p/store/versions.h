@@ -4,8 +4,10 @@
  *              names sort after the node's own
  *   tag        the row "tagged:NAME" of `meta` has the time
  *   seen       the row "seen:NAME" of `meta` has the latest version of another owner
+ *   latest     the rows "seen:NAME/" and "seen:NAME/OWNER" have the same format; see below
  *
- * Thread: the store thread, within a transaction where something changes. */
+ * Thread: the store thread, within a transaction where something changes, unless a function is
+ * marked [loop]. */
 #pragma once
 
 #include <stdint.h>
@@ -32,3 +34,15 @@ ERR_RESULT enum err version_of_name(struct db *db, const char *name,
 /* ERR_NOT_FOUND */
 ERR_RESULT enum err version_get_seen(struct db *db, const char *name,
                                      struct store_seen *out);
+
+/* [loop] The newest version that a search for the name has ever found. Unlike the seen version, it
+ * stays when its owner no longer offers it. `owner` is the node to which the search was restricted,
+ * or NULL. `latest` is NULL if there is none or after an error; `done` may run inside the call. */
+typedef void store_latest_fn(const struct store_seen *latest, void *arg);
+void store_get_latest(struct store *s, const char *name,
+                      const struct node_id *owner, store_latest_fn *done,
+                      void *arg);
+/* [loop] Save it in the background. */
+void store_set_latest(struct store *s, const char *name,
+                      const struct node_id *owner,
+                      const struct store_seen *latest);

@@ -11,6 +11,7 @@
 #include "server/node/membership.h"
 #include "server/node/node.h"
 #include "store/store.h"
+#include "store/versions.h"
 
 struct name_search {
     struct node *node;
@@ -27,6 +28,8 @@ struct name_search {
     /* The search only learns the version of `content`, which was found under another name. */
     bool is_follow_up;
     struct hash content;
+    bool has_latest;
+    struct store_seen latest; /* see store_get_latest() */
 };
 
 static bool start_search(const struct name_search *config, const char *name);
@@ -75,6 +78,26 @@ static void add_holder(const struct name_search *s, const struct node_id *id,
     m->peers[m->peers_len++].id = *id;
 }
 
+/* Is `o` older than a version that has disappeared? Content that is added again has a new time, so
+ * it is not. The time of a copy without an owner proves nothing. */
+static bool is_reverted(const struct name_search *s, const struct name_offer *o)
+{
+    const struct name_version *latest = &s->latest.version;
+
+    if (!s->has_latest || hash_equal(&o->hash, &s->latest.hash) ||
+        (o->version.origin != NAME_OWN && o->version.origin != NAME_SEEN) ||
+        o->version.added_ms >= latest->added_ms ||
+        latest->added_ms > clock_wall_ms())
+        return false;
+    /* If the owner still has the version, only a clock has changed. */
+    for (size_t i = 0; i < s->len; i++)
+        if (s->offers[i].version.origin == NAME_OWN &&
+            hash_equal(&s->offers[i].hash, &s->latest.hash) &&
+            node_id_equal(&s->offers[i].node, &latest->owner))
+            return false;
+    return true;
+}
+
 static enum name_state find_state(const struct name_search *s,
                                   const struct name_offer *o)
 {
@@ -84,6 +107,9 @@ static enum name_state find_state(const struct name_search *s,
         if (s->offers[i].version.origin == NAME_UNKNOWN &&
             newest_is_rival(s->offers, s->len, i, o))
             return NAME_STATE_UNORDERED;
+    if (is_reverted(s, o))
+        return o->version.origin == NAME_SEEN ? NAME_STATE_REMOVED
+                                              : NAME_STATE_REVERTED;
     if (!s->has_owner && s->result.missing_len > 0)
         return NAME_STATE_INCOMPLETE;
     return o->version.origin == NAME_SEEN ? NAME_STATE_REMOVED
@@ -115,6 +141,9 @@ static void describe_newest(const struct name_search *s,
                   .is_sequence = o->is_sequence,
                   .size = o->size},
         .state = find_state(s, o),
+        .has_newer = is_reverted(s, o),
+        .newer_owner = s->latest.version.owner,
+        .newer_hash = s->latest.hash,
         .has_owner = v->origin == NAME_OWN || v->origin == NAME_SEEN,
         .owner = v->origin == NAME_SEEN ? v->owner : o->node,
         .added_ms = min_u64(v->added_ms, clock_wall_ms())};
@@ -141,9 +170,16 @@ static void save_newest(const struct name_search *s,
         .hash = newest->match.hash,
         .is_sequence = newest->match.is_sequence,
         .version = {NAME_SEEN, newest->added_ms, newest->owner}};
+    bool is_foreign = newest->has_owner && !is_self(s, &newest->owner);
 
-    if (newest->has_owner && !is_self(s, &newest->owner) &&
-        s->node->quic != NULL)
+    if (s->node->quic == NULL)
+        return;
+    /* A row that is not written for a day may be deleted, so the newer version is saved again. */
+    if (!s->is_follow_up && (is_foreign || newest->has_newer))
+        store_set_latest(s->node->store, s->name,
+                         s->has_owner ? &s->owner : NULL,
+                         newest->has_newer ? &s->latest : &seen);
+    if (is_foreign && !s->has_owner)
         store_set_seen(s->node->store, s->name, &seen);
 }
 
@@ -231,10 +267,10 @@ static void end_search(struct name_search *s)
     if (e == ERR_OK) {
         describe_newest(s, chosen, &newest);
         s->result.newest = &newest;
+        save_newest(s, &newest);
     }
     if (e == ERR_OK && !s->has_owner) {
         compare_own(s, &newest);
-        save_newest(s, &newest);
         follow_file_name(s, &newest);
     }
     if (s->done != NULL)
@@ -281,6 +317,19 @@ static void on_found(const struct peers_match *at, size_t len, void *arg)
     end_search(s);
 }
 
+/* Version 0.4.0 saved only the seen version, and so does a search with other parameters. */
+static void note_seen(struct name_search *s, const struct store_match *m)
+{
+    if (m->version.origin != NAME_SEEN ||
+        (s->has_owner && !node_id_equal(&m->version.owner, &s->owner)) ||
+        (s->has_latest && s->latest.version.added_ms >= m->version.added_ms))
+        return;
+    s->has_latest = true;
+    s->latest = (struct store_seen){.hash = m->item.hash,
+                                    .is_sequence = m->item.is_sequence,
+                                    .version = m->version};
+}
+
 static void on_resolved(enum err e, enum store_level level,
                         const struct store_match *matches, size_t len,
                         void *arg)
@@ -295,6 +344,7 @@ static void on_resolved(enum err e, enum store_level level,
     for (size_t i = 0; is_name && i < len; i++) {
         const struct store_item *item = &matches[i].item;
 
+        note_seen(s, &matches[i]);
         /* A tag may be set before its blob arrives. */
         if (item->complete || level == STORE_LEVEL_TAG)
             add_offer(&(struct name_offer){.node = n->key.id,
@@ -314,6 +364,16 @@ static void on_resolved(enum err e, enum store_level level,
         end_search(s);
 }
 
+static void on_latest(const struct store_seen *latest, void *arg)
+{
+    struct name_search *s = arg;
+
+    s->has_latest = latest != NULL;
+    if (latest != NULL)
+        s->latest = *latest;
+    store_resolve_seen(s->node->store, s->name, on_resolved, s);
+}
+
 /* False: out of memory. */
 static bool start_search(const struct name_search *config, const char *name)
 {
@@ -323,7 +383,8 @@ static bool start_search(const struct name_search *config, const char *name)
         return false;
     *s = *config;
     snprintf(s->name, sizeof s->name, "%s", name);
-    store_resolve_seen(s->node->store, name, on_resolved, s);
+    store_get_latest(s->node->store, s->name, s->has_owner ? &s->owner : NULL,
+                     on_latest, s);
     return true;
 }
 

@@ -24,6 +24,7 @@ struct node;
     X(INCOMPLETE, "incomplete")       /* some members have not responded */    \
     X(OWNER_OFFLINE, "owner_offline") /* the owner is among them */            \
     X(UNORDERED, "unordered")         /* a rival reports no versions */        \
+    X(REVERTED, "reverted")           /* a newer version has disappeared */    \
     X(REMOVED, "removed")             /* only copies are left */
 enum name_state {
 #define NAME_STATE_ENUM(name, text) NAME_STATE_##name,
@@ -44,6 +45,11 @@ struct newest_name {
     /* This node has added `own_hash` under the name, and another owner's content outdates it. */
     bool replaces_own;
     struct hash own_hash;
+    /* An earlier search has found a newer version, which its owner no longer offers. The owner has
+     * removed that version, or was restored from a backup; this node cannot tell which. */
+    bool has_newer;
+    struct node_id newer_owner;
+    struct hash newer_hash;
 };
 
 /* Borrowed for the callback. */
@@ -62,7 +68,8 @@ typedef void name_result_fn(enum err e, const struct name_result *r, void *arg);
 
 /* `name` is copied. A hash, and a prefix of a local hash, have no newest content. `done` runs once,
  * and inside the call only if memory runs out. If it is NULL, the search only saves its result.
- * Unless `owner` is NULL, only the versions of that node count, and the result is not saved. */
+ * Unless `owner` is NULL, only the versions of that node count, and the result does not become
+ * the seen version of the name. */
 void name_search_start(struct node *n, const char *name,
                        const struct node_id *owner, name_result_fn *done,
                        void *arg);

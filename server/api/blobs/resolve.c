@@ -121,14 +121,20 @@ static json_t *json_newest(const struct node *n, const struct newest_name *v)
     for (size_t i = 0; i < v->rivals_len; i++)
         others = json_push(others, json_member(n, &v->rivals[i]));
     return json_pack(
-        "{s:s, s:o, s:o, s:o, s:o, s:o*}", "state", name_state_text(v->state),
-        "owner", v->has_owner ? json_member(n, &v->owner) : json_null(),
-        "added", json_time(v->added_ms), "age_s",
+        "{s:s, s:o, s:o, s:o, s:o, s:o*, s:o*}", "state",
+        name_state_text(v->state), "owner",
+        v->has_owner ? json_member(n, &v->owner) : json_null(), "added",
+        json_time(v->added_ms), "age_s",
         v->added_ms != 0 ? json_u64(age_s) : json_null(), "others", others,
         "replaces",
         v->replaces_own
             ? json_pack("{s:o, s:o}", "owner", json_member(n, &n->key.id),
                         "hash", json_hash(&v->own_hash))
+            : NULL,
+        "newer",
+        v->has_newer
+            ? json_pack("{s:o, s:o}", "owner", json_member(n, &v->newer_owner),
+                        "hash", json_hash(&v->newer_hash))
             : NULL);
 }
 

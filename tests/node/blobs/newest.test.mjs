@@ -1,7 +1,7 @@
 // A name that is added again: every member gets the newest content, or a warning.
 
 import assert from 'node:assert/strict';
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
@@ -288,4 +288,47 @@ test('a member that was sent a folder warns while the sender is offline', async 
   const { headers } = await download(member, 'motd/content?fetch=peers', { redirect: 'manual' });
   assert.equal(new Headers(headers).get('x-firn-name-state'), 'owner_offline');
   assert.match(new Headers(headers).get('x-firn-name-age'), /^\d+$/);
+});
+
+test('--delete does not follow a restored sender back, until that sender sends again', async (t) => {
+  const [sender, mirror] = await Promise.all(['sender', 'mirror'].map((name) => startNode(t, { name })));
+  await formCluster([sender, mirror]);
+  await untilLinked(sender, mirror);
+  const [source, cwd, backup] = [tempDir(t), tempDir(t), join(tempDir(t), 'backup')];
+  const send = () => sender.succeed(['send', 'plain', '-q'], { cwd: source })
+    .then(() => sender.succeed(['send', 'owned', '-q'], { cwd: source }));
+  const requests = [['plain'], ['owned', '--owner', 'sender']];
+  const update = (args) => until('the sender responds', async () => {
+    const result = await mirror.cli(['get', '--delete', ...args], { cwd });
+    return !/did not respond|sender is offline|incomplete/.test(result.err) && result;
+  });
+  writeFiles(source, { 'plain/january': '1', 'owned/january': '1' });
+  await send();
+  await sender.succeed(['backup', backup]);
+  writeFiles(source, { 'plain/february': '2', 'owned/february': '2' });
+  await send();
+  for (const args of requests) assert.equal((await update(args)).code, 0);
+
+  await sender.stop();
+  rmSync(sender.dir, { recursive: true });
+  cpSync(backup, sender.dir, { recursive: true });
+  await sender.restart({ samePort: true });
+  await untilLinked(sender, mirror);
+  for (const args of [...requests, ...requests]) {
+    const { code, err } = await update(args);
+    assert.equal(code, 1, err);
+    assert.match(err, /warning: sender had a newer .*lost in a restore.*--delete is refused/s);
+    assert.deepEqual(readdirSync(join(cwd, args[0])).sort(), ['february', 'january']);
+    await mirror.api('POST', '/storage/prune', { json: {} });
+  }
+  const { newest } = await mirror.api('GET', '/resolve?what=plain&newest=true');
+  new Contract().checkData('NameVersion', newest);
+  assert.deepEqual([newest.state, newest.newer.owner.name], ['reverted', 'sender']);
+
+  for (const [name] of requests) rmSync(join(source, name, 'february'));
+  await send();
+  for (const args of requests) {
+    assert.equal((await update(args)).code, 0);
+    assert.deepEqual(readdirSync(join(cwd, args[0])), ['january']);
+  }
 });
