@@ -3275,6 +3275,7 @@ paths:
                 failed_revision: {type: [integer, "null"], minimum: 1}
                 attempt: {type: [integer, "null"], minimum: 1, description: "The `attempt` of the configuration that the follower has seen. If it is given and a later one exists, a failure counts as `pending`."}
                 counter: {type: [integer, "null"], minimum: 1, description: "The `counter` of the signature that the follower has seen. If it is given and the revision was signed again since, the follower counts as `pending`."}
+                epoch: {type: [integer, "null"], minimum: 1, description: "The `epoch` of the configuration that the follower has seen. If it is given and the cluster was recovered since, the follower counts as `pending`."}
                 error: {type: [string, "null"], description: "The reason for the failure, of which 2,000 bytes are kept."}
             example: {path: /etc/nginx/conf.d, revision: 7}
       responses:
@@ -5705,10 +5706,13 @@ paths:
       tags: [cluster]
       summary: Recover the keys after a majority of the voters is permanently lost
       description: |
-        The cluster continues from this node's copy of the keys. Changes that only the lost
-        voters had are discarded; `voters` and `members` of `getCluster` identify those voters.
-        The other members join this node as soon as they reach it. Call this operation on one
-        node only.
+        The cluster continues from the newest keys that this node has, or a member that responds
+        within four seconds. Changes that only the lost voters had are discarded; `voters` and
+        `members` of `getCluster` identify those voters. If the member with the newest keys cannot
+        start the recovery, the response is `kv_newer_keys` and names it. Call this operation on
+        one node only.
+      parameters:
+        - {name: force, in: query, description: "Continue from this node's keys, even if a member has newer ones.", schema: {type: boolean, default: false}, example: false}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -9052,6 +9056,7 @@ components:
         expires: {type: [string, "null"], format: date-time}
         cluster: {$ref: "#/components/schemas/Hash", description: The id of the cluster in the statement.}
         attempt: {type: integer, minimum: 1, description: "Increases when this content is published again after a follower has failed, or is signed again."}
+        epoch: {type: integer, minimum: 0, description: "Only in `getConfiguration`. Increases with each recovery of the cluster, which also ends a wait."}
         refused:
           type: [object, "null"]
           description: The newest revision of the cluster, if this node refuses it because of `trust.publishers`.
@@ -9609,6 +9614,7 @@ components:
         - kv_unknown
         - kv_full
         - kv_has_majority
+        - kv_newer_keys
         - only_here
         - peer_banned
         - peer_denied

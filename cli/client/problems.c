@@ -152,6 +152,7 @@ static const struct advice {
      "Delete keys with `firn kv rm` or `firn kv rm --prefix`, or store large "
      "values as files."},
     {"kv_has_majority", HIDE, "No recovery is needed."},
+    {"kv_newer_keys", SHOW, "To discard the newer keys, use --force."},
     {"only_here", SHOW, "Run the command on that machine."},
     {"node_not_found", HIDE, "`firn nodes` lists the members."},
     {"node_ambiguous", HIDE,

@@ -741,12 +741,16 @@ static void print_lost(const json_t *cluster)
     }
 }
 
-static enum err confirm_recovery(const json_t *cluster, struct errmsg *em)
+static enum err confirm_recovery(const json_t *cluster, bool is_forced,
+                                 struct errmsg *em)
 {
-    fprintf(stderr,
-            "The cluster will continue with this node's keys (revision %" PRIu64
-            "). Changes that only\nthese nodes have will be lost:\n",
-            api_u64(json_object_get(cluster, "keys"), "revision", 0));
+    fputs(is_forced
+              ? "The cluster will continue with this node's keys, even if a "
+                "connected member\nhas newer ones."
+              : "The cluster will continue with the newest keys that this node "
+                "or a connected\nmember has.",
+          stderr);
+    fputs(" Changes that only these nodes have will be lost:\n", stderr);
     print_lost(cluster);
     if (cluster_confirm("Continue?"))
         return ERR_OK;
@@ -762,9 +766,12 @@ static enum err cmd_cluster_recover(struct cli *c, const struct opts *o,
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
     if (e == ERR_OK && !opts_has(o, "yes"))
-        e = confirm_recovery(cluster, em);
+        e = confirm_recovery(cluster, opts_has(o, "force"), em);
     if (e == ERR_OK)
-        e = api_call(c, "POST", CLUSTER_PATH "/recover", NULL, NULL, em);
+        e = api_call(c, "POST",
+                     opts_has(o, "force") ? CLUSTER_PATH "/recover?force=true"
+                                          : CLUSTER_PATH "/recover",
+                     NULL, NULL, em);
     json_decref(cluster);
     return e;
 }
@@ -902,6 +909,13 @@ static const struct opt remove_options[] = {
 
 static const struct opt confirm_options[] = {
     {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
+    {0},
+};
+
+static const struct opt recover_options[] = {
+    {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
+    {"force", 0, NULL, OPT_NOTHING,
+     "use this node's keys, and discard newer ones"},
     {0},
 };
 
@@ -1059,14 +1073,14 @@ static const struct cmd cluster_subcommands[] = {
      .help =
          "Make the keys of `firn kv` writable again after a majority of the\n"
          "voters (the members that vote on each write) is permanently lost.\n"
-         "The cluster continues from this node's copy of the keys, so changes\n"
-         "that only the lost nodes had are lost too. The remaining nodes\n"
-         "follow this node as soon as they reach it.\n"
+         "The cluster continues from the newest keys that this node or a\n"
+         "connected member has, so changes that only the lost nodes had are\n"
+         "lost too. The other remaining nodes follow when they reconnect.\n"
          "\n"
          "Run this command on one node only, and never for a temporary\n"
          "outage. Otherwise both parts of the cluster accept writes, and the\n"
          "changes of one part are discarded later.",
-     .options = confirm_options,
+     .options = recover_options,
      .exec = cmd_cluster_recover},
     {.name = "cluster leave",
      .synopsis = "",

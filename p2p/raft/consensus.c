@@ -7,7 +7,7 @@
  *     as the leader -> change the server list, one server at a time (voters.h)
  *
  * The node restarts a Raft process that exits. A member rejoins with a new Raft id if it has lost
- * its log or any acknowledged entries. Each recovery from a lost majority (consensus_recover)
+ * its log or any acknowledged entries. Each recovery from a lost majority (recovery.c)
  * creates a new log with a higher epoch number. A member that sees a higher epoch than its own
  * joins the log of that epoch.
  *
@@ -37,6 +37,7 @@
 #include "base/io.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/statefile.h"
 #include "quic/conn.h"
@@ -48,7 +49,8 @@
 #define REQUEST_TIMEOUT_MS                                                     \
     2000 /* doubled after each timeout of a sent request */
 #define REQUEST_TIMEOUT_MAX_MS 8000
-#define LEAVE_MS 5000 /* doubled while a leader can still transfer the vote */
+#define LEAVE_MS 5000   /* doubled while a leader can still transfer the vote */
+#define BALANCE_MS 3000 /* between two checks of the spread of the voters */
 #define CLOSE_MS 2000
 #define ELECTION_MS 500
 #define ELECTION_MAX_MS 4000
@@ -629,14 +631,26 @@ static void take_new_id(struct consensus *c, uint64_t epoch, bool is_first)
     start_process(c);
 }
 
-/* Create a log in the next epoch, with the keys that this member has. */
-static void begin_next_epoch(struct consensus *c)
+void consensus_begin_epoch(struct consensus *c, uint64_t epoch)
 {
-    c->is_recovering = c->pid != 0;
-    if (c->is_recovering)
+    assert(epoch > c->member.epoch);
+    c->next_epoch = c->pid != 0 ? epoch : 0;
+    if (c->pid != 0)
         request_close(c);
     else
-        take_new_id(c, c->member.epoch + 1, true);
+        take_new_id(c, epoch, true);
+}
+
+/* A member that is rejoining has an empty log, and would recover from the file that
+ * prepare_raft_dir() chooses. */
+uint64_t consensus_saved_revision(const struct consensus *c)
+{
+    char path[PATH_MAX + 16];
+
+    if (c->state.revision > 0 || c->has_former_data)
+        return c->state.revision;
+    file_path(c, has_file(c, STATE_FILE) ? STATE_FILE : ASIDE_FILE, path);
+    return process_read_revision(path);
 }
 
 void consensus_retire(struct consensus *c, uint64_t epoch, const char *why)
@@ -657,8 +671,8 @@ static void on_exit_code(struct consensus *c, int status)
 {
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 
-    if (c->is_recovering) {
-        begin_next_epoch(c);
+    if (c->next_epoch != 0) {
+        consensus_begin_epoch(c, max_u64(c->next_epoch, c->member.epoch + 1));
         return;
     }
     if (c->is_closing || c->member.id == 0)
@@ -732,11 +746,6 @@ static void forget_process_call(struct consensus *c, struct process_call *call)
  * once. The heir creates its log in the next epoch, so that this log prevails even if the founder
  * is restored from an earlier backup. */
 
-static bool is_permanent(const struct member_status *s)
-{
-    return s != NULL && !s->member.is_ephemeral && !s->member.is_consumer;
-}
-
 /* Can the member tell this node whether the cluster has a log? */
 static bool is_witness(const struct consensus *c, const struct member_status *s)
 {
@@ -748,7 +757,7 @@ bool consensus_can_begin(const struct consensus *c)
     const struct member_status *s;
 
     if (c->frames == NULL || !c->has_started || c->state.term != 0 ||
-        c->is_recovering || !is_permanent(statuses_self(c)))
+        c->next_epoch != 0 || !status_is_permanent(statuses_self(c)))
         return false;
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
         if (!is_witness(c, s))
@@ -794,7 +803,7 @@ static void accept_appointment(struct consensus *c)
             continue;
         s->has_appointed = false;
         c->member.epoch = s->epoch;
-        begin_next_epoch(c);
+        consensus_begin_epoch(c, s->epoch + 1);
     }
 }
 
@@ -811,7 +820,8 @@ uint8_t consensus_flags(const struct consensus *c)
 static uint8_t response_flags(struct consensus *c,
                               const struct member_status *peer)
 {
-    if (!status_has_flag(peer, RAFT_FLAG_CAN_BEGIN) || !is_permanent(peer))
+    if (!status_has_flag(peer, RAFT_FLAG_CAN_BEGIN) ||
+        !status_is_permanent(peer))
         return consensus_flags(c);
     if (!c->has_heir)
         appoint_heir(c, &peer->node);
@@ -852,9 +862,10 @@ static bool is_lowest_permanent(const struct consensus *c)
     const struct member_status *s;
 
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
-        if (is_permanent(s) && node_id_compare(&s->node, &c->cfg.self) < 0)
+        if (status_is_permanent(s) &&
+            node_id_compare(&s->node, &c->cfg.self) < 0)
             return false;
-    return is_permanent(statuses_self(c));
+    return status_is_permanent(statuses_self(c));
 }
 
 /* Might this node have to create the log? It must then poll all members. */
@@ -871,7 +882,7 @@ static bool may_create_log(const struct consensus *c)
     }
     if (c->member.id != 0)
         return has_failure && c->has_started && c->state.term == 0 &&
-               is_permanent(statuses_self(c));
+               status_is_permanent(statuses_self(c));
     return has_response && !c->had_member_state && c->hinted_voters_len == 0 &&
            highest_epoch(c) == 0 && is_lowest_permanent(c);
 }
@@ -900,7 +911,7 @@ static void join_or_begin_log(struct consensus *c)
     if (c->had_member_state && unknown == NULL) {
         set_why(c, "all members have lost their Raft logs, for example by "
                    "being restored from backups; run `firn cluster recover` to "
-                   "continue with this node's keys");
+                   "continue with the newest of their keys");
     } else if (c->had_member_state) {
         set_why(
             c, "this node has lost its Raft log, for example by being restored "
@@ -954,6 +965,9 @@ static struct voter_view view_of(const struct consensus *c,
         .node = s->node,
         .id = is_self ? c->member.id : s->id,
         .offline_ms = status_absent_ms(c, s),
+        .present_ms = s->present_since_ms != 0
+                          ? loop_now_ms(c->cfg.loop) - s->present_since_ms
+                          : 0,
         .is_ephemeral = s->member.is_ephemeral,
         .is_consumer = s->member.is_consumer,
         /* A demoted member hands over its vote as if it left, but still needs the log. */
@@ -963,22 +977,33 @@ static struct voter_view view_of(const struct consensus *c,
                             : status_has_flag(s, RAFT_FLAG_UNFIT)};
 }
 
-static bool choose_change(const struct consensus *c, struct voter_view *views,
+static bool moves_vote(const struct consensus *c,
+                       const struct server_change *change)
+{
+    return change->what == SERVER_SET_ROLE &&
+           (change->server.role == CONSENSUS_VOTER ||
+            status_is_voter(map_get(&c->statuses, &change->server.node)));
+}
+
+/* Sites are costly to look up, so the first choice ignores them. */
+static bool choose_change(struct consensus *c, struct voter_view *views,
                           size_t len, struct server_change *out)
 {
     const struct consensus_members *m = &c->cfg.members;
+    uint64_t now = loop_now_ms(c->cfg.loop);
+    bool has_change = voters_next(&c->cfg.voters, &c->cfg.self, views, len,
+                                  c->servers, c->state.servers_len, out);
 
-    if (!voters_next(&c->cfg.voters, &c->cfg.self, views, len, c->servers,
-                     c->state.servers_len, out))
-        return false;
-    if (out->what != SERVER_SET_ROLE || out->server.role != CONSENSUS_VOTER ||
-        m->site == NULL)
-        return true;
-    /* Sites are costly to look up, and matter only for the choice of a new voter. */
+    if (m->site == NULL ||
+        (has_change ? !moves_vote(c, out) : now < c->balance_ms))
+        return has_change;
     for (size_t i = 0; i < len; i++)
         views[i].site = m->site(&views[i].node, m->arg);
-    return voters_next(&c->cfg.voters, &c->cfg.self, views, len, c->servers,
-                       c->state.servers_len, out);
+    has_change = voters_next(&c->cfg.voters, &c->cfg.self, views, len,
+                             c->servers, c->state.servers_len, out);
+    if (!has_change)
+        c->balance_ms = now + BALANCE_MS;
+    return has_change;
 }
 
 /* libraft promotes a follower without contacting it if its log is complete. A follower that has
@@ -1603,6 +1628,10 @@ static void serve_request(struct consensus *c, struct stream *s,
         if (cursor_u64le(&in, &id))
             read_flags(&in, m);
         break;
+    case RAFT_REQUEST_RECOVER:
+        a.result.status = recovery_serve(c, m, content);
+        send_response(c, s, &a);
+        return;
     default:
         stream_reset(s, 0);
         return;
@@ -1611,7 +1640,10 @@ static void serve_request(struct consensus *c, struct stream *s,
         a.result.status = ERR_UNREACHABLE;
     flags = response_flags(c, m);
     a.entries = (struct slice){&flags, sizeof flags};
-    a.result.revision = c->state.revision;
+    a.result.revision =
+        status_is_permanent(m) && status_has_flag(m, RAFT_FLAG_SURVEY)
+            ? consensus_saved_revision(c)
+            : c->state.revision;
     send_response(c, s, &a);
     if (kind == RAFT_REQUEST_LEADER)
         consensus_wake(c);
@@ -1693,6 +1725,7 @@ static void reconcile(struct consensus *c)
     c->is_reconciling = true;
     if (c->left != NULL)
         advance_leaving(c);
+    recovery_advance(c);
     if (c->frames == NULL || c->failure != PROCESS_OK) {
         /* Without a process, the leader can only be found by polling. */
         polls_search(c, RAFT_REQUEST_LEADER, may_create_log(c));
@@ -1772,6 +1805,7 @@ static void leave_cluster(struct consensus *c)
 {
     c->is_in_cluster = false;
     fail_local_calls(c, ERR_UNSUPPORTED);
+    recovery_finish(c, ERR_UNSUPPORTED);
     request_close(c);
     if (c->frames != NULL)
         c->ending = c->frames;
@@ -1782,7 +1816,8 @@ static void leave_cluster(struct consensus *c)
     c->member = (struct raft_member){0};
     c->has_former_data = true;
     c->hinted_voters_len = 0;
-    c->is_founder = c->has_heir = c->has_hint = c->is_recovering = false;
+    c->is_founder = c->has_heir = c->has_hint = false;
+    c->next_epoch = 0;
     c->why[0] = '\0';
     /* Revisions restart in the next cluster. */
     report_reset(c, 0);
@@ -1888,37 +1923,6 @@ void consensus_leave(struct consensus *c, const struct node_id *id,
     reconcile(c);
 }
 
-enum err consensus_recover(struct consensus *c, struct errmsg *em)
-{
-    struct consensus_info info;
-
-    consensus_get_info(c, &info);
-    if (info.state == CONSENSUS_NONE) {
-        err_set(em, "this node is not in a cluster with a member list");
-        return ERR_UNSUPPORTED;
-    }
-    if (status_is_consumer(statuses_self(c))) {
-        err_set(em, "this node is a consumer; run `firn cluster recover` on "
-                    "another member");
-        return ERR_ACCESS;
-    }
-    if (info.has_leader) {
-        err_set(em, "the cluster has a majority, so it needs no recovery");
-        return ERR_EXISTS;
-    }
-    if (c->failure != PROCESS_OK && c->failure != PROCESS_FAILED) {
-        err_set(
-            em,
-            "%s; alternatively, run `firn cluster recover` on another member",
-            c->failure_reason);
-        return ERR_IO;
-    }
-    log_warn(LOG_CLUSTER, "an operator started a recovery; the cluster "
-                          "continues with this node's keys");
-    begin_next_epoch(c);
-    return ERR_OK;
-}
-
 /* The leader, if it is another member; otherwise NULL. */
 static const struct member_status *remote_leader(const struct consensus *c)
 {
@@ -1964,6 +1968,7 @@ void consensus_get_info(const struct consensus *c, struct consensus_info *out)
         .why = describe_state(c),
         .has_leader = s->has_leader,
         .leader = s->leader,
+        .epoch = c->member.epoch,
         .term = s->term,
         .revision = s->revision,
         .has_reserve = has_reserve,
@@ -2029,6 +2034,7 @@ void consensus_close(struct consensus *c)
         return;
     c->is_closing = true;
     finish_leaving(c, ERR_CLOSED);
+    recovery_finish(c, ERR_CLOSED);
     fail_local_calls(c, ERR_CLOSED);
     request_close(c);
     while (c->pid != 0 && clock_mono_ms() < until) {

@@ -110,13 +110,29 @@ typedef void consensus_left_fn(enum err e, void *arg);
 void consensus_leave(struct consensus *c, const struct node_id *id,
                      consensus_left_fn *done, void *arg);
 
-/* Create a new Raft log from this member's copy of the keys. Use this when the majority of the
- * voters is permanently lost.
+struct consensus_recovery {
+    struct errmsg
+        em; /* for ERR_UNSUPPORTED, ERR_ACCESS, ERR_EXISTS, ERR_IO and ERR_BUSY */
+    /* For ERR_CONFLICT: the member with the newest keys, their revision, and that of this node. */
+    struct node_id node;
+    bool is_ephemeral;
+    uint64_t revision, own_revision;
+};
+
+/* Create a new Raft log after the majority of the voters is permanently lost. The log starts with
+ * the newest keys of any member that responds; with `is_forced`, it starts with this node's keys.
+ * `done` runs once, within 15 seconds, and may run inside the call. `r` is borrowed.
  *   ERR_UNSUPPORTED  this node is not in a cluster
  *   ERR_ACCESS       this node is a consumer
  *   ERR_EXISTS       the cluster has a leader
- *   ERR_IO           Raft cannot run on this node */
-ERR_RESULT enum err consensus_recover(struct consensus *c, struct errmsg *em);
+ *   ERR_IO           Raft cannot run on this node
+ *   ERR_CONFLICT     a member has newer keys, but has not confirmed that it creates the log
+ *   ERR_BUSY, ERR_CLOSED, ERR_NOMEM */
+typedef void consensus_recovered_fn(enum err e,
+                                    const struct consensus_recovery *r,
+                                    void *arg);
+void consensus_recover(struct consensus *c, bool is_forced,
+                       consensus_recovered_fn *done, void *arg);
 
 /* ---- state ----------------------------------------------------------------*/
 
@@ -152,6 +168,7 @@ struct consensus_info {
     const char *why; /* "" or a sentence without its full stop; borrowed */
     bool has_leader;
     struct node_id leader;
+    uint64_t epoch; /* rises with each recovery; 0: this node has no keys */
     uint64_t term;
     uint64_t revision; /* of the latest change applied here */
     bool

@@ -1,4 +1,4 @@
-/* Declarations shared by consensus.c, statuses.c, polls.c, consumers.c and raft_links.c.
+/* Declarations shared by consensus.c, statuses.c, polls.c, recovery.c, consumers.c and raft_links.c.
  *
  * Thread: the loop. */
 #pragma once
@@ -40,7 +40,8 @@ enum raft_flag {
     RAFT_FLAG_UNFIT = 2,     /* the sender should not stay a voter */
     RAFT_FLAG_FULL = 4,      /* the leader (sender) lacks disk space */
     RAFT_FLAG_CAN_BEGIN = 8, /* the sender runs Raft but knows no log */
-    RAFT_FLAG_BEGIN = 16     /* the requester must create the log */
+    RAFT_FLAG_BEGIN = 16,    /* the requester must create the log */
+    RAFT_FLAG_SURVEY = 32    /* the requester prepares a recovery */
 };
 
 /* The latest information about a member, mostly from its responses. */
@@ -72,6 +73,12 @@ struct member_status {
     /* The arrival time of the member's last Raft message. If this node began to expect messages
      * from the member at a later time, that later time is stored. */
     uint64_t message_ms;
+    /* The latest response to a request with RAFT_FLAG_SURVEY: when that request was sent, and the
+     * revision from which the member would recover. */
+    uint64_t surveyed_ms, saved_revision;
+    bool is_surveying; /* `request` has that flag */
+    /* Since when this node, as the leader, has seen the member without interruption; 0: absent. */
+    uint64_t present_since_ms;
     uint64_t probed_ms; /* by status_confirm_presence(); 0: no probe is open */
     struct {
         uint64_t next_id_ms, next_write_ms; /* the earliest times */
@@ -86,6 +93,16 @@ struct leader_search {
     uint64_t sweep_ms; /* when to poll further members */
     /* The further members that were polled last: an online member, and any member. */
     struct node_id swept[2];
+};
+
+/* A call of consensus_recover(). */
+struct key_recovery {
+    consensus_recovered_fn *done; /* NULL: there is no such call */
+    void *arg;
+    bool is_forced;
+    uint64_t began_ms;
+    struct raft_request *request; /* to the member that has newer keys */
+    struct consensus_recovery outcome;
 };
 
 struct consensus {
@@ -130,7 +147,9 @@ struct consensus {
     uint64_t next_call;
     struct map calls;           /* number -> struct process_call */
     struct process_call change; /* a change to the server list */
-    bool is_recovering;         /* enter a new epoch once the process exits */
+    uint64_t balance_ms; /* when to check the spread of the voters again */
+    uint64_t next_epoch; /* to begin once the process exits; 0: none */
+    struct key_recovery recovery;
 
     struct map statuses; /* id of a member -> struct member_status */
     struct leader_search search;
@@ -163,6 +182,10 @@ struct consensus {
 /* Give up the Raft id and rejoin. This is needed when the member has lost acknowledged entries,
  * or when the cluster has continued in a later epoch. */
 void consensus_retire(struct consensus *c, uint64_t epoch, const char *why);
+/* Create the log of this epoch, with the keys that this member has. */
+void consensus_begin_epoch(struct consensus *c, uint64_t epoch);
+/* The revision of those keys; 0 if there are none. May read and hash a file. */
+uint64_t consensus_saved_revision(const struct consensus *c);
 /* Run the periodic work within RAFT_TICK_MS. */
 #define RAFT_TICK_MS 100
 void consensus_wake(struct consensus *c);
@@ -181,7 +204,8 @@ enum raft_request_kind {
     RAFT_REQUEST_READ = 2,   /* is_list, limit, key, after */
     RAFT_REQUEST_LEADER = 3, /* a poll for the current leader */
     RAFT_REQUEST_JOIN = 4,   /* the sender's Raft id */
-    RAFT_REQUEST_LEAVE = 5   /* the node id of the leaving member */
+    RAFT_REQUEST_LEAVE = 5,  /* the node id of the leaving member */
+    RAFT_REQUEST_RECOVER = 6 /* the highest epoch that the sender knows */
 };
 
 struct raft_response {
@@ -218,7 +242,8 @@ bool status_is_unresponsive(const struct member_status *s);
 /* A flag counts only if it was received recently. Members keep resending the flags that still
  * apply. */
 bool status_has_flag(const struct member_status *s, enum raft_flag flag);
-/* In these two functions, `s` may be NULL. */
+/* In these three functions, `s` may be NULL. */
+bool status_is_permanent(const struct member_status *s);
 bool status_is_voter(const struct member_status *s);
 bool statuses_are_both_voters(const struct consensus *c,
                               const struct member_status *s);
@@ -272,8 +297,21 @@ const struct member_status *polls_find_leader(const struct consensus *c);
 /* Keep sending this member's flags while any flag is set, and send them once more when the last
  * flag is cleared. The leader sends its flags to all members, and a follower to the leader. */
 void polls_publish_flags(struct consensus *c);
+/* Send the request LEADER, unless the member was polled a moment ago. */
+void polls_query(struct consensus *c, struct member_status *s);
 /* Send the request LEAVE for `left_id` to the voters. */
 void polls_announce_leaving(struct consensus *c);
+
+/* ---- recovery (recovery.c) ------------------------------------------------*/
+
+/* Continue a pending call of consensus_recover(). Call this periodically. */
+void recovery_advance(struct consensus *c);
+/* End that call, if there is one. */
+void recovery_finish(struct consensus *c, enum err e);
+/* Handle the request RECOVER. ERR_REFUSED: nothing was done. */
+ERR_RESULT enum err recovery_serve(struct consensus *c,
+                                   const struct member_status *from,
+                                   struct slice content);
 
 /* ---- connections to other members (raft_links.c) --------------------------*/
 

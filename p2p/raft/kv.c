@@ -726,6 +726,18 @@ static enum err save_session(const struct kv_session *s, struct buf *out)
     return e;
 }
 
+uint64_t kv_saved_revision(const uint8_t *bytes, size_t len)
+{
+    uint64_t magic, revision;
+    struct cursor in;
+
+    cursor_init(&in, bytes, len);
+    return cursor_u64le(&in, &magic) && magic == MAGIC &&
+                   cursor_varint(&in, &revision)
+               ? revision
+               : 0;
+}
+
 enum err kv_save(const struct kv *kv, struct buf *out)
 {
     enum err e = buf_add_u64le(out, MAGIC);

@@ -178,3 +178,5 @@ const struct kv_entry *kv_at(const struct kv *kv, size_t number);
 ERR_RESULT enum err kv_save(const struct kv *kv, struct buf *out);
 /* Replace the state. An error leaves it unchanged. ERR_CORRUPT, ERR_NEWER, ERR_NOMEM */
 ERR_RESULT enum err kv_restore(struct kv *kv, const uint8_t *bytes, size_t len);
+/* The revision in the output of kv_save(); 0 if the bytes are malformed. */
+uint64_t kv_saved_revision(const uint8_t *bytes, size_t len);

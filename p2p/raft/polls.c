@@ -43,6 +43,10 @@ static void on_poll_response(enum err e, const struct raft_response *a,
     /* Only the response to LEAVE says whether the leaving member is still listed. */
     s->is_listed = s->request_kind != RAFT_REQUEST_LEAVE || a->result.has_more;
     s->revision = a->result.revision;
+    if (s->is_surveying) {
+        s->surveyed_ms = s->requested_ms;
+        s->saved_revision = a->result.revision;
+    }
     s->flags = a->entries.len > 0 ? a->entries.ptr[0] : 0;
     s->flags_ms = s->responded_ms;
     s->has_appointed = (s->flags & RAFT_FLAG_BEGIN) != 0;
@@ -64,18 +68,25 @@ static void poll_member(struct consensus *c, struct member_status *s,
         kind == RAFT_REQUEST_JOIN && s->request_kind == RAFT_REQUEST_LEADER;
     if (now - s->requested_ms < interval_ms && !is_first_join)
         return;
+    s->is_surveying = kind != RAFT_REQUEST_LEAVE && c->recovery.done != NULL;
     if (kind == RAFT_REQUEST_LEAVE) {
         content = (struct slice){c->left_id.b, NODE_ID_LEN};
     } else {
         s->sent_flags = consensus_flags(c);
         memcpy(bytes, &c->member.id, sizeof c->member.id);
         bytes[sizeof c->member.id] =
-            s->sent_flags | (consensus_can_begin(c) ? RAFT_FLAG_CAN_BEGIN : 0);
+            s->sent_flags | (consensus_can_begin(c) ? RAFT_FLAG_CAN_BEGIN : 0) |
+            (s->is_surveying ? RAFT_FLAG_SURVEY : 0);
     }
     s->requested_ms = now;
     s->request_kind = (uint8_t)kind;
     (void)!links_request(c, &s->node, kind, content, POLL_TIMEOUT_MS,
                          on_poll_response, s, &s->request);
+}
+
+void polls_query(struct consensus *c, struct member_status *s)
+{
+    poll_member(c, s, RAFT_REQUEST_LEADER, POLL_MIN_MS);
 }
 
 static void poll_node(struct consensus *c, const struct node_id *id,

@@ -934,6 +934,8 @@ static void handle_read(struct raft_process *proc, uint64_t number,
  * The state is the index of the last command, followed by the output of kv_save(). In a snapshot,
  * a hash follows the state (snapshot.h). In the file "state", a hash precedes the state. */
 
+#define STATE_BYTES_MAX (RAFT_MESSAGE_MAX + (1u << 20))
+
 enum err process_save(const struct raft_process *proc, struct buf *out)
 {
     enum err e = buf_add_u64le(out, proc->applied);
@@ -979,16 +981,14 @@ static void state_path(const struct raft_process *proc,
     snprintf(out, PATH_MAX + 8, "%s/state", proc->cfg.dir);
 }
 
-/* Read the file "state". `out` stays empty if the file is missing or damaged. */
-static enum err read_state(const struct raft_process *proc, struct buf *out)
+/* Read a file of saved keys. `out` stays empty if the file is missing or damaged. */
+static enum err read_state(const char *path, struct buf *out)
 {
-    char path[PATH_MAX + 8];
     struct hash h;
     size_t got;
     enum err e = ERR_OK;
     FILE *f;
 
-    state_path(proc, path);
     f = fopen(path, "re");
     if (f == NULL)
         return errno == ENOENT ? ERR_OK : err_from_errno(errno);
@@ -1011,6 +1011,19 @@ static enum err read_state(const struct raft_process *proc, struct buf *out)
     return ERR_OK;
 }
 
+uint64_t process_read_revision(const char *path)
+{
+    const size_t head = HASH_SIZE + sizeof(uint64_t);
+    uint64_t revision = 0;
+    struct buf file;
+
+    buf_init(&file, STATE_BYTES_MAX);
+    if (read_state(path, &file) == ERR_OK && file.len > head)
+        revision = kv_saved_revision(file.ptr + head, file.len - head);
+    buf_clear(&file);
+    return revision;
+}
+
 /* Keep the keys of an earlier log for import_old_keys(). */
 static enum err keep_old(struct raft_process *proc, struct slice bytes)
 {
@@ -1026,11 +1039,13 @@ static enum err keep_old(struct raft_process *proc, struct slice bytes)
 static enum err load_saved_keys(struct raft_process *proc)
 {
     struct slice bytes = {0};
+    char path[PATH_MAX + 8];
     struct buf file;
     enum err e;
 
-    buf_init(&file, RAFT_MESSAGE_MAX + (1u << 20));
-    e = read_state(proc, &file);
+    state_path(proc, path);
+    buf_init(&file, STATE_BYTES_MAX);
+    e = read_state(path, &file);
     if (file.len > HASH_SIZE)
         bytes = process_bytes(file.ptr + HASH_SIZE, file.len - HASH_SIZE);
     if (e == ERR_OK && bytes.len > sizeof(uint64_t))
@@ -1077,7 +1092,7 @@ static bool prepare_dump(struct raft_process *proc)
     if (proc->applied == proc->dumped || proc->old != NULL ||
         is_disk_behind(proc))
         return false;
-    buf_init(&proc->dump_bytes, RAFT_MESSAGE_MAX + (1u << 20));
+    buf_init(&proc->dump_bytes, STATE_BYTES_MAX);
     if (buf_add(&proc->dump_bytes, hash_space, sizeof hash_space) != ERR_OK ||
         process_save(proc, &proc->dump_bytes) != ERR_OK) {
         buf_clear(&proc->dump_bytes);

@@ -170,3 +170,6 @@ enum process_exit process_run(int fd);
 
 /* When the program is run as `PROGRAM PROCESS_FLAG DESCRIPTOR`, it must call process_run(). */
 #define PROCESS_FLAG "--raft-process"
+
+/* [node] The revision of the keys in a file such as "state"; 0 if it is missing or damaged. Blocks. */
+uint64_t process_read_revision(const char *path);

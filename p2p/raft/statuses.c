@@ -72,6 +72,11 @@ bool status_has_flag(const struct member_status *s, enum raft_flag flag)
            clock_mono_ms() - s->flags_ms < RESPONSE_VALID_MS;
 }
 
+bool status_is_permanent(const struct member_status *s)
+{
+    return s != NULL && !s->member.is_ephemeral && !s->member.is_consumer;
+}
+
 bool status_is_voter(const struct member_status *s)
 {
     return s != NULL && s->server_id != 0 && s->role == CONSENSUS_VOTER;
@@ -220,5 +225,9 @@ void statuses_refresh(struct consensus *c)
             s->probed_ms = 0;
         if (s->message_ms == 0 || !is_follower(c, s))
             s->message_ms = loop_now_ms(c->cfg.loop);
+        if (!is_follower(c, s) || status_absent_ms(c, s) > 0)
+            s->present_since_ms = 0;
+        else if (s->present_since_ms == 0)
+            s->present_since_ms = loop_now_ms(c->cfg.loop);
     }
 }

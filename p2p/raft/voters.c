@@ -66,16 +66,16 @@ static size_t wanted_voters(const struct voters *v)
     return fit % 2 == 1 ? fit : fit > 0 ? fit - 1 : 1;
 }
 
+/* A voter that is about to be replaced does not count. */
 static size_t voters_at(const struct voters *v, uint32_t site)
 {
     size_t len = 0;
 
-    for (size_t i = 0; i < v->servers_len; i++) {
-        const struct voter_view *m = v->servers[i].role == CONSENSUS_VOTER
-                                         ? find_member(v, &v->servers[i].node)
-                                         : NULL;
+    for (size_t i = 0; site != 0 && i < v->servers_len; i++) {
+        const struct consensus_server *s = &v->servers[i];
 
-        len += m != NULL && site != 0 && m->site == site;
+        len += s->role == CONSENSUS_VOTER && is_fit(v, s) &&
+               find_member(v, &s->node)->site == site;
     }
     return len;
 }
@@ -199,24 +199,67 @@ static const struct consensus_server *best_follower(const struct voters *v)
     return best;
 }
 
+/* The follower whose promotion, with the demotion that follows, spreads the voters more evenly; or
+ * NULL. Each such move lowers the sum of the squared counts, so the moves end. All voters must be
+ * online, because the additional voter raises the majority. */
+static const struct consensus_server *follower_to_spread(const struct voters *v)
+{
+    const struct consensus_server *best = NULL;
+    size_t most = 0, best_at = 0;
+
+    for (size_t i = 0; i < v->servers_len; i++) {
+        const struct consensus_server *s = &v->servers[i];
+        const struct voter_view *m;
+
+        if (s->role != CONSENSUS_VOTER)
+            continue;
+        m = find_member(v, &s->node);
+        if (!is_fit(v, s) || m->offline_ms > 0)
+            return NULL;
+        if (voters_at(v, m->site) > most)
+            most = voters_at(v, m->site);
+    }
+    for (size_t i = 0; most >= 2 && i < v->servers_len; i++) {
+        const struct consensus_server *s = &v->servers[i];
+        const struct voter_view *m = find_member(v, &s->node);
+        size_t at;
+
+        if (s->role != CONSENSUS_STANDBY || !is_fit(v, s) || m->site == 0 ||
+            m->offline_ms > 0 || m->present_ms < v->cfg->replace_after_ms)
+            continue;
+        at = voters_at(v, m->site);
+        if (at + 2 <= most && (best == NULL || at < best_at)) {
+            best = s;
+            best_at = at;
+        }
+    }
+    return best;
+}
+
 /* Choose the voter to demote: a leaving or unfit voter if there is one, otherwise the voter that
- * has been offline longest. The leader is never chosen. */
+ * has been offline longest, otherwise one of the site with the most voters. The leader is never
+ * chosen. */
 static const struct consensus_server *worst_voter(const struct voters *v)
 {
     const struct consensus_server *worst = NULL;
     uint64_t worst_ms = 0;
+    size_t worst_at = 0;
 
     for (size_t i = 0; i < v->servers_len; i++) {
         const struct consensus_server *s = &v->servers[i];
         const struct voter_view *m = find_member(v, &s->node);
         uint64_t ms;
+        size_t at;
 
         if (s->role != CONSENSUS_VOTER || is_self(v, s) || m == NULL ||
             !can_spare(v, s))
             continue;
         ms = m->is_leaving || m->is_unfit || m->is_ephemeral ? UINT64_MAX
                                                              : m->offline_ms;
-        if (worst == NULL || ms > worst_ms) {
+        at = voters_at(v, m->site);
+        if (worst == NULL || ms > worst_ms ||
+            (ms == worst_ms && at > worst_at)) {
+            worst_at = at;
             worst = s;
             worst_ms = ms;
         }
@@ -279,6 +322,9 @@ static bool balance_voters(const struct voters *v, struct server_change *out)
         return hand_over(v, out);
     if (find_member(v, v->self)->is_unfit && hand_over(v, out))
         return true;
+    s = len == wanted ? follower_to_spread(v) : NULL;
+    if (s != NULL)
+        return set_role(s, CONSENSUS_VOTER, out);
     s = len > wanted && fit >= wanted ? worst_voter(v) : NULL;
     assert(s == NULL || (!is_self(v, s) && can_spare(v, s)));
     return s != NULL && set_role(s, CONSENSUS_STANDBY, out);

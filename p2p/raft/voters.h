@@ -2,7 +2,8 @@
  *
  * Every member of the cluster has the keys, but only one, three or five members vote. A write
  * commits when a majority of the voters has it on disk. More than five voters would slow writes
- * down. Two voters would tolerate no failure. Voters are spread over sites where possible.
+ * down. Two voters would tolerate no failure. Voters are spread over sites where possible:
+ * a vote moves from a site to one that has at least two voters fewer.
  *
  * A server that has lost all or part of its log rejoins with a new Raft id. The leader removes the
  * old id before adding the new id.
@@ -25,6 +26,7 @@ struct voter_view {
     struct node_id node;
     uint64_t id;         /* the Raft id that it reported; 0: none */
     uint64_t offline_ms; /* how long it has been absent from Raft; 0: present */
+    uint64_t present_ms; /* how long it has been present without interruption */
     uint32_t site;       /* equal for nodes at one site; 0: unknown */
     bool is_new; /* the leader has known it for less than VOTERS_NEW_MS */
     bool is_leaving;
@@ -36,7 +38,8 @@ struct voter_view {
 
 struct voters_config {
     size_t max; /* maximum number of voters: 1, 3 or 5 */
-    /* A voter that is offline for this long is replaced. */
+    /* A voter that is offline for this long is replaced. A member must be present for as long
+     * before it receives a vote only for the sake of its site. */
     uint64_t replace_after_ms;
 };
 

@@ -120,7 +120,7 @@ _firn()
         cluster\ demote) kind=nothing; options=" --yes --url --node --json --quiet --verbose --help " ;;
         cluster\ codes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ withdraw) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        cluster\ recover) kind=nothing; options=" --yes --url --node --json --quiet --verbose --help " ;;
+        cluster\ recover) kind=nothing; options=" --yes --force --url --node --json --quiet --verbose --help " ;;
         cluster\ leave) kind=nothing; options=" --stay-closed --yes --url --node --json --quiet --verbose --help " ;;
         access) kind=nothing; options=" --withdraw --url --node --json --quiet --verbose --help " ;;
         dashboard) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;

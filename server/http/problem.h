@@ -234,6 +234,9 @@
       "Delete some keys, or store large values as blobs.")                     \
     X(KV_HAS_MAJORITY, "kv_has_majority", 409, false,                          \
       "The cluster still has a majority", "No recovery is needed.")            \
+    X(KV_NEWER_KEYS, "kv_newer_keys", 409, false,                              \
+      "Another member has newer keys than this node",                          \
+      "To discard the newer keys, repeat the request with `force=true`.")      \
     X(ONLY_HERE, "only_here", 403, false,                                      \
       "The node does not accept this request through another node",            \
       "Send the request to that node directly, or log in to its machine.")     \

@@ -22,6 +22,7 @@ struct configs {
     uint64_t resets; /* node_kv_resets() at the end of the last read */
     /* node_kv_revision() at the start of the current read, and of the last complete one. */
     uint64_t reading_revision, loaded_revision;
+    uint64_t reading_epoch, loaded_epoch; /* likewise, consensus_info.epoch */
     bool is_loaded;
     struct kv_watcher watcher;
     uint64_t seen; /* the latest revision that was examined for news */
@@ -50,6 +51,7 @@ static struct configuration *find_or_add(struct configs *k, const char *name)
     if (c != NULL || (c = calloc(1, sizeof *c)) == NULL)
         return c;
     snprintf(c->name, sizeof c->name, "%s", name);
+    c->epoch = k->loaded_epoch;
     if (map_set(&k->by_name, &key, c) == ERR_OK)
         return c;
     free(c);
@@ -125,8 +127,11 @@ static bool was_reset(const struct configs *k)
 static void begin_keys(void *arg)
 {
     struct configs *k = arg;
+    struct consensus_info info;
 
+    consensus_get_info(node_kv_consensus(k->cfg.kv), &info);
     k->pass++;
+    k->reading_epoch = info.epoch;
     k->reading_revision = node_kv_revision(k->cfg.kv);
 }
 
@@ -169,6 +174,7 @@ static void end_keys(void *arg)
 
     for (size_t it = 0; (c = map_next(&k->by_name, &it, NULL)) != NULL;) {
         drop_stale_holders(k, c);
+        c->epoch = k->reading_epoch;
         if (c->pass != k->pass && was_reset(k)) {
             memset(&c->stored, 0, sizeof c->stored);
             c->key_revision = 0;
@@ -177,6 +183,7 @@ static void end_keys(void *arg)
     }
     k->resets = node_kv_resets(k->cfg.kv);
     k->loaded_revision = k->reading_revision;
+    k->loaded_epoch = k->reading_epoch;
     k->is_loaded = true;
     k->cfg.changed(k->cfg.arg);
 }
@@ -227,7 +234,7 @@ struct config_goal configuration_goal(const struct configuration *c)
             : &c->record;
 
     return (struct config_goal){r->last, c->stored.attempt,
-                                r->at[0].signature.counter};
+                                r->at[0].signature.counter, c->epoch};
 }
 
 const struct config_holding *

@@ -48,6 +48,7 @@ struct configuration {
     struct config_holder *holders;
     size_t holders_len;
     uint64_t key_revision; /* of the record; 0: it has no key */
+    uint64_t epoch;        /* of the keys that the record was read from */
     uint64_t pass;         /* private */
 };
 

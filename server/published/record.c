@@ -306,6 +306,8 @@ bool config_report_can_retry(const struct config_report *r)
 enum config_follower_state config_report_state(const struct config_report *r,
                                                struct config_goal goal)
 {
+    if (r->epoch != 0 && r->epoch < goal.epoch)
+        return CONFIG_FOLLOWER_PENDING;
     if (max_u64(r->applied, r->failed) == goal.revision && r->counter != 0 &&
         r->counter < goal.counter)
         return CONFIG_FOLLOWER_PENDING;
@@ -326,6 +328,7 @@ enum err config_report_parse(struct slice value, struct config_report *out)
     out->failed = get_number(root, "failed");
     out->attempt = get_number(root, "attempt");
     out->counter = get_number(root, "counter");
+    out->epoch = get_number(root, "epoch");
     out->reported_ms = get_number(root, "time");
     copy_line(root, "path", out->path, sizeof out->path);
     config_report_set_error(out, get_string(root, "error"));
@@ -335,10 +338,10 @@ enum err config_report_parse(struct slice value, struct config_report *out)
 
 char *config_report_format(const struct config_report *r)
 {
-    return dump(
-        json_pack("{s:s, s:b, s:I, s:I, s:I, s:I, s:s, s:I}", "path", r->path,
-                  "once", (int)r->is_once, "applied", (json_int_t)r->applied,
-                  "failed", (json_int_t)r->failed, "attempt",
-                  (json_int_t)r->attempt, "counter", (json_int_t)r->counter,
-                  "error", r->error, "time", (json_int_t)r->reported_ms));
+    return dump(json_pack(
+        "{s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:s, s:I}", "path", r->path,
+        "once", (int)r->is_once, "applied", (json_int_t)r->applied, "failed",
+        (json_int_t)r->failed, "attempt", (json_int_t)r->attempt, "counter",
+        (json_int_t)r->counter, "epoch", (json_int_t)r->epoch, "error",
+        r->error, "time", (json_int_t)r->reported_ms));
 }

@@ -133,6 +133,7 @@ struct config_report {
     uint64_t
         attempt; /* of the record that the follower has seen; 0: it does not say */
     uint64_t counter; /* of the signature that it has seen; 0: none */
+    uint64_t epoch;   /* of the keys that it has seen; 0: it does not say */
     char error[CONFIG_ERROR_MAX + 1];
     uint64_t reported_ms; /* wall clock */
 };
@@ -150,10 +151,12 @@ bool config_report_can_retry(const struct config_report *r);
 struct config_goal {
     uint64_t revision, attempt;
     uint64_t counter; /* 0: unsigned */
+    uint64_t epoch;   /* as in struct consensus_info */
 };
 
 /* A failure counts as pending until the follower has made the attempt that the publisher has
- * requested. So does any outcome for an earlier signature of the revision. */
+ * requested. So does any outcome for an earlier signature of the revision, and any outcome from
+ * before a recovery, which may have discarded a later report. */
 enum config_follower_state config_report_state(const struct config_report *r,
                                                struct config_goal goal);
 

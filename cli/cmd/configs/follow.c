@@ -58,6 +58,7 @@ struct follower {
     char hash[HASH_TEXT_SIZE]; /* of that revision */
     json_int_t attempt;        /* as in struct revision */
     uint64_t counter;          /* of its signature; 0: none */
+    uint64_t epoch;            /* as in struct revision */
     enum err result;
     struct errmsg reason;
     char output[HOOK_OUTPUT_SIZE];
@@ -452,6 +453,7 @@ static void report_outcome(struct follower *f)
                                        f->result != ERR_OK ? f->revision : 0,
                                    .attempt = f->attempt,
                                    .counter = f->counter,
+                                   .epoch = f->epoch,
                                    .reason = f->reason.text,
                                    .output = f->output};
     struct errmsg em = {0};
@@ -460,6 +462,7 @@ static void report_outcome(struct follower *f)
     if (f->refusal.revision > 0) {
         report.failed = f->refusal.revision;
         report.counter = f->refusal.counter;
+        report.epoch = 0; /* a refusal may come without a configuration */
         report.reason = f->refusal.reason.text;
         report.output = "";
     }
@@ -603,7 +606,8 @@ static enum err follow_step(struct follower *f, struct errmsg *em)
     f->retries += wait_s > 0;
     is_republished =
         f->result != ERR_OK && f->attempt != 0 && r.attempt != f->attempt;
-    f->is_reported &= r.statement.counter == f->counter;
+    f->is_reported &= r.statement.counter == f->counter && r.epoch == f->epoch;
+    f->epoch = r.epoch;
     f->counter = r.statement.counter;
     f->attempt = r.attempt;
     if (is_republished) {

@@ -103,6 +103,7 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
         return translate(explain_old_node(c, e, em));
     r->number = (json_int_t)api_u64(v, "revision", 0);
     r->attempt = (json_int_t)api_u64(v, "attempt", 0);
+    r->epoch = api_u64(v, "epoch", 0);
     r->is_confirmed = json_is_true(json_object_get(v, "confirmed"));
     r->is_file = strcmp(api_str(v, "kind"), "file") == 0;
     mode = api_str(v, "mode");
@@ -228,6 +229,10 @@ enum err follow_report_send(struct cli *c, const struct follow_report *report,
     if (e == ERR_OK && report->counter > 0 &&
         json_object_set_new(body, "counter",
                             json_integer((json_int_t)report->counter)) != 0)
+        e = ERR_NOMEM;
+    if (e == ERR_OK && report->epoch > 0 &&
+        json_object_set_new(body, "epoch",
+                            json_integer((json_int_t)report->epoch)) != 0)
         e = ERR_NOMEM;
     if (e == ERR_OK)
         e = thing_call(c, &t, body, NULL, em);

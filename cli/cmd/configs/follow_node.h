@@ -26,6 +26,7 @@ struct revision {
     json_int_t number;
     json_int_t
         attempt; /* rises when the publisher asks for a retry; 0: the node predates that */
+    uint64_t epoch; /* rises with each recovery of the cluster; 0: unknown */
     char hash[HASH_TEXT_SIZE];
     bool is_confirmed; /* by the leader; otherwise a later revision may exist */
     bool is_file;      /* `list` has one entry, whose path is irrelevant */
@@ -75,6 +76,7 @@ struct follow_report {
     json_int_t applied, failed;  /* revisions; 0: none */
     json_int_t attempt;          /* as in struct revision */
     uint64_t counter;            /* of the signature; 0: none */
+    uint64_t epoch;              /* as in struct revision */
     const char *reason, *output; /* of the failure */
 };
 

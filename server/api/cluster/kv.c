@@ -566,15 +566,55 @@ void handle_kv_list(struct call *c)
 
 /* ---- recovery -----------------------------------------------------------*/
 
-static void recover_run(void *arg)
+struct recover_job {
+    struct http_job job;
+    bool is_forced;
+};
+
+static void describe_newer_keys(struct http_job *job,
+                                const struct consensus_recovery *r)
+{
+    const char *name = node_name_of(job->node, &r->node);
+    char id[NODE_ID_SHORT_SIZE];
+
+    node_id_short(&r->node, id);
+    if (*name == '\0')
+        name = id;
+    err_set(&job->em,
+            "%s has revision %" PRIu64 ", and this node has %" PRIu64 ".", name,
+            r->revision, r->own_revision);
+    if (r->is_ephemeral)
+        err_append(&job->em, " An ephemeral member cannot lead a recovery.");
+    else
+        err_append(&job->em,
+                   " Run `firn cluster recover` on %s, or `firn cluster "
+                   "recover --force` on this node to discard those keys.",
+                   name);
+}
+
+static void on_recovered(enum err e, const struct consensus_recovery *r,
+                         void *arg)
 {
     struct http_job *job = arg;
+
+    if (job_is_open(job) && e == ERR_CONFLICT)
+        describe_newer_keys(job, r);
+    else if (job_is_open(job))
+        job->em = r->em;
+    job_finish(job, e);
+}
+
+static void recover_run(void *arg)
+{
+    struct recover_job *r = arg;
     enum err e =
-        cluster_check_permanent(job->node, "recover the keys", &job->em);
+        cluster_check_permanent(r->job.node, "recover the keys", &r->job.em);
 
     if (e == ERR_OK)
-        e = consensus_recover(node_kv_consensus(job->daemon->kv), &job->em);
-    job_finish(job, e);
+        consensus_recover(node_kv_consensus(r->job.daemon->kv), r->is_forced,
+                          on_recovered, &r->job);
+    else
+        job_finish(&r->job, e);
 }
 
 static void reply_recovery(struct call *c)
@@ -583,6 +623,8 @@ static void reply_recovery(struct call *c)
 
     if (job->err == ERR_EXISTS)
         reply_problem(c, PROBLEM_KV_HAS_MAJORITY, "%s", job->em.text);
+    else if (job->err == ERR_CONFLICT)
+        reply_problem(c, PROBLEM_KV_NEWER_KEYS, "%s", job->em.text);
     else if (job->err == ERR_ACCESS)
         reply_problem(c, PROBLEM_CLUSTER_EPHEMERAL, "%s", job->em.text);
     else if (job->err != ERR_OK)
@@ -593,8 +635,12 @@ static void reply_recovery(struct call *c)
 
 void handle_kv_recover(struct call *c)
 {
-    if (call_job(c, sizeof(struct http_job), recover_run, NULL) != NULL)
-        call_run_any(c, reply_recovery);
+    struct recover_job *r = call_job(c, sizeof *r, recover_run, NULL);
+
+    if (r == NULL || !read_flag(c, "force", &r->is_forced))
+        return;
+    r->job.timeout_ms = 2 * KV_WRITE_MS;
+    call_run_any(c, reply_recovery);
 }
 
 #define CHANGES_BYTES (4u << 20) /* of one response */

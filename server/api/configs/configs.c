@@ -266,6 +266,7 @@ struct current_job {
     /* The latest revision that the poll has seen; number 0: none. */
     uint64_t seen_number;
     struct hash seen_hash;
+    uint64_t seen_epoch;
     bool is_confirmed; /* by the leader */
     /* ---- */
     uint64_t current; /* 0: there is none */
@@ -273,12 +274,15 @@ struct current_job {
 };
 
 /* A recovery of the cluster can undo revisions, whose numbers are then used again. A client that
- * waits for a higher number would miss these revisions, so its poll ends too. */
+ * waits for a higher number would miss these revisions, so its poll ends too. A recovery can
+ * also discard the report of a follower, which must then repeat it. */
 static bool has_news(struct long_poll *p)
 {
     struct current_job *get = LIST_ENTRY(p, struct current_job, poll);
     const struct config_revision *r = configs_find_revision(
         get->config.job.daemon->configs, get->config.name, 0);
+    const struct configuration *c =
+        configs_find(get->config.job.daemon->configs, get->config.name);
     struct config_refusal refusal = find_refusal(&get->config);
 
     if (refusal.revision != get->refused ||
@@ -292,10 +296,11 @@ static bool has_news(struct long_poll *p)
          !hash_equal(&r->hash, &get->seen_hash)))
         return true;
     if (r->number == get->after && get->attempt != 0 &&
-        get->attempt !=
-            configs_find(get->config.job.daemon->configs, get->config.name)
-                ->record.attempt)
+        get->attempt != c->record.attempt)
         return true;
+    if (get->seen_epoch != 0 && c->epoch != get->seen_epoch)
+        return true;
+    get->seen_epoch = c->epoch;
     get->seen_number = r->number;
     get->seen_hash = r->hash;
     return false;
@@ -321,6 +326,8 @@ static void take_current(struct long_poll *p)
     get->current = c->record.last;
     get->config.result = json_put(json_configuration(d, c), "confirmed",
                                   json_boolean(get->is_confirmed));
+    get->config.result =
+        json_put(get->config.result, "epoch", json_u64(c->epoch));
 }
 
 static void start_poll(enum err e, void *arg)

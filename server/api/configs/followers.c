@@ -275,6 +275,7 @@ static bool repeats(const struct config_report *r,
 
     if (r->applied != old->applied || r->failed != old->failed ||
         r->is_once != old->is_once || r->counter != old->counter ||
+        r->epoch != old->epoch ||
         (r->failed != 0 && r->attempt != old->attempt))
         return false;
     return strcmp(r->error, old->error) == 0 ||
@@ -423,6 +424,7 @@ void handle_config_report(struct call *c)
     json_in_integer(&in, "attempt", 1, CONFIG_REVISION_MAX, &j->report.attempt);
     json_in_integer(&in, "counter", 1, STATEMENT_COUNTER_MAX,
                     &j->report.counter);
+    json_in_integer(&in, "epoch", 1, CONFIG_REVISION_MAX, &j->report.epoch);
     once = json_in_any(&in, "once");
     if (once != NULL && !json_is_boolean(once))
         json_in_refuse(&in, "once", "the value must be true or false");

@@ -5,8 +5,10 @@ import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { keysOf, startCluster, startNode } from '../lib/cluster.mjs';
+import { succeed } from '../lib/cli.mjs';
+import { admit, keysOf, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { callKey, raftProcess } from '../lib/kv.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { until } from '../lib/wait.mjs';
@@ -211,6 +213,55 @@ test('after all members are restored from backups, one recovers on request', asy
     .every((k) => k.state === 'ready' && k.voters.length === 3));
   for (const node of nodes) assert.equal((await get(node, 'k')).value, 'old');
 });
+
+/** Restore the only voter from a backup that lacks the value 'new', which `others` have. */
+async function restoreVoter(t, voter, others) {
+  const copy = join(tempDir(t), 'backup');
+  await put(voter, 'k', 'old');
+  await voter.stop();
+  await succeed(['backup', copy, '--data-dir', voter.dir]);
+  await voter.restart({ samePort: true });
+  await until('the key is written', async () => (await put(voter, 'k', 'new')).status === 200);
+  await untilValue(others, 'new');
+  await voter.stop();
+  rmSync(voter.dir, { recursive: true });
+  cpSync(copy, voter.dir, { recursive: true });
+  await voter.restart({ samePort: true });
+  await until('the majority is missing', async () =>
+    (await Promise.all(others.map(keysOf))).every(({ state }) => state === 'no_leader'));
+  await untilLinked(voter, ...others);
+}
+
+const untilValue = (nodes, value) => until(`the key is ${value}`, async () =>
+  (await Promise.all(nodes.map((node) => get(node, 'k', { query: '?consistency=local' }).catch(() => ({})))))
+    .every((it) => it.value === value));
+
+test('a recovery on a restored voter keeps the newer keys of a member', async (t) => {
+  const [a, b] = await startCluster(t, 2);
+  await restoreVoter(t, a, [b]);
+  await a.quiet('cluster', 'recover', '--yes');
+  await until('it writes again', async () => (await put(a, 'after', 'recovery')).status === 200);
+  await untilValue([a, b], 'new');
+});
+
+const released = releasedPrograms('0.4.0');
+for (const [kind, skip, flags, program, advice] of [
+  ['an ephemeral', false, ['--ephemeral'], undefined, /An ephemeral member cannot lead/],
+  ['a released', released.skip, [], released.firnd, /Run `firn cluster recover` on survivor/],
+]) {
+  test(`a recovery discards the newer keys of ${kind} member only with --force`, { skip }, async (t) => {
+    const [a] = await startCluster(t, 1);
+    const b = await admit(a, await startNode(t, { name: 'survivor', discovery: ['exchange'], program }), ...flags);
+    await restoreVoter(t, a, [b]);
+    const { code, err } = await a.cli(['cluster', 'recover', '--yes']);
+    assert.equal(code, 1);
+    assert.match(err, /survivor has revision 2, and this node has 1\..*--force/s);
+    assert.match(err, advice);
+    await untilValue([b], 'new');
+    await a.quiet('cluster', 'recover', '--yes', '--force');
+    await untilValue([a, b], 'old');
+  });
+}
 
 test('after two of three members are lost, the third recovers on request', async (t) => {
   const [a, b, c] = await startCluster(t, 3);

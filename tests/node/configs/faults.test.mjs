@@ -213,21 +213,36 @@ describe('members of which one votes', () => {
     });
   });
 
-  test('a recovery that undoes a revision ends the wait for a later one', async (t) => {
+  test('a recovery that undoes a revision ends the wait for a later one, and outdates the reports', async (t) => {
     const [voter, b, c] = await startMembers(t, 3);
     await put(voter, 'few', { a: '1' });
     await b.api('GET', '/configs/few?after=0&wait=40');
+    await put(voter, 'same', { a: '1' });
+    const cwd = folderOf({});
+    await c.succeed(['follow', '--once', 'few', 'once'], { cwd });
+    await until('the report has arrived', async () => (await b.api('GET', '/configs')).items[0].followers.applied === 1);
     await b.stop();
     await put(voter, 'few', { a: 'undone' });
+    await c.succeed(['follow', '--once', 'few', 'once'], { cwd });
+    const follower = c.spawn(['follow', 'same', 'running'], { cwd });
+    t.after(() => follower.kill('SIGKILL'));
+    const statesOf = async (name) => (await c.api('GET', `/configs/${name}/followers`)).items.map((it) => it.state).join();
+    await until('the follower has reported', async () => await statesOf('same') === 'applied');
     assert.equal((await c.api('GET', '/configs/few?after=1&wait=40')).revision, 2);
     const waiting = c.api('GET', '/configs/few?after=2&wait=600');
     await voter.stop();
     await b.restart({ samePort: true });
     await untilSeen(b, [c], 'online');
     await until('the majority is missing', async () => (await keysOf(b)).state === 'no_leader');
-    await b.quiet('cluster', 'recover', '--yes');
+    await b.quiet('cluster', 'recover', '--yes', '--force');
     assert.equal((await within(STEP_MS, 'the poll ends', waiting)).revision, 1);
     await untilReady(c);
+    await until('the running follower has repeated its lost report', async () =>
+      (await b.api('GET', '/configs/same/followers')).items[0]?.state === 'applied');
+    // The recovered report says revision 1, but the path has the undone revision.
+    assert.deepEqual((await b.api('GET', '/configs/few/followers')).items.map((it) => it.state), ['pending']);
+    await c.succeed(['follow', '--once', 'few', 'once'], { cwd });
+    assert.equal(await statesOf('few'), 'applied');
     assert.equal((await put(b, 'few', { a: 'again' })).revision, 2);
     await c.api('GET', '/configs/few?after=1&wait=40');
     assert.equal(await readAt(c, 'few', '&revision=2'), 'again');

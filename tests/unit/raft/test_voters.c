@@ -8,7 +8,7 @@
 
 #define MOST 9
 
-static const struct voters_config cfg = {.max = 3, .replace_after_ms = 1000};
+static struct voters_config cfg;
 static struct voter_view members[MOST];
 static size_t members_len;
 static struct consensus_server servers[MOST];
@@ -23,6 +23,7 @@ static struct node_id node(char name)
 /* Each letter is an online member. The first is the leader, and the only server so far. */
 static void begin(const char *names)
 {
+    cfg = (struct voters_config){.max = 3, .replace_after_ms = 1000};
     members_len = servers_len = 0;
     for (const char *n = names; *n != '\0'; n++)
         members[members_len++] =
@@ -156,6 +157,105 @@ TEST(voters, voters_are_spread_over_sites)
     for (size_t i = 0; i < members_len; i++)
         members[i].site = i < 3 ? 1 : i - 1;
     CHECK_STR(settle(), "Ade");
+}
+
+/* One digit for each member. All members have been present for long enough. */
+static void set_sites(const char *sites)
+{
+    for (size_t i = 0; i < members_len; i++) {
+        members[i].site = (uint32_t)(sites[i] - '0');
+        members[i].present_ms = cfg.replace_after_ms;
+    }
+}
+
+TEST(voters, votes_move_to_later_sites_whose_members_are_steady)
+{
+    begin("abcde");
+    CHECK_STR(settle(), "Abc");
+    set_sites("11123");
+    member('d')->present_ms = member('e')->present_ms = 999;
+    CHECK_STR(settle(), "Abc");
+    member('d')->present_ms = 1000;
+    member('c')->offline_ms = 1;
+    CHECK_STR(settle(), "Abc");
+    member('c')->offline_ms = 0;
+    CHECK_STR(settle(), "Acd");
+    member('e')->present_ms = 1000;
+    CHECK_STR(settle(), "Ade");
+}
+
+TEST(voters, no_vote_moves_to_a_member_without_a_site_or_that_may_not_vote)
+{
+    begin("abcdefg");
+    settle();
+    set_sites("1110234");
+    member('e')->is_ephemeral = member('f')->is_consumer = true;
+    member('g')->is_unfit = true;
+    CHECK_STR(settle(), "Abc");
+}
+
+TEST(voters, the_replacement_of_a_voter_keeps_the_spread)
+{
+    begin("abcde");
+    set_sites("12313");
+    CHECK_STR(settle(), "Abc");
+    member('d')->present_ms = member('e')->present_ms = 0;
+    member('c')->offline_ms = 1000;
+    CHECK_STR(settle(), "Abe");
+}
+
+/* The voters at one site, or all voters for site 0. */
+static size_t count_voters(uint32_t site)
+{
+    size_t len = 0;
+
+    for (size_t i = 0; i < servers_len; i++)
+        len += servers[i].role == CONSENSUS_VOTER &&
+               (site == 0 || member((char)servers[i].node.b[0])->site == site);
+    return len;
+}
+
+/* A set of bits: the sites whose loss leaves a majority. */
+static unsigned dispensable_sites(void)
+{
+    unsigned bits = 0;
+
+    for (uint32_t site = 1; site <= 3; site++)
+        bits |= (unsigned)(2 * count_voters(site) < count_voters(0)) << site;
+    return bits;
+}
+
+TEST(voters, every_layout_of_sites_converges_without_losing_tolerance)
+{
+    for (unsigned layout = 0; layout < 2 * 2187; layout++) {
+        struct server_change change;
+        char sites[8] = "";
+        unsigned before;
+
+        begin("abcdefg");
+        cfg.max = layout % 2 == 0 ? 3 : 5;
+        settle();
+        for (unsigned i = 0, rest = layout / 2; i < 7; i++, rest /= 3)
+            sites[i] = (char)('1' + rest % 3);
+        set_sites(sites);
+        before = dispensable_sites();
+        for (int i = 0; voters_next(&cfg, &leader, members, members_len,
+                                    servers, servers_len, &change);
+             i++) {
+            CHECK(i < 6);
+            apply_change(&change);
+            CHECK(count_voters(0) >= cfg.max);
+            CHECK_EQ_U64(dispensable_sites() & before, before);
+            before = dispensable_sites();
+        }
+        CHECK_EQ_U64(count_voters(0), cfg.max);
+        for (size_t i = 0; i < servers_len; i++)
+            for (uint32_t site = 1; site <= 3; site++)
+                CHECK(servers[i].role == CONSENSUS_VOTER ||
+                      count_voters(member((char)servers[i].node.b[0])->site) +
+                              2 >
+                          count_voters(site));
+    }
 }
 
 TEST(voters, a_voter_that_stays_offline_is_replaced)

@@ -1,0 +1,221 @@
+/* The recovery from a lost majority. It continues with the newest keys that a member still has:
+ *
+ *     poll all members -> one is the leader       -> refuse
+ *                      -> none has newer keys     -> this node creates the log of the next epoch
+ *                      -> one has newer keys      -> that member creates the log
+ *                                                    -> it cannot: refuse, and name it
+ *
+ * Revisions can be compared across epochs, because each recovery adds KV_REVISIONS_LOST. Consumers
+ * are not polled, because their keys are not trusted. */
+#include <assert.h>
+#include <inttypes.h>
+
+#include "base/log.h"
+#include "base/minmax.h"
+#include "raft/consensus_int.h"
+
+#define SURVEY_MS 4000 /* a member that has not responded by then is lost */
+#define REQUEST_MS 8000
+
+static enum err check_recovery(const struct consensus *c, struct errmsg *em)
+{
+    struct consensus_info info;
+
+    consensus_get_info(c, &info);
+    if (info.state == CONSENSUS_NONE) {
+        err_set(em, "this node is not in a cluster with a member list");
+        return ERR_UNSUPPORTED;
+    }
+    if (status_is_consumer(statuses_self(c))) {
+        err_set(em, "this node is a consumer; run `firn cluster recover` on "
+                    "another member");
+        return ERR_ACCESS;
+    }
+    if (info.has_leader) {
+        err_set(em, "the cluster has a majority, so it needs no recovery");
+        return ERR_EXISTS;
+    }
+    if (c->failure != PROCESS_OK && c->failure != PROCESS_FAILED) {
+        err_set(
+            em,
+            "%s; alternatively, run `firn cluster recover` on another member",
+            c->failure_reason);
+        return ERR_IO;
+    }
+    return ERR_OK;
+}
+
+/* A restored node may have missed several epochs, so `epoch` is the highest one of any member. */
+static void recover_here(struct consensus *c, uint64_t epoch)
+{
+    log_warn(LOG_CLUSTER, "an operator started a recovery; the cluster "
+                          "continues with this node's keys");
+    consensus_begin_epoch(c, max_u64(c->member.epoch, epoch) + 1);
+}
+
+void recovery_finish(struct consensus *c, enum err e)
+{
+    struct key_recovery r = c->recovery;
+
+    c->recovery = (struct key_recovery){0};
+    links_request_cancel(r.request);
+    if (r.done != NULL)
+        r.done(e, &r.outcome, r.arg);
+}
+
+/* ---- the choice of the keys -----------------------------------------------*/
+
+static bool is_surveyed(const struct consensus *c,
+                        const struct member_status *s)
+{
+    return s->surveyed_ms >= c->recovery.began_ms && !status_is_consumer(s);
+}
+
+static bool is_survey_complete(const struct consensus *c)
+{
+    const struct member_status *s;
+
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        if (!is_surveyed(c, s) && !status_is_consumer(s) &&
+            !node_id_equal(&s->node, &c->cfg.self))
+            return false;
+    return true;
+}
+
+/* Among equal keys, prefer those of a member that can create a log. */
+static bool has_better_keys(const struct member_status *a,
+                            const struct member_status *b)
+{
+    if (a->saved_revision != b->saved_revision)
+        return a->saved_revision > b->saved_revision;
+    return b->member.is_ephemeral ||
+           (!a->member.is_ephemeral && (b->flags & RAFT_FLAG_FAILED) != 0);
+}
+
+static void on_delegated(enum err e, const struct raft_response *a, void *arg)
+{
+    struct consensus *c = arg;
+
+    c->recovery.request = NULL;
+    recovery_finish(
+        c, e == ERR_OK && a->result.status == ERR_OK ? ERR_OK : ERR_CONFLICT);
+}
+
+static void delegate_recovery(struct consensus *c,
+                              const struct member_status *to, uint64_t epoch)
+{
+    struct key_recovery *r = &c->recovery;
+    char id[NODE_ID_SHORT_SIZE];
+    struct buf content;
+    enum err e;
+
+    r->outcome.node = to->node;
+    r->outcome.revision = to->saved_revision;
+    r->outcome.is_ephemeral = to->member.is_ephemeral;
+    if (to->member.is_ephemeral) {
+        recovery_finish(c, ERR_CONFLICT);
+        return;
+    }
+    node_id_short(&to->node, id);
+    log_warn(LOG_CLUSTER,
+             "an operator started a recovery; node %s is to create the log, "
+             "because its keys have revision %" PRIu64
+             " and this node's %" PRIu64,
+             id, to->saved_revision, r->outcome.own_revision);
+    buf_init(&content, sizeof epoch);
+    e = buf_add_u64le(&content, epoch);
+    if (e == ERR_OK)
+        e = links_request(c, &to->node, RAFT_REQUEST_RECOVER,
+                          (struct slice){content.ptr, content.len}, REQUEST_MS,
+                          on_delegated, c, &r->request);
+    buf_clear(&content);
+    if (e != ERR_OK)
+        recovery_finish(c, e);
+}
+
+static void choose_keys(struct consensus *c)
+{
+    struct key_recovery *r = &c->recovery;
+    const struct member_status *s, *best = NULL;
+    uint64_t epoch = c->member.epoch;
+
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
+        if (!is_surveyed(c, s))
+            continue;
+        if (s->has_leader && node_id_equal(&s->leader, &s->node)) {
+            err_set(&r->outcome.em, "the cluster has a majority, so it needs "
+                                    "no recovery");
+            recovery_finish(c, ERR_EXISTS);
+            return;
+        }
+        epoch = max_u64(epoch, s->epoch);
+        if (best == NULL || has_better_keys(s, best))
+            best = s;
+    }
+    r->outcome.own_revision = consensus_saved_revision(c);
+    if (!r->is_forced && best != NULL &&
+        best->saved_revision > r->outcome.own_revision) {
+        delegate_recovery(c, best, epoch);
+        return;
+    }
+    recover_here(c, epoch);
+    recovery_finish(c, ERR_OK);
+}
+
+void recovery_advance(struct consensus *c)
+{
+    struct key_recovery *r = &c->recovery;
+    struct member_status *s;
+    enum err e;
+
+    if (r->done == NULL || r->request != NULL)
+        return;
+    e = check_recovery(c, &r->outcome.em);
+    if (e != ERR_OK) {
+        recovery_finish(c, e);
+    } else if (is_survey_complete(c) ||
+               clock_mono_ms() - r->began_ms > SURVEY_MS) {
+        choose_keys(c);
+    } else {
+        for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+            if (!is_surveyed(c, s))
+                polls_query(c, s);
+    }
+}
+
+/* ---- requests -------------------------------------------------------------*/
+
+void consensus_recover(struct consensus *c, bool is_forced,
+                       consensus_recovered_fn *done, void *arg)
+{
+    struct consensus_recovery busy = {0};
+
+    assert(done != NULL);
+    if (c->recovery.done != NULL || c->is_closing) {
+        err_set(&busy.em, "another recovery is in progress, or the node is "
+                          "stopping");
+        done(ERR_BUSY, &busy, arg);
+        return;
+    }
+    c->recovery = (struct key_recovery){.done = done,
+                                        .arg = arg,
+                                        .is_forced = is_forced,
+                                        .began_ms = clock_mono_ms()};
+    consensus_wake(c);
+    recovery_advance(c);
+}
+
+enum err recovery_serve(struct consensus *c, const struct member_status *from,
+                        struct slice content)
+{
+    struct cursor in;
+    uint64_t epoch;
+
+    cursor_init(&in, content.ptr, content.len);
+    if (!cursor_u64le(&in, &epoch) || epoch >= UINT32_MAX ||
+        !status_is_permanent(from) || !status_is_permanent(statuses_self(c)) ||
+        c->is_closing || check_recovery(c, &(struct errmsg){0}) != ERR_OK)
+        return ERR_REFUSED;
+    recover_here(c, epoch);
+    return ERR_OK;
+}
