@@ -5717,6 +5717,31 @@ paths:
         "204": {$ref: "#/components/responses/Done"}
         "409": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/cluster/sites:
+    get:
+      operationId: listSites
+      security: [{token: ["node:read"]}]
+      tags: [cluster]
+      summary: List the sites, and what the loss of each would cost
+      description: A site consists of the members with the same label `site`, online or not. Consumers are omitted.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
+      responses:
+        "200":
+          description: The sites, by name.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items, next]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/Site"}}
+                  next: {$ref: "#/components/schemas/Next", readOnly: true}
+              example: {items: [{name: berlin, members: 3, voters: 1, loses_majority: false, lost_images: {count: 1, names: ["debian:12"]}, lost_configs: {count: 0, names: []}}], next: null}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/access:
     get:
       operationId: getAccess
@@ -8691,7 +8716,8 @@ components:
           maxLength: 64
           description: |
             The label across which replicas are spread. For example, `rack` places them in
-            different racks where possible.
+            different racks where possible. If it is absent or null in a cluster with sites, a new
+            policy gets `site`. An empty string disables the spread.
     Placement:
       type: object
       required: [replicas, where, spread, items]

@@ -1820,6 +1820,81 @@ static void check_full_members(struct doctor *d)
     json_decref(v);
 }
 
+/* ---- sites ---- */
+
+/* Append as in "4 images (a:1, b:1, c:1, ...)", unless the count is 0. */
+static void append_lost(struct errmsg *cost, const json_t *lost,
+                        const char *noun)
+{
+    const json_t *names = json_object_get(lost, "names");
+    uint64_t count = api_u64(lost, "count", 0);
+    char list[160];
+
+    if (count == 0)
+        return;
+    join(names, list, sizeof list);
+    err_append(cost, "%s%" PRIu64 " %s%s (%s%s)",
+               *cost->text != '\0' ? " and " : "", count, noun,
+               count == 1 ? "" : "s", list,
+               count > json_array_size(names) ? ", ..." : "");
+}
+
+/* Returns whether the loss of the site would cost anything. */
+static bool say_site(struct doctor *d, const json_t *site, size_t sites)
+{
+    bool loses_majority = json_is_true(json_object_get(site, "loses_majority"));
+    struct errmsg content = {0};
+
+    append_lost(&content, json_object_get(site, "lost_images"), "image");
+    append_lost(&content, json_object_get(site, "lost_configs"),
+                "configuration");
+    /* One of two sites always has the majority, so that is not a fault. */
+    if (loses_majority)
+        doctor_say(
+            d, sites > 2 ? DOCTOR_WARN : DOCTOR_OK, "sites",
+            sites > 2
+                ? "A vote moves to a permanent member of another site once "
+                  "that member has been online for cluster.replace_after."
+                : NULL,
+            "the loss of the site %s would cost the majority of the voters%s",
+            api_str(site, "name"),
+            sites > 2 ? "" : "; a third site would prevent that");
+    if (*content.text != '\0')
+        doctor_say(d, DOCTOR_WARN, "sites",
+                   "For an image, run `firn images copies NAME:VERSION 2 "
+                   "--spread site`. A configuration needs an online member "
+                   "with free space in another site.",
+                   "the loss of the site %s would cost all replicas of %s",
+                   api_str(site, "name"), content.text);
+    return loses_majority || *content.text != '\0';
+}
+
+static void check_sites(struct doctor *d)
+{
+    const json_t *items, *site;
+    bool has_cost = false;
+    json_t *v = NULL;
+    size_t i;
+
+    if (api_call(d->c, "GET", "/api/v1/cluster/sites", NULL, &v, NULL) !=
+        ERR_OK)
+        return;
+    items = json_object_get(v, "items");
+    if (json_array_size(items) > 1) {
+        json_array_foreach(items, i, site)
+        {
+            has_cost |= say_site(d, site, json_array_size(items));
+        }
+        if (!has_cost)
+            doctor_say(
+                d, DOCTOR_OK, "sites", NULL,
+                "the majority of the voters, all images and all configurations "
+                "survive the loss of any one of the %zu sites",
+                json_array_size(items));
+    }
+    json_decref(v);
+}
+
 /* ---- the command ---- */
 
 typedef void check_fn(struct doctor *d);
@@ -1835,6 +1910,7 @@ static check_fn *const of_node[] = {
     check_services,   check_logs,
     check_configs,    check_full_members,
     check_proxy,      check_trust,
+    check_sites,
 };
 
 static check_fn *const of_machine[] = {

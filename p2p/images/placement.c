@@ -119,6 +119,39 @@ static size_t find_group(const struct placement_pool *p,
     return p->len;
 }
 
+static bool could_spread(const struct placement_policy *policy)
+{
+    return policy->replicas != PLACEMENT_ALL &&
+           labels_find(policy->where, PLACEMENT_SITE, &(size_t){0}) == NULL;
+}
+
+const char *placement_default_spread(const struct placement_node *nodes,
+                                     size_t len,
+                                     const struct placement_policy *policy,
+                                     const struct placement_policy *old)
+{
+    const char *first = NULL;
+    bool has_unlabelled = false;
+
+    /* A repeated command must not move the replicas of a policy without a spread. */
+    if (!could_spread(policy) ||
+        (old != NULL && could_spread(old) && *old->spread == '\0'))
+        return "";
+    for (const struct placement_node *n = nodes; len > 0; n++, len--) {
+        if (n->is_ephemeral || !labels_have(n->labels, policy->where))
+            continue;
+        if (labels_find(n->labels, PLACEMENT_SITE, &(size_t){0}) == NULL)
+            has_unlabelled = true;
+        else if (first == NULL)
+            first = n->labels;
+        else if (!has_same_label(first, n->labels, PLACEMENT_SITE))
+            return PLACEMENT_SITE;
+    }
+    /* Beside unlabelled nodes, a single labelled node would get a replica of every image. If all
+     * nodes share one site, the spread has no effect until another site joins. */
+    return first != NULL && !has_unlabelled ? PLACEMENT_SITE : "";
+}
+
 static int compare_candidates(const void *a, const void *b)
 {
     const struct placement_candidate *x = a, *y = b;

@@ -19,6 +19,7 @@
 #include "crypto/id.h"
 
 #define PLACEMENT_ALL SIZE_MAX
+#define PLACEMENT_SITE "site" /* the label that names a failure domain */
 
 struct placement_node {
     struct node_id id;
@@ -43,6 +44,14 @@ struct placement_policy {
 
 /* The weight of a node with this capacity. */
 uint8_t placement_weight(uint64_t bytes);
+
+/* The `spread` of a policy that is being set without one: PLACEMENT_SITE or "". `old` is the policy
+ * that it replaces, or NULL. The result is stored with the policy, so members of all versions rank
+ * alike, and later changes of the cluster move no replica. */
+const char *placement_default_spread(const struct placement_node *nodes,
+                                     size_t len,
+                                     const struct placement_policy *policy,
+                                     const struct placement_policy *old);
 
 /* Write the indexes of the eligible nodes to `out` in order of preference, and return the number of
  * indexes. `out` must have `len` elements. Replicas belong on the first `policy->replicas`

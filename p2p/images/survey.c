@@ -194,6 +194,15 @@ bool survey_is_consumer(const struct survey *s, const struct node_id *node)
            member.is_consumer;
 }
 
+const char *survey_default_spread(struct survey *s,
+                                  const struct placement_policy *policy,
+                                  const struct placement_policy *old)
+{
+    survey_nodes(s);
+    return placement_default_spread(s->roster.nodes, s->roster.len, policy,
+                                    old);
+}
+
 struct assignment survey_image(struct survey *s, const struct image *im)
 {
     const struct catalogue_record *r = NULL;

@@ -74,6 +74,11 @@ struct assignment survey_image(struct survey *s, const struct image *im);
 bool survey_policy(const struct survey *s, const struct image *im,
                    struct placement_policy *out);
 
+/* Rebuild the roster, and return placement_default_spread() for it. */
+const char *survey_default_spread(struct survey *s,
+                                  const struct placement_policy *policy,
+                                  const struct placement_policy *old);
+
 /* A new version appears in the catalogue shortly before its first replica is reported. Is the
  * version still that new? */
 bool survey_is_new(const struct survey *s, const struct image *im);

@@ -206,8 +206,10 @@ ROUTE("GET", V1 "/cluster/settings", "listSharedSettings", "cursor limit",
       BODY_NONE, SCOPE_NODE_READ, handle_shared_settings)
 ROUTE_IF("PATCH", V1 "/cluster/settings", "changeSharedSettings", "", BODY_JSON,
          SCOPE_ADMIN, handle_shared_settings_change)
-ROUTE("POST", V1 "/cluster/recover", "recoverKeys", "", BODY_NONE, SCOPE_ADMIN,
-      handle_kv_recover)
+ROUTE("POST", V1 "/cluster/recover", "recoverKeys", "force", BODY_NONE,
+      SCOPE_ADMIN, handle_kv_recover)
+ROUTE("GET", V1 "/cluster/sites", "listSites", "cursor limit", BODY_NONE,
+      SCOPE_NODE_READ, handle_sites)
 
 ROUTE("GET", V1 "/tags", "listTags", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_tag_list)

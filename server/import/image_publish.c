@@ -136,7 +136,9 @@ static void set_automatic(enum err e, void *arg)
 
     if (!may_continue(p, e))
         return;
-    (void)usage_get_policy(p->catalogue, p->request->image, &policy);
+    if (!usage_get_policy(p->catalogue, p->request->image, &policy))
+        policy.minimum.spread = survey_default_spread(copies_survey(p->copies),
+                                                      &policy.minimum, NULL);
     usage_set_policy(p->catalogue, p->request->image, &policy, remove_policy,
                      p);
 }
@@ -148,6 +150,7 @@ static void set_policy(enum err e, void *arg)
     struct placement_policy policy = {.where = "", .spread = ""};
     const json_t *replicas;
     const struct image *im;
+    bool is_new;
 
     /* ERR_BUSY: another request is adding the same version on this node. */
     if (!may_continue(p, e == ERR_BUSY ? ERR_OK : e))
@@ -163,10 +166,13 @@ static void set_policy(enum err e, void *arg)
         copies_set_later_policy(p->copies, im->name, NULL, set_automatic, p);
         return;
     }
-    (void)copies_get_policy(p->copies, im, &policy);
+    is_new = !copies_get_policy(p->copies, im, &policy);
     policy.replicas = json_is_integer(replicas)
                           ? (size_t)json_integer_value(replicas)
                           : PLACEMENT_ALL;
+    if (is_new)
+        policy.spread =
+            survey_default_spread(copies_survey(p->copies), &policy, NULL);
     copies_set_policy(p->copies, im, &policy, finish, p);
 }
 

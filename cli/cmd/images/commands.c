@@ -109,7 +109,7 @@ static const struct opt copies_options[] = {
     {"where", 0, "KEY=VALUE", OPT_NOTHING,
      "use only nodes with this label; can be repeated"},
     {"spread", 0, "KEY", OPT_NOTHING,
-     "spread replicas by this label, such as rack"},
+     "spread by this label (default: site), or \"\""},
     {"min", 0, "N", OPT_NOTHING,
      "auto: replicas of an unused version; default 2"},
     {"unused-after", 0, "TIME", OPT_NOTHING,

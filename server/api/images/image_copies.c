@@ -31,7 +31,8 @@ struct placement_job {
     size_t replicas;
     struct buf where; /* as in struct placement_policy */
     char spread[IMAGE_WORD_SIZE];
-    bool waits; /* until the version has the required replicas */
+    bool has_spread; /* the request names one, which may be "" */
+    bool waits;      /* until the version has the required replicas */
     struct long_poll poll;
     /* ---- */
     enum err wait_err;
@@ -420,6 +421,19 @@ static bool check_placement(struct image_job *job, const struct image *im)
     return job_check(&job->job, is_absent ? NULL : job->etag);
 }
 
+static void choose_spread(struct placement_job *p, const struct image *im)
+{
+    struct daemon *d = p->image.job.daemon;
+    struct placement_policy policy = requested_policy(p);
+    struct usage_policy old;
+    bool has_old = p->is_auto ? usage_get_policy(d->images, im->name, &old)
+                              : copies_get_policy(d->copies, im, &old.minimum);
+
+    snprintf(p->spread, sizeof p->spread, "%s",
+             survey_default_spread(copies_survey(d->copies), &policy,
+                                   has_old ? &old.minimum : NULL));
+}
+
 static void put_synced(enum err e, void *arg)
 {
     struct placement_job *p = arg;
@@ -441,6 +455,8 @@ static void put_synced(enum err e, void *arg)
         return;
     }
     job->image = *im;
+    if (!p->is_delete && !p->has_spread)
+        choose_spread(p, im);
     /* Placement by usage covers the later versions too, so it replaces their policy. */
     if (p->is_for_later ||
         (sets_auto && copies_get_later_policy(job->job.daemon->copies, im->name,
@@ -646,6 +662,7 @@ void handle_placement_put(struct call *c)
         read_automatic(&in, p);
     read_where(&in, &p->where);
     spread = json_in_text(&in, "spread");
+    p->has_spread = spread != NULL;
     if (spread != NULL && strlen(spread) >= sizeof p->spread)
         json_in_refuse(&in, "spread", "spread must be the key of a label");
     else if (spread != NULL)

@@ -900,6 +900,8 @@ test('keys of a cluster', async () => {
   const change = (values, label) => ({ json: { values, label } });
   await good(200, 'changeSharedSettings', settings, change({ 'images.grace': '5m' }, 'rack=a'));
   await good(200, 'listSharedSettings', settings);
+  await good(200, 'listSites', `${API}/cluster/sites`);
+  await bad(400, 'invalid_request', 'listSites', `${API}/cluster/sites?limit=0`);
   await bad(400, 'invalid_request', 'changeSharedSettings', settings, change({ data_dir: '/' }));
   await bad(400, 'invalid_request', 'changeSharedSettings', settings, change({ 'log.level': 7 }));
   await bad(409, 'kv_has_majority', 'recoverKeys', `${API}/cluster/recover`);

@@ -51,7 +51,8 @@ const api = (node, method, path, options = {}) =>
 export async function startWorld(scope) {
   const origin = await startOrigin(scope);
   const [[node, ...peers], single, guarded, silent] = await Promise.all([
-    startCluster(scope, 3), startImporter(scope, origin.address), Firnd.start(scope), Firnd.start(scope)]);
+    startCluster(scope, 3, { env: (i) => ({ FIRN_NODE_LABELS: `site=site${i}` }) }),
+    startImporter(scope, origin.address), Firnd.start(scope), Firnd.start(scope)]);
   silent.freeze(true);
   scope.after(() => silent.kill9());
   for (const peer of peers) await until('the members are linked', () => node.isLinkedTo(peer.id));
@@ -409,6 +410,9 @@ export const requests = {
   listSharedSettings: async ({ node }) => {
     await node.api('PATCH', '/cluster/settings',
       { json: { values: { 'images.grace': '1h', 'log.level': 'info' } } });
+  },
+  listSites: async ({ node }) => {
+    await until('the sites are known', async () => (await node.api('GET', '/cluster/sites')).items.length === 3);
   },
   changeSharedSettings: () => ({ json: { values: { 'images.grace': `${rate() % 1e5 + 600}s` } } }),
   recoverKeys: async ({ scope }) => {

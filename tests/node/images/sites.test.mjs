@@ -1,11 +1,14 @@
-// Nodes with the same label `site` fetch an image from outside about once.
+// Nodes with the same label `site` fetch an image from outside about once, and fail together.
 // tests/sim/transfers/test_sites.c has the failures of neighbours, and exact bounds.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { admit, formCluster, startNode, untilLinked } from '../lib/cluster.mjs';
+import { lines } from '../lib/cli.mjs';
+import { admit, formCluster, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
+import { configHelpers } from '../lib/configs.mjs';
+import { Contract } from '../lib/contract.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
@@ -96,4 +99,43 @@ test('a site fetches an image from outside about once', async (t) => {
       c.freeze(false);
     }
   });
+});
+
+test('a cluster that began in one site comes to survive the loss of that site', async (t) => {
+  const optionsOf = (site) => ({ discovery: ['exchange'], args: [`--node.labels=site=${site}`, '--cluster.replace_after=3s'] });
+  const home = await startCluster(t, 3, { options: optionsOf('home') });
+  const [a] = home;
+  const sites = async () => (await a.api('GET', '/cluster/sites')).items;
+  const findings = async () => lines((await a.cli(['doctor', '--json'])).out)
+    .filter(({ check }) => check === 'sites').map(({ verdict, text }) => `${verdict}: ${text}`).join('\n');
+  async function spreadAfter(ref, ...args) {
+    await a.succeed(['images', 'copies', ref, ...args]);
+    return (await a.api('GET', `/images/${ref.replace(':', '/')}/placement`)).spread;
+  }
+  await a.addImage('os:1', 10);
+  await configHelpers(t).put(a, 'web', { a: '1' });
+  const [alone] = await until('the replicas are reported', async () => {
+    const items = await sites();
+    return items[0]?.members === 3 && items[0].lost_configs.count === 1 && items[0].lost_images.count === 1 && items;
+  });
+  new Contract().checkData('Site', alone);
+  assert.deepEqual(alone, { name: 'home', members: 3, voters: 3, loses_majority: true,
+    lost_images: { count: 1, names: ['os:1'] }, lost_configs: { count: 1, names: ['web'] } });
+  assert.equal(await findings(), '');
+  await a.api('DELETE', '/configs/web');
+  assert.equal(await spreadAfter('os:1', '2', '--spread', ''), null);
+
+  const far = [];
+  for (const site of ['x', 'y']) far.push(await admit(a, await startNode(t, optionsOf(site))));
+  await until('each site has one voter', async () => (await sites()).map(({ voters }) => voters).join() === '1,1,1');
+  await a.addImage('os:2', 11);
+  assert.match(await until('the new image has a replica', async () => /os:2/.test(await findings()) && findings()),
+    /^warn: the loss of the site home would cost all replicas of \d images? \(.*os:2\)$/);
+  assert.equal(await spreadAfter('os:1', '2'), null, 'an existing policy keeps its placement');
+  assert.equal(await spreadAfter('os:1', '2', '--spread', 'site'), 'site');
+  assert.equal(await spreadAfter('os:2', '2'), 'site');
+  await until('no site is indispensable', async () => /^ok: .* survive the loss of any one of the 3 sites$/.test(await findings()));
+
+  await Promise.all(home.map((node) => node.kill9()));
+  await until('a write succeeds', async () => (await far[0].cli(['kv', 'set', 'k', 'v'])).code === 0);
 });

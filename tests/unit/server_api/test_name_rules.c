@@ -23,7 +23,7 @@ static const char closed[] =
     "getDiagTasks getDiagErrors getDiagServices testConnection testBandwidth "
     "getBandwidthBytes putBandwidthBytes getLimits patchLimits getSchedules "
     "putSchedules getHistory getStorage getCache "
-    "pruneStorage listSharedSettings "
+    "pruneStorage listSharedSettings listSites "
     "changeSharedSettings recoverKeys listTags getTagContent getTagFile "
     "getTag putTag deleteTag listDocs createDoc joinDoc getDoc deleteDoc "
     "shareDoc listDocEntries writeDocEntries getDocValue putDocValue "

@@ -1,0 +1,197 @@
+/* GET /cluster/sites: what the permanent loss of each site would cost. The labels come from the
+ * catalogue, so offline members count too. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "images/copies.h"
+#include "images/labels.h"
+#include "raft/consensus.h"
+#include "server/api/routes.h"
+#include "server/daemon.h"
+#include "server/http/items.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/kv/kv.h"
+#include "server/published/configs.h"
+
+#define NAMED_MAX 3
+#define NO_SITE SIZE_MAX
+
+/* Content whose replicas are all in one site. */
+struct site_content {
+    size_t count;
+    json_t *names; /* of the first NAMED_MAX */
+};
+
+struct site_loss {
+    struct slice name; /* borrowed from the roster */
+    size_t members, voters;
+    struct site_content images, configs;
+};
+
+struct site_census {
+    struct survey *survey;
+    struct site_loss *sites;
+    size_t len;
+    size_t *site_of; /* for each node of the roster: an index, or NO_SITE */
+};
+
+struct sites_job {
+    struct http_job job;
+    json_t *items;
+};
+
+static void group_members(struct site_census *c)
+{
+    const struct roster *r = &c->survey->roster;
+
+    for (size_t node = 0; node < r->len; node++) {
+        struct slice name = {0};
+        size_t i = 0;
+
+        name.ptr = (const uint8_t *)labels_find(r->nodes[node].labels,
+                                                PLACEMENT_SITE, &name.len);
+        c->site_of[node] = NO_SITE;
+        if (name.ptr == NULL || name.len == 0)
+            continue;
+        while (i < c->len && slice_compare(c->sites[i].name, name) != 0)
+            i++;
+        if (i == c->len)
+            c->sites[c->len++] =
+                (struct site_loss){.name = name,
+                                   .images.names = json_array(),
+                                   .configs.names = json_array()};
+        c->sites[i].members++;
+        c->site_of[node] = i;
+    }
+}
+
+/* The site that has all these nodes of the roster, or NULL. */
+static struct site_loss *find_only_site(const struct site_census *c,
+                                        const size_t *nodes, size_t len)
+{
+    size_t site = len > 0 ? c->site_of[nodes[0]] : NO_SITE;
+
+    for (size_t i = 1; i < len; i++)
+        if (c->site_of[nodes[i]] != site)
+            return NULL;
+    return site != NO_SITE ? &c->sites[site] : NULL;
+}
+
+/* Returns the number of voters in the cluster. */
+static size_t count_voters(struct site_census *c, const struct consensus *raft)
+{
+    struct node_id voters[CONSENSUS_VOTERS_MAX];
+    size_t len = consensus_get_voters(raft, voters);
+
+    for (size_t i = 0; i < len; i++) {
+        size_t node = roster_find(&c->survey->roster, &voters[i]);
+
+        if (node != ROSTER_NONE && c->site_of[node] != NO_SITE)
+            c->sites[c->site_of[node]].voters++;
+    }
+    return len;
+}
+
+static void count_images(struct site_census *c)
+{
+    struct survey *s = c->survey;
+    const struct image *im;
+
+    for (size_t it = 0; (im = catalogue_next(s->catalogue, &it)) != NULL;) {
+        struct site_loss *site;
+
+        (void)survey_image(s, im);
+        site = find_only_site(c, s->holders, s->holders_len);
+        if (site != NULL && site->images.count++ < NAMED_MAX)
+            site->images.names =
+                json_push(site->images.names,
+                          json_sprintf("%s:%s", im->name, im->version));
+    }
+}
+
+/* `holders` has space for each node of the roster. */
+static void count_configs(struct site_census *c, const struct configs *configs,
+                          size_t *holders)
+{
+    const struct configuration *of;
+
+    for (size_t it = 0; (of = configs_next(configs, &it)) != NULL;) {
+        const struct config_revision *now = config_record_find(&of->record, 0);
+        struct site_loss *site;
+        size_t len = 0;
+
+        for (size_t i = 0; now != NULL && i < of->holders_len; i++) {
+            size_t node = roster_find(&c->survey->roster, &of->holders[i].node);
+
+            if (node != ROSTER_NONE &&
+                config_holding_has(&of->holders[i].holding, &now->hash))
+                holders[len++] = node;
+        }
+        site = find_only_site(c, holders, len);
+        if (site != NULL && site->configs.count++ < NAMED_MAX)
+            site->configs.names =
+                json_push(site->configs.names, json_string(of->name));
+    }
+}
+
+/* Takes the names. */
+static json_t *json_content(const struct site_content *content)
+{
+    return json_pack("{s:o, s:o}", "count", json_u64(content->count), "names",
+                     content->names);
+}
+
+static json_t *json_site(const struct site_loss *s, size_t voters)
+{
+    return json_pack(
+        "{s:o, s:o, s:o, s:b, s:o, s:o}", "name",
+        json_stringn((const char *)s->name.ptr, s->name.len), "members",
+        json_u64(s->members), "voters", json_u64(s->voters), "loses_majority",
+        (int)(s->voters > 0 && 2 * s->voters >= voters), "lost_images",
+        json_content(&s->images), "lost_configs", json_content(&s->configs));
+}
+
+static void sites_run(void *arg)
+{
+    struct sites_job *j = arg;
+    struct daemon *d = j->job.daemon;
+    struct site_census c = {.survey = copies_survey(d->copies)};
+    size_t *holders, voters;
+
+    survey_nodes(c.survey);
+    c.sites = calloc(c.survey->roster.len + 1, sizeof *c.sites);
+    c.site_of = calloc(c.survey->roster.len + 1, sizeof *c.site_of);
+    holders = calloc(c.survey->roster.len + 1, sizeof *holders);
+    if (c.sites != NULL && c.site_of != NULL && holders != NULL) {
+        group_members(&c);
+        voters = count_voters(&c, node_kv_consensus(d->kv));
+        if (c.len > 0) {
+            count_images(&c);
+            count_configs(&c, d->configs, holders);
+        }
+        j->items = json_array();
+        for (size_t i = 0; i < c.len; i++)
+            j->items = json_push(j->items, json_site(&c.sites[i], voters));
+    }
+    free(holders);
+    free(c.site_of);
+    free(c.sites);
+    job_finish(&j->job, j->items != NULL ? ERR_OK : ERR_NOMEM);
+}
+
+static void sites_release(void *arg)
+{
+    json_decref(((struct sites_job *)arg)->items);
+}
+
+static void reply_sites(struct call *c)
+{
+    reply_items(c, json_incref(((struct sites_job *)c->job)->items), "name");
+}
+
+void handle_sites(struct call *c)
+{
+    if (call_job(c, sizeof(struct sites_job), sites_run, sites_release) != NULL)
+        call_run(c, SUBJECT_NODE, reply_sites);
+}
