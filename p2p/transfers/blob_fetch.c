@@ -287,7 +287,7 @@ struct blob_fetch {
     uint64_t held_before;
     uint64_t fetched;
     uint64_t promised; /* bytes that the store reserves */
-    bool had_room;
+    bool had_room, was_blocked;
     bool is_room_pending; /* it is reserved when the first groups arrive */
     uint64_t size;
     bool size_known;   /* proven */
@@ -405,20 +405,40 @@ static void refuse_blob(struct blob_fetch *bf)
     loop_defer(bf->cfg.transfers->cfg.loop, &bf->tell);
 }
 
-/* A fetch that waited beside this one may have failed and released its reservation since the
- * eviction ended, so the store is asked again. */
+static void admit_blob(struct blob_fetch *bf)
+{
+    bf->had_room = true;
+    fetch_hold(bf->fetch, false);
+    pulls_on_progress(bf->cfg.transfers, bf->blob);
+}
+
+/* The obstacle may have been the reservation of another fetch, which the same eviction refused. */
+static void confirm_refusal(struct blob_fetch *bf)
+{
+    struct store *s = bf->cfg.transfers->cfg.store;
+    uint64_t need = bytes_to_come(bf);
+
+    if (!store_has_room(s, need)) {
+        finish_without_room(bf);
+        return;
+    }
+    bf->has_no_room = false;
+    bf->promised = need;
+    store_promise(s, (int64_t)need);
+    admit_blob(bf);
+}
+
+/* `e` also covers the disk, and reservations that have been released since. */
 static void on_evicted(enum err e, struct blob *unused, void *arg)
 {
     struct blob_fetch *bf = arg;
 
     bf->eviction = NULL;
-    if (!store_has_quota(bf->cfg.transfers->cfg.store, 0)) {
+    bf->was_blocked = !store_has_quota(bf->cfg.transfers->cfg.store, 0);
+    if (bf->was_blocked)
         refuse_blob(bf);
-        return;
-    }
-    bf->had_room = true;
-    fetch_hold(bf->fetch, false);
-    pulls_on_progress(bf->cfg.transfers, bf->blob);
+    else
+        admit_blob(bf);
 }
 
 /* Only for a proven size, since a wrong claim must not take room from others. A
@@ -825,7 +845,7 @@ static void on_tell(struct defer *d)
     struct blob_fetch *bf = LIST_ENTRY(d, struct blob_fetch, tell);
 
     if (bf->has_no_room)
-        finish_without_room(bf);
+        confirm_refusal(bf);
     else
         finish_if_stored(bf);
 }
@@ -954,4 +974,5 @@ void blob_fetch_get_progress(const struct blob_fetch *bf,
         out->size = blob_size(bf->blob, NULL);
     out->size_known = out->size != 0;
     out->had_room = bf->had_room;
+    out->was_blocked = bf->was_blocked;
 }

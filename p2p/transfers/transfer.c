@@ -37,6 +37,8 @@
 #include "transfers/transfer_int.h"
 
 #define ROUNDS_MAX 3 /* fetches of one root, if the store still lacks some */
+/* A base that was released this recently may still have blocked an eviction. */
+#define BASE_RELEASE_MS 1000
 
 /* ---- completion ---------------------------------------------------------*/
 
@@ -841,10 +843,35 @@ static bool may_find_room(const struct transfer *t, enum err e)
     return e == ERR_NO_SPACE && (t->had_room || t->has_cached_base);
 }
 
+/* The cached file that could not be evicted may be the base of another transfer, which releases
+ * that base at its end. */
+static bool waits_for_base(const struct transfer *t, enum err e)
+{
+    struct blob_fetch_progress p = {0};
+    uint64_t now = clock_wall_ms();
+
+    if (e == ERR_NO_SPACE && t->blob_fetch != NULL)
+        blob_fetch_get_progress(t->blob_fetch, &p);
+    if (!p.was_blocked)
+        return false;
+    LIST_FOREACH (it, tmp, &t->transfers->transfers) {
+        const struct transfer *other = LIST_ENTRY(it, struct transfer, node);
+
+        if (other != t &&
+            (other->has_cached_base || other->base_copy != NULL) &&
+            (other->state == TRANSFER_RUNNING ||
+             now - other->ended_ms < BASE_RELEASE_MS))
+            return true;
+    }
+    return false;
+}
+
 static bool may_retry(const struct transfer *t, enum err e)
 {
-    bool has_hope = is_temporary(e) || may_find_room(t, e);
-    bool is_awaited = e != ERR_MISMATCH && pulls_are_patient(t, e);
+    bool is_blocked = waits_for_base(t, e);
+    bool has_hope = is_temporary(e) || may_find_room(t, e) || is_blocked;
+    bool is_awaited =
+        is_blocked || (e != ERR_MISMATCH && pulls_are_patient(t, e));
 
     if ((is_local_fault(e) && !has_hope) ||
         (t->transfers->quic == NULL && t->import == NULL) ||

@@ -183,6 +183,23 @@ describe('images in use', { concurrency: 4 }, () => {
     for (const { hash } of [...images, large]) assert.equal(await stateOf(b, hash), 'absent');
   });
 
+  test('a download waits while the cached base of another one is in its way', async (t) => {
+    const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b', ['--store.quota=10MiB'])]);
+    const images = [];
+    for (const ref of ['os:1', 'os:2', 'other:1']) images.push(await a.addImage(ref, 4 << 20));
+    await until('b knows the images', async () => (await b.api('GET', '/images')).items.length === 3);
+    const start = async ({ hash }, more) =>
+      `/transfers/${(await b.api('POST', '/transfers', { json: { hash, keep: 'cache', ...more } })).id}`;
+    const reaches = (path, what, check) => until(what, async () => check(await b.api('GET', path)));
+    await reaches(await start(images[0]), 'the base is cached', (it) => it.state === 'completed');
+    const update = await start(images[1], { max_bps: 200_000 });
+    await reaches(update, 'the update runs', (it) => it.bytes_fetched > 50_000);
+    const blocked = await start(images[2]);
+    await until('the download is retried', () => /attempt 1 failed, retrying .*store\.quota/.test(b.log));
+    await b.api('PATCH', update, { json: { max_bps: 1e9 } });
+    await reaches(blocked, 'the download is complete', (it) => it.state === 'completed');
+  });
+
   test('keep deletes only older versions without a channel or a user', async (t) => {
     const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b')]);
     const images = [];
