@@ -21,7 +21,8 @@
 struct signer {
     struct minisign_secret key;
     struct hash cluster;
-    uint64_t lifetime_s; /* --expires; 0: none */
+    uint64_t lifetime_s;     /* --expires; 0: none */
+    json_t *future_counters; /* of GET /trust; NULL if the node is too old */
 };
 
 /* ---- the key ---- */
@@ -150,8 +151,7 @@ static enum err read_lifetime(const struct opts *o, uint64_t *out_s,
     return ERR_INVALID;
 }
 
-static enum err fetch_cluster(struct cli *c, struct hash *out,
-                              struct errmsg *em)
+static enum err fetch_trust(struct cli *c, struct signer *s, struct errmsg *em)
 {
     json_t *trust = NULL;
     enum err e = api_call(c, "GET", "/api/v1/trust", NULL, &trust, em);
@@ -162,10 +162,11 @@ static enum err fetch_cluster(struct cli *c, struct hash *out,
         c->problem[0] = '\0'; /* the caller's own route may exist */
         e = ERR_UNSUPPORTED;
     } else if (e == ERR_OK &&
-               hash_parse(api_str(trust, "cluster"), out) != ERR_OK) {
+               hash_parse(api_str(trust, "cluster"), &s->cluster) != ERR_OK) {
         err_set(em, "The node did not report the id of its cluster.");
         e = ERR_PROTO;
     }
+    s->future_counters = json_incref(json_object_get(trust, "future_counters"));
     json_decref(trust);
     return e;
 }
@@ -191,7 +192,7 @@ enum err signer_open(struct cli *c, const struct opts *o, struct signer **out,
     if (e == ERR_OK)
         e = signer_load_key(source, &s->key, em);
     if (e == ERR_OK)
-        e = fetch_cluster(c, &s->cluster, em);
+        e = fetch_trust(c, s, em);
     if (e == ERR_OK)
         *out = s;
     else
@@ -201,8 +202,10 @@ enum err signer_open(struct cli *c, const struct opts *o, struct signer **out,
 
 void signer_close(struct signer *s)
 {
-    if (s != NULL)
-        minisign_secret_wipe(&s->key);
+    if (s == NULL)
+        return;
+    minisign_secret_wipe(&s->key);
+    json_decref(s->future_counters);
     free(s);
 }
 
@@ -269,6 +272,34 @@ uint64_t signer_next_counter(const struct signer *s,
     return now_ms;
 }
 
+/* A signature from a clock that was ahead has raised the floor on all hosts, and its object may no
+ * longer exist. */
+static void exceed_future_counters(const struct signer *s,
+                                   struct statement *next)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach(s->future_counters, i, item)
+    {
+        struct statement earlier = *next;
+
+        if (strcmp(api_str(item, "kind"), statement_kind_name(next->kind)) !=
+                0 ||
+            strcmp(api_str(item, "name"), next->name) != 0 ||
+            strcmp(api_str(item, "channel"), next->channel) != 0 ||
+            hash_parse(api_str(item, "hash"), &earlier.hash) != ERR_OK)
+            continue;
+        STATEMENT_SET(earlier.version, api_str(item, "version"));
+        earlier.is_file = json_is_true(json_object_get(item, "file"));
+        earlier.mode = (uint32_t)api_u64(item, "mode", 0);
+        signer_read_counter(item, &earlier);
+        if (earlier.counter >= next->counter &&
+            signer_recognizes(s, &earlier, item))
+            next->counter = earlier.counter + 1;
+    }
+}
+
 enum err signer_sign(const struct signer *s, struct statement *statement,
                      char out[static MINISIGN_SIGNATURE_SIZE],
                      struct errmsg *em)
@@ -276,6 +307,7 @@ enum err signer_sign(const struct signer *s, struct statement *statement,
     char text[STATEMENT_TEXT_SIZE];
 
     statement->cluster = s->cluster;
+    exceed_future_counters(s, statement);
     statement->expires_s =
         s->lifetime_s > 0 ? clock_wall_ms() / 1000 + s->lifetime_s : 0;
     if (statement_format(statement, text) != ERR_OK) {

@@ -62,7 +62,8 @@ uint64_t signer_next_counter(const struct signer *s,
                              const json_t *object);
 
 /* Set the statement's `cluster`, and its `expires_s` from --expires; then sign it. The caller sets
- * all other fields. ERR_INVALID: see statement_format(). */
+ * all other fields. The counter is raised above any recognized one of the same object that the node
+ * has reported as ahead of its clock. ERR_INVALID: see statement_format(). */
 ERR_RESULT enum err signer_sign(const struct signer *s,
                                 struct statement *statement,
                                 char out[static MINISIGN_SIGNATURE_SIZE],

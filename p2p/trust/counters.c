@@ -44,8 +44,27 @@ struct counter_record {
 struct counters {
     char *path;
     struct map objects; /* object_id() -> the first struct counter_record */
+    size_t unverified_len;
     bool is_saved;
 };
+
+/* The key of an unverified record, which has the id that the signature claims. The file needs a
+ * valid point; this one is the base point of Ed25519, which no publisher uses. */
+static struct minisign_public placeholder_key(uint64_t id)
+{
+    struct minisign_public key = {.id = id};
+
+    memset(key.key.b, 0x66, sizeof key.key.b);
+    key.key.b[0] = 0x58;
+    return key;
+}
+
+static bool is_placeholder(const struct minisign_public *key)
+{
+    struct minisign_public placeholder = placeholder_key(key->id);
+
+    return node_id_equal(&key->key, &placeholder.key);
+}
 
 /* ---- records ---- */
 
@@ -78,7 +97,9 @@ static struct counter_record *find_record(const struct counters *c,
 {
     struct counter_record *r = map_get(&c->objects, id);
 
-    while (r != NULL && !node_id_equal(&r->accepted.key.key, &key->key))
+    while (r != NULL &&
+           (!node_id_equal(&r->accepted.key.key, &key->key) ||
+            (is_placeholder(key) && r->accepted.key.id != key->id)))
         r = r->next;
     return r;
 }
@@ -121,6 +142,7 @@ static enum err set_record(struct counters *c,
         free(fresh.note);
         return ERR_NOMEM;
     }
+    c->unverified_len += r->accepted.signature == NULL && is_placeholder(key);
     free(r->accepted.signature);
     free(r->accepted.note);
     r->accepted = fresh;
@@ -147,7 +169,8 @@ const struct accepted *counters_latest(const struct counters *c,
 
     for (const struct counter_record *r = map_get(&c->objects, &id); r != NULL;
          r = r->next)
-        if (is_trusted(list, &r->accepted) &&
+        if (!is_placeholder(&r->accepted.key) &&
+            is_trusted(list, &r->accepted) &&
             (latest == NULL ||
              r->accepted.statement.counter > latest->statement.counter))
             latest = &r->accepted;
@@ -189,6 +212,37 @@ enum err counters_accept(struct counters *c, const struct publisher *by,
                          const char *note)
 {
     return set_record(c, &by->key, s, signature, note != NULL ? note : "");
+}
+
+enum err counters_note_unverified(struct counters *c, const struct statement *s,
+                                  const char *signature)
+{
+    struct minisign_public key = placeholder_key(0);
+    struct hash id = object_id(s);
+    const struct counter_record *r;
+    char text[STATEMENT_TEXT_SIZE];
+
+    if (minisign_signature_id(signature, &key.id) != ERR_OK)
+        return ERR_PARSE;
+    if (statement_format(s, text) != ERR_OK)
+        return ERR_INVALID; /* the file could not be read again */
+    r = find_record(c, &id, &key);
+    if (r != NULL && r->accepted.statement.counter >= s->counter)
+        return ERR_OK;
+    if (r == NULL && c->unverified_len >= COUNTERS_UNVERIFIED_MAX)
+        return ERR_LIMIT;
+    return set_record(c, &key, s, signature, "");
+}
+
+void counters_visit(const struct counters *c,
+                    void (*visit)(const struct accepted *a, void *arg),
+                    void *arg)
+{
+    const struct counter_record *r;
+
+    for (size_t it = 0; (r = map_next(&c->objects, &it, NULL)) != NULL;)
+        for (; r != NULL; r = r->next)
+            visit(&r->accepted, arg);
 }
 
 /* ---- the file ---- */

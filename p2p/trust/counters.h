@@ -3,7 +3,8 @@
  *
  * One record is kept for each cluster, object and key. An object's floor is its highest counter
  * among the keys that are trusted now, so revoking a stolen key also revokes its counter. Records
- * are never deleted, and only trusted publishers can cause them.
+ * are never deleted. Only trusted publishers can cause them, except for a limited number of
+ * unverified ones, which never set a floor.
  *
  * Thread: one at a time. counters_open() and counters_save() block. */
 #pragma once
@@ -14,6 +15,7 @@
 #include "trust/publishers.h"
 
 #define COUNTERS_NOTE_MAX 8192
+#define COUNTERS_UNVERIFIED_MAX 1000
 
 struct counters;
 
@@ -56,6 +58,17 @@ ERR_RESULT enum err counters_accept(struct counters *c,
                                     const struct publisher *by,
                                     const struct statement *s,
                                     const char *signature, const char *note);
+
+/* Record a statement that this host cannot verify, unless its key id has a higher counter for the
+ * object. Only counters_visit() returns the record. ERR_PARSE, ERR_INVALID, ERR_LIMIT, ERR_NOMEM */
+ERR_RESULT enum err counters_note_unverified(struct counters *c,
+                                             const struct statement *s,
+                                             const char *signature);
+
+/* Visit all records, in no particular order. */
+void counters_visit(const struct counters *c,
+                    void (*visit)(const struct accepted *a, void *arg),
+                    void *arg);
 
 bool counters_are_saved(const struct counters *c);
 /* Replace the file atomically and durably, if a record has changed. After a failure the records

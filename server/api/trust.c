@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/clock.h"
 #include "base/minmax.h"
 #include "server/api/routes.h"
 #include "server/http/reply.h"
@@ -175,7 +176,51 @@ struct trust_job {
     size_t len, refused;
     bool has_unlisted;
     enum err save_error;
+    json_t *future_counters;
 };
+
+static bool may_see_counter(const struct caller *who, const struct statement *s)
+{
+    bool is_config = s->kind == STATEMENT_CONFIG;
+
+    return caller_may_name(who,
+                           is_config ? SCOPE_CONFIGS_READ : SCOPE_IMAGES_READ,
+                           s->name) ||
+           caller_may_name(
+               who, is_config ? SCOPE_CONFIGS_PUBLISH : SCOPE_IMAGES_WRITE,
+               s->name);
+}
+
+/* The item has all fields of the statement, so that a publisher can verify its own signature. */
+static void add_future_counter(const struct accepted *a, void *arg)
+{
+    struct trust_job *job = arg;
+    const struct statement *s = &a->statement;
+    const struct publisher *by = NULL;
+    json_t *fields;
+
+    if (s->counter <= clock_wall_ms() ||
+        !hash_equal(&s->cluster, &job->cluster) ||
+        !may_see_counter(&job->job.caller, s))
+        return;
+    if (publishers_verify(job->publishers, s, a->signature, &by, NULL) !=
+        ERR_OK)
+        by = NULL;
+    fields =
+        s->kind == STATEMENT_CONFIG
+            ? json_pack("{s:b, s:i}", "file", s->is_file, "mode", (int)s->mode)
+            : json_pack("{s:s, s:s}", "channel", s->channel, "version",
+                        s->version);
+    job->future_counters = json_push(
+        job->future_counters,
+        json_merge(json_pack("{s:s, s:s, s:o, s:o, s:o, s:[o]}", "kind",
+                             statement_kind_name(s->kind), "name", s->name,
+                             "hash", json_hash(&s->hash), "counter",
+                             json_u64(s->counter), "expires",
+                             json_expiry(s->expires_s), "signatures",
+                             json_signature(a->signature, by)),
+                   fields));
+}
 
 static void trust_run(void *arg)
 {
@@ -188,6 +233,8 @@ static void trust_run(void *arg)
     job->publishers = &n->trust.publishers;
     job->has_unlisted = n->trust.has_unlisted;
     job->save_error = n->trust.save_error;
+    job->future_counters = json_array();
+    counters_visit(n->trust.counters, add_future_counter, job);
     job->refusals = calloc(max + 1, sizeof *job->refusals);
     for (const struct list *it = all->next;
          job->refusals != NULL && it != all && job->len < max; it = it->next) {
@@ -205,7 +252,10 @@ static void trust_run(void *arg)
 
 static void trust_release(void *arg)
 {
-    free(((struct trust_job *)arg)->refusals);
+    struct trust_job *job = arg;
+
+    free(job->refusals);
+    json_decref(job->future_counters);
 }
 
 static json_t *json_pattern(char *const *pattern)
@@ -230,15 +280,16 @@ static void trust_answered(struct call *c)
     bool is_truncated =
         job->has_unlisted || json_array_size(refusals) < job->refused;
 
-    reply_json(c, 200,
-               json_pack("{s:o, s:o, s:o, s:o, s:b, s:s?}", "cluster",
-                         json_hash(&job->cluster), "publishers",
-                         json_list(job->publishers->at, job->publishers->len,
-                                   json_publisher),
-                         "refused", json_u64(job->refused), "refusals",
-                         refusals, "truncated", is_truncated, "counters_error",
-                         job->save_error != ERR_OK ? err_text(job->save_error)
-                                                   : NULL));
+    reply_json(
+        c, 200,
+        json_pack("{s:o, s:o, s:o, s:o, s:b, s:s?, s:O}", "cluster",
+                  json_hash(&job->cluster), "publishers",
+                  json_list(job->publishers->at, job->publishers->len,
+                            json_publisher),
+                  "refused", json_u64(job->refused), "refusals", refusals,
+                  "truncated", is_truncated, "counters_error",
+                  job->save_error != ERR_OK ? err_text(job->save_error) : NULL,
+                  "future_counters", job->future_counters));
 }
 
 void handle_trust(struct call *c)

@@ -12,6 +12,8 @@
 #include "server/node/node.h"
 
 #define SAVE_RETRY_MS 5000
+/* A counter that is ahead by less blocks its name only briefly. */
+#define SKEW_MS 10000
 /* A member can create any number of refusals. They must not displace the log and the events. */
 #define REPORTS_PER_PERIOD 20
 #define REPORT_PERIOD_MS 60000
@@ -40,6 +42,19 @@ static void save_counters(struct timer *timer, void *arg)
         timer_start(timer, SAVE_RETRY_MS);
 }
 
+/* A new node accepts all channels in one turn of the loop, and writes the file twice. */
+static void request_save(struct node *n)
+{
+    struct node_trust *t = &n->trust;
+
+    if (counters_are_saved(t->counters) || timer_is_active(t->save_timer))
+        return;
+    if (t->saved_ms == loop_now_ms(n->loop))
+        timer_start(t->save_timer, 0);
+    else
+        save_counters(t->save_timer, n);
+}
+
 enum err node_trust_check(const struct node *n, const struct statement *s,
                           const char *signature, const struct publisher **out,
                           struct errmsg *em)
@@ -65,14 +80,16 @@ enum err node_trust_accept(struct node *n, const struct statement *s,
     }
     if (out != NULL)
         *out = by;
-    if (counters_are_saved(t->counters) || timer_is_active(t->save_timer))
-        return ERR_OK;
-    /* A new node accepts all channels in one turn of the loop, and writes the file twice. */
-    if (t->saved_ms == loop_now_ms(n->loop))
-        timer_start(t->save_timer, 0);
-    else
-        save_counters(t->save_timer, n);
+    request_save(n);
     return ERR_OK;
+}
+
+void node_trust_note_unverified(struct node *n, const struct statement *s,
+                                const char *signature)
+{
+    if (s->counter > clock_wall_ms() + SKEW_MS &&
+        counters_note_unverified(n->trust.counters, s, signature) == ERR_OK)
+        request_save(n);
 }
 
 const struct accepted *node_trust_latest(const struct node *n,

@@ -76,6 +76,12 @@ ERR_RESULT enum err node_trust_accept(struct node *n, const struct statement *s,
                                       const struct publisher **out,
                                       struct errmsg *em);
 
+/* Remember a statement under an unprotected name if its counter is ahead of this node's clock. Hosts
+ * that protect the name refuse lower counters even after the object is deleted or has expired, so
+ * the next publisher must be able to learn this one from any node. */
+void node_trust_note_unverified(struct node *n, const struct statement *s,
+                                const char *signature);
+
 /* counters_latest() with this node's list. */
 const struct accepted *node_trust_latest(const struct node *n,
                                          const struct statement *object);

@@ -186,10 +186,24 @@ static void choose_revisions(struct node *n, struct configuration *c)
         refuse_newest(n, c);
 }
 
+static void note_unverified(struct node *n, const struct configuration *c)
+{
+    for (size_t i = 0; i < c->stored.len; i++) {
+        const struct config_revision *r = &c->stored.at[i];
+        struct statement s;
+
+        if (*r->signature.text == '\0')
+            continue;
+        s = config_statement(n, c->name, r);
+        node_trust_note_unverified(n, &s, r->signature.text);
+    }
+}
+
 void config_verify(struct node *n, struct configuration *c)
 {
     if (!config_is_protected(n, c->name)) {
         c->record = c->stored;
+        note_unverified(n, c);
         return;
     }
     memset(&c->record, 0, sizeof c->record);

@@ -125,6 +125,19 @@ test('a deleted configuration keeps its counter, and does not come back', async 
   await host.succeed(['publish', '--delete', 'app-gone']);
 });
 
+test('a counter from a wrong clock does not block a deleted configuration', async () => {
+  for (const [name, at] of [['app-ahead-1', member], ['app-ahead-2', host]]) {
+    const path = `/configs/${name}?wait=0&counter=${Date.now() + 366 * 86_400_000}`;
+    const text = await at.api('PUT', `${path}&statement=true`, tarOf({ a: 'ahead' }));
+    await at.api('PUT', `${path}&signature_b64=${base64(ci.sign(`${text}`))}`, tarOf({ a: 'ahead' }));
+    await until('the host has accepted the counter', async () => (await get(host, name)).revision === 1);
+    await at.succeed(['publish', '--delete', name]);
+    await publish(at, name, 'now');
+    await until('the host accepts the next revision', async () => (await get(host, name)).revision === 2);
+    await at.succeed(['publish', '--delete', name]);
+  }
+});
+
 test('a signature covers modes, links and empty folders, and a single file', async (t) => {
   const dir = folderOf({ 'a': '1', 'bin/run': '2', 'bin.d/é': '5', 'shared/b': '3', 'z.conf': '4' });
   writeFileSync(Buffer.from(`${dir}/latin-\xe9`, 'latin1'), '6');

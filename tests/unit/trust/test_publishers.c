@@ -163,6 +163,34 @@ TEST(counters, revoking_a_key_revokes_its_counter)
     publishers_clear(&revoked);
 }
 
+static void count_record(const struct accepted *a, void *arg)
+{
+    ++*(size_t *)arg;
+}
+
+TEST(counters, unverified_records_are_limited_and_set_no_floor)
+{
+    struct publishers list = {0};
+    struct minisign_secret key = trust_new_key(&list, "*");
+    struct statement s = channel(STATEMENT_COUNTER_MAX);
+    const char *signature = sign(&key, &s);
+    struct counters *c = reopen(NULL);
+    size_t len = 0;
+
+    for (unsigned i = 0; i < COUNTERS_UNVERIFIED_MAX; i++) {
+        CHECK_OK(counters_note_unverified(c, &s, signature));
+        snprintf(s.channel, sizeof s.channel, "c%u", i);
+    }
+    CHECK_OK(counters_save(c));
+    c = reopen(c);
+    CHECK_ERR(counters_note_unverified(c, &s, signature), ERR_LIMIT);
+    counters_visit(c, count_record, &len);
+    CHECK(len == COUNTERS_UNVERIFIED_MAX);
+    CHECK_OK(offer(c, &list, &key, channel(1)));
+    counters_close(c);
+    publishers_clear(&list);
+}
+
 TEST(counters, a_damaged_file_is_refused)
 {
     static const char text[] = "firn-counters 1\nnot a record\n";
