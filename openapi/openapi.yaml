@@ -2155,6 +2155,7 @@ paths:
                         name: {$ref: "#/components/schemas/ImageWord"}
                         version: {$ref: "#/components/schemas/ImageWord"}
                         deleted: {type: boolean}
+                        refused: {type: string, description: "Why this node refuses the version. Such a version does not count towards `keep_last`."}
                         reasons:
                           type: array
                           description: Why the version stays. `signed` means that `last` or `latest` applies among the signed versions.
@@ -2198,7 +2199,8 @@ paths:
       description: |
         `version` is a version, a channel, or `latest`. `latest` is the highest version;
         pre-releases (`-rc1`, `-beta`) count only if there is no other version. A `404` can have
-        the header `X-Firn-Stale` too.
+        the header `X-Firn-Stale` too. A channel gives only the content that was promoted; if its
+        version has other content, the response is `404` (`channel_unresolved`).
       responses:
         "200":
           description: The image.
@@ -2225,8 +2227,8 @@ paths:
         The content of a version never changes: different content is rejected with `409`
         (`image_exists`). Sending the same content again updates only the metadata. If two nodes
         concurrently add one version with different content, both are listed with `conflict`,
-        and the name resolves to the one added first. `DELETE` with `hash` resolves the
-        conflict.
+        and the name resolves to the one that was promoted, or else to the one added first. `DELETE`
+        with `hash` resolves the conflict.
 
         The format is detected from the file. Files that are not self-contained are rejected
         with `422` (`image_refused`): a qcow2 with a backing file or with data in another file,
@@ -2336,10 +2338,19 @@ paths:
         The files of a deleted version become cached files, which nodes evict when they need
         space. Content that has `readers` is kept until a day after its latest read. Content that
         has `overlays` stays readable while they are registered.
+
+        The channels that point to the deleted content are deleted first. If a majority of the voters
+        cannot confirm the channels, the version stays, and the response is `503`. With `force`, or in a
+        cluster without a member list, the version is then deleted, its channels stay, and the response has
+        the header `X-Firn-Stale`.
       parameters:
         - name: force
           in: query
-          description: Also unregister the overlays of the version, even if it has been deleted already.
+          description: Also unregister the overlays of the version, even if it has been deleted already, and delete the version without a majority.
+          schema: {type: boolean}
+        - name: report
+          in: query
+          description: Respond with `200` and a report instead of `204`.
           schema: {type: boolean}
         - name: hash
           in: query
@@ -2348,10 +2359,26 @@ paths:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
+        "200":
+          description: What was deleted, if the request has `report`.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, X-Firn-Stale: {$ref: "#/components/headers/Stale"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ImageDeletion"}
+              example:
+                name: debian
+                version: "12.4"
+                hash: 9f2c4e0b7a1d3c5e8f6a4b2d0c9e7f5a3b1d8c6e4f2a0b9d7c5e3f1a8b6d4c2e
+                channels: [{channel: stable, version: "12.4", signed: false}]
+                undo:
+                  - firn images add debian:12.4 9f2c4e0b7a1d3c5e8f6a4b2d0c9e7f5a3b1d8c6e4f2a0b9d7c5e3f1a8b6d4c2e
+                  - firn images promote debian:12.4 stable
+                stale: false
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/disk:
     parameters:
@@ -2434,7 +2461,8 @@ paths:
         Redirects to `getImageDisk` with the version and its hash. Give a VM the target of the
         redirect, never this URL: a hypervisor may follow the redirect for each read. If a full
         disk has kept the node from storing changes to images, only the versions that the node
-        knows are redirected; other requests get `507`.
+        knows are redirected; other requests get `507`. The redirect of a channel has the header
+        `X-Firn-Stale` if the node cannot reach a majority of the cluster.
       parameters:
         - {name: download, in: query, description: Passed on to the target., schema: {type: string, maxLength: 255}}
         - {name: timeout, in: query, description: Passed on to the target., schema: {type: number, minimum: 0.1, maximum: 3600}}
@@ -6754,7 +6782,7 @@ components:
     Link: {description: 'The next page, `rel="next"` (RFC 8288), relative to the requested address.', schema: {type: string}}
     Location: {description: Path of the created resource., required: true, schema: {type: string}}
     State: {description: "`complete` or `partial`.", schema: {type: string, enum: [complete, partial]}}
-    Stale: {description: "Present while the node lacks changes to images that it could not store because its disk was full. The response may be out of date.", schema: {type: string, enum: [no_space]}}
+    Stale: {description: "The response may be out of date. `no_space`: a full disk has kept the node from storing changes to images. `no_majority`: the node could not confirm the channels with a majority of the cluster.", schema: {type: string, enum: [no_space, no_majority]}}
     UploadOffset: {description: The offset at which the upload continues. The bytes before it are on disk., required: true, schema: {type: integer}}
     UploadExpires: {description: When the node deletes the upload unless it continues., required: true, schema: {type: string}}
   requestBodies:
@@ -8462,6 +8490,28 @@ components:
         reason: {type: string}
         claimed_writer: {type: string, description: "The name, or else the id, of the node that a version or revision names as its writer. Any member can forge it."}
         since: {$ref: "#/components/schemas/Time"}
+    ImageDeletion:
+      type: object
+      required: [name, version, hash, channels, undo, stale]
+      properties:
+        name: {$ref: "#/components/schemas/ImageWord"}
+        version: {type: [string, "null"], description: "The deleted version; null if none was deleted."}
+        hash: {type: [string, "null"], description: "Its content. Of several deleted contents, the one to which the version referred."}
+        channels:
+          type: array
+          description: The deleted channels.
+          items:
+            type: object
+            required: [channel, version, signed]
+            properties:
+              channel: {$ref: "#/components/schemas/ImageWord"}
+              version: {type: [string, "null"]}
+              signed: {type: boolean}
+        undo:
+          type: array
+          description: The commands that restore the content and the channels, as long as a node has the file.
+          items: {type: string}
+        stale: {type: boolean, description: "The channels could not be confirmed, so none was deleted with the version."}
     Trust:
       type: object
       required: [cluster, publishers, refused, refusals, truncated, counters_error]
@@ -8481,6 +8531,25 @@ components:
         refusals: {type: array, maxItems: 1000, description: Newest first., items: {$ref: "#/components/schemas/Refusal"}}
         truncated: {type: boolean, description: "`refusals` may be incomplete."}
         counters_error: {type: [string, "null"], description: Why the node cannot save the accepted counters.}
+        future_counters:
+          type: array
+          description: |
+            The statements whose counter is ahead of the node's clock, even if their object was deleted. The
+            next statement for the object needs a higher counter. Verify a signature that is not `trusted`.
+          items:
+            type: object
+            required: [kind, name, hash, counter, expires, signatures]
+            properties:
+              kind: {type: string, enum: [channel, config]}
+              name: {type: string}
+              channel: {type: string}
+              version: {type: string}
+              hash: {$ref: "#/components/schemas/Hash"}
+              file: {type: boolean}
+              mode: {type: integer}
+              counter: {type: integer}
+              expires: {type: [string, "null"]}
+              signatures: {$ref: "#/components/schemas/Signatures"}
     Storage:
       type: object
       required: [used, free, quota, min_free, disk, blobs, by]
@@ -9668,6 +9737,7 @@ components:
         - image_exists
         - image_word_taken
         - image_changes
+        - channel_unresolved
         - overlay_not_found
         - too_many_overlays
         - tag_reserved

@@ -279,6 +279,22 @@ static enum err accept_statement(const struct statement *s,
                              NULL, em);
 }
 
+static void on_unverified(const struct statement *s, const char *signature,
+                          void *arg)
+{
+    node_trust_note_unverified(((struct daemon *)arg)->node, s, signature);
+}
+
+static bool has_own_overlay(const char *name, const char *version,
+                            const struct hash *hash, void *arg)
+{
+    const struct overlays *o = ((struct daemon *)arg)->overlays;
+    const struct overlay_filter f = {
+        .name = name, .version = version, .hash = hash, .is_own = true};
+
+    return o != NULL && overlays_next(o, &f, &(size_t){0}) != NULL;
+}
+
 static void on_image_refused(enum statement_kind kind, const char *name,
                              const char *word, const char *reason,
                              const struct node_id *writer, void *arg)
@@ -433,10 +449,12 @@ static enum err open_images(struct daemon *d)
                                    .news = on_image_news,
                                    .trusts_writers = trusts_writers,
                                    .is_reserved = is_version_reserved,
+                                   .has_own_overlay = has_own_overlay,
                                    .publishers = &d->node->trust.publishers,
                                    .counters = d->node->trust.counters,
                                    .get_cluster = get_cluster,
                                    .accept = accept_statement,
+                                   .unverified = on_unverified,
                                    .refused = on_image_refused,
                                    .arg = d};
     struct copies_config copies = {.loop = d->node->loop,
@@ -536,7 +554,8 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
                                                              d->profiles},
                               &d->settings);
     if (e == ERR_OK)
-        e = node_channels_new(d->kv, d->images, &d->channels);
+        e = node_channels_new(d->node, d->kv, copies_survey(d->copies),
+                              &d->channels);
     if (e == ERR_OK)
         e = open_configs(d);
     if (e == ERR_OK)

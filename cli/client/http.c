@@ -756,18 +756,23 @@ static const char *reply_header(const struct http *h, const char *name)
 
 /* The warning appears even with --quiet and --json, because scripts get stale results too. A
  * command that keeps running repeats it at intervals. */
-static void warn_of_stale_reply(void)
+static void warn_of_stale_reply(const char *reason)
 {
     static atomic_uint_least64_t next_ms;
     uint64_t now = clock_mono_ms();
     struct errmsg em = {0};
 
-    if (now < atomic_load(&next_ms))
+    if (strcmp(reason, "no_space") == 0)
+        err_set(&em, "warning: a full disk has kept the node from storing the "
+                     "latest changes to images, so this result may be out of "
+                     "date.\nFree space in its data_dir, or use another node.");
+    else if (strcmp(reason, "no_majority") == 0)
+        err_set(&em,
+                "warning: the node cannot reach a majority of the cluster, "
+                "so its channels may be out of date.");
+    if (*em.text == '\0' || now < atomic_load(&next_ms))
         return;
     atomic_store(&next_ms, now + STALE_WARNING_MS);
-    err_set(&em, "warning: a full disk has kept the node from storing the "
-                 "latest changes to images, so this result may be out of "
-                 "date.\nFree space in its data_dir, or use another node.");
     cli_complain(ERR_OK, &em);
 }
 
@@ -787,9 +792,8 @@ static void note_reply(struct http *h)
     curl_easy_getinfo(h->curl, CURLINFO_REQUEST_SIZE, &sent);
     h->reply->was_sent = sent > 0;
     h->reply->is_from_service = *reply_header(h, "X-Firn-Service-Node") != '\0';
-    if (!h->reply->is_from_service &&
-        strcmp(reply_header(h, "X-Firn-Stale"), "no_space") == 0)
-        warn_of_stale_reply();
+    if (!h->reply->is_from_service)
+        warn_of_stale_reply(reply_header(h, "X-Firn-Stale"));
     h->reply->used_stored_login = h->login.is_stored;
     snprintf(h->reply->date, sizeof h->reply->date, "%s",
              reply_header(h, "Date"));

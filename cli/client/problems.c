@@ -72,6 +72,9 @@ static const struct advice {
     {"import_refused", SHOW,
      "An administrator can add the host to the node's import.allowed_hosts."},
     {"image_word_taken", HIDE, "Choose another name."},
+    {"channel_unresolved", SHOW,
+     "Check the version with `firn images ls`, and run `firn images promote` "
+     "again."},
     {"image_changes", SHOW, "Specify the version instead of the channel."},
     {"tag_reserved", SHOW,
      "The tags image:NAME:VERSION and image-lease:HASH are managed by the "

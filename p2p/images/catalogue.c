@@ -13,7 +13,7 @@
  *
  * Channels that are stored in Raft are records in a separate map. In catalogue_sort_channels(), those
  * records take precedence over the document's records. For the channels of protected names, see
- * catalogue_verified.c. */
+ * catalogue_verified.c; for the content that a channel names, see lifecycle/promoted.c. */
 #include "base/array.h"
 #include "images/catalogue_int.h"
 
@@ -53,6 +53,9 @@ struct catalogue_wait {
 };
 
 static void read_next(struct catalogue *c);
+static void run_change(struct catalogue *c);
+static void queue_restoration(struct catalogue *c, const struct image *im,
+                              const char *signature);
 
 /* ---- records ----------------------------------------------------------------*/
 
@@ -152,6 +155,8 @@ static void drop_record(struct catalogue *c, struct catalogue_record *r)
     if (r->copies_head != NULL)
         unlink_copy(c, r);
     mark_unsorted(c, r->kind);
+    if (r->kind == ENTRY_CHANNEL)
+        promoted_rank_conflicts(c, r->image.name);
     entry_free(r);
 }
 
@@ -181,6 +186,26 @@ static bool can_be_guarded(enum entry_kind kind)
 {
     return kind != ENTRY_POLICY && kind != ENTRY_AUTO && kind != ENTRY_LATER &&
            kind != ENTRY_BOOT;
+}
+
+/* An edit replaces the complete entry, so a node that has missed a signature erases it. No request
+ * removes a signature from a list that is not full, so each node that notices the loss adds the
+ * signature again. In a guarded catalogue, that write would make the image this node's own. */
+static bool parse_record(struct catalogue *c, struct catalogue_record *r,
+                         const struct slice *value)
+{
+    bool may_restore = !c->is_guarded && !catalogue_is_consumer(c);
+    size_t len = may_restore ? r->image.signatures_len : 0;
+    char former[IMAGE_SIGNATURES_MAX][MINISIGN_SIGNATURE_SIZE];
+
+    for (size_t i = 0; i < len; i++)
+        snprintf(former[i], sizeof former[i], "%s", r->signatures[i].text);
+    if (!entry_parse_value(r, value))
+        return false;
+    for (size_t i = 0; i < len; i++)
+        if (trust_lacks_signature(&r->image, former[i]))
+            queue_restoration(c, &r->image, former[i]);
+    return true;
 }
 
 /* Update the record of an entry that was read from the document. */
@@ -230,11 +255,13 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     if (!r->is_missing || (r->kind != ENTRY_NODE && r->kind != ENTRY_LEASE &&
                            r->kind != ENTRY_AUTO && r->kind != ENTRY_LATER &&
                            r->kind != ENTRY_PROGRESS))
-        r->is_read = entry_parse_value(r, &item->value);
+        r->is_read = parse_record(c, r, &item->value);
     if (r->kind == ENTRY_IMAGE)
         trust_verify_record(c, r);
     index_add(c, r);
     verified_update(c, r);
+    if (r->is_read && (r->kind == ENTRY_CHANNEL || r->image.is_conflict))
+        promoted_rank_conflicts(c, r->image.name);
     catalogue_touch(c, r);
     news_note_value(c, r);
     trust_report_version(c, r);
@@ -410,6 +437,8 @@ static void end_reading(struct catalogue *c, enum err e)
     news_note_read(c);
     notify_changed(c);
     finish_waits(c, ERR_OK);
+    if (!c->is_closing)
+        run_change(c); /* see queue_restoration() */
     read_next(c);
 }
 
@@ -813,20 +842,18 @@ const struct image_channel *catalogue_get_channel(struct catalogue *c,
     return r != NULL ? r->state : NULL;
 }
 
-/* A verified channel names only the content that was signed. The expiry timer may be late. */
+/* The expiry timer of a verified channel may be late. */
 static const struct image *resolve_channel(struct catalogue *c,
                                            const struct catalogue_record *r)
 {
-    const struct image *im =
-        catalogue_version(c, r->image.name, r->image.version);
     const struct channel_target *t = &r->state->target;
+    struct hash promoted =
+        catalogue_promoted_hash(c, r->image.name, r->channel, t);
 
-    if (im == NULL || r->state->signer == NULL)
-        return im;
-    return hash_equal(&im->hash, &t->hash) &&
-                   (t->expires_s == 0 || clock_wall_ms() / 1000 < t->expires_s)
-               ? im
-               : NULL;
+    if (r->state->signer != NULL && t->expires_s != 0 &&
+        clock_wall_ms() / 1000 >= t->expires_s)
+        return NULL;
+    return catalogue_resolve(c, r->image.name, r->image.version, &promoted);
 }
 
 const struct image *catalogue_find(struct catalogue *c, const char *name,
@@ -932,10 +959,12 @@ const char *catalogue_next_channel(struct catalogue *c, size_t *it,
                                    const struct image *image)
 {
     const struct catalogue_record *r;
+    const struct image *target;
 
     while ((r = catalogue_next_channel_of(c, image->name, it)) != NULL)
         if (strcmp(r->image.version, image->version) == 0 &&
-            (r->state->signer == NULL || resolve_channel(c, r) != NULL))
+            (target = resolve_channel(c, r)) != NULL &&
+            hash_equal(&target->hash, &image->hash))
             return r->channel;
     return NULL;
 }
@@ -1177,14 +1206,15 @@ enum err catalogue_agree(struct catalogue *c, const char *name,
     if (r == NULL)
         return ERR_NOMEM;
     r->seen = c->agreeing;
+    c->is_sorted = false;
     if (!channel_target_equal(&r->state->target, target)) {
         r->state->target = *target;
         memcpy(r->image.version, target->version, sizeof r->image.version);
         verified_update(c, r);
+        promoted_rank_conflicts(c, name);
         catalogue_touch(c, r);
     }
     news_note_value(c, r);
-    c->is_sorted = false;
     return ERR_OK;
 }
 
@@ -1220,6 +1250,7 @@ uint64_t catalogue_agreed_revision(const struct catalogue *c, const char *name,
 
 void catalogue_agreed(struct catalogue *c)
 {
+    bool has_channels = c->agreed.len > 0;
     struct catalogue_record *r;
     size_t it = 0;
 
@@ -1230,14 +1261,15 @@ void catalogue_agreed(struct catalogue *c)
             continue;
         hash_bytes(r->key, strlen(r->key), &id);
         map_remove(&c->agreed, &id);
+        c->is_sorted = false;
         verified_update(c, r);
+        promoted_rank_conflicts(c, r->image.name);
         catalogue_touch(c, r);
         news_note_dropped(c, r);
         entry_free(r);
-        c->is_sorted = false;
     }
     c->agreeing++;
-    if (!c->is_sorted)
+    if (has_channels || !c->is_sorted)
         notify_changed(c);
 }
 
@@ -1254,6 +1286,7 @@ struct catalogue_change {
     struct catalogue *c;
     enum {
         CHANGE_PUT,
+        CHANGE_RESTORE,
         CHANGE_DELETE,
         CHANGE_CHANNEL,
         CHANGE_ENTRY,
@@ -1274,8 +1307,6 @@ struct catalogue_change {
     catalogue_done_fn *done;
     void *arg;
 };
-
-static void run_change(struct catalogue *c);
 
 static void end_change(struct catalogue_change *x, enum err e)
 {
@@ -1477,66 +1508,57 @@ static enum err prepare_put(struct catalogue_change *x)
     return e;
 }
 
+/* `x->json` is the signature. Another node may have restored it, or deleted the version. */
+static enum err prepare_restoration(struct catalogue_change *x)
+{
+    const struct image *im =
+        catalogue_entry(x->c, x->name, x->version, &x->hash);
+    char key[CATALOGUE_KEY_MAX + 1], hash[HASH_TEXT_SIZE];
+    json_t *patch;
+    enum err e;
+
+    if (im == NULL || x->json == NULL || !trust_lacks_signature(im, x->json))
+        return ERR_CANCELLED;
+    patch = json_pack("{s:s}", "signature", x->json);
+    e = make_metadata(x, patch, im);
+    json_decref(patch);
+    if (e == ERR_OK)
+        e = make_writes(x, 1);
+    hash_format(&x->hash, hash);
+    snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", x->name, x->version, hash);
+    if (e == ERR_OK)
+        add_write(x, key, x->json);
+    return e;
+}
+
 static bool matches_deletion(const struct catalogue_change *x,
-                             const struct catalogue_record *r)
+                             const struct image *im)
 {
-    return strcmp(r->image.name, x->name) == 0 &&
-           strcmp(r->image.version, x->version) == 0 &&
-           (!x->has_hash ||
-            (r->kind == ENTRY_IMAGE && hash_equal(&r->image.hash, &x->hash)));
-}
-
-static size_t count_deletions(const struct catalogue_change *x,
-                              struct catalogue_record *const *at, size_t len)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < len; i++)
-        n += matches_deletion(x, at[i]);
-    return n;
-}
-
-static void add_deletions(struct catalogue_change *x,
-                          struct catalogue_record *const *at, size_t len)
-{
-    for (size_t i = 0; i < len; i++)
-        if (matches_deletion(x, at[i]))
-            add_write(x, at[i]->key, NULL);
-}
-
-/* The part of `images` or `refused` that has the entries of the version. */
-static struct record_index find_entries(const struct catalogue_change *x,
-                                        const struct record_index *all)
-{
-    size_t first = index_find_version(all, x->name, x->version);
-    size_t len = index_after(all, x->name, x->version) - first;
-
-    return (struct record_index){len > 0 ? all->at + first : NULL, len, 0};
+    return !x->has_hash || hash_equal(&im->hash, &x->hash);
 }
 
 static enum err prepare_delete(struct catalogue_change *x)
 {
-    struct record_index accepted = find_entries(x, &x->c->images);
-    struct record_index refused = find_entries(x, &x->c->refused);
-    const struct catalogue_record *policy = NULL;
-    struct catalogue *c = x->c;
-    size_t images;
+    const struct catalogue_record *policy =
+        x->has_hash ? NULL : get_policy_record(x->c, x->name, x->version);
+    const struct image *im;
+    size_t it = 0, len = 0;
     enum err e;
 
-    catalogue_sort_channels(c);
-    images = count_deletions(x, accepted.at, accepted.len) +
-             count_deletions(x, refused.at, refused.len);
-    if (images == 0)
+    while ((im = catalogue_next_content(x->c, x->name, x->version, &it)) !=
+           NULL)
+        len += matches_deletion(x, im);
+    if (len == 0)
         return ERR_NOT_FOUND;
-    if (!x->has_hash)
-        policy = get_policy_record(c, x->name, x->version);
-    e = make_writes(
-        x, images + count_deletions(x, c->channels, c->channels_len) + 1);
+    e = make_writes(x, len + 1);
     if (e != ERR_OK)
         return e;
-    add_deletions(x, accepted.at, accepted.len);
-    add_deletions(x, refused.at, refused.len);
-    add_deletions(x, c->channels, c->channels_len);
+    for (it = 0;
+         (im = catalogue_next_content(x->c, x->name, x->version, &it)) != NULL;)
+        if (matches_deletion(x, im))
+            add_write(x,
+                      LIST_ENTRY(im, const struct catalogue_record, image)->key,
+                      NULL);
     if (policy != NULL)
         add_write(x, policy->key, NULL);
     return ERR_OK;
@@ -1560,9 +1582,12 @@ static enum err prepare_channel(struct catalogue_change *x)
     enum err e = catalogue_check_channel(x->c, x->name, x->channel,
                                          x->has_version ? x->version : NULL);
 
+    snprintf(key, sizeof key, CHANNEL_KEY "%s/%s/", x->name, x->channel);
+    /* The deletion in Raft may already hide the entry. */
+    if (e == ERR_NOT_FOUND && !x->has_version && find_key(x->c, key) != NULL)
+        e = ERR_OK;
     if (e == ERR_OK)
         e = x->json != NULL ? make_writes(x, 1) : ERR_NOMEM;
-    snprintf(key, sizeof key, CHANNEL_KEY "%s/%s/", x->name, x->channel);
     if (e == ERR_OK)
         add_write(x, key, x->has_version ? x->json : NULL);
     return e;
@@ -1599,6 +1624,7 @@ static void on_ready(enum err e, void *arg)
 {
     static enum err (*const prepare[])(struct catalogue_change *x) = {
         [CHANGE_PUT] = prepare_put,
+        [CHANGE_RESTORE] = prepare_restoration,
         [CHANGE_DELETE] = prepare_delete,
         [CHANGE_CHANNEL] = prepare_channel,
         [CHANGE_ENTRY] = prepare_entry};
@@ -1675,6 +1701,28 @@ void catalogue_put(struct catalogue *c, const char *name, const char *version,
         x->hash = *hash;
     x->json = strdup(json);
     run_change(c);
+}
+
+static void on_restored(enum err e, void *arg)
+{
+    if (e != ERR_OK && e != ERR_CANCELLED && e != ERR_CLOSED)
+        log_warn(LOG_IMAGES,
+                 "cannot restore a signature that an edit erased: %s",
+                 err_text(e));
+}
+
+/* The caller is updating a record, so the write starts only when the read has ended. */
+static void queue_restoration(struct catalogue *c, const struct image *im,
+                              const char *signature)
+{
+    struct catalogue_change *x = new_change(c, im->name, on_restored, NULL);
+
+    if (x == NULL)
+        return;
+    x->what = CHANGE_RESTORE;
+    memcpy(x->version, im->version, sizeof x->version);
+    x->hash = im->hash;
+    x->json = strdup(signature);
 }
 
 void catalogue_delete(struct catalogue *c, const char *name,
@@ -1774,6 +1822,7 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     map_init(&c->copies, HASH_SIZE, SIZE_MAX);
     map_init(&c->agreed, HASH_SIZE, SIZE_MAX);
     map_init(&c->verified, HASH_SIZE, SIZE_MAX);
+    map_init(&c->promotions, HASH_SIZE, SIZE_MAX);
     news_init(c);
     list_init(&c->shortages);
     list_init(&c->anticipated);
@@ -1809,6 +1858,7 @@ void catalogue_free(struct catalogue *c)
     clear_queue(c);
     drop_all(c);
     clear_records(&c->agreed);
+    promoted_clear(c);
     news_clear(c);
     buf_clear(&c->after);
     free(c->channels);

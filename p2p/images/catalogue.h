@@ -8,8 +8,9 @@
  *     channel/NAME/CHANNEL/       JSON: see channel_target.h
  *
  * The hash is part of the key. If two nodes concurrently add the same version with different
- * content, the result is two entries, which are shown as a conflict. The entry that was added
- * first wins.
+ * content, the result is two entries, which are shown as a conflict. Content that was promoted to
+ * a channel wins; otherwise the entry that was added first wins. A channel resolves only to the
+ * content that was promoted.
  *
  * Without a cluster, every node on the local network can write to the document. The catalogue
  * is then "guarded": an entry that this node wrote stays in effect even if another node
@@ -34,6 +35,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buf.h"
 #include "base/clock.h"
 #include "base/err.h"
 #include "crypto/hash.h"
@@ -125,6 +127,9 @@ struct catalogue_config {
      * NULL. */
     bool (*is_reserved)(const char *name, const char *version,
                         const struct hash *hash, void *arg);
+    /* Returns whether an overlay of this content is registered on this node. May be NULL. */
+    bool (*has_own_overlay)(const char *name, const char *version,
+                            const struct hash *hash, void *arg);
     /* Borrowed and constant. If it is NULL, so may be the fields up to `refused`. */
     const struct publishers *publishers;
     const struct counters *counters;                  /* borrowed */
@@ -132,6 +137,9 @@ struct catalogue_config {
     /* Check the statement of a channel as counters_check() does, and record it in `counters`. */
     enum err (*accept)(const struct statement *s, const char *signature,
                        const char *note, struct errmsg *em, void *arg);
+    /* Reports the signed target of a channel whose name is not protected. May be NULL. */
+    void (*unverified)(const struct statement *s, const char *signature,
+                       void *arg);
     /* Reports that a version has a refused entry or that a channel is refused, or with `reason`
      * NULL the opposite. A report may be repeated. `writer` is the node that the entry names, or
      * NULL. The callback must not call the catalogue. */
@@ -180,6 +188,23 @@ size_t catalogue_after(struct catalogue *c, const char *name,
 const struct image *catalogue_find(struct catalogue *c, const char *name,
                                    const char *word, bool *is_fixed);
 
+/* The content that was promoted with this target of a channel, or zero if no record names it. A
+ * move by version 0.3.0 has no record. */
+struct hash catalogue_promoted_hash(const struct catalogue *c, const char *name,
+                                    const char *channel,
+                                    const struct channel_target *t);
+/* The image of a channel that points to this version, or NULL if the version lacks the promoted
+ * content. If `promoted` is zero, any content qualifies unless the version is in conflict. */
+const struct image *catalogue_resolve(struct catalogue *c, const char *name,
+                                      const char *version,
+                                      const struct hash *promoted);
+
+/* Iterate over the contents of a version: the winner of a conflict first, and the refused entries
+ * last. Start with *it = 0. Returns NULL at the end. */
+const struct image *catalogue_next_content(const struct catalogue *c,
+                                           const char *name,
+                                           const char *version, size_t *it);
+
 /* Find the entry for this version that has exactly this content, even if the entry lost a
  * conflict. Returns NULL if there is none. */
 const struct image *catalogue_content(struct catalogue *c, const char *name,
@@ -218,7 +243,7 @@ void catalogue_find_base(struct catalogue *c, struct store *store,
                          const struct hash *content, const struct image *near,
                          catalogue_base_fn *done, void *arg);
 
-/* Iterate, in order of name, over the channels that point to this version. Start with
+/* Iterate, in order of name, over the channels that resolve to this image. Start with
  * *it = 0. */
 const char *catalogue_next_channel(struct catalogue *c, size_t *it,
                                    const struct image *image);
@@ -293,8 +318,8 @@ void catalogue_put(struct catalogue *c, const char *name, const char *version,
                    catalogue_done_fn *done, void *arg);
 
 /* Delete the version with this content. If `hash` is NULL, delete all entries of the version,
- * including conflicting and refused ones, its policy and the channels that point to it. Returns
- * ERR_NOT_FOUND or an error of doc_write(). */
+ * including conflicting and refused ones, and its policy. The channels stay, because only the
+ * caller can know whether they are current. Returns ERR_NOT_FOUND or an error of doc_write(). */
 void catalogue_delete(struct catalogue *c, const char *name,
                       const char *version, const struct hash *hash,
                       catalogue_done_fn *done, void *arg);
@@ -309,6 +334,15 @@ ERR_RESULT enum err catalogue_agree(struct catalogue *c, const char *name,
 void catalogue_agreed(struct catalogue *c);
 /* Make the next catalogue_agreed() ignore the reports so far, because all keys were replaced. */
 void catalogue_restart_agreeing(struct catalogue *c);
+/* The same three steps for the histories in Raft (channel_history.h). `value` is untrusted, and is
+ * ignored unless its key is newer than at the last report. */
+ERR_RESULT enum err catalogue_agree_history(struct catalogue *c,
+                                            const char *name,
+                                            const char *channel,
+                                            uint64_t key_revision,
+                                            struct slice value);
+void catalogue_agreed_histories(struct catalogue *c);
+void catalogue_restart_histories(struct catalogue *c);
 /* The revision that was last reported for the channel, or 0. */
 uint64_t catalogue_agreed_revision(const struct catalogue *c, const char *name,
                                    const char *channel);

@@ -10,6 +10,7 @@
 #include "base/minmax.h"
 #include "base/text.h"
 #include "crypto/tree.h"
+#include "images/channel_history.h"
 #include "images/labels.h"
 #include "images/placement.h"
 #include "images/usage.h"
@@ -333,12 +334,25 @@ static bool parse_image(struct catalogue_record *r, json_t *metadata)
     return copy_strings(r, metadata);
 }
 
+/* Version 0.4.0 stores the content of an unsigned channel only in the history. */
+static void read_promoted_hash(const json_t *history, struct channel_target *t)
+{
+    struct channel_history h;
+
+    if (!hash_equal(&t->hash, &(struct hash){0}))
+        return;
+    channel_history_parse(history, &h);
+    if (h.len > 0 && strcmp(h.moves[0].to, t->version) == 0)
+        t->hash = h.moves[0].hash;
+}
+
 static bool parse_channel(struct catalogue_record *r, json_t *metadata)
 {
     if (r->state == NULL)
         r->state = calloc(1, sizeof *r->state);
     if (r->state == NULL || !channel_target_parse(metadata, &r->state->target))
         return false;
+    read_promoted_hash(json_object_get(metadata, "history"), &r->state->target);
     memcpy(r->image.version, r->state->target.version, sizeof r->image.version);
     free(r->json);
     r->json = json_dumps(json_object_get(metadata, "history"), JSON_COMPACT);

@@ -30,6 +30,8 @@ static int order_by_version(const struct catalogue_record *a,
     if (order == 0 && !a->is_protected)
         order = b->is_guarded - a->is_guarded;
     if (order == 0 && !a->is_protected)
+        order = (int)b->promotion - (int)a->promotion;
+    if (order == 0 && !a->is_protected)
         order = strcmp(x->added, y->added);
     if (order == 0)
         order = memcmp(x->hash.b, y->hash.b, HASH_SIZE);
@@ -235,6 +237,24 @@ size_t index_find_overlays(const struct catalogue *c, const char *prefix)
 
     snprintf(first.key, sizeof first.key, "%s", prefix);
     return search(&c->overlays, order_by_key, &first);
+}
+
+const struct image *catalogue_next_content(const struct catalogue *c,
+                                           const char *name,
+                                           const char *version, size_t *it)
+{
+    const struct record_index *all[] = {&c->images, &c->refused};
+    size_t skip = (*it)++;
+
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
+        size_t first = index_find_version(all[i], name, version);
+        size_t len = index_after(all[i], name, version) - first;
+
+        if (skip < len)
+            return &all[i]->at[first + skip]->image;
+        skip -= len;
+    }
+    return NULL;
 }
 
 const struct image *catalogue_find_hash(struct catalogue *c,

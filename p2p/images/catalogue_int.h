@@ -62,6 +62,9 @@ enum entry_kind {
     ENTRY_BOOT      /* the boot profile of an image */
 };
 
+/* In a conflict, the higher value wins. */
+enum promotion { PROMOTED_NEVER, PROMOTED_EARLIER, PROMOTED_NOW };
+
 /* An entry of the document. */
 struct catalogue_record {
     enum entry_kind kind;
@@ -84,6 +87,7 @@ struct catalogue_record {
     char *json, *description, *refusal; /* owned; `image` points to them */
     struct image_signature *signatures; /* likewise */
     bool is_protected;                  /* IMAGE: see catalogue_protects() */
+    enum promotion promotion; /* IMAGE: current only during a conflict */
     /* Labels of an image or a node, or those that a policy requires. */
     char *labels;
     /* For NODE, COPY, LEASE, DRAIN and PROGRESS, the node named in the key. For IMAGE, the node that
@@ -130,6 +134,7 @@ struct catalogue {
     struct map by_key;     /* the hash of a key -> struct catalogue_record */
     struct map agreed;     /* like `by_key`, for the channels in Raft */
     struct map verified;   /* likewise; see catalogue_verified.c */
+    struct map promotions; /* see lifecycle/promoted.c */
     struct timer *expiry_timer;
     uint64_t expiry_due_ms; /* by the loop's clock */
     /* catalogue_version_id() -> struct list of COPY records; with the version "", of LEASE
@@ -243,6 +248,12 @@ void trust_withdraw_all(const struct catalogue *c);
  * false if memory runs out. */
 bool trust_write_signatures(json_t *metadata, const struct image *im,
                             const char *added);
+/* Can `im` take this signature without replacing or displacing another? */
+bool trust_lacks_signature(const struct image *im, const char *signature);
+
+/* Choose the winners of the conflicts of a name again, after a change of its entries or channels. */
+void promoted_rank_conflicts(struct catalogue *c, const char *name);
+void promoted_clear(struct catalogue *c);
 
 /* If `r` is a channel of a protected name, decide again what the node serves. Call this after a
  * stored record has changed or was removed from its map, and before the news. */

@@ -144,6 +144,17 @@ static size_t find_replaced(const struct image *im, const char *key_id)
     return 0;
 }
 
+bool trust_lacks_signature(const struct image *im, const char *signature)
+{
+    char key_id[MINISIGN_ID_SIZE];
+    uint64_t id;
+
+    if (minisign_signature_id(signature, &id) != ERR_OK)
+        return false;
+    minisign_id_format(id, key_id);
+    return find_replaced(im, key_id) == im->signatures_len;
+}
+
 static bool push_signature(json_t *all, const char *key_id, const char *text)
 {
     return json_array_append_new(all, json_pack("{s:s, s:s}", "key_id", key_id,

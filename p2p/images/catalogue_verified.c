@@ -153,6 +153,19 @@ static bool is_deleted(const struct catalogue_record *stored,
            stored->state->target.revision >= noted_revision(last);
 }
 
+static void report_unverified(const struct catalogue *c,
+                              const struct catalogue_record *r)
+{
+    struct statement s;
+
+    if (c->cfg.unverified == NULL || !r->is_read ||
+        *r->state->target.signature == '\0')
+        return;
+    s = channel_target_statement(r->image.name, r->channel, &r->state->target);
+    c->cfg.get_cluster(&s.cluster, c->cfg.arg);
+    c->cfg.unverified(&s, r->state->target.signature, c->cfg.arg);
+}
+
 void verified_update(struct catalogue *c, const struct catalogue_record *r)
 {
     const struct catalogue_record *stored;
@@ -160,8 +173,12 @@ void verified_update(struct catalogue *c, const struct catalogue_record *r)
     struct catalogue_record *v;
     struct hash id;
 
-    if (r->kind != ENTRY_CHANNEL || !catalogue_protects(c, r->image.name))
+    if (r->kind != ENTRY_CHANNEL)
         return;
+    if (!catalogue_protects(c, r->image.name)) {
+        report_unverified(c, r);
+        return;
+    }
     hash_bytes(r->key, strlen(r->key), &id);
     stored = map_get(&c->agreed, &id);
     if (stored == NULL)

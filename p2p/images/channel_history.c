@@ -72,8 +72,17 @@ void channel_history_parse(const json_t *value, struct channel_history *out)
     while (out->len < CHANNEL_HISTORY_MAX &&
            parse_move(json_array_get(moves, out->len), &out->moves[out->len]))
         out->len++;
-    if (channel_target_parse(previous, &out->previous))
-        copy_hash(previous, &out->previous.hash);
+    (void)channel_target_parse(previous, &out->previous);
+}
+
+void channel_history_read(struct slice text, struct channel_history *out)
+{
+    json_t *value = text.len > 0 ? json_loadb((const char *)text.ptr, text.len,
+                                              JSON_REJECT_DUPLICATES, NULL)
+                                 : NULL;
+
+    channel_history_parse(value, out);
+    json_decref(value);
 }
 
 static json_t *format_move(const struct channel_move *m)

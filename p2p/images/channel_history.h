@@ -7,6 +7,7 @@
  * Thread: any; no state. */
 #pragma once
 
+#include "base/buf.h"
 #include "crypto/id.h"
 #include "images/channel_target.h"
 
@@ -33,13 +34,15 @@ struct channel_move {
 struct channel_history {
     struct channel_move moves[CHANNEL_HISTORY_MAX]; /* the newest first */
     size_t len;
-    /* The target before the newest move that changed the version. It has a hash even if it is
-     * unsigned; the hash is zero if the content is unknown. */
+    /* The target before the newest move that changed the version. Its hash is zero if the
+     * content is unknown. */
     struct channel_target previous;
 };
 
 /* Read a stored value, which is untrusted and may be NULL. A malformed move ends the history. */
 void channel_history_parse(const json_t *value, struct channel_history *out);
+/* The same for the text of the value, which may be empty. */
+void channel_history_read(struct slice text, struct channel_history *out);
 /* The value to store. The oldest moves are omitted if it would not fit into a catalogue entry.
  * NULL: out of memory */
 json_t *channel_history_format(const struct channel_history *h);

@@ -35,6 +35,8 @@ bool channel_target_parse(const json_t *value, struct channel_target *out)
     *out = (struct channel_target){0};
     if (!parse_signature(value, out)) {
         *out = (struct channel_target){0};
+        if (hash_parse(get_string(value, "hash"), &out->hash) != ERR_OK)
+            out->hash = (struct hash){0};
         if (image_name_is_valid(last_signed))
             memcpy(out->last_signed, last_signed, strlen(last_signed) + 1);
     }
@@ -50,7 +52,9 @@ char *channel_target_format(const struct channel_target *t)
     hash_format(&t->hash, hash);
     statement_format_expiry(t->expires_s, expires);
     if (*t->signature == '\0')
-        value = json_pack("{s:s, s:s*}", "version", t->version, "last_signed",
+        value = json_pack("{s:s, s:s*, s:s*}", "version", t->version, "hash",
+                          hash_equal(&t->hash, &(struct hash){0}) ? NULL : hash,
+                          "last_signed",
                           *t->last_signed != '\0' ? t->last_signed : NULL);
     else
         value = json_pack("{s:s, s:s, s:I, s:s, s:s}", "version", t->version,

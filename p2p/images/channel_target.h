@@ -1,4 +1,4 @@
-/* The stored value of a channel: the version, and optionally a signature.
+/* The stored value of a channel: the version, its content, and optionally a signature.
  *
  * Thread: any; no state. */
 #pragma once
@@ -19,9 +19,10 @@ struct channel_target {
     /* Of an unsigned channel, the version of its last signed move, or "". Hosts that protect the
      * name still serve that version. */
     char last_signed[IMAGE_NAME_SIZE];
+    /* The promoted content, or zero if the value lacks it; see catalogue_promoted_hash(). */
+    struct hash hash;
     /* "" if the channel is unsigned; the fields below are then zero */
     char signature[MINISIGN_SIGNATURE_SIZE];
-    struct hash hash;
     uint64_t counter, expires_s; /* as in struct statement */
 };
 

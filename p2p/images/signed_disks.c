@@ -65,13 +65,17 @@ void signed_disks_clear(struct signed_disks *s)
 bool signed_disks_allow(const struct signed_disks *s,
                         const struct disk_address *a)
 {
-    const struct publishers *list = s->catalogue->cfg.publishers;
+    const struct catalogue_config *cfg = &s->catalogue->cfg;
+    const struct publishers *list = cfg->publishers;
     const struct signed_disk *d;
 
     if (!catalogue_protects(s->catalogue, a->name) ||
         catalogue_content(s->catalogue, a->name, a->version, &a->hash) != NULL)
         return true;
     d = find_disk(s, a);
+    if (d != NULL && cfg->has_own_overlay != NULL &&
+        cfg->has_own_overlay(a->name, a->version, &a->hash, cfg->arg))
+        return true;
     for (size_t i = 0; d != NULL && i < list->len; i++)
         if (node_id_equal(&list->at[i].key.key, &d->key) &&
             publisher_covers(&list->at[i], STATEMENT_IMAGE, a->name))

@@ -3,7 +3,9 @@
  * A lease or an overlay keeps a disk readable after its version is removed, and the signature
  * disappears with the version. Any member can write the entry of a lease or an overlay, so those
  * entries prove nothing. Under a protected name, a disk without an accepted version is therefore
- * served only if this node has verified it earlier, with a key that is still trusted.
+ * served only if this node has verified it earlier, with a key that is still trusted. The base of
+ * an overlay of this node outlasts the key: the overlay is useless without it, and a removed version
+ * cannot be signed again.
  *
  * leases.c stores the records in its file, as lines "signed: NAME VERSION HASH KEY".
  *

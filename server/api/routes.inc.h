@@ -240,8 +240,9 @@ ROUTE_IF("PUT", V1 "/images/{name}/{version}", "putImage",
          SCOPE_IMAGES_WRITE, handle_image_put)
 ROUTE_IF("PATCH", V1 "/images/{name}/{version}", "patchImage", "", BODY_JSON,
          SCOPE_IMAGES_WRITE, handle_image_patch)
-ROUTE_IF("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash force",
-         BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_delete)
+ROUTE_IF("DELETE", V1 "/images/{name}/{version}", "deleteImage",
+         "hash force report", BODY_NONE, SCOPE_IMAGES_WRITE,
+         handle_image_delete)
 ROUTE("GET", V1 "/images/{name}/{version}/disk", "getImageDisk",
       "hash download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_disk)
 ROUTE("GET", V1 "/images/{name}/{version}/content", "getImageContent",

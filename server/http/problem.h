@@ -89,6 +89,9 @@
       "A disk cannot be opened by channel, because a channel can move",        \
       "Specify a version instead of a channel, so that the disk of a "         \
       "running VM never changes.")                                             \
+    X(CHANNEL_UNRESOLVED, "channel_unresolved", 404, false,                    \
+      "The promoted content of the channel is not available",                  \
+      "Check the version, and set the channel again.")                         \
     X(OVERLAY_NOT_FOUND, "overlay_not_found", 404, false,                      \
       "The overlay is not registered",                                         \
       "GET /api/v1/overlays lists all overlays.")                              \

@@ -1,29 +1,41 @@
 #include "server/kv/channels.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/list.h"
+#include "base/loop.h"
+#include "base/minmax.h"
+#include "images/survey.h"
 #include "server/kv/follow.h"
 #include "server/kv/histories.h"
 #include "server/kv/kv.h"
 #include "server/kv/walk.h"
+#include "server/node/node.h"
 
 #define PREFIX "firn/channels/"
 #define SIGNATURE_MARK "+"
 #define KEY_SIZE (sizeof PREFIX SIGNATURE_MARK + 3 * IMAGE_NAME_SIZE)
 #define WRITE_MS 10000
 #define READ_MS 5000
+#define RETRY_MS 100 /* between the reads of a node that has just started */
 
 struct node_channels {
+    struct node *node;
     struct node_kv *kv;
+    struct survey *survey;
     struct catalogue *catalogue;
-    struct kv_follow *keys;
-    json_t *signatures;  /* see read_key() */
-    uint64_t resets;     /* node_kv_resets() when the latest read began */
+    struct kv_follow *keys, *histories;
+    json_t *signatures; /* see read_key() */
+    /* node_kv_resets() when the latest read of each prefix began */
+    uint64_t resets, history_resets;
+    uint64_t
+        leader_revision; /* of the newest channel that the leader has sent */
     struct list changes; /* struct channel_change, in progress */
+    struct list reads;   /* struct channel_read, likewise */
+    struct list retries; /* struct channel_read, until `retry_timer` fires */
+    struct timer *retry_timer;
 };
 
 /* ---- from the keys into the catalogue -------------------------------------*/
@@ -106,16 +118,24 @@ static bool read_key(json_t *signatures, const struct kv_entry *e,
     return true;
 }
 
-/* A channel that was read from the leader outlasts one read of this node's keys, which may lag. It
- * must not outlast the keys of its cluster. */
+/* The reads from the leader must not outlast the keys of their cluster. */
 static void begin_keys(void *arg)
 {
     struct node_channels *ch = arg;
 
     (void)json_object_clear(ch->signatures);
-    if (ch->resets != node_kv_resets(ch->kv))
+    if (ch->resets != node_kv_resets(ch->kv)) {
         catalogue_restart_agreeing(ch->catalogue);
+        ch->leader_revision = 0;
+    }
     ch->resets = node_kv_resets(ch->kv);
+}
+
+/* While this node applies old changes, they must not replace what the leader has sent. The change
+ * with `leader_revision` starts another read. */
+static bool is_behind_leader(const struct node_channels *ch)
+{
+    return node_kv_revision(ch->kv) < ch->leader_revision;
 }
 
 /* If memory runs out, the catalogue's own entry for the channel stays in effect. */
@@ -124,7 +144,7 @@ static void take_key(const struct kv_entry *e, void *arg)
     struct node_channels *ch = arg;
     struct stored_channel s;
 
-    if (read_key(ch->signatures, e, &s))
+    if (read_key(ch->signatures, e, &s) && !is_behind_leader(ch))
         (void)!catalogue_agree(ch->catalogue, s.name, s.channel, &s.target);
 }
 
@@ -133,28 +153,329 @@ static void end_keys(void *arg)
     struct node_channels *ch = arg;
 
     (void)json_object_clear(ch->signatures);
-    catalogue_agreed(ch->catalogue);
+    if (!is_behind_leader(ch))
+        catalogue_agreed(ch->catalogue);
 }
 
-enum err node_channels_new(struct node_kv *kv, struct catalogue *c,
-                           struct node_channels **out)
+static void begin_histories(void *arg)
+{
+    struct node_channels *ch = arg;
+
+    if (ch->history_resets != node_kv_resets(ch->kv))
+        catalogue_restart_histories(ch->catalogue);
+    ch->history_resets = node_kv_resets(ch->kv);
+}
+
+/* If memory runs out, the channel counts as a move without a record. */
+static void take_history(const struct kv_entry *e, void *arg)
+{
+    struct node_channels *ch = arg;
+    char key[KV_KEY_MAX + 1], *channel = key + strlen(HISTORIES_PREFIX);
+    const char *name;
+
+    snprintf(key, sizeof key, "%.*s", (int)e->key.len,
+             (const char *)e->key.ptr);
+    name = strsep(&channel, "/");
+    if (channel != NULL)
+        (void)!catalogue_agree_history(ch->catalogue, name, channel,
+                                       e->revision, e->value);
+}
+
+static void end_histories(void *arg)
+{
+    struct node_channels *ch = arg;
+
+    if (!is_behind_leader(ch))
+        catalogue_agreed_histories(ch->catalogue);
+}
+
+/* ---- reading from the leader ----------------------------------------------
+ *
+ *     the channels -> the history, if the content is unknown -> the result
+ *
+ * A node that has just started repeats these steps until the result is current. */
+
+struct channel_read {
+    struct kv_walk walk;
+    struct node_channels *owner; /* NULL after node_channels_free() */
+    struct list node;            /* in the owner's `reads` or `retries` */
+    json_t *signatures;
+    enum err err;
+    bool is_stale;
+    char name[IMAGE_NAME_SIZE];
+    bool *is_stale_out;
+    /* The next two fields are for node_channels_get(). Otherwise `out` is NULL. */
+    char channel[IMAGE_NAME_SIZE];
+    struct channel_target *out;
+    catalogue_done_fn *done;
+    void *arg;
+};
+
+static bool has_member_list(const struct node_channels *ch)
+{
+    struct consensus_info info;
+
+    consensus_get_info(node_kv_consensus(ch->kv), &info);
+    return info.state != CONSENSUS_NONE;
+}
+
+static bool has_other_members(const struct node_channels *ch)
+{
+    if (!node_has_cluster(ch->node))
+        return false;
+    survey_nodes(ch->survey);
+    return ch->survey->roster.len + ch->survey->unreported > 1;
+}
+
+bool node_channels_is_cut_off(const struct node_channels *ch)
+{
+    return !has_member_list(ch) && has_other_members(ch) &&
+           !ch->survey->roster.has_majority;
+}
+
+/* With a member list, the leader confirms a channel, and only its version can be missing. */
+static bool needs_catalogue(const struct channel_read *x)
+{
+    return x->out == NULL || !has_member_list(x->owner) ||
+           (*x->out->version != '\0' &&
+            catalogue_resolve(x->owner->catalogue, x->name, x->out->version,
+                              &x->out->hash) == NULL);
+}
+
+/* The read before a move is not repeated, because it is part of a turn of the catalogue's writes. */
+static bool should_retry(const struct channel_read *x)
+{
+    const struct catalogue *c = x->owner->catalogue;
+
+    if (catalogue_age_ms(c) >= CHANNELS_START_MS ||
+        (x->out != NULL && x->is_stale_out == NULL))
+        return false;
+    if (x->is_stale)
+        return true;
+    if (!node_has_cluster(x->owner->node) || !needs_catalogue(x))
+        return false;
+    /* Without a member list, the other members are known only from the catalogue. */
+    return !catalogue_is_read(c) ||
+           (has_other_members(x->owner) && !catalogue_has_caught_up(c));
+}
+
+/* The catalogue decides if the channel has no key, or if the name is protected. */
+static void complete_target(struct catalogue *c, const char *name,
+                            const char *channel, struct channel_target *out)
+{
+    const struct image *im;
+    bool is_fixed;
+
+    if (out->revision != 0 && !catalogue_protects(c, name)) {
+        out->hash = catalogue_promoted_hash(c, name, channel, out);
+        return;
+    }
+    im = catalogue_find(c, name, channel, &is_fixed);
+    *out = (struct channel_target){.revision = out->revision};
+    if (im != NULL && !is_fixed) {
+        memcpy(out->version, im->version, sizeof out->version);
+        out->hash = im->hash;
+    }
+}
+
+static void finish_read(struct channel_read *x, enum err e)
+{
+    list_remove(&x->node);
+    if (x->owner == NULL)
+        e = ERR_CLOSED;
+    if (e != ERR_OK && e != ERR_CLOSED && x->is_stale_out != NULL) {
+        x->is_stale = true;
+        e = ERR_OK;
+    }
+    if (e == ERR_OK && x->out != NULL)
+        complete_target(x->owner->catalogue, x->name, x->channel, x->out);
+    if (e == ERR_OK && should_retry(x)) {
+        list_push_back(&x->owner->retries, &x->node);
+        if (!timer_is_active(x->owner->retry_timer))
+            timer_start(x->owner->retry_timer, RETRY_MS);
+        return;
+    }
+    if (e == ERR_OK && x->is_stale_out != NULL)
+        *x->is_stale_out = x->is_stale;
+    x->done(e, x->arg);
+    json_decref(x->signatures);
+    free(x);
+}
+
+static bool visit_read(struct kv_walk *w, const struct kv_entry *entry)
+{
+    struct channel_read *x = LIST_ENTRY(w, struct channel_read, walk);
+    struct node_channels *ch = x->owner;
+    struct stored_channel s;
+
+    if (ch == NULL || !read_key(x->signatures, entry, &s) ||
+        (x->out != NULL && strcmp(s.channel, x->channel) != 0))
+        return true;
+    /* Later requests to this node must not see an older version than this one did. */
+    ch->leader_revision = max_u64(ch->leader_revision, entry->revision);
+    if (entry->revision >=
+            catalogue_agreed_revision(ch->catalogue, s.name, s.channel) &&
+        catalogue_agree(ch->catalogue, s.name, s.channel, &s.target) ==
+            ERR_NOMEM)
+        x->err = ERR_NOMEM;
+    if (x->out == NULL)
+        return true;
+    x->out->revision = entry->revision;
+    x->out->hash = s.target.hash;
+    if (image_name_is_valid(s.target.version))
+        memcpy(x->out->version, s.target.version, sizeof x->out->version);
+    return true;
+}
+
+static void on_history(enum err e, const struct consensus_result *r,
+                       struct slice entries, void *arg)
+{
+    struct channel_read *x = arg;
+    struct kv_entry entry;
+
+    if (e == ERR_OK && x->owner != NULL &&
+        consensus_next_entry(&entries, &entry))
+        e = catalogue_agree_history(x->owner->catalogue, x->name, x->channel,
+                                    entry.revision, entry.value);
+    finish_read(x, e);
+}
+
+static bool lacks_content(const struct channel_read *x)
+{
+    struct hash promoted;
+
+    if (x->owner == NULL || x->out == NULL || *x->out->version == '\0')
+        return false;
+    promoted = catalogue_promoted_hash(x->owner->catalogue, x->name, x->channel,
+                                       x->out);
+    return hash_equal(&promoted, &(struct hash){0});
+}
+
+static void end_walk(struct kv_walk *w, enum err e)
+{
+    struct channel_read *x = LIST_ENTRY(w, struct channel_read, walk);
+    char key[sizeof HISTORIES_PREFIX + 2 * IMAGE_NAME_SIZE];
+
+    if (e != ERR_OK || x->err != ERR_OK || !lacks_content(x)) {
+        finish_read(x, e != ERR_OK ? e : x->err);
+        return;
+    }
+    snprintf(key, sizeof key, HISTORIES_PREFIX "%s/%s", x->name, x->channel);
+    consensus_read(node_kv_consensus(x->owner->kv),
+                   &(struct consensus_query){.is_strong = true},
+                   slice_of_string(key), (struct slice){0}, w->timeout_ms,
+                   on_history, x);
+}
+
+static void begin_read(struct channel_read *x)
+{
+    struct consensus *consensus = node_kv_consensus(x->owner->kv);
+    bool may_be_stale = x->is_stale_out != NULL;
+    struct consensus_info info;
+
+    list_push_back(&x->owner->reads, &x->node);
+    (void)json_object_clear(x->signatures);
+    if (x->out != NULL)
+        *x->out = (struct channel_target){0};
+    x->err = ERR_OK;
+    x->is_stale = node_channels_is_cut_off(x->owner);
+    consensus_get_info(consensus, &info);
+    if (info.state == CONSENSUS_NONE || (may_be_stale && !info.has_leader)) {
+        finish_read(x, info.state == CONSENSUS_NONE ? ERR_OK : ERR_UNREACHABLE);
+        return;
+    }
+    x->walk = (struct kv_walk){.source = KV_WALK_LEADER,
+                               .timeout_ms =
+                                   may_be_stale ? KV_STALE_AFTER_MS : READ_MS,
+                               .visit = visit_read,
+                               .done = end_walk};
+    snprintf(x->walk.prefix, sizeof x->walk.prefix, PREFIX "%s/", x->name);
+    kv_walk_start(&x->walk, consensus);
+}
+
+static void on_retry_timer(struct timer *t, void *arg)
+{
+    struct node_channels *ch = arg;
+    struct list due, *node;
+
+    list_init(&due);
+    list_splice_back(&due, &ch->retries);
+    while ((node = list_pop_front(&due)) != NULL)
+        begin_read(LIST_ENTRY(node, struct channel_read, node));
+}
+
+void node_channels_get(struct node_channels *ch, const char *name,
+                       const char *channel, bool *is_stale,
+                       struct channel_target *out, catalogue_done_fn *done,
+                       void *arg)
+{
+    struct channel_read *x = calloc(1, sizeof *x);
+
+    if (x == NULL || (x->signatures = json_object()) == NULL) {
+        free(x);
+        done(ERR_NOMEM, arg);
+        return;
+    }
+    x->owner = ch;
+    snprintf(x->name, sizeof x->name, "%s", name);
+    snprintf(x->channel, sizeof x->channel, "%s", channel);
+    x->is_stale_out = is_stale;
+    x->out = out;
+    x->done = done;
+    x->arg = arg;
+    begin_read(x);
+}
+
+void node_channels_refresh(struct node_channels *ch, const char *name,
+                           bool *is_stale, catalogue_done_fn *done, void *arg)
+{
+    node_channels_get(ch, name, "", is_stale, NULL, done, arg);
+}
+
+/* ---- opening, closing -----------------------------------------------------*/
+
+static enum err follow_keys(struct node_channels *ch)
+{
+    enum err e =
+        kv_follow_new(&(struct kv_follow_config){.kv = ch->kv,
+                                                 .prefix = HISTORIES_PREFIX,
+                                                 .begin = begin_histories,
+                                                 .take = take_history,
+                                                 .end = end_histories,
+                                                 .arg = ch},
+                      &ch->histories);
+
+    if (e == ERR_OK)
+        e = kv_follow_new(&(struct kv_follow_config){.kv = ch->kv,
+                                                     .prefix = PREFIX,
+                                                     .begin = begin_keys,
+                                                     .take = take_key,
+                                                     .end = end_keys,
+                                                     .arg = ch},
+                          &ch->keys);
+    return e;
+}
+
+enum err node_channels_new(struct node *n, struct node_kv *kv,
+                           struct survey *survey, struct node_channels **out)
 {
     struct node_channels *ch = calloc(1, sizeof *ch);
-    struct kv_follow_config keys = {.kv = kv,
-                                    .prefix = PREFIX,
-                                    .begin = begin_keys,
-                                    .take = take_key,
-                                    .end = end_keys,
-                                    .arg = ch};
     enum err e = ERR_NOMEM;
 
-    if (ch != NULL) {
-        *ch = (struct node_channels){
-            .kv = kv, .catalogue = c, .signatures = json_object()};
-        list_init(&ch->changes);
-        if (ch->signatures != NULL)
-            e = kv_follow_new(&keys, &ch->keys);
-    }
+    if (ch == NULL)
+        return ERR_NOMEM;
+    *ch = (struct node_channels){.node = n,
+                                 .kv = kv,
+                                 .survey = survey,
+                                 .catalogue = survey->catalogue,
+                                 .signatures = json_object()};
+    list_init(&ch->changes);
+    list_init(&ch->reads);
+    list_init(&ch->retries);
+    if (ch->signatures != NULL)
+        e = timer_new(n->loop, on_retry_timer, ch, &ch->retry_timer);
+    if (e == ERR_OK)
+        e = follow_keys(ch);
     if (e != ERR_OK) {
         node_channels_free(ch);
         return e;
@@ -165,140 +486,22 @@ enum err node_channels_new(struct node_kv *kv, struct catalogue *c,
 
 void node_channels_free(struct node_channels *ch)
 {
+    struct list *node;
+
     if (ch == NULL)
         return;
-    /* The changes end later, with the Raft process. */
+    while ((node = list_pop_front(&ch->retries)) != NULL)
+        finish_read(LIST_ENTRY(node, struct channel_read, node), ERR_CLOSED);
+    /* The other reads and the changes end later, with the Raft process. */
+    while ((node = list_pop_front(&ch->reads)) != NULL)
+        LIST_ENTRY(node, struct channel_read, node)->owner = NULL;
     while (list_pop_front(&ch->changes) != NULL)
         continue;
+    timer_free(ch->retry_timer);
     kv_follow_free(ch->keys);
+    kv_follow_free(ch->histories);
     json_decref(ch->signatures);
     free(ch);
-}
-
-/* ---- reading from the leader ----------------------------------------------*/
-
-struct channel_read {
-    struct kv_walk walk;
-    struct catalogue *catalogue;
-    json_t *signatures;
-    enum err err;
-    /* The next fields are for node_channels_get(). Otherwise `out` is NULL. */
-    char name[IMAGE_NAME_SIZE], channel[IMAGE_NAME_SIZE];
-    bool may_be_stale;
-    struct channel_target *out;
-    catalogue_done_fn *done;
-    void *arg;
-};
-
-static void get_local(struct catalogue *c, const char *name,
-                      const char *channel, struct channel_target *out)
-{
-    bool is_fixed;
-    const struct image *im = catalogue_find(c, name, channel, &is_fixed);
-
-    snprintf(out->version, sizeof out->version, "%s",
-             im != NULL && !is_fixed ? im->version : "");
-}
-
-static bool visit_read(struct kv_walk *w, const struct kv_entry *entry)
-{
-    struct channel_read *x = LIST_ENTRY(w, struct channel_read, walk);
-    struct stored_channel s;
-
-    if (!read_key(x->signatures, entry, &s) ||
-        (x->out != NULL && strcmp(s.channel, x->channel) != 0))
-        return true;
-    /* Later requests to this node must not see an older version than this one did. */
-    if (entry->revision >=
-            catalogue_agreed_revision(x->catalogue, s.name, s.channel) &&
-        catalogue_agree(x->catalogue, s.name, s.channel, &s.target) ==
-            ERR_NOMEM)
-        x->err = ERR_NOMEM;
-    if (x->out == NULL)
-        return true;
-    x->out->revision = entry->revision;
-    if (image_name_is_valid(s.target.version))
-        memcpy(x->out->version, s.target.version, sizeof x->out->version);
-    return true;
-}
-
-static void end_read(struct kv_walk *w, enum err e)
-{
-    struct channel_read *x = LIST_ENTRY(w, struct channel_read, walk);
-
-    if (e == ERR_OK)
-        e = x->err;
-    if (e != ERR_CLOSED && x->may_be_stale)
-        e = ERR_OK;
-    if (e == ERR_OK && x->out != NULL &&
-        (x->out->revision == 0 || catalogue_protects(x->catalogue, x->name)))
-        get_local(x->catalogue, x->name, x->channel, x->out);
-    x->done(e, x->arg);
-    json_decref(x->signatures);
-    free(x);
-}
-
-/* `request` has the fields from `name` on. */
-static void start_read(const struct node_channels *ch,
-                       const struct channel_read *request)
-{
-    struct channel_read *x = malloc(sizeof *x);
-    json_t *signatures = json_object();
-
-    if (x == NULL || signatures == NULL) {
-        free(x);
-        json_decref(signatures);
-        request->done(ERR_NOMEM, request->arg);
-        return;
-    }
-    *x = *request;
-    x->walk = (struct kv_walk){.source = KV_WALK_LEADER,
-                               .timeout_ms = x->may_be_stale ? KV_STALE_AFTER_MS
-                                                             : READ_MS,
-                               .visit = visit_read,
-                               .done = end_read};
-    x->catalogue = ch->catalogue;
-    x->signatures = signatures;
-    snprintf(x->walk.prefix, sizeof x->walk.prefix, PREFIX "%s/",
-             request->name);
-    kv_walk_start(&x->walk, node_kv_consensus(ch->kv));
-}
-
-void node_channels_refresh(struct node_channels *ch, const char *name,
-                           bool may_be_stale, catalogue_done_fn *done,
-                           void *arg)
-{
-    struct channel_read x = {
-        .may_be_stale = may_be_stale, .done = done, .arg = arg};
-    struct consensus_info info;
-
-    consensus_get_info(node_kv_consensus(ch->kv), &info);
-    snprintf(x.name, sizeof x.name, "%s", name);
-    if (info.state == CONSENSUS_NONE || (may_be_stale && !info.has_leader))
-        done(ERR_OK, arg);
-    else
-        start_read(ch, &x);
-}
-
-void node_channels_get(struct node_channels *ch, const char *name,
-                       const char *channel, bool may_be_stale,
-                       struct channel_target *out, catalogue_done_fn *done,
-                       void *arg)
-{
-    struct channel_read x = {
-        .may_be_stale = may_be_stale, .out = out, .done = done, .arg = arg};
-    struct consensus_info info;
-
-    *out = (struct channel_target){0};
-    consensus_get_info(node_kv_consensus(ch->kv), &info);
-    if (info.state == CONSENSUS_NONE || (may_be_stale && !info.has_leader)) {
-        get_local(ch->catalogue, name, channel, out);
-        done(ERR_OK, arg);
-        return;
-    }
-    snprintf(x.name, sizeof x.name, "%s", name);
-    snprintf(x.channel, sizeof x.channel, "%s", channel);
-    start_read(ch, &x);
 }
 
 /* ---- changes --------------------------------------------------------------
@@ -311,13 +514,11 @@ struct channel_change {
     struct consensus *consensus;
     struct catalogue *catalogue;
     char name[IMAGE_NAME_SIZE], channel[IMAGE_NAME_SIZE];
-    bool is_conditional;
     struct channel_target target;
     bool is_recorded; /* is `history` written? */
     struct history_update history;
     struct list node;      /* in node_channels.changes */
     bool is_image_deleted; /* since the change began */
-    /* These are NULL for node_channels_drop(), whose caller updates the catalogue. */
     uint64_t *revision;
     catalogue_done_fn *done;
     void *arg;
@@ -336,8 +537,7 @@ static void end_change(struct channel_change *x, enum err e)
         e = ERR_NOT_FOUND;
     else if (e == ERR_CONFLICT)
         e = ERR_MISMATCH;
-    if (x->done != NULL)
-        x->done(e, x->arg);
+    x->done(e, x->arg);
     free(x);
 }
 
@@ -407,10 +607,6 @@ static void on_agreed(enum err e, const struct consensus_result *r,
     x->history.move.revision = x->target.revision = r->key_revision;
     if (*x->target.signature != '\0' || *x->target.version == '\0')
         delete_older_signatures(x);
-    if (x->done == NULL) {
-        on_entry(ERR_OK, x);
-        return;
-    }
     *x->revision = x->target.revision;
     if (*x->target.version != '\0' &&
         x->target.revision >
@@ -428,10 +624,8 @@ static void write_channel(struct channel_change *x)
 
     snprintf(key, sizeof key, PREFIX "%s/%s", x->name, x->channel);
     command.key = slice_of_string(key);
-    if (x->is_conditional) {
-        command.condition = x->target.revision != 0 ? KV_REVISION : KV_ABSENT;
-        command.revision = x->target.revision;
-    }
+    command.condition = x->target.revision != 0 ? KV_REVISION : KV_ABSENT;
+    command.revision = x->target.revision;
     consensus_write(x->consensus, &command, WRITE_MS, on_agreed, x);
 }
 
@@ -448,7 +642,6 @@ static void write_signature(struct channel_change *x)
 {
     char key[KEY_SIZE], *value = channel_target_format(&x->target);
 
-    assert(x->is_conditional);
     if (value == NULL) {
         end_change(x, ERR_NOMEM);
         return;
@@ -462,7 +655,7 @@ static void write_signature(struct channel_change *x)
     free(value);
 }
 
-/* A change that deletes the channel, or NULL. */
+/* Returns NULL if memory runs out. */
 static struct channel_change *new_change(struct node_channels *ch,
                                          const char *name, const char *channel)
 {
@@ -508,14 +701,12 @@ void node_channels_set(struct node_channels *ch, const char *name,
                        struct channel_target *target, catalogue_done_fn *done,
                        void *arg)
 {
-    struct consensus_info info;
     struct channel_change *x;
     enum err e;
 
     inherit_last_signed(catalogue_get_channel(ch->catalogue, name, channel),
                         target);
-    consensus_get_info(node_kv_consensus(ch->kv), &info);
-    if (info.state == CONSENSUS_NONE) {
+    if (!has_member_list(ch)) {
         set_entry(ch->catalogue, name, channel, by, target, done, arg);
         return;
     }
@@ -531,7 +722,6 @@ void node_channels_set(struct node_channels *ch, const char *name,
                     &x->history);
     /* A record with another `from` than the key's would lead a rollback to the wrong version. */
     x->is_recorded = x->history.move.from_revision == target->revision;
-    x->is_conditional = true;
     x->target = *target;
     x->revision = &target->revision;
     x->done = done;
@@ -560,36 +750,17 @@ static bool is_only_version(struct catalogue *c, const char *name,
     return is_found;
 }
 
-static void delete_histories(struct node_channels *ch, const char *name)
+/* A remaining channel points to a version that has not arrived yet, and needs its history. */
+void node_channels_note_deletion(struct node_channels *ch, const char *name,
+                                 const char *version)
 {
+    if (!is_only_version(ch->catalogue, name, version) ||
+        catalogue_next_channel_name(ch->catalogue, name, &(size_t){0}) != NULL)
+        return;
     LIST_FOREACH (it, tmp, &ch->changes) {
         struct channel_change *x = LIST_ENTRY(it, struct channel_change, node);
 
         x->is_image_deleted |= x->is_recorded && strcmp(x->name, name) == 0;
     }
     histories_delete(node_kv_consensus(ch->kv), name);
-}
-
-void node_channels_drop(struct node_channels *ch, const char *name,
-                        const char *version, const struct channel_mover *by)
-{
-    bool is_last = is_only_version(ch->catalogue, name, version);
-    struct image im = {0};
-    const char *channel;
-    size_t it = 0;
-
-    snprintf(im.name, sizeof im.name, "%s", name);
-    snprintf(im.version, sizeof im.version, "%s", version);
-    while ((channel = catalogue_next_channel(ch->catalogue, &it, &im)) !=
-           NULL) {
-        struct channel_change *x = new_change(ch, name, channel);
-
-        if (x == NULL)
-            continue;
-        x->is_recorded = !is_last;
-        history_prepare(ch->catalogue, name, channel, "", by, &x->history);
-        write_channel(x);
-    }
-    if (is_last)
-        delete_histories(ch, name);
 }

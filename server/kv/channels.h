@@ -23,23 +23,35 @@
 #include "images/catalogue.h"
 #include "images/channel_history.h"
 
+/* For this long after it has started or changed its cluster, a node delays a read until the result
+ * is current. */
+#define CHANNELS_START_MS 5000
+
+struct node;
 struct node_channels;
 struct node_kv;
+struct survey;
 
-/* `kv` and `c` are borrowed and must outlive the result. ERR_NOMEM */
-ERR_RESULT enum err node_channels_new(struct node_kv *kv, struct catalogue *c,
+/* The arguments and the survey's catalogue are borrowed, and must outlive the result. ERR_NOMEM */
+ERR_RESULT enum err node_channels_new(struct node *n, struct node_kv *kv,
+                                      struct survey *survey,
                                       struct node_channels **out);
-/* Pending changes are not cancelled; they complete at the latest in node_kv_free(). The argument
- * may be NULL. */
+/* Pending calls complete at the latest in node_kv_free(). The argument may be NULL. */
 void node_channels_free(struct node_channels *ch);
 
-/* Read one channel from the leader into `*out`, which is borrowed until `done`. If the channel has
- * no key, the result is the catalogue's entry. Under a protected name, the version is the one that
- * this node serves. The result has no signature. Without a member list, `done` runs inside the call.
- * If `may_be_stale`, the catalogue's entry also replaces a read that fails or is slow; otherwise
- * the errors are those of consensus_read(). */
+/* Does the cluster lack a member list, with at most half of its nodes online? The catalogue's
+ * channels may then be outdated. */
+bool node_channels_is_cut_off(const struct node_channels *ch);
+
+/* Read the version, hash and revision of one channel from the leader into `*out`. If the channel has
+ * no key, the result is the catalogue's entry. Under a protected name, it is what this node serves.
+ * `out` and `is_stale` are borrowed until `done`, which may run inside the call.
+ *
+ * If `is_stale` is NULL, the errors are those of consensus_read(), and without a member list `done`
+ * always runs inside the call. Otherwise the catalogue replaces a read that fails or is slow, and
+ * `*is_stale` receives whether the result may be outdated. */
 void node_channels_get(struct node_channels *ch, const char *name,
-                       const char *channel, bool may_be_stale,
+                       const char *channel, bool *is_stale,
                        struct channel_target *out, catalogue_done_fn *done,
                        void *arg);
 
@@ -53,13 +65,11 @@ void node_channels_set(struct node_channels *ch, const char *name,
                        const char *channel, const struct channel_mover *by,
                        struct channel_target *target, catalogue_done_fn *done,
                        void *arg);
-/* Read the channels of one image from the leader into the catalogue. Without a member list, `done`
- * runs at once with ERR_OK. `may_be_stale` and the errors are as for node_channels_get(). */
+/* Read the channels of one image from the leader into the catalogue. `is_stale` and the errors are
+ * as for node_channels_get(). `done` may run inside the call. */
 void node_channels_refresh(struct node_channels *ch, const char *name,
-                           bool may_be_stale, catalogue_done_fn *done,
-                           void *arg);
-/* Clear the channels that point to a version that is about to be deleted. Otherwise those channels
- * would become valid again if the version were added again later. The last version of an image
+                           bool *is_stale, catalogue_done_fn *done, void *arg);
+/* Call this before a version is deleted, and after its channels are. The last version of an image
  * takes the image's histories with it. */
-void node_channels_drop(struct node_channels *ch, const char *name,
-                        const char *version, const struct channel_mover *by);
+void node_channels_note_deletion(struct node_channels *ch, const char *name,
+                                 const char *version);

@@ -9,7 +9,6 @@
 #include "raft/consensus.h"
 #include "server/kv/walk.h"
 
-#define PREFIX KV_OWN_PREFIX "history/"
 #define TIMEOUT_MS 5000
 
 /* ---- from the catalogue ---------------------------------------------------*/
@@ -28,21 +27,11 @@ static void get_stored_target(struct catalogue *c, const char *name,
     out->revision = catalogue_agreed_revision(c, name, channel);
 }
 
-static void parse_history(struct slice text, struct channel_history *out)
-{
-    json_t *value = text.len > 0 ? json_loadb((const char *)text.ptr, text.len,
-                                              JSON_REJECT_DUPLICATES, NULL)
-                                 : NULL;
-
-    channel_history_parse(value, out);
-    json_decref(value);
-}
-
 static void get_entry_history(const struct catalogue *c, const char *name,
                               const char *channel, struct channel_history *out)
 {
-    parse_history(slice_of_string(catalogue_channel_history(c, name, channel)),
-                  out);
+    channel_history_read(
+        slice_of_string(catalogue_channel_history(c, name, channel)), out);
 }
 
 static struct hash find_content(struct catalogue *c, const char *name,
@@ -64,6 +53,8 @@ void history_prepare(struct catalogue *c, const char *name, const char *channel,
     get_entry_history(c, name, channel, &out->of_entry);
     get_stored_target(c, name, channel, &out->left);
     if (*out->left.signature == '\0')
+        out->left.hash = catalogue_promoted_hash(c, name, channel, &out->left);
+    if (hash_equal(&out->left.hash, &(struct hash){0}))
         out->left.hash = find_content(c, name, out->left.version);
     out->move = (struct channel_move){.hash = find_content(c, name, version),
                                       .from_revision = out->left.revision,
@@ -78,7 +69,7 @@ void history_prepare(struct catalogue *c, const char *name, const char *channel,
 struct history_writer {
     struct consensus *consensus;
     struct history_update update;
-    char key[sizeof PREFIX + 2 * IMAGE_NAME_SIZE];
+    char key[sizeof HISTORIES_PREFIX + 2 * IMAGE_NAME_SIZE];
     catalogue_done_fn *done;
     void *arg;
 };
@@ -129,7 +120,7 @@ static void on_history_read(enum err e, const struct consensus_result *r,
         return;
     }
     if (consensus_next_entry(&entries, &entry)) {
-        parse_history(entry.value, &h);
+        channel_history_read(entry.value, &h);
         put.condition = KV_REVISION;
         put.revision = entry.revision;
     }
@@ -167,7 +158,8 @@ void history_write(struct consensus *consensus, const struct history_update *u,
     }
     *w = (struct history_writer){
         .consensus = consensus, .update = *u, .done = done, .arg = arg};
-    snprintf(w->key, sizeof w->key, PREFIX "%s/%s", u->name, u->channel);
+    snprintf(w->key, sizeof w->key, HISTORIES_PREFIX "%s/%s", u->name,
+             u->channel);
     read_history(w);
 }
 
@@ -224,7 +216,8 @@ static bool start_walk(struct consensus *consensus, const char *name,
     x->walk.timeout_ms = TIMEOUT_MS;
     x->walk.visit = visit_history;
     x->walk.done = end_walk;
-    snprintf(x->walk.prefix, sizeof x->walk.prefix, PREFIX "%s/", name);
+    snprintf(x->walk.prefix, sizeof x->walk.prefix, HISTORIES_PREFIX "%s/",
+             name);
     kv_walk_start(&x->walk, consensus);
     return true;
 }

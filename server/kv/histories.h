@@ -4,12 +4,15 @@
  *
  * A history is written after the move, so it never has a move that failed, but it can lack one that
  * succeeded. If a channel has no such key, its history is that of its catalogue entry.
+ * The record of the current move names the promoted content; see catalogue_promoted_hash().
  *
  * Thread: the loop. `done` may run inside the call. */
 #pragma once
 
 #include "images/catalogue.h"
 #include "images/channel_history.h"
+
+#define HISTORIES_PREFIX "firn/history/"
 
 struct consensus;
 

@@ -137,7 +137,7 @@ static const struct opt rm_options[] = {
     {"hash", 0, "HASH", OPT_NOTHING,
      "if a version has a conflict, delete only this hash"},
     {"force", 'f', NULL, OPT_NOTHING,
-     "also unregister the overlays of the version"},
+     "unregister its overlays; work without a majority"},
     {0},
 };
 
@@ -434,7 +434,11 @@ static const struct cmd images_subcommands[] = {
          "a VM has the version open or has read it in the past day, the\n"
          "command names the nodes, and the file is kept until one day after\n"
          "its latest use. The command also names the registered overlays of\n"
-         "the version. Their disks stay readable, unless you give --force.",
+         "the version. Their disks stay readable, unless you give --force.\n"
+         "\n"
+         "The command names the channels that it deletes, and how to undo the\n"
+         "deletion. It fails if it cannot check the channels with a majority\n"
+         "of the voters, unless you give --force.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,

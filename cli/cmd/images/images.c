@@ -276,7 +276,7 @@ enum err image_find(struct cli *c, struct image_ref *ref, json_t **out,
     char nearest[IMAGE_REF_SIZE];
     enum err e = image_query(c, ref, out, em);
 
-    if (e != ERR_NOT_FOUND)
+    if (e != ERR_NOT_FOUND || strcmp(c->problem, "channel_unresolved") == 0)
         return e;
     image_nearest(c, ref->name, nearest);
     if (strcmp(nearest, ref->name) != 0 &&

@@ -81,6 +81,8 @@ static void put_row(struct table *t, const json_t *item, const char *ref,
         if (json_is_string(reason))
             add_reason(item, json_string_value(reason), last, why);
     }
+    if (*api_str(item, "refused") != '\0')
+        add_reason(item, "refused by this node", last, why);
     table_cell(t, ref);
     table_cell(t, actions[is_dry_run][is_deleted]);
     table_cell(t,

@@ -4,6 +4,7 @@
 
 #include "cli/client/resolve.h"
 #include "cli/cmd/images/images.h"
+#include "cli/util/table.h"
 
 /* The names of the nodes that use a version, and its overlays. */
 struct version_use {
@@ -91,19 +92,77 @@ static void warn_about_use(const struct cli *c, const struct image_ref *ref,
                     "is open, and until a day after the latest read.");
 }
 
+/* `*report` is NULL if the node is too old to send one. */
 static enum err delete_image(struct cli *c, const struct image_ref *ref,
-                             const char *hash, bool is_forced,
+                             const char *hash, bool is_forced, json_t **report,
                              struct errmsg *em)
 {
-    struct path p;
+    struct path p, with_report;
     enum err e;
 
     image_path(&p, ref->name, ref->version, "");
     path_query(&p, "hash", hash);
     path_query(&p, "force", is_forced ? "true" : NULL);
-    e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
+    path_copy(&with_report, &p);
+    path_query(&with_report, "report", "true");
+    e = api_call(c, "DELETE", path_text(&with_report), NULL, report, em);
+    if (e != ERR_OK && strcmp(c->problem, "invalid_request") == 0) {
+        *em = (struct errmsg){0};
+        e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
+    }
+    path_clear(&with_report);
     path_clear(&p);
     return e;
+}
+
+/* A script gets a note only if more was deleted than it named. */
+static void print_report(const struct cli *c, const json_t *report)
+{
+    const json_t *channels = json_object_get(report, "channels");
+    const json_t *undo = json_object_get(report, "undo"), *item;
+    const char *name = api_str(report, "name");
+    const char *version = api_str(report, "version");
+    bool is_version = *version != '\0';
+    size_t i;
+
+    if (json_array_size(undo) == 0 ||
+        !(term_is_tty(stderr) || (is_version && json_array_size(channels) > 0)))
+        return;
+    if (is_version)
+        cli_note(c, "Deleted %s:%s.", name, version);
+    json_array_foreach(channels, i, item)
+    {
+        cli_note(c, "Deleted the channel %s:%s.", name,
+                 api_str(item, "channel"));
+    }
+    cli_note(c, "To undo this%s, run:",
+             is_version ? " before the nodes evict the file" : "");
+    json_array_foreach(undo, i, item)
+    {
+        if (json_is_string(item))
+            cli_note(c, "  %s", json_string_value(item));
+    }
+}
+
+/* A channel exists even if it does not resolve, as after the deletion of its version. */
+static bool is_channel(struct cli *c, const struct image_ref *ref)
+{
+    struct cli quiet = *c;
+    json_t *history = NULL;
+    const json_t *item;
+    bool is_found = false;
+    size_t i;
+
+    if (image_channel_is_refused(c, ref, NULL))
+        return true;
+    (void)!image_read_history(&quiet, ref->name, &history, &(struct errmsg){0});
+    json_array_foreach(json_object_get(history, "channels"), i, item)
+    {
+        is_found |= strcmp(api_str(item, "channel"), ref->version) == 0 &&
+                    *api_str(item, "version") != '\0';
+    }
+    json_decref(history);
+    return is_found;
 }
 
 static enum err remove_ref(struct cli *c, const struct opts *o,
@@ -112,19 +171,20 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
     const char *digits = opts_value(o, "hash");
     char side[HASH_TEXT_SIZE];
     const char *hash = digits != NULL ? side : NULL;
-    json_t *image = NULL;
+    json_t *image = NULL, *report = NULL;
     struct version_use use = {0};
-    bool is_forced = opts_has(o, "force");
+    bool is_forced = opts_has(o, "force"), is_refused = false;
     enum err e = image_ref_check(ref->version, em);
 
     if (e == ERR_OK)
         e = image_find(c, ref, &image, em);
-    if (e == ERR_NOT_FOUND && image_channel_is_refused(c, ref, NULL))
+    if (e == ERR_NOT_FOUND && is_channel(c, ref))
         e = ERR_OK;
     /* The version may exist although the node refuses it. */
     if (e == ERR_NOT_FOUND && *ref->version != '\0') {
         e = image_find_content(c, ref, "", side, NULL);
         e = e == ERR_CONFLICT ? ERR_OK : e;
+        is_refused = e == ERR_OK;
     }
     /* A second, forced removal ends the overlays that the first one kept. */
     if (e == ERR_NOT_FOUND && is_forced && digits == NULL &&
@@ -144,12 +204,17 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
     /* Removing only a channel does not affect a VM. */
     if (e == ERR_OK && strcmp(api_str(image, "version"), ref->version) == 0)
         find_use(image, hash, &use);
-    if (e == ERR_OK && json_object_get(image, "overlays") != NULL)
+    if (e == ERR_OK &&
+        (is_refused || json_object_get(image, "overlays") != NULL))
         e = find_overlays(c, ref, hash, &use, em);
     if (e == ERR_OK)
-        e = delete_image(c, ref, hash, is_forced && use.overlays != NULL, em);
-    if (e == ERR_OK)
+        e = delete_image(c, ref, hash, is_forced && use.overlays != NULL,
+                         &report, em);
+    if (e == ERR_OK) {
+        print_report(c, report);
         warn_about_use(c, ref, &use, is_forced);
+    }
+    json_decref(report);
     json_decref(image);
     json_decref(use.overlays);
     return e;

@@ -95,6 +95,6 @@ void image_set_channel(struct image_job *job)
     if (e != ERR_OK)
         job_finish(&job->job, e);
     else
-        node_channels_get(d->channels, job->name, job->word, false,
+        node_channels_get(d->channels, job->name, job->word, NULL,
                           &job->channel, on_channel_read, job);
 }

@@ -11,33 +11,47 @@
 struct image_content_job {
     struct redirect_job redirect;
     char name[IMAGE_NAME_SIZE], word[IMAGE_NAME_SIZE];
+    /* ---- */
+    struct channel_target channel;
+    bool is_unconfirmed;
 };
 
-static void on_synced(enum err e, void *arg)
+static void find_disk(enum err e, void *arg)
 {
     struct image_content_job *get = arg;
     struct http_job *job = &get->redirect.job;
     const struct image *im = NULL;
     char hash[HASH_TEXT_SIZE];
-    bool is_fixed = false;
 
-    if (e == ERR_OK && job_is_open(job))
-        im = catalogue_find(job->daemon->images, get->name, get->word,
-                            &is_fixed);
-    /* A client that follows the redirect would never see a warning. */
-    if (e == ERR_OK && !is_fixed && image_catalogue_is_stale(job)) {
-        job_finish(job, ERR_NO_SPACE);
+    if (e != ERR_OK || !job_is_open(job)) {
+        job_finish(job, e);
         return;
     }
-    if (im == NULL) {
-        if (e == ERR_OK && job_is_open(job))
-            image_explain_refusal(job, get->name, get->word);
-        job_finish(job, e != ERR_OK ? e : ERR_NOT_FOUND);
+    e = image_resolve(job, get->name, get->word, &get->channel, &im);
+    /* A client that follows the redirect would never see a warning. */
+    if ((im == NULL || strcmp(im->version, get->word) != 0) &&
+        image_catalogue_is_stale(job))
+        e = ERR_NO_SPACE;
+    if (e != ERR_OK) {
+        job_finish(job, e);
         return;
     }
     hash_format(&im->hash, hash);
     redirect_finish(&get->redirect, "images/%s/%s/disk?hash=%s", im->name,
                     im->version, hash);
+}
+
+static void on_synced(enum err e, void *arg)
+{
+    struct image_content_job *get = arg;
+    struct http_job *job = &get->redirect.job;
+
+    if (e == ERR_OK && job_is_open(job) &&
+        image_may_be_channel(job, get->name, get->word))
+        node_channels_get(job->daemon->channels, get->name, get->word,
+                          &get->is_unconfirmed, &get->channel, find_disk, get);
+    else
+        find_disk(e, get);
 }
 
 static void get_run(void *arg)
@@ -49,14 +63,17 @@ static void get_run(void *arg)
 
 static void reply_content(struct call *c)
 {
-    const struct http_job *job = c->job;
+    const struct image_content_job *get = c->job;
+    const struct http_job *job = &get->redirect.job;
 
-    if (job->err == ERR_OK)
+    if (job->err == ERR_OK) {
         reply_redirect(c, NULL);
-    else if (job->err == ERR_NO_SPACE)
+        image_flag_unconfirmed(c, get->is_unconfirmed);
+    } else if (job->err == ERR_NO_SPACE) {
         image_refuse_stale(c, "the image cannot be looked up");
-    else
-        image_reply_err(c, job);
+    } else {
+        image_reply_unresolved(c, job);
+    }
 }
 
 void handle_image_content(struct call *c)

@@ -24,6 +24,7 @@ struct image_history_job {
     char name[IMAGE_NAME_SIZE];
     /* ---- */
     json_t *stored, *channels;
+    bool is_unconfirmed;
 };
 
 /* ---- the author of a move -------------------------------------------------*/
@@ -173,8 +174,8 @@ static void on_histories(enum err e, void *arg)
     struct image_history_job *get = arg;
 
     if (e == ERR_OK && job_is_open(&get->job))
-        node_channels_refresh(get->job.daemon->channels, get->name, true,
-                              on_channels, get);
+        node_channels_refresh(get->job.daemon->channels, get->name,
+                              &get->is_unconfirmed, on_channels, get);
     else
         on_synced(e, get);
 }
@@ -211,6 +212,7 @@ static void reply_history(struct call *c)
                       get->name);
     else
         reply_kv_err(c, &get->job);
+    image_flag_unconfirmed(c, get->job.err == ERR_OK && get->is_unconfirmed);
 }
 
 void handle_image_history(struct call *c)

@@ -1,15 +1,18 @@
 /* DELETE of the old versions of an image.
  *
  *     read the histories and the channels from the leader
- *         -> for each version, oldest first: judge it -> delete it
+ *         -> for each version, oldest first: judge it (images/lifecycle/retention.h) -> delete it
  *
  * Each version is judged directly before its deletion, so a VM that starts meanwhile keeps its
  * version. If the report of another node arrives too late, that node's lease still keeps the disk
  * readable. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "images/copies.h"
+#include "images/lifecycle/retention.h"
 #include "images/usage.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
@@ -30,195 +33,112 @@ struct keep_job {
     uint64_t last;
     bool is_dry_run;
     /* ---- */
-    char version[IMAGE_NAME_SIZE]; /* the one that was judged last, or "" */
+    struct retention_verdict verdict; /* the latest one */
     json_t *items, *unreported;
     json_t *histories;
-    json_t *previous; /* the previous version of each channel */
+    struct previous_target *previous;
+    size_t previous_len, previous_cap;
     bool is_stale;
 };
 
-/* ---- on the loop --------------------------------------------------------*/
+/* ---- on the loop: a verdict as JSON ---------------------------------------*/
 
-static bool is_same_version(const struct image *a, const struct image *b)
+static json_t *json_reasons(unsigned reasons)
 {
-    return b != NULL && strcmp(a->name, b->name) == 0 &&
-           strcmp(a->version, b->version) == 0;
-}
-
-/* Move `*it` to the first entry of the version that is judged next. Returns NULL at the end. */
-static const struct image *find_next(const struct keep_job *k, size_t *it)
-{
-    struct catalogue *c = k->job.daemon->images;
-    const struct image *im;
-
-    *it = k->version[0] != '\0' ? catalogue_after(c, k->name, k->version) : 0;
-    while ((im = catalogue_next(c, it)) != NULL &&
-           strcmp(im->name, k->name) < 0)
-        continue;
-    if (im == NULL || strcmp(im->name, k->name) != 0)
-        return NULL;
-    --*it;
-    return im;
-}
-
-static bool is_among_last(const struct keep_job *k, const struct image *im,
-                          size_t it)
-{
-    const struct image *next;
-    uint64_t later = 0;
-
-    while (later < k->last &&
-           (next = catalogue_next(k->job.daemon->images, &it)) != NULL &&
-           strcmp(next->name, k->name) == 0) {
-        later += !is_same_version(im, next);
-        im = next;
-    }
-    return later < k->last;
-}
-
-/* Hosts that protect the name see only the signed versions. Would the rule keep this version among
- * those? `it` is the position of its first entry. */
-static bool is_needed_as_signed(const struct keep_job *k,
-                                const struct image *im, size_t it)
-{
-    struct catalogue *c = k->job.daemon->images;
-    const struct image *next, *counted = im;
-    bool is_signed = false, is_latest = true;
-    uint64_t later = 0;
-
-    while ((later < k->last || is_latest) &&
-           (next = catalogue_next(c, &it)) != NULL &&
-           strcmp(next->name, k->name) == 0) {
-        if (is_same_version(im, next)) {
-            is_signed |= next->signatures_len > 0;
-        } else if (!is_signed) {
-            return false;
-        } else if (next->signatures_len > 0) {
-            later += !is_same_version(counted, next);
-            counted = next;
-            is_latest &= image_version_is_prerelease(next->version) &&
-                         !image_version_is_prerelease(im->version);
-        }
-    }
-    return is_signed && (later < k->last || is_latest);
-}
-
-/* The users of all contents of a version, which has several in a conflict. */
-static json_t *list_users(const struct keep_job *k, const struct image *im,
-                          size_t it)
-{
-    struct catalogue *c = k->job.daemon->images;
-    json_t *users = json_array();
-    const struct image *side;
-
-    survey_nodes(copies_survey(k->job.daemon->copies));
-    while (is_same_version(im, side = catalogue_next(c, &it)))
-        users = image_push_users(users, &k->job, side, true);
-    return users;
-}
-
-/* An overlay of a removed content does not keep the version that now has its name. */
-static json_t *list_overlays(const struct keep_job *k, const struct image *im,
-                             size_t it)
-{
+    static const char *const names[RETAIN_REASON_COUNT] = {
+        [RETAIN_LAST] = "last",         [RETAIN_LATEST] = "latest",
+        [RETAIN_SIGNED] = "signed",     [RETAIN_CHANNEL] = "channel",
+        [RETAIN_PREVIOUS] = "previous", [RETAIN_IN_USE] = "in_use",
+        [RETAIN_OVERLAY] = "overlay"};
     json_t *all = json_array();
-    const struct image *side;
 
-    while (is_same_version(im,
-                           side = catalogue_next(k->job.daemon->images, &it))) {
-        json_t *some = image_list_overlays(&k->job, side->name, side->version,
-                                           &side->hash);
-
-        if (json_array_extend(all, some) != 0) {
-            json_decref(all);
-            all = NULL;
-        }
-        json_decref(some);
-    }
+    for (unsigned i = 0; i < RETAIN_REASON_COUNT; i++)
+        if (reasons & 1u << i)
+            all = json_push(all, json_string(names[i]));
     return all;
 }
 
-/* The consumers that have an overlay of any content of a version. */
-static json_t *list_overlay_consumers(const struct keep_job *k,
-                                      const struct image *im, size_t it)
+static json_t *push_overlays(json_t *all, const struct keep_job *k,
+                             const struct image *im)
 {
-    const struct daemon *d = k->job.daemon;
-    json_t *all = json_array();
-    const struct image *side;
+    json_t *some =
+        image_list_overlays(&k->job, im->name, im->version, &im->hash);
 
-    while (is_same_version(im, side = catalogue_next(d->images, &it))) {
-        const struct catalogue_record *at = NULL;
-        const struct node_id *id;
-
-        while ((id = usage_next_overlay_consumer(copies_survey(d->copies), side,
-                                                 &at)) != NULL)
-            all = json_push(
-                all, json_pack("{s:o, s:o}", "node", json_node_id(id), "name",
-                               json_text(node_name_of(d->node, id))));
+    if (json_array_extend(all, some) != 0) {
+        json_decref(all);
+        all = NULL;
     }
+    json_decref(some);
     return all;
 }
 
-static json_t *list_former_channels(const struct keep_job *k,
-                                    const struct image *im)
+static json_t *push_overlay_consumers(json_t *all, const struct daemon *d,
+                                      const struct image *im)
 {
-    json_t *channels = json_array(), *version;
+    const struct catalogue_record *at = NULL;
+    const struct node_id *id;
+
+    while ((id = usage_next_overlay_consumer(copies_survey(d->copies), im,
+                                             &at)) != NULL)
+        all = json_push(all, json_pack("{s:o, s:o}", "node", json_node_id(id),
+                                       "name",
+                                       json_text(node_name_of(d->node, id))));
+    return all;
+}
+
+static json_t *list_needing_channels(const struct keep_job *k)
+{
+    struct catalogue *c = k->job.daemon->images;
+    const struct image *im =
+        catalogue_next_content(c, k->name, k->verdict.version, &(size_t){0});
+    json_t *channels = json_array();
     const char *channel;
 
-    json_object_foreach(k->previous, channel, version)
-    {
-        if (strcmp(json_string_value(version), im->version) == 0)
-            channels = json_push(channels, json_string(channel));
-    }
+    for (size_t it = 0;
+         (channel = catalogue_next_needing_channel(c, &it, im)) != NULL;)
+        channels = json_push(channels, json_string(channel));
     return channels;
 }
 
-/* Returns NULL if memory runs out. The version is to be deleted if "reasons" is empty. */
-static json_t *judge(const struct keep_job *k, const struct image *im,
-                     size_t it)
+static json_t *list_former_channels(const struct keep_job *k)
 {
-    struct catalogue *c = k->job.daemon->images;
-    json_t *users = list_users(k, im, it);
-    json_t *overlays = list_overlays(k, im, it);
-    json_t *consumers = list_overlay_consumers(k, im, it);
-    json_t *previous_of = list_former_channels(k, im);
-    json_t *channels = json_array(), *reasons = json_array();
-    const char *channel;
+    json_t *channels = json_array();
 
-    for (size_t i = 0;
-         (channel = catalogue_next_needing_channel(c, &i, im)) != NULL;)
-        channels = json_push(channels, json_string(channel));
-    if (is_among_last(k, im, it))
-        reasons = json_push(reasons, json_string("last"));
-    else if (im == catalogue_find(c, k->name, IMAGE_LATEST, &(bool){false}))
-        reasons = json_push(reasons, json_string("latest"));
-    else if (is_needed_as_signed(k, im, it))
-        reasons = json_push(reasons, json_string("signed"));
-    if (json_array_size(channels) > 0)
-        reasons = json_push(reasons, json_string("channel"));
-    if (json_array_size(previous_of) > 0)
-        reasons = json_push(reasons, json_string("previous"));
-    if (json_array_size(users) > 0)
-        reasons = json_push(reasons, json_string("in_use"));
-    if (json_array_size(overlays) + json_array_size(consumers) > 0)
-        reasons = json_push(reasons, json_string("overlay"));
-    return json_pack(
-        "{s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "name", im->name,
-        "version", im->version, "deleted", json_array_size(reasons) == 0,
-        "reasons", reasons, "channels", channels, "previous_of", previous_of,
-        "in_use", users, "overlays", overlays, "overlay_consumers", consumers);
+    for (size_t i = 0; i < k->previous_len; i++)
+        if (strcmp(k->previous[i].version, k->verdict.version) == 0)
+            channels = json_push(channels, json_string(k->previous[i].channel));
+    return channels;
 }
 
-/* Without a member list, the channels are entries of the catalogue, which is out of date on a node
- * that is cut off. */
+static json_t *json_verdict(const struct keep_job *k)
+{
+    const struct retention_verdict *v = &k->verdict;
+    const struct daemon *d = k->job.daemon;
+    json_t *users = json_array(), *overlays = json_array();
+    json_t *consumers = json_array();
+    const struct image *im;
+
+    for (size_t it = 0; (im = catalogue_next_content(
+                             d->images, k->name, v->version, &it)) != NULL;) {
+        users = image_push_users(users, &k->job, im, true);
+        overlays = push_overlays(overlays, k, im);
+        consumers = push_overlay_consumers(consumers, d, im);
+    }
+    return json_pack(
+        "{s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:s*}", "name", k->name,
+        "version", v->version, "deleted", v->reasons == 0, "reasons",
+        json_reasons(v->reasons), "channels", list_needing_channels(k),
+        "previous_of", list_former_channels(k), "in_use", users, "overlays",
+        overlays, "overlay_consumers", consumers, "refused", v->refusal);
+}
+
+/* ---- on the loop: the job -------------------------------------------------*/
+
 static bool knows_enough(struct keep_job *k)
 {
     const struct daemon *d = k->job.daemon;
-    struct survey *s = copies_survey(d->copies);
 
-    survey_nodes(s);
-    if (node_has_cluster(d->node) && d->node->cluster.now == NULL &&
-        s->roster.len > 1 && !s->roster.has_majority)
+    if (node_channels_is_cut_off(d->channels))
         err_set(&k->job.em, "at most half of the nodes are online");
     else if (catalogue_lacks_channel(d->images, k->name))
         err_set(&k->job.em,
@@ -237,7 +157,7 @@ static json_t *push_unreported(json_t *list, const struct node *n,
 }
 
 /* The nodes whose use of images may be unknown. A consumer reports its use, but is never in the
- * roster. Call survey_nodes() first. */
+ * roster. */
 static json_t *list_unreported(const struct daemon *d)
 {
     const struct roster *r = &copies_survey(d->copies)->roster;
@@ -245,6 +165,7 @@ static json_t *list_unreported(const struct daemon *d)
     const struct cluster_member *m;
     json_t *list = json_array();
 
+    survey_nodes(copies_survey(d->copies));
     for (size_t i = 0; i < r->len; i++)
         if (!r->status[i].is_online || r->nodes[i].ignores_auto)
             list = push_unreported(list, n, &r->nodes[i].id,
@@ -262,33 +183,43 @@ static json_t *list_unreported(const struct daemon *d)
     return list;
 }
 
+static bool judge_next(struct keep_job *k)
+{
+    const struct daemon *d = k->job.daemon;
+
+    return retention_next(
+        &(struct retention_rule){.survey = copies_survey(d->copies),
+                                 .leases = d->leases,
+                                 .overlays = d->overlays,
+                                 .name = k->name,
+                                 .last = k->last,
+                                 .previous = k->previous,
+                                 .previous_len = k->previous_len},
+        &k->verdict);
+}
+
 /* ERR_NOT_FOUND means that another client has deleted the version. */
 static void continue_job(enum err e, void *arg)
 {
     struct keep_job *k = arg;
-    const struct image *im;
-    size_t it;
 
     if (!job_is_open(&k->job) || (e != ERR_OK && e != ERR_NOT_FOUND)) {
         job_finish(&k->job, e);
         return;
     }
-    while ((im = find_next(k, &it)) != NULL) {
-        json_t *item = judge(k, im, it);
-
-        memcpy(k->version, im->version, sizeof k->version);
-        k->items = json_push(k->items, item);
+    while (judge_next(k)) {
+        k->items = json_push(k->items, json_verdict(k));
         if (k->items == NULL) {
             job_finish(&k->job, ERR_NOMEM);
             return;
         }
-        if (json_is_true(json_object_get(item, "deleted")) && !k->is_dry_run) {
-            catalogue_delete(k->job.daemon->images, k->name, k->version, NULL,
-                             continue_job, k);
+        if (k->verdict.reasons == 0 && !k->is_dry_run) {
+            catalogue_delete(k->job.daemon->images, k->name, k->verdict.version,
+                             NULL, continue_job, k);
             return;
         }
     }
-    job_finish(&k->job, k->version[0] != '\0' ? ERR_OK : ERR_NOT_FOUND);
+    job_finish(&k->job, k->verdict.version[0] != '\0' ? ERR_OK : ERR_NOT_FOUND);
 }
 
 static bool note_previous(const char *channel,
@@ -296,10 +227,15 @@ static bool note_previous(const char *channel,
                           const struct channel_history *h, void *arg)
 {
     struct keep_job *k = arg;
+    struct previous_target *p;
 
-    return json_object_set_new(
-               k->previous, channel,
-               json_string(channel_history_last_other(h, current))) == 0;
+    if (ARRAY_GROW(k->previous, k->previous_len, k->previous_cap) != ERR_OK)
+        return false;
+    p = &k->previous[k->previous_len++];
+    snprintf(p->channel, sizeof p->channel, "%s", channel);
+    snprintf(p->version, sizeof p->version, "%s",
+             channel_history_last_other(h, current));
+    return true;
 }
 
 static void on_synced(enum err e, void *arg)
@@ -348,7 +284,7 @@ static void on_histories(enum err e, void *arg)
     struct keep_job *k = arg;
 
     if (e == ERR_OK && job_is_open(&k->job))
-        node_channels_refresh(k->job.daemon->channels, k->name, false,
+        node_channels_refresh(k->job.daemon->channels, k->name, NULL,
                               on_channels, k);
     else
         on_channels(e, k);
@@ -359,7 +295,6 @@ static void keep_run(void *arg)
     struct keep_job *k = arg;
 
     k->histories = json_object();
-    k->previous = json_object();
     histories_read(node_kv_consensus(k->job.daemon->kv), k->name, false,
                    k->histories, on_histories, k);
 }
@@ -371,7 +306,7 @@ static void keep_release(void *arg)
     json_decref(k->items);
     json_decref(k->unreported);
     json_decref(k->histories);
-    json_decref(k->previous);
+    free(k->previous);
 }
 
 /* ---- http ---------------------------------------------------------------*/

@@ -97,8 +97,7 @@ bool image_check_channel_signature(struct image_job *job)
         job_finish(&job->job, ERR_NOT_FOUND);
         return false;
     }
-    if (t->signature[0] != '\0')
-        t->hash = im->hash;
+    t->hash = im->hash;
     if (!catalogue_protects(c, job->name))
         return true;
     job->expected = channel_target_statement(job->name, job->word, t);

@@ -1,4 +1,4 @@
-/* The routes that list, show and delete images. */
+/* The routes that list and show images. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +9,6 @@
 #include "documents/documents.h"
 #include "images/copies.h"
 #include "images/leases.h"
-#include "images/overlays.h"
 #include "images/progress.h"
 #include "images/usage.h"
 #include "peers/peers.h"
@@ -189,26 +188,57 @@ bool image_catalogue_is_stale(const struct http_job *job)
     return doc != NULL && doc_is_stale(doc);
 }
 
+bool image_may_be_channel(const struct http_job *job, const char *name,
+                          const char *word)
+{
+    return catalogue_check_channel(job->daemon->images, name, word, NULL) !=
+           ERR_CONFLICT;
+}
+
+enum err image_resolve(struct http_job *job, const char *name, const char *word,
+                       const struct channel_target *channel,
+                       const struct image **out)
+{
+    struct catalogue *c = job->daemon->images;
+    const struct image_channel *local = catalogue_get_channel(c, name, word);
+    const char *version = channel->version;
+    bool is_fixed;
+
+    *out = image_may_be_channel(job, name, word)
+               ? catalogue_resolve(c, name, version, &channel->hash)
+               : catalogue_find(c, name, word, &is_fixed);
+    if (*out != NULL)
+        return ERR_OK;
+    if (*version == '\0' && channel->revision == 0 && local != NULL)
+        version = local->target.version;
+    if (catalogue_protects(c, name) ||
+        catalogue_next_content(c, name, version, &(size_t){0}) == NULL) {
+        image_explain_refusal(job, name, word);
+        return ERR_NOT_FOUND;
+    }
+    err_set(&job->em,
+            "%s:%s points to the version %s, which may have other content now",
+            name, word, version);
+    return ERR_MISMATCH;
+}
+
 static void describe_image(enum err e, void *arg)
 {
     struct image_job *get = arg;
-    struct catalogue *c = get->job.daemon->images;
     const struct image *im = NULL;
 
-    if (!job_is_open(&get->job)) {
+    if (e == ERR_CLOSED || !job_is_open(&get->job)) {
         job_finish(&get->job, ERR_CLOSED);
         return;
     }
+    /* The version may have arrived while the channel was read. */
+    get->is_channel &= image_may_be_channel(&get->job, get->name, get->word);
     if (e == ERR_OK)
-        im = catalogue_find(c, get->name,
-                            get->is_channel ? get->channel.version : get->word,
-                            &get->is_fixed);
-    get->is_stale = (im == NULL || get->is_channel || !get->is_fixed) &&
+        e = image_resolve(&get->job, get->name, get->word, &get->channel, &im);
+    get->is_stale = (im == NULL || strcmp(im->version, get->word) != 0) &&
                     image_catalogue_is_stale(&get->job);
     if (im == NULL) {
-        if (e == ERR_OK)
-            image_explain_refusal(&get->job, get->name, get->word);
-        job_finish(&get->job, e == ERR_OK ? ERR_NOT_FOUND : e);
+        job_finish(&get->job, e);
         return;
     }
     get->image = *im;
@@ -239,11 +269,11 @@ static void get_synced(enum err e, void *arg)
     struct daemon *d = get->job.daemon;
 
     if (e == ERR_OK && !get->is_channel &&
-        catalogue_check_channel(d->images, get->name, get->word, NULL) !=
-            ERR_CONFLICT) {
+        image_may_be_channel(&get->job, get->name, get->word)) {
         get->is_channel = true;
-        node_channels_get(d->channels, get->name, get->word, true,
-                          &get->channel, describe_image, get);
+        node_channels_get(d->channels, get->name, get->word,
+                          &get->is_unconfirmed, &get->channel, describe_image,
+                          get);
     } else {
         describe_image(e, get);
     }
@@ -407,66 +437,6 @@ static void list_release(void *arg)
     buf_clear(&list->text);
 }
 
-/* ---- on the loop: changes --------------------------------------------------------*/
-
-static void on_overlays_ended(enum err e, void *arg)
-{
-    job_done(e == ERR_NOT_FOUND ? ERR_OK : e, arg);
-}
-
-/* A forced deletion also applies to a version that only its overlays still keep. */
-static void end_overlays(enum err e, void *arg)
-{
-    struct image_job *del = arg;
-
-    if (!job_is_open(&del->job) || (e != ERR_OK && e != ERR_NOT_FOUND)) {
-        job_finish(&del->job, e);
-        return;
-    }
-    overlays_unregister(
-        del->job.daemon->overlays,
-        &(struct overlay_filter){.name = del->name,
-                                 .version = del->word,
-                                 .hash = del->has_hash ? &del->hash : NULL},
-        e == ERR_OK ? on_overlays_ended : job_done, del);
-}
-
-static void delete_synced(enum err e, void *arg)
-{
-    struct image_job *del = arg;
-    struct catalogue *c = del->job.daemon->images;
-
-    if (e != ERR_OK) {
-        job_finish(&del->job, e);
-        return;
-    }
-    del->is_channel =
-        catalogue_find(c, del->name, del->word, &del->is_fixed) != NULL &&
-        !del->is_fixed;
-    /* A refused channel may resolve to nothing. */
-    del->is_channel |=
-        !del->has_hash && catalogue_protects(c, del->name) &&
-        catalogue_check_channel(c, del->name, del->word, NULL) == ERR_OK;
-    if (del->is_channel) {
-        image_set_channel(del);
-        return;
-    }
-    if (!image_check_version(del))
-        return;
-    if (!del->has_hash)
-        node_channels_drop(del->job.daemon->channels, del->name, del->word,
-                           image_get_mover(del));
-    catalogue_delete(c, del->name, del->word, del->has_hash ? &del->hash : NULL,
-                     del->is_forced ? end_overlays : job_done, del);
-}
-
-static void delete_run(void *arg)
-{
-    struct image_job *del = arg;
-
-    catalogue_take_turn(del->job.daemon->images, delete_synced, del);
-}
-
 void image_job_release(void *arg)
 {
     struct image_job *job = arg;
@@ -507,6 +477,12 @@ void image_flag_stale(struct call *c, bool is_stale)
 {
     if (is_stale)
         reply_header(c, "X-Firn-Stale", "no_space");
+}
+
+void image_flag_unconfirmed(struct call *c, bool is_unconfirmed)
+{
+    if (is_unconfirmed)
+        reply_header(c, "X-Firn-Stale", "no_majority");
 }
 
 void image_refuse_stale(struct call *c, const char *outcome)
@@ -561,13 +537,21 @@ void image_reply_err(struct call *c, const struct http_job *job)
     }
 }
 
+void image_reply_unresolved(struct call *c, const struct http_job *job)
+{
+    if (job->err == ERR_MISMATCH)
+        reply_problem(c, PROBLEM_CHANNEL_UNRESOLVED, "%s", job->em.text);
+    else
+        image_reply_err(c, job);
+}
+
 static void reply_image(struct call *c)
 {
     struct image_job *get = c->job;
     enum err e;
 
     if (get->job.err != ERR_OK) {
-        image_reply_err(c, &get->job);
+        image_reply_unresolved(c, &get->job);
         image_flag_stale(c, get->is_stale);
         return;
     }
@@ -584,6 +568,8 @@ static void reply_image(struct call *c)
                (const char *)get->text.ptr, get->text.len);
     reply_etag(c, get->etag, ETAG_PARTIAL);
     image_flag_stale(c, get->is_stale);
+    image_flag_unconfirmed(c, !get->is_stale && get->is_channel &&
+                                  get->is_unconfirmed);
     reply_header(c, "Cache-Control", "no-store");
 }
 
@@ -695,27 +681,4 @@ void handle_image_list(struct call *c)
         reply_bad_cursor(c);
     else
         call_run(c, SUBJECT_NODE, reply_image_list);
-}
-
-static void reply_deleted(struct call *c)
-{
-    const struct image_job *del = c->job;
-
-    if (del->job.err == ERR_OK)
-        reply_no_content(c);
-    else
-        image_reply_err(c, &del->job);
-}
-
-void handle_image_delete(struct call *c)
-{
-    struct image_job *del = image_job_new(c, delete_run);
-    const char *hash = uri_param(&c->uri, "hash");
-
-    if (del == NULL || !read_flag(c, "force", &del->is_forced))
-        return;
-    image_identify_caller(c, &del->mover);
-    del->has_hash = hash != NULL;
-    if (hash == NULL || read_hash(c, hash, &del->hash))
-        call_run_any(c, reply_deleted);
 }

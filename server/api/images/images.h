@@ -22,7 +22,6 @@ struct image_job {
     char name[IMAGE_NAME_SIZE], word[IMAGE_NAME_SIZE];
     bool has_hash; /* delete, put */
     struct hash hash;
-    bool is_forced;                /* delete */
     char version[IMAGE_NAME_SIZE]; /* patch: the channel's target */
     struct channel_target wanted;  /* put, delete: of a channel */
     struct channel_mover mover;    /* put, delete */
@@ -35,6 +34,7 @@ struct image_job {
     struct image image; /* get, put; its string pointers must not be used */
     bool is_fixed, is_new, is_channel;
     bool is_stale;                 /* see image_catalogue_is_stale() */
+    bool is_unconfirmed;           /* `channel` may be outdated */
     struct channel_target channel; /* if is_channel */
     char etag[ETAG_MAX];
     struct buf text;
@@ -81,10 +81,14 @@ json_t *image_list_overlays(const struct http_job *job, const char *name,
 bool image_catalogue_is_stale(const struct http_job *job);
 /* [http] If `is_stale`, add the header that says so to the reply. */
 void image_flag_stale(struct call *c, bool is_stale);
+/* [http] The same for channels that a majority of the cluster has not confirmed. */
+void image_flag_unconfirmed(struct call *c, bool is_unconfirmed);
 /* [http] Refuse a request that needs a current catalogue. `outcome` begins the message. */
 void image_refuse_stale(struct call *c, const char *outcome);
 /* [http] Reply with the error of a failed job about an image. */
 void image_reply_err(struct call *c, const struct http_job *job);
+/* [http] The same for a job that may have failed in image_resolve(). */
+void image_reply_unresolved(struct call *c, const struct http_job *job);
 
 /* [http] Reply with the changed image. Pass this function to call_run_any() for a struct image_job
  * that changes an image. */
@@ -125,6 +129,17 @@ ERR_RESULT enum err image_add_signers(struct buf *out, const struct image *im);
 /* [loop] If the image was not found because it is refused, say so in job->em. */
 void image_explain_refusal(struct http_job *job, const char *name,
                            const char *word);
+/* [loop] Find the image of a word. If the word is no version, `channel` must be from
+ * node_channels_get(). The errors are explained in job->em:
+ *   ERR_NOT_FOUND  there is no such image, or it is refused
+ *   ERR_MISMATCH   the channel's version lacks the promoted content */
+ERR_RESULT enum err image_resolve(struct http_job *job, const char *name,
+                                  const char *word,
+                                  const struct channel_target *channel,
+                                  const struct image **out);
+/* [loop] Is the word neither a version nor "latest"? */
+bool image_may_be_channel(const struct http_job *job, const char *name,
+                          const char *word);
 /* [loop] Is the tag or file name "NAME:VERSION" or "image:NAME:VERSION", with a protected name?
  * Other nodes must then not be asked for it. */
 bool image_protects_word(const struct http_job *job, const char *word);

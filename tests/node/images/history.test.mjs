@@ -1,15 +1,16 @@
-// The history of channels, rollbacks, and the versions that `keep` spares for them. For signed
-// channels, see signed_channels.test.mjs.
+// The history of channels, rollbacks, the versions that `keep` spares for them, and nodes whose
+// channels are outdated. For signed channels, see signed_channels.test.mjs.
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { addMember, admit, startCluster, startNode } from '../lib/cluster.mjs';
+import { addMember, admit, keysOf, startCluster, startNode, startWithSecret } from '../lib/cluster.mjs';
 import { asOwner, releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.3.0');
+const recording = releasedPrograms('0.4.0');
 
 const ROLLBACK = ['images', 'rollback', 'os:stable'];
 
@@ -146,5 +147,94 @@ describe('the history of channels', { concurrency: 3 }, () => {
       /"from":"4"/.test(await node.api('GET', '/cluster/kv/firn/history/os/stable?consistency=local')));
     await released.stop();
     assert.equal(await movesOf(node), '4>3 3>4 2?3 1>2 >1');
+  });
+});
+
+const UNCONFIRMED = /cannot reach a majority/;
+
+const contentOf = (node) => node.api('GET', '/images/os/stable/content');
+const untilConflict = (node, version) => until('the node knows both contents', async () =>
+  (await node.call('GET', `/api/v1/images/os/${version}`)).body.conflict);
+
+describe('outdated nodes', { concurrency: 3 }, () => {
+  test('a member that has just started or is cut off overrides no promotion', async (t) => {
+    const [leader, node] = await startCluster(t, 2);
+    await addVersions([leader, node], 2);
+    await move(node, 1);
+    await node.stop();
+    await move(leader, 2);
+
+    // The requests arrive before the node can reach the leader.
+    leader.freeze(true);
+    await node.restart({ samePort: true });
+    const requests = Promise.all([node.api('DELETE', '/images/os/1?report=true'), versionOf(node)]);
+    assert.notEqual((await keysOf(node)).state, 'ready');
+    leader.freeze(false);
+    const [report, version] = await requests;
+    assert.deepEqual([report.version, report.channels, version], ['1', [], '2']);
+    assert.equal(await versionOf(leader), '2');
+
+    // The node's content is the earlier one, which would win the conflict.
+    await leader.stop();
+    const untested = await node.addImage('os:3', 100);
+    await node.fails(['images', 'rm', 'os:2'], code.failed, /os:2 was not deleted/);
+    assert.match((await node.succeed(['images', 'show', 'os:stable'])).err, UNCONFIRMED);
+    assert.equal((await node.succeed(['images', 'show', 'os:2'])).err, '');
+    await node.stop();
+    await leader.restart({ samePort: true });
+    const tested = await leader.addImage('os:3', 100);
+    await move(leader, 3);
+    await node.restart({ samePort: true });
+    for (const member of [leader, node]) {
+      await untilConflict(member, 3);
+      await until('the node has a leader', async () => (await keysOf(member)).state === 'ready');
+      assert.deepEqual(await contentOf(member), tested.bytes);
+      assert.deepEqual((await member.api('GET', '/images')).items.map((im) => `${im.channels}`), ['', 'stable', '']);
+    }
+    await move(node, 2);
+    await node.succeed(ROLLBACK);
+    assert.deepEqual(await contentOf(node), tested.bytes);
+
+    // The channel does not pass to the other content, and the printed commands restore it.
+    const { err } = await leader.succeed(['images', 'rm', 'os:3', '--hash', tested.hash]);
+    assert.match(err, /^Deleted the channel os:stable\.$/m);
+    assert.equal((await leader.api('GET', '/images/os/3')).hash, untested.hash);
+    assert.equal((await leader.call('GET', '/api/v1/images/os/stable')).status, 404);
+    for (const [, command] of err.matchAll(/^ +firn (.*)$/gm)) await leader.succeed(command.split(' '));
+    assert.deepEqual(await contentOf(leader), tested.bytes);
+  });
+
+  test('without a member list, a node that is cut off deletes no channel', async (t) => {
+    const [a, b] = await startWithSecret(t, 'a', 'b');
+    await b.connect(a.peer);
+    await addVersions([a, b], 2);
+    await move(b, 1);
+    await until('the channel has arrived', async () => (await a.call('GET', '/api/v1/images/os/stable')).status === 200);
+    await until('the nodes know each other', async () => (await b.api('GET', '/images/os/1/placement')).items.length === 2);
+    await b.stop();
+    await move(a, 2);
+    await a.stop();
+    await b.restart({ samePort: true });
+    assert.match((await b.succeed(['images', 'rm', 'os:1'])).err, UNCONFIRMED);
+    await b.addImage('os:1', 200);
+    await b.fails(['images', 'show', 'os:stable'], code.notFound, /version 1, which may have other content/);
+    await a.restart({ samePort: true });
+    await b.connect(a.peer);
+    await until('the later move applies', async () => (await b.call('GET', '/api/v1/images/os/stable')).body.version === '2');
+  });
+
+  test('a move by version 0.4.0 binds the channel to its content', { skip: recording.skip }, async (t) => {
+    const [released] = await startCluster(t, 1, { options: { program: recording.firnd } });
+    const node = await addMember(t, released);
+    await addVersions([released, node], 2);
+    await move(released, 1);
+    const { hash } = await node.api('GET', '/images/os/stable');
+    await released.succeed(['images', 'rm', 'os:1', '--hash', hash]);
+    await released.addImage('os:1', 200);
+    await until('the channel refuses the new content', async () =>
+      (await node.call('GET', '/api/v1/images/os/stable/content')).body.code === 'channel_unresolved');
+    await node.succeed(['images', 'rm', 'os:stable']);
+    await move(node, 1);
+    assert.equal(await versionOf(released), '1');
   });
 });

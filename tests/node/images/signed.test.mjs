@@ -178,6 +178,52 @@ describe('signed versions', { concurrency: 3 }, () => {
     assert.equal(await statusOf(node, '/images/debian/2/disk'), 404, 'the lease ends with the key');
   });
 
+  test('after a rotation, overlays keep their bases, and `keep` deletes the other old versions', async (t) => {
+    const [former, current, future] = ['former', 'current', 'future'].map((label) => newPublisher(t, label));
+    const dir = tempDir(t);
+    const before = await Firnd.start(t, { dir, cluster: 'lab', args: trusting([former, current, future].map((key) => key.entry()).join()) });
+    const images = [];
+    for (const [i, key] of [former, former, former, current, current, future].entries())
+      images.push(await addSigned(t, before, `os:${i + 1}`, key, 1000));
+    for (const version of ['1', '2']) {
+      await before.api('POST', '/overlays', { json: { name: 'os', version, host: 'elsewhere', path: `/vm${version}.qcow2` } });
+      await before.api('GET', `/images/os/${version}/disk`);
+    }
+    await before.api('DELETE', '/images/os/1');
+    await before.stop();
+
+    const node = await Firnd.start(t, { dir, cluster: 'lab', args: trusting(current.entry()) });
+    const { items } = await node.api('DELETE', '/images/os?keep_last=1');
+    assert.deepEqual(items.map((it) => [it.version, it.reasons.at(-1), 'refused' in it]), [['2', 'overlay', true],
+      ['3', undefined, true], ['4', undefined, false], ['5', 'last', false], ['6', 'last', true]]);
+    await refuses(node, ['os:2', 'os:6']);
+    for (const { version, hash, bytes } of images.slice(0, 2))
+      assert.deepEqual(await node.api('GET', `/images/os/${version}/disk?hash=${hash}`), bytes);
+    assert.equal(await statusOf(node, '/images/os/2/content'), 404);
+    await node.succeed(['images', 'rm', 'os:2', '--force']);
+    assert.equal(await statusOf(node, `/images/os/2/disk?hash=${images[1].hash}`), 404);
+  });
+
+  test('an edit on a node that has missed a signature does not erase it', async (t) => {
+    const ci = newPublisher(t);
+    const [signer, editor] = await startWithSecret(t, 'signer', 'editor');
+    await editor.connect(signer.peer);
+    await signer.addImage('debian:1', 1000);
+    await lists(editor, ['debian:1']);
+    await editor.stop();
+    await signer.succeed(['images', 'sign', 'debian:1', '--sign', ci.file]);
+    signer.freeze(true);
+    await editor.restart({ samePort: true });
+    await editor.api('PATCH', '/images/debian/1', { json: { description: 'edited' } });
+    signer.freeze(false);
+    await editor.connect(signer.peer);
+    for (const node of [signer, editor])
+      await until('the version has both changes', async () => {
+        const [image] = await listed(node);
+        return image?.description === 'edited' && image.signatures?.[0].key_id === ci.id;
+      });
+  });
+
   test('neither another spelling nor a tag substitutes for a missing image', async (t) => {
     const node = await Firnd.start(t, { args: trusting(newPublisher(t).entry('debian')) });
     const { hash } = await node.addBytes(randomBytes(1000), { tag: 'debian:1' });

@@ -152,6 +152,20 @@ describe('signed channels', { concurrency: 3 }, () => {
     await serves(member, 'stable=1');
     for (const node of [member, host])
       await node.fails(rollback(ci), code.failed, /The move of stable to 3 is signed neither/);
+
+    // A node that verifies nothing remembers a counter from a wrong clock, and a forged one is ignored.
+    const { hash } = await member.api('GET', '/images/debian/2');
+    const fields = { cluster: await clusterId(host), kind: 'channel', name: 'debian', channel: 'stable', version: '2', hash };
+    const signedAt = (counter, key) => ({ json: { version: '2', counter, signature: key.sign({ ...fields, counter }) } });
+    const nextYear = Date.now() + 366 * 86_400_000;
+    await member.api('PUT', '/images/debian/stable', signedAt(nextYear, ci));
+    await serves(host, 'stable=2');
+    await member.api('PUT', '/images/debian/stable', signedAt(2 ** 53 - 1, other));
+    await member.api('DELETE', '/images/debian/stable');
+    await member.stopAndRestart({ samePort: true });
+    await promote(member, 3, '--sign', ci.file);
+    await serves(host, 'stable=3');
+    assert.equal((await recordChannel(member)).counter, nextYear + 1);
   });
 
   test('a node checks the statement of a request, and a channel expires by itself', async (t) => {
@@ -192,6 +206,10 @@ describe('signed channels', { concurrency: 3 }, () => {
     assert.match((await ask(host, 'GET', '/images/debian/stable/content')).body.detail, /expired/);
     const { items } = await host.api('DELETE', '/images/debian?keep_last=1');
     assert.deepEqual(items[0].reasons, ['channel']);
+
+    // The client also continues the counter of a channel that no longer resolves.
+    await promote(host, 2, '--sign', ci.file);
+    assert.equal(await channelsOf(host), 'stable=2');
   });
 
   test('an unsigned channel hides neither a version nor latest', async (t) => {

@@ -167,11 +167,35 @@ export async function rollBack(name, channel) {
   });
 }
 
+/**
+ * Deletes a version or a channel. A released node rejects `report`, and so gives no result.
+ * @type {(name: string, version: string, hash?: string | null) => Promise<Rest.ImageDeletion[]>}
+ */
+async function deleteImage(name, version, hash) {
+  try {
+    const report = await call('DELETE', routes.image(name, version, { hash, report: 'true' }));
+    return report ? [report] : [];
+  } catch (error) {
+    if (asProblem(error).status !== 400) throw error;
+    await call('DELETE', routes.image(name, version, { hash }));
+    return [];
+  }
+}
+
+/** @type {(title: string, reports: Rest.ImageDeletion[]) => void} */
+function sayDeleted(title, reports) {
+  const channels = reports.flatMap((it) => it.version ? it.channels : []).map((it) => it.channel);
+  const undo = reports.flatMap((it) => it.undo).join(' && ');
+  const warning = reports.some((it) => it.stale) ? 'The node cannot reach a majority, so a channel may still point to it. ' : '';
+  say(`${title} was deleted${channels.length ? `, with the channel${channels.length > 1 ? 's' : ''} ${channels.join(', ')}` : ''}`,
+    undo && `${warning}To undo this, run: ${undo}`);
+}
+
 /** @type {(im: Rest.Image, channel: string) => Promise<unknown>} */
 export const deleteChannel = (im, channel) => confirmLoss({
   title: `Delete the channel ${channel}?`, confirm: 'Delete',
   lost: `Commands that name ${im.name}:${channel} will fail on all nodes. Version ${im.version} stays.`,
-  run: () => changeImages(call('DELETE', routes.image(im.name, channel))),
+  run: async () => sayDeleted(`${im.name}:${channel}`, await changeImages(deleteImage(im.name, channel))),
 });
 
 // ---- deleting ---------------------------------------------------------------
@@ -187,7 +211,7 @@ export async function deleteVersions(doomed, versions) {
   const users = new Set([...readers.filter((it) => it.hash === first.hash),
     ...doomed.flatMap((im) => im.in_use ?? [])].map(nodeName));
   const overlays = doomed.flatMap(overlaysOf).map((it) => `${visible(it.use)} on ${nodeName(it)}`);
-  const channels = hash ? [] : doomed.flatMap((im) => im.channels);
+  const channels = doomed.flatMap((im) => im.channels);
   await confirmLoss({
     title: `Delete ${title}?`, confirm: 'Delete',
     lost: html`<p>${hash ? 'This content of the version is' : isOne ? 'The version is' : `All ${doomed.length} versions are`} deleted
@@ -198,12 +222,14 @@ export async function deleteVersions(doomed, versions) {
         the last day on ${someOf([...users], 8)}. The disk stays readable until a day after the latest read.</p>`}
       ${overlays.length > 0 && html`<p><strong>${title} has overlays.</strong> Their disks stay readable: ${someOf(overlays)}.</p>`}`,
     async run() {
+      /** @type {Rest.ImageDeletion[]} */
+      const reports = [];
       await changeImages(inTurn(async () => {
         for (const version of new Set(doomed.map((im) => im.version)))
-          await call('DELETE', routes.image(first.name, version, { hash }));
+          reports.push(...await deleteImage(first.name, version, hash));
       }));
       go('images', doomed.length < versions.length ? first.name : '');
-      say(`${title} was deleted`);
+      sayDeleted(title, reports);
     },
   });
 }

@@ -97,7 +97,7 @@ function Versions({ versions, shown }) {
       ${few.length < all.length && html`<button type="button" class="link-button" onClick=${() => setShowsAll(!showsAll)}>
         ${showsAll ? 'Show fewer versions' : `Show all ${all.length} versions`}</button>`}
       ${all.some((im) => im.conflict) && html`<p class="problem">Two nodes added the same version with different
-        content. The version refers to the content that was added first. Delete one of the two.</p>`}
+        content. The version refers to the content that was promoted, or else added first. Delete one of the two.</p>`}
     <//>`;
 }
 

@@ -1,0 +1,315 @@
+/* DELETE of a version or a channel.
+ *
+ *     read the channels from the leader -> delete one channel of the version, with a compare-and-set
+ *         -> read them again ... -> delete the version
+ *
+ * This node's own copy of the channels may be outdated, so it never decides that a channel is
+ * deleted. */
+#include <stdio.h>
+#include <string.h>
+
+#include "images/overlays.h"
+#include "server/api/cluster/kv.h"
+#include "server/api/images/images.h"
+#include "server/api/routes.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+
+#define SIGN_OPTION " --sign KEYFILE"
+
+/* In the job, the parameters are above the dashed line and the results below it. */
+
+struct image_deletion_job {
+    struct image_job image; /* `channel` is the target that is being deleted */
+    bool is_forced, wants_report;
+    /* ---- */
+    char channel[IMAGE_NAME_SIZE]; /* the one that is being deleted */
+    char version[IMAGE_NAME_SIZE]; /* of that channel */
+    bool is_channel_signed;
+    bool is_unconfirmed; /* the current channels are unknown */
+    bool has_content, is_content_signed, has_other_content;
+    struct hash content;
+    json_t *channels; /* the items of the report */
+};
+
+/* ---- on the loop --------------------------------------------------------*/
+
+static void read_channels(struct image_deletion_job *del);
+
+/* Under a protected name, the stored version counts only while this node serves no other. */
+static const char *version_of(const struct image_channel *ch)
+{
+    return *ch->target.version != '\0' ? ch->target.version : ch->stored;
+}
+
+static void select_channel(struct image_deletion_job *del, const char *channel)
+{
+    const struct image_channel *ch = catalogue_get_channel(
+        del->image.job.daemon->images, del->image.name, channel);
+
+    snprintf(del->channel, sizeof del->channel, "%s", channel);
+    memcpy(del->version, version_of(ch), sizeof del->version);
+    del->is_channel_signed = *ch->target.signature != '\0';
+}
+
+static void report_channel(struct image_deletion_job *del)
+{
+    del->channels = json_push(
+        del->channels,
+        json_pack("{s:s, s:o, s:b}", "channel", del->channel, "version",
+                  json_text(del->version), "signed", del->is_channel_signed));
+}
+
+/* Returns false if the version lacks the content. A conflict is reported by its winner. */
+static bool select_content(struct image_deletion_job *del)
+{
+    const struct image_job *job = &del->image;
+    const struct image *im;
+
+    del->has_content = del->has_other_content = false;
+    for (size_t it = 0;
+         (im = catalogue_next_content(job->job.daemon->images, job->name,
+                                      job->word, &it)) != NULL;) {
+        if (job->has_hash && !hash_equal(&im->hash, &job->hash)) {
+            del->has_other_content = true;
+        } else if (!del->has_content) {
+            del->has_content = true;
+            del->content = im->hash;
+            del->is_content_signed = im->signatures_len > 0;
+        }
+    }
+    return del->has_content;
+}
+
+/* A channel that would be left without its content, or NULL. */
+static const char *find_dependent_channel(const struct image_deletion_job *del)
+{
+    const struct image_job *job = &del->image;
+    struct catalogue *c = job->job.daemon->images;
+    const char *channel;
+
+    for (size_t it = 0;
+         (channel = catalogue_next_channel_name(c, job->name, &it)) != NULL;) {
+        const struct image_channel *ch =
+            catalogue_get_channel(c, job->name, channel);
+        struct hash promoted =
+            catalogue_promoted_hash(c, job->name, channel, &ch->target);
+
+        if (strcmp(version_of(ch), job->word) == 0 &&
+            catalogue_check_channel(c, job->name, channel, NULL) == ERR_OK &&
+            (!del->has_other_content || hash_equal(&promoted, &job->hash)))
+            return channel;
+    }
+    return NULL;
+}
+
+static void on_channel_deleted(enum err e, void *arg)
+{
+    struct image_deletion_job *del = arg;
+    struct http_job *job = &del->image.job;
+
+    if (!job_is_open(job) || (e != ERR_OK && e != ERR_MISMATCH)) {
+        kv_describe_err(job, e, true);
+        job_finish(job, e);
+        return;
+    }
+    if (e == ERR_OK)
+        report_channel(del);
+    read_channels(del);
+}
+
+static void delete_dependent_channel(struct image_deletion_job *del,
+                                     const char *channel)
+{
+    struct image_job *job = &del->image;
+    const struct daemon *d = job->job.daemon;
+
+    select_channel(del, channel);
+    job->channel = (struct channel_target){
+        .revision = catalogue_agreed_revision(d->images, job->name, channel)};
+    node_channels_set(d->channels, job->name, del->channel,
+                      image_get_mover(job), &job->channel, on_channel_deleted,
+                      del);
+}
+
+static void on_overlays_ended(enum err e, void *arg)
+{
+    job_done(e == ERR_NOT_FOUND ? ERR_OK : e, arg);
+}
+
+/* A forced deletion also applies to a version that only its overlays still keep. */
+static void end_overlays(enum err e, void *arg)
+{
+    struct image_job *job = arg;
+
+    if (!job_is_open(&job->job) || (e != ERR_OK && e != ERR_NOT_FOUND)) {
+        job_finish(&job->job, e);
+        return;
+    }
+    overlays_unregister(
+        job->job.daemon->overlays,
+        &(struct overlay_filter){.name = job->name,
+                                 .version = job->word,
+                                 .hash = job->has_hash ? &job->hash : NULL},
+        e == ERR_OK ? on_overlays_ended : job_done, job);
+}
+
+static void delete_version(struct image_deletion_job *del)
+{
+    struct image_job *job = &del->image;
+    const struct daemon *d = job->job.daemon;
+    const char *channel = NULL;
+
+    if (select_content(del) && !del->is_unconfirmed)
+        channel = find_dependent_channel(del);
+    if (channel != NULL) {
+        delete_dependent_channel(del, channel);
+        return;
+    }
+    if (del->has_content && !del->has_other_content && !del->is_unconfirmed)
+        node_channels_note_deletion(d->channels, job->name, job->word);
+    catalogue_delete(d->images, job->name, job->word,
+                     job->has_hash ? &job->hash : NULL,
+                     del->is_forced ? end_overlays : job_done, job);
+}
+
+static void on_turn(enum err e, void *arg)
+{
+    struct image_deletion_job *del = arg;
+    struct image_job *job = &del->image;
+    struct catalogue *c = job->job.daemon->images;
+
+    if (e != ERR_OK || !job_is_open(&job->job)) {
+        job_finish(&job->job, e);
+        return;
+    }
+    /* A channel can be deleted even if it resolves to nothing. */
+    job->is_channel =
+        catalogue_check_channel(c, job->name, job->word, NULL) == ERR_OK &&
+        (!job->has_hash ||
+         catalogue_find(c, job->name, job->word, &job->is_fixed) != NULL);
+    if (job->is_channel) {
+        select_channel(del, job->word);
+        report_channel(del);
+        image_set_channel(job);
+    } else if (image_check_version(job)) {
+        delete_version(del);
+    }
+}
+
+static void on_channels(enum err e, void *arg)
+{
+    struct image_deletion_job *del = arg;
+    struct http_job *job = &del->image.job;
+
+    if (e == ERR_CLOSED || !job_is_open(job)) {
+        job_finish(job, ERR_CLOSED);
+    } else if (e != ERR_OK && !del->is_forced) {
+        kv_describe_missing(job->daemon, &job->em);
+        job_finish(job, ERR_UNREACHABLE);
+    } else {
+        del->is_unconfirmed =
+            e != ERR_OK || node_channels_is_cut_off(job->daemon->channels);
+        catalogue_take_turn(job->daemon->images, on_turn, del);
+    }
+}
+
+static void read_channels(struct image_deletion_job *del)
+{
+    node_channels_refresh(del->image.job.daemon->channels, del->image.name,
+                          NULL, on_channels, del);
+}
+
+static void delete_run(void *arg)
+{
+    struct image_deletion_job *del = arg;
+
+    del->channels = json_array();
+    read_channels(del);
+}
+
+static void delete_release(void *arg)
+{
+    json_decref(((struct image_deletion_job *)arg)->channels);
+    image_job_release(arg);
+}
+
+/* ---- http ---------------------------------------------------------------*/
+
+/* The commands need no quotes, because a valid name has no character that a shell interprets. */
+static json_t *json_undo(const struct image_deletion_job *del)
+{
+    const struct image_job *job = &del->image;
+    char hash[HASH_TEXT_SIZE], version[IMAGE_NAME_SIZE];
+    json_t *commands = json_array(), *item;
+    size_t i;
+
+    hash_format(&del->content, hash);
+    if (del->has_other_content) /* which now has the version's name */
+        snprintf(version, sizeof version, "%.80s-%.12s", job->word, hash);
+    else
+        memcpy(version, job->is_channel ? del->version : job->word,
+               sizeof version);
+    if (del->has_content)
+        commands = json_push(
+            commands,
+            json_sprintf("firn images add %s:%s %s%s", job->name, version, hash,
+                         del->is_content_signed ? SIGN_OPTION : ""));
+    json_array_foreach(del->channels, i, item)
+    {
+        if (image_name_is_valid(version))
+            commands = json_push(
+                commands,
+                json_sprintf(
+                    "firn images promote %s:%s %s%s", job->name, version,
+                    json_string_value(json_object_get(item, "channel")),
+                    json_is_true(json_object_get(item, "signed")) ? SIGN_OPTION
+                                                                  : ""));
+    }
+    return commands;
+}
+
+static json_t *json_deletion(const struct image_deletion_job *del)
+{
+    const struct image_job *job = &del->image;
+
+    return json_pack("{s:s, s:s?, s:o, s:O, s:o, s:b}", "name", job->name,
+                     "version", del->has_content ? job->word : NULL, "hash",
+                     del->has_content ? json_hash(&del->content) : json_null(),
+                     "channels", del->channels, "undo", json_undo(del), "stale",
+                     del->is_unconfirmed);
+}
+
+static void reply_deleted(struct call *c)
+{
+    const struct image_deletion_job *del = c->job;
+    const struct image_job *job = &del->image;
+
+    if (job->job.err == ERR_UNREACHABLE && !job->is_channel)
+        reply_problem(c, PROBLEM_KV_NO_MAJORITY,
+                      "%s:%s was not deleted, because the channels of %s "
+                      "cannot be checked: %s",
+                      job->name, job->word, job->name, job->job.em.text);
+    else if (job->job.err != ERR_OK)
+        image_reply_err(c, &job->job);
+    else if (del->wants_report)
+        reply_json(c, 200, json_deletion(del));
+    else
+        reply_no_content(c);
+    image_flag_unconfirmed(c, job->job.err == ERR_OK && del->is_unconfirmed);
+}
+
+void handle_image_delete(struct call *c)
+{
+    struct image_deletion_job *del =
+        image_job_open(c, sizeof *del, delete_run, delete_release);
+    const char *hash = uri_param(&c->uri, "hash");
+
+    if (del == NULL || !read_flag(c, "force", &del->is_forced) ||
+        !read_flag(c, "report", &del->wants_report))
+        return;
+    image_identify_caller(c, &del->image.mover);
+    del->image.has_hash = hash != NULL;
+    if (hash == NULL || read_hash(c, hash, &del->image.hash))
+        call_run_any(c, reply_deleted);
+}
