@@ -4,29 +4,71 @@ import { randomInt } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
+/** The routine repeats itself, so a run that has both parts spends its time on the model. */
+const ROUTINE_SECONDS = 30;
+
 const { values } = parseArgs({
   options: {
     build: { type: 'string', default: process.env.FIRN_BUILD ?? 'build' },
     seconds: { type: 'string', default: '600' },
     seed: { type: 'string', default: `${randomInt(2 ** 31)}` },
+    only: { type: 'string' },
+    round: { type: 'string' },
+    rate: { type: 'string' },
+    timeout: { type: 'string', default: '120' },
+    continue: { type: 'boolean' },
+    verbose: { type: 'boolean' },
   },
 });
-const [seed, seconds] = [Number(values.seed), Number(values.seconds)];
+const [seed, seconds, timeout] = [values.seed, values.seconds, values.timeout].map(Number);
+const [round, rate] = [values.round, values.rate].map((value) => value && Number(value));
+const only = round ? 'model' : values.only;
 process.env.FIRND = join(resolve(values.build), 'firnd');
 process.env.FIRN = join(resolve(values.build), 'firn');
 
 // These modules read the two variables when they are loaded.
 const { scoped } = await import('../../node/lib/scope.mjs');
+const { liveThroughRounds } = await import('./model/model.mjs');
 const { liveThroughWeeks } = await import('./weeks.mjs');
 
-try {
-  if (!Number.isInteger(seed) || !(seconds >= 0)) throw new Error('--seed and --seconds must be numbers');
-  console.log(`seed ${seed}`);
-  const counts = await scoped((scope) => liveThroughWeeks(scope, seed, seconds));
-  if (counts) console.log(Object.entries(counts).sort().map(([what, n]) => `${what}: ${n}`).join(', '));
-  else console.error('weeks: no file system can be mounted here; run it as root');
-  process.exit(counts ? 0 : 2);
-} catch (error) {
-  console.error(`weeks: ${error.message}`);
-  process.exit(1);
+function printCounts(part, counts) {
+  console.log(`${part}: ${Object.entries(counts).sort().map(([what, n]) => `${what}: ${n}`).join(', ')}`);
 }
+
+/** Each part returns its exit code. */
+async function routine() {
+  const counts = await scoped((scope) =>
+    liveThroughWeeks(scope, seed, only ? seconds : Math.min(seconds, ROUTINE_SECONDS)));
+  if (counts) printCounts('routine', counts);
+  return counts ? 0 : 2;
+}
+
+async function model() {
+  const print = ({ text }) => console.error(`${text}\n`);
+  const result = await scoped((scope) => liveThroughRounds(scope, seed, seconds,
+    { round, rate, timeoutMs: 1000 * timeout, isVerbose: values.verbose,
+      onFailure: values.continue ? print : undefined }));
+  if (!result) return 2;
+  const { counts, failures } = result;
+  if (!values.continue) failures.forEach(print);
+  printCounts('model', counts);
+  for (const symptom of new Set(failures.flatMap(({ symptoms }) => symptoms))) {
+    const rounds = failures.filter(({ symptoms }) => symptoms.includes(symptom)).map((failure) => failure.round);
+    console.log(`seed ${seed}, round ${rounds.join(', ')}: ${symptom}`);
+  }
+  return failures.length > 0 ? 1 : 0;
+}
+
+function fail(message) {
+  console.error(`weeks: ${message}`);
+  return 1;
+}
+
+if (![seed, round ?? 1].every(Number.isInteger) || !(seconds >= 0 && timeout > 0 && (rate ?? 1) > 0))
+  process.exit(fail('--seed, --seconds, --round, --rate and --timeout must be numbers'));
+const parts = [routine, model].filter(({ name }) => (only ?? name) === name);
+if (parts.length === 0) process.exit(fail('--only must be routine or model'));
+console.log(`seed ${seed}`);
+const codes = await Promise.all(parts.map((part) => part().catch((error) => fail(error.message))));
+if (codes.includes(2)) fail('cannot mount a file system or filter packets here; run it as root');
+process.exit(codes.includes(1) ? 1 : Math.max(...codes));

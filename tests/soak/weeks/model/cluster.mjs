@@ -1,0 +1,275 @@
+// The nodes of one round, the commands that run on them, and what the test can observe there.
+
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { keysOf, startNode } from '../../../node/lib/cluster.mjs';
+import { tempDir } from '../../../node/lib/scope.mjs';
+import { newPublisher } from '../../../node/lib/signing.mjs';
+import { digest } from '../content.mjs';
+import { LIMIT_MS } from '../site.mjs';
+import { tick } from './register.mjs';
+import { Violation } from './violation.mjs';
+
+const NAMES = ['alder', 'beech', 'cherry', 'fir', 'hazel', 'larch', 'maple', 'oak', 'pine', 'rowan', 'spruce', 'yew'];
+const SETTINGS = ['--images.grace=3s', '--peers.ping_interval=1s', '--peers.dead_after=3s', '--peers.retry_max=1s',
+  '--peers.connect_timeout=2s', '--transfers.connect_timeout=2s', '--cluster.replace_after=8s', '--relay.tcp=false',
+  '--http.threads=1', '--workers.threads=1'];
+/** A read may wait for minutes for an offline node, so the test interrupts it. */
+const READ_MS = 10_000;
+const READ_IN_OUTAGE_MS = 2500;
+const OUTPUT_SHOWN = 400;
+
+export class Cluster {
+  /** Each node has `name`, `site`, `quota` (bytes; 0: none), `isConsumer` and `isDown`. It must know
+   * the writes that were acknowledged before its `currentAt`. */
+  nodes = [];
+  /** The commands and events so far, one line each. */
+  trace = [];
+  step = 0;
+  /** The nodes that are down or cut off. */
+  outage = [];
+  /** The node that runs the commands of this step, if it can. */
+  focus;
+  /** The latest time at which all nodes agreed. */
+  convergedAt = 0;
+  /** The two keys that the nodes trust for names that begin with "signed". */
+  publishers;
+  /** Functions that throw unless the nodes agree on a subject. */
+  agreements = [];
+  #scope;
+  #started = 0;
+  #files = 0;
+  #begin = performance.now();
+
+  /** `timeoutMs`: how long a healthy cluster may take to reach the expected state.
+   * `report(violation)` receives a violation after which the model can continue; it may throw. */
+  constructor(scope, timeoutMs, report) {
+    this.#scope = scope;
+    Object.assign(this, { timeoutMs, report });
+    this.dir = tempDir(scope);
+    this.publishers = [this.newPublisher(), this.newPublisher()];
+  }
+
+  newPublisher() {
+    return newPublisher(this.#scope, this.newPath('key'));
+  }
+
+  /** An unused path, relative to the directory in which all commands run. */
+  newPath(stem) {
+    return `${stem}${++this.#files}`;
+  }
+
+  resolve(...path) {
+    return join(this.dir, ...path);
+  }
+
+  digestOf(path) {
+    return digest(readFileSync(this.resolve(path)));
+  }
+
+  /** Write `bytes` to the file `name` of a new folder, and return its relative path. */
+  newFile(name, bytes) {
+    const folder = this.newPath('in');
+    mkdirSync(this.resolve(folder));
+    writeFileSync(this.resolve(folder, name), bytes);
+    return join(folder, name);
+  }
+
+  /** Takes effect when the node starts. */
+  writeSettings(name) {
+    const entries = this.publishers.map((publisher) => publisher.entry('signed*'));
+    writeFileSync(this.resolve(`${name}.yaml`), `trust.publishers: ${JSON.stringify(entries)}\n`);
+  }
+
+  /** Start a node, and let it join through `member`. Without a member, it creates the cluster. */
+  async add({ site, quota = 0, isConsumer = false }, member) {
+    const serial = this.#started++;
+    const name = `${NAMES[serial % NAMES.length]}${Math.floor(serial / NAMES.length) || ''}`;
+    const socket = `unix:${this.resolve(name)}.sock`;
+    this.writeSettings(name);
+    const node = await startNode(this.#scope, {
+      name,
+      discovery: ['exchange'],
+      cli: { url: socket, cwd: this.dir, env: { HOME: this.dir, XDG_CACHE_HOME: this.resolve('cache') } },
+      args: [...SETTINGS, `--config=${this.resolve(name)}.yaml`, `--http.listen=127.0.0.1:0,${socket}`,
+        `--nbd.listen=unix:${this.resolve(name)}.nbd`, `--node.labels=site=${site}`, `--store.quota=${quota}`],
+    });
+    this.#scope.after(() => node.kill9());
+    Object.assign(node, { name, site, quota, isConsumer, isDown: false, currentAt: this.convergedAt });
+    this.note(`${name} starts in site ${site}${quota ? ` with a quota of ${quota >> 10} KiB` : ''}`);
+    await this.eventually(1, 'a node cannot join', async () => {
+      const invite = ['cluster', 'invite', '-q', ...isConsumer ? ['--consumer'] : []];
+      const invitation = member && (await this.succeed(member, invite)).out.trim();
+      await this.succeed(node, member ? ['cluster', 'join', invitation, '-q'] : ['cluster', 'new', '-q']);
+    });
+    this.note(member ? `${name} joins through ${member.name}${isConsumer ? ' as a consumer' : ''}`
+      : `${name} creates the cluster`);
+    this.nodes.push(node);
+    return node;
+  }
+
+  /** The nodes that are not consumers. */
+  get members() {
+    return this.nodes.filter((node) => !node.isConsumer);
+  }
+
+  /** The nodes on which everything fits. */
+  get unlimited() {
+    return this.nodes.filter((node) => node.quota === 0);
+  }
+
+  /** One of `nodes` that can run a command; undefined if there is none. */
+  pick(draw, nodes = this.nodes) {
+    const running = nodes.filter((node) => !node.isDown);
+    const drawn = draw.pick(running);
+    return running.includes(this.focus) ? this.focus : drawn;
+  }
+
+  /** The nodes that may download something. Those with a quota appear twice, because they must evict. */
+  get downloaders() {
+    return [...this.nodes, ...this.nodes.filter((node) => node.quota > 0)];
+  }
+
+  note(text) {
+    const seconds = ((performance.now() - this.#begin) / 1000).toFixed(1);
+    this.trace.push(`${`${this.step}`.padStart(4)} ${seconds.padStart(6)} s  ${text}`);
+  }
+
+  /** Wait for the process `child`, and kill it after `limitMs`. Adds `isOk`, `text` (both outputs)
+   * and `summary` to its result. */
+  async finish(line, child, limitMs) {
+    const timer = setTimeout(() => child.kill('SIGKILL'), limitMs);
+    const done = await child.done.finally(() => clearTimeout(timer));
+    const text = done.out + done.err;
+    const shown = (done.err || (line.includes('--json') ? '' : done.out)).trim().replaceAll(this.dir + '/', '')
+      .replace(/\b([0-9a-f]{10})[0-9a-f]{54}\b/g, '$1').replace(/\s+/g, ' ').slice(0, OUTPUT_SHOWN);
+    const summary = `${line} -> ${done.code === null ? 'interrupted' : `exit ${done.code}`}${shown && `: ${shown}`}`;
+    return { ...done, isOk: done.code === 0, text, summary };
+  }
+
+  #firn(node, args, limitMs, input) {
+    const line = `${node.name}: firn ${args.join(' ').replace(/\S*\/(key\d+\.key)/, '$1')}`;
+    return this.finish(line, node.spawn(args.map(String), { input }), limitMs);
+  }
+
+  /** Run a command of the sequence. Any command may fail, because a busy machine looks like an outage. */
+  async run(node, args, { limitMs = LIMIT_MS, input } = {}) {
+    const done = await this.#firn(node, args, limitMs, input);
+    this.note(done.summary);
+    return done;
+  }
+
+  get readLimitMs() {
+    return this.outage.length > 0 ? READ_IN_OUTAGE_MS : READ_MS;
+  }
+
+  /** Like run(), for a command that is safe to interrupt. */
+  read(node, args) {
+    return this.run(node, args, { limitMs: this.readLimitMs });
+  }
+
+  /** Run a command of a check, which the trace omits. Throws if the command fails. */
+  async succeed(node, args) {
+    const done = await this.#firn(node, args, this.timeoutMs / 2);
+    assert.ok(done.isOk, done.summary);
+    return done;
+  }
+
+  /** Repeat `check` until it does not throw, and return its result. A Violation is final. */
+  async eventually(invariant, symptom, check) {
+    const deadline = performance.now() + this.timeoutMs;
+    for (let ms = 50; ; ms = Math.min(1.5 * ms, 2000)) {
+      try {
+        return await check();
+      } catch (error) {
+        if (error instanceof Violation) throw error;
+        this.checkProcesses();
+        if (performance.now() > deadline) throw new Violation(invariant, symptom, error.message);
+      }
+      await sleep(ms);
+    }
+  }
+
+  checkProcesses() {
+    const ended = this.nodes.find((node) => !node.isDown && !node.isRunning);
+    if (ended) throw new Violation(1, 'a node has ended', `${ended.name}\n${ended.log.slice(-2000)}`);
+  }
+
+  /** The result of `get(node)`, which must be the same for all `nodes`. */
+  async agreed(get, nodes = this.nodes) {
+    const results = await Promise.all(nodes.map(get));
+    const strings = results.map((result) => JSON.stringify(result));
+    const other = strings.findIndex((string) => string !== strings[0]);
+    assert.ok(other < 0, `${nodes[0].name} has ${strings[0]}, but ${nodes[other]?.name} has ${strings[other]}`);
+    return results[0];
+  }
+
+  /** Wait until all nodes see each other, and have all keys. There must be no outage. */
+  async untilConnected() {
+    assert.deepEqual(this.outage, []);
+    const expected = this.nodes.map((node) => `${node.name} ${node.isConsumer}`).sort();
+    await this.eventually(1, 'the cluster does not recover', async () => {
+      for (const node of this.nodes) {
+        const { members, keys } = await node.api('GET', '/cluster');
+        const states = `${node.name} sees ${members.map(({ name, state }) => `${name} ${state}`).join(', ')}`;
+        assert.ok(members.every(({ state }) => state !== 'offline'), states);
+        assert.deepEqual(members.map(({ name, consumer }) => `${name} ${consumer}`).sort(), expected, states);
+        assert.equal(keys.state, 'ready', `the keys of ${node.name}: ${JSON.stringify(keys)}`);
+      }
+    });
+    await this.eventually(1, 'the cluster does not recover', async () => {
+      const barrier = `${tick()}`;
+      await this.members[0].api('PUT', '/cluster/kv/barrier', { body: barrier });
+      await this.eventually(1, 'a node does not receive the keys', () => Promise.all(this.nodes.map(async (node) =>
+        assert.equal(`${await node.api('GET', '/cluster/kv/barrier?consistency=local')}`, barrier, node.name))));
+    });
+  }
+
+  /** Wait until every write has either reached all nodes or failed permanently. */
+  async converge() {
+    await this.untilConnected();
+    for (const agreement of this.agreements) await this.eventually(1, 'the nodes do not agree', agreement);
+    this.convergedAt = tick();
+    for (const node of this.nodes) node.currentAt = this.convergedAt;
+  }
+
+  async hasLeader(node) {
+    return (await keysOf(node)).state === 'ready';
+  }
+
+  /** Whether `node` has the complete content. `blob`: its entry in the node's list, which omits values. */
+  async #has(node, content, blob) {
+    if (blob?.format === 'hash_seq') {
+      const { body } = await node.call('GET', `/api/v1/collections/${content.hash}`);
+      return body.items?.every(({ held }) => held !== false);
+    }
+    const status = content.isValue ? (await node.call('GET', `/api/v1/blobs/${content.hash}/status`)).body : blob;
+    return status?.state === 'complete';
+  }
+
+  /** A Map from each of `contents` to its undamaged copies on running nodes, each as { node, tags }. */
+  async survey(contents) {
+    const copies = new Map(contents.map((content) => [content, []]));
+    for (const node of this.nodes.filter(({ isDown }) => !isDown && contents.length > 0)) {
+      const { items } = await node.api('GET', '/blobs?limit=1000');
+      for (const content of contents.filter(({ hash, damagedOn }) => hash && !damagedOn.has(node))) {
+        const blob = items.find(({ hash }) => hash === content.hash);
+        if (await this.#has(node, content, blob)) copies.get(content).push({ node, tags: blob?.tags ?? [] });
+      }
+    }
+    return copies;
+  }
+
+  async copiesOf(content) {
+    return (await this.survey([content])).get(content);
+  }
+
+  /** The test has destroyed copies of `contents`. Those that no node keeps any more may be lost. */
+  async excuseUnkept(contents) {
+    for (const [content, copies] of await this.survey(contents))
+      if (!copies.some((copy) => content.isKept(copy))) content.mayBeLost = true;
+  }
+}

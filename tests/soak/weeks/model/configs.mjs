@@ -1,0 +1,143 @@
+// A configuration: its revisions, rollbacks and followers.
+
+import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
+
+import { writeFiles } from '../../../node/lib/content.mjs';
+import { digests, digestsIn } from '../content.mjs';
+import { Content } from './content.mjs';
+import { Register } from './register.mjs';
+import { withEviction } from './space.mjs';
+import { Violation } from './violation.mjs';
+
+const NAME = 'webconf';
+const FILE_SIZE = 60_000;
+const HISTORY = 10;
+
+export class Configs {
+  commands = {
+    publish: [8, (draw) => this.#publish(draw)],
+    'publish --rollback': [2, (draw) => this.#rollBack(draw)],
+    'publish --delete': [0.3, (draw) => this.#delete(draw)],
+    follow: [3, (draw) => this.#follow(draw)],
+  };
+  #current = new Register();
+  /** The acknowledged revisions that the cluster must still have, by number. */
+  #history = new Map();
+
+  constructor(cluster) {
+    this.cluster = cluster;
+  }
+
+  contents() {
+    return [...new Set([...this.#history.values(), ...this.#current.possible])].filter(Boolean);
+  }
+
+  #record(content, done) {
+    this.#current.write(content, done.isOk);
+    if (!done.isOk) {
+      // The command may have published a revision, which displaces the oldest one.
+      this.#history.delete(Math.min(...this.#history.keys()));
+      return;
+    }
+    const { revision, hash } = JSON.parse(done.out);
+    content.hash ??= hash;
+    this.#history.set(revision, content);
+    for (const number of this.#history.keys()) if (number <= revision - HISTORY) this.#history.delete(number);
+  }
+
+  async #publish(draw) {
+    const { cluster } = this;
+    const node = cluster.pick(draw, cluster.members);
+    if (!node) return false;
+    const files = { ...this.contents().at(-1)?.data, [`f${draw.between(1, 2)}`]: draw.bytes(FILE_SIZE) };
+    const content = new Content(NAME, files, (copy) => !copy.node.isConsumer &&
+      copy.tags.some((tag) => tag.startsWith('config:')));
+    const path = cluster.newPath('conf');
+    writeFiles(cluster.resolve(path), files);
+    this.#record(content, await cluster.run(node, ['publish', NAME, path, '--timeout', 3, '--json']));
+    return true;
+  }
+
+  async #rollBack(draw) {
+    const { cluster } = this;
+    const [node, revision] = [cluster.pick(draw, cluster.members), draw.pick([...this.#history.keys()].slice(0, -1))];
+    if (!node || !revision) return false;
+    this.#record(this.#history.get(revision),
+      await cluster.run(node, ['publish', '--rollback', NAME, revision, '--timeout', 3, '--json']));
+    return true;
+  }
+
+  async #delete(draw) {
+    const node = this.cluster.pick(draw, this.cluster.members);
+    if (!node || this.#history.size === 0) return false;
+    this.#current.write(null, (await this.cluster.run(node, ['publish', '--delete', NAME])).isOk);
+    this.#history.clear();
+    return true;
+  }
+
+  /** Throws unless `path` has one of `allowed`. */
+  #verify(path, allowed, done) {
+    const found = digestsIn(this.cluster.resolve(path));
+    if (!allowed.some((content) => content && isDeepStrictEqual(digests(content.data), found)))
+      throw new Violation(2, 'a follower applies an outdated or unknown revision', done.summary);
+  }
+
+  /** A follower may apply the latest revision that its node knows. */
+  async #follow(draw) {
+    const { cluster } = this;
+    if (!this.#current.possible.some((content) => content && !content.mayBeLost)) return false;
+    const [node, path] = [cluster.pick(draw), `applied-${draw.between(1, 2)}`];
+    const done = await withEviction(cluster, node, () =>
+      cluster.read(node, ['follow', NAME, `${node.name}-${path}`, '--once']));
+    if (done.isOk) this.#verify(`${node.name}-${path}`, this.#current.since(cluster.convergedAt), done);
+    return true;
+  }
+
+  forgetConsistentState() {
+    this.#current.forget();
+    this.#history.clear();
+  }
+
+  async check(draw) {
+    const { cluster } = this;
+    if (this.#current.since(0).length === 1) return;
+    const hash = await cluster.eventually(1, 'the nodes do not agree', () => cluster.agreed(async (node) => {
+      const { status, body } = await node.call('GET', `/api/v1/configs/${NAME}`);
+      assert.ok(status === 200 || status === 404, `${NAME} on ${node.name}: status ${status}`);
+      return status === 200 ? body.hash : null;
+    }));
+    const { possible } = this.#current;
+    const unidentified = possible.filter((each) => each && !each.hash);
+    const current = hash && possible.find((each) => each?.hash === hash);
+    if (current === undefined && unidentified.length > 0) return;
+    if (!possible.includes(current)) {
+      throw new Violation(1, 'a configuration has lost a revision',
+        `its hash is ${hash}, but must be ${possible.map(String).join(' or ')}`);
+    }
+    this.#current.resolve(current);
+    await cluster.eventually(1, 'no node has a revision of a configuration', async () => {
+      const copies = await cluster.survey(this.contents());
+      for (const [number, content] of this.#history)
+        assert.ok(content.mayBeLost || copies.get(content).length > 0, `revision ${number} of ${content}`);
+    });
+    if (!current || current.mayBeLost) return;
+    const [reader, path] = [draw.pick(cluster.unlimited), cluster.newPath('out')];
+    this.#verify(path, [current], await cluster.eventually(1, 'a configuration is unreadable', () =>
+      cluster.succeed(reader, ['follow', NAME, path, '--once'])));
+  }
+
+  /** A node keeps a revision for a minute after its upload, and after a restart, in case it is being published. */
+  release(node, { hash, tags }) {
+    const isHeld = node.hasRestarted || !this.#current.since(0).some((content) => content?.hash === hash);
+    return isHeld && tags.some((tag) => tag.startsWith('config:')) ? ['rm', '--force', hash] : undefined;
+  }
+
+  async deleteAll() {
+    if (this.#current.since(0).length === 1) return;
+    await this.cluster.eventually(5, 'a configuration cannot be deleted', async () => {
+      const done = await this.cluster.run(this.cluster.members[0], ['publish', '--delete', NAME]);
+      assert.ok(done.isOk || done.code === 4, done.summary);
+    });
+  }
+}

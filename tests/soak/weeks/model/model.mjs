@@ -1,0 +1,30 @@
+// The model test: rounds of drawn commands and faults, checked against five invariants. See ../../README.md.
+
+import { SmallDisk } from '../../../node/lib/small_disk.mjs';
+import { LIMIT_MS } from '../site.mjs';
+import { canPartition } from './outages.mjs';
+import { liveThroughRound } from './round.mjs';
+
+const BACKUP_DISK = 256 << 20;
+
+/**
+ * Run rounds for `seconds`, and return { counts, failures }; undefined if this process can neither
+ * mount a file system nor filter packets. The first failure ends the run, unless `onFailure` is given.
+ * `round`: run only this round. `rate`: the highest average number of steps per second.
+ * `timeoutMs`: how long a healthy cluster may take to reach the expected state.
+ */
+export async function liveThroughRounds(scope, seed, seconds,
+  { round, rate = 1.2, timeoutMs = LIMIT_MS, onFailure, isVerbose } = {}) {
+  const disk = canPartition() && SmallDisk.create(scope, BACKUP_DISK);
+  if (!disk) return undefined;
+  const run = { seed, rate, timeoutMs, onFailure, isVerbose,
+    begin: performance.now(), backupDir: disk.dir, counts: {} };
+  const [deadline, failures] = [run.begin + 1000 * seconds, []];
+  for (let number = round ?? 1; performance.now() < deadline; number++) {
+    const failure = await liveThroughRound(run, number, deadline);
+    if (failure) failures.push(failure);
+    if (failure) onFailure?.(failure);
+    if (round !== undefined || (failure && !onFailure)) break;
+  }
+  return { counts: run.counts, failures };
+}

@@ -1,0 +1,184 @@
+// Files and folders that members add and send under a name, and the mirrors of such a folder.
+
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+
+import { writeFiles } from '../../../node/lib/content.mjs';
+import { digest, digests, digestsIn } from '../content.mjs';
+import { Content } from './content.mjs';
+import { withEviction } from './space.mjs';
+import { Violation } from './violation.mjs';
+
+const [FILE, FOLDER, TAG] = ['notes', 'reports', 'ledger'];
+const FILE_SIZE = 40_000;
+/** Nodes estimate each other's clocks from round trips, which are slow on a busy machine. */
+const CLOCK_ERROR_MS = 3000;
+
+const hasWarning = (done) => /warning/i.test(done.err);
+
+export class Names {
+  commands = {
+    add: [4, (draw) => this.#store(draw, 'add')],
+    send: [4, (draw) => this.#store(draw, 'send')],
+    get: [3, (draw) => this.#get(draw)],
+    'get --delete': [3, (draw) => this.#updateMirror(draw)],
+    rm: [1, (draw) => this.#remove(draw)],
+    untag: [0.5, (draw) => this.#untag(draw)],
+    'prune --untagged': [0.5, (draw) => this.#pruneUntagged(draw)],
+  };
+  /** Oldest first. Each is a Content with `owner`, `begin` and `end` (of its command), and `isDeleted`. */
+  #versions = [];
+  /** The version that each mirror has. */
+  #mirrors = new Map();
+
+  constructor(cluster) {
+    this.cluster = cluster;
+  }
+
+  contents() {
+    return this.#versions.filter((version) => !version.isDeleted);
+  }
+
+  #readable(name) {
+    return this.contents().filter((version) => version.name === name && !version.mayBeLost);
+  }
+
+  #isOlder(version, other) {
+    return other.begin > version.end + (other.owner === version.owner ? 0 : CLOCK_ERROR_MS);
+  }
+
+  async #store(draw, command) {
+    const { cluster } = this;
+    const name = draw.pick([FILE, FOLDER, FOLDER, TAG]);
+    const previous = this.#versions.findLast((version) => version.name === name);
+    const isSameOwner = cluster.members.includes(previous?.owner) && draw.chance(0.5);
+    const owner = cluster.pick(draw, isSameOwner ? [previous.owner] : cluster.members);
+    if (!owner) return false;
+    const bytes = draw.bytes(FILE_SIZE);
+    const data = name === FOLDER ? { ...previous?.data, [`f${draw.between(1, 4)}`]: bytes } : bytes;
+    let path = join(cluster.newPath('in'), name);
+    if (name === FOLDER) writeFiles(cluster.resolve(path), data);
+    else path = cluster.newFile(name === TAG ? 'dump' : name, data);
+    const receiver = draw.pick(cluster.members);
+    const isDelivered = command === 'send' && receiver !== owner && cluster.outage.length === 0 && draw.chance(0.3);
+    const version = new Content(name, data, (copy) => copy.node === owner);
+    Object.assign(version, { owner, begin: performance.now() });
+    const done = await cluster.run(owner, [name === TAG ? 'add' : command, path, '--json',
+      ...name === TAG ? ['--tag', TAG] : isDelivered ? ['--to', receiver.name] : []]);
+    // A tag names one version on each node.
+    for (const old of this.#versions) if (name === TAG && old.name === TAG && old.owner === owner) old.isDeleted = true;
+    this.#versions.push(Object.assign(version, { end: performance.now(), isDeleted: !done.isOk,
+      hash: done.out.match(/"hash":"(\w+)"/)?.[1] }));
+    return true;
+  }
+
+  /** The version that a successful command has written to `path`. */
+  #identify(name, path, done) {
+    const { cluster } = this;
+    const found = name === FOLDER ? digestsIn(cluster.resolve(path, name)) : cluster.digestOf(path);
+    const version = this.#versions.findLast((each) => each.name === name &&
+      isDeepStrictEqual(name === FOLDER ? digests(each.data) : digest(each.data), found));
+    if (!version) throw new Violation(1, 'a name gives bytes that nobody has added', done.summary);
+    return version;
+  }
+
+  #newerThan(version) {
+    return this.#readable(version.name).findLast((other) => this.#isOlder(version, other));
+  }
+
+  /** Run `firn get`, and return the version that it has written; undefined if it has failed. */
+  async #fetch(node, name, path, option) {
+    const { cluster } = this;
+    const done = await withEviction(cluster, node, () => cluster.read(node, ['get', name, '-o', path, ...option]));
+    if (!done.isOk) return undefined;
+    const version = this.#identify(name, path, done);
+    const newer = this.#newerThan(version);
+    if (newer && !hasWarning(done)) {
+      cluster.report(new Violation(2, 'a name gives an older version without a warning',
+        `${done.summary}; ${newer} is newer`));
+    }
+    return version;
+  }
+
+  async #get(draw) {
+    const name = draw.pick([FILE, FOLDER, TAG]);
+    if (this.#readable(name).length === 0) return false;
+    await this.#fetch(this.cluster.pick(draw), name, this.cluster.newPath('out'), []);
+    return true;
+  }
+
+  /** A mirror may be the last copy of files, so it goes back only to follow a deletion. */
+  async #updateMirror(draw, node = this.cluster.pick(draw, this.cluster.unlimited.slice(0, 2))) {
+    const { cluster } = this;
+    if (!node || !this.contents().some(({ name }) => name === FOLDER)) return false;
+    const had = this.#mirrors.get(node);
+    const isKnown = had && !had.isDeleted && !had.isReported &&
+      (await cluster.copiesOf(had)).some((copy) => copy.node === node);
+    const has = await this.#fetch(node, FOLDER, `${node.name}-mirror`, ['--delete']);
+    if (has && isKnown && this.#isOlder(has, had))
+      cluster.report(new Violation(1, '`get --delete` reverts a mirror', `on ${node.name}, from ${had} to ${has}`));
+    if (has) this.#mirrors.set(node, has);
+    else this.#mirrors.delete(node);
+    return true;
+  }
+
+  #pickOwned(draw, versions) {
+    return draw.recent(versions.filter(({ owner }) => this.cluster.nodes.includes(owner) && !owner.isDown));
+  }
+
+  async #remove(draw) {
+    const version = this.#pickOwned(draw, this.contents());
+    if (!version) return false;
+    version.isDeleted = true;
+    return this.cluster.run(version.owner, ['rm', '--force', version.hash]);
+  }
+
+  async #untag(draw) {
+    const version = this.#pickOwned(draw, this.contents().filter(({ name }) => name === TAG));
+    if (!version) return false;
+    version.isDeleted = true;
+    return this.cluster.run(version.owner, ['untag', TAG]);
+  }
+
+  async #pruneUntagged(draw) {
+    const { cluster } = this;
+    const node = cluster.pick(draw);
+    const done = await cluster.run(node, ['prune', '--untagged']);
+    // After a drain, any node may have the last copy of a version.
+    for (const version of this.contents()) {
+      if (version.owner === node) version.isDeleted = version.name !== TAG;
+      else if (!cluster.members.includes(version.owner))
+        version.isDeleted = !done.isOk || done.out.includes(version.hash);
+    }
+    return true;
+  }
+
+  async check(draw) {
+    const { cluster } = this;
+    for (const name of [FILE, FOLDER, TAG].filter((each) => this.#readable(each).length > 0)) {
+      const reader = draw.pick(cluster.unlimited);
+      await cluster.eventually(1, 'a name does not give its newest version', async () => {
+        const path = cluster.newPath('out');
+        const done = await cluster.succeed(reader, ['get', name, '-o', path]);
+        const newer = this.#newerThan(this.#identify(name, path, done));
+        assert.ok(!newer, `${done.summary}; ${newer} is newer`);
+      });
+    }
+    if (this.contents().length === 0) return;
+    await cluster.eventually(1, 'no node has an earlier version of a name', async () => {
+      for (const [version, copies] of await cluster.survey(this.contents()))
+        assert.ok(version.mayBeLost || copies.length > 0, `${version}`);
+    });
+    // Mirrors are updated regularly, as by a timer.
+    for (const node of [...this.#mirrors.keys()].filter((each) => cluster.nodes.includes(each)))
+      if (this.#readable(FOLDER).length > 0) await this.#updateMirror(draw, node);
+  }
+
+  /** An operator removes each file that `firn ls` shows under one of the names. */
+  release(node, { hash, names, tags }) {
+    const isListed = this.#versions.some((version) => version.hash === hash) ||
+      [...names, ...tags].some((name) => [FILE, FOLDER, TAG, 'dump'].includes(name));
+    return isListed ? ['rm', '--force', hash] : undefined;
+  }
+}

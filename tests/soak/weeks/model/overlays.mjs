@@ -1,0 +1,230 @@
+// The disks of VMs: overlays that are written, read, renamed, committed and deleted.
+
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+import { start } from '../../../node/lib/cli.mjs';
+import { IMAGE_SIZE } from './images.mjs';
+import { withEviction } from './space.mjs';
+import { Violation } from './violation.mjs';
+
+/** One cluster of qcow2, so that a write needs nothing from the base. */
+const WRITE_SIZE = 64 << 10;
+const MAX_OVERLAYS = 4;
+
+export class Overlays {
+  commands = {
+    'images overlay': [6, (draw) => this.#create(draw)],
+    'read an overlay': [5, (draw) => this.#onOverlay(draw, (overlay) => this.#read(overlay))],
+    'write an overlay': [1, (draw) => this.#onOverlay(draw, (overlay) => this.#write(draw, overlay))],
+    'images commit': [2, (draw) => this.#onOverlay(draw, (overlay) => this.#commit(draw, overlay))],
+    'commit a snapshot': [1, (draw) => this.#onOverlay(draw, (overlay) => this.#commitSnapshot(draw, overlay))],
+    'rename an overlay': [2, (draw) => this.#onOverlay(draw, (overlay) => this.#rename(draw, overlay))],
+    'delete an overlay': [1, (draw) => this.#onOverlay(draw, (overlay) => this.#delete(overlay))],
+  };
+  /** Each is { node, path, base, bytes, isKnown, isAtRisk }. `isKnown`: all members have learnt of the
+   * registration. `isAtRisk`: the base was deleted before that. */
+  #overlays = [];
+  #bases = new Set(); // the hashes of all bases so far
+
+  constructor(cluster, images) {
+    Object.assign(this, { cluster, images });
+  }
+
+  contents() {
+    return [];
+  }
+
+  /** The versions that have an overlay. */
+  get bases() {
+    return this.#overlays.map(({ base }) => base.version);
+  }
+
+  hasOverlay(node, base) {
+    return this.#overlays.some((overlay) => overlay.node === node && overlay.base === base);
+  }
+
+  mayHaveRead(hash) {
+    return this.#bases.has(hash);
+  }
+
+  #qemu(client, args, limitMs) {
+    return this.cluster.finish(`${client} ${args.join(' ')}`, start(args, { client, cwd: this.cluster.dir }), limitMs);
+  }
+
+  async #run(client, args) {
+    const done = await this.#qemu(client, args, this.cluster.readLimitMs);
+    this.cluster.note(done.summary);
+    return done;
+  }
+
+  #onOverlay(draw, action) {
+    const overlay = draw.recent(this.#overlays.filter(({ node, base }) => !node.isDown && !base.mayBeLost));
+    return overlay && action(overlay);
+  }
+
+  async #create(draw) {
+    const { cluster } = this;
+    const [node, version] = [cluster.pick(draw, cluster.downloaders), draw.recent(this.images.readable)];
+    if (!node || !version) return false;
+    if (this.#overlays.length === MAX_OVERLAYS) await this.#delete(this.#overlays[0]);
+    const [folder, base] = [cluster.newPath('vm'), version.content];
+    const path = join(folder, 'disk.qcow2');
+    mkdirSync(cluster.resolve(folder));
+    this.#bases.add(base.hash);
+    const done = await cluster.run(node, ['images', 'overlay', version.ref, path]);
+    if (!done.isOk) {
+      rmSync(cluster.resolve(path), { force: true });
+      return true;
+    }
+    this.#overlays.push({ node, path, base, bytes: base.data, isKnown: false });
+    return draw.chance(0.5) || this.#read(this.#overlays.at(-1));
+  }
+
+  /** The arguments of the qemu-img command that reads the complete overlay. */
+  #comparison({ path, bytes }) {
+    return ['compare', '-f', 'qcow2', '-F', 'raw', path, this.cluster.newFile('expected', bytes)];
+  }
+
+  #verify(overlay, done) {
+    if (done.code === 1 && /mismatch/.test(done.out))
+      throw new Violation(3, 'an overlay reads other bytes', `${done.summary}; its base is ${overlay.base}`);
+  }
+
+  async #read(overlay) {
+    const args = this.#comparison(overlay);
+    this.#verify(overlay, await withEviction(this.cluster, overlay.node, () => this.#run('qemu-img', args)));
+    return true;
+  }
+
+  /** Returns false if the write has failed. The overlay is then deleted, because its bytes are unknown. */
+  async #tryWrite(draw, overlay) {
+    const [offset, byte] = [WRITE_SIZE * draw.between(1, IMAGE_SIZE / WRITE_SIZE - 1), 1 + this.cluster.step % 255];
+    overlay.bytes = Buffer.from(overlay.bytes).fill(byte, offset, offset + WRITE_SIZE);
+    const done = await this.#run('qemu-io', ['-c', `write -q -P ${byte} ${offset} ${WRITE_SIZE}`, overlay.path]);
+    if (!done.isOk) await this.#delete(overlay);
+    return done.isOk;
+  }
+
+  async #write(draw, overlay) {
+    await this.#tryWrite(draw, overlay);
+    return true;
+  }
+
+  /** The new version must have the bytes that the VM sees. */
+  async #publish({ node, path, base, bytes }) {
+    const { cluster, images } = this;
+    const version = images.nextVersion(base.version.name);
+    const done = await cluster.run(node,
+      ['images', 'commit', path, version.ref, '--json', ...images.signing(version.name)]);
+    const content = images.recordAdd(version, bytes, done);
+    if (!done.isOk) return;
+    const out = cluster.newPath('out');
+    const isRead = (await cluster.read(node, ['images', 'get', version.ref, '-o', out])).isOk;
+    if (isRead && !readFileSync(cluster.resolve(out)).equals(bytes))
+      throw new Violation(1, 'a commit differs from the disk of its VM', `${content}; ${done.summary}`);
+  }
+
+  /** A commit waits for its base without a limit. */
+  #canCommit({ node, isAtRisk }) {
+    return !node.isConsumer && !isAtRisk && node.quota === 0 && this.cluster.outage.length === 0;
+  }
+
+  async #commit(draw, overlay) {
+    if (!this.#canCommit(overlay)) return false;
+    if (await this.#tryWrite(draw, overlay)) await this.#publish(overlay);
+    return true;
+  }
+
+  /** The VM gets an external snapshot, as libvirt makes one, and its user commits the current file. */
+  async #commitSnapshot(draw, overlay) {
+    if (!this.#canCommit(overlay)) return false;
+    if (!await this.#tryWrite(draw, overlay)) return true;
+    const snapshot = { ...overlay, path: join(dirname(overlay.path), this.cluster.newPath('snapshot')) };
+    const created = await this.#run('qemu-img', ['create', '-q', '-f', 'qcow2', '-F', 'qcow2',
+      '-b', this.cluster.resolve(overlay.path), snapshot.path]);
+    if (created.isOk && await this.#tryWrite(draw, snapshot)) {
+      await this.cluster.run(overlay.node, ['images', 'overlay', '--register', overlay.base.name, snapshot.path]);
+      await this.#publish(snapshot);
+    }
+    return this.#delete(snapshot);
+  }
+
+  #rename(draw, overlay) {
+    const { cluster } = this;
+    const folder = draw.chance(0.5) ? dirname(overlay.path) : cluster.newPath('vm');
+    const path = join(folder, `${cluster.newPath('disk')}.qcow2`);
+    mkdirSync(cluster.resolve(folder), { recursive: true });
+    renameSync(cluster.resolve(overlay.path), cluster.resolve(path));
+    cluster.note(`mv ${overlay.path} ${path}`);
+    overlay.path = path;
+    return true;
+  }
+
+  #delete(overlay) {
+    rmSync(this.cluster.resolve(overlay.path), { force: true });
+    this.cluster.note(`rm ${overlay.path}`);
+    this.#overlays = this.#overlays.filter((each) => each !== overlay);
+    return true;
+  }
+
+  /** A node cannot keep the base of an overlay that it has not yet learnt of. */
+  recordDeletion(version) {
+    for (const overlay of this.#overlays)
+      if (overlay.base.version === version && !overlay.isKnown) overlay.isAtRisk = true;
+  }
+
+  /** `done`, the result of `images keep`, has deleted `version`. */
+  checkUnused(version, done) {
+    const overlay = this.#overlays.find(({ base, isKnown }) => isKnown && base === version.content);
+    if (overlay && version.isListed)
+      throw new Violation(3, '`images keep` deletes the base of an overlay', `${overlay.path}; ${done.summary}`);
+  }
+
+  /** The overlays of a machine end with it, and with the registrations that a restore loses. */
+  forgetNode(node) {
+    for (const overlay of this.#overlays.filter((each) => each.node === node)) this.#delete(overlay);
+  }
+
+  async #isKnown({ node, base }) {
+    for (const member of this.cluster.members) {
+      const { body } = await member.call('GET', `/api/v1/images/${base.name.replace(':', '/')}`);
+      if (body.hash !== base.hash || !JSON.stringify([body.overlays, body.in_use]).includes(node.id)) return false;
+    }
+    return true;
+  }
+
+  /** `isFinal`: read all overlays. Otherwise some stay unread, so that their nodes lack the base. */
+  async check(draw, isFinal) {
+    const { cluster } = this;
+    for (const overlay of this.#overlays) {
+      const isSampled = draw.chance(0.3) || isFinal;
+      overlay.isKnown ||= await this.#isKnown(overlay);
+      // A read needs space for the complete base.
+      if (!isSampled || overlay.base.mayBeLost || overlay.isAtRisk || overlay.node.quota > 0) continue;
+      const args = this.#comparison(overlay);
+      await cluster.eventually(3, 'an overlay is unreadable', async () => {
+        const done = await this.#qemu('qemu-img', args, cluster.timeoutMs / 2);
+        this.#verify(overlay, done);
+        assert.ok(done.isOk, `${done.summary}; it is on ${overlay.node.name}, and its base is ${overlay.base}`);
+      });
+      cluster.note(`the check reads ${overlay.path}`);
+    }
+  }
+
+  /** A node that has lost track of an overlay keeps the registration until an operator ends it. */
+  async deleteAll() {
+    const { cluster } = this;
+    for (const overlay of this.#overlays) this.#delete(overlay);
+    if (this.#bases.size === 0) return;
+    await cluster.eventually(5, 'an overlay cannot be unregistered', async () => {
+      for (const node of cluster.nodes) {
+        const { items } = await node.api('GET', '/overlays');
+        const ids = items.filter((item) => item.node === node.id).map(({ id }) => id);
+        const done = ids.length > 0 && await cluster.run(node, ['images', 'overlay', '--unregister', ...ids]);
+        assert.ok(!done, done.summary);
+      }
+    });
+  }
+}

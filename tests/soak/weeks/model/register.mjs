@@ -1,0 +1,45 @@
+// The values that a replicated name may have, given the commands that have written it.
+
+let clock = 0;
+
+/** The next time of the model's logical clock. */
+export const tick = () => ++clock;
+
+/** The initial value is null, which means that the name does not exist. */
+export class Register {
+  #writes = [{ value: null, isCertain: true, replacedAt: Infinity }];
+
+  /** A command that has failed may still take effect, even after a later command. Only resolve()
+   * rules that out. */
+  write(value, isAcknowledged) {
+    if (isAcknowledged) this.#replace((write) => write.isCertain);
+    this.#writes.push({ value, isCertain: isAcknowledged, replacedAt: Infinity });
+  }
+
+  /** All nodes have reported `value`, and no command is in progress. */
+  resolve(value) {
+    const kept = this.#writes.findLast((write) => write.value === value && write.replacedAt === Infinity);
+    this.#replace((write) => write !== kept);
+    kept.isCertain = true;
+  }
+
+  #replace(isReplaced) {
+    const now = tick();
+    for (const write of this.#writes) if (write.replacedAt === Infinity && isReplaced(write)) write.replacedAt = now;
+  }
+
+  /** Any earlier value may be current again. */
+  forget() {
+    for (const value of this.since(0)) this.write(value, false);
+  }
+
+  /** The values that may have been current at `time` or later. */
+  since(time) {
+    return [...new Set(this.#writes.filter((write) => write.replacedAt > time).map((write) => write.value))];
+  }
+
+  /** The values that may be current now. */
+  get possible() {
+    return this.since(clock);
+  }
+}

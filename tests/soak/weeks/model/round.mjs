@@ -1,0 +1,190 @@
+// One round of the model: a new cluster, a drawn sequence of steps, and the deletion of everything.
+
+import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { scoped } from '../../../node/lib/scope.mjs';
+import { Cluster } from './cluster.mjs';
+import { Configs } from './configs.mjs';
+import { Draw } from './draw.mjs';
+import { Images } from './images.mjs';
+import { Documents, Keys } from './keys.mjs';
+import { Machines } from './machines.mjs';
+import { Names } from './names.mjs';
+import { Outages } from './outages.mjs';
+import { Overlays } from './overlays.mjs';
+import { Space } from './space.mjs';
+import { allOf } from './violation.mjs';
+
+const STEPS = 100;
+/** The first steps only create content, because a fault in an empty cluster shows little. */
+const QUIET_STEPS = 5;
+/** Steps follow each other without a pause, so that they overlap with the nodes' background work.
+ * A round keeps to its rate by pausing between such bursts. */
+const BURST = 10;
+const CHECK_CHANCE = 0.03;
+/** The commands that run on a node as soon as it returns from an outage. */
+const STEPS_AFTER_RETURN = 3;
+const LOG_SHOWN = 4000;
+
+class Round {
+  /** What has gone wrong, each as { symptom, text }. */
+  #failures = [];
+  #checks = 0;
+  #images;
+
+  /** `run`: see liveThroughRound(). */
+  constructor(scope, run, number) {
+    Object.assign(this, { run, number });
+    const draw = this.#draw('profile');
+    this.profile = {
+      nodes: draw.pick([1, 2, 2, 3, 3, 3, 4, 4]),
+      sites: ['north', 'south', 'west'].slice(0, draw.pick([1, 2, 3, 3])),
+      quotaChance: draw.pick([0, 0, 0.6]),
+      consumerChance: draw.pick([0, 0.3]),
+    };
+    const cluster = this.cluster = new Cluster(scope, run.timeoutMs, (violation) => {
+      if (!run.onFailure) throw violation;
+      this.#record(violation);
+    });
+    // On the file system of the nodes, a backup would have hard links, which share any damage.
+    const backupDir = join(run.backupDir, `${number}`);
+    mkdirSync(backupDir);
+    symlinkSync(backupDir, cluster.resolve('backups'));
+    scope.after(() => rmSync(backupDir, { recursive: true }));
+    this.outages = new Outages(scope, cluster);
+    this.machines = new Machines(this);
+    this.space = new Space(cluster);
+    const images = this.#images = new Images(cluster, draw.pick([['os'], ['os'], ['signed'], ['os', 'signed']]),
+      () => this.outages.restartAll());
+    images.overlays = new Overlays(cluster, images);
+    const loads = [[0.8, images], [0.5, images.overlays], [0.4, new Names(cluster)], [0.3, new Configs(cluster)],
+      [0.3, new Keys(cluster)], [0.3, new Documents(cluster)]];
+    // Most faults need a few particular commands in a row. A round therefore omits some subjects and
+    // commands, and favours others. The first command of a load creates its content.
+    const drawn = loads.filter(([chance]) => draw.chance(chance)).map(([, load]) => load);
+    const used = [...drawn.some((load) => load !== images.overlays) ? [] : [images], ...drawn];
+    this.subjects = [...loads.map(([, load]) => load), this.space, this.machines];
+    this.commands = [...used, this.space, this.outages, this.machines].flatMap((subject) =>
+      Object.entries(subject.commands).map(([name, [weight, action]], i) => ({ name, action,
+        isLoad: used.includes(subject),
+        weight: weight * draw.pick(i === 0 && used.includes(subject) ? [1] : [0, 1, 1, 3]) })));
+  }
+
+  #draw(...path) {
+    return new Draw(this.run.seed, this.number, ...path);
+  }
+
+  contents() {
+    return this.subjects.flatMap((subject) => subject.contents());
+  }
+
+  /** The disk of `node` is lost, or the node has left the cluster. */
+  forgetNode(node) {
+    for (const subject of this.subjects) subject.forgetNode?.(node);
+  }
+
+  /** The consistent keys may have returned to an earlier state. */
+  forgetConsistentState() {
+    for (const subject of this.subjects) subject.forgetConsistentState?.();
+  }
+
+  /** End any outage, and compare the cluster with the model. */
+  async check({ isPruned = false, isFinal = false } = {}) {
+    const { cluster } = this;
+    await this.outages.recover();
+    await cluster.converge();
+    if (isPruned) await this.space.pruneAll();
+    const serial = this.#checks++;
+    await allOf(this.subjects.map((subject, i) => subject.check(this.#draw('check', serial, i), isFinal)));
+    cluster.note('the check passes');
+    this.#count('checks');
+  }
+
+  #count(name) {
+    this.run.counts[name] = (this.run.counts[name] ?? 0) + 1;
+  }
+
+  /** An action returns a false value if the model has nothing to which it applies. */
+  async #step() {
+    const { cluster } = this;
+    cluster.step++;
+    const commands = this.commands.filter(({ isLoad }) => isLoad || cluster.step > QUIET_STEPS);
+    for (let attempt = 0; attempt < 100; attempt++) {
+      const draw = this.#draw(cluster.step, attempt);
+      const { name, action } = draw.weighted(commands);
+      if (!await action(draw)) continue;
+      this.#count(name);
+      break;
+    }
+    this.#count('steps');
+    cluster.checkProcesses();
+  }
+
+  async #returnFromOutage() {
+    const { cluster } = this;
+    [cluster.focus] = cluster.outage;
+    await this.outages.end();
+    await this.#images.boot(this.#draw(cluster.step, 'boot'), cluster.focus);
+    for (let i = 0; i < STEPS_AFTER_RETURN && cluster.outage.length > 0; i++) await this.#step();
+    cluster.focus = undefined;
+    await this.check();
+  }
+
+  async #runSteps(deadline) {
+    const { cluster, run } = this;
+    for (let i = 0; i < this.profile.nodes; i++) await this.machines.add(this.#draw('node', i));
+    await cluster.converge();
+    while (cluster.step < STEPS && performance.now() < deadline) {
+      await this.#step();
+      const draw = this.#draw(cluster.step, 'after');
+      if (cluster.step >= this.outages.endsAt) await this.#returnFromOutage();
+      else if (cluster.outage.length === 0 && draw.chance(CHECK_CHANCE)) await this.check();
+      cluster.focus = draw.chance(0.3) ? draw.pick(cluster.outage) : undefined;
+      const nextAt = Math.min(run.begin + 1000 * run.counts.steps / run.rate, deadline);
+      if (cluster.step % BURST === 0) await sleep(Math.max(0, nextAt - performance.now()));
+    }
+    cluster.focus = undefined;
+    await this.check({ isPruned: true, isFinal: true });
+    cluster.note('everything is deleted');
+    for (const subject of this.subjects.toReversed()) await subject.deleteAll?.();
+    await this.space.checkEmpty((node, blob) =>
+      this.subjects.map((subject) => subject.release?.(node, blob)).find(Boolean));
+    this.#count('rounds');
+  }
+
+  #record(error) {
+    const heading = `seed ${this.run.seed}, round ${this.number}, step ${this.cluster.step}`;
+    for (const { symptom, message, stack } of error.errors ?? [error]) {
+      this.cluster.note(`FAILED: ${symptom ?? message}`);
+      this.#failures.push({ symptom: symptom ?? 'an error of the test',
+        text: `${heading}: ${symptom ? message : stack}` });
+    }
+  }
+
+  /** See liveThroughRound(). */
+  async live(deadline) {
+    const { cluster } = this;
+    await this.#runSteps(deadline).catch((error) => this.#record(error));
+    if (this.#failures.length === 0) {
+      if (this.run.isVerbose) console.log(cluster.trace.join('\n'));
+      return undefined;
+    }
+    const logs = cluster.nodes.map((node) => `--- the log of ${node.name}\n${node.log.slice(-LOG_SHOWN)}`);
+    return {
+      round: this.number,
+      symptoms: this.#failures.map(({ symptom }) => symptom),
+      text: [...this.#failures.map(({ text }) => text), '--- the steps', ...cluster.trace, ...logs].join('\n'),
+    };
+  }
+}
+
+/**
+ * Live through round `number`, which begins no step after `deadline`. Returns undefined, or
+ * { round, symptoms, text } if it has failed. `run` has the options of liveThroughRounds(), `seed`,
+ * `begin`, `backupDir`, and `counts`, to which the round adds.
+ */
+export function liveThroughRound(run, number, deadline) {
+  return scoped((scope) => new Round(scope, run, number).live(deadline));
+}

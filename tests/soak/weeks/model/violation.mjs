@@ -1,0 +1,28 @@
+// The invariants of the model, and the error that reports a violated one.
+
+const INVARIANTS = {
+  1: 'Acknowledged content stays readable until a command deletes it, a command reports its loss, ' +
+    'or the test destroys every copy.',
+  2: 'A channel gives exactly the promoted bytes, or an error. An outdated answer carries a warning.',
+  3: 'An overlay reads the same bytes as long as it exists.',
+  4: 'A node stays within its quota, and refuses nothing that would fit after eviction.',
+  5: 'When everything is deleted, all space returns.',
+};
+
+export class Violation extends Error {
+  /** `symptom` contains no name or number, so that equal faults can be counted. */
+  constructor(invariant, symptom, detail) {
+    super(`invariant ${invariant}: ${INVARIANTS[invariant]}\n  ${symptom}: ${detail}`);
+    this.symptom = `invariant ${invariant}: ${symptom}`;
+  }
+}
+
+/** Like Promise.all(), but waits for all promises, and throws all their errors in one AggregateError. */
+export async function allOf(promises) {
+  const errors = (await Promise.allSettled(promises)).filter(({ status }) => status === 'rejected')
+    .flatMap(({ reason }) => reason.errors ?? reason);
+  if (errors.length > 0) throw new AggregateError(errors);
+}
+
+/** Whether the output of a command contains `name` as a word. */
+export const mentions = (text, name) => new RegExp(`(?<![\\w-])${name}(?![\\w-])`).test(text);
