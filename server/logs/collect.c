@@ -17,7 +17,7 @@ struct log_search {
     struct log_message query;
     enum log_kind kind;
     bool has_id;
-    struct log_rank *ranks;
+    struct member_rank *ranks;
     size_t ranks_len, asked, running;
     uint64_t end_ms;
     struct shipped_lines *result;
@@ -100,7 +100,7 @@ enum err collect_start(struct node *n, struct log_exchanges *xs,
     } else {
         snprintf(s->query.text, sizeof s->query.text, "%s", name);
     }
-    e = log_holders_rank(n, &l->id, &s->ranks, &s->ranks_len);
+    e = exchange_rank_members(n, &l->id, &s->ranks, &s->ranks_len);
     if (e == ERR_OK)
         e = log_exchange_start(xs, &n->key.id, &s->query, on_response, s);
     if (e != ERR_OK) {

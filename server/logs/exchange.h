@@ -1,7 +1,5 @@
-/* Requests and responses of `/firn/logs/1`, in both directions, and the ranking of log holders.
- *
- * A stream carries one request and its response. Incoming requests go to held.h on a worker, one at
- * a time. A connection is closed soon after its last request, so that an idle node sends nothing.
+/* Requests and responses of `/firn/logs/1`, in both directions. Incoming requests go to held.h on a
+ * worker, one at a time.
  *
  * Thread: the loop. */
 #pragma once
@@ -13,6 +11,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "server/logs/log_wire.h"
+#include "server/node/exchange.h"
 
 struct log_exchanges;
 struct node;
@@ -38,18 +37,6 @@ ERR_RESULT enum err log_exchange_start(struct log_exchanges *xs,
                                        const struct log_message *request,
                                        log_exchange_fn *done, void *arg);
 
-/* Is `id` another member that is online, not a consumer, and not known to lack the protocol? */
-bool log_holder_is_available(struct node *n, const struct node_id *id);
-
-/* Only so many of the highest members hold a sender's lines, and a search for its id asks no more. */
+/* The members hold a sender's lines in the order of exchange_rank_members(). Only so many of the
+ * highest members do, and a search for the sender's id asks no more. */
 #define LOG_RANKS_MAX 32
-
-/* List the available members other than `sender`, in the order in which they hold its lines. Every
- * member computes the same order (rendezvous hashing). The caller frees `*out`. ERR_NOMEM */
-struct log_rank {
-    uint64_t score;
-    struct node_id id;
-};
-ERR_RESULT enum err log_holders_rank(struct node *n,
-                                     const struct node_id *sender,
-                                     struct log_rank **out, size_t *len);

@@ -320,10 +320,11 @@ static void add_holder(struct shipper *s, const struct node_id *id)
 static void choose_holders(struct shipper *s)
 {
     uint64_t now = loop_now_ms(s->node->loop);
-    struct log_rank *ranks;
+    struct member_rank *ranks;
     size_t len, best = 0;
 
-    if (log_holders_rank(s->node, &s->node->key.id, &ranks, &len) != ERR_OK)
+    if (exchange_rank_members(s->node, &s->node->key.id, &ranks, &len) !=
+        ERR_OK)
         return;
     /* The member that refused has since gone offline, or has turned out to be too old. */
     if (len == 0)
@@ -359,7 +360,7 @@ static bool needs_choice(struct shipper *s)
     s->members = members;
     for (size_t i = 0; i < SHIPPER_HOLDERS; i++)
         is_needed |= !is_current(s, &s->holders[i]) ||
-                     !log_holder_is_available(s->node, &s->holders[i].id);
+                     !exchange_is_available(s->node, &s->holders[i].id);
     return is_needed;
 }
 
@@ -430,7 +431,7 @@ void shipper_flush(struct shipper *s)
         is_sending = false;
         for (size_t i = 0; i < SHIPPER_HOLDERS; i++)
             is_sending |= s->holders[i].batch != NULL &&
-                          log_holder_is_available(s->node, &s->holders[i].id);
+                          exchange_is_available(s->node, &s->holders[i].id);
         if (is_sending)
             loop_run_once(s->node->loop, 20);
     }
