@@ -2,97 +2,28 @@
 
 #include <stdlib.h>
 
-#include "base/clock.h"
-#include "base/loop.h"
 #include "images/overlays.h"
-#include "store/store.h"
-#include "transfers/transfer.h"
-
-#define PROBE_MS 30000 /* between checks of a complete blob */
-#define RETRY_FIRST_MS 2000
-#define RETRY_MAX_MS 300000
+#include "transfers/holds/hold.h"
 
 struct removed_base {
     struct list list;
     struct removed_bases *all;
     struct hash hash;
+    struct hold *hold;
     enum base_state state;
-    bool is_needed, is_probing, is_fetching;
-    uint64_t transfer;
-    struct transfer_watcher watch;
-    struct backoff backoff;
-    struct timer *retry;
-    uint64_t due_ms; /* of the next probe */
+    bool is_needed;
 };
 
-static void end_attempt(struct removed_base *b, enum err e)
-{
-    b->is_fetching = false;
-    b->due_ms = loop_now_ms(b->all->loop);
-    if (e == ERR_OK) {
-        b->state = BASE_COMPLETE;
-        b->due_ms += PROBE_MS;
-        backoff_reset(&b->backoff);
-    } else {
-        b->state = e == ERR_NO_SPACE || e == ERR_CANCELLED ? BASE_STALLED
-                                                           : BASE_UNAVAILABLE;
-        b->due_ms += backoff_fail(&b->backoff, 0);
-        timer_start(b->retry, b->due_ms - loop_now_ms(b->all->loop));
-    }
-    b->all->changed(b->all->arg);
-}
-
-static void on_fetched(struct transfer_watcher *w, enum err e)
-{
-    end_attempt(LIST_ENTRY(w, struct removed_base, watch), e);
-}
-
-/* A transfer survives a restart, and a second one would only wait for it. */
-static enum err start_fetch(struct removed_base *b)
-{
-    struct transfers *ts = b->all->transfers;
-    struct transfer_restored restored;
-
-    b->watch = (struct transfer_watcher){.done = on_fetched};
-    if (transfer_find_restored(ts, &b->hash, &restored) &&
-        transfer_watch(ts, restored.id, &b->watch) == ERR_OK) {
-        b->transfer = restored.id;
-        return ERR_OK;
-    }
-    return transfer_start(
-        ts,
-        &(struct transfer_request){.hash = b->hash,
-                                   .keep = TRANSFER_KEEP_CACHE,
-                                   .has_priority = true,
-                                   .priority = PRIORITY_LOW,
-                                   .watch = &b->watch},
-        NULL, NULL, &b->transfer);
-}
-
-static void on_probed(enum err e, void *arg)
+static void note_state(enum hold_state state, enum err e, void *arg)
 {
     struct removed_base *b = arg;
 
-    b->all->calls--;
-    b->is_probing = false;
-    if (!b->is_needed)
-        return;
-    if (e == ERR_OK || (e = start_fetch(b)) != ERR_OK) {
-        end_attempt(b, e);
-        return;
-    }
-    b->is_fetching = true;
-    if (b->state == BASE_COMPLETE) {
-        b->state = BASE_PENDING;
-        b->all->changed(b->all->arg);
-    }
-}
-
-static void on_retry(struct timer *t, void *arg)
-{
-    struct removed_base *b = arg;
-
-    b->due_ms = 0;
+    if (state != HOLD_FAILED)
+        b->state = state == HOLD_COMPLETE ? BASE_COMPLETE : BASE_PENDING;
+    else if (e == ERR_NO_SPACE || e == ERR_CANCELLED)
+        b->state = BASE_STALLED;
+    else
+        b->state = BASE_UNAVAILABLE;
     b->all->changed(b->all->arg);
 }
 
@@ -111,38 +42,33 @@ static struct removed_base *find_or_add(struct removed_bases *all,
     if (b == NULL)
         return NULL;
     *b = (struct removed_base){.all = all, .hash = *hash};
-    if (timer_new(all->loop, on_retry, b, &b->retry) != ERR_OK) {
+    if (hold_want(&(struct hold_request){.loop = all->loop,
+                                         .store = all->store,
+                                         .transfers = all->transfers,
+                                         .hash = *hash,
+                                         .retry_first_ms = 2000,
+                                         .retry_max_ms = 300000,
+                                         .probe_ms = 30000,
+                                         .changed = note_state,
+                                         .arg = b},
+                  &b->hold) != ERR_OK) {
         free(b);
         return NULL;
     }
-    backoff_init(&b->backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
     list_push_back(&all->bases, &b->list);
     return b;
 }
 
-static void drop(struct removed_base *b)
+static void drop_unneeded(struct removed_bases *all, bool cancels)
 {
-    transfer_unwatch(&b->watch);
-    timer_free(b->retry);
-    list_remove(&b->list);
-    free(b);
-}
+    LIST_FOREACH (it, tmp, &all->bases) {
+        struct removed_base *b = LIST_ENTRY(it, struct removed_base, list);
 
-static void advance(struct removed_base *b)
-{
-    struct removed_bases *all = b->all;
-
-    if (b->is_probing)
-        return;
-    if (!b->is_needed) {
-        transfer_unwatch(&b->watch);
-        if (b->is_fetching)
-            (void)!transfer_cancel(all->transfers, b->transfer);
-        drop(b);
-    } else if (!b->is_fetching && loop_now_ms(all->loop) >= b->due_ms) {
-        b->is_probing = true;
-        all->calls++;
-        store_probe(all->store, &b->hash, on_probed, b);
+        if (b->is_needed)
+            continue;
+        hold_release(b->hold, cancels);
+        list_remove(&b->list);
+        free(b);
     }
 }
 
@@ -170,15 +96,11 @@ void removed_bases_update(struct removed_bases *all)
         overlays_set_base(all->overlays, r,
                           b != NULL ? b->state : BASE_PENDING);
     }
-    LIST_FOREACH (it, tmp, &all->bases)
-        advance(LIST_ENTRY(it, struct removed_base, list));
+    drop_unneeded(all, true);
 }
 
 void removed_bases_clear(struct removed_bases *all)
 {
     mark_unneeded(all);
-    while (all->calls > 0)
-        loop_run_once(all->loop, 100);
-    LIST_FOREACH (it, tmp, &all->bases)
-        drop(LIST_ENTRY(it, struct removed_base, list));
+    drop_unneeded(all, false);
 }

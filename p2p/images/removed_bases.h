@@ -5,8 +5,6 @@
  * Thread: the loop. */
 #pragma once
 
-#include <stddef.h>
-
 #include "base/list.h"
 
 struct removed_bases {
@@ -19,10 +17,9 @@ struct removed_bases {
     void (*changed)(void *arg); /* removed_bases_update() is due */
     void *arg;
     struct list bases; /* initialized by the owner */
-    size_t calls;      /* running calls to the store */
 };
 
 /* Call this periodically and after changes, while the catalogue is current. */
 void removed_bases_update(struct removed_bases *all);
-/* Waits for running calls. Transfers continue. */
+/* Transfers continue. */
 void removed_bases_clear(struct removed_bases *all);
