@@ -302,8 +302,9 @@ static void find_namesake(struct child_bases *cb,
     snprintf(cb->name, sizeof cb->name, "%s", of->name != NULL ? of->name : "");
     snprintf(cb->tag, sizeof cb->tag, "%s", of->tag != NULL ? of->tag : "");
     memcpy(cb->children, of->children, sizeof cb->children);
-    cb->successor = (struct store_successor){of->hash, cb->name, cb->tag,
-                                             cb->children, SINGLE_CHILDREN};
+    cb->successor = (struct store_successor){
+        of->hash,        cb->name,     cb->tag,         cb->children,
+        SINGLE_CHILDREN, of->versions, of->versions_len};
     store_find_older_blob(cb->cfg.transfers->cfg.store, &cb->successor,
                           on_namesake, cb);
 }

@@ -764,6 +764,8 @@ static enum err find_bases(struct seq_fetch *sf,
         .hash = cfg->root,
         .name = cfg->name,
         .tag = cfg->tag,
+        .versions = cfg->versions,
+        .versions_len = cfg->versions_len,
         .children = children_hashes(cfg->children, &len)};
     struct child_bases_config bc = {.transfers = cfg->transfers,
                                     .children = cfg->children,

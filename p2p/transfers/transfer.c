@@ -189,6 +189,8 @@ static void fetch_children(struct transfer *t)
         .name = t->name,
         .tag = t->tag,
         .base = t->has_base ? &t->base : NULL,
+        .versions = t->versions,
+        .versions_len = t->versions_len,
         .is_searching = transfer_is_searching(t),
         .done = on_children_done,
         .arg = t,
@@ -1011,5 +1013,6 @@ void transfer_free(struct transfer *t)
     sources_clear(&t->sources);
     ranges_clear(&t->first);
     free(t->import);
+    free(t->versions);
     free(t);
 }

@@ -118,7 +118,10 @@ struct transfer_request {
     const struct hash *base; /* an older version of the blob: what both share is
                                 copied from it (base_copy.h); or NULL; copied.
                                 A collection also finds older ones by itself */
-    bool is_base_optional;   /* see base_copy_config.is_optional */
+    /* As in struct store_successor; copied, but not saved across a restart. */
+    const struct hash *versions;
+    size_t versions_len;
+    bool is_base_optional; /* see base_copy_config.is_optional */
     /* If transfers_peers knows the space of the blob, evict for it before `ready` runs, and fail
      * at once with ERR_NO_SPACE if it does not fit. */
     bool checks_space;

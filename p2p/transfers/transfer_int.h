@@ -118,6 +118,8 @@ struct transfer {
     struct sources sources;
     struct ranges first; /* bytes wanted before all others */
     bool has_base;
+    struct hash *versions; /* see transfer_request; owned */
+    size_t versions_len;
     bool is_base_optional;  /* see transfer_request */
     bool has_cached_base;   /* this attempt keeps it from being evicted */
     bool checks_space;      /* see transfer_request; cleared by the check */
@@ -265,6 +267,8 @@ struct seq_fetch_config {
     /* These identify older collections, whose files serve as bases; each may be NULL. */
     const char *name, *tag;
     const struct hash *base;
+    const struct hash *versions; /* as in struct store_successor; borrowed */
+    size_t versions_len;
     bool is_searching; /* more may be found: seq_fetch_searched() */
     seq_fetch_done_fn *done;
     void *arg;

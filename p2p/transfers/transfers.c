@@ -485,6 +485,14 @@ static enum err fill_transfer(struct transfer *t,
         rq->name != NULL && store_name_is_valid(rq->name, strlen(rq->name));
     if (t->is_name_due)
         memcpy(t->name, rq->name, strlen(rq->name));
+    if (rq->versions_len > 0) {
+        t->versions = calloc(rq->versions_len, sizeof *t->versions);
+        if (t->versions == NULL)
+            return ERR_NOMEM;
+        t->versions_len = rq->versions_len;
+        memcpy(t->versions, rq->versions,
+               t->versions_len * sizeof *t->versions);
+    }
     if (rq->import != NULL) {
         t->import = calloc(1, sizeof *t->import);
         if (t->import == NULL)

@@ -92,18 +92,23 @@ static enum err start_transfer(struct content_fetch *f, struct node *n,
                                const struct config_revision *r)
 {
     struct node_addr sources[SOURCES_MAX];
+    struct hash versions[CONFIG_HISTORY];
     struct transfer_request rq = {.hash = r->hash,
                                   .is_sequence = true,
                                   .sources = sources,
                                   .sources_len = list_sources(n, c, r, sources),
                                   .keep = TRANSFER_KEEP_CACHE,
                                   .base = find_base(n, c, r),
+                                  .versions = versions,
                                   .has_priority = true,
                                   .priority = PRIORITY_HIGH,
                                   .deadline_ms =
                                       clock_wall_ms() + CONFIG_FETCH_MS,
                                   .watch = &f->watcher};
 
+    for (size_t i = 0; i < c->record.len; i++)
+        if (!hash_equal(&c->record.at[i].hash, &r->hash))
+            versions[rq.versions_len++] = c->record.at[i].hash;
     *f = (struct content_fetch){.transfers = n->transfers,
                                 .hash = r->hash,
                                 .watcher.done = on_transfer_done};

@@ -1,5 +1,6 @@
 #include "store/named/predecessors.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,18 +29,24 @@
     "(SELECT 1 FROM blobs WHERE hash = ?5 AND state > 0) "                     \
     "ORDER BY b.added_ms DESC LIMIT 1"
 
-/* ?5 is the samples, concatenated. Only the 16 best collections are searched for a large file,
+/* ?5 is the samples and ?6 the versions, each concatenated. Only the 16 best collections are searched for a large file,
  * because that may read all their rows. A collection that only a tag identifies has no such rows. */
 #define OLDER_COLLECTIONS                                                      \
     NAMED_WITH_PARENTS                                                         \
     ", " NAMESAKES ", samples(at) AS (SELECT 1 UNION ALL SELECT at + 32 "      \
     "FROM samples WHERE at + 32 < length(?5)), "                               \
+    "places(at) AS (SELECT 1 UNION ALL SELECT at + 32 FROM places "            \
+    "WHERE at + 32 < length(?6)), versions AS MATERIALIZED "                   \
+    "(SELECT hash FROM places CROSS JOIN blobs ON hash = substr(?6, at, 32) "  \
+    "WHERE state > 0), "                                                       \
     "best AS MATERIALIZED (SELECT b.hash, b.added_ms, "                        \
     "b.hash IN namesakes OR ifnull(f.name IN own, 0) AS is_namesake, "         \
     "(SELECT count(*) FROM samples CROSS JOIN children "                       \
     "ON parent = b.hash AND child = substr(?5, at, 32)) AS shared "            \
-    "FROM (SELECT hash FROM parents "                                          \
-    "UNION SELECT hash FROM tags WHERE sequence) s "                           \
+    "FROM (SELECT hash FROM versions UNION SELECT hash FROM (SELECT hash "     \
+    "FROM parents "                                                            \
+    "UNION SELECT hash FROM tags WHERE sequence "                              \
+    "LIMIT iif(EXISTS (SELECT 1 FROM versions), 0, -1))) s "                   \
     "CROSS JOIN blobs b ON b.hash = s.hash" NAMED_JOIN                         \
     "WHERE b.state > 0 AND b.hash <> ?1 "                                      \
     "ORDER BY is_namesake DESC, shared DESC, b.added_ms DESC LIMIT 16) "       \
@@ -54,6 +61,8 @@ struct older_op {
     char name[STORE_NAME_MAX + 1], tag[STORE_TAG_MAX + 1];
     struct hash samples[SAMPLES];
     size_t samples_len;
+    struct hash versions[SUCCESSOR_VERSIONS_MAX];
+    size_t versions_len;
     struct hash found[PREDECESSORS_MAX];
     size_t len;
     store_hashes_fn *done;
@@ -81,6 +90,9 @@ static enum err query_older(struct older_op *op, sqlite3 *sql,
     if (op->samples_len > 0)
         sqlite3_bind_blob(st, 5, op->samples,
                           (int)(op->samples_len * HASH_SIZE), SQLITE_STATIC);
+    if (op->versions_len > 0)
+        sqlite3_bind_blob(st, 6, op->versions,
+                          (int)(op->versions_len * HASH_SIZE), SQLITE_STATIC);
     while (e == ERR_OK && op->len < PREDECESSORS_MAX &&
            (rc = sqlite3_step(st)) == SQLITE_ROW)
         e = db_column_hash(st, 0, &op->found[op->len++]);
@@ -160,5 +172,8 @@ void store_find_older_collections(struct store *s,
     op->samples_len = of->children_len < SAMPLES ? of->children_len : SAMPLES;
     for (size_t i = 0; i < op->samples_len; i++)
         op->samples[i] = of->children[i * of->children_len / op->samples_len];
+    assert(of->versions_len <= SUCCESSOR_VERSIONS_MAX);
+    for (; op->versions_len < of->versions_len; op->versions_len++)
+        op->versions[op->versions_len] = of->versions[op->versions_len];
     job_work(&op->job, query_collections, answer_older);
 }

@@ -12,6 +12,7 @@
 /* A smaller blob is not worth the round trips of a comparison. */
 #define PREDECESSOR_MIN_BYTES (256u << 10)
 #define PREDECESSORS_MAX 4
+#define SUCCESSOR_VERSIONS_MAX 10
 
 /* The new version. Its names are `name`, its file names in the store, and the names under which
  * other members offer it (store_set_seen()). The struct and its content are copied. */
@@ -21,6 +22,10 @@ struct store_successor {
     const char *tag;             /* that it will get; may be NULL */
     const struct hash *children; /* of a collection */
     size_t children_len;
+    /* The other versions of a collection. If the store has one of them, the search considers no other
+     * collection, so that its cost does not grow with the store. */
+    const struct hash *versions;
+    size_t versions_len; /* at most SUCCESSOR_VERSIONS_MAX */
 };
 
 /* Find the newest complete blob above PREDECESSOR_MIN_BYTES that has one of the names or the tag.
