@@ -1346,6 +1346,42 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/files/{hash}/holds:
+    parameters:
+      - {$ref: "#/components/parameters/Hash"}
+    get:
+      operationId: getFileHolds
+      security: [{token: ["blobs:read"]}]
+      tags: [blobs]
+      summary: Get the reasons for which this node keeps a file
+      description: |
+        Includes the holds on the folders that contain the file. The space is freed when all holds
+        are released.
+      responses:
+        "200":
+          description: The holds.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [holds]
+                properties:
+                  holds:
+                    type: array
+                    maxItems: 1000
+                    items:
+                      type: object
+                      required: [kind, name, hash, release]
+                      properties:
+                        kind: {$ref: "#/components/schemas/HoldKind"}
+                        name: {type: [string, "null"], description: "`null` if the caller may not read it."}
+                        hash: {$ref: "#/components/schemas/Hash"}
+                        release: {type: [string, "null"], description: "The command that releases the hold, or `null`."}
+              example: {holds: [{kind: pin, name: "debian:12.4", hash: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, release: "firn images unpin debian:12.4"}]}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/files/{hash}/entries:
     parameters:
       - {$ref: "#/components/parameters/Hash"}
@@ -5203,7 +5239,14 @@ paths:
             members after it joins one again. A list of nodes in `peers` and existing shares
             remain in effect. `PUT /api/v1/access` clears this state.
           schema: {type: boolean, default: false}
+        - {name: report, in: query, description: "Respond with `200` and the loss report.", schema: {type: boolean, default: false}}
       responses:
+        "200":
+          description: The node has left. `loss` is its loss report from just before.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {type: object, required: [loss], properties: {loss: {$ref: "#/components/schemas/Drain"}}}
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -5252,15 +5295,16 @@ paths:
         later. Reusable invitations are revoked, because the removed node may know them.
         The invitations that the node created always end with its membership.
       parameters:
+        - {name: drained, in: query, description: "Remove the member only if its drain is `done` and its loss report is `safe`. Otherwise the response is `409` with `cluster_not_drained`.", schema: {type: boolean, default: false}}
         - {name: keep_invitations, in: query, description: Do not revoke the reusable invitations. Anyone who knows one can still join with a new key., schema: {type: boolean, default: false}}
         - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
         "200":
-          description: The member was removed.
+          description: The member was removed. `loss` is its loss report from just before.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {type: object, required: [withdrawn_codes, revoked_invitations, documents], properties: {withdrawn_codes: {type: integer}, revoked_invitations: {type: array, description: The invitations that were usable before the removal and no longer are., items: {$ref: "#/components/schemas/Invitation"}}, documents: {type: array, description: Names of the documents that the removed node has. That node keeps its copies., items: {type: string}}}}
+              schema: {type: object, required: [withdrawn_codes, revoked_invitations, documents], properties: {loss: {$ref: "#/components/schemas/Drain"}, withdrawn_codes: {type: integer}, revoked_invitations: {type: array, description: The invitations that were usable before the removal and no longer are., items: {$ref: "#/components/schemas/Invitation"}}, documents: {type: array, description: Names of the documents that the removed node has. That node keeps its copies., items: {type: string}}}}
               example: {withdrawn_codes: 0, revoked_invitations: [], documents: [metadata, node-state, cluster-config]}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -5284,7 +5328,7 @@ paths:
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {type: object, required: [revoked_invitations], properties: {revoked_invitations: {type: array, description: The invitations that were usable before the demotion and no longer are., items: {$ref: "#/components/schemas/Invitation"}}}}
+              schema: {type: object, required: [revoked_invitations], properties: {loss: {oneOf: [{$ref: "#/components/schemas/Drain"}, {type: "null"}]}, revoked_invitations: {type: array, description: The invitations that were usable before the demotion and no longer are., items: {$ref: "#/components/schemas/Invitation"}}}}
               example: {revoked_invitations: []}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -5295,10 +5339,10 @@ paths:
       operationId: getDrain
       security: [{token: ["images:read"]}]
       tags: [images]
-      summary: List the images that depend on a member
+      summary: Get the loss report of a member
       description: |
         Reports the progress of a drain. For a member that is not draining, the response shows what
-        a drain would have to copy. Check `at_risk` and `configurations_at_risk` before a member
+        a drain would have to copy. Check `safe` and `losses` before a member
         leaves or is removed. A node that has just started or joined waits up to 10 seconds for the
         other members before it reports that nothing is at risk.
       parameters:
@@ -8908,15 +8952,56 @@ components:
               `true`: an NBD connection or a file of `firn mount` is open. `false`: in the last day,
               the disk was read over HTTP, or a restart of the node cut off an NBD connection.
           used: {type: string, format: date-time, description: A recent time at which the image was in use.}
+    HoldKind:
+      type: string
+      enum: [file, folder, tag, document, pin, base, image, configuration, overlay, use, cache]
+      description: |
+        | Kind | The node keeps the content because |
+        |---|---|
+        | `file`, `folder` | a user has added or requested it |
+        | `tag` | it has this tag |
+        | `document` | an entry of this document names it |
+        | `pin` | this version of an image is pinned |
+        | `base` | its version was removed, but an overlay needs it, or a VM has read it within a day |
+        | `image`, `configuration` | it is a replica |
+        | `overlay` | this overlay is registered |
+        | `use` | a VM on this node uses it, or did within a day |
+        | `cache` | the space is not needed yet |
     Drain:
       type: object
+      description: The loss report of a member, and the progress of its drain.
       required: [node, state, images, remaining, remaining_bytes, at_risk, items]
       properties:
         node: {type: string, description: Id of the member.}
         state:
           type: string
           enum: [none, copying, blocked, done]
-          description: "`none`: the member is not draining. `blocked`: none of the remaining images and configurations can be copied at present."
+          description: "`none`: the member is not draining. `blocked`: none of the remaining items can be copied at present."
+        safe: {type: boolean, description: "Nothing is lost with the member: `loss_count` is 0, `inventory` is `complete`, and `stale` is false."}
+        inventory:
+          type: string
+          enum: [complete, pending, offline, unsupported]
+          description: "Unless it is `complete`, the report covers only images and configurations. `pending`: the member has not responded yet. `unsupported`: it runs a release before 0.5.0, or this node is a consumer."
+        loss_count: {type: integer, description: "Items that are unavailable without the member, including those that `losses` omits."}
+        loss_bytes: {type: integer, description: "Their total size, without holes."}
+        copied_bytes: {type: integer, description: Bytes that the running transfers of the drain have so far.}
+        losses:
+          type: array
+          maxItems: 1000
+          description: Those items, as far as the caller may read them.
+          items:
+            type: object
+            required: [kind, name, size, count, state, reason]
+            properties:
+              kind: {$ref: "#/components/schemas/HoldKind"}
+              name: {type: string}
+              size: {type: integer, description: "Bytes, without holes."}
+              count: {type: integer, description: Values of a document or revisions of a configuration; otherwise 1.}
+              state:
+                type: string
+                enum: [copying, no_source, node_offline, no_space, no_node, refused, failed, damaged, conflict, not_shared]
+                description: "In any state but `copying`, a drain cannot copy the item at present."
+              reason: {type: string, description: A human-readable explanation of the state.}
         images: {type: integer, description: Versions of which the member has a replica.}
         remaining: {type: integer, description: Versions that have too few replicas without the member.}
         remaining_bytes: {type: integer, description: "Total size of the remaining versions, without holes."}
@@ -9696,6 +9781,7 @@ components:
         - cluster_ephemeral
         - cluster_consumer
         - cluster_level
+        - cluster_not_drained
         - login_ends_here
         - cannot_listen
         - no_cluster

@@ -27,6 +27,7 @@
 #include "server/api/status/history.h"
 #include "server/api/uploads/tus.h"
 #include "server/forward/forward.h"
+#include "server/holds/holds.h"
 #include "server/http/server.h"
 #include "server/import/imports.h"
 #include "server/kv/channels.h"
@@ -75,6 +76,8 @@ static void on_tick(struct timer *t, void *arg)
     job_queue_expire(d->jobs);
     long_polls_check(d, false);
     tick_logs(d);
+    if (d->holds != NULL)
+        holds_tick(d->holds);
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
         history_sample(d);
     if (d->ticks % TICKS_PER_TRIM == 0)
@@ -559,6 +562,12 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
     if (e == ERR_OK)
         e = open_configs(d);
     if (e == ERR_OK)
+        e = holds_new(&(struct holds_config){d->node, copies_survey(d->copies),
+                                             d->leases, d->overlays,
+                                             node_kv_consensus(d->kv),
+                                             d->configs, d->config_replicas},
+                      &d->holds);
+    if (e == ERR_OK)
         e = imports_new(
             &(struct imports_config){d->node, d->kv, d->images, d->copies},
             &d->imports);
@@ -572,6 +581,7 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
 static void on_draining(struct daemon *d)
 {
     events_close(d->events);
+    holds_stop(d->holds);
     long_polls_check(d, true);
     forward_server_close(d->forward_server);
 }
@@ -748,6 +758,8 @@ void daemon_free(struct daemon *d)
     shipper_free(d->shipper);
     log_exchanges_free(d->log_exchanges);
 
+    stop_stage_set("drains");
+    holds_close(d->holds);
     stop_stage_set("NBD connections");
     nbd_free(d->nbd);
     d->nbd = NULL;
@@ -788,6 +800,7 @@ void daemon_free(struct daemon *d)
     own_log_close(d->log);
     node_close(d->node);
     resumables_free(d->uploads);
+    holds_free(d->holds);
     config_replicas_free(d->config_replicas);
     config_cleanup_free(d->config_cleanup);
     configs_free(d->configs);

@@ -76,6 +76,7 @@ struct daemon {
     struct config_replicas *config_replicas;
     struct config_cleanup *config_cleanup;
     struct config_followers *config_followers;
+    struct holds *holds;
     struct list config_fetches; /* see published/fetches.h */
     uint64_t config_failures;   /* that this node's followers have reported */
 

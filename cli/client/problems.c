@@ -136,6 +136,9 @@ static const struct advice {
     {"cluster_consumer", SHOW,
      "Run the command on a member that is not a consumer. `firn nodes` shows "
      "the roles."},
+    {"cluster_not_drained", SHOW,
+     "`firn cluster drain NAME --status` shows what depends on the node. "
+     "Without --drain, the node is removed in any case."},
     {"cluster_level", SHOW,
      "`firn status` names the members that hold the level back."},
     {"ticket_not_found", SHOW, "`firn shares` lists the shares."},

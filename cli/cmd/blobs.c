@@ -756,6 +756,7 @@ static const struct opt ls_options[] = {
     {"tag", 't', "NAME", OPT_TAGS, "list only the file with this tag"},
     {"long", 'l', NULL, OPT_NOTHING,
      "print names and total sizes, also in a pipe"},
+    {"why", 0, "WHAT", OPT_THINGS, "show why the node keeps a file or image"},
     {0},
 };
 
@@ -828,7 +829,10 @@ const struct cmd blobs_commands[] = {
          "and name, and a terminal also shows the nodes that have each item.\n"
          "\n"
          "With FOLDER, such as photos or photos/2026, list its entries. In a\n"
-         "pipe, the fields are kind, size, number of files, hash and name.",
+         "pipe, the fields are kind, size, number of files, hash and name.\n"
+         "\n"
+         "With --why, each line is one hold: its kind, its name, and the\n"
+         "command that releases it. A hold without a command ends by itself.",
      .options = ls_options,
      .max_args = 1,
      .complete = OPT_THINGS,

@@ -438,7 +438,7 @@ static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
     bool opens = !stays_closed && leaving_opens_files(c);
     bool asks = opens && !opts_has(o, "yes") && term_is_tty(stdin) &&
                 term_is_tty(stderr);
-    enum err e = drain_confirm_loss(c, o, NULL, em);
+    enum err e = drain_confirm_loss(c, o, NULL, &(uint64_t){0}, em);
 
     if (e != ERR_OK)
         return e;
@@ -645,17 +645,26 @@ static enum err remove_one(struct cli *c, const struct opts *o,
 {
     struct thing t = {.method = "DELETE", .prefix = CLUSTER_PATH "/members/"};
     json_t *cluster = NULL, *response = NULL;
+    bool drains = opts_has(o, "drain");
+    uint64_t announced = 0;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
     if (opts_has(o, "keep-invitations"))
-        t.query = "?keep_invitations=true";
+        t.query = drains ? "?keep_invitations=true&drained=true"
+                         : "?keep_invitations=true";
+    else if (drains)
+        t.query = "?drained=true";
     if (e == ERR_OK)
         e = cluster_find_member(json_object_get(cluster, "members"), name,
                                 &t.name, em);
     if (e == ERR_OK)
-        e = drain_confirm_loss(c, o, t.name, em);
+        e = drains ? drain_before_removal(c, name, t.name, em)
+                   : drain_confirm_loss(c, o, t.name, &announced, em);
     if (e == ERR_OK)
         e = thing_call(c, &t, NULL, &response, em);
+    if (e == ERR_OK)
+        drain_report_removal(json_object_get(response, "loss"), name,
+                             announced);
     if (e == ERR_OK && c->json)
         e = cli_print_json(response);
     else if (e == ERR_OK)
@@ -901,6 +910,8 @@ static const struct opt prepare_options[] = {
 };
 
 static const struct opt remove_options[] = {
+    {"drain", 0, NULL, OPT_NOTHING,
+     "drain first, and fail rather than lose content"},
     {"keep-invitations", 0, NULL, OPT_NOTHING,
      "do not revoke the reusable invitations"},
     {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
@@ -1008,11 +1019,13 @@ static const struct cmd cluster_subcommands[] = {
      .help =
          "Prepare a node for its removal. The node takes no more replicas, "
          "and\n"
-         "other nodes copy the images that exist only there or would fall "
-         "below\n"
-         "their number of replicas. The command waits until that is done, and\n"
-         "fails if an image cannot be copied. It also waits until another\n"
-         "member has the current revision of each configuration.\n"
+         "other nodes copy everything of which it has the last copy: images,\n"
+         "revisions of configurations, files, folders, tags, pins and values "
+         "of\n"
+         "documents. They also copy the images that would have too few\n"
+         "replicas. The command waits until that is done. It fails and names\n"
+         "the items if they cannot be copied, or after two minutes without\n"
+         "progress.\n"
          "\n"
          "Run the command on any member. The drain continues without it, also\n"
          "across restarts, until the node is removed or --undo is given.",
@@ -1030,8 +1043,10 @@ static const struct cmd cluster_subcommands[] = {
          "the node may know them. If its machine was destroyed, keep them\n"
          "with --keep-invitations.\n"
          "\n"
-         "If an image has no replica on another node, the command names it\n"
-         "and, on a terminal, asks for confirmation. See `firn cluster drain`.",
+         "With --drain, the command drains each node, and removes it only if\n"
+         "the cluster confirms that nothing is lost. Without --drain, it "
+         "names\n"
+         "what is lost and, on a terminal, asks for confirmation.",
      .options = remove_options,
      .min_args = 1,
      .max_args = CMD_MANY,

@@ -1,5 +1,4 @@
-/* firn cluster drain, and the check for images and configurations that a leaving member would take
- * with it. */
+/* firn cluster drain, and the loss report of a member that leaves. */
 #include "cli/cmd/drain.h"
 
 #include <inttypes.h>
@@ -7,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/clock.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 
@@ -15,8 +15,8 @@
 /* A drain counts as blocked only after this many polls in a row, because the nodes learn of each
  * other's replicas and free space with a delay. */
 #define BLOCKED_POLLS 5
-/* The longest wait for the replicas of configurations. */
-#define CONFIG_POLLS 120
+/* The longest wait without progress. */
+#define STALLED_POLLS 240
 #define UNCOPIED_CONFIGS "No other member has copied these configurations:"
 
 static enum err call_drain(struct cli *c, const char *method, const char *id,
@@ -72,7 +72,117 @@ static void warn_if_stale(const json_t *drain)
               stderr);
 }
 
-/* ---- configurations -----------------------------------------------------*/
+/* Count the configurations whose current revision is at risk. Unless `f` is NULL, print them below
+ * `heading`. The list omits the names that the caller may not read. */
+static uint64_t print_configs(FILE *f, const json_t *drain, const char *heading)
+{
+    const json_t *names = json_object_get(drain, "configurations"), *name;
+    uint64_t count = api_u64(drain, "configurations_at_risk", 0);
+    size_t i;
+
+    if (f == NULL || count == 0)
+        return count;
+    term_line(f, heading);
+    json_array_foreach(names, i, name)
+    {
+        fputs("  ", f);
+        term_line(f, json_is_string(name) ? json_string_value(name) : "");
+    }
+    print_omitted(f, count, json_array_size(names));
+    return count;
+}
+
+static bool has_field(const json_t *v, const char *name, const char *value)
+{
+    return strcmp(api_str(v, name), value) == 0;
+}
+
+/* The fields `items` and `configurations` have the released parts of the report. */
+static bool is_listed_elsewhere(const json_t *drain, const json_t *loss)
+{
+    const json_t *v;
+    char ref[256];
+    size_t i;
+
+    json_array_foreach(json_object_get(drain, "items"), i, v)
+    {
+        snprintf(ref, sizeof ref, "%s:%s", api_str(v, "name"),
+                 api_str(v, "version"));
+        if ((has_field(loss, "kind", "image") ||
+             has_field(loss, "kind", "base")) &&
+            has_field(loss, "name", ref) && !has_state(loss, "damaged"))
+            return true;
+    }
+    json_array_foreach(
+        json_object_get(drain, "configurations"), i,
+        v) if (has_field(loss, "kind", "configuration") &&
+               json_equal(json_object_get(loss, "name"), v)) return true;
+    return false;
+}
+
+/* Print "  KIND NAME (SIZE): REASON". */
+static void print_other_loss(FILE *f, const json_t *loss, bool with_reason)
+{
+    uint64_t count = api_u64(loss, "count", 1);
+    char size[HUMAN_SIZE], parts[48] = "", line[600];
+
+    human_size(api_u64(loss, "size", 0), size);
+    if (has_field(loss, "kind", "document") ||
+        has_field(loss, "kind", "configuration"))
+        snprintf(parts, sizeof parts, "%" PRIu64 " %s%s, ", count,
+                 has_field(loss, "kind", "document") ? "value"
+                                                     : "earlier revision",
+                 count == 1 ? "" : "s");
+    with_reason = with_reason && !has_state(loss, "copying");
+    snprintf(line, sizeof line, "  %s %s (%s%s)%s%s", api_str(loss, "kind"),
+             api_str(loss, "name"), parts, size, with_reason ? ": " : "",
+             with_reason ? api_str(loss, "reason") : "");
+    term_line(f, line);
+}
+
+/* Count the losses that the released fields omit. Unless `f` is NULL, print them below `heading`. */
+static uint64_t print_other_losses(FILE *f, const json_t *drain,
+                                   const char *heading, bool with_reasons)
+{
+    const json_t *losses = json_object_get(drain, "losses"), *loss;
+    uint64_t all = api_u64(drain, "loss_count", 0), count = 0;
+    size_t i;
+
+    json_array_foreach(losses, i, loss)
+    {
+        if (is_listed_elsewhere(drain, loss))
+            continue;
+        if (count++ == 0 && f != NULL)
+            term_line(f, heading);
+        if (f != NULL)
+            print_other_loss(f, loss,
+                             with_reasons || has_state(loss, "damaged"));
+    }
+    if (f != NULL && count > 0)
+        print_omitted(f, all, json_array_size(losses));
+    return count +
+           (all > json_array_size(losses) ? all - json_array_size(losses) : 0);
+}
+
+/* This line is not a note either. */
+static void warn_if_uninspected(const json_t *drain, const char *name)
+{
+    const char *cause =
+        has_field(drain, "inventory", "offline")       ? "is offline"
+        : has_field(drain, "inventory", "unsupported") ? "runs an older release"
+        : has_field(drain, "inventory", "pending") ? "has not responded in time"
+                                                   : NULL;
+    char line[240];
+
+    snprintf(
+        line, sizeof line,
+        "Warning: %.64s %s, so its files, tags and documents were not checked.",
+        name, cause != NULL ? cause : "");
+    if (cause != NULL)
+        term_line(stderr, line);
+}
+
+/* ---- configurations on a node of 0.3.0 -----------------------------------------------------*/
 
 static bool is_only_holder(const json_t *configuration, const char *id)
 {
@@ -120,11 +230,15 @@ static enum err check_configs(struct cli *c, const char *id,
     return ERR_OK;
 }
 
-/* Like check_configs(), but a failure is only a warning. */
-static bool has_last_configs(struct cli *c, const char *id, const char *heading)
+/* Like check_configs(), but a later node has the names in `drain`, and a failure is only a warning. */
+static bool has_last_configs(struct cli *c, const json_t *drain, const char *id,
+                             const char *heading)
 {
     size_t count;
 
+    if (json_object_get(drain, "configurations") != NULL)
+        return print_configs(heading != NULL ? stderr : NULL, drain, heading) >
+               0;
     if (check_configs(c, id, heading, &count, NULL) != ERR_OK)
         fputs("Warning: could not check whether the cluster loses "
               "configurations.\n",
@@ -149,7 +263,7 @@ static enum err wait_for_configs(struct cli *c, const char *name,
     size_t count;
     enum err e;
 
-    for (unsigned i = 0; i < CONFIG_POLLS && !interrupt_seen(); i++) {
+    for (unsigned i = 0; i < STALLED_POLLS && !interrupt_seen(); i++) {
         e = check_configs(c, id, NULL, &count, em);
         if (e != ERR_OK || count == 0)
             return e;
@@ -185,7 +299,7 @@ static const json_t *find_leaver(const json_t *cluster, const char *id)
 }
 
 /* These lines are not notes: --quiet and --json must not hide them. */
-static void print_loss(const json_t *drain, const char *name)
+static void print_lost_images(const json_t *drain, const char *name)
 {
     const json_t *item;
     size_t i, listed = 0;
@@ -205,10 +319,6 @@ static void print_loss(const json_t *drain, const char *name)
         listed++;
     }
     print_omitted(stderr, api_u64(drain, "at_risk", 0), listed);
-    fprintf(stderr,
-            "While %s is an online member, `firn cluster drain %s` copies "
-            "them to other nodes.\n",
-            name, name);
 }
 
 static void warn_unchecked(const struct cli *c)
@@ -232,32 +342,61 @@ static bool is_interactive(const struct opts *o)
 }
 
 /* Returns the question to ask after the warnings, or NULL if the cluster loses nothing. */
-static const char *warn_about_loss(struct cli *c, const char *id,
-                                   const char *name)
+static const char *print_loss(struct cli *c, const json_t *drain,
+                              const char *id, const char *name)
 {
-    json_t *drain = NULL;
+    const char *question = is_stale(drain) ? "Continue anyway?" : NULL;
+    bool loses_images = api_u64(drain, "at_risk", 0) > 0;
     char heading[160];
-    const char *question;
-    bool loses_images;
 
-    if (call_drain(c, "GET", id, &drain, NULL) != ERR_OK)
-        warn_unchecked(c);
-    loses_images = api_u64(drain, "at_risk", 0) > 0;
     if (loses_images)
-        print_loss(drain, name);
-    warn_if_stale(drain);
-    question = is_stale(drain) ? "Continue anyway?" : NULL;
-    json_decref(drain);
-    snprintf(heading, sizeof heading,
-             "Warning: without %s, no online member has these configurations:",
-             name);
-    if (has_last_configs(c, id, heading))
+        print_lost_images(drain, name);
+    snprintf(
+        heading, sizeof heading,
+        "Warning: without %.64s, no online member has these configurations:",
+        name);
+    if (has_last_configs(c, drain, id, heading))
         question = "Continue without these configurations?";
+    snprintf(heading, sizeof heading,
+             "Warning: without %.64s, the cluster loses these items:", name);
+    if (print_other_losses(stderr, drain, heading, false) > 0)
+        question = "Continue without these items?";
     return loses_images ? "Continue without these images?" : question;
 }
 
+static const char *warn_about_loss(struct cli *c, const char *id,
+                                   const char *name, uint64_t *announced)
+{
+    json_t *drain = NULL;
+    const char *question;
+
+    if (call_drain(c, "GET", id, &drain, NULL) != ERR_OK)
+        warn_unchecked(c);
+    question = print_loss(c, drain, id, name);
+    *announced = api_u64(drain, "loss_count", api_u64(drain, "at_risk", 0));
+    if (*announced > 0)
+        fprintf(stderr,
+                "While %s is an online member, `firn cluster drain %s` copies "
+                "them to other nodes.\n",
+                name, name);
+    warn_if_stale(drain);
+    warn_if_uninspected(drain, name);
+    json_decref(drain);
+    return question;
+}
+
+void drain_report_removal(const json_t *loss, const char *name,
+                          uint64_t announced)
+{
+    char clean[80];
+
+    term_clean(name, clean, sizeof clean);
+    if (api_u64(loss, "loss_count", 0) > announced)
+        (void)print_loss(NULL, loss, NULL, clean);
+}
+
 enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
-                            struct errmsg *em)
+                            uint64_t *announced, struct errmsg *em)
 {
     json_t *cluster = NULL;
     const json_t *member = NULL;
@@ -270,7 +409,7 @@ enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
         member = find_leaver(cluster, id);
     name_member(member, name, sizeof name);
     if (member != NULL)
-        question = warn_about_loss(c, api_str(member, "id"), name);
+        question = warn_about_loss(c, api_str(member, "id"), name, announced);
     if (question != NULL && is_interactive(o) && !cluster_confirm(question)) {
         err_set(em, "%s is still a member of the cluster.", name);
         e = ERR_CANCELLED;
@@ -308,19 +447,29 @@ static bool warn_about_voters(const json_t *cluster, const json_t *member,
     return true;
 }
 
-/* A consumer still serves its files, so the members copy them after the demotion. */
-static void note_copying(struct cli *c, const char *id, const char *name)
+/* A consumer still serves its files, so the members copy them after the demotion. Returns true after
+ * a warning. */
+static bool note_copying(struct cli *c, const char *id, const char *name)
 {
     json_t *drain = NULL;
+    char heading[240];
+    bool has_warned;
 
     if (call_drain(c, "GET", id, &drain, NULL) != ERR_OK)
         warn_unchecked(c);
-    if (api_u64(drain, "at_risk", 0) > 0 || has_last_configs(c, id, NULL))
+    if (api_u64(drain, "at_risk", 0) > 0 ||
+        has_last_configs(c, drain, id, NULL))
         cli_note(c,
                  "Some images or configurations are only on %s. Keep it "
                  "running until the other members have copied them.",
                  name);
+    snprintf(heading, sizeof heading,
+             "Warning: the members do not copy these items from a consumer. To "
+             "keep them, run `firn cluster drain %s` first:",
+             name);
+    has_warned = print_other_losses(stderr, drain, heading, false) > 0;
     json_decref(drain);
+    return has_warned;
 }
 
 enum err drain_confirm_demotion(struct cli *c, const struct opts *o,
@@ -338,13 +487,13 @@ enum err drain_confirm_demotion(struct cli *c, const struct opts *o,
     name_member(member, name, sizeof name);
     has_warned = warn_about_voters(cluster, member, name);
     if (!has_state(member, "offline")) {
-        note_copying(c, id, name);
+        has_warned |= note_copying(c, id, name);
     } else {
         fprintf(stderr,
                 "Warning: %s is offline. Its changes that have not reached "
                 "another member will stay on that node.\n",
                 name);
-        (void)warn_about_loss(c, id, name);
+        (void)warn_about_loss(c, id, name, &(uint64_t){0});
         has_warned = true;
     }
     if (!has_warned || !is_interactive(o) || cluster_confirm("Continue?"))
@@ -365,35 +514,36 @@ static void print_remaining(FILE *f, const json_t *drain)
     print_omitted(f, api_u64(drain, "remaining", 0), json_array_size(items));
 }
 
-/* The list omits the names that the caller may not read. */
-static void print_configs(FILE *f, const json_t *drain)
+static void append_count(char *out, size_t size, uint64_t count,
+                         const char *noun)
 {
-    const json_t *names = json_object_get(drain, "configurations"), *name;
-    uint64_t count = api_u64(drain, "configurations_at_risk", 0);
-    size_t i;
+    size_t len = strlen(out);
 
     if (count > 0)
-        term_line(f, UNCOPIED_CONFIGS);
-    json_array_foreach(names, i, name)
-    {
-        fputs("  ", f);
-        term_line(f, json_is_string(name) ? json_string_value(name) : "");
-    }
-    print_omitted(f, count, json_array_size(names));
+        snprintf(out + len, size - len, " and %" PRIu64 " %s%s", count, noun,
+                 count == 1 ? "" : "s");
 }
 
 static void describe_remaining(const json_t *drain, char *out, size_t size)
 {
     uint64_t remaining = api_u64(drain, "remaining", 0);
     uint64_t configs = api_u64(drain, "configurations_at_risk", 0);
-    char bytes[HUMAN_SIZE], more[48] = "";
+    uint64_t others = print_other_losses(NULL, drain, NULL, false);
+    bool has_only_others = remaining + configs == 0 && others > 0;
+    char bytes[HUMAN_SIZE];
 
-    human_size(api_u64(drain, "remaining_bytes", 0), bytes);
-    if (configs > 0)
-        snprintf(more, sizeof more, " and %" PRIu64 " configuration%s", configs,
-                 configs == 1 ? "" : "s");
-    snprintf(out, size, "%" PRIu64 " image%s (%s)%s", remaining,
-             remaining == 1 ? "" : "s", bytes, more);
+    human_size(
+        api_u64(drain, has_only_others ? "loss_bytes" : "remaining_bytes", 0),
+        bytes);
+    if (has_only_others) {
+        snprintf(out, size, "%" PRIu64 " item%s (%s)", others,
+                 others == 1 ? "" : "s", bytes);
+        return;
+    }
+    snprintf(out, size, "%" PRIu64 " image%s (%s)", remaining,
+             remaining == 1 ? "" : "s", bytes);
+    append_count(out, size, configs, "configuration");
+    append_count(out, size, others, "other item");
 }
 
 static enum err show_status(struct cli *c, const char *name,
@@ -402,6 +552,7 @@ static enum err show_status(struct cli *c, const char *name,
     char remaining[128];
 
     warn_if_stale(drain);
+    warn_if_uninspected(drain, name);
     if (c->json)
         return cli_print_json(drain);
     describe_remaining(drain, remaining, sizeof remaining);
@@ -413,28 +564,44 @@ static enum err show_status(struct cli *c, const char *name,
     else
         printf(" is draining, with %s left to copy.\n", remaining);
     print_remaining(stdout, drain);
-    print_configs(stdout, drain);
+    (void)print_configs(stdout, drain, UNCOPIED_CONFIGS);
+    (void)print_other_losses(stdout, drain,
+                             "No other member has these items:", true);
     return ERR_OK;
 }
 
-static bool has_only_configs_left(const json_t *drain)
+static bool is_running(const json_t *drain)
 {
-    return (has_state(drain, "copying") || has_state(drain, "blocked")) &&
+    return has_state(drain, "copying") || has_state(drain, "blocked");
+}
+
+/* Any change of the result counts as progress. */
+static uint64_t sum_progress(const json_t *drain)
+{
+    return api_u64(drain, "copied_bytes", 0) + api_u64(drain, "loss_bytes", 0) +
+           api_u64(drain, "loss_count", 0) + api_u64(drain, "remaining", 0);
+}
+
+/* A node before 0.5.0 does not report the progress of an image. */
+static bool may_be_stalled(const json_t *drain)
+{
+    return json_object_get(drain, "copied_bytes") != NULL ||
            api_u64(drain, "remaining", 0) == 0;
 }
 
-/* Poll until the drain is done, blocked or undone, or configurations have delayed it too long.
- * `*drain` is the latest response. */
-static enum err wait_for_drain(struct cli *c, const char *name, const char *id,
-                               json_t **drain, struct errmsg *em)
+/* Poll until the drain is done, blocked, undone or stalled. `*drain` is the latest response. */
+static enum err poll_drain(struct cli *c, const char *name, const char *id,
+                           json_t **drain, struct errmsg *em)
 {
     char shown[128] = "", remaining[128];
-    unsigned blocked = 0, config_polls = 0;
+    uint64_t progress_ms = clock_mono_ms();
+    unsigned blocked = 0;
     enum err e = ERR_OK;
 
-    while (e == ERR_OK && blocked < BLOCKED_POLLS &&
-           config_polls < CONFIG_POLLS &&
-           (has_state(*drain, "copying") || has_state(*drain, "blocked"))) {
+    while (e == ERR_OK && is_running(*drain) && blocked < BLOCKED_POLLS &&
+           clock_mono_ms() - progress_ms < (uint64_t)STALLED_POLLS * POLL_MS) {
+        uint64_t progress = sum_progress(*drain);
+
         describe_remaining(*drain, remaining, sizeof remaining);
         if (strcmp(remaining, shown) != 0)
             cli_note(c, "Draining %s: %s left to copy.", name, remaining);
@@ -445,41 +612,101 @@ static enum err wait_for_drain(struct cli *c, const char *name, const char *id,
         e = interrupt_seen() ? ERR_CANCELLED
                              : call_drain(c, "GET", id, drain, em);
         blocked = has_state(*drain, "blocked") ? blocked + 1 : 0;
-        config_polls += has_only_configs_left(*drain);
+        if (sum_progress(*drain) != progress || !may_be_stalled(*drain))
+            progress_ms = clock_mono_ms();
     }
     if (e == ERR_CANCELLED)
-        err_set(em, "Stopped waiting, but the drain continues. To end it, add "
-                    "--undo.");
+        err_set(em,
+                "Stopped waiting, but the drain continues. To end it, run "
+                "`firn cluster drain %.64s --undo`.",
+                name);
     return e;
 }
 
-static enum err report_end(struct cli *c, const char *name, const json_t *drain,
-                           struct errmsg *em)
+static enum err explain_unfinished(const char *name, const json_t *drain,
+                                   struct errmsg *em)
 {
-    enum err e = c->json ? cli_print_json(drain) : ERR_OK;
+    bool has_images = api_u64(drain, "remaining", 0) > 0, has_others;
+    bool is_blocked = has_state(drain, "blocked");
 
     warn_if_stale(drain);
-    if (has_state(drain, "done")) {
-        cli_note(c,
-                 "%s is drained, and can be removed without losing an image.",
-                 name);
-        return e;
-    }
+    warn_if_uninspected(drain, name);
     if (has_state(drain, "none")) {
         err_set(em, "The drain of %.64s was undone.", name);
         return ERR_CANCELLED;
     }
-    print_configs(stderr, drain);
-    if (has_only_configs_left(drain))
-        return fail_for_configs(name, em);
-    fputs("These images cannot be copied:\n", stderr);
+    (void)print_configs(stderr, drain, UNCOPIED_CONFIGS);
+    if (has_images)
+        fputs(is_blocked ? "These images cannot be copied:\n"
+                         : "These images were not copied:\n",
+              stderr);
     print_remaining(stderr, drain);
-    err_set(em,
-            "The drain of %.64s cannot finish.\nIt resumes by itself when you "
-            "start or add a node, free space, or change the policy with `firn "
-            "images copies`. To end it, add --undo.",
-            name);
+    has_others = print_other_losses(stderr, drain,
+                                    "These items were not copied:", true) > 0;
+    if (!has_images && !has_others)
+        return fail_for_configs(name, em);
+    err_set(
+        em,
+        "The drain of %.64s %s.\nIt resumes by itself when you start or add "
+        "a node, free space, or %s. To end it, run `firn cluster drain %.64s "
+        "--undo`.",
+        name,
+        is_blocked ? "cannot finish" : "has made no progress for two minutes",
+        has_images ? "change the policy with `firn images copies`"
+                   : "delete these items",
+        name);
     return ERR_CONFLICT;
+}
+
+/* `*drain` is the response that has started the drain, and afterwards the latest one. */
+static enum err wait_for_drain(struct cli *c, const char *name, const char *id,
+                               json_t **drain, struct errmsg *em)
+{
+    enum err e = poll_drain(c, name, id, drain, em);
+
+    if (e != ERR_OK || !has_state(*drain, "done"))
+        return e != ERR_OK ? e : explain_unfinished(name, *drain, em);
+    return json_object_get(*drain, "configurations") == NULL
+               ? wait_for_configs(c, name, id, em)
+               : ERR_OK;
+}
+
+static enum err finish_drain(struct cli *c, const char *name, const char *id,
+                             json_t **drain, struct errmsg *em)
+{
+    enum err e = wait_for_drain(c, name, id, drain, em);
+    enum err printed =
+        c->json && *drain != NULL ? cli_print_json(*drain) : ERR_OK;
+
+    if (e != ERR_OK)
+        return e;
+    warn_if_stale(*drain);
+    warn_if_uninspected(*drain, name);
+    cli_note(c, "%s is drained, and can be removed without losing an image%s.",
+             name,
+             json_is_true(json_object_get(*drain, "safe")) ? " or a file" : "");
+    return printed;
+}
+
+enum err drain_before_removal(struct cli *c, const char *name, const char *id,
+                              struct errmsg *em)
+{
+    json_t *drain = NULL;
+    enum err e = call_drain(c, "GET", id, &drain, em);
+
+    if (e == ERR_OK && json_object_get(drain, "safe") == NULL) {
+        err_set(em, "The node runs an older release, which cannot confirm a "
+                    "drain.\nRun the command on an upgraded member.");
+        e = ERR_UNSUPPORTED;
+    }
+    json_decref(drain);
+    drain = NULL;
+    if (e == ERR_OK)
+        e = call_drain(c, "PUT", id, &drain, em);
+    if (e == ERR_OK)
+        e = wait_for_drain(c, name, id, &drain, em);
+    json_decref(drain);
+    return e;
 }
 
 static enum err drain_member(struct cli *c, const struct opts *o,
@@ -498,11 +725,7 @@ static enum err drain_member(struct cli *c, const struct opts *o,
                (opts_has(o, "status") || opts_has(o, "no-wait"))) {
         e = show_status(c, name, drain);
     } else if (e == ERR_OK) {
-        e = wait_for_drain(c, name, id, &drain, em);
-        if (e == ERR_OK && has_state(drain, "done"))
-            e = wait_for_configs(c, name, id, em);
-        if (e == ERR_OK)
-            e = report_end(c, name, drain, em);
+        e = finish_drain(c, name, id, &drain, em);
     }
     json_decref(drain);
     return e;

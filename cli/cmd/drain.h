@@ -24,12 +24,21 @@ ERR_RESULT enum err cluster_find_member(const json_t *members, const char *text,
 cmd_fn cmd_cluster_drain;
 extern const struct opt drain_options[];
 
-/* Name, on standard error, the images that the cluster would lose with the member `id`, or with
- * the node itself if `id` is NULL. On a terminal without --yes, ask for confirmation, and return
- * ERR_CANCELLED if it is refused. Failed requests are ignored, because an older node lacks the
- * route, and the removal itself reports any other error. */
+/* Name, on standard error, what the cluster would lose with the member `id`, or with the node
+ * itself if `id` is NULL, and set `*announced` to the number of those items. On a terminal without
+ * --yes, ask for confirmation, and return ERR_CANCELLED if it is refused. Failed requests are ignored,
+ * because an older node lacks the route, and the removal itself reports any other error. */
 ERR_RESULT enum err drain_confirm_loss(struct cli *c, const struct opts *o,
-                                       const char *id, struct errmsg *em);
+                                       const char *id, uint64_t *announced,
+                                       struct errmsg *em);
+
+/* Print the loss report of a removal, which may be NULL, if it has more items than were announced. */
+void drain_report_removal(const json_t *loss, const char *name,
+                          uint64_t announced);
+
+/* Drain the member `id`, and wait until that is done. */
+ERR_RESULT enum err drain_before_removal(struct cli *c, const char *name,
+                                         const char *id, struct errmsg *em);
 
 /* The same before the demotion of the member `id`, which also warns about a loss of voters.
  * `cluster` is the response of GET /cluster. */

@@ -25,6 +25,7 @@ static const struct {
     {"/firn/logs/", ALLOW},
     {"/firn/raft/", ALLOW},
 
+    {"/firn/drain/", DENY},
     {"/firn/http/", DENY},
     {"/firn/service/", DENY}};
 
@@ -67,6 +68,7 @@ static const struct message_rule {
     {MESSAGES_RAFT_REQUEST, 3, "leader", ALLOW},
     {MESSAGES_RAFT_REQUEST, 4, "join", ALLOW},
     {MESSAGES_RAFT_REQUEST, 5, "leave", DENY}, /* it would remove a server */
+    {MESSAGES_RAFT_REQUEST, 6, "recover", DENY},
     {MESSAGES_RAFT_REQUEST, 6, "recover", DENY},
 
     /* The first two apply only to the reports of the consumer's own followers. */

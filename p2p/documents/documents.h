@@ -183,6 +183,9 @@ bool docs_is_consumer(const struct docs *d, const struct node_id *id);
 /* Is the local node a consumer, and `doc` a document of the cluster? */
 bool doc_is_limited(const struct doc *doc);
 
+/* Was this a document of a cluster that the node has left, or of the nodes without a cluster? */
+bool doc_is_of_former_cluster(const struct doc *doc);
+
 /* ---- documents ---------------------------------------------------------*/
 
 /* `doc` is valid until docs_delete(), and NULL unless `e` is ERR_OK. */

@@ -116,8 +116,8 @@ bool members_may_read(const struct doc *doc, const struct node_id *peer,
                                                .is_chosen = is_chosen});
 }
 
-/* Did the document belong to a cluster that this node has left? See free_name(). */
-static bool is_of_former_cluster(const struct doc *doc)
+/* See free_name(). */
+bool doc_is_of_former_cluster(const struct doc *doc)
 {
     const struct docs *d = doc->docs;
     char name[DOC_NAME_MAX + 1], id[NODE_ID_SHORT_SIZE];
@@ -128,9 +128,14 @@ static bool is_of_former_cluster(const struct doc *doc)
             snprintf(name, sizeof name, "%s-%s", d->cfg.shared[i].name, id);
 
         if (strncmp(doc->row.name, name, (size_t)len) == 0)
-            return !is_public(d, &doc->row.id);
+            return doc->shared == NULL;
     }
     return false;
+}
+
+static bool is_of_former_cluster(const struct doc *doc)
+{
+    return doc_is_of_former_cluster(doc) && !is_public(doc->docs, &doc->row.id);
 }
 
 bool members_may_write(const struct doc *doc, const struct node_id *peer)

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/minmax.h"
 #include "images/copies_int.h"
+#include "images/drain.h"
 #include "images/labels.h"
 
 #define BEFORE_TAGS "image" /* sorts just before "image:" */
@@ -331,7 +332,8 @@ static void report_refused(struct copies *k)
 
     while (k->survey.self != ROSTER_NONE && count < PROGRESS_MAX / 2 &&
            (im = catalogue_next_refused(c, &it)) != NULL) {
-        if (!survey_policy(&k->survey, im, &policy) ||
+        if (!(survey_policy(&k->survey, im, &policy) ||
+              drain_affects(&k->survey, im)) ||
             own_find_report(k, im) != NULL ||
             catalogue_find_hash(c, &im->hash) != NULL)
             continue;

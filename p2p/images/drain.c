@@ -29,6 +29,26 @@ static bool is_unreported_holder(const struct survey *s, const struct image *im,
            catalogue_next_copy(s->catalogue, im, NULL) == NULL;
 }
 
+/* A node that refuses the version will never fetch it. */
+static void note_fetchers(const struct survey *s, struct drain_item *item)
+{
+    bool is_refused = true;
+
+    for (size_t i = 0; i < s->roster.len; i++) {
+        const struct progress_report *r;
+
+        if (s->states[i] != COPY_WANTED || !s->roster.status[i].is_online)
+            continue;
+        r = progress_find(s->catalogue, &s->roster.nodes[i].id,
+                          &item->image->hash);
+        is_refused &= r != NULL && r->state == PROGRESS_REFUSED;
+        item->copied += r != NULL ? r->done : 0;
+    }
+    item->is_refused = is_refused;
+    if (is_refused)
+        item->state = DRAIN_NO_NODE;
+}
+
 static struct drain_item make_item(struct survey *s, const struct image *im,
                                    size_t node)
 {
@@ -44,6 +64,8 @@ static struct drain_item make_item(struct survey *s, const struct image *im,
         item.elsewhere++;
         item.online_elsewhere += s->roster.status[s->holders[i]].is_online;
     }
+    if (item.state == DRAIN_COPYING)
+        note_fetchers(s, &item);
     return item;
 }
 
@@ -94,7 +116,8 @@ static void list_refused(struct survey *s, const struct node_id *node,
         if (catalogue_copy(s->catalogue, im, node) == NULL)
             continue;
         item = make_item(s, im, index);
-        if (item.state == DRAIN_COPYING)
+        item.is_refused |= item.state == DRAIN_COPYING;
+        if (item.is_refused)
             item.state = DRAIN_NO_NODE;
         fn(&item, arg);
     }
@@ -123,4 +146,102 @@ void drain_list(struct survey *s, const struct node_id *node, drain_item_fn *fn,
     }
     list_refused(s, node, index, fn, arg);
     list_removed_bases(s, node, fn, arg);
+}
+
+/* ---- the content of one node ----------------------------------------------*/
+
+static bool is_member(const struct survey *s, const struct node_id *node)
+{
+    return s->cluster.get_member(node, &(struct survey_member){0},
+                                 s->cluster.arg);
+}
+
+static void add_copies(const struct survey *s, const struct image *im,
+                       const struct node_id *node, struct drain_copies *out)
+{
+    const struct catalogue_record *r = NULL;
+
+    out->is_listed = true;
+    while ((r = catalogue_next_copy(s->catalogue, im, r)) != NULL) {
+        if (node_id_equal(&r->node, node))
+            out->is_here = true;
+        else if (is_member(s, &r->node) && !survey_is_consumer(s, &r->node) &&
+                 !survey_is_draining(s, &r->node))
+            out->is_elsewhere |= s->cluster.is_online(&r->node, s->cluster.arg);
+    }
+}
+
+struct drain_copies drain_find_copies(const struct survey *s,
+                                      const struct hash *hash,
+                                      const struct node_id *node,
+                                      const char *name, const char *version)
+{
+    const struct record_index *x = &s->catalogue->by_hash;
+    struct drain_copies out = {0};
+    const struct image *im;
+
+    if (name != NULL) {
+        im = catalogue_entry(s->catalogue, name, version, hash);
+        if (im != NULL)
+            add_copies(s, im, node, &out);
+        return out;
+    }
+    for (size_t i = index_find_hash(s->catalogue, hash);
+         i < x->len && hash_equal(&x->at[i]->image.hash, hash); i++)
+        add_copies(s, &x->at[i]->image, node, &out);
+    return out;
+}
+
+/* `node` is NULL for any member. */
+static const struct registered_overlay *find_overlay(const struct survey *s,
+                                                     const struct hash *hash,
+                                                     const struct node_id *node)
+{
+    const struct record_index *x = &s->catalogue->overlays;
+
+    for (size_t i = 0; i < x->len; i++) {
+        const struct registered_overlay *r = x->at[i]->overlay;
+
+        if (r != NULL && hash_equal(&r->hash, hash) && is_member(s, &r->node) &&
+            (node == NULL || node_id_equal(&r->node, node)))
+            return r;
+    }
+    return NULL;
+}
+
+bool drain_find_reader(const struct survey *s, const struct hash *hash,
+                       const struct node_id *holder,
+                       char name[static IMAGE_NAME_SIZE],
+                       char version[static IMAGE_NAME_SIZE])
+{
+    const struct record_index *leases = &s->catalogue->leases;
+    const struct registered_overlay *overlay;
+
+    for (size_t i = 0; i < leases->len; i++) {
+        const struct catalogue_record *r = leases->at[i];
+
+        if (!hash_equal(&r->image.hash, hash) || !is_member(s, &r->node) ||
+            (holder != NULL && (node_id_equal(&r->node, holder) ||
+                                find_overlay(s, hash, &r->node) != NULL)))
+            continue;
+        memcpy(name, r->image.name, IMAGE_NAME_SIZE);
+        memcpy(version, r->image.version, IMAGE_NAME_SIZE);
+        return true;
+    }
+    overlay = holder == NULL ? find_overlay(s, hash, NULL) : NULL;
+    if (overlay != NULL) {
+        memcpy(name, overlay->name, IMAGE_NAME_SIZE);
+        memcpy(version, overlay->version, IMAGE_NAME_SIZE);
+    }
+    return overlay != NULL;
+}
+
+bool drain_affects(const struct survey *s, const struct image *im)
+{
+    const struct catalogue_record *r = NULL;
+
+    while ((r = catalogue_next_copy(s->catalogue, im, r)) != NULL)
+        if (survey_is_draining(s, &r->node))
+            return true;
+    return false;
 }

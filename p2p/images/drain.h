@@ -26,6 +26,9 @@ struct drain_item {
     size_t needed, safe;
     /* Replicas on any other members, and on those of them that are online. */
     size_t elsewhere, online_elsewhere;
+    uint64_t copied; /* bytes that the fetching nodes report */
+    bool
+        is_refused; /* DRAIN_NO_NODE: the chosen nodes do not trust the version */
     /* The version was removed, and the node of an overlay lacks it. The holders of such a base are
      * unknown, so it may depend on any node. */
     bool is_removed_base;
@@ -36,3 +39,27 @@ struct drain_item {
 typedef void drain_item_fn(const struct drain_item *item, void *arg);
 void drain_list(struct survey *s, const struct node_id *node, drain_item_fn *fn,
                 void *arg);
+
+/* The replicas of some content, as seen from `node`. */
+struct drain_copies {
+    bool is_listed; /* a version has the content */
+    bool is_here;   /* `node` reports a replica */
+    bool
+        is_elsewhere; /* so does a member that is online, and neither draining nor a consumer */
+};
+/* Unless `name` is NULL, only the replicas of that version count. */
+struct drain_copies drain_find_copies(const struct survey *s,
+                                      const struct hash *hash,
+                                      const struct node_id *node,
+                                      const char *name, const char *version);
+
+/* Does a member have a lease or an overlay of this content? If so, the function names the version.
+ * Unless `holder` is NULL, only the members that depend on other nodes count: neither `holder` itself,
+ * nor a member that has published an overlay, and therefore fetches the content (removed_bases.h). */
+bool drain_find_reader(const struct survey *s, const struct hash *hash,
+                       const struct node_id *holder,
+                       char name[static IMAGE_NAME_SIZE],
+                       char version[static IMAGE_NAME_SIZE]);
+
+/* Does a draining member report a replica of this version? */
+bool drain_affects(const struct survey *s, const struct image *im);

@@ -85,17 +85,20 @@ static void update_entries(enum err e, void *arg)
     end_call(e, p);
 }
 
+bool pins_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
+                    char version[static IMAGE_NAME_SIZE])
+{
+    return strncmp(tag, PIN_TAG, strlen(PIN_TAG)) == 0 &&
+           strchr(tag + strlen(PIN_TAG), ':') != NULL &&
+           image_name_split(tag + strlen(PIN_TAG), name, version) &&
+           image_name_is_valid(name) && image_name_is_valid(version);
+}
+
 static void add_tag(struct pin_scan *s, const struct store_tag *tag)
 {
-    char text[sizeof tag->name], *version = text;
-    const char *name;
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
 
-    if (strncmp(tag->name, PIN_TAG, strlen(PIN_TAG)) != 0)
-        return;
-    snprintf(text, sizeof text, "%s", tag->name + strlen(PIN_TAG));
-    name = strsep(&version, ":");
-    if (version == NULL || !image_name_is_valid(name) ||
-        !image_name_is_valid(version))
+    if (!pins_parse_tag(tag->name, name, version))
         return;
     format_key(name, version, &tag->hash, &s->pins->self, s->keys[s->len]);
     s->hashes[s->len++] = tag->hash;

@@ -24,6 +24,10 @@ struct pins {
         calls; /* running; the owner must wait for them before it frees the module */
 };
 
+/* Does this tag have the form "pinned:NAME:VERSION"? Thread: any. */
+bool pins_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
+                    char version[static IMAGE_NAME_SIZE]);
+
 /* Call this periodically, while the catalogue is current. */
 void pins_publish(struct pins *p);
 

@@ -161,7 +161,7 @@ void quic_crash(struct quic *q, quic_closed_fn *done, void *arg);
 
 /* Protocols of an endpoint, and the longest name of one with its NUL: what
  * GnuTLS takes (ALPN). */
-#define QUIC_MAX_PROTOCOLS 16
+#define QUIC_MAX_PROTOCOLS 24
 #define QUIC_ALPN_SIZE 32
 
 /* Ids of ours that lead to one connection, the client's first included. A

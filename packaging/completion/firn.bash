@@ -24,7 +24,7 @@ _firn()
         send) kind=files; options=" --to --tag --exclude --skip-unreadable --times --checksum --url --node --json --quiet --verbose --help " ;;
         get) kind=sources; options=" --output --peer --owner --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --delete --dry-run --checksum --keep --url --node --json --quiet --verbose --help " ;;
         add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
-        ls) kind=things; options=" --state --tag --long --url --node --json --quiet --verbose --help " ;;
+        ls) kind=things; options=" --state --tag --long --why --url --node --json --quiet --verbose --help " ;;
         rm) kind=things; options=" --force --url --node --json --quiet --verbose --help " ;;
         tag) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
         tags) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -116,7 +116,7 @@ _firn()
         cluster\ prepare) kind=files; options=" --name --address --expires --ephemeral --url --node --json --quiet --verbose --help " ;;
         cluster\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ drain) kind=nothing; options=" --no-wait --status --undo --url --node --json --quiet --verbose --help " ;;
-        cluster\ remove) kind=nothing; options=" --keep-invitations --yes --url --node --json --quiet --verbose --help " ;;
+        cluster\ remove) kind=nothing; options=" --drain --keep-invitations --yes --url --node --json --quiet --verbose --help " ;;
         cluster\ demote) kind=nothing; options=" --yes --url --node --json --quiet --verbose --help " ;;
         cluster\ codes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ withdraw) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -180,6 +180,7 @@ _firn()
         add:--max-rate) kind=nothing ;;
         ls:--state|ls:-s) kind=nothing ;;
         ls:--tag|ls:-t) kind=tags ;;
+        ls:--why) kind=things ;;
         providers:--timeout) kind=nothing ;;
         providers:--owner) kind=nodes ;;
         shares:--revoke) kind=things ;;

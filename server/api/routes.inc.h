@@ -103,6 +103,8 @@ ROUTE("GET", V1 "/files", "listFiles",
       SCOPE_BLOBS_READ, handle_file_list)
 ROUTE("GET", V1 "/files/{hash}", "getFile", "holders", BODY_NONE,
       SCOPE_BLOBS_READ, handle_file_get)
+ROUTE("GET", V1 "/files/{hash}/holds", "getFileHolds", "", BODY_NONE,
+      SCOPE_BLOBS_READ, handle_file_holds)
 ROUTE("GET", V1 "/files/{hash}/entries", "listFolderEntries",
       "cursor limit path path_b64 q", BODY_NONE, SCOPE_BLOBS_READ,
       handle_file_entries)
@@ -381,12 +383,12 @@ ROUTE("GET", V1 "/cluster", "getCluster", "", BODY_NONE, SCOPE_NODE_READ,
       handle_cluster)
 ROUTE("POST", V1 "/cluster", "newCluster", "", BODY_JSON_OPTIONAL, SCOPE_ADMIN,
       handle_cluster_new)
-ROUTE("DELETE", V1 "/cluster", "leaveCluster", "stay_closed", BODY_NONE,
+ROUTE("DELETE", V1 "/cluster", "leaveCluster", "stay_closed report", BODY_NONE,
       SCOPE_ADMIN, handle_cluster_leave)
 ROUTE("POST", V1 "/cluster/join", "joinCluster", "", BODY_JSON, SCOPE_ADMIN,
       handle_cluster_join)
-ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember", "keep_invitations",
-      BODY_NONE, SCOPE_ADMIN, handle_member_delete)
+ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember",
+      "keep_invitations drained", BODY_NONE, SCOPE_ADMIN, handle_member_delete)
 ROUTE("POST", V1 "/cluster/members/{id}/demote", "demoteMember", "", BODY_NONE,
       SCOPE_ADMIN, handle_member_demote)
 ROUTE("GET", V1 "/cluster/members/{id}/drain", "getDrain", "", BODY_NONE,

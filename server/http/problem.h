@@ -194,6 +194,10 @@
       "The feature level of the cluster is too low",                           \
       "`feature_level` of GET /api/v1/cluster names the members that hold "    \
       "the level back.")                                                       \
+    X(CLUSTER_NOT_DRAINED, "cluster_not_drained", 409, false,                  \
+      "The removal could lose content",                                        \
+      "GET /api/v1/cluster/members/{id}/drain has the loss report. Without "   \
+      "`drained`, the member is removed in any case.")                         \
     X(TICKET_NOT_FOUND, "ticket_not_found", 404, false,                        \
       "The share does not exist", "GET /api/v1/access lists all shares.")      \
     X(LOGIN_ENDS_HERE, "login_ends_here", 403, false,                          \

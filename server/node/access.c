@@ -670,6 +670,7 @@ static bool is_cluster_protocol(const char *alpn)
     return strcmp(alpn, RELAY_ALPN) == 0 ||
            strcmp(alpn, NODE_CALLS_ALPN) == 0 ||
            strcmp(alpn, NODE_SERVICES_ALPN) == 0 ||
+           strcmp(alpn, NODE_DRAIN_ALPN) == 0 ||
            strcmp(alpn, NODE_LOGS_ALPN) == 0;
 }
 

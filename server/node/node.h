@@ -204,6 +204,8 @@ struct node_watch {
 #define NODE_CALLS_ALPN "/firn/http/1"
 #define NODE_SERVICES_ALPN "/firn/service/1" /* calls of registered services */
 #define NODE_LOGS_ALPN "/firn/logs/1" /* likewise; see server/logs/exchange.h */
+#define NODE_DRAIN_ALPN                                                        \
+    "/firn/drain/1" /* likewise; see server/holds/drain_wire.h */
 struct node_calls {
     void (*accept)(struct conn *c, void *arg); /* as quic_protocol.accept */
     void *arg;
@@ -282,7 +284,7 @@ struct node {
     struct node_repair repair;
     struct node_relays relays;
     struct node_watch watch;
-    struct node_calls calls, logs;
+    struct node_calls calls, logs, drains;
     struct node_raft raft;
     struct node_images images;
     struct node_tunnels tunnels;

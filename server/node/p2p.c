@@ -92,7 +92,7 @@ static void set_advertised(const struct config_texts *t,
 static enum err open_endpoint(struct node *n, struct errmsg *em)
 {
     static const char *const raft_alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
-    struct quic_protocol protocols[8 + NODE_DOCS_PROTOCOLS +
+    struct quic_protocol protocols[9 + NODE_DOCS_PROTOCOLS +
                                    FEATURE_LEVEL_MAX] = {
         transfers_protocol(n->transfers),
         transfers_trees_protocol(n->transfers),
@@ -101,6 +101,10 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
         relay_protocol(n->relays.relay),
         {.alpn = NODE_SERVICES_ALPN, .accept = accept_call, .arg = &n->calls},
         {.alpn = NODE_CALLS_ALPN, .accept = accept_call, .arg = &n->calls},
+        {.alpn = NODE_DRAIN_ALPN,
+         .is_low_volume = true,
+         .accept = accept_call,
+         .arg = &n->drains},
         {.alpn = NODE_LOGS_ALPN,
          .is_low_volume = true,
          .accept = accept_call,
@@ -109,9 +113,9 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
     struct quic_config cfg = n->config->quic;
     enum err e;
 
-    node_docs_protocols(n, protocols + 8);
+    node_docs_protocols(n, protocols + 9);
     for (size_t i = 0; i < FEATURE_LEVEL_MAX; i++)
-        protocols[8 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
+        protocols[9 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
             .alpn = raft_alpns[i], .accept = accept_raft, .arg = n};
     cfg.listen = n->config->p2p_listen.at;
     cfg.listen_len = n->config->p2p_listen.len;

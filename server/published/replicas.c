@@ -1,5 +1,6 @@
 #include "server/published/replicas.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +9,7 @@
 #include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "images/labels.h"
 #include "images/survey.h"
 #include "peers/membership/members.h"
 #include "raft/consensus.h"
@@ -23,6 +25,8 @@
 #define RETRY_MAX_MS 600000
 /* A drain does not change the fingerprint of the roster. */
 #define PASS_EVERY_MS 10000
+/* After releasing an earlier revision for space, the node fetches none for this long. */
+#define TIGHT_MS 600000
 
 struct replica_id {
     struct hash of_name, hash; /* together the key of `by_id` */
@@ -34,9 +38,10 @@ struct replica {
     struct list node;
     struct replica_id id;
     struct config_replicas *owner;
-    bool is_held;   /* it has its tag */
-    bool is_wanted; /* in the current pass */
-    unsigned calls; /* pending fetches and changes of the tag */
+    bool is_held;     /* it has its tag */
+    bool is_wanted;   /* in the current pass */
+    bool lacks_space; /* the latest fetch has failed for that reason */
+    unsigned calls;   /* pending fetches and changes of the tag */
     /* Until then it stays although no record names it, because the record may yet arrive. */
     uint64_t pinned_until_ms;
     uint64_t retry_at_ms;
@@ -58,6 +63,7 @@ struct config_replicas {
     bool is_closed;
     size_t fetching;
     uint64_t next_pass_ms, fingerprint;
+    uint64_t tight_until_ms;
 
     /* One holding is written at a time. */
     bool is_reporting;
@@ -209,7 +215,7 @@ static void on_store_change(enum store_change change, const struct hash *h,
 
 /* ---- getting a replica ----------------------------------------------------*/
 
-struct hold {
+struct replica_tagging {
     struct replica *replica;
     configs_done_fn *done;
     void *arg;
@@ -217,7 +223,7 @@ struct hold {
 
 static void on_held(enum err e, void *arg)
 {
-    struct hold *h = arg;
+    struct replica_tagging *h = arg;
 
     h->replica->calls--;
     h->replica->is_held |= e == ERR_OK;
@@ -229,14 +235,14 @@ static void on_held(enum err e, void *arg)
 /* `r` is NULL if memory has run out. */
 static void hold(struct replica *r, configs_done_fn *done, void *arg)
 {
-    struct hold *h = r != NULL ? malloc(sizeof *h) : NULL;
+    struct replica_tagging *h = r != NULL ? malloc(sizeof *h) : NULL;
     struct store_tag tag;
 
     if (h == NULL) {
         done(ERR_NOMEM, arg);
         return;
     }
-    *h = (struct hold){r, done, arg};
+    *h = (struct replica_tagging){r, done, arg};
     tag = make_tag(&r->id);
     r->calls++;
     store_tag_hold(r->owner->cfg.node->store, &tag, on_held, h);
@@ -265,6 +271,7 @@ static void end_attempt(struct replica *r, enum err e, const char *why)
     if (e != ERR_OK && r->backoff.failures == 0)
         log_warn(LOG_NODE, "cannot keep a replica of the configuration %s: %s",
                  r->id.name, *why != '\0' ? why : err_text(e));
+    r->lacks_space = e == ERR_NO_SPACE;
     if (e == ERR_OK)
         backoff_reset(&r->backoff);
     r->retry_at_ms = e == ERR_OK ? 0 : now_ms(k) + backoff_fail(&r->backoff, 0);
@@ -327,37 +334,73 @@ static bool has_space(const struct roster *r, size_t node, uint64_t bytes)
     return !r->status[node].is_full || bytes < r->status[node].full_from;
 }
 
+/* Releases before 0.5.0 know no sites, and must agree about the first CONFIG_REPLICAS members. Sites
+ * therefore add members, and replace none. */
+#define CHOSEN_MAX (2 * CONFIG_REPLICAS)
+
 struct chosen {
+    size_t nodes[CHOSEN_MAX]; /* in the roster, by rank */
+    const struct config_holding *holdings[CHOSEN_MAX];
+    size_t len, sites;
     bool has_self;
-    const struct config_holding *others[CONFIG_REPLICAS];
-    size_t others_len;
 };
+
+static bool adds_site(const struct roster *r, const struct chosen *chosen,
+                      size_t node)
+{
+    size_t len, other_len;
+    const char *site = labels_find(r->nodes[node].labels, "site", &len);
+
+    for (size_t i = 0; site != NULL && i < chosen->len; i++) {
+        const char *other =
+            labels_find(r->nodes[chosen->nodes[i]].labels, "site", &other_len);
+
+        if (other != NULL && other_len == len && memcmp(other, site, len) == 0)
+            return false;
+    }
+    return site != NULL;
+}
+
+static bool has_sites(const struct roster *r)
+{
+    for (size_t i = 0; i < r->len; i++)
+        if (labels_find(r->nodes[i].labels, "site", &(size_t){0}) != NULL)
+            return true;
+    return false;
+}
 
 static struct chosen choose(const struct config_replicas *k,
                             const struct configuration *c)
 {
     struct survey *s = k->cfg.survey;
+    const struct roster *r = &s->roster;
     struct placement_pool *pool = roster_pool(&s->roster, &policy);
     struct chosen out = {0};
     struct hash of_name = config_name_hash(c->name);
+    size_t sites = has_sites(r) ? CONFIG_REPLICAS : 0;
 
     placement_start(pool, &of_name);
     for (size_t i = 0;
-         i < pool->len && out.others_len + out.has_self < CONFIG_REPLICAS;
+         i < pool->len && (out.len < CONFIG_REPLICAS || out.sites < sites);
          i++) {
         size_t node = placement_next(pool);
-        const struct config_holding *holding =
-            configuration_holding(c, &s->roster.nodes[node].id);
+        bool is_new_site = adds_site(r, &out, node);
+        const struct config_holding *holding;
 
-        if (!s->roster.status[node].is_online || !can_hold(&s->roster, node) ||
-            node_is_consumer(k->cfg.node, &s->roster.nodes[node].id) ||
-            !(has_space(&s->roster, node, c->record.at[0].bytes) ||
+        if (out.len >= CONFIG_REPLICAS &&
+            (!is_new_site || r->nodes[node].is_ephemeral))
+            continue;
+        holding = configuration_holding(c, &r->nodes[node].id);
+        if (!r->status[node].is_online || !can_hold(r, node) ||
+            node_is_consumer(k->cfg.node, &r->nodes[node].id) ||
+            !(has_space(r, node, c->record.at[0].bytes) ||
               config_holding_has(holding, &c->record.at[0].hash)))
             continue;
-        if (node == s->self)
-            out.has_self = true;
-        else
-            out.others[out.others_len++] = holding;
+        assert(out.len < CHOSEN_MAX);
+        out.has_self |= node == s->self;
+        out.sites += is_new_site;
+        out.nodes[out.len] = node;
+        out.holdings[out.len++] = holding;
     }
     return out;
 }
@@ -367,9 +410,35 @@ static bool is_surplus(const struct chosen *chosen, const struct hash *hash)
 {
     size_t len = 0;
 
-    for (size_t i = 0; i < chosen->others_len; i++)
-        len += config_holding_has(chosen->others[i], hash);
-    return len == CONFIG_REPLICAS;
+    for (size_t i = 0; i < chosen->len && i < CONFIG_REPLICAS; i++)
+        len += config_holding_has(chosen->holdings[i], hash);
+    return !chosen->has_self && len == CONFIG_REPLICAS;
+}
+
+/* Under a tight quota, the current revision matters more than a further replica of an earlier one. A
+ * node relies on a chosen member that reports both. A node that has the current revision itself also
+ * requires a higher rank, so that two nodes never rely on each other. */
+static bool may_yield(const struct config_replicas *k,
+                      const struct configuration *c,
+                      const struct chosen *chosen, const struct hash *hash,
+                      bool has_current)
+{
+    struct replica_id id = make_id(c->name, &c->record.at[0].hash);
+    const struct replica *current = map_get(&k->by_id, &id);
+
+    /* The store can overestimate its free space. */
+    if (store_room(k->cfg.node->store) >= c->record.at[0].bytes &&
+        (current == NULL || !current->lacks_space))
+        return false;
+    for (size_t i = 0; i < chosen->len; i++) {
+        if (chosen->nodes[i] == k->cfg.survey->self && has_current)
+            return false;
+        if (chosen->nodes[i] != k->cfg.survey->self &&
+            config_holding_has(chosen->holdings[i], hash) &&
+            config_holding_has(chosen->holdings[i], &c->record.at[0].hash))
+            return true;
+    }
+    return false;
 }
 
 void config_replicas_survey(struct config_replicas *k)
@@ -418,27 +487,73 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
     return out;
 }
 
-/* Members that are drained together must not rely on each other. */
-static bool is_only_holder(const struct config_replicas *k,
+bool config_replicas_exist(const struct config_replicas *k,
                            const struct configuration *c,
-                           const struct node_id *id)
+                           const struct hash *hash)
+{
+    struct replica_id id = make_id(c->name, hash);
+    const struct replica *r = map_get(&k->by_id, &id);
+
+    for (size_t i = 0; i < c->holders_len; i++)
+        if (node_is_member(k->cfg.node, &c->holders[i].node) &&
+            config_holding_has(&c->holders[i].holding, hash))
+            return true;
+    return r != NULL && r->is_held;
+}
+
+/* Members that are drained together must not rely on each other. */
+static bool has_lasting_holder(const struct config_replicas *k,
+                               const struct configuration *c,
+                               const struct hash *hash,
+                               const struct node_id *except)
 {
     struct node *n = k->cfg.node;
-    bool holds = false;
 
-    for (size_t i = 0; c->record.len > 0 && i < c->holders_len; i++) {
+    for (size_t i = 0; i < c->holders_len; i++) {
         const struct config_holder *h = &c->holders[i];
 
-        if (!node_is_member(n, &h->node) || node_is_consumer(n, &h->node) ||
-            !config_holding_has(&h->holding, &c->record.at[0].hash))
-            continue;
-        if (node_id_equal(&h->node, id))
-            holds = true;
-        else if (config_node_is_online(n, &h->node) &&
-                 !survey_is_draining(k->cfg.survey, &h->node))
-            return false;
+        if (config_holding_has(&h->holding, hash) &&
+            !node_id_equal(&h->node, except) && node_is_member(n, &h->node) &&
+            !node_is_consumer(n, &h->node) &&
+            config_node_is_online(n, &h->node) &&
+            !survey_is_draining(k->cfg.survey, &h->node))
+            return true;
     }
-    return holds;
+    return false;
+}
+
+/* A rollback repeats the content of an earlier revision. */
+static bool is_repeated(const struct config_record *record, size_t at)
+{
+    for (size_t i = 0; i < at; i++)
+        if (hash_equal(&record->at[i].hash, &record->at[at].hash))
+            return true;
+    return false;
+}
+
+static void list_revision(const struct config_replicas *k,
+                          const struct configuration *c, size_t at,
+                          const struct node_id *id, config_drain_fn *fn,
+                          void *arg)
+{
+    const struct config_revision *revision = &c->stored.at[at];
+    struct chosen chosen =
+        config_record_find(&c->record, revision->number) != NULL
+            ? choose(k, c)
+            : (struct chosen){0};
+    struct config_drain_item item = {
+        .name = c->name,
+        .is_current =
+            at == 0 || (c->record.len > 0 &&
+                        hash_equal(&revision->hash, &c->record.at[0].hash)),
+        .bytes = revision->bytes,
+        .has_source = config_node_is_online(k->cfg.node, id),
+        .has_candidate = chosen.len > 0};
+
+    for (size_t i = 0; i < chosen.len; i++)
+        item.has_space |=
+            has_space(&k->cfg.survey->roster, chosen.nodes[i], revision->bytes);
+    fn(&item, arg);
 }
 
 void config_replicas_drain(const struct config_replicas *k,
@@ -448,15 +563,17 @@ void config_replicas_drain(const struct config_replicas *k,
     const struct configuration *c;
 
     for (size_t it = 0; (c = configs_next(k->cfg.configs, &it)) != NULL;) {
-        struct chosen chosen;
+        const struct config_holding *holding = configuration_holding(c, id);
 
-        if (!is_only_holder(k, c, id))
-            continue;
-        chosen = choose(k, c);
-        fn(c->name,
-           config_node_is_online(k->cfg.node, id) &&
-               (chosen.has_self || chosen.others_len > 0),
-           arg);
+        for (size_t i = 0; i < c->stored.len; i++) {
+            const struct hash *hash = &c->stored.at[i].hash;
+
+            if (config_holding_has(holding, hash) &&
+                !is_repeated(&c->stored, i) &&
+                !node_is_consumer(k->cfg.node, id) &&
+                !has_lasting_holder(k, c, hash, id))
+                list_revision(k, c, i, id, fn, arg);
+        }
     }
 }
 
@@ -532,6 +649,21 @@ static void keep_refused(struct config_replicas *k,
     }
 }
 
+/* An earlier revision leaves space for the current or the next one, unless it would otherwise be
+ * lost. */
+static bool has_space_for_earlier(const struct config_replicas *k,
+                                  const struct configuration *c,
+                                  const struct config_revision *revision,
+                                  bool has_current)
+{
+    uint64_t room = store_room(k->cfg.node->store);
+
+    return (now_ms(k) >= k->tight_until_ms && room >= revision->bytes &&
+            room - revision->bytes >= c->record.at[0].bytes) ||
+           (has_current &&
+            !has_lasting_holder(k, c, &revision->hash, &k->cfg.node->key.id));
+}
+
 /* A node that reaches neither a majority of the voters nor one of the members may be cut off, and
  * would choose itself for everything. */
 static void reconcile_one(struct config_replicas *k,
@@ -542,7 +674,7 @@ static void reconcile_one(struct config_replicas *k,
     bool is_chosen =
         chosen.has_self && (can_write || k->cfg.survey->roster.has_majority);
     struct config_holding held = {0};
-    bool is_fetching = false;
+    bool is_fetching = false, has_current = false;
 
     for (size_t i = 0; i < c->record.len; i++) {
         const struct config_revision *revision = &c->record.at[i];
@@ -554,9 +686,19 @@ static void reconcile_one(struct config_replicas *k,
             i == 0 && revision->rollback_of == 0 &&
             node_id_equal(&revision->node, &k->cfg.node->key.id) &&
             config_replicas_count(k, c, &id.hash).online == 0;
+        bool is_current = hash_equal(&id.hash, &c->record.at[0].hash);
 
+        has_current |= is_current && is_held;
         if (r != NULL)
             r->pinned_until_ms = 0;
+        if (!is_current && is_held &&
+            may_yield(k, c, &chosen, &id.hash, has_current)) {
+            k->tight_until_ms = now_ms(k) + TIGHT_MS;
+            continue;
+        }
+        if (!is_current && !is_held &&
+            !has_space_for_earlier(k, c, revision, has_current))
+            continue;
         if (!(is_chosen || is_held || is_publisher) ||
             is_surplus(&chosen, &id.hash) || (r = find_or_add(k, &id)) == NULL)
             continue;

@@ -4,7 +4,8 @@
  * CONFIG_REPLICAS members that are online keep all its revisions, each under the tag
  * "config:NAME:HASH", and report them as their holding. Any other node, such as the publisher,
  * keeps a revision until those members have reported it. The revision then becomes a cached file.
- * A consumer is never chosen, and its holding never counts.
+ * If those members cover fewer sites than they could, the first member of each further site keeps
+ * the revisions too. A consumer is never chosen, and its holding never counts.
  *
  *     config_replicas_new -> config_replicas_close, before copies_free() and node_kv_free()
  *                         -> config_replicas_free, after node_close()
@@ -72,10 +73,22 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
                                                   const struct configuration *c,
                                                   const struct hash *hash);
 
-/* Call `fn` for each configuration whose current revision the member has, and no other member that
- * is online and not draining. `is_copying` means that another member can fetch the revision, and is
- * meaningful only while the member is draining. This needs config_replicas_survey(). */
-typedef void config_drain_fn(const char *name, bool is_copying, void *arg);
+/* Does this node, or any other member, online or not, keep this content? */
+bool config_replicas_exist(const struct config_replicas *k,
+                           const struct configuration *c,
+                           const struct hash *hash);
+
+/* A revision that one member has, and no other member that is online and not draining. */
+struct config_drain_item {
+    const char *name;
+    bool is_current;
+    uint64_t bytes;
+    bool has_source;    /* the member is online */
+    bool has_candidate; /* another member is chosen */
+    bool has_space; /* one of the chosen members has space for the revision */
+};
+/* Call `fn` for each such revision, newest first. The roster must show the member as draining. */
+typedef void config_drain_fn(const struct config_drain_item *item, void *arg);
 void config_replicas_drain(const struct config_replicas *k,
                            const struct node_id *id, config_drain_fn *fn,
                            void *arg);

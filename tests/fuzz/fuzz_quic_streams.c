@@ -75,7 +75,7 @@ static const struct fuzzed_protocol {
     {NODE_CALLS_ALPN},   {NODE_SERVICES_ALPN}, {NODE_LOGS_ALPN},
     {SYNC_ALPN},         {SYNC_STREAMS_ALPN},  {GOSSIP_ALPN_ZERO},
     {GOSSIP_ALPN_ONE},   {"/firn/raft/1", 1},  {"/firn/raft/2", 2},
-    {"/firn/raft/3", 3}, {"/firn/raft/4", 4},
+    {"/firn/raft/3", 3}, {"/firn/raft/4", 4},  {NODE_DRAIN_ALPN},
 };
 
 /* The id of FUZZ_PEER, and the hashes of add_blob() and of two blobs that the corpus delivers. */
@@ -105,6 +105,9 @@ static const struct client_request {
     {"GET /api/v1/logs?all=true", ""},
     {"POST /api/v1/docs/metadata/sync", "{}"},
     {"GET /api/v1/logs?node=0123456789", ""},
+    {"GET /api/v1/cluster/members/" PEER "/drain", ""},
+    {"PUT /api/v1/cluster/members/" PEER "/drain", ""},
+    {"DELETE /api/v1/cluster/members/" PEER "/drain", ""},
 };
 
 static struct member_side {

@@ -37,6 +37,12 @@ void files_format_count(uint64_t items, uint64_t folders,
 ERR_RESULT enum err folder_list(struct cli *c, const char *word,
                                 struct errmsg *em);
 
+/* ---- why.c ---- */
+
+/* `firn ls --why`. `word` names a file, a folder or a version of an image. */
+ERR_RESULT enum err why_list(struct cli *c, const char *word,
+                             struct errmsg *em);
+
 /* ---- send_to.c ---- */
 
 /* Returns an error unless each value of --to is a member that responds to this login. */

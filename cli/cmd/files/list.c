@@ -419,6 +419,13 @@ enum err cmd_ls(struct cli *c, const struct opts *o, struct errmsg *em)
                                  term_is_tty(stdout) && !c->json && !c->quiet};
     enum err e;
 
+    if (opts_has(o, "why") && (opts_args(o) > 0 || opts_has(o, "state") ||
+                               opts_has(o, "tag") || opts_has(o, "long"))) {
+        err_set(em, "--why takes one file, and no other option of `firn ls`.");
+        return ERR_INVALID;
+    }
+    if (opts_has(o, "why"))
+        return why_list(c, opts_value(o, "why"), em);
     if (opts_args(o) > 0 && (opts_has(o, "state") || opts_has(o, "tag"))) {
         err_set(em, "--state and --tag cannot be combined with FOLDER.");
         return ERR_INVALID;

@@ -186,13 +186,17 @@ enum err cmd_images_unpin(struct cli *c, const struct opts *o,
     struct image_ref ref;
     enum err e = image_from_arg(c, o, &ref, &image, em);
 
-    if (e == ERR_OK) {
+    /* A pin outlasts its version. */
+    if (e == ERR_OK || (e == ERR_NOT_FOUND && *ref.version != '\0')) {
+        struct errmsg missing = *em;
         struct thing t = {
             .method = "DELETE", .prefix = "/api/v1/tags/", .name = tag};
 
         pin_tag(&ref, tag, sizeof tag);
         e = thing_call(c, &t, NULL, NULL, em);
-        if (e == ERR_NOT_FOUND)
+        if (e == ERR_NOT_FOUND && image == NULL)
+            *em = missing;
+        else if (e == ERR_NOT_FOUND)
             err_set(em, "the image is not pinned on this node");
     }
     json_decref(image);

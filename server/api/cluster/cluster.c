@@ -9,9 +9,11 @@
 #include "base/text.h"
 #include "documents/documents.h"
 #include "server/api/auth/login.h"
+#include "server/api/cluster/drain.h"
 #include "server/api/cluster/member_status.h"
 #include "server/api/routes.h"
 #include "server/api/status/node.h"
+#include "server/holds/loss.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -30,10 +32,16 @@ struct cluster_job {
     char code[2 * JOIN_CODE_SIZE];
     struct invitation_terms terms;
     bool keeps_invitations;  /* input of remove */
+    bool needs_drain;        /* input of remove */
+    bool returns_report;     /* input of leave */
     bool stays_closed;       /* input of leave */
     struct join_addrs addrs; /* for join and invite */
     struct node_id id;       /* of a member or an invitation */
     /* ---- */
+    struct loss_report *loss; /* from just before the member left */
+    job_fn *depart;           /* runs when `loss` is known */
+    bool
+        is_undrained; /* refused, because `loss` is not empty or not confirmed */
     bool needs_permanent; /* refused, because this node is ephemeral */
     char member_name[NODE_NAME_MAX + 1];
     size_t revoked;
@@ -97,6 +105,38 @@ static void join_run(void *arg)
     cluster_join(job->job.node, job->code, &job->addrs, on_changed, job);
 }
 
+static void on_loss_report(enum err e, struct loss_report *report, void *arg)
+{
+    struct cluster_job *job = arg;
+
+    if (!job_is_open(&job->job)) {
+        loss_report_free(report);
+        job_finish(&job->job, ERR_CLOSED);
+        return;
+    }
+    job->loss = report;
+    job->is_undrained =
+        e == ERR_OK && job->needs_drain && !loss_is_drained(report);
+    if (e != ERR_OK || job->is_undrained)
+        job_finish(&job->job, e != ERR_OK ? e : ERR_REFUSED);
+    else
+        job->depart(job);
+}
+
+/* Make the loss report of the member job->id, and then call `depart`. */
+static void report_loss(struct cluster_job *job, job_fn *depart)
+{
+    struct node *n = job->job.node;
+
+    job->depart = depart;
+    if (n->cluster.now == NULL || !node_is_member(n, &job->id))
+        depart(job); /* it finds the error */
+    else
+        loss_report(job->job.daemon->holds, &job->id,
+                    job->needs_drain ? LOSS_CONFIRM : LOSS_AS_KNOWN,
+                    on_loss_report, job);
+}
+
 /* Would the local network be admitted if this node had no cluster? */
 static bool opens_without_cluster(const struct node *n)
 {
@@ -122,7 +162,7 @@ static void leave_now(enum err e, void *arg)
     cluster_leave(job->job.node, on_left, job);
 }
 
-static void leave_run(void *arg)
+static void begin_leaving(void *arg)
 {
     struct cluster_job *job = arg;
     struct node *n = job->job.node;
@@ -136,6 +176,17 @@ static void leave_run(void *arg)
                         leave_now, job);
     else
         job_finish(&job->job, e);
+}
+
+static void leave_run(void *arg)
+{
+    struct cluster_job *job = arg;
+
+    job->id = job->job.node->key.id;
+    if (job->returns_report)
+        report_loss(job, begin_leaving);
+    else
+        begin_leaving(job);
 }
 
 /* If this node is an ephemeral member, fail the job and return false. */
@@ -213,6 +264,14 @@ static void remove_now(enum err e, void *arg)
     job_finish(&job->job, e);
 }
 
+static void begin_removal(void *arg)
+{
+    struct cluster_job *job = arg;
+
+    consensus_leave(node_kv_consensus(job->job.daemon->kv), &job->id,
+                    remove_now, job);
+}
+
 static void remove_run(void *arg)
 {
     struct cluster_job *job = arg;
@@ -221,8 +280,7 @@ static void remove_run(void *arg)
              node_name_of(job->job.node, &job->id));
     if (node_id_equal(&job->id, &job->job.node->key.id) ||
         require_permanent(job, "remove other members"))
-        consensus_leave(node_kv_consensus(job->job.daemon->kv), &job->id,
-                        remove_now, job);
+        report_loss(job, begin_removal);
 }
 
 static void demote_now(enum err e, void *arg)
@@ -238,6 +296,14 @@ static void demote_now(enum err e, void *arg)
 }
 
 /* The member first hands over its vote, which stops counting with the demotion. */
+static void begin_demotion(void *arg)
+{
+    struct cluster_job *job = arg;
+
+    consensus_leave(node_kv_consensus(job->job.daemon->kv), &job->id,
+                    demote_now, job);
+}
+
 static void demote_run(void *arg)
 {
     struct cluster_job *job = arg;
@@ -252,8 +318,7 @@ static void demote_run(void *arg)
     if (e != ERR_OK || node_is_consumer(n, &job->id))
         job_finish(&job->job, e);
     else
-        consensus_leave(node_kv_consensus(job->job.daemon->kv), &job->id,
-                        demote_now, job);
+        report_loss(job, begin_demotion);
 }
 
 static void cluster_release(void *arg)
@@ -261,6 +326,7 @@ static void cluster_release(void *arg)
     struct cluster_job *job = arg;
 
     explicit_bzero(job->code, sizeof job->code);
+    loss_report_free(job->loss);
     free(job->ended);
     json_decref(job->documents);
 }
@@ -643,12 +709,30 @@ void handle_cluster_join(struct call *c)
         call_run_any(c, changed_answered);
 }
 
+static json_t *json_loss(const struct call *c)
+{
+    const struct cluster_job *job = c->job;
+
+    return job->loss != NULL ? json_loss_report(c, job->loss) : json_null();
+}
+
+static void reply_left(struct call *c)
+{
+    const struct cluster_job *job = c->job;
+
+    if (job->job.err == ERR_OK && job->returns_report)
+        reply_json(c, 200, json_pack("{s:o}", "loss", json_loss(c)));
+    else
+        changed_answered(c);
+}
+
 void handle_cluster_leave(struct call *c)
 {
     struct cluster_job *job = new_job(c, leave_run);
 
-    if (job != NULL && read_flag(c, "stay_closed", &job->stays_closed))
-        call_run_any(c, changed_answered);
+    if (job != NULL && read_flag(c, "stay_closed", &job->stays_closed) &&
+        read_flag(c, "report", &job->returns_report))
+        call_run_any(c, reply_left);
 }
 
 /* ---- http: invitations and members --------------------------------------*/
@@ -750,6 +834,22 @@ void handle_invitation_delete(struct call *c)
         call_run_any(c, changed_answered);
 }
 
+static const char *explain_undrained(const struct loss_report *r)
+{
+    if (!r->is_draining)
+        return "it is not draining";
+    if (r->losses.total > 0 || r->remaining > 0)
+        return "its drain has not finished";
+    if (r->is_stale)
+        return "this node has no leader or has not caught up, so it cannot "
+               "confirm that nothing is lost";
+    if (r->inventory == INVENTORY_UNSUPPORTED)
+        return "it runs an older release, which cannot list its files";
+    return r->inventory == INVENTORY_OFFLINE
+               ? "it is offline, so its files cannot be checked"
+               : "it has not listed its files yet";
+}
+
 static void remove_answered(struct call *c)
 {
     const struct cluster_job *job = c->job;
@@ -757,10 +857,14 @@ static void remove_answered(struct call *c)
     call_name_object(c, job->member_name);
     if (job->job.err == ERR_OK)
         reply_json(c, 200,
-                   json_pack("{s:o, s:o, s:O?}", "withdrawn_codes",
+                   json_pack("{s:o, s:o, s:O?, s:o}", "withdrawn_codes",
                              json_u64(job->revoked), "revoked_invitations",
                              json_list(job->ended, job->ended_len, json_code),
-                             "documents", job->documents));
+                             "documents", job->documents, "loss",
+                             json_loss(c)));
+    else if (job->job.err == ERR_REFUSED && job->is_undrained)
+        reply_problem(c, PROBLEM_CLUSTER_NOT_DRAINED, "%s was not removed: %s.",
+                      job->member_name, explain_undrained(job->loss));
     else
         reply_cluster_err(c);
 }
@@ -779,7 +883,8 @@ void handle_member_delete(struct call *c)
     struct cluster_job *job = new_job(c, remove_run);
 
     if (job != NULL && read_member(c, &job->id) &&
-        read_flag(c, "keep_invitations", &job->keeps_invitations))
+        read_flag(c, "keep_invitations", &job->keeps_invitations) &&
+        read_flag(c, "drained", &job->needs_drain))
         call_run_any(c, remove_answered);
 }
 
@@ -790,8 +895,9 @@ static void reply_demoted(struct call *c)
     call_name_object(c, job->member_name);
     if (job->job.err == ERR_OK)
         reply_json(c, 200,
-                   json_pack("{s:o}", "revoked_invitations",
-                             json_list(job->ended, job->ended_len, json_code)));
+                   json_pack("{s:o, s:o}", "revoked_invitations",
+                             json_list(job->ended, job->ended_len, json_code),
+                             "loss", json_loss(c)));
     else
         reply_cluster_err(c);
 }

@@ -166,6 +166,17 @@ static uint64_t find_previous(const struct config_record *record)
     return 0;
 }
 
+/* This node may not have received the reports about a recent revision yet. */
+static bool is_lost(struct revision_job *j, const struct config_revision *r)
+{
+    const struct daemon *d = j->config.job.daemon;
+
+    return !config_replicas_exist(d->config_replicas, find_served(j),
+                                  &r->hash) &&
+           (!node_is_member(d->node, &r->node) ||
+            clock_wall_ms() > r->published_ms + CONFIGS_KEY_MS);
+}
+
 /* A repeated attempt keeps its target, so that concurrent rollbacks do not undo each other. */
 static enum err roll_back(struct config_change *x, struct config_record *record)
 {
@@ -193,6 +204,13 @@ static enum err roll_back(struct config_change *x, struct config_record *record)
     old = config_record_find(served, j->config.revision);
     if (old == NULL)
         return ERR_NOT_FOUND;
+    if (is_lost(j, old)) {
+        err_set(&j->config.job.em,
+                "No member has the files of revision %" PRIu64 " any more. To "
+                "restore it, publish those files again.",
+                old->number);
+        return ERR_NOT_FOUND;
+    }
     j->revision.hash = old->hash;
     j->revision.is_file = old->is_file;
     j->revision.has_file_hash = old->has_file_hash;

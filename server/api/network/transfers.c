@@ -222,6 +222,14 @@ static void on_older_blob(enum err e, const struct hash *hashes, size_t len,
     on_base(e, len > 0 ? hashes : NULL, true, start);
 }
 
+/* A kept copy outlasts its version, and would then be a nameless file. */
+static void name_after_image(struct transfer_start_job *start,
+                             const struct image *im)
+{
+    snprintf(start->name, sizeof start->name, "%s:%s", im->name, im->version);
+    start->request.name = start->name;
+}
+
 /* Unless the request names a base, an image is fetched against its nearest local version, and a
  * file against its predecessor. Only this node knows which versions it has. */
 static void choose_base(struct transfer_start_job *start)
@@ -232,6 +240,9 @@ static void choose_base(struct transfer_start_job *start)
     struct store_successor file = {
         .hash = rq->hash, .name = rq->name, .tag = rq->tag};
 
+    if (im != NULL && rq->keep != TRANSFER_KEEP_CACHE &&
+        (rq->name == NULL || *rq->name == '\0'))
+        name_after_image(start, im);
     if (rq->base != NULL || rq->is_sequence)
         start_now(start);
     else if (im == NULL)

@@ -84,7 +84,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
         (await node.api('GET', `/cluster/members/${birch.id}/drain`)).at_risk === 1);
     for (const [at, action] of [[page, 'Remove…'], [other, 'Leave cluster…']]) {
       await choose(row(at, birch), action);
-      await shows(dialog(at), /no replica of these images:\s*debian:12/);
+      await shows(dialog(at), /the cluster loses:\s*image debian:12/);
       await press(at, 'Cancel');
     }
     assert.equal((await clusterOf(atlas)).members.length, 2);
@@ -124,6 +124,19 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await row(page, cedar).waitFor({ state: 'detached' });
   });
 
+  await t.test('Remove drains a member first', async (tt) => {
+    const dune = await fresh(tt, 'dune', 'berlin');
+    await dune.succeed(['cluster', 'join', (await atlas.api('POST', '/cluster/invitations')).code]);
+    const { hash } = await dune.addBytes(noise(1000), { tag: 'ledger' });
+    await until('the member is online', async () =>
+      (await atlas.api('GET', `/cluster/members/${dune.id}/drain`)).loss_count === 1);
+    await choose(row(page, dune), 'Remove…');
+    await shows(dialog(page), /the cluster loses:\s*tag ledger/);
+    await press(dialog(page), 'Remove');
+    await row(page, dune).waitFor({ state: 'detached' });
+    assert.equal((await atlas.api('GET', '/tags/ledger')).hash, hash, 'the member of the same site has the file');
+  });
+
   await t.test('an offline member stays in the table and on the map, also after a restart', async () => {
     assertCalm(other);
     await other.goto('about:blank');
@@ -145,7 +158,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
       return drain.images === 1 && drain.at_risk === 0;
     });
     await choose(row(page, birch), 'Remove…');
-    await shows(dialog(page), 'No image is lost');
+    await shows(dialog(page), /No image or configuration is lost\.\s*birch is offline, so its files/);
     await press(dialog(page), 'Remove');
     await row(page, birch).waitFor({ state: 'detached' });
     await page.locator('.map .offline').waitFor({ state: 'detached' });

@@ -87,6 +87,7 @@ const TYPES = {
     'firn/http': () => bytes(sized(sized('POST'), sized('/api/v1/blobs?tag=planted'), sized('admin'),
       sized('blobs:read blobs:write'), varints(2)), 'x'),
     'firn/service': () => bytes('echo\n'),
+    'firn/drain': () => bytes([1]),
   },
   frames: {
     source: ['p2p/peers/peer_wire.h', /X\(\d+, (\w+)(?=[^]*enum node_msg_type \{)/g],
@@ -142,6 +143,7 @@ const TYPES = {
     LEADER: ALLOWED,
     JOIN: ALLOWED,
     LEAVE: () => bytes([5], fromHex(follower.id)),
+    RECOVER: () => bytes([6], Buffer.alloc(8)),
   },
   // The control runs them in this order. Each one changes the key "k".
   commands: {
@@ -369,6 +371,7 @@ test('the member records of a consumer have no effect, unlike those of a full me
 test('the same calls and commands of a full member have an effect', async () => {
   await member.request(follower, '/firn/http/1', TYPES.protocols['firn/http']());
   assert.equal((await follower.call('GET', '/api/v1/tags/planted')).status, 200);
+  assert.ok((await member.request(follower, '/firn/drain/1', TYPES.protocols['firn/drain']())).isComplete);
   const unknownService = 6;
   const call = (await member.dial(follower, '/firn/service/1')).send('bidi', TYPES.protocols['firn/service']());
   await until('the node looks for the service', () => call.reset === unknownService);

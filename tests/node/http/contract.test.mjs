@@ -973,6 +973,8 @@ test('files and folders', async () => {
     await refused(400, 'invalid_request', 'listFiles', `${files}?${query}`);
   await expect(200, 'getFile', `${files}/${hash}?holders=true`);
   await refused(404, 'blob_not_found', 'getFile', `${files}/${NOWHERE}`);
+  await expect(200, 'getFileHolds', `${files}/${hash}/holds`);
+  await refused(404, 'blob_not_found', 'getFileHolds', `${files}/${NOWHERE}/holds`);
   await expect(200, 'listFolderEntries', `${files}/${hash}/entries`);
   await refused(404, 'file_not_found', 'listFolderEntries', `${files}/${hash}/entries?path=x`);
   await refused(400, 'invalid_request', 'listFolderEntries', `${files}/${hash}/entries?cursor=9`);

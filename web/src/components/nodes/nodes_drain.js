@@ -15,9 +15,22 @@ import { Check, reloadCluster } from './nodes_join.js';
 
 const mostListed = 8;
 
+/** The losses that the fields `items` and `configurations` omit. @param {Rest.Drain} drain */
+const otherLosses = ({ losses = [], items, configurations = [] }) => losses.filter(({ kind, name, state }) =>
+  (kind === 'configuration' ? !configurations.includes(name)
+    : !['image', 'base'].includes(kind) || state === 'damaged' || !items.some((it) => `${it.name}:${it.version}` === name)));
+
+/** @type {(drain: Rest.Drain) => number} */
+const unlisted = ({ loss_count: all = 0, losses = [] }) => all - losses.length;
+
 /** @type {(drain: Rest.Drain) => string} */
-export const leftToCopy = ({ remaining, remaining_bytes: bytes, configurations_at_risk: configs }) =>
-  `${count(remaining, 'image')} (${size(bytes)})${configs ? ` and ${count(configs, 'configuration')}` : ''}`;
+export function leftToCopy(drain) {
+  const { remaining, remaining_bytes: bytes, configurations_at_risk: configs } = drain;
+  const others = otherLosses(drain).length + unlisted(drain);
+  if (others && !remaining && !configs) return `${count(others, 'item')} (${size(drain.loss_bytes ?? 0)})`;
+  return [`${count(remaining, 'image')} (${size(bytes)})`, configs && count(configs, 'configuration'),
+    others && count(others, 'other item')].filter(Boolean).join(' and ');
+}
 
 /**
  * `all` is the number of images, of which the node lists at most a thousand.
@@ -30,10 +43,31 @@ const ImageList = ({ items, all, remark }) => html`
     ${all > mostListed && html`<li>and ${all - mostListed} more</li>`}
   </ul>`;
 
+/** @param {{ losses: NonNullable<Rest.Drain['losses']>, more: number, withReasons?: boolean }} props */
+function LossList({ losses, more, withReasons }) {
+  const hidden = more + Math.max(0, losses.length - mostListed);
+  return losses.length + more > 0 && html`
+    <ul class="loss-list">
+      ${losses.slice(0, mostListed).map((it) => html`
+        <li>${it.kind} <strong>${visible(it.name)}</strong> (${
+          it.kind === 'document' ? `${count(it.count, 'value')}, ` : it.kind === 'configuration' && `${count(it.count, 'revision')}, `}${
+          size(it.size)})${(withReasons ? it.state !== 'copying' : it.state === 'damaged') && `: ${it.reason}`}</li>`)}
+      ${hidden > 0 && html`<li>and ${hidden} more</li>`}
+    </ul>`;
+}
+
 /** @param {{ drain: Rest.Drain }} props */
 const Remaining = ({ drain }) => html`
-  <${ImageList} items=${drain.items} all=${drain.remaining} remark=${
-    (/** @type {Rest.Drain['items'][0]} */ it) => it.state !== 'copying' && it.reason} />`;
+  ${drain.remaining > 0 && html`<${ImageList} items=${drain.items} all=${drain.remaining} remark=${
+    (/** @type {Rest.Drain['items'][0]} */ it) => it.state !== 'copying' && it.reason} />`}
+  <${LossList} losses=${otherLosses({ ...drain, configurations: [] })} more=${unlisted(drain)} withReasons />`;
+
+/** @type {Record<string, string>} */
+const uninspected = { offline: 'is offline', unsupported: 'runs an older release', pending: 'has not responded in time' };
+
+/** @type {(drain: Rest.Drain, name: string) => unknown} */
+const inventoryWarning = ({ inventory = 'complete' }, name) => inventory !== 'complete' &&
+  html`<p class="problem">${name} ${uninspected[inventory]}, so its files, tags and documents were not checked.</p>`;
 
 /** @type {(drain: Rest.Drain) => unknown} */
 const staleWarning = ({ stale }) => stale && html`<p class="problem">This node has no leader or has not caught up with
@@ -47,13 +81,14 @@ export function DrainProgress({ row: { name, drain } }) {
   const { state, images, remaining } = drain;
   return html`
     <section class=${`drain-progress ${state}`} aria-label="Drain">
-      <p role="status">${state === 'done' ? `${name} is drained, and can be removed without losing an image.`
+      <p role="status">${state === 'done' ? `${name} is drained, and can be removed without losing an image${drain.safe ? ' or a file' : ''}.`
         : state === 'blocked' ? `The drain cannot finish, with ${leftToCopy(drain)} left to copy. It resumes when you start or add a node, free space, or lower the number of replicas.`
           : `Draining: ${leftToCopy(drain)} left to copy.`}</p>
+      ${state !== 'copying' && inventoryWarning(drain, name)}
       ${staleWarning(drain)}
       <${Bar} label="Images that other nodes have"
         percent=${state === 'done' ? 100 : percent(Math.max(0, images - remaining), images || 1)} />
-      ${remaining > 0 && html`<${Remaining} drain=${drain} />`}
+      <${Remaining} drain=${drain} />
     </section>`;
 }
 
@@ -70,9 +105,10 @@ async function startDrain({ id, name }) {
   const answer = await ask({
     title: `Drain ${name}?`, confirm: 'Drain', run: () => changeDrain('PUT', id),
     body: html`
-      <p>${name} takes no more replicas of images. Nothing is deleted, and you can end the drain at any time.</p>
-      ${drain.remaining || drain.configurations_at_risk ? html`<p>Other nodes will copy ${leftToCopy(drain)}${drain.remaining ? ':' : '.'}</p><${Remaining} drain=${drain} />`
-        : html`<p>No image has to be copied.</p>`}`,
+      <p>${name} takes no more replicas. Nothing is deleted, and you can end the drain at any time.</p>
+      ${drain.remaining || drain.loss_count ? html`<p>Other nodes will copy ${leftToCopy(drain)}:</p><${Remaining} drain=${drain} />`
+        : html`<p>Nothing has to be copied.</p>`}
+      ${inventoryWarning(drain, name)}`,
   });
   if (answer) go('nodes', id);
 }
@@ -85,35 +121,26 @@ async function endDrain({ id, name }) {
 
 // ---- demote, remove and leave -----------------------------------------------
 
-/** The images that the cluster loses with a member. @param {NodeRow} row */
-async function lostImages({ id, name }) {
-  if ((machines.value?.length ?? 0) < 2) return null; // no cluster remains that could lose one
-  const drain = await call('GET', routes.memberDrain(id)).catch(() => null);
-  if (!drain) return html`<p class="problem">The check whether the cluster loses images has failed.</p>`;
-  if (!drain.at_risk) return html`<p>No image is lost.${drain.remaining > 0 &&
-    ` ${count(drain.remaining, 'image')} will have too few replicas until other nodes have copied them.`}</p>${staleWarning(drain)}`;
+/** The loss report; `null` if it has failed, and `undefined` if no cluster remains. @param {NodeRow} row */
+const readLoss = ({ id }) => ((machines.value?.length ?? 0) < 2 ? undefined
+  : call('GET', routes.memberDrain(id)).catch(() => null));
+
+/** @param {{ drain: Rest.Drain | null | undefined, name: string }} props */
+function LossReport({ drain, name }) {
+  if (!drain) return drain === null && html`<p class="problem">The check of what the cluster would lose has failed.</p>`;
+  const warnings = html`${inventoryWarning(drain, name)}${staleWarning(drain)}`;
+  if (!drain.loss_count) return html`<p>${drain.safe ? 'Nothing is lost.' : 'No image or configuration is lost.'}${drain.remaining > 0 &&
+    ` ${count(drain.remaining, 'image')} will have too few replicas until other nodes have copied them.`}</p>${warnings}`;
   return html`
     <div class="problem">
-      <p>Without ${name}, the cluster has no replica of these images:</p>
-      <${ImageList} items=${drain.items.filter((it) => !it.online_elsewhere)} all=${drain.at_risk} remark=${
-        (/** @type {Rest.Drain['items'][0]} */ it) => it.elsewhere > 0 && 'its other replicas are on offline nodes'} />
+      <p>Without ${name}, the cluster loses:</p>
+      <${LossList} losses=${drain.losses ?? []} more=${unlisted(drain)} />
       <p>To keep them, drain ${name} first, while it is online.</p>
-    </div>`;
-}
-
-/** The configurations that no other online member has. An older node has none. @param {NodeRow} row */
-async function lostConfigurations({ id, name }) {
-  if ((machines.value?.length ?? 0) < 2) return null;
-  const list = await call('GET', routes.knownConfigurations()).catch(() => null);
-  const lost = (list?.items ?? []).filter(({ holders }) =>
-    holders.some((it) => it.node === id) && !holders.some((it) => it.node !== id && it.online));
-  return lost.length > 0 && html`<p class="problem">Without ${name}, no online member has ${
-    count(lost.length, 'configuration')}: ${lost.slice(0, mostListed).map((it) => it.name).join(', ')}${
-    lost.length > mostListed && ' and others'}.</p>`;
+    </div>${warnings}`;
 }
 
 /** @param {NodeRow} row */
-const lostContent = (row) => Promise.all([lostImages(row), lostConfigurations(row)]);
+const lostContent = async (row) => html`<${LossReport} drain=${await readLoss(row)} name=${row.name} />`;
 
 /** @type {(id: string, request: () => Promise<unknown>) => Promise<void>} */
 async function depart(id, request) {
@@ -148,26 +175,50 @@ async function demote(row) {
   });
 }
 
+/** Resolves when the drain is done or was ended. A blocked drain may still resume. @param {string} id */
+async function awaitDrain(id) {
+  for (;;) {
+    const { state } = await call('GET', routes.memberDrain(id));
+    if (state === 'done' || state === 'none') return state;
+    await new Promise((resolve) => setTimeout(resolve, 1500));
+  }
+}
+
 /** @param {NodeRow} row */
 async function remove(row) {
   const { id, name } = row;
-  const [content, { items }] = await Promise.all([lostContent(row), call('GET', routes.invitations())]);
+  const [drain, { items }] = await Promise.all([readLoss(row), call('GET', routes.invitations())]);
   const reusable = items.filter((it) => it.reusable).length;
+  const canDrain = drain?.inventory === 'complete' && !row.isConsumer && !whyNotAtLevel('Draining', 3);
+  /** @type {(answer: Record<string, string>) => Promise<void>} */
+  const removeNow = ({ revoke, drains }) => depart(id, async () => {
+    const { revoked_invitations: revoked } = await call('DELETE',
+      routes.member(id, { keep_invitations: reusable && !revoke ? 'true' : '', drained: drains ? 'true' : '' }));
+    say(`${name} was removed`, revokedText(revoked));
+  });
   confirmLoss({
     title: `Remove ${name} from the cluster?`, confirm: 'Remove',
     lost: html`<div class="loss">
-      ${content}
-      <p>Files that only ${name} has will no longer be available. The members reject ${name} at once,
-        and it needs a new invitation to rejoin.</p>
+      <${LossReport} drain=${drain} name=${name} />
+      ${canDrain && html`<${Check} name="drains" checked>Drain ${name} first, and remove it only if nothing is lost</${Check}>`}
+      <p>The members then reject ${name}, and it needs a new invitation to rejoin.</p>
       <p>${name} keeps its files, the current content of its documents, and the tokens and logins
         that are stored on it.</p>
       ${reusable > 0 && html`<${Check} name="revoke" checked>Revoke ${
         count(reusable, 'reusable invitation')}, which ${name} may know</${Check}>`}</div>`,
-    run: ({ revoke }) => depart(id, async () => {
-      const { revoked_invitations: revoked } = await call('DELETE',
-        routes.member(id, { keep_invitations: reusable && !revoke ? 'true' : '' }));
-      say(`${name} was removed`, revokedText(revoked));
-    }),
+    async run(answer) {
+      if (!answer.drains) {
+        await removeNow(answer);
+        return;
+      }
+      await changeDrain('PUT', id);
+      if (drain?.loss_count || drain?.remaining) {
+        say(`Draining ${name}`, 'Keep this page open. It removes the node when the drain is done.');
+        go('nodes', id);
+      }
+      awaitDrain(id).then((state) => (state === 'done' ? removeNow(answer) : undefined))
+        .catch((error) => complain(error, `Removing ${name}`));
+    },
   });
 }
 

@@ -1,0 +1,70 @@
+/* firn ls --why: the reasons for which the node keeps a file, and the commands that release it. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/client/resolve.h"
+#include "cli/cmd/files/files.h"
+#include "cli/cmd/images/images.h"
+#include "cli/util/table.h"
+
+/* NAME:VERSION can also be an image. Its lookup must not replace the error about the file. */
+static enum err find_content(struct cli *c, const char *word,
+                             struct resolved *out, struct errmsg *em)
+{
+    json_t *image = NULL;
+    struct image_ref ref;
+    enum err e = resolve_local(c, word, out, em);
+
+    if (e != ERR_NOT_FOUND || strchr(word, ':') == NULL ||
+        image_ref_read(word, NULL, &ref, NULL) != ERR_OK ||
+        image_find(c, &ref, &image, NULL) != ERR_OK)
+        return e;
+    snprintf(out->hash, sizeof out->hash, "%s", api_str(image, "hash"));
+    json_decref(image);
+    err_set(em, "%s", "");
+    return ERR_OK;
+}
+
+static enum err print_holds(const json_t *holds)
+{
+    static const struct table_column columns[] = {
+        {.title = "HOLD"}, {.title = "NAME"}, {.title = "RELEASED BY"}};
+    const json_t *hold;
+    struct table t;
+    size_t i;
+    enum err e;
+
+    table_init(&t, columns, sizeof columns / sizeof *columns,
+               term_is_tty(stdout), stdout);
+    json_array_foreach(holds, i, hold)
+    {
+        table_cell(&t, api_str(hold, "kind"));
+        table_cell(&t, api_str(hold, "name"));
+        table_cell(&t, api_str(hold, "release"));
+    }
+    e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+enum err why_list(struct cli *c, const char *word, struct errmsg *em)
+{
+    struct resolved what = {0};
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/files/",
+                      .name = what.hash,
+                      .suffix = "/holds"};
+    json_t *response = NULL;
+    enum err e = find_content(c, word, &what, em);
+
+    if (e == ERR_OK)
+        e = thing_call(c, &t, NULL, &response, em);
+    if (e != ERR_OK && files_node_is_older(c, em))
+        err_set(em, "The node runs an older release, which cannot list holds.");
+    if (e == ERR_OK)
+        e = c->json ? cli_print_json(response)
+                    : print_holds(json_object_get(response, "holds"));
+    json_decref(what.peers);
+    json_decref(response);
+    return e;
+}

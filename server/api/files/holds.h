@@ -1,0 +1,14 @@
+/* Which holds a caller may see.
+ *
+ * Thread: any. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "server/holds/kinds.h"
+
+struct caller;
+
+/* May the caller read what a hold or a loss of this kind and name refers to? */
+bool caller_may_see_hold(const struct caller *who, enum hold_kind kind,
+                         const char *name);

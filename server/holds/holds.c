@@ -1,0 +1,226 @@
+#include "server/holds/holds.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "images/drain.h"
+#include "images/leases.h"
+#include "images/overlays.h"
+#include "server/holds/holds_int.h"
+#include "server/node/node.h"
+
+#define ITEMS_MAX 1000
+
+/* ---- the holds on one blob ------------------------------------------------*/
+
+struct hold_listing {
+    struct holds *holds;
+    struct hash hash;
+    struct hold_item *at;
+    size_t len, cap;
+    enum err err;
+    holds_list_fn *done;
+    void *arg;
+};
+
+static void add_item(struct hold_listing *l, enum hold_kind kind,
+                     const struct hash *hash, const char *name,
+                     const char *first, const char *second)
+{
+    struct hold_item *item;
+
+    /* The revisions of a configuration share files. */
+    for (size_t i = 0; kind == HOLD_CONFIGURATION && i < l->len; i++)
+        if (l->at[i].kind == kind && strcmp(l->at[i].name, name) == 0)
+            return;
+    if (l->err != ERR_OK || l->len == ITEMS_MAX ||
+        (l->err = ARRAY_GROW(l->at, l->len, l->cap)) != ERR_OK)
+        return;
+    item = &l->at[l->len++];
+    *item = (struct hold_item){.kind = kind, .hash = *hash};
+    snprintf(item->name, sizeof item->name, "%s", name);
+    snprintf(item->arguments[0], HOLD_NAME_SIZE, "%s", first);
+    snprintf(item->arguments[1], HOLD_NAME_SIZE, "%s", second);
+}
+
+/* A name can be ambiguous, so a file is released by its hash. */
+static void add_reason(struct hold_listing *l, const struct store_reason *r)
+{
+    char name[HOLD_NAME_SIZE], id[HASH_TEXT_SIZE];
+    struct hold_subject subject;
+    enum hold_kind kind = hold_kind_of(r, &subject);
+
+    if (kind == HOLD_BASE)
+        (void)drain_find_reader(l->holds->cfg.survey, &r->hash, NULL,
+                                subject.name, subject.version);
+    hold_format_name(r, &subject, name);
+    hash_format_short(&r->hash, id);
+    if (kind != HOLD_DOCUMENT) {
+        add_item(l, kind, &r->hash, name, r->kind == REASON_TAG ? name : id,
+                 "");
+        return;
+    }
+    node_id_hex(&r->doc, id);
+    if (*r->key == '\0')
+        add_item(l, kind, &r->hash, name, "", "");
+    else
+        add_item(l, kind, &r->hash, name, *r->name != '\0' ? name : id, r->key);
+}
+
+static bool has_kind(const struct hold_listing *l, enum hold_kind kind)
+{
+    for (size_t i = 0; i < l->len; i++)
+        if (l->at[i].kind == kind)
+            return true;
+    return false;
+}
+
+static void add_disks(struct hold_listing *l)
+{
+    const struct holds_config *cfg = &l->holds->cfg;
+    const struct overlay_filter f = {.hash = &l->hash};
+    const struct registered_overlay *r;
+    const struct disk_address *a;
+    struct use_report use;
+    char name[2 * IMAGE_NAME_SIZE];
+
+    /* The overlay of another node keeps only the base of a removed version. */
+    for (size_t it = 0; (r = overlays_next(cfg->overlays, &f, &it)) != NULL;)
+        if (node_id_equal(&r->node, &cfg->node->key.id) ||
+            (catalogue_entry(cfg->survey->catalogue, r->name, r->version,
+                             &r->hash) == NULL &&
+             (r->base != BASE_COMPLETE || has_kind(l, HOLD_BASE))))
+            add_item(l, HOLD_OVERLAY, &l->hash, r->path, r->id, "");
+    for (size_t it = 0;
+         (a = leases_next_use(cfg->leases, &it, &use)) != NULL;) {
+        snprintf(name, sizeof name, "%s:%s", a->name, a->version);
+        if (hash_equal(&a->hash, &l->hash))
+            add_item(l, HOLD_USE, &l->hash, name, "", "");
+    }
+}
+
+/* A cached blob that is in use cannot be evicted. */
+static void drop_cache_if_used(struct hold_listing *l)
+{
+    if (l->len > 1 && l->at[0].kind == HOLD_CACHE &&
+        hash_equal(&l->at[0].hash, &l->hash))
+        l->at[0] = l->at[--l->len];
+}
+
+/* The later kinds can prevent the release of the earlier ones. */
+static int compare_items(const void *a, const void *b)
+{
+    const struct hold_item *x = a, *y = b;
+
+    return x->kind != y->kind ? (int)y->kind - (int)x->kind
+                              : strcmp(x->name, y->name);
+}
+
+static void on_reasons(enum err e, const struct store_reason *at, size_t len,
+                       void *arg)
+{
+    struct hold_listing *l = arg;
+
+    l->err = l->holds->is_closed ? ERR_CLOSED : e;
+    for (size_t i = 0; l->err == ERR_OK && i < len; i++)
+        add_reason(l, &at[i]);
+    if (l->err == ERR_OK && l->len > 0)
+        add_disks(l);
+    drop_cache_if_used(l);
+    if (l->len > 0)
+        qsort(l->at, l->len, sizeof *l->at, compare_items);
+    l->done(l->err == ERR_OK && l->len == 0 ? ERR_NOT_FOUND : l->err, l->at,
+            l->len, l->arg);
+    free(l->at);
+    free(l);
+}
+
+void holds_list(struct holds *h, const struct hash *hash, holds_list_fn *done,
+                void *arg)
+{
+    struct hold_listing *l = malloc(sizeof *l);
+
+    if (l == NULL) {
+        done(ERR_NOMEM, NULL, 0, arg);
+        return;
+    }
+    *l = (struct hold_listing){
+        .holds = h, .hash = *hash, .done = done, .arg = arg};
+    store_find_reasons(h->cfg.node->store, hash, on_reasons, l);
+}
+
+/* ---- the module -----------------------------------------------------------*/
+
+static void serve_request(struct exchange *x, const struct node_id *peer,
+                          struct slice request, void *arg)
+{
+    struct holds *h = arg;
+
+    if (h->is_closed || request.len == 0 || node_is_consumer(h->cfg.node, peer))
+        exchange_reply(x, ERR_REFUSED, NULL);
+    else if (request.ptr[0] == DRAIN_ASK_LOSSES)
+        handover_serve(h, x);
+    else
+        takeover_serve(h, x, peer, request);
+}
+
+enum err holds_new(const struct holds_config *cfg, struct holds **out)
+{
+    static const struct exchange_protocol protocol = {
+        .alpn = NODE_DRAIN_ALPN,
+        .request_max = DRAIN_MESSAGE_MAX,
+        .response_max = DRAIN_MESSAGE_MAX,
+        .timeout_ms = DRAIN_EXCHANGE_MS,
+        .serve = serve_request};
+    struct holds *h = calloc(1, sizeof *h);
+
+    if (h == NULL || exchanges_new(cfg->node, &cfg->node->drains, &protocol, h,
+                                   &h->exchanges) != ERR_OK) {
+        free(h);
+        return ERR_NOMEM;
+    }
+    h->cfg = *cfg;
+    list_init(&h->askers);
+    list_init(&h->reports);
+    map_init(&h->takeovers, HASH_SIZE, DRAIN_REASONS_MAX);
+    *out = h;
+    return ERR_OK;
+}
+
+void holds_tick(struct holds *h)
+{
+    exchanges_tick(h->exchanges);
+    handover_tick(h);
+    takeover_tick(h);
+    loss_tick(h);
+}
+
+void holds_stop(struct holds *h)
+{
+    if (h == NULL)
+        return;
+    h->is_stopping = true;
+    handover_tick(h);
+    loss_tick(h);
+}
+
+void holds_close(struct holds *h)
+{
+    if (h == NULL)
+        return;
+    h->is_closed = true;
+    holds_stop(h);
+    takeover_close(h);
+    exchanges_close(h->exchanges);
+}
+
+void holds_free(struct holds *h)
+{
+    if (h == NULL)
+        return;
+    exchanges_free(h->exchanges);
+    loss_list_clear(&h->latest);
+    free(h);
+}

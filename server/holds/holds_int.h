@@ -1,0 +1,50 @@
+/* Shared by the files that implement holds.h and loss.h. Calls point only to the right:
+ *
+ *     holds.c -> loss.c -> handover.c -> drain_wire.c
+ *             -> takeover.c ----------->
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include "base/list.h"
+#include "base/map.h"
+#include "server/holds/drain_wire.h"
+#include "server/holds/holds.h"
+#include "server/node/exchange.h"
+
+struct holds {
+    struct holds_config cfg;
+    struct exchanges *exchanges;
+    bool is_stopping, is_closed;
+
+    /* handover.c */
+    struct handover_round *round; /* NULL: none is running */
+    struct list askers;           /* struct asker */
+    struct loss_list latest;      /* of the latest round */
+    bool has_latest;              /* that round was part of the present drain */
+    uint64_t unclaimed_until_ms;  /* until then, `latest` answers one request */
+    uint64_t next_round_ms;
+
+    struct map takeovers; /* takeover.c: by the hash of the reason */
+    struct list reports;  /* loss.c: struct loss_inquiry */
+};
+
+/* ---- handover.c: the node that leaves ------------------------------------*/
+
+/* Answer DRAIN_ASK_LOSSES. */
+void handover_serve(struct holds *h, struct exchange *x);
+/* Start a round if one is due, and answer the requests that have waited long enough. */
+void handover_tick(struct holds *h);
+
+/* ---- takeover.c: a successor ---------------------------------------------*/
+
+/* Answer DRAIN_ASK_HELD and DRAIN_TAKE. */
+void takeover_serve(struct holds *h, struct exchange *x,
+                    const struct node_id *peer, struct slice request);
+void takeover_tick(struct holds *h);
+void takeover_close(struct holds *h);
+
+/* ---- loss.c --------------------------------------------------------------*/
+
+/* End the reports that have stopped waiting. */
+void loss_tick(struct holds *h);

@@ -1,0 +1,256 @@
+/* The part of a successor: saying which content it keeps, and taking over that of a draining member.
+ *
+ * A takeover fetches one blob, and then keeps it for the reason that the member had. The member
+ * repeats its requests, so a takeover that nobody asks about is cancelled. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "base/minmax.h"
+#include "images/survey.h"
+#include "server/holds/holds_int.h"
+#include "server/node/node.h"
+#include "transfers/holds/hold.h"
+
+#define EXPIRY_MS 60000
+/* A request may take this long, so clocks that differ by less count as equal. */
+#define CLOCKS_EQUAL_MS 2000
+
+struct takeover {
+    struct holds *holds;
+    struct hash id;
+    struct node_id member;
+    struct store_reason reason;
+    struct hold *hold; /* NULL: the store is recording the reason */
+    enum drain_answer answer;
+    uint64_t asked_ms;
+};
+
+/* A request that waits for the store. */
+struct takeover_request {
+    struct holds *holds;
+    struct exchange *exchange;
+    const struct node_id *member;
+    enum drain_request type;
+    size_t len;
+    struct store_reason reasons[DRAIN_REASONS_MAX];
+    enum store_standing standings[DRAIN_REASONS_MAX];
+};
+
+static struct hash make_id(const struct store_reason *r)
+{
+    struct {
+        struct hash hash, name;
+        uint8_t kind;
+    } key = {.hash = r->hash, .kind = (uint8_t)r->kind};
+    struct hash id;
+
+    hash_bytes(r->name, strlen(r->name), &key.name);
+    hash_bytes(&key, sizeof key, &id);
+    return id;
+}
+
+static void drop_takeover(struct takeover *t, bool cancels)
+{
+    map_remove(&t->holds->takeovers, &t->id);
+    hold_release(t->hold, cancels);
+    free(t);
+}
+
+/* After an error, the next request starts another takeover. */
+static void on_taken(enum err e, void *arg)
+{
+    struct takeover *t = arg;
+    char hash[HASH_SHORT_SIZE];
+
+    hash_format_short(&t->reason.hash, hash);
+    if (e != ERR_OK && e != ERR_NOT_FOUND && e != ERR_CLOSED)
+        log_warn(LOG_STORE, "cannot keep blob %s of a draining member: %s",
+                 hash, err_text(e));
+    drop_takeover(t, false);
+}
+
+/* The content of a pin or a base becomes a cached file when its tag is removed. */
+static void keep_content(struct takeover *t)
+{
+    struct store *store = t->holds->cfg.node->store;
+    struct store_tag tag = {.hash = t->reason.hash};
+    enum hold_kind kind = hold_kind_of(&t->reason, &(struct hold_subject){0});
+
+    memcpy(tag.name, t->reason.name, sizeof tag.name);
+    if (kind == HOLD_PIN || kind == HOLD_BASE)
+        store_tag_hold(store, &tag, on_taken, t);
+    else
+        store_take_reason(store, &t->reason, on_taken, t);
+}
+
+static void on_attempt(enum hold_state state, enum err e, void *arg)
+{
+    struct takeover *t = arg;
+
+    if (state == HOLD_FAILED) {
+        t->answer = e == ERR_NO_SPACE || e == ERR_TOO_LARGE ? ANSWER_NO_SPACE
+                                                            : ANSWER_FAILED;
+        return;
+    }
+    t->answer = ANSWER_FETCHING;
+    hold_release(t->hold, false);
+    t->hold = NULL;
+    keep_content(t);
+}
+
+/* If the table is full, the content waits for a later request. */
+static void start_takeover(const struct takeover_request *rq,
+                           const struct store_reason *r, const struct hash *id)
+{
+    struct holds *h = rq->holds;
+    struct node *n = h->cfg.node;
+    struct takeover *t = malloc(sizeof *t);
+
+    if (t == NULL)
+        return;
+    *t = (struct takeover){.holds = h,
+                           .id = *id,
+                           .member = *rq->member,
+                           .reason = *r,
+                           .answer = ANSWER_FETCHING,
+                           .asked_ms = loop_now_ms(n->loop)};
+    if (map_set(&h->takeovers, id, t) != ERR_OK ||
+        hold_want(&(struct hold_request){.loop = n->loop,
+                                         .store = n->store,
+                                         .transfers = n->transfers,
+                                         .hash = r->hash,
+                                         .is_sequence = r->is_sequence,
+                                         .bytes = r->is_sequence ? 0 : r->bytes,
+                                         .source = rq->member,
+                                         .retry_first_ms = 1000,
+                                         .retry_max_ms = 30000,
+                                         .changed = on_attempt,
+                                         .arg = t},
+                  &t->hold) != ERR_OK)
+        drop_takeover(t, false);
+}
+
+static enum drain_answer answer_missing(const struct takeover_request *rq,
+                                        const struct store_reason *r,
+                                        bool has_copy, uint64_t *copied)
+{
+    struct holds *h = rq->holds;
+    struct hash id = make_id(r);
+    struct takeover *t = map_get(&h->takeovers, &id);
+
+    /* A failed takeover expires while another member has the content. */
+    if (t != NULL && (rq->type == DRAIN_TAKE || t->answer == ANSWER_FETCHING))
+        t->asked_ms = loop_now_ms(h->cfg.node->loop);
+    if (t != NULL && t->hold != NULL)
+        *copied = hold_progress(t->hold);
+    if (t != NULL)
+        return t->answer;
+    /* The member that has a copy takes over its name, so that no other one downloads it. */
+    if (rq->type != DRAIN_TAKE && !has_copy)
+        return ANSWER_MISSING;
+    if (store_exceeds_quota(h->cfg.node->store, r->bytes) && !has_copy)
+        return ANSWER_NO_SPACE;
+    /* Only a drain lets a member store content here. Its entry may still be under way. */
+    if (!survey_is_draining(h->cfg.survey, rq->member))
+        return has_copy ? ANSWER_COPY : ANSWER_FETCHING;
+    start_takeover(rq, r, &id);
+    return ANSWER_FETCHING;
+}
+
+static void on_checked(enum err e, void *arg)
+{
+    static const enum drain_answer answers[] = {
+        [STANDING_HELD] = ANSWER_HELD,
+        [STANDING_CONFLICT] = ANSWER_CONFLICT,
+        [STANDING_NO_DOCUMENT] = ANSWER_NO_DOCUMENT};
+    struct takeover_request *rq = arg;
+    struct buf b;
+
+    buf_init(&b, DRAIN_MESSAGE_MAX);
+    /* A node that is leaving confirms nothing. */
+    if (rq->holds->is_stopping ||
+        survey_is_draining(rq->holds->cfg.survey, &rq->holds->cfg.node->key.id))
+        e = ERR_REFUSED;
+    for (size_t i = 0; e == ERR_OK && i < rq->len; i++) {
+        uint64_t copied = 0;
+        bool has_copy = rq->standings[i] == STANDING_COPY;
+        enum drain_answer answer =
+            has_copy || rq->standings[i] == STANDING_MISSING
+                ? answer_missing(rq, &rq->reasons[i], has_copy, &copied)
+                : answers[rq->standings[i]];
+
+        e = drain_write_answer(&b, answer, copied);
+    }
+    exchange_reply(rq->exchange, e, &b);
+    free(rq);
+}
+
+/* Convert the times to this node's clock. `*slack_ms` is the uncertainty of the result. */
+static bool read_request(struct slice bytes, struct takeover_request *rq,
+                         uint64_t *slack_ms)
+{
+    uint64_t now = clock_wall_ms(), sent_ms;
+    struct cursor c;
+
+    cursor_init(&c, bytes.ptr, bytes.len);
+    if (!drain_read_head(&c, &rq->type, &sent_ms))
+        return false;
+    if (max_u64(now, sent_ms) - min_u64(now, sent_ms) < CLOCKS_EQUAL_MS)
+        sent_ms = now;
+    *slack_ms = sent_ms == now ? 0 : DRAIN_EXCHANGE_MS;
+    for (; cursor_left(&c) > 0 && rq->len < DRAIN_REASONS_MAX; rq->len++) {
+        struct store_reason *r = &rq->reasons[rq->len];
+
+        if (!drain_read_reason(&c, r) ||
+            hold_kinds[hold_kind_of(r, &(struct hold_subject){0})].drain !=
+                DRAIN_BY_HANDOVER)
+            return false;
+        r->set_ms = max_u64(sub_or_zero(r->set_ms + now, sent_ms), 1);
+    }
+    return cursor_left(&c) == 0;
+}
+
+void takeover_serve(struct holds *h, struct exchange *x,
+                    const struct node_id *peer, struct slice request)
+{
+    struct takeover_request *rq = calloc(1, sizeof *rq);
+    uint64_t slack_ms;
+
+    if (rq == NULL || !read_request(request, rq, &slack_ms)) {
+        exchange_reply(x, rq == NULL ? ERR_NOMEM : ERR_PROTO, NULL);
+        free(rq);
+        return;
+    }
+    rq->holds = h;
+    rq->exchange = x;
+    rq->member = peer;
+    store_check_reasons(h->cfg.node->store, rq->reasons, rq->len, slack_ms,
+                        rq->standings, on_checked, rq);
+}
+
+void takeover_tick(struct holds *h)
+{
+    uint64_t now = loop_now_ms(h->cfg.node->loop);
+    struct takeover *t;
+
+    for (size_t it = 0; (t = map_next(&h->takeovers, &it, NULL)) != NULL;)
+        if (t->hold != NULL && (now - t->asked_ms >= EXPIRY_MS ||
+                                !survey_is_draining(h->cfg.survey, &t->member)))
+            drop_takeover(t, true);
+}
+
+/* The member offers the content again after a restart. */
+void takeover_close(struct holds *h)
+{
+    struct takeover *t;
+
+    for (size_t it = 0; (t = map_next(&h->takeovers, &it, NULL)) != NULL;)
+        if (t->hold != NULL)
+            drop_takeover(t, true);
+    while (h->takeovers.len > 0)
+        loop_run_once(h->cfg.node->loop, 100);
+    map_clear(&h->takeovers);
+}

@@ -1,0 +1,224 @@
+// Retiring a member: the loss report and the drain cover everything of which it has the last copy, and
+// a user can ask why a node keeps a file.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { describe, test } from 'node:test';
+
+import { code, firn } from '../lib/cli.mjs';
+import { admit, clusterOf, formCluster, joinAll, startNodes } from '../lib/cluster.mjs';
+import { setPassword } from '../lib/login.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { fileOf, flipBit, hasReplica, stateOf } from '../lib/stored.mjs';
+import { until } from '../lib/wait.mjs';
+
+async function startCluster(t, settings) {
+  const [founder, ...others] = (await Promise.all(Object.entries(settings).map(([name, args]) =>
+    startNodes(t, [name], { discovery: ['exchange'], args })))).flat();
+  const invitation = await formCluster([founder]);
+  await until('the feature level has risen', async () => (await clusterOf(founder)).feature_level.current >= 4);
+  await joinAll(others, invitation);
+  return [founder, ...others];
+}
+
+function write(dir, path, content) {
+  mkdirSync(dirname(join(dir, path)), { recursive: true });
+  writeFileSync(join(dir, path), content);
+  return join(dir, path);
+}
+
+const drainOf = (node, member) => node.api('GET', `/cluster/members/${member.id}/drain`);
+const summary = ({ losses }) => losses.map(({ kind, name, state }) => `${kind} ${name} ${state}`).sort();
+const untilLosses = (node, member, expected) => until(`the losses are ${expected}`, async () => {
+  const drain = await drainOf(node, member);
+  return String(summary(drain)) === String(expected) && drain;
+});
+const holdsOf = async (node, what) => (await node.output(['ls', '--why', what])).split('\n').slice(0, -1)
+  .map((line) => line.split('\t'));
+
+describe('a member is retired', { concurrency: 3 }, () => {
+  test('remove --drain keeps its files, folders, tags, values, pins and bases', async (t) => {
+    const dir = tempDir(t);
+    const [a, b] = await startCluster(t, { a: [], b: [] });
+    const consumer = (await startNodes(t, ['c'], { discovery: ['exchange'] }))[0];
+    await admit(a, consumer, '--consumer');
+    write(dir, 'old/site/index', 'old');
+    write(dir, 'new/site/index', 'new');
+    write(dir, 'new/site/empty', '');
+    await b.succeed(['add', write(dir, 'old/notes', 'from b')]);
+    await a.succeed(['add', write(dir, 'new/notes', 'from a')]);
+    await a.succeed(['send', join(dir, 'old/site')]);
+    await b.succeed(['send', join(dir, 'new/site')]);
+    await a.succeed(['get', '--keep', await b.quiet('send', write(dir, 'delivered', 'a has it'))]);
+    await b.addBytes(Buffer.from('accounts'), { tag: 'ledger' });
+    await a.succeed(['docs', 'policy', 'metadata', 'nothing']);
+    const value = randomBytes(50_000);
+    await b.api('PUT', '/docs/metadata/entries/large', { body: value });
+    const [pinned, base] = [await b.addImage('pinned:1'), await b.addImage('base:1')];
+    await b.succeed(['images', 'pin', 'pinned:1']);
+    await until('the consumer knows the base', async () => (await consumer.call('GET', '/api/v1/images/base/1')).status === 200);
+    await consumer.succeed(['images', 'overlay', 'base:1', join(dir, 'vm.qcow2')]);
+    await until('the holder knows the overlay', async () =>
+      (await b.cli(['images', 'show', 'base:1', '--json'])).out.includes(consumer.id));
+    await consumer.stop();
+    await b.succeed(['images', 'rm', '--force', 'pinned:1', 'base:1']);
+
+    const before = await untilLosses(a, b, ['base base:1 copying', 'document metadata copying', 'file notes copying',
+      'folder site copying', 'pin pinned:1 copying', 'tag ledger copying']);
+    assert.deepEqual([before.safe, before.inventory, before.loss_count], [false, 'complete', 6]);
+    assert.deepEqual(summary(await drainOf(b, b)), summary(before));
+    assert.match(await a.output(['cluster', 'drain', 'b', '--status']), /6 items .*\n[^]*\n {2}folder site \(/);
+    const refused = await a.call('DELETE', `/api/v1/cluster/members/${b.id}?drained=true`);
+    assert.deepEqual([refused.status, refused.body.code], [409, 'cluster_not_drained']);
+
+    const removal = JSON.parse(await a.output(['cluster', 'remove', '--drain', 'b', '--json']));
+    assert.deepEqual([removal.loss.safe, removal.loss.losses], [true, []]);
+    await b.stop();
+    await a.succeed(['prune']);
+    await a.succeed(['get', 'site', '-o', join(dir, 'copy')]);
+    assert.equal(readFileSync(join(dir, 'copy/site/index'), 'utf8'), 'new');
+    assert.equal(await a.output(['get', 'notes', '-o', '-']), 'from a');
+    assert.equal(await a.output(['get', 'ledger', '-o', '-']), 'accounts');
+    assert.deepEqual(await a.api('GET', '/docs/metadata/entries/large'), value);
+    assert.deepEqual(await holdsOf(a, pinned.hash), [['pin', 'pinned:1', 'firn images unpin pinned:1']]);
+    assert.deepEqual(await holdsOf(a, base.hash), [['base', 'base:1', '']]);
+    await a.succeed(['images', 'unpin', 'pinned:1']);
+    assert.equal((await holdsOf(a, pinned.hash))[0][0], 'cache');
+  });
+
+  test('what cannot be copied is named, and prevents the removal', async (t) => {
+    const [a, b] = await startCluster(t, { a: ['--store.quota=2MiB'], b: [] });
+    await a.addBytes(Buffer.from('of a'), { tag: 'shared' });
+    await b.addBytes(Buffer.from('of b'), { tag: 'shared' });
+    const outdated = await b.addBytes(Buffer.from('outdated'), { tag: 'moved' });
+    await a.addBytes(Buffer.from('current'), { tag: 'moved' });
+    await b.addBytes(randomBytes(3 << 20), { tag: 'large' });
+    await b.succeed(['docs', 'new', 'private']);
+    await b.succeed(['docs', 'set', 'private', 'key', 'value']);
+    const image = await b.addImage('precious:1', 500_000);
+    await b.stop();
+    flipBit(fileOf(b, image.hash), 100_000);
+    await b.restart({ samePort: true });
+    await until('the member is back', async () => (await drainOf(a, b)).inventory === 'complete');
+
+    const failed = await a.fails(['cluster', 'remove', '--drain', 'b'], code.failed, /The drain of b cannot finish/);
+    for (const line of [/image precious:1 .*only copy is damaged/, /tag large .*no space/, /tag shared .*other content/,
+      /document private \(1 value, .*no other member has this document/]) assert.match(failed.err, line);
+    assert.equal(await a.output(['get', 'moved', '-o', '-']), 'current');
+    assert.deepEqual((await holdsOf(a, outdated.hash))[0].slice(0, 2), ['file', 'moved']);
+
+    await b.freeze(true);
+    assert.equal((await drainOf(a, b)).safe, false);
+    await b.freeze(false);
+    const { loss } = await b.api('DELETE', '/cluster?report=true&stay_closed=true');
+    assert.deepEqual(summary(loss), ['document private not_shared', 'image precious:1 damaged', 'tag large no_space',
+      'tag shared conflict']);
+
+    const reader = await a.newToken('reader', 'images:read');
+    await setPassword(a);
+    const own = await a.api('GET', `/cluster/members/${a.id}/drain`, { headers: { authorization: `Bearer ${reader}` } });
+    assert.deepEqual([own.loss_count > 0, own.losses], [true, []], 'the token may not read tags');
+  });
+
+  test('members that leave together do not rely on each other, and an offline member is unconfirmed', async (t) => {
+    const [a, b, c] = await startCluster(t, { a: [], b: [], c: [] });
+    const { hash } = await b.addBytes(Buffer.from('twice'), { tag: 'both' });
+    await c.addBytes(Buffer.from('twice'), { tag: 'both' });
+    await until('one copy suffices', async () => (await drainOf(a, b)).safe);
+    await a.succeed(['cluster', 'drain', 'c', '--no-wait']);
+    await a.succeed(['cluster', 'drain', 'b']);
+    await until('the remaining member has the file', async () => (await a.call('GET', '/api/v1/tags/both')).body.hash === hash);
+
+    await c.stop();
+    await until('the member is offline', async () => (await drainOf(a, c)).inventory === 'offline');
+    await a.fails(['cluster', 'remove', '--drain', 'c'], code.failed, /c was not removed: it is offline/);
+    assert.match((await a.succeed(['cluster', 'remove', 'c', '-q'])).err, /c is offline, so its files.* were not checked/);
+  });
+
+  test('a drain names a version that its successor refuses', async (t) => {
+    const dir = tempDir(t);
+    const key = (await firn(['publisher', 'new', join(dir, 'key')])).out.match(/RW\S+/)[0];
+    const [a, b] = await startCluster(t, { a: [`--trust.publishers=ci ${key} *`], b: [] });
+    await b.addImage('unsigned:1');
+    for (const node of [a, b])
+      await node.fails(['cluster', 'drain', 'b'], code.failed, /unsigned:1 .*does not trust it/);
+  });
+
+  test('a drain copies the earlier revisions, and a tight quota prefers the current one', async (t) => {
+    const dir = tempDir(t);
+    const [a] = await startCluster(t, { a: [] });
+    const publish = async (node, text) => {
+      write(dir, 'conf/version', text);
+      write(dir, 'conf/data', randomBytes(700_000));
+      await node.succeed(['publish', 'web', join(dir, 'conf')]);
+    };
+    for (const text of '123') await publish(a, text);
+    const [[b], [tight]] = await Promise.all([['b', []], ['tight', ['--store.quota=2MiB']]]
+      .map(([name, args]) => startNodes(t, [name], { discovery: ['exchange'], args })));
+    for (const node of [b, tight]) await admit(a, node);
+    await b.succeed(['cluster', 'remove', '--drain', 'a']);
+    await a.stop();
+    for (const text of '456') {
+      await publish(b, text);
+      await tight.succeed(['follow', 'web', join(dir, 'applied'), '--once']);
+    }
+    await b.succeed(['publish', '--rollback', 'web', '1']);
+    await tight.succeed(['follow', 'web', join(dir, 'applied'), '--once']);
+    assert.equal(readFileSync(join(dir, 'applied/version'), 'utf8'), '1');
+  });
+
+  test('every site has a replica of a configuration, and a rollback to lost files fails', async (t) => {
+    const dir = tempDir(t);
+    const inSite = (site) => [`--node.labels=site=${site}`];
+    const [a] = await startCluster(t, { a: [...inSite('x'), '--limits.upload=1kB'] });
+    for (const bytes of [randomBytes(200_000), 'small']) await a.succeed(['publish', 'web', write(dir, 'web', bytes)]);
+    const others = [];
+    for (const [name, site] of Object.entries({ b: 'x', c: 'x', d: 'x', e: 'y' }))
+      others.push(await admit(a, (await startNodes(t, [name], { discovery: ['exchange'], args: inSite(site) }))[0]));
+    const [b, , , e] = others;
+    const names = ['one', 'two', 'three', 'four', 'five', 'six'];
+    for (const name of names) await b.succeed(['publish', name, write(dir, name, name)]);
+    await until('the only member of its site has all configurations', async () => {
+      const tags = await e.output(['tags', '-q']);
+      return [...names, 'web'].every((name) => tags.includes(`config:${name}:`));
+    });
+
+    assert.match((await b.succeed(['cluster', 'remove', 'a'])).err, /configuration web \(1 earlier revision, /);
+    await b.fails(['publish', '--rollback', 'web', '1'], code.notFound, /No member has the files of revision 1/);
+  });
+
+  test('each hold comes with the command that releases it', async (t) => {
+    const dir = tempDir(t);
+    const [a, b] = await startCluster(t, { a: [], b: [] });
+    const image = await a.addImage('web:1');
+    await until('the member knows the image', async () => (await b.call('GET', '/api/v1/images/web/1')).status === 200);
+    await b.succeed(['images', 'get', '--keep', 'web:1']);
+    await b.succeed(['images', 'pin', 'web:1']);
+    await b.succeed(['images', 'copies', 'web:1', 'all']);
+    await b.succeed(['images', 'overlay', '--register', 'web:1', write(dir, 'vm.disk', 'an overlay')]);
+    await b.succeed(['tag', "it's mine", image.hash]);
+    write(dir, 'folder/disk', image.bytes);
+    await b.succeed(['add', join(dir, 'folder')]);
+    await b.succeed(['publish', 'disks', join(dir, 'folder')]);
+    await b.api('PUT', '/docs/metadata/entries/disk', { body: image.bytes });
+    await until('the replica is here', () => hasReplica(b, image));
+
+    const holds = await holdsOf(b, 'web:1');
+    assert.deepEqual(holds.map(([kind]) => kind),
+      ['overlay', 'configuration', 'image', 'pin', 'document', 'tag', 'folder', 'file']);
+    assert.equal(holds.at(-1)[1], 'web:1');
+    const release = (command) => b.cli(execFileSync('sh', ['-c', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
+      .trimEnd().split('\n').slice(1));
+    for (const [kind, , command] of holds.slice(0, -2)) assert.equal((await release(command)).code, 0, kind);
+    // The files of the configuration remain as a cached folder.
+    await until('the last hold is released', async () => {
+      const { status, body } = await b.call('GET', `/api/v1/files/${image.hash}/holds`);
+      if (status === 200 && body.holds[0].release) await release(body.holds[0].release);
+      return status === 404;
+    });
+    await until('the space is free', async () => await stateOf(b, image.hash) !== 'complete');
+  });
+});
