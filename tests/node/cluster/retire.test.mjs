@@ -36,7 +36,7 @@ const untilLosses = (node, member, expected) => until(`the losses are ${expected
   const drain = await drainOf(node, member);
   return String(summary(drain)) === String(expected) && drain;
 });
-const holdsOf = async (node, what) => (await node.output(['ls', '--why', what])).split('\n').slice(0, -1)
+const holdsOf = async (node, what) => (await node.succeed(['ls', '--why', what])).out.split('\n').slice(0, -1)
   .map((line) => line.split('\t'));
 
 describe('a member is retired', { concurrency: 3 }, () => {
