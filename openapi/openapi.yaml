@@ -8977,11 +8977,11 @@ components:
           type: string
           enum: [none, copying, blocked, done]
           description: "`none`: the member is not draining. `blocked`: none of the remaining items can be copied at present."
-        safe: {type: boolean, description: "Nothing is lost with the member: `loss_count` is 0, `inventory` is `complete`, and `stale` is false."}
+        safe: {type: boolean, description: "Nothing is lost with the member: `loss_count` is 0, `inventory` is `complete` or `consumer`, and `stale` is false."}
         inventory:
           type: string
-          enum: [complete, pending, offline, unsupported]
-          description: "Unless it is `complete`, the report covers only images and configurations. `pending`: the member has not responded yet. `unsupported`: it runs a release before 0.5.0, or this node is a consumer."
+          enum: [complete, pending, consumer, offline, unsupported]
+          description: "Unless it is `complete`, the report covers only images and configurations. `pending`: the member has not responded yet. `consumer`: the files of a consumer are not part of the cluster. `unsupported`: it runs a release before 0.5.0, or this node is a consumer."
         loss_count: {type: integer, description: "Items that are unavailable without the member, including those that `losses` omits."}
         loss_bytes: {type: integer, description: "Their total size, without holes."}
         copied_bytes: {type: integer, description: Bytes that the running transfers of the drain have so far.}

@@ -345,7 +345,10 @@ static bool is_interactive(const struct opts *o)
 static const char *print_loss(struct cli *c, const json_t *drain,
                               const char *id, const char *name)
 {
-    const char *question = is_stale(drain) ? "Continue anyway?" : NULL;
+    const char *question =
+        is_stale(drain) || has_field(drain, "inventory", "pending")
+            ? "Continue anyway?"
+            : NULL;
     bool loses_images = api_u64(drain, "at_risk", 0) > 0;
     char heading[160];
 
@@ -684,7 +687,9 @@ static enum err finish_drain(struct cli *c, const char *name, const char *id,
     warn_if_uninspected(*drain, name);
     cli_note(c, "%s is drained, and can be removed without losing an image%s.",
              name,
-             json_is_true(json_object_get(*drain, "safe")) ? " or a file" : "");
+             has_field(*drain, "inventory", "complete") && !is_stale(*drain)
+                 ? " or a file"
+                 : "");
     return printed;
 }
 

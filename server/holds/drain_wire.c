@@ -39,14 +39,14 @@ enum err drain_write_reason(struct buf *b, const struct store_reason *r)
 {
     const uint64_t n[] = {r->kind, r->is_sequence, r->set_ms, r->bytes,
                           r->children};
+    const char *name = r->kind == REASON_VALUE ? r->key : r->name;
     enum err e = buf_add_varints(b, n, COUNT(n));
 
     if (e == ERR_OK)
         e = buf_add(b, &r->hash, HASH_SIZE);
-    if (e != ERR_OK)
-        return e;
-    return r->kind == REASON_VALUE ? buf_add(b, &r->doc, NODE_ID_LEN)
-                                   : buf_add_sized(b, r->name, strlen(r->name));
+    if (e == ERR_OK && r->kind == REASON_VALUE)
+        e = buf_add(b, &r->doc, NODE_ID_LEN);
+    return e == ERR_OK ? buf_add_sized(b, name, strlen(name)) : e;
 }
 
 bool drain_read_reason(struct cursor *c, struct store_reason *out)
@@ -62,8 +62,10 @@ bool drain_read_reason(struct cursor *c, struct store_reason *out)
                                  .bytes = n[3],
                                  .children = n[4]};
     return cursor_bytes(c, &out->hash, HASH_SIZE) &&
-           (out->kind == REASON_VALUE ? cursor_bytes(c, &out->doc, NODE_ID_LEN)
-                                      : read_name(c, out->name));
+           (out->kind == REASON_VALUE
+                ? cursor_bytes(c, &out->doc, NODE_ID_LEN) &&
+                      read_name(c, out->key)
+                : read_name(c, out->name));
 }
 
 enum err drain_write_answer(struct buf *b, enum drain_answer answer,
@@ -85,7 +87,8 @@ bool drain_read_answer(struct cursor *c, enum drain_answer *answer,
 
 enum err drain_write_losses(struct buf *b, const struct loss_list *l)
 {
-    const uint64_t sums[] = {l->total, l->copying, l->bytes, l->copied_bytes};
+    const uint64_t sums[] = {l->total, l->copying, l->bytes, l->copied_bytes,
+                             l->is_provisional};
     enum err e = buf_add_varints(b, sums, COUNT(sums));
 
     for (size_t i = 0; e == ERR_OK && i < l->len; i++) {
@@ -119,7 +122,7 @@ static enum err read_loss(struct cursor *c, struct loss_list *out)
 
 enum err drain_read_losses(struct slice response, struct loss_list *out)
 {
-    uint64_t sums[4];
+    uint64_t sums[5];
     struct cursor c;
     enum err e = ERR_OK;
 
@@ -140,5 +143,6 @@ enum err drain_read_losses(struct slice response, struct loss_list *out)
     out->copying = sums[1];
     out->bytes = sums[2];
     out->copied_bytes = sums[3];
+    out->is_provisional = sums[4] != 0;
     return ERR_OK;
 }

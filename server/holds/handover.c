@@ -18,8 +18,9 @@
 
 #define WAIT_MS 5000 /* of a request for a round; less than DRAIN_EXCHANGE_MS */
 #define BUSY_PAUSE_MS 500
-#define IDLE_PAUSE_MS 10000 /* below the expiry of a takeover */
-#define UNCLAIMED_MS 3000
+#define IDLE_PAUSE_MS 10000
+/* If content is copied or lost in any case, the search for further holders ends after so many members. */
+#define ASKED_MAX 16
 
 /* A request for the losses. */
 struct asker {
@@ -35,11 +36,13 @@ struct handover_item {
     bool is_open;  /* the next member is asked about it */
     bool is_asked; /* it is part of the running request */
     bool is_safe;
+    bool is_fixed; /* no member can take it, so its state stays */
 };
 
 struct handover_round {
     struct holds *holds;
     bool is_draining;
+    struct inventory_mark mark;
     uint64_t started_ms;
     struct member_rank *members; /* those that have not failed in this round */
     size_t members_len;
@@ -68,6 +71,24 @@ static bool is_draining(const struct holds *h)
            !node_is_consumer(n, &n->key.id);
 }
 
+static struct inventory_mark read_mark(const struct holds *h)
+{
+    struct store_stats s;
+
+    store_get_stats(h->cfg.node->store, &s);
+    return (struct inventory_mark){
+        s.blobs_complete + s.blobs_partial - s.cached,
+        s.bytes_complete + s.bytes_partial - s.bytes_cached, s.tags,
+        h->doc_writes, is_draining(h)};
+}
+
+static bool is_latest_current(const struct holds *h)
+{
+    struct inventory_mark now = read_mark(h);
+
+    return h->has_latest && memcmp(&now, &h->latest_mark, sizeof now) == 0;
+}
+
 /* ---- answers --------------------------------------------------------------*/
 
 /* Without `losses`, the response says that the inventory is unfinished. */
@@ -87,15 +108,16 @@ static void answer(struct asker *a, const struct loss_list *losses)
     free(a);
 }
 
-/* An empty list invites a removal, so it must come from a round that began after the request. A round
- * that outlasts the wait leaves its result for the next request. */
+/* An empty list invites a removal, so it must come from a round that began after the request. A slow
+ * round would outlast each request. Its result therefore counts for a while, unless the inventory has
+ * changed. */
 void handover_serve(struct holds *h, struct exchange *x)
 {
     struct asker *a;
 
-    if (now_ms(h) < h->unclaimed_until_ms ||
-        (h->has_latest && h->latest.copying > 0 && is_draining(h))) {
-        h->unclaimed_until_ms = 0;
+    if ((now_ms(h) < h->reusable_until_ms && is_latest_current(h)) ||
+        (h->has_latest && h->latest.copying > 0 && h->latest_mark.is_draining &&
+         is_draining(h))) {
         reply(x, &h->latest);
         return;
     }
@@ -118,9 +140,9 @@ static void end_round(struct handover_round *r, enum err e)
     h->round = NULL;
     loss_list_clear(&h->latest);
     h->latest = r->losses;
-    h->has_latest = e == ERR_OK && r->is_draining;
-    h->unclaimed_until_ms =
-        e == ERR_OK && is_slow ? now_ms(h) + UNCLAIMED_MS : 0;
+    h->latest_mark = r->mark;
+    h->has_latest = e == ERR_OK;
+    h->reusable_until_ms = is_slow ? now_ms(h) + WAIT_MS + took_ms : 0;
     h->next_round_ms = now_ms(h) + (h->latest.copying > 0 || e != ERR_OK
                                         ? BUSY_PAUSE_MS
                                         : IDLE_PAUSE_MS + 4 * took_ms);
@@ -131,7 +153,7 @@ static void end_round(struct handover_round *r, enum err e)
     LIST_FOREACH (it, tmp, &h->askers) {
         struct asker *a = LIST_ENTRY(it, struct asker, node);
 
-        if (a->is_covered || is_slow)
+        if (a->is_covered || (is_slow && is_latest_current(h)))
             answer(a, e == ERR_OK ? &h->latest : NULL);
     }
     if (!list_is_empty(&h->askers))
@@ -140,19 +162,60 @@ static void end_round(struct handover_round *r, enum err e)
 
 /* ---- what depends on this node --------------------------------------------*/
 
+static const struct doc *find_document(const struct node *n,
+                                       const struct node_id *id)
+{
+    char hex[NODE_ID_HEX_SIZE];
+
+    node_id_hex(id, hex);
+    return docs_find(n->docs, hex);
+}
+
+/* The document `shared` of this cluster, or of a former one. */
+static bool is_shared_as(const struct node *n, const struct doc *doc,
+                         const char *shared)
+{
+    struct doc_info info;
+
+    doc_get_info(doc, &info);
+    return doc == docs_shared(n->docs, shared) ||
+           (doc_is_of_former_cluster(doc) &&
+            strncmp(info.name, shared, strlen(shared)) == 0);
+}
+
 /* The entries of these documents are reports, or travel with their values. */
 static bool is_system_document(const struct node *n, const struct node_id *id)
 {
-    static const char *const names[] = {NODE_DOC_STATE, NODE_DOC_IMAGES};
-    char hex[NODE_ID_HEX_SIZE];
-    const struct doc *doc;
+    const struct doc *doc = find_document(n, id);
 
-    node_id_hex(id, hex);
-    doc = docs_find(n->docs, hex);
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (doc == docs_shared(n->docs, names[i]))
-            return true;
-    return doc == NULL || doc_is_of_former_cluster(doc);
+    return doc == NULL || is_shared_as(n, doc, NODE_DOC_STATE) ||
+           is_shared_as(n, doc, NODE_DOC_IMAGES);
+}
+
+void handover_note_entry(const struct doc_event *e, void *arg)
+{
+    struct holds *h = arg;
+    bool is_watched = h->round != NULL || now_ms(h) < h->reusable_until_ms;
+
+    if (is_watched && e->news == DOC_INSERT_LOCAL &&
+        !is_system_document(h->cfg.node, e->doc))
+        h->doc_writes++;
+}
+
+/* No member syncs the documents of a former cluster. A founder has copied their entries to the present
+ * ones. */
+static void redirect_former_value(const struct node *n, struct handover_item *c)
+{
+    const struct doc *doc = find_document(n, &c->reason.doc);
+    const struct doc *present = docs_shared(
+        n->docs, is_shared_as(n, doc, NODE_DOC_CONFIG) ? NODE_DOC_CONFIG
+                                                       : NODE_DOC_METADATA);
+
+    if (!doc_is_of_former_cluster(doc) || present == NULL)
+        return;
+    c->reason.doc = *doc_get_id(present);
+    c->is_fixed = true;
+    c->loss.state = LOSS_NOT_SHARED;
 }
 
 /* Does the cluster need this node for the hold, unless another member has the same hold? */
@@ -194,11 +257,15 @@ static enum err add_candidate(struct handover_round *r,
     *c = (struct handover_item){
         .reason = *reason,
         .loss = {.kind = kind, .bytes = reason->bytes, .count = 1},
-        .is_open = is_handed};
+        .is_open = is_handed,
+        .is_fixed = reason->is_damaged};
     c->loss.state = reason->is_damaged ? LOSS_DAMAGED
                     : is_handed        ? LOSS_NO_NODE
                                        : LOSS_COPYING;
     hold_format_name(reason, &subject, c->loss.name);
+    if (kind == HOLD_DOCUMENT)
+        redirect_former_value(r->holds->cfg.node, c);
+    r->losses.is_provisional |= is_handed && !r->is_draining;
     return ERR_OK;
 }
 
@@ -216,14 +283,13 @@ static void note_answer(struct handover_round *r, struct handover_item *c,
         [ANSWER_CONFLICT] = LOSS_CONFLICT,
         [ANSWER_NO_DOCUMENT] = LOSS_NOT_SHARED};
 
-    c->is_safe =
-        answer == ANSWER_HELD ||
-        (answer == ANSWER_COPY && (!r->is_draining || c->reason.is_damaged));
+    c->is_safe = answer == ANSWER_HELD ||
+                 (answer == ANSWER_COPY && (!r->is_draining || c->is_fixed));
     c->is_open =
         !c->is_safe && answer != ANSWER_FETCHING && answer != ANSWER_COPY;
     r->losses.copied_bytes = loss_sum(r->losses.copied_bytes, copied);
     /* In a drain, DRAIN_TAKE decides about the missing content. */
-    if (c->reason.is_damaged || (answer == ANSWER_MISSING && r->is_draining))
+    if (c->is_fixed || (answer == ANSWER_MISSING && r->is_draining))
         return;
     if (c->loss.state == LOSS_NO_NODE || states[answer] < c->loss.state)
         c->loss.state = states[answer];
@@ -272,8 +338,7 @@ static enum err write_request(struct handover_round *r, struct buf *b)
          r->next++) {
         struct handover_item *c = &r->page[r->next];
 
-        c->is_asked =
-            c->is_open && !(r->phase == DRAIN_TAKE && c->reason.is_damaged);
+        c->is_asked = c->is_open && !(r->phase == DRAIN_TAKE && c->is_fixed);
         if (c->is_asked)
             e = drain_write_reason(b, &c->reason);
         len += c->is_asked;
@@ -307,6 +372,13 @@ static void end_page(struct handover_round *r)
         read_page(r);
 }
 
+static bool has_asked_enough(const struct handover_round *r)
+{
+    return r->member == r->members_len ||
+           (r->phase == DRAIN_ASK_HELD && r->member == ASKED_MAX &&
+            (r->is_draining || r->losses.len == LOSSES_MAX));
+}
+
 static void ask_next(struct handover_round *r)
 {
     struct holds *h = r->holds;
@@ -314,7 +386,7 @@ static void ask_next(struct handover_round *r)
     struct buf b;
 
     while (e == ERR_NOT_FOUND && !h->is_stopping) {
-        if (r->member == r->members_len) {
+        if (has_asked_enough(r)) {
             if (r->phase == DRAIN_TAKE || !r->is_draining) {
                 end_page(r);
                 return;
@@ -332,6 +404,9 @@ static void ask_next(struct handover_round *r)
         if (e == ERR_NOT_FOUND) {
             r->member++;
             r->next = 0;
+        } else if (e != ERR_OK && e != ERR_NOMEM) {
+            skip_member(r);
+            e = ERR_NOT_FOUND;
         }
     }
     if (e != ERR_OK)
@@ -395,6 +470,7 @@ static void start_round(struct holds *h)
         return;
     r->holds = h;
     r->is_draining = is_draining(h);
+    r->mark = read_mark(h);
     r->started_ms = now_ms(h);
     if (list_members(r) != ERR_OK) {
         free(r);
@@ -416,10 +492,8 @@ void handover_tick(struct holds *h)
     }
     if (h->is_stopping)
         return;
-    if (!is_draining(h)) {
-        h->has_latest = false;
+    if (!h->latest_mark.is_draining || !is_draining(h))
         h->next_round_ms = 0;
-    }
     if (!list_is_empty(&h->askers) ||
         (is_draining(h) && now_ms(h) >= h->next_round_ms))
         start_round(h);

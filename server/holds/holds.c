@@ -182,6 +182,8 @@ enum err holds_new(const struct holds_config *cfg, struct holds **out)
         return ERR_NOMEM;
     }
     h->cfg = *cfg;
+    h->listener = (struct docs_listener){.fn = handover_note_entry, .arg = h};
+    docs_listen(cfg->node->docs, &h->listener);
     list_init(&h->askers);
     list_init(&h->reports);
     map_init(&h->takeovers, HASH_SIZE, DRAIN_REASONS_MAX);
@@ -211,6 +213,7 @@ void holds_close(struct holds *h)
     if (h == NULL)
         return;
     h->is_closed = true;
+    docs_unlisten(&h->listener);
     holds_stop(h);
     takeover_close(h);
     exchanges_close(h->exchanges);

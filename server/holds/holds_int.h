@@ -8,9 +8,15 @@
 
 #include "base/list.h"
 #include "base/map.h"
+#include "documents/documents.h"
 #include "server/holds/drain_wire.h"
 #include "server/holds/holds.h"
 #include "server/node/exchange.h"
+
+/* Differs after a user has added or tagged content, or after a drain has begun or ended. */
+struct inventory_mark {
+    uint64_t blobs, bytes, tags, doc_writes, is_draining;
+};
 
 struct holds {
     struct holds_config cfg;
@@ -18,11 +24,14 @@ struct holds {
     bool is_stopping, is_closed;
 
     /* handover.c */
-    struct handover_round *round; /* NULL: none is running */
-    struct list askers;           /* struct asker */
-    struct loss_list latest;      /* of the latest round */
-    bool has_latest;              /* that round was part of the present drain */
-    uint64_t unclaimed_until_ms;  /* until then, `latest` answers one request */
+    struct handover_round *round;      /* NULL: none is running */
+    struct list askers;                /* struct asker */
+    struct loss_list latest;           /* of the latest round */
+    struct inventory_mark latest_mark; /* at the start of that round */
+    bool has_latest;
+    uint64_t reusable_until_ms; /* of a slow round; see handover_serve() */
+    struct docs_listener listener;
+    uint64_t doc_writes; /* of this node's users */
     uint64_t next_round_ms;
 
     struct map takeovers; /* takeover.c: by the hash of the reason */
@@ -31,6 +40,8 @@ struct holds {
 
 /* ---- handover.c: the node that leaves ------------------------------------*/
 
+/* For `listener`; `arg` is the module. */
+void handover_note_entry(const struct doc_event *e, void *arg);
 /* Answer DRAIN_ASK_LOSSES. */
 void handover_serve(struct holds *h, struct exchange *x);
 /* Start a round if one is due, and answer the requests that have waited long enough. */

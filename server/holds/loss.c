@@ -53,8 +53,9 @@ const char *loss_drain_state(const struct loss_report *r)
 
 bool loss_is_safe(const struct loss_report *r)
 {
-    return r->losses.total == 0 && r->inventory == INVENTORY_COMPLETE &&
-           !r->is_stale;
+    return r->losses.total == 0 && !r->is_stale &&
+           (r->inventory == INVENTORY_COMPLETE ||
+            r->inventory == INVENTORY_CONSUMER);
 }
 
 bool loss_is_drained(const struct loss_report *r)
@@ -221,6 +222,8 @@ static void read_report(struct loss_inquiry *q)
     clear_report(r);
     q->listed_cap = q->configs_cap = 0;
     r->is_draining = survey_is_draining(cfg->survey, &r->node);
+    if (r->is_draining && q->own.is_provisional)
+        r->inventory = INVENTORY_PENDING;
     drain_list(cfg->survey, &r->node, add_image, q);
     /* The roster still treats the member as draining. */
     config_replicas_drain(cfg->config_replicas, &r->node, add_revision, q);
@@ -396,7 +399,7 @@ void loss_report(struct holds *h, const struct node_id *node,
                                .done = done,
                                .arg = arg};
     if (node_is_consumer(n, node)) {
-        continue_inquiry(q, INVENTORY_COMPLETE);
+        continue_inquiry(q, INVENTORY_CONSUMER);
         return;
     }
     /* A consumer may not ask. */

@@ -20,7 +20,8 @@ struct holds;
 /* X(NAME, text): did the member list its files, folders, tags, pins, bases and documents? */
 #define LOSS_INVENTORIES(X)                                                    \
     X(COMPLETE, "complete")                                                    \
-    X(PENDING, "pending") /* it has not responded or finished yet */           \
+    X(PENDING, "pending")   /* it has not responded or finished yet */         \
+    X(CONSUMER, "consumer") /* it was not asked */                             \
     X(OFFLINE, "offline")                                                      \
     X(UNSUPPORTED, "unsupported") /* it runs an older release, or libfirn */
 enum loss_inventory {

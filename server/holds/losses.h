@@ -50,6 +50,9 @@ struct loss_list {
     /* These figures include the losses that are not listed. Sums saturate. */
     uint64_t total, copying, bytes;
     uint64_t copied_bytes; /* of the running transfers */
+    /* The member did not know of a drain, and has relied on other members. They may in turn have
+     * relied on this member. */
+    bool is_provisional;
 };
 
 /* A loss of a document or configuration is merged with the previous loss if their names and states are

@@ -1,7 +1,7 @@
 /* The part of a successor: saying which content it keeps, and taking over that of a draining member.
  *
  * A takeover fetches one blob, and then keeps it for the reason that the member had. The member
- * repeats its requests, so a takeover that nobody asks about is cancelled. */
+ * repeats its requests, so a failed takeover that nobody asks about is dropped. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -34,6 +34,8 @@ struct takeover_request {
     struct exchange *exchange;
     const struct node_id *member;
     enum drain_request type;
+    enum drain_answer
+        if_full; /* for content that finds the table of takeovers full */
     size_t len;
     struct store_reason reasons[DRAIN_REASONS_MAX];
     enum store_standing standings[DRAIN_REASONS_MAX];
@@ -101,7 +103,7 @@ static void on_attempt(enum hold_state state, enum err e, void *arg)
     keep_content(t);
 }
 
-/* If the table is full, the content waits for a later request. */
+/* If memory runs out, the content waits for a later request. */
 static void start_takeover(const struct takeover_request *rq,
                            const struct store_reason *r, const struct hash *id)
 {
@@ -142,7 +144,7 @@ static enum drain_answer answer_missing(const struct takeover_request *rq,
     struct takeover *t = map_get(&h->takeovers, &id);
 
     /* A failed takeover expires while another member has the content. */
-    if (t != NULL && (rq->type == DRAIN_TAKE || t->answer == ANSWER_FETCHING))
+    if (t != NULL && rq->type == DRAIN_TAKE)
         t->asked_ms = loop_now_ms(h->cfg.node->loop);
     if (t != NULL && t->hold != NULL)
         *copied = hold_progress(t->hold);
@@ -156,8 +158,22 @@ static enum drain_answer answer_missing(const struct takeover_request *rq,
     /* Only a drain lets a member store content here. Its entry may still be under way. */
     if (!survey_is_draining(h->cfg.survey, rq->member))
         return has_copy ? ANSWER_COPY : ANSWER_FETCHING;
+    if (h->takeovers.len == DRAIN_REASONS_MAX)
+        return rq->if_full;
     start_takeover(rq, r, &id);
     return ANSWER_FETCHING;
+}
+
+/* Further content waits for the running takeovers, but not for failed ones. */
+static enum drain_answer find_failure(const struct holds *h)
+{
+    const struct takeover *t;
+
+    for (size_t it = 0; (t = map_next(&h->takeovers, &it, NULL)) != NULL;)
+        if (t->answer == ANSWER_FETCHING)
+            return ANSWER_FETCHING;
+    t = map_next(&h->takeovers, &(size_t){0}, NULL);
+    return t != NULL ? t->answer : ANSWER_FETCHING;
 }
 
 static void on_checked(enum err e, void *arg)
@@ -170,6 +186,7 @@ static void on_checked(enum err e, void *arg)
     struct buf b;
 
     buf_init(&b, DRAIN_MESSAGE_MAX);
+    rq->if_full = find_failure(rq->holds);
     /* A node that is leaving confirms nothing. */
     if (rq->holds->is_stopping ||
         survey_is_draining(rq->holds->cfg.survey, &rq->holds->cfg.node->key.id))
@@ -237,8 +254,9 @@ void takeover_tick(struct holds *h)
     struct takeover *t;
 
     for (size_t it = 0; (t = map_next(&h->takeovers, &it, NULL)) != NULL;)
-        if (t->hold != NULL && (now - t->asked_ms >= EXPIRY_MS ||
-                                !survey_is_draining(h->cfg.survey, &t->member)))
+        if (t->hold != NULL &&
+            ((t->answer != ANSWER_FETCHING && now - t->asked_ms >= EXPIRY_MS) ||
+             !survey_is_draining(h->cfg.survey, &t->member)))
             drop_takeover(t, true);
 }
 

@@ -349,11 +349,11 @@ static bool adds_site(const struct roster *r, const struct chosen *chosen,
                       size_t node)
 {
     size_t len, other_len;
-    const char *site = labels_find(r->nodes[node].labels, "site", &len);
+    const char *site = labels_find(r->nodes[node].labels, PLACEMENT_SITE, &len);
 
     for (size_t i = 0; site != NULL && i < chosen->len; i++) {
-        const char *other =
-            labels_find(r->nodes[chosen->nodes[i]].labels, "site", &other_len);
+        const char *other = labels_find(r->nodes[chosen->nodes[i]].labels,
+                                        PLACEMENT_SITE, &other_len);
 
         if (other != NULL && other_len == len && memcmp(other, site, len) == 0)
             return false;
@@ -361,12 +361,17 @@ static bool adds_site(const struct roster *r, const struct chosen *chosen,
     return site != NULL;
 }
 
-static bool has_sites(const struct roster *r)
+/* At most CONFIG_REPLICAS. Without this count, the choice would rank all nodes of a cluster that has
+ * fewer sites. */
+static size_t count_sites(const struct roster *r)
 {
-    for (size_t i = 0; i < r->len; i++)
-        if (labels_find(r->nodes[i].labels, "site", &(size_t){0}) != NULL)
-            return true;
-    return false;
+    struct chosen found = {0};
+
+    for (size_t i = 0; i < r->len && found.len < CONFIG_REPLICAS; i++)
+        if (r->status[i].is_online && can_hold(r, i) &&
+            !r->nodes[i].is_ephemeral && adds_site(r, &found, i))
+            found.nodes[found.len++] = i;
+    return found.len;
 }
 
 static struct chosen choose(const struct config_replicas *k,
@@ -377,7 +382,7 @@ static struct chosen choose(const struct config_replicas *k,
     struct placement_pool *pool = roster_pool(&s->roster, &policy);
     struct chosen out = {0};
     struct hash of_name = config_name_hash(c->name);
-    size_t sites = has_sites(r) ? CONFIG_REPLICAS : 0;
+    size_t sites = count_sites(r);
 
     placement_start(pool, &of_name);
     for (size_t i = 0;
@@ -415,6 +420,15 @@ static bool is_surplus(const struct chosen *chosen, const struct hash *hash)
     return !chosen->has_self && len == CONFIG_REPLICAS;
 }
 
+/* Is the current content also that of an earlier revision? */
+static bool restores_earlier(const struct config_record *record)
+{
+    for (size_t i = 1; i < record->len; i++)
+        if (hash_equal(&record->at[i].hash, &record->at[0].hash))
+            return true;
+    return false;
+}
+
 /* Under a tight quota, the current revision matters more than a further replica of an earlier one. A
  * node relies on a chosen member that reports both. A node that has the current revision itself also
  * requires a higher rank, so that two nodes never rely on each other. */
@@ -430,10 +444,14 @@ static bool may_yield(const struct config_replicas *k,
     if (store_room(k->cfg.node->store) >= c->record.at[0].bytes &&
         (current == NULL || !current->lacks_space))
         return false;
+    /* The reports may then be from before the current revision. */
+    if (has_current && restores_earlier(&c->record))
+        return false;
     for (size_t i = 0; i < chosen->len; i++) {
         if (chosen->nodes[i] == k->cfg.survey->self && has_current)
             return false;
         if (chosen->nodes[i] != k->cfg.survey->self &&
+            !k->cfg.survey->roster.nodes[chosen->nodes[i]].is_ephemeral &&
             config_holding_has(chosen->holdings[i], hash) &&
             config_holding_has(chosen->holdings[i], &c->record.at[0].hash))
             return true;
@@ -501,6 +519,16 @@ bool config_replicas_exist(const struct config_replicas *k,
     return r != NULL && r->is_held;
 }
 
+static bool is_permanent(const struct config_replicas *k,
+                         const struct node_id *id)
+{
+    const struct survey_cluster *cluster = &k->cfg.survey->cluster;
+    struct survey_member m = {0};
+
+    return cluster->get_member(id, &m, cluster->arg) && !m.is_consumer &&
+           !m.is_ephemeral;
+}
+
 /* Members that are drained together must not rely on each other. */
 static bool has_lasting_holder(const struct config_replicas *k,
                                const struct configuration *c,
@@ -513,8 +541,7 @@ static bool has_lasting_holder(const struct config_replicas *k,
         const struct config_holder *h = &c->holders[i];
 
         if (config_holding_has(&h->holding, hash) &&
-            !node_id_equal(&h->node, except) && node_is_member(n, &h->node) &&
-            !node_is_consumer(n, &h->node) &&
+            !node_id_equal(&h->node, except) && is_permanent(k, &h->node) &&
             config_node_is_online(n, &h->node) &&
             !survey_is_draining(k->cfg.survey, &h->node))
             return true;
@@ -547,12 +574,16 @@ static void list_revision(const struct config_replicas *k,
             at == 0 || (c->record.len > 0 &&
                         hash_equal(&revision->hash, &c->record.at[0].hash)),
         .bytes = revision->bytes,
-        .has_source = config_node_is_online(k->cfg.node, id),
-        .has_candidate = chosen.len > 0};
+        .has_source = config_node_is_online(k->cfg.node, id)};
 
-    for (size_t i = 0; i < chosen.len; i++)
-        item.has_space |=
-            has_space(&k->cfg.survey->roster, chosen.nodes[i], revision->bytes);
+    for (size_t i = 0; i < chosen.len; i++) {
+        const struct roster *r = &k->cfg.survey->roster;
+
+        if (r->nodes[chosen.nodes[i]].is_ephemeral)
+            continue;
+        item.has_candidate = true;
+        item.has_space |= has_space(r, chosen.nodes[i], revision->bytes);
+    }
     fn(&item, arg);
 }
 
@@ -570,7 +601,6 @@ void config_replicas_drain(const struct config_replicas *k,
 
             if (config_holding_has(holding, hash) &&
                 !is_repeated(&c->stored, i) &&
-                !node_is_consumer(k->cfg.node, id) &&
                 !has_lasting_holder(k, c, hash, id))
                 list_revision(k, c, i, id, fn, arg);
         }

@@ -78,7 +78,7 @@ bool config_replicas_exist(const struct config_replicas *k,
                            const struct configuration *c,
                            const struct hash *hash);
 
-/* A revision that one member has, and no other member that is online and not draining. */
+/* A revision that one member has, and no other permanent member that is online and not draining. */
 struct config_drain_item {
     const char *name;
     bool is_current;

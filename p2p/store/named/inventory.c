@@ -38,7 +38,7 @@
     "(SELECT count(*)" FILES "), "                                             \
     "b.state = 0 OR EXISTS (SELECT 1" FILES "AND ifnull(k.state, 0) = 0), "    \
     IS_NOTED("b.hash") " OR EXISTS (SELECT 1" FILES "AND k.state = 0 AND "     \
-    IS_NOTED("k.hash") ") "
+    IS_NOTED("k.hash") "), b.state > 0 "
 
 static const char blobs_sql[] =
     BLOB_COLUMNS "FROM blobs b INDEXED BY blobs_listed" NAMED_JOIN
@@ -76,7 +76,10 @@ static const char standing_sql[] =
     "SELECT b.owner, b.state = 2 AND (SELECT count(*) >= ?4 AND "
     "total(ifnull(k.state, 0) <> 2) = 0" FILES "), "
     "(SELECT added_ms FROM names WHERE hash = ?1 AND name = ?2), "
-    "t.hash = ?1, " TAG_TIME ", EXISTS (SELECT 1 FROM docs WHERE id = ?3) "
+    "t.hash = ?1, " TAG_TIME ", EXISTS (SELECT 1 FROM docs WHERE id = ?3), "
+    "length(?5) = 0 OR EXISTS (SELECT 1 FROM docs d CROSS JOIN doc_entries e "
+    "INDEXED BY doc_entries_by_key ON e.doc = d.doc AND e.key = ?5 "
+    "WHERE d.id = ?3 AND e.hash = ?1) "
     "FROM (SELECT 1) LEFT JOIN blobs b ON b.hash = ?1 "
     "LEFT JOIN tags t ON t.name = CAST(?2 AS TEXT)";
 /* clang-format on */
@@ -145,9 +148,10 @@ static enum err add_reason(struct reasons_op *op, const struct store_reason *r)
 
 /* ---- listing --------------------------------------------------------------*/
 
-/* Add the tags and own names of a blob, and `blob` itself if a user has requested it without a name. */
+/* Add the tags and own names of a blob. `*has_name`: it has an own name. */
 static enum err add_labels(struct reasons_op *op,
-                           const struct store_reason *blob, bool is_requested)
+                           const struct store_reason *blob, bool is_requested,
+                           bool *has_name)
 {
     struct store_reason r = *blob;
     enum err e = ERR_OK;
@@ -162,34 +166,37 @@ static enum err add_labels(struct reasons_op *op,
         e = add_reason(op, &r);
     }
     sqlite3_reset(op->labels);
-    if (e != ERR_OK || rc != SQLITE_DONE)
-        return e != ERR_OK ? e : ERR_IO;
-    return is_requested && r.kind != REASON_NAME ? add_reason(op, blob)
-                                                 : ERR_OK;
+    *has_name = r.kind == REASON_NAME;
+    return e != ERR_OK || rc == SQLITE_DONE ? e : ERR_IO;
 }
 
+/* A partial blob is an unfinished download, unless it is known to have been complete. That is so for a
+ * blob with a note, for ROW_HELD, and for a collection with an own name or a tag. */
 static enum err read_blob(struct reasons_op *op, sqlite3_stmt *st)
 {
     enum row_owner owner = (enum row_owner)sqlite3_column_int(st, 1);
-    bool is_partial = sqlite3_column_int(st, 6) != 0;
-    struct store_reason r = {
-        .is_sequence = sqlite3_column_int(st, 2) != 0,
-        .bytes = db_column_u64(st, 4),
-        .children = db_column_u64(st, 5),
-        /* Only a complete blob becomes ROW_HELD. */
-        .is_damaged = is_partial &&
-                      (owner == ROW_HELD || sqlite3_column_int(st, 7) != 0)};
+    bool is_noted = sqlite3_column_int(st, 7) != 0, has_name = false;
+    struct store_reason r = {.is_sequence = sqlite3_column_int(st, 2) != 0,
+                             .bytes = db_column_u64(st, 4),
+                             .children = db_column_u64(st, 5),
+                             .is_damaged = sqlite3_column_int(st, 6) != 0};
+    bool is_download = op->inventory != NULL && r.is_damaged && !is_noted;
     enum err e = db_column_hash(st, 0, &r.hash);
 
     read_name(st, 3, &r);
     if (op->inventory != NULL)
         op->inventory->after = r.hash;
-    if (e != ERR_OK || (op->inventory != NULL && is_partial && !r.is_damaged))
+    if (e != ERR_OK ||
+        (is_download && owner != ROW_HELD && sqlite3_column_int(st, 8) == 0))
         return e;
-    if (owner != ROW_CACHED && owner != ROW_FETCHED)
-        return add_labels(op, &r, owner == ROW_ASKED);
-    r.kind = REASON_CACHED;
-    return add_reason(op, &r);
+    if (owner == ROW_CACHED || owner == ROW_FETCHED) {
+        r.kind = REASON_CACHED;
+        return add_reason(op, &r);
+    }
+    e = add_labels(op, &r, owner == ROW_ASKED, &has_name);
+    return e == ERR_OK && owner == ROW_ASKED && !has_name && !is_download
+               ? add_reason(op, &r)
+               : e;
 }
 
 static enum err list_blobs(struct reasons_op *op, const char *text)
@@ -317,7 +324,8 @@ static enum store_standing judge(const struct reasons_op *op, sqlite3_stmt *st,
     if (r->kind == REASON_NAME && is_kept && sqlite3_column_int64(st, 2) < 0)
         return STANDING_COPY;
     if (r->kind == REASON_VALUE)
-        is_kept = owner != ROW_CACHED && owner != ROW_FETCHED;
+        is_kept = owner != ROW_CACHED && owner != ROW_FETCHED &&
+                  sqlite3_column_int(st, 6) != 0;
     else if (r->kind == REASON_TAG)
         is_kept = has_tag && tag_ms + op->slack_ms >= r->set_ms;
     else if (r->kind == REASON_NAME)
@@ -337,6 +345,7 @@ static enum err check_reasons(struct reasons_op *op)
         sqlite3_bind_blob(st, 2, r->name, (int)strlen(r->name), SQLITE_STATIC);
         sqlite3_bind_blob(st, 3, &r->doc, NODE_ID_LEN, SQLITE_STATIC);
         db_bind_u64(st, 4, r->children);
+        sqlite3_bind_blob(st, 5, r->key, (int)strlen(r->key), SQLITE_STATIC);
         if (sqlite3_step(st) == SQLITE_ROW)
             op->standings[i] = judge(op, st, r);
         else

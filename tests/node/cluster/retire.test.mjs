@@ -90,7 +90,11 @@ describe('a member is retired', { concurrency: 3 }, () => {
   });
 
   test('what cannot be copied is named, and prevents the removal', async (t) => {
-    const [a, b] = await startCluster(t, { a: ['--store.quota=2MiB'], b: [] });
+    const dir = tempDir(t);
+    const [a] = await startCluster(t, { a: ['--store.quota=2MiB'] });
+    const [b] = await startNodes(t, ['b'], { discovery: ['exchange'] });
+    await b.succeed(['docs', 'set', 'metadata', 'before', 'the join']);
+    await admit(a, b);
     await a.addBytes(Buffer.from('of a'), { tag: 'shared' });
     await b.addBytes(Buffer.from('of b'), { tag: 'shared' });
     const outdated = await b.addBytes(Buffer.from('outdated'), { tag: 'moved' });
@@ -98,6 +102,10 @@ describe('a member is retired', { concurrency: 3 }, () => {
     await b.addBytes(randomBytes(3 << 20), { tag: 'large' });
     await b.succeed(['docs', 'new', 'private']);
     await b.succeed(['docs', 'set', 'private', 'key', 'value']);
+    write(dir, 'album/kept', 'kept');
+    write(dir, 'album/removed', 'removed');
+    await b.succeed(['add', join(dir, 'album')]);
+    await b.succeed(['rm', '--force', (await b.addBytes(Buffer.from('removed'))).hash]);
     const image = await b.addImage('precious:1', 500_000);
     await b.stop();
     flipBit(fileOf(b, image.hash), 100_000);
@@ -114,7 +122,8 @@ describe('a member is retired', { concurrency: 3 }, () => {
     assert.equal((await drainOf(a, b)).safe, false);
     await b.freeze(false);
     const { loss } = await b.api('DELETE', '/cluster?report=true&stay_closed=true');
-    assert.deepEqual(summary(loss), ['document private not_shared', 'image precious:1 damaged', 'tag large no_space',
+    assert.deepEqual(summary(loss).map((line) => line.replace(/-\w+/, '')), ['document metadata not_shared',
+      'document private not_shared', 'folder album damaged', 'image precious:1 damaged', 'tag large no_space',
       'tag shared conflict']);
 
     const reader = await a.newToken('reader', 'images:read');
@@ -128,9 +137,8 @@ describe('a member is retired', { concurrency: 3 }, () => {
     const { hash } = await b.addBytes(Buffer.from('twice'), { tag: 'both' });
     await c.addBytes(Buffer.from('twice'), { tag: 'both' });
     await until('one copy suffices', async () => (await drainOf(a, b)).safe);
-    await a.succeed(['cluster', 'drain', 'c', '--no-wait']);
-    await a.succeed(['cluster', 'drain', 'b']);
-    await until('the remaining member has the file', async () => (await a.call('GET', '/api/v1/tags/both')).body.hash === hash);
+    await Promise.all(['b', 'c'].map((name) => a.succeed(['cluster', 'drain', name])));
+    assert.equal((await a.api('GET', '/tags/both')).hash, hash);
 
     await c.stop();
     await until('the member is offline', async () => (await drainOf(a, c)).inventory === 'offline');

@@ -62,8 +62,12 @@ const Remaining = ({ drain }) => html`
     (/** @type {Rest.Drain['items'][0]} */ it) => it.state !== 'copying' && it.reason} />`}
   <${LossList} losses=${otherLosses({ ...drain, configurations: [] })} more=${unlisted(drain)} withReasons />`;
 
+/** @type {(drain: Rest.Drain) => boolean} */
+const isChecked = ({ safe, inventory }) => Boolean(safe) && inventory === 'complete';
+
 /** @type {Record<string, string>} */
-const uninspected = { offline: 'is offline', unsupported: 'runs an older release', pending: 'has not responded in time' };
+const uninspected = { offline: 'is offline', unsupported: 'runs an older release', pending: 'has not responded in time',
+  consumer: 'is a consumer' };
 
 /** @type {(drain: Rest.Drain, name: string) => unknown} */
 const inventoryWarning = ({ inventory = 'complete' }, name) => inventory !== 'complete' &&
@@ -81,7 +85,7 @@ export function DrainProgress({ row: { name, drain } }) {
   const { state, images, remaining } = drain;
   return html`
     <section class=${`drain-progress ${state}`} aria-label="Drain">
-      <p role="status">${state === 'done' ? `${name} is drained, and can be removed without losing an image${drain.safe ? ' or a file' : ''}.`
+      <p role="status">${state === 'done' ? `${name} is drained, and can be removed without losing an image${isChecked(drain) ? ' or a file' : ''}.`
         : state === 'blocked' ? `The drain cannot finish, with ${leftToCopy(drain)} left to copy. It resumes when you start or add a node, free space, or lower the number of replicas.`
           : `Draining: ${leftToCopy(drain)} left to copy.`}</p>
       ${state !== 'copying' && inventoryWarning(drain, name)}
@@ -129,7 +133,7 @@ const readLoss = ({ id }) => ((machines.value?.length ?? 0) < 2 ? undefined
 function LossReport({ drain, name }) {
   if (!drain) return drain === null && html`<p class="problem">The check of what the cluster would lose has failed.</p>`;
   const warnings = html`${inventoryWarning(drain, name)}${staleWarning(drain)}`;
-  if (!drain.loss_count) return html`<p>${drain.safe ? 'Nothing is lost.' : 'No image or configuration is lost.'}${drain.remaining > 0 &&
+  if (!drain.loss_count) return html`<p>${isChecked(drain) ? 'Nothing is lost.' : 'No image or configuration is lost.'}${drain.remaining > 0 &&
     ` ${count(drain.remaining, 'image')} will have too few replicas until other nodes have copied them.`}</p>${warnings}`;
   return html`
     <div class="problem">
