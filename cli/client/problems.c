@@ -179,7 +179,8 @@ static const struct advice {
      "The node runs an older or newer version than this program; see `firn "
      "version`."},
     {"blob_tagged", SHOW,
-     "`firn rm --force` removes the file together with its tags."},
+     "`firn rm --force` removes the file together with its tags. "
+     "`firn ls --why` shows what keeps it."},
     {"blob_partial", HIDE,
      "Fetch the rest with `firn get TICKET`, or with `firn get HASH --peer "
      "ID@IP:PORT`."},

@@ -648,16 +648,17 @@ static enum err explain_unfinished(const char *name, const json_t *drain,
                                     "These items were not copied:", true) > 0;
     if (!has_images && !has_others)
         return fail_for_configs(name, em);
-    err_set(
-        em,
-        "The drain of %.64s %s.\nIt resumes by itself when you start or add "
-        "a node, free space, or %s. To end it, run `firn cluster drain %.64s "
-        "--undo`.",
-        name,
-        is_blocked ? "cannot finish" : "has made no progress for two minutes",
-        has_images ? "change the policy with `firn images copies`"
-                   : "delete these items",
-        name);
+    err_set(em,
+            "The drain of %.64s %s.\nIt resumes by itself when %s. To end it, "
+            "run `firn cluster drain %.64s --undo`.",
+            name,
+            is_blocked ? "cannot finish"
+                       : "has made no progress for two minutes",
+            has_images ? "you start or add a node, free space, or change the "
+                         "policy with `firn images copies`"
+                       : "you resolve these causes or delete the items; "
+                         "docs/replicas.md has the remedies",
+            name);
     return ERR_CONFLICT;
 }
 

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "peers/peers_int.h"
 #include "quic/conn.h"
 #include "store/store.h"
@@ -418,8 +419,10 @@ void peers_tell_own(struct peers *p, enum core_event_kind kind)
     /* store_room() counts cached files that are in use. If only they are left, the node cannot
      * even store catalogue entries, so placement must skip it. */
     if (store_get_space(p->cfg.store).disk > 0)
-        e.room = store_room(p->cfg.store);
-    e.used = store_used(p->cfg.store);
+        e.room = store_get_free(p->cfg.store);
+    e.used =
+        store_used(p->cfg.store) +
+        sub_or_zero(store_room(p->cfg.store), store_get_free(p->cfg.store));
     e.cache = store_get_cache_stats(p->cfg.store);
     e.addrs_len = quic_addresses(p->quic, addrs, RECORD_MAX_ADDRS);
     if (p->discovery != NULL)

@@ -896,6 +896,15 @@ struct cache_stats store_get_cache_stats(struct store *s)
     return out;
 }
 
+uint64_t store_get_free(struct store *s)
+{
+    uint64_t room = store_room(s);
+    int64_t left = balance(s) + (int64_t)measure_use(s).dead +
+                   (int64_t)store_get_cache_stats(s).allocated;
+
+    return left > 0 ? min_u64((uint64_t)left, room) : 0;
+}
+
 void store_count_request(struct store *s, bool is_hit)
 {
     atomic_fetch_add(is_hit ? &s->hits : &s->misses, 1);

@@ -20,6 +20,10 @@ struct cache_stats {
 /* [any] The files of cached collections count as of the latest store_measure_cache(). */
 struct cache_stats store_get_cache_stats(struct store *s);
 
+/* [any] The free space to report, in bytes. Whereas store_room() assumes that the files of any
+ * collection may be evictable, this figure counts them as store_get_cache_stats() does. */
+uint64_t store_get_free(struct store *s);
+
 /* [loop] Count the files of cached collections on a worker, unless the store has hardly changed
  * since the previous count. `done` may be NULL, and may run inside this call.
  * ERR_IO, ERR_CLOSED, ERR_NOMEM */

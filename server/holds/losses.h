@@ -24,8 +24,7 @@
     X(FAILED, "failed", "the other nodes could not download it")               \
     X(DAMAGED, "damaged", "its only copy is damaged")                          \
     X(CONFLICT, "conflict", "the other nodes use this tag for other content")  \
-    X(NOT_SHARED, "not_shared",                                                \
-      "no other member has this document; see `firn docs share`")
+    X(NOT_SHARED, "not_shared", "no other member has joined this document")
 
 enum loss_state {
 #define LOSS_STATE_ENUM(name, text, reason) LOSS_##name,

@@ -13,12 +13,16 @@ static enum err find_content(struct cli *c, const char *word,
 {
     json_t *image = NULL;
     struct image_ref ref;
+    char pin[256];
     enum err e = resolve_local(c, word, out, em);
 
-    if (e != ERR_NOT_FOUND || strchr(word, ':') == NULL ||
-        image_ref_read(word, NULL, &ref, NULL) != ERR_OK ||
-        image_find(c, &ref, &image, NULL) != ERR_OK)
+    if (e != ERR_NOT_FOUND || strchr(word, ':') == NULL)
         return e;
+    /* A pin outlasts its version. */
+    snprintf(pin, sizeof pin, "pinned:%s", word);
+    if (image_ref_read(word, NULL, &ref, NULL) != ERR_OK ||
+        image_find(c, &ref, &image, NULL) != ERR_OK)
+        return resolve_local(c, pin, out, NULL) == ERR_OK ? ERR_OK : e;
     snprintf(out->hash, sizeof out->hash, "%s", api_str(image, "hash"));
     json_decref(image);
     err_set(em, "%s", "");

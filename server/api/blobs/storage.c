@@ -6,6 +6,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/uploads/resumable.h"
+#include "store/cache_stats.h"
 #include "store/store.h"
 
 /* In each job, the parameters are above the dashed line and the results below it. */
@@ -34,18 +35,28 @@ static void usage_found(enum err e, const struct store_usage *u, void *arg)
 
     if (e == ERR_OK && job_is_open(&s->job)) {
         s->usage = *u;
-        s->free = store_room(s->job.node->store);
+        s->free = store_get_free(s->job.node->store);
         store_get_stats(s->job.node->store, &s->stats);
         s->uploads = resumables_unfinished(s->job.daemon->uploads);
     }
     job_finish(&s->job, e);
 }
 
+static void on_measured(enum err e, void *arg)
+{
+    struct storage_job *s = arg;
+
+    if (e == ERR_OK)
+        store_get_usage(s->job.node->store, usage_found, s);
+    else
+        job_finish(&s->job, e);
+}
+
 static void storage_run(void *arg)
 {
     struct storage_job *s = arg;
 
-    store_get_usage(s->job.node->store, usage_found, s);
+    store_measure_cache(s->job.node->store, on_measured, s);
 }
 
 static void pruned(enum err e, const struct store_pruned *p, void *arg)

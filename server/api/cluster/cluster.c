@@ -73,7 +73,8 @@ static json_t *list_documents(const struct node *n, const struct node_id *id)
         char text[NODE_ID_HEX_SIZE];
 
         doc_get_info(doc, &info);
-        if (!info.is_shared && !has_synced(doc, id))
+        if ((!info.is_shared && !has_synced(doc, id)) ||
+            doc_is_of_former_cluster(doc))
             continue;
         node_id_hex(&info.id, text);
         list =

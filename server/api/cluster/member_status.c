@@ -49,7 +49,7 @@ static void describe_self(const struct node *n, struct presence_entry *out)
                                    .last_seen_ms = clock_wall_ms(),
                                    .version = FIRN_VERSION,
                                    .has_free_bytes = true,
-                                   .free_bytes = store_room(n->store),
+                                   .free_bytes = store_get_free(n->store),
                                    .has_cache = true,
                                    .cache = store_get_cache_stats(n->store),
                                    .cache_ms = clock_wall_ms()};

@@ -83,7 +83,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     assert.equal(await a.output(['get', 'notes', '-o', '-']), 'from a');
     assert.equal(await a.output(['get', 'ledger', '-o', '-']), 'accounts');
     assert.deepEqual(await a.api('GET', '/docs/metadata/entries/large'), value);
-    assert.deepEqual(await holdsOf(a, pinned.hash), [['pin', 'pinned:1', 'firn images unpin pinned:1']]);
+    assert.deepEqual(await holdsOf(a, 'pinned:1'), [['pin', 'pinned:1', 'firn images unpin pinned:1']]);
     assert.deepEqual(await holdsOf(a, base.hash), [['base', 'base:1', '']]);
     await a.succeed(['images', 'unpin', 'pinned:1']);
     assert.equal((await holdsOf(a, pinned.hash))[0][0], 'cache');
@@ -114,7 +114,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
 
     const failed = await a.fails(['cluster', 'remove', '--drain', 'b'], code.failed, /The drain of b cannot finish/);
     for (const line of [/image precious:1 .*only copy is damaged/, /tag large .*no space/, /tag shared .*other content/,
-      /document private \(1 value, .*no other member has this document/]) assert.match(failed.err, line);
+      /document private \(1 value, .*no other member has joined this document/]) assert.match(failed.err, line);
     assert.equal(await a.output(['get', 'moved', '-o', '-']), 'current');
     assert.deepEqual((await holdsOf(a, outdated.hash))[0].slice(0, 2), ['file', 'moved']);
 
@@ -196,6 +196,16 @@ describe('a member is retired', { concurrency: 3 }, () => {
 
     assert.match((await b.succeed(['cluster', 'remove', 'a'])).err, /configuration web \(1 earlier revision, /);
     await b.fails(['publish', '--rollback', 'web', '1'], code.notFound, /No member has the files of revision 1/);
+  });
+
+  test('the files of a kept folder do not count as free space', async (t) => {
+    const dir = tempDir(t);
+    const [node] = await startNodes(t, ['a'], { args: ['--store.quota=4MiB'] });
+    write(dir, 'folder/large', randomBytes(3 << 20));
+    await node.succeed(['add', join(dir, 'folder')]);
+    await node.api('POST', '/blobs?keep=cache', { body: randomBytes(1000) });
+    const { free } = await node.api('GET', '/storage');
+    assert.ok(free > 900_000 && free <= 1 << 20, `${free} bytes are free`);
   });
 
   test('each hold comes with the command that releases it', async (t) => {

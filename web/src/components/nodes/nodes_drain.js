@@ -43,15 +43,15 @@ const ImageList = ({ items, all, remark }) => html`
     ${all > mostListed && html`<li>and ${all - mostListed} more</li>`}
   </ul>`;
 
-/** @param {{ losses: NonNullable<Rest.Drain['losses']>, more: number, withReasons?: boolean }} props */
-function LossList({ losses, more, withReasons }) {
+/** The items that a drain cannot copy come first. @param {{ losses: NonNullable<Rest.Drain['losses']>, more: number }} props */
+function LossList({ losses, more }) {
   const hidden = more + Math.max(0, losses.length - mostListed);
   return losses.length + more > 0 && html`
     <ul class="loss-list">
-      ${losses.slice(0, mostListed).map((it) => html`
+      ${[...losses].sort((a, b) => Number(a.state === 'copying') - Number(b.state === 'copying')).slice(0, mostListed).map((it) => html`
         <li>${it.kind} <strong>${visible(it.name)}</strong> (${
           it.kind === 'document' ? `${count(it.count, 'value')}, ` : it.kind === 'configuration' && `${count(it.count, 'revision')}, `}${
-          size(it.size)})${(withReasons ? it.state !== 'copying' : it.state === 'damaged') && `: ${it.reason}`}</li>`)}
+          size(it.size)})${it.state !== 'copying' && `: ${it.reason}`}</li>`)}
       ${hidden > 0 && html`<li>and ${hidden} more</li>`}
     </ul>`;
 }
@@ -60,7 +60,7 @@ function LossList({ losses, more, withReasons }) {
 const Remaining = ({ drain }) => html`
   ${drain.remaining > 0 && html`<${ImageList} items=${drain.items} all=${drain.remaining} remark=${
     (/** @type {Rest.Drain['items'][0]} */ it) => it.state !== 'copying' && it.reason} />`}
-  <${LossList} losses=${otherLosses({ ...drain, configurations: [] })} more=${unlisted(drain)} withReasons />`;
+  <${LossList} losses=${otherLosses({ ...drain, configurations: [] })} more=${unlisted(drain)} />`;
 
 /** @type {(drain: Rest.Drain) => boolean} */
 const isChecked = ({ safe, inventory }) => Boolean(safe) && inventory === 'complete';
@@ -86,12 +86,13 @@ export function DrainProgress({ row: { name, drain } }) {
   return html`
     <section class=${`drain-progress ${state}`} aria-label="Drain">
       <p role="status">${state === 'done' ? `${name} is drained, and can be removed without losing an image${isChecked(drain) ? ' or a file' : ''}.`
-        : state === 'blocked' ? `The drain cannot finish, with ${leftToCopy(drain)} left to copy. It resumes when you start or add a node, free space, or lower the number of replicas.`
+        : state === 'blocked' ? `The drain cannot finish, with ${leftToCopy(drain)} left to copy. It resumes when ${
+          remaining ? 'you start or add a node, free space, or lower the number of replicas' : 'the causes below are resolved'}.`
           : `Draining: ${leftToCopy(drain)} left to copy.`}</p>
       ${state !== 'copying' && inventoryWarning(drain, name)}
       ${staleWarning(drain)}
-      <${Bar} label="Images that other nodes have"
-        percent=${state === 'done' ? 100 : percent(Math.max(0, images - remaining), images || 1)} />
+      ${(state === 'done' || remaining > 0) && html`<${Bar} label="Images that other nodes have"
+        percent=${state === 'done' ? 100 : percent(Math.max(0, images - remaining), images || 1)} />`}
       <${Remaining} drain=${drain} />
     </section>`;
 }
