@@ -82,8 +82,11 @@ export class Space {
       await this.cluster.eventually(4, 'a node exceeds its quota', async () => {
         const { allocated, by } = await node.api('GET', '/storage');
         const [counted, onDisk] = [allocated - by.documents.allocated, bytesOnDisk(node) - by.documents.allocated];
-        assert.ok(Math.max(counted, onDisk) <= node.quota + OVERHEAD,
-          `${node.name} has a quota of ${node.quota} bytes, but counts ${counted} and has ${onDisk} on its disk`);
+        if (Math.max(counted, onDisk) <= node.quota + OVERHEAD) return;
+        const blobs = (await node.api('GET', '/blobs?limit=1000')).items
+          .map((blob) => `${blob.hash.slice(0, 10)} ${blob.state} ${blob.allocated_bytes} ${blob.tags}`);
+        assert.fail(`${node.name} has a quota of ${node.quota} bytes, but counts ${counted} and has ${onDisk} ` +
+          `on its disk: ${blobs.join('; ')}`);
       });
     }
   }
