@@ -251,7 +251,7 @@ export class Machines {
   async #recover(draw, destroyed) {
     const { cluster } = this;
     const remaining = draw.shuffled(cluster.members.filter((node) => !node.isDown));
-    const intact = cluster.nodes.filter((node) => !destroyed.includes(node));
+    const intact = cluster.members.filter((node) => !destroyed.includes(node));
     await cluster.eventually(1, 'the cluster cannot be recovered', async () => {
       for (const node of remaining) {
         const online = (await node.api('GET', '/nodes')).items.filter(({ state }) => state !== 'offline');
@@ -263,9 +263,9 @@ export class Machines {
       for (const node of remaining) {
         const done = await cluster.run(node, ['cluster', 'recover', '--yes']);
         if (!done.isOk) continue;
-        // The newer keys may be lost if no member has them, or if a warning names the member that does.
-        if (destroyed.includes(node) && (intact.every(({ isConsumer }) => isConsumer) ||
-          (/warning/i.test(done.err) && intact.some(({ name }) => mentions(done.err, name)))))
+        // The newer keys may be lost if a warning names a member that has them.
+        if (destroyed.includes(node) && /warning/i.test(done.err) &&
+          intact.some(({ name }) => mentions(done.err, name)))
           this.round.forgetConsistentState();
         return;
       }
@@ -280,9 +280,9 @@ export class Machines {
 
   #restoreOne(draw) {
     const node = draw.pick([...this.#backups.keys()]);
-    const { nodes, outage } = this.cluster;
-    // A cluster without another node would return to the state of the backup.
-    return node && nodes.length > 1 && outage.length === 0 && this.#disaster(draw, [node], true);
+    const { members, outage } = this.cluster;
+    // Without another member, the cluster would return to the state of the backup: a consumer cannot update it.
+    return node && members.some((member) => member !== node) && outage.length === 0 && this.#disaster(draw, [node], true);
   }
 
   async #loseMajority(draw) {

@@ -32,19 +32,27 @@ async function storeState(node) {
   return JSON.stringify([by.kept, (await node.api('GET', '/tags?limit=1000')).items.map(({ name }) => name)]);
 }
 
-/** Return the result of `attempt()`, a command that needs space on `node`. If the node refuses it twice,
- * but accepts it after `firn prune` although nothing else has changed, eviction would have sufficed. */
+const hashesOn = async (node) => (await node.api('GET', '/blobs?limit=1000')).items.map(({ hash }) => hash);
+
+/** Return the result of `attempt()`, a command that needs space on `node`. If the node refuses it, but
+ * accepts it after `firn prune` although nothing else has changed, eviction would have sufficed. */
 export async function withEviction(cluster, node, attempt) {
   const isRefused = (done) => !done.isOk && /quota|no space|not fit|is free|Input\/output error/i.test(done.text);
   const first = await attempt();
   if (node.quota === 0 || cluster.outage.length > 0 || !isRefused(first)) return first;
+  // A file can become evictable at any time, for example some seconds after its overlay was deleted.
+  const evictable = (await cluster.run(node, ['prune', '--dry-run'])).out;
   const before = await storeState(node);
+  if (evictable === '' || before === undefined) return first;
   const second = await attempt();
-  if (!isRefused(second) || before === undefined) return second;
-  await cluster.run(node, ['prune']);
-  if (await storeState(node) !== before) return second;
+  if (!isRefused(second)) return second;
+  const pruned = (await cluster.run(node, ['prune'])).out;
+  const left = await hashesOn(node);
+  if (!pruned.split('\n').every((line) => evictable.includes(line)) || await storeState(node) !== before) return second;
   const third = await attempt();
-  if (third.isOk) cluster.report(new Violation(4, 'a node refuses what fits after `firn prune`', second.summary));
+  const after = await hashesOn(node);
+  if (third.isOk && left.every((hash) => after.includes(hash)))
+    cluster.report(new Violation(4, 'a node refuses what fits after `firn prune`', second.summary));
   return third;
 }
 
