@@ -8,7 +8,7 @@ import { liveThroughWeeks } from '../../soak/weeks/weeks.mjs';
 import { scoped } from '../lib/scope.mjs';
 
 const SECONDS = 60;
-const MODEL_SEED = 65;
+const MODEL_SEED = 81;
 
 // Both tests mostly wait. Each has a scope of its own: a node must end before its disk is unmounted.
 describe('weeks of use', { concurrency: true }, () => {

@@ -282,7 +282,8 @@ export class Machines {
     const node = draw.pick([...this.#backups.keys()]);
     const { members, outage } = this.cluster;
     // Without another member, the cluster would return to the state of the backup: a consumer cannot update it.
-    return node && members.some((member) => member !== node) && outage.length === 0 && this.#disaster(draw, [node], true);
+    return node && members.some((member) => member !== node) && outage.length === 0 &&
+      this.#disaster(draw, [node], true);
   }
 
   async #loseMajority(draw) {
