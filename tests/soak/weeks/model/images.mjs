@@ -474,11 +474,12 @@ export class Images {
   }
 
   /** An operator releases what `firn ls` shows under the name of an image. The lease of a disk that a VM
-   * has read lasts for a day. */
-  release(node, { hash, tags, names }) {
+   * has read lasts for a day, and has no tag while the file is partial. */
+  release(node, { hash, state, tags, names }) {
     const pin = tags.find((tag) => tag.startsWith('pinned:'));
     if (pin) return ['images', 'unpin', pin.slice('pinned:'.length)];
-    if (this.overlays.mayHaveRead(hash) && tags.includes(`image-lease:${hash}`)) return ['rm', '--force', hash];
+    const isLeased = state === 'partial' || tags.includes(`image-lease:${hash}`);
+    if (isLeased && this.overlays.mayHaveRead(hash)) return ['rm', '--force', hash];
     return this.versions.some(({ ref }) => names.includes(ref)) && tags.length === 0 ? ['rm', hash] : undefined;
   }
 }
