@@ -2,7 +2,7 @@
  *
  *     keys and settings -> the database as of now -> the files that its rows name
  *       -> was a file deleted meanwhile? then repeat, which copies only new files
- *     -> all of it is flushed -> firn.db is replaced -> unused files are removed
+ *     -> all of it is flushed -> firn.db is replaced -> unused and deleted files are removed
  *
  * Packs and files of whole blobs never change, so each can be copied at any time. Rows are read
  * from the copy of the database, so that the node's log can be restarted.
@@ -30,6 +30,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/buf.h"
 #include "base/err.h"
 #include "base/io.h"
 #include "base/text.h"
@@ -321,6 +322,7 @@ struct backup_work {
     sqlite3 *earlier_db;      /* of the earlier backup, or NULL */
     uint64_t missing;         /* rows without files */
     uint64_t missing_mark;    /* which: XOR of their first bytes */
+    struct buf deleted;       /* see find_deleted(); paths, each with its NUL */
 };
 
 static bool is_stopped(const struct backup_work *w)
@@ -668,6 +670,66 @@ static enum err copy_keys(struct backup_work *w)
         if (e == ERR_OK && data_files[i].kind == DATA_FOLDER)
             e = copy_folder(w, data_files[i].pattern);
     return e;
+}
+
+static bool is_deleted(const struct backup_work *w, const char *path)
+{
+    return faccessat(w->from, path, F_OK, 0) != 0 && errno == ENOENT;
+}
+
+/* `prefix` is the path of a folder of the backup, with its slash. */
+static enum err find_deleted_in(struct backup_work *w, const char *folder,
+                                const char *prefix)
+{
+    DIR *d = files_list(w->to, folder);
+    const struct dirent *ent;
+    enum err e = ERR_OK, listed = ERR_OK;
+
+    if (d == NULL)
+        return errno == ENOENT ? ERR_OK : failed(w, "list", w->b->to);
+    while (e == ERR_OK && (ent = io_read_folder(d, &listed)) != NULL) {
+        char path[NAME_SIZE + NAME_MAX + 1];
+
+        snprintf(path, sizeof path, "%s%s", prefix, ent->d_name);
+        if (kind_of_file(path) == DATA_COPIED && is_deleted(w, path))
+            e = buf_add(&w->deleted, path, strlen(path) + 1);
+    }
+    if (listed != ERR_OK)
+        e = failed(w, "list", w->b->to);
+    closedir(d);
+    return e;
+}
+
+/* List the small files of an earlier backup that the node no longer has. This precedes the copy of
+ * the database, because that copy may need the key of a document that is deleted later. */
+static enum err find_deleted(struct backup_work *w)
+{
+    enum err e = find_deleted_in(w, ".", "");
+    char prefix[NAME_SIZE];
+
+    for (size_t i = 0; i < sizeof data_files / sizeof *data_files; i++) {
+        if (e != ERR_OK || data_files[i].kind != DATA_FOLDER)
+            continue;
+        snprintf(prefix, sizeof prefix, "%s/", data_files[i].pattern);
+        e = find_deleted_in(w, data_files[i].pattern, prefix);
+    }
+    return e;
+}
+
+/* The earlier database may need these files, so it must have been replaced. */
+static enum err remove_deleted(struct backup_work *w)
+{
+    for (size_t at = 0; at < w->deleted.len;) {
+        const char *path = (const char *)w->deleted.ptr + at;
+
+        if (is_deleted(w, path) && unlinkat(w->to, path, 0) != 0 &&
+            errno != ENOENT)
+            return failed(w, "remove", path);
+        at += strlen(path) + 1;
+    }
+    if (w->deleted.len > 0 && syncfs(w->to) != 0)
+        return failed(w, "flush", w->b->to);
+    return ERR_OK;
 }
 
 /* ---- blobs --------------------------------------------------------------*/
@@ -1116,8 +1178,11 @@ enum err backup_make(struct backup *b, struct errmsg *em)
     const int *const fds[] = {&w.from, &w.to, &w.from_blobs, &w.to_blobs};
     enum err e = open_from(&w);
 
+    buf_init(&w.deleted, SIZE_MAX / 2);
     if (e == ERR_OK)
         e = open_to(&w);
+    if (e == ERR_OK)
+        e = find_deleted(&w);
     if (e == ERR_OK) {
         /* A first backup has none. */
         (void)open_db(&w, b->to, "firn.db", SQLITE_OPEN_READONLY,
@@ -1132,11 +1197,14 @@ enum err backup_make(struct backup *b, struct errmsg *em)
         e = list_incomplete(&w);
     if (e == ERR_OK)
         e = replace_db(&w);
+    if (e == ERR_OK)
+        e = remove_deleted(&w);
     if (e == ERR_OK) {
         clean_packs(&w);
         clean_blobs(&w);
     }
     sqlite3_close(w.db);
+    buf_clear(&w.deleted);
     if (e != ERR_OK && w.to >= 0)
         (void)unlinkat(w.to, DB_NEW, 0);
     for (size_t i = 0; i < sizeof fds / sizeof *fds; i++) {

@@ -115,6 +115,25 @@ test('every file of a node that has used every feature is copied, or listed as d
   assert.deepEqual((await copy()).unlisted, { count: 1, names: ['novelty'] });
 });
 
+test('a later backup drops the membership and the keys that the node no longer has', async (t) => {
+  const dir = join(tempDir(t), 'backup');
+  const node = await startNode(t, { cluster: '' });
+  await node.quiet('cluster', 'new');
+  await node.quiet('kv', 'set', 'key', 'value');
+  await node.api('POST', '/docs', { json: { name: 'notes' } });
+  await backup(node, dir);
+  const small = (at) => names(at).filter((name) => /^(cluster$|keys\/|raft\/(member|state))/.test(name));
+  const before = small(dir);
+  assert.ok(before.includes('cluster') && before.includes('raft/member'), before.join());
+
+  await node.api('DELETE', '/docs/notes');
+  await node.api('DELETE', '/cluster');
+  await node.stop();
+  await succeed(['backup', dir, '--data-dir', node.dir]);
+  assert.deepEqual(small(dir), small(node.dir));
+  assert.ok(!existsSync(join(dir, 'cluster')));
+});
+
 // Each value has its own file, which is deleted when the next value is written. A
 // backup without one of these files would have a key without a value.
 test('values that are replaced and blobs that go meanwhile leave no gap',
