@@ -8646,8 +8646,8 @@ components:
       properties:
         state:
           type: string
-          enum: [current, incomplete, owner_offline, unordered, reverted, removed]
-          description: "`incomplete`: a member in `missing` may have a newer version. `owner_offline`: so may the owner. `unordered`: so may a member of 0.3.0 or older, which has other content and reports no times. `reverted`: see `newer`. `removed`: only copies are left."
+          enum: [current, incomplete, owner_offline, unordered, removed]
+          description: "`incomplete`: a member in `missing` may have a newer version. `owner_offline`: so may the owner. `unordered`: so may a member of 0.3.0 or older, which has other content and reports no times. `removed`: only copies are left, or the version in `newer` is lost."
         owner: {description: The node that added this version; null if unknown., oneOf: [{$ref: "#/components/schemas/NameOwner"}, {type: "null"}]}
         added: {description: "Without an owner, the time of a download.", oneOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         age_s: {type: [integer, "null"], minimum: 0, description: The seconds since `added`.}
@@ -8661,7 +8661,7 @@ components:
             hash: {$ref: "#/components/schemas/Hash"}
         newer:
           type: object
-          description: A newer version that this node has found before, and that its owner no longer offers, as after a removal or a restore.
+          description: A newer version that this node has found before, and that its owner no longer offers but has not reported as removed, as after a restore. An owner of 0.4.0 reports no removals, so it does not cause the state `removed`.
           required: [owner, hash]
           properties:
             owner: {$ref: "#/components/schemas/NameOwner"}

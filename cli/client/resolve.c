@@ -342,8 +342,16 @@ static void put_state(struct buf *out, const json_t *response)
     const json_t *newest = json_object_get(response, "newest");
     const char *state = api_str(newest, "state");
     const char *name = api_str(response, "what");
+    const json_t *newer = json_object_get(newest, "newer");
 
-    if (newest == NULL || strcmp(state, "current") == 0)
+    if (newer != NULL) {
+        put_member(out, json_object_get(newer, "owner"));
+        (void)!buf_printf(
+            out, " had a newer %s, which was removed, or lost in a restore. ",
+            name);
+    }
+    if (newest == NULL || strcmp(state, "current") == 0 ||
+        (newer != NULL && strcmp(state, "removed") == 0))
         return;
     if (strcmp(state, "incomplete") == 0) {
         (void)put_members(out, json_object_get(response, "missing"), NULL);
@@ -354,14 +362,6 @@ static void put_state(struct buf *out, const json_t *response)
     if (strcmp(state, "unordered") == 0) {
         (void)!buf_printf(out, "a node of 0.3.0 or older may have a newer %s. ",
                           name);
-        return;
-    }
-    if (strcmp(state, "reverted") == 0) {
-        put_member(out,
-                   json_object_get(json_object_get(newest, "newer"), "owner"));
-        (void)!buf_printf(
-            out, " had a newer %s, which was removed, or lost in a restore. ",
-            name);
         return;
     }
     put_member(out, json_object_get(newest, "owner"));
@@ -379,7 +379,7 @@ static void note_version(struct cli *c, const json_t *response)
     const json_t *own =
         json_object_get(json_object_get(newest, "replaces"), "owner");
     bool is_warning =
-        own != NULL ||
+        own != NULL || json_object_get(newest, "newer") != NULL ||
         (newest != NULL && strcmp(api_str(newest, "state"), "current") != 0);
     struct buf line;
 

@@ -11,6 +11,7 @@
 #include "peers/newest.h"
 #include "peers/peers_int.h"
 #include "store/store.h"
+#include "store/versions.h"
 
 /* ---- outgoing queries ---------------------------------------------------*/
 
@@ -28,6 +29,7 @@ struct name_question {
     size_t len, cap;
     uint64_t asked_ms; /* wall clock */
     peers_offer_fn *offer;
+    peers_removal_fn *removal;
     peers_matches_fn *done;
 };
 
@@ -43,10 +45,24 @@ static void report_offer(const struct name_question *q, const struct finding *f)
     q->offer(&offer, q->question.arg);
 }
 
+static void report_removal(const struct name_question *q,
+                           const struct core_action *a)
+{
+    struct name_removal removal = {.node = a->id, .hash = a->removal.hash};
+
+    if (a->removal.added_ms != 0)
+        removal.added_ms =
+            newest_convert_time(a->removal.added_ms, a->removal.now_ms,
+                                q->asked_ms, clock_wall_ms());
+    q->removal(&removal, q->question.arg);
+}
+
 void find_heard(struct peers *p, const struct core_action *a)
 {
     struct name_question *q = (void *)question_answered(p, NODE_MSG_FIND, a);
 
+    if (q != NULL && q->removal != NULL && a->removal.is_reported)
+        report_removal(q, a);
     for (size_t i = 0; q != NULL && i < a->len; i++) {
         const struct node_match *m = &a->matches[i];
         struct finding *f;
@@ -145,6 +161,7 @@ void peers_search_name(struct peers *p, const char *name,
         q->question.notify = notify_matches;
         q->asked_ms = clock_wall_ms();
         q->offer = search->offer;
+        q->removal = search->removal;
         q->done = done;
         q->question.arg = arg;
     }
@@ -164,7 +181,15 @@ struct find_answer {
     char name[NODE_FILE_NAME_MAX + 1];
     struct node_match tagged; /* while the store checks its files */
     char file_name[NODE_FILE_NAME_MAX];
+    struct store_seen removed; /* all zero: none */
 };
+
+static bool may_see(const struct peers *p, const struct link *l,
+                    const struct hash *h)
+{
+    return p->cfg.may_see_blob == NULL ||
+           p->cfg.may_see_blob(&l->id, h, p->cfg.may_arg) == ERR_OK;
+}
 
 static void send_answer(const struct find_answer *an,
                         const struct node_match *matches, size_t len)
@@ -172,19 +197,24 @@ static void send_answer(const struct find_answer *an,
     struct peers *p = an->peers;
     struct link *l = link_find(p, an->conn);
     struct node_match visible[NODE_MATCHES_MAX];
+    struct node_removal removal = {.is_reported = true,
+                                   .now_ms = clock_wall_ms()};
     size_t count = 0;
     struct buf frame;
 
     if (l == NULL)
         return;
     for (size_t i = 0; i < len; i++)
-        if (p->cfg.may_see_blob == NULL ||
-            p->cfg.may_see_blob(&l->id, &matches[i].hash, p->cfg.may_arg) ==
-                ERR_OK)
+        if (may_see(p, l, &matches[i].hash))
             visible[count++] = matches[i];
+    if (an->removed.version.added_ms != 0 && may_see(p, l, &an->removed.hash)) {
+        removal.hash = an->removed.hash;
+        removal.added_ms = an->removed.version.added_ms;
+    }
     buf_init(&frame, NODE_FRAME_MAX + 16);
     /* If memory runs out, the peer gets no response and may repeat its query. */
-    if (node_write_found(&frame, an->request, visible, count) == ERR_OK)
+    if (node_write_found_removal(&frame, an->request, visible, count,
+                                 &removal) == ERR_OK)
         link_send(l, frame.ptr, frame.len);
     buf_clear(&frame);
 }
@@ -271,6 +301,18 @@ static void on_resolved(enum err e, enum store_level level,
     store_probe(an->peers->cfg.store, &an->tagged.hash, on_probed, an);
 }
 
+static void on_removed(const struct store_seen *removed, void *arg)
+{
+    struct find_answer *an = arg;
+
+    if (removed != NULL && removed->version.added_ms <= clock_wall_ms())
+        an->removed = *removed;
+    if (an->peers != NULL)
+        store_resolve_seen(an->peers->cfg.store, an->name, on_resolved, an);
+    else
+        end_answer(an, NULL, 0);
+}
+
 void peers_filter_tags(struct peers *p, peers_offers_fn *offers, void *arg)
 {
     p->find.offers = offers;
@@ -292,7 +334,7 @@ void find_asked(struct peers *p, const struct core_action *a)
     p->find.answers_len++;
     if (a->file_name.len > 0)
         memcpy(an->name, a->file_name.ptr, a->file_name.len);
-    store_resolve_seen(p->cfg.store, an->name, on_resolved, an);
+    store_get_removed(p->cfg.store, an->name, on_removed, an);
 }
 
 void find_close(struct peers *p)

@@ -31,6 +31,13 @@ struct name_offer {
     bool is_owner_offline;       /* only for NAME_SEEN */
 };
 
+/* The newest version of the name that a node has added and then removed. */
+struct name_removal {
+    struct node_id node;
+    struct hash hash;
+    uint64_t added_ms; /* on this node's clock; 0: the node has removed none */
+};
+
 /* ERR_NOT_FOUND  `len` is 0
  * ERR_CONFLICT   nodes that report no versions disagree */
 ERR_RESULT enum err newest_choose(const struct name_offer *at, size_t len,

@@ -464,20 +464,29 @@ static bool take_versions(struct cursor *c, struct node_match *out, size_t len)
     return is_valid;
 }
 
-/* The aliases are an extension too. Returns their number, or 0 if one is invalid. */
-static size_t take_aliases(struct cursor *c, struct node_match *out, size_t max)
+/* The aliases are an extension too. They are appended to the `*len` matches, unless one is
+ * invalid. */
+static bool take_aliases(struct cursor *c, struct node_match *out, size_t *len)
 {
     uint64_t count;
 
-    if (!field_number(c, max, &count))
-        return 0;
-    for (struct node_match *m = out; m < out + count; m++) {
+    if (!field_number(c, NODE_MATCHES_MAX - *len, &count))
+        return false;
+    for (struct node_match *m = out + *len; m < out + *len + count; m++) {
         if (!take_match(c, m) || !take_version(c, m) ||
             m->version.origin != NAME_SEEN)
-            return 0;
+            return false;
         m->is_alias = true;
     }
-    return (size_t)count;
+    *len += (size_t)count;
+    return true;
+}
+
+static bool take_removal(struct cursor *c, struct node_removal *out)
+{
+    return cursor_bytes(c, out->hash.b, sizeof out->hash.b) &&
+           field_number(c, INT64_MAX, &out->added_ms) &&
+           field_number(c, INT64_MAX, &out->now_ms);
 }
 
 enum err node_read_find(const struct node_frame *f, uint64_t *request,
@@ -496,6 +505,14 @@ enum err node_read_find(const struct node_frame *f, uint64_t *request,
 enum err node_read_found(const struct node_frame *f, uint64_t *request,
                          struct node_match *out, size_t *len)
 {
+    return node_read_found_removal(f, request, out, len,
+                                   &(struct node_removal){0});
+}
+
+enum err node_read_found_removal(const struct node_frame *f, uint64_t *request,
+                                 struct node_match *out, size_t *len,
+                                 struct node_removal *removal)
+{
     struct cursor c;
     uint64_t number, count;
 
@@ -506,11 +523,11 @@ enum err node_read_found(const struct node_frame *f, uint64_t *request,
     for (uint64_t i = 0; i < count; i++)
         if (!take_match(&c, &out[i]))
             return ERR_PROTO;
-    if (take_versions(&c, out, (size_t)count))
-        count +=
-            take_aliases(&c, out + count, NODE_MATCHES_MAX - (size_t)count);
     *request = number;
     *len = (size_t)count;
+    removal->is_reported = take_versions(&c, out, *len) &&
+                           take_aliases(&c, out, len) &&
+                           take_removal(&c, removal);
     return ERR_OK;
 }
 
@@ -843,6 +860,16 @@ static void put_version(struct field_writer *f, const struct node_match *m)
 enum err node_write_found(struct buf *b, uint64_t request,
                           const struct node_match *m, size_t len)
 {
+    return node_write_found_removal(b, request, m, len,
+                                    &(struct node_removal){0});
+}
+
+enum err node_write_found_removal(struct buf *b, uint64_t request,
+                                  const struct node_match *m, size_t len,
+                                  const struct node_removal *removal)
+{
+    bool has_removal =
+        removal->is_reported && (len == 0 || m->version.origin != NAME_UNKNOWN);
     struct field_writer f;
     size_t named = 0;
 
@@ -856,12 +883,17 @@ enum err node_write_found(struct buf *b, uint64_t request,
         put_match(&f, &m[i]);
     for (size_t i = 0; i < named && m->version.origin != NAME_UNKNOWN; i++)
         put_version(&f, &m[i]);
-    if (named < len)
+    if (named < len || has_removal)
         field_put_varint(&f, len - named);
     for (size_t i = named; i < len; i++) {
         assert(m[i].is_alias && m[i].version.origin == NAME_SEEN);
         put_match(&f, &m[i]);
         put_version(&f, &m[i]);
+    }
+    if (has_removal) {
+        field_put_bytes(&f, removal->hash.b, sizeof removal->hash.b);
+        field_put_varint(&f, removal->added_ms);
+        field_put_varint(&f, removal->now_ms);
     }
     return end_frame(&f);
 }

@@ -123,6 +123,14 @@ struct node_match {
     bool is_alias;
 };
 
+/* The newest version of a name that the sender of a FOUND has added and then removed. */
+struct node_removal {
+    bool is_reported; /* false: the sender runs 0.4.0 or older */
+    struct hash hash;
+    uint64_t added_ms; /* the sender's wall clock; 0: it has removed none */
+    uint64_t now_ms;
+};
+
 /* A node of the tree in a QUERY, laid out as in the frame. Its descendants follow it. */
 struct node_branch {
     struct node_id id;
@@ -247,6 +255,11 @@ ERR_RESULT enum err node_read_find(const struct node_frame *f,
 ERR_RESULT enum err node_read_found(const struct node_frame *f,
                                     uint64_t *request, struct node_match *out,
                                     size_t *len);
+/* Like node_read_found(), and also sets `*removal`. */
+ERR_RESULT enum err node_read_found_removal(const struct node_frame *f,
+                                            uint64_t *request,
+                                            struct node_match *out, size_t *len,
+                                            struct node_removal *removal);
 
 enum node_members_part {
     NODE_MEMBERS_MORE,   /* records; more frames follow */
@@ -294,6 +307,11 @@ ERR_RESULT enum err node_write_members(struct buf *b, const struct hash *sum,
                                        const struct buf *records);
 ERR_RESULT enum err node_write_found(struct buf *b, uint64_t request,
                                      const struct node_match *m, size_t len);
+/* The removal is omitted if the matches have no versions. */
+ERR_RESULT enum err
+node_write_found_removal(struct buf *b, uint64_t request,
+                         const struct node_match *m, size_t len,
+                         const struct node_removal *removal);
 ERR_RESULT enum err node_write_query(struct buf *b, const struct node_query *q);
 ERR_RESULT enum err node_write_report(struct buf *b, uint64_t request,
                                       bool is_last, const struct node_result *r,

@@ -204,10 +204,14 @@ typedef void peers_missing_fn(const struct lookup_missing *at, size_t len,
 /* For a name: runs for each match of each peer, before `done` and with the same argument. */
 struct name_offer;
 typedef void peers_offer_fn(const struct name_offer *offer, void *arg);
+/* For a name: runs for each peer that reports removals, as soon as it responds. */
+struct name_removal;
+typedef void peers_removal_fn(const struct name_removal *removal, void *arg);
 struct peers_search {
     struct lookup_options options;
     peers_missing_fn *missing;
-    peers_offer_fn *offer; /* may be NULL */
+    peers_offer_fn *offer;     /* may be NULL */
+    peers_removal_fn *removal; /* may be NULL */
 };
 
 /* Ask every connected Firn peer which of these blobs it has. To a question about one, a

@@ -21,6 +21,7 @@
 #include "store/pack/pack_rows.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
+#include "store/versions.h"
 
 #define PAGE_MAX 1000
 #define HELD_MAX (64u << 20) /* bytes of an encoded set of groups */
@@ -166,13 +167,30 @@ enum err rows_damaged(struct db *db, struct hash *out, size_t max, size_t *len)
     return e;
 }
 
+/* Is the blob kept for its own sake, rather than as a cached file or a part of something else? */
+static bool is_kept(enum row_owner owner)
+{
+    return owner == ROW_ASKED || owner == ROW_HELD;
+}
+
+static enum err note_release(struct db *db, const struct hash *h,
+                             const struct row *old, enum row_owner owner)
+{
+    return old != NULL && is_kept(old->owner) && !is_kept(owner)
+               ? version_remove_names(db, h)
+               : ERR_OK;
+}
+
 enum err row_put(struct db *db, const struct hash *h, const struct row *old,
                  const struct row *new)
 {
-    /* REPLACE copies each page that it changes into a statement journal. */
-    sqlite3_stmt *st = db_stmt(db, old != NULL ? DB_ROW_PUT : DB_ROW_ADD);
-    enum err e;
+    enum err e = note_release(db, h, old, new->owner);
+    sqlite3_stmt *st;
 
+    if (e != ERR_OK)
+        return e;
+    /* REPLACE copies each page that it changes into a statement journal. */
+    st = db_stmt(db, old != NULL ? DB_ROW_PUT : DB_ROW_ADD);
     db_bind_hash(st, 1, h);
     db_bind_u64(st, 2, new->size);
     sqlite3_bind_int(st, 3, new->is_proven);
@@ -202,10 +220,13 @@ enum err row_put(struct db *db, const struct hash *h, const struct row *old,
 enum err row_set_owner(struct db *db, const struct hash *h,
                        const struct row *old, enum row_owner owner)
 {
-    sqlite3_stmt *st = db_stmt(db, DB_ROW_OWN);
+    enum err e = note_release(db, h, old, owner);
     struct row new = *old;
-    enum err e;
+    sqlite3_stmt *st;
 
+    if (e != ERR_OK)
+        return e;
+    st = db_stmt(db, DB_ROW_OWN);
     new.owner = owner;
     db_bind_hash(st, 1, h);
     sqlite3_bind_int(st, 2, owner);
@@ -231,9 +252,12 @@ enum err row_use(struct db *db, const struct hash *h, uint64_t used_ms,
 static enum err row_delete(struct db *db, const struct hash *h,
                            const struct row *old)
 {
-    sqlite3_stmt *st = db_stmt(db, DB_ROW_DELETE);
-    enum err e;
+    enum err e = is_kept(old->owner) ? version_remove_names(db, h) : ERR_OK;
+    sqlite3_stmt *st;
 
+    if (e != ERR_OK)
+        return e;
+    st = db_stmt(db, DB_ROW_DELETE);
     db_bind_hash(st, 1, h);
     e = db_done(db, st);
     if (e == ERR_OK && old->content != 0)

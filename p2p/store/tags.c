@@ -177,7 +177,7 @@ enum err tag_row_delete(struct db *db, const char *name, struct store_tag *out,
     db_bind_text(st, 1, name);
     e = db_done(db, st);
     if (e == ERR_OK)
-        e = version_delete_tag(db, name);
+        e = version_delete_tag(db, out);
     if (e != ERR_OK)
         return e;
     db->tally.tags--;

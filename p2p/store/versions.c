@@ -1,6 +1,7 @@
 #include "store/versions.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -13,6 +14,8 @@
 #define DAY_SIZE 4
 #define SEEN_SIZE (HASH_SIZE + NODE_ID_LEN + 8 + 1 + DAY_SIZE)
 #define DAY_MS (24 * 3600 * UINT64_C(1000))
+#define REMOVAL_KEEP_MS (365 * DAY_MS)
+#define REMOVED_SUFFIX "/removed"
 
 _Static_assert(SEEN_SIZE - DAY_SIZE + 1 == 74, "see DB_SEEN_TRIM");
 _Static_assert(STORE_TAG_MAX <= STORE_NAME_MAX, "a tag fits into a key");
@@ -31,15 +34,6 @@ enum err version_set_tag(struct db *db, const char *name, uint64_t set_ms)
     char key[KEY_SIZE];
 
     return db_meta_set(db, make_key("tagged", name, key), (int64_t)set_ms);
-}
-
-enum err version_delete_tag(struct db *db, const char *name)
-{
-    sqlite3_stmt *st = db_stmt(db, DB_META_DELETE);
-    char key[KEY_SIZE];
-
-    db_bind_text(st, 1, make_key("tagged", name, key));
-    return db_done(db, st);
 }
 
 enum err version_of_tag(struct db *db, const char *name, struct store_match *m)
@@ -109,6 +103,7 @@ enum err version_get_seen(struct db *db, const char *name,
 struct seen_request {
     char name[SEEN_NAME_SIZE];
     struct store_seen seen;
+    uint64_t keep_ms; /* delays the deletion of a row whose blob is missing */
     store_latest_fn *done; /* of a read */
     void *arg;
 };
@@ -134,7 +129,7 @@ static enum err put_seen(struct db *db, void *arg)
     for (unsigned i = 0; i < 8; i++)
         *at++ = (uint8_t)(r->seen.version.added_ms >> 8 * i);
     *at++ = r->seen.is_sequence;
-    put_day(now_ms, at);
+    put_day(now_ms + r->keep_ms, at);
     db_bind_text(st, 1, make_key("seen", r->name, key));
     sqlite3_bind_blob(st, 2, value, sizeof value, SQLITE_STATIC);
     e = db_done(db, st);
@@ -213,4 +208,68 @@ void store_set_latest(struct store *s, const char *name,
 
     name_latest(name, owner, key);
     store_set_seen(s, key, latest);
+}
+
+/* ---- removed versions -----------------------------------------------------*/
+
+static enum err note_removal(struct db *db, const char *name,
+                             const struct hash *h, uint64_t added_ms)
+{
+    struct seen_request r = {.seen = {.hash = *h, .version.added_ms = added_ms},
+                             .keep_ms = REMOVAL_KEEP_MS};
+    struct store_seen old;
+    enum err e;
+
+    snprintf(r.name, sizeof r.name, "%s" REMOVED_SUFFIX, name);
+    e = version_get_seen(db, r.name, &old);
+    /* A time in the future dates from before a change of the clock. */
+    if (e == ERR_OK && old.version.added_ms > added_ms &&
+        old.version.added_ms <= clock_wall_ms())
+        return ERR_OK;
+    return e == ERR_OK || e == ERR_NOT_FOUND ? put_seen(db, &r) : e;
+}
+
+enum err version_delete_tag(struct db *db, const struct store_tag *tag)
+{
+    char key[KEY_SIZE];
+    sqlite3_stmt *st;
+    int64_t set_ms;
+    enum err e = db_meta_get(db, make_key("tagged", tag->name, key), &set_ms);
+
+    if (e == ERR_OK && store_name_is_valid(tag->name, strlen(tag->name)))
+        e = note_removal(db, tag->name, &tag->hash, (uint64_t)set_ms);
+    if (e != ERR_OK)
+        return e == ERR_NOT_FOUND ? ERR_OK : e;
+    st = db_stmt(db, DB_META_DELETE);
+    db_bind_text(st, 1, key);
+    return db_done(db, st);
+}
+
+enum err version_remove_names(struct db *db, const struct hash *h)
+{
+    struct slice *names;
+    size_t len;
+    enum err e = name_rows_of(db, h, &names, &len);
+
+    for (size_t i = 0; i < len && e == ERR_OK; i++) {
+        struct store_match m = {.item.hash = *h};
+        char name[STORE_NAME_MAX + 1] = "";
+
+        memcpy(name, names[i].ptr, names[i].len);
+        e = version_of_name(db, name, &m);
+        if (e == ERR_OK && m.version.origin == NAME_OWN)
+            e = note_removal(db, name, h, m.version.added_ms);
+    }
+    free(names);
+    /* An unreadable name must not prevent the deletion. */
+    return e == ERR_CORRUPT ? ERR_OK : e;
+}
+
+void store_get_removed(struct store *s, const char *name, store_latest_fn *done,
+                       void *arg)
+{
+    struct seen_request r = {.done = done, .arg = arg};
+
+    snprintf(r.name, sizeof r.name, "%s" REMOVED_SUFFIX, name);
+    store_step_copy(s, STORE_READ, read_latest, on_latest_read, &r, sizeof r);
 }

@@ -5,6 +5,7 @@
  *   tag        the row "tagged:NAME" of `meta` has the time
  *   seen       the row "seen:NAME" of `meta` has the latest version of another owner
  *   latest     the rows "seen:NAME/" and "seen:NAME/OWNER" have the same format; see below
+ *   removed    so has the row "seen:NAME/removed"
  *
  * Thread: the store thread, within a transaction where something changes, unless a function is
  * marked [loop]. */
@@ -20,10 +21,16 @@ struct db;
 /* Subtracted from names.added_ms of a copy. */
 #define NAME_COPY_OFFSET (INT64_C(1) << 62)
 
-/* Save the wall-clock time at which a tag was set, or delete it with the tag. */
+/* Save the wall-clock time at which a tag was set, or delete it with the tag, which counts as the
+ * removal of a version. */
 ERR_RESULT enum err version_set_tag(struct db *db, const char *name,
                                     uint64_t set_ms);
-ERR_RESULT enum err version_delete_tag(struct db *db, const char *name);
+ERR_RESULT enum err version_delete_tag(struct db *db,
+                                       const struct store_tag *tag);
+
+/* Call it before this node deletes a blob, or stops keeping it for its own sake. The blob's own
+ * file names then count as removed versions. */
+ERR_RESULT enum err version_remove_names(struct db *db, const struct hash *h);
 
 /* Set m->version for a match of the tag, or of the file name, `name`. */
 ERR_RESULT enum err version_of_tag(struct db *db, const char *name,
@@ -46,3 +53,9 @@ void store_get_latest(struct store *s, const char *name,
 void store_set_latest(struct store *s, const char *name,
                       const struct node_id *owner,
                       const struct store_seen *latest);
+
+/* [loop] Like store_get_latest(), for the newest version of the name that this node has added and
+ * then removed. Members use it to distinguish a removal from a restore. It is kept for at least a
+ * year, and has no owner. */
+void store_get_removed(struct store *s, const char *name, store_latest_fn *done,
+                       void *arg);

@@ -30,6 +30,8 @@ struct name_search {
     struct hash content;
     bool has_latest;
     struct store_seen latest; /* see store_get_latest() */
+    bool has_removal;
+    struct name_removal removal; /* as reported by the owner of `latest` */
 };
 
 static bool start_search(const struct name_search *config, const char *name);
@@ -78,8 +80,35 @@ static void add_holder(const struct name_search *s, const struct node_id *id,
     m->peers[m->peers_len++].id = *id;
 }
 
-/* Is `o` older than a version that has disappeared? Content that is added again has a new time, so
- * it is not. The time of a copy without an owner proves nothing. */
+/* Has the owner removed the latest version, or a later one, on purpose? Two conversions of the same
+ * time from the owner's clock can differ by the duration of a search. */
+static bool is_latest_removed(const struct name_search *s)
+{
+    uint64_t tolerance_ms =
+        hash_equal(&s->removal.hash, &s->latest.hash) ? NAME_SEARCH_MS : 0;
+
+    return s->has_removal && s->removal.added_ms != 0 &&
+           s->removal.added_ms + tolerance_ms >= s->latest.version.added_ms;
+}
+
+/* Has the owner of the latest version responded like a node of 0.4.0, which reports no removals? */
+static bool is_owner_old(const struct name_search *s)
+{
+    const struct node_id *owner = &s->latest.version.owner;
+    const struct peer *p;
+
+    if (s->has_removal || !s->result.has_asked || is_offline(s, owner))
+        return false;
+    for (size_t i = 0; i < s->len; i++)
+        if (node_id_equal(&s->offers[i].node, owner))
+            return true;
+    /* A member without a link is asked directly only if it has a match. */
+    p = peers_get(s->node->peers, owner);
+    return p != NULL && p->state == PEER_CONNECTED;
+}
+
+/* Is `o` older than a version that has disappeared without a removal? Content that is added again
+ * has a new time, so it is not. The time of a copy without an owner proves nothing. */
 static bool is_reverted(const struct name_search *s, const struct name_offer *o)
 {
     const struct name_version *latest = &s->latest.version;
@@ -87,7 +116,7 @@ static bool is_reverted(const struct name_search *s, const struct name_offer *o)
     if (!s->has_latest || hash_equal(&o->hash, &s->latest.hash) ||
         (o->version.origin != NAME_OWN && o->version.origin != NAME_SEEN) ||
         o->version.added_ms >= latest->added_ms ||
-        latest->added_ms > clock_wall_ms())
+        latest->added_ms > clock_wall_ms() || is_latest_removed(s))
         return false;
     /* If the owner still has the version, only a clock has changed. */
     for (size_t i = 0; i < s->len; i++)
@@ -107,9 +136,8 @@ static enum name_state find_state(const struct name_search *s,
         if (s->offers[i].version.origin == NAME_UNKNOWN &&
             newest_is_rival(s->offers, s->len, i, o))
             return NAME_STATE_UNORDERED;
-    if (is_reverted(s, o))
-        return o->version.origin == NAME_SEEN ? NAME_STATE_REMOVED
-                                              : NAME_STATE_REVERTED;
+    if (is_reverted(s, o) && !is_owner_old(s))
+        return NAME_STATE_REMOVED;
     if (!s->has_owner && s->result.missing_len > 0)
         return NAME_STATE_INCOMPLETE;
     return o->version.origin == NAME_SEEN ? NAME_STATE_REMOVED
@@ -292,6 +320,17 @@ static void add_offer(const struct name_offer *offer, void *arg)
         s->err = ERR_NOMEM;
 }
 
+static void on_removal(const struct name_removal *removal, void *arg)
+{
+    struct name_search *s = arg;
+
+    if (s->has_latest &&
+        node_id_equal(&removal->node, &s->latest.version.owner)) {
+        s->has_removal = true;
+        s->removal = *removal;
+    }
+}
+
 static void on_missing(const struct lookup_missing *at, size_t len, void *arg)
 {
     struct name_search *s = arg;
@@ -334,8 +373,10 @@ static void on_resolved(enum err e, enum store_level level,
                         const struct store_match *matches, size_t len,
                         void *arg)
 {
-    static const struct peers_search search = {
-        .options.reach = LOOKUP_ALL, .missing = on_missing, .offer = add_offer};
+    static const struct peers_search search = {.options.reach = LOOKUP_ALL,
+                                               .missing = on_missing,
+                                               .offer = add_offer,
+                                               .removal = on_removal};
     struct name_search *s = arg;
     struct node *n = s->node;
     bool is_name = level != STORE_LEVEL_HASH && level != STORE_LEVEL_DIGITS;

@@ -24,8 +24,7 @@ struct node;
     X(INCOMPLETE, "incomplete")       /* some members have not responded */    \
     X(OWNER_OFFLINE, "owner_offline") /* the owner is among them */            \
     X(UNORDERED, "unordered")         /* a rival reports no versions */        \
-    X(REVERTED, "reverted")           /* a newer version has disappeared */    \
-    X(REMOVED, "removed")             /* only copies are left */
+    X(REMOVED, "removed") /* only copies are left, or a newer version is lost */
 enum name_state {
 #define NAME_STATE_ENUM(name, text) NAME_STATE_##name,
     NAME_STATES(NAME_STATE_ENUM)
@@ -45,8 +44,9 @@ struct newest_name {
     /* This node has added `own_hash` under the name, and another owner's content outdates it. */
     bool replaces_own;
     struct hash own_hash;
-    /* An earlier search has found a newer version, which its owner no longer offers. The owner has
-     * removed that version, or was restored from a backup; this node cannot tell which. */
+    /* An earlier search has found a newer version, which its owner no longer offers. The owner has not
+     * reported its removal, so it may have been restored from a backup. The state is then REMOVED,
+     * unless the owner is too old to report removals. */
     bool has_newer;
     struct node_id newer_owner;
     struct hash newer_hash;

@@ -14,6 +14,7 @@ import { until } from '../lib/wait.mjs';
 
 const DAY_S = 86_400;
 const old = releasedPrograms('0.3.0');
+const previous = releasedPrograms('0.4.0');
 const scope = fileScope();
 const clock = join(tempDir(scope), 'ahead');
 let atlas; // its clock is a day ahead
@@ -323,7 +324,7 @@ test('--delete does not follow a restored sender back, until that sender sends a
   }
   const { newest } = await mirror.api('GET', '/resolve?what=plain&newest=true');
   new Contract().checkData('NameVersion', newest);
-  assert.deepEqual([newest.state, newest.newer.owner.name], ['reverted', 'sender']);
+  assert.deepEqual([newest.state, newest.newer.owner.name], ['removed', 'sender']);
 
   for (const [name] of requests) rmSync(join(source, name, 'february'));
   await send();
@@ -331,4 +332,47 @@ test('--delete does not follow a restored sender back, until that sender sends a
     assert.equal((await update(args)).code, 0);
     assert.deepEqual(readdirSync(join(cwd, args[0])), ['january']);
   }
+});
+
+/** Returns the names in the folder after `get --delete`, and the warnings. */
+const mirrorOf = (node, cwd, name) => until('all members respond', async () => {
+  const { code, err } = await node.cli(['get', '--delete', name], { cwd });
+  if (/did not respond|is offline|incomplete/.test(err)) return undefined;
+  assert.equal(code, 0, err);
+  return { files: readdirSync(join(cwd, name)), err };
+});
+
+test('--delete follows the removal of the newest version, which outdates no other member', async () => {
+  const cwd = tempDir(scope);
+  const owners = [atlas, birch, atlas, atlas];
+  const hashes = [];
+  for (const [i, owner] of owners.entries()) hashes.push(await put(owner, `undone/${i}`, `undone ${i}`));
+  assert.deepEqual((await mirrorOf(cedar, cwd, 'undone')).files, ['3']);
+  // Birch is left without any version after its removal.
+  for (const i of [3, 2, 1]) {
+    await owners[i].remove(hashes[i], { force: true });
+    const { files, err } = await mirrorOf(cedar, cwd, 'undone');
+    assert.deepEqual(files, [String(i - 1)]);
+    assert.doesNotMatch(err, /warning/);
+  }
+});
+
+test('--delete follows a sender of 0.4.0 back, with a warning', { skip: previous.skip }, async (t) => {
+  const mirror = await startNode(t, { name: 'mirror' });
+  await mirror.quiet('cluster', 'new');
+  const sender = await admit(mirror, await startNode(t, { name: 'sender', program: previous.firnd }));
+  await untilLinked(sender, mirror);
+  const cwd = tempDir(t);
+  await put(sender, 'site/first', '1');
+  const second = await put(sender, 'site/second', '2');
+  assert.deepEqual((await mirrorOf(mirror, cwd, 'site')).files, ['second']);
+  await sender.remove(second, { force: true });
+  const { files, err } = await mirrorOf(mirror, cwd, 'site');
+  assert.deepEqual(files, ['first']);
+  assert.match(err, /warning: sender had a newer site/);
+
+  // The released node ignores the removal that follows the matches.
+  await put(mirror, 'reply.txt', 'kept');
+  await mirror.remove(await put(mirror, 'reply.txt', 'removed'));
+  assert.equal(await textAt(sender, 'reply.txt'), 'kept');
 });

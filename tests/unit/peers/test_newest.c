@@ -122,3 +122,30 @@ TEST(newest, found_carries_versions_and_tolerates_their_absence)
     CHECK(len == 2 && out[0].version.origin == NAME_UNKNOWN);
     buf_clear(&b);
 }
+
+TEST(newest, found_carries_a_removal_beside_any_number_of_matches)
+{
+    const struct node_removal in = {
+        .is_reported = true, .added_ms = 5, .now_ms = 9};
+    struct node_match matches[NODE_MATCHES_MAX], out[NODE_MATCHES_MAX];
+
+    for (size_t i = 0; i < NODE_MATCHES_MAX; i++)
+        matches[i] = (struct node_match){.version = {NAME_OWN, 7}};
+    for (size_t count = 0; count <= NODE_MATCHES_MAX; count++) {
+        struct node_removal removal;
+        struct node_frame f;
+        uint64_t request;
+        size_t len;
+        struct buf b;
+
+        buf_init(&b, NODE_FRAME_MAX);
+        CHECK_OK(node_write_found_removal(&b, 1, matches, count, &in));
+        CHECK_OK(node_frame_read(b.ptr, b.len, &f, &len));
+        CHECK_OK(node_read_found_removal(&f, &request, out, &len, &removal));
+        CHECK(len == count && removal.is_reported && removal.added_ms == 5);
+        f.len--;
+        CHECK_OK(node_read_found_removal(&f, &request, out, &len, &removal));
+        CHECK(len == count && !removal.is_reported);
+        buf_clear(&b);
+    }
+}
