@@ -5781,10 +5781,10 @@ paths:
         The cluster continues from the newest keys that this node has, or a member that responds
         within four seconds. Changes that only the lost voters had are discarded; `voters` and
         `members` of `getCluster` identify those voters. If the member with the newest keys cannot
-        start the recovery, the response is `kv_newer_keys` and names it. Call this operation on
-        one node only.
+        start the recovery, the response is `kv_newer_keys` and names it. If that member does not
+        confirm the start, the response is `kv_recovery_unknown`. Call this operation on one node only.
       parameters:
-        - {name: force, in: query, description: "Continue from this node's keys, even if a member has newer ones.", schema: {type: boolean, default: false}, example: false}
+        - {name: force, in: query, description: "Discard the newer keys of members that cannot start the recovery, and continue from the newest of the other keys.", schema: {type: boolean, default: false}, example: false}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -9796,6 +9796,7 @@ components:
         - kv_full
         - kv_has_majority
         - kv_newer_keys
+        - kv_recovery_unknown
         - only_here
         - peer_banned
         - peer_denied

@@ -158,7 +158,10 @@ static const struct advice {
      "Delete keys with `firn kv rm` or `firn kv rm --prefix`, or store large "
      "values as files."},
     {"kv_has_majority", HIDE, "No recovery is needed."},
-    {"kv_newer_keys", SHOW, "To discard the newer keys, use --force."},
+    {"kv_newer_keys", SHOW, "Run `firn cluster recover` on that member."},
+    {"kv_recovery_unknown", SHOW,
+     "If `firn cluster ls` still shows no majority once that member is online, "
+     "repeat the command."},
     {"only_here", SHOW, "Run the command on that machine."},
     {"node_not_found", HIDE, "`firn nodes` lists the members."},
     {"node_ambiguous", HIDE,

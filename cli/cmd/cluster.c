@@ -753,13 +753,14 @@ static void print_lost(const json_t *cluster)
 static enum err confirm_recovery(const json_t *cluster, bool is_forced,
                                  struct errmsg *em)
 {
-    fputs(is_forced
-              ? "The cluster will continue with this node's keys, even if a "
-                "connected member\nhas newer ones."
-              : "The cluster will continue with the newest keys that this node "
-                "or a connected\nmember has.",
-          stderr);
-    fputs(" Changes that only these nodes have will be lost:\n", stderr);
+    fputs(
+        is_forced
+            ? "The cluster will continue with the newest keys of a member that "
+              "can lead the\nrecovery, even if another member has newer ones.\n"
+            : "The cluster will continue with the newest keys that this node "
+              "or a connected\nmember has. ",
+        stderr);
+    fputs("Changes that only these nodes have will be lost:\n", stderr);
     print_lost(cluster);
     if (cluster_confirm("Continue?"))
         return ERR_OK;
@@ -925,8 +926,7 @@ static const struct opt confirm_options[] = {
 
 static const struct opt recover_options[] = {
     {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
-    {"force", 0, NULL, OPT_NOTHING,
-     "use this node's keys, and discard newer ones"},
+    {"force", 0, NULL, OPT_NOTHING, "discard newer keys that cannot be used"},
     {0},
 };
 

@@ -109,6 +109,9 @@ enum err consensus_save_member(const struct consensus *c)
                    "firn-raft 1\ncluster %s\nepoch %" PRIu64 "\nid %" PRIu64
                    "\nfirst %d\n",
                    cluster, c->member.epoch, c->member.id, c->member.is_first);
+    if (e == ERR_OK && c->member.delegated_epoch != 0)
+        e = buf_printf(&text, "delegated %" PRIu64 "\n",
+                       c->member.delegated_epoch);
     file_path(c, MEMBER_FILE, path);
     if (e == ERR_OK)
         e = buf_save(&text, path);
@@ -138,6 +141,8 @@ static enum err parse_member_line(char *line, void *arg)
         n = sscanf(line, "id %" SCNu64, &r->member.id);
     else if (r->fields == 3)
         n = sscanf(line, "first %d", &r->is_first);
+    else if (r->fields == 4) /* optional */
+        (void)sscanf(line, "delegated %" SCNu64, &r->member.delegated_epoch);
     if (n != 1)
         return ERR_CORRUPT;
     r->fields++;
@@ -183,6 +188,10 @@ bool consensus_load_member(struct consensus *c, const struct hash *cluster)
         log_error(LOG_CLUSTER, "%s is damaged", path);
     else if (!hash_equal(&s.cluster, cluster))
         return false;
+    if (max_u64(s.epoch, s.delegated_epoch) >= RAFT_EPOCH_LIMIT) {
+        log_error(LOG_CLUSTER, "%s has an invalid epoch", path);
+        s = (struct raft_member){0};
+    }
     /* A backup contains no log, and a member without its log must not vote under its old id. */
     if (!s.is_first && !has_log(c))
         s.id = 0;
@@ -1080,8 +1089,8 @@ enum err raft_read_response(struct slice bytes, struct raft_response *out)
 
     cursor_init(&c, bytes.ptr, bytes.len);
     if (!cursor_varints(&c, v, 9) || v[0] >= CALL_STATUSES_LEN ||
-        !kv_decode_status(v[4], &status) || v[7] > KV_MAX_KEYS ||
-        !cursor_bytes(&c, leader, sizeof leader) ||
+        v[1] >= RAFT_EPOCH_LIMIT || !kv_decode_status(v[4], &status) ||
+        v[7] > KV_MAX_KEYS || !cursor_bytes(&c, leader, sizeof leader) ||
         (v[3] != 0 && node_id_from_bytes(leader, &a.leader) != ERR_OK))
         return ERR_PROTO;
 
@@ -1640,10 +1649,14 @@ static void serve_request(struct consensus *c, struct stream *s,
         a.result.status = ERR_UNREACHABLE;
     flags = response_flags(c, m);
     a.entries = (struct slice){&flags, sizeof flags};
-    a.result.revision =
-        status_is_permanent(m) && status_has_flag(m, RAFT_FLAG_SURVEY)
-            ? consensus_saved_revision(c)
-            : c->state.revision;
+    a.result.revision = c->state.revision;
+    if (status_is_permanent(m) && status_has_flag(m, RAFT_FLAG_SURVEY)) {
+        log_info(LOG_CLUSTER, "another member prepares a recovery");
+        a.result.revision = consensus_saved_revision(c);
+        a.result.key_revision = recovery_known_epoch(c);
+        if (recovery_can_serve(c))
+            flags |= RAFT_FLAG_CAN_RECOVER;
+    }
     send_response(c, s, &a);
     if (kind == RAFT_REQUEST_LEADER)
         consensus_wake(c);

@@ -110,23 +110,33 @@ typedef void consensus_left_fn(enum err e, void *arg);
 void consensus_leave(struct consensus *c, const struct node_id *id,
                      consensus_left_fn *done, void *arg);
 
-struct consensus_recovery {
-    struct errmsg
-        em; /* for ERR_UNSUPPORTED, ERR_ACCESS, ERR_EXISTS, ERR_IO and ERR_BUSY */
-    /* For ERR_CONFLICT: the member with the newest keys, their revision, and that of this node. */
+struct consensus_keys {
     struct node_id node;
-    bool is_ephemeral;
-    uint64_t revision, own_revision;
+    uint64_t revision; /* 0: there are no such keys */
+};
+
+struct consensus_recovery {
+    /* For ERR_UNSUPPORTED, ERR_ACCESS, ERR_EXISTS, ERR_IO and ERR_BUSY. */
+    struct errmsg em;
+    /* For ERR_CONFLICT, ERR_REFUSED and ERR_TIMEOUT: the newest keys of the members that can create
+     * the log, including this node. */
+    struct consensus_keys usable;
+    /* For ERR_CONFLICT: the newest keys of the ephemeral members, and of the permanent members that
+     * cannot create the log on request. At least one of them is newer than `usable`. */
+    struct consensus_keys ephemeral, permanent;
 };
 
 /* Create a new Raft log after the majority of the voters is permanently lost. The log starts with
- * the newest keys of any member that responds; with `is_forced`, it starts with this node's keys.
+ * the newest keys of any member that responds. With `is_forced`, the keys of members that cannot
+ * create the log are ignored.
  * `done` runs once, within 15 seconds, and may run inside the call. `r` is borrowed.
  *   ERR_UNSUPPORTED  this node is not in a cluster
  *   ERR_ACCESS       this node is a consumer
  *   ERR_EXISTS       the cluster has a leader
  *   ERR_IO           Raft cannot run on this node
- *   ERR_CONFLICT     a member has newer keys, but has not confirmed that it creates the log
+ *   ERR_CONFLICT     a member that cannot create the log has the newest keys
+ *   ERR_REFUSED      the member with the usable keys has refused to create the log
+ *   ERR_TIMEOUT      that member has not responded, and may have created the log
  *   ERR_BUSY, ERR_CLOSED, ERR_NOMEM */
 typedef void consensus_recovered_fn(enum err e,
                                     const struct consensus_recovery *r,

@@ -17,12 +17,17 @@ struct raft_request;
 struct stream;
 struct timer;
 
+/* Epochs from peers and files must be lower, so that an increment cannot wrap. */
+#define RAFT_EPOCH_LIMIT UINT32_MAX
+
 /* The Raft member state, which is stored in the file "member". */
 struct raft_member {
     struct hash cluster;
     uint64_t epoch; /* incremented by consensus_recover() */
     uint64_t id;    /* the Raft id; 0: none yet */
     bool is_first;  /* see process_config */
+    /* The latest epoch that this node has requested another member to begin; 0: none. */
+    uint64_t delegated_epoch;
 };
 
 /* A call that waits for a result from the process. */
@@ -36,12 +41,13 @@ struct process_call {
  * which is appended to the requests LEADER and JOIN and to their responses. Nodes of feature level
  * 1 ignore that byte. The values are part of the protocol. */
 enum raft_flag {
-    RAFT_FLAG_FAILED = 1,    /* the sender's process cannot run */
-    RAFT_FLAG_UNFIT = 2,     /* the sender should not stay a voter */
-    RAFT_FLAG_FULL = 4,      /* the leader (sender) lacks disk space */
-    RAFT_FLAG_CAN_BEGIN = 8, /* the sender runs Raft but knows no log */
-    RAFT_FLAG_BEGIN = 16,    /* the requester must create the log */
-    RAFT_FLAG_SURVEY = 32    /* the requester prepares a recovery */
+    RAFT_FLAG_FAILED = 1,      /* the sender's process cannot run */
+    RAFT_FLAG_UNFIT = 2,       /* the sender should not stay a voter */
+    RAFT_FLAG_FULL = 4,        /* the leader (sender) lacks disk space */
+    RAFT_FLAG_CAN_BEGIN = 8,   /* the sender runs Raft but knows no log */
+    RAFT_FLAG_BEGIN = 16,      /* the requester must create the log */
+    RAFT_FLAG_SURVEY = 32,     /* the requester prepares a recovery */
+    RAFT_FLAG_CAN_RECOVER = 64 /* the responder serves RAFT_REQUEST_RECOVER */
 };
 
 /* The latest information about a member, mostly from its responses. */
@@ -73,9 +79,10 @@ struct member_status {
     /* The arrival time of the member's last Raft message. If this node began to expect messages
      * from the member at a later time, that later time is stored. */
     uint64_t message_ms;
-    /* The latest response to a request with RAFT_FLAG_SURVEY: when that request was sent, and the
-     * revision from which the member would recover. */
-    uint64_t surveyed_ms, saved_revision;
+    /* The latest response to a request with RAFT_FLAG_SURVEY: when that request was sent, the
+     * revision from which the member would recover, and its recovery_known_epoch(). */
+    uint64_t surveyed_ms, saved_revision, known_epoch;
+    bool can_recover;  /* that response had RAFT_FLAG_CAN_RECOVER */
     bool is_surveying; /* `request` has that flag */
     /* Since when this node, as the leader, has seen the member without interruption; 0: absent. */
     uint64_t present_since_ms;
@@ -312,6 +319,10 @@ void recovery_finish(struct consensus *c, enum err e);
 ERR_RESULT enum err recovery_serve(struct consensus *c,
                                    const struct member_status *from,
                                    struct slice content);
+/* Can this node create the log on the request of another member? */
+bool recovery_can_serve(const struct consensus *c);
+/* The highest epoch that this node has been in, is about to begin, or has delegated. */
+uint64_t recovery_known_epoch(const struct consensus *c);
 
 /* ---- connections to other members (raft_links.c) --------------------------*/
 

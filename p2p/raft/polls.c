@@ -30,6 +30,9 @@ static void on_poll_response(enum err e, const struct raft_response *a,
     struct member_status *s = arg;
 
     s->request = NULL;
+    if (e == ERR_OK && s->is_surveying &&
+        a->result.key_revision >= RAFT_EPOCH_LIMIT)
+        e = ERR_PROTO;
     s->has_failed = e != ERR_OK;
     if (e != ERR_OK) {
         s->has_leader = false;
@@ -43,11 +46,13 @@ static void on_poll_response(enum err e, const struct raft_response *a,
     /* Only the response to LEAVE says whether the leaving member is still listed. */
     s->is_listed = s->request_kind != RAFT_REQUEST_LEAVE || a->result.has_more;
     s->revision = a->result.revision;
+    s->flags = a->entries.len > 0 ? a->entries.ptr[0] : 0;
     if (s->is_surveying) {
+        s->known_epoch = a->result.key_revision;
+        s->can_recover = (s->flags & RAFT_FLAG_CAN_RECOVER) != 0;
         s->surveyed_ms = s->requested_ms;
         s->saved_revision = a->result.revision;
     }
-    s->flags = a->entries.len > 0 ? a->entries.ptr[0] : 0;
     s->flags_ms = s->responded_ms;
     s->has_appointed = (s->flags & RAFT_FLAG_BEGIN) != 0;
 }

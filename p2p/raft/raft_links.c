@@ -407,7 +407,8 @@ static bool take_head(struct raft_in *in, const struct raft_head *h)
 
     if (l == NULL || m == NULL)
         why = RAFT_CLOSE_FOREIGN;
-    else if (h->kind != STREAM_MESSAGES && h->kind != STREAM_SNAPSHOT)
+    else if ((h->kind != STREAM_MESSAGES && h->kind != STREAM_SNAPSHOT) ||
+             h->epoch >= RAFT_EPOCH_LIMIT)
         why = RAFT_CLOSE_PROTO;
     else if (h->epoch < c->member.epoch)
         why = RAFT_CLOSE_OLD;

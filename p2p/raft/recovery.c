@@ -3,7 +3,11 @@
  *     poll all members -> one is the leader       -> refuse
  *                      -> none has newer keys     -> this node creates the log of the next epoch
  *                      -> one has newer keys      -> that member creates the log
- *                                                    -> it cannot: refuse, and name it
+ *                                                    -> it cannot: refuse, unless forced to use
+ *                                                       the newest keys of a member that can
+ *
+ * A member that does not confirm the request may still have created the log. Two logs must never
+ * share an epoch, so the requester saves the delegated epoch and reports it to later surveys.
  *
  * Revisions can be compared across epochs, because each recovery adds KV_REVISIONS_LOST. Consumers
  * are not polled, because their keys are not trusted. */
@@ -16,6 +20,22 @@
 
 #define SURVEY_MS 4000 /* a member that has not responded by then is lost */
 #define REQUEST_MS 8000
+
+static bool can_run_raft(const struct consensus *c)
+{
+    return c->failure == PROCESS_OK || c->failure == PROCESS_FAILED;
+}
+
+bool recovery_can_serve(const struct consensus *c)
+{
+    return status_is_permanent(statuses_self(c)) && can_run_raft(c);
+}
+
+uint64_t recovery_known_epoch(const struct consensus *c)
+{
+    return max_u64(max_u64(c->member.epoch, c->next_epoch),
+                   c->member.delegated_epoch);
+}
 
 static enum err check_recovery(const struct consensus *c, struct errmsg *em)
 {
@@ -35,7 +55,7 @@ static enum err check_recovery(const struct consensus *c, struct errmsg *em)
         err_set(em, "the cluster has a majority, so it needs no recovery");
         return ERR_EXISTS;
     }
-    if (c->failure != PROCESS_OK && c->failure != PROCESS_FAILED) {
+    if (!can_run_raft(c)) {
         err_set(
             em,
             "%s; alternatively, run `firn cluster recover` on another member",
@@ -50,7 +70,7 @@ static void recover_here(struct consensus *c, uint64_t epoch)
 {
     log_warn(LOG_CLUSTER, "an operator started a recovery; the cluster "
                           "continues with this node's keys");
-    consensus_begin_epoch(c, max_u64(c->member.epoch, epoch) + 1);
+    consensus_begin_epoch(c, epoch + 1);
 }
 
 void recovery_finish(struct consensus *c, enum err e)
@@ -82,14 +102,15 @@ static bool is_survey_complete(const struct consensus *c)
     return true;
 }
 
-/* Among equal keys, prefer those of a member that can create a log. */
-static bool has_better_keys(const struct member_status *a,
-                            const struct member_status *b)
+static void note_keys(struct consensus_recovery *out,
+                      const struct member_status *s)
 {
-    if (a->saved_revision != b->saved_revision)
-        return a->saved_revision > b->saved_revision;
-    return b->member.is_ephemeral ||
-           (!a->member.is_ephemeral && (b->flags & RAFT_FLAG_FAILED) != 0);
+    struct consensus_keys *keys = s->member.is_ephemeral ? &out->ephemeral
+                                  : s->can_recover       ? &out->usable
+                                                         : &out->permanent;
+
+    if (s->saved_revision > keys->revision)
+        *keys = (struct consensus_keys){s->node, s->saved_revision};
 }
 
 static void on_delegated(enum err e, const struct raft_response *a, void *arg)
@@ -97,69 +118,80 @@ static void on_delegated(enum err e, const struct raft_response *a, void *arg)
     struct consensus *c = arg;
 
     c->recovery.request = NULL;
-    recovery_finish(
-        c, e == ERR_OK && a->result.status == ERR_OK ? ERR_OK : ERR_CONFLICT);
+    if (e != ERR_OK)
+        recovery_finish(c, ERR_TIMEOUT);
+    else
+        recovery_finish(c, a->result.status == ERR_OK ? ERR_OK : ERR_REFUSED);
 }
 
-static void delegate_recovery(struct consensus *c,
-                              const struct member_status *to, uint64_t epoch)
+static enum err delegate_recovery(struct consensus *c, uint64_t epoch)
 {
     struct key_recovery *r = &c->recovery;
+    const struct consensus_keys *keys = &r->outcome.usable;
     char id[NODE_ID_SHORT_SIZE];
     struct buf content;
     enum err e;
 
-    r->outcome.node = to->node;
-    r->outcome.revision = to->saved_revision;
-    r->outcome.is_ephemeral = to->member.is_ephemeral;
-    if (to->member.is_ephemeral) {
-        recovery_finish(c, ERR_CONFLICT);
-        return;
+    c->member.delegated_epoch = epoch + 1;
+    /* A node that has never joined this cluster's log must not create a member file. */
+    if (c->member.epoch != 0 && !c->has_former_data &&
+        consensus_save_member(c) != ERR_OK) {
+        err_set(&r->outcome.em, "this node cannot save its Raft member state; "
+                                "run `firn cluster recover` on another member");
+        return ERR_IO;
     }
-    node_id_short(&to->node, id);
+    node_id_short(&keys->node, id);
     log_warn(LOG_CLUSTER,
              "an operator started a recovery; node %s is to create the log, "
              "because its keys have revision %" PRIu64
              " and this node's %" PRIu64,
-             id, to->saved_revision, r->outcome.own_revision);
+             id, keys->revision, consensus_saved_revision(c));
     buf_init(&content, sizeof epoch);
     e = buf_add_u64le(&content, epoch);
     if (e == ERR_OK)
-        e = links_request(c, &to->node, RAFT_REQUEST_RECOVER,
+        e = links_request(c, &keys->node, RAFT_REQUEST_RECOVER,
                           (struct slice){content.ptr, content.len}, REQUEST_MS,
                           on_delegated, c, &r->request);
     buf_clear(&content);
-    if (e != ERR_OK)
-        recovery_finish(c, e);
+    return e;
 }
 
 static void choose_keys(struct consensus *c)
 {
-    struct key_recovery *r = &c->recovery;
-    const struct member_status *s, *best = NULL;
-    uint64_t epoch = c->member.epoch;
+    struct consensus_recovery *out = &c->recovery.outcome;
+    uint64_t epoch = recovery_known_epoch(c);
+    const struct member_status *s;
+    enum err e = ERR_OK;
 
+    out->usable =
+        (struct consensus_keys){c->cfg.self, consensus_saved_revision(c)};
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
         if (!is_surveyed(c, s))
             continue;
         if (s->has_leader && node_id_equal(&s->leader, &s->node)) {
-            err_set(&r->outcome.em, "the cluster has a majority, so it needs "
-                                    "no recovery");
+            err_set(&out->em, "the cluster has a majority, so it needs "
+                              "no recovery");
             recovery_finish(c, ERR_EXISTS);
             return;
         }
-        epoch = max_u64(epoch, s->epoch);
-        if (best == NULL || has_better_keys(s, best))
-            best = s;
+        epoch = max_u64(epoch, max_u64(s->epoch, s->known_epoch));
+        note_keys(out, s);
     }
-    r->outcome.own_revision = consensus_saved_revision(c);
-    if (!r->is_forced && best != NULL &&
-        best->saved_revision > r->outcome.own_revision) {
-        delegate_recovery(c, best, epoch);
-        return;
+    if (epoch + 1 >= RAFT_EPOCH_LIMIT) {
+        err_set(&out->em, "a member reports the highest possible Raft epoch");
+        e = ERR_IO;
+    } else if (!c->recovery.is_forced &&
+               max_u64(out->ephemeral.revision, out->permanent.revision) >
+                   out->usable.revision) {
+        e = ERR_CONFLICT;
+    } else if (node_id_equal(&out->usable.node, &c->cfg.self)) {
+        recover_here(c, epoch);
+    } else {
+        e = delegate_recovery(c, epoch);
+        if (e == ERR_OK)
+            return;
     }
-    recover_here(c, epoch);
-    recovery_finish(c, ERR_OK);
+    recovery_finish(c, e);
 }
 
 void recovery_advance(struct consensus *c)
@@ -212,9 +244,11 @@ enum err recovery_serve(struct consensus *c, const struct member_status *from,
     uint64_t epoch;
 
     cursor_init(&in, content.ptr, content.len);
-    if (!cursor_u64le(&in, &epoch) || epoch >= UINT32_MAX ||
-        !status_is_permanent(from) || !status_is_permanent(statuses_self(c)) ||
-        c->is_closing || check_recovery(c, &(struct errmsg){0}) != ERR_OK)
+    /* A request below the known epoch was delayed, and another recovery has superseded it. */
+    if (!cursor_u64le(&in, &epoch) || epoch >= RAFT_EPOCH_LIMIT - 1 ||
+        epoch < recovery_known_epoch(c) || !status_is_permanent(from) ||
+        !recovery_can_serve(c) || c->is_closing ||
+        check_recovery(c, &(struct errmsg){0}) != ERR_OK)
         return ERR_REFUSED;
     recover_here(c, epoch);
     return ERR_OK;

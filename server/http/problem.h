@@ -243,7 +243,12 @@
       "The cluster still has a majority", "No recovery is needed.")            \
     X(KV_NEWER_KEYS, "kv_newer_keys", 409, false,                              \
       "Another member has newer keys than this node",                          \
-      "To discard the newer keys, repeat the request with `force=true`.")      \
+      "The detail names the member. `force=true` skips members that cannot "   \
+      "lead a recovery.")                                                      \
+    X(KV_RECOVERY_UNKNOWN, "kv_recovery_unknown", 504, false,                  \
+      "The outcome of the recovery is unknown",                                \
+      "Check whether the cluster has a leader before you repeat the "          \
+      "recovery.")                                                             \
     X(ONLY_HERE, "only_here", 403, false,                                      \
       "The node does not accept this request through another node",            \
       "Send the request to that node directly, or log in to its machine.")     \

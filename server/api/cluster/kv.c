@@ -1,6 +1,7 @@
 /* The consistent keys of the cluster: reads, writes, the feed of changes, and recovery
  * after the majority is lost. */
 #include "server/api/cluster/kv.h"
+#include "base/minmax.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -571,34 +572,60 @@ struct recover_job {
     bool is_forced;
 };
 
+static const char *name_keys(const struct http_job *job,
+                             const struct consensus_keys *keys,
+                             char id[static NODE_ID_SHORT_SIZE])
+{
+    const char *name = node_name_of(job->node, &keys->node);
+
+    if (node_id_equal(&keys->node, &job->node->key.id))
+        return "this node";
+    node_id_short(&keys->node, id);
+    return *name != '\0' ? name : id;
+}
+
 static void describe_newer_keys(struct http_job *job,
                                 const struct consensus_recovery *r)
 {
-    const char *name = node_name_of(job->node, &r->node);
     char id[NODE_ID_SHORT_SIZE];
 
-    node_id_short(&r->node, id);
-    if (*name == '\0')
-        name = id;
-    err_set(&job->em,
-            "%s has revision %" PRIu64 ", and this node has %" PRIu64 ".", name,
-            r->revision, r->own_revision);
-    if (r->is_ephemeral)
-        err_append(&job->em, " An ephemeral member cannot lead a recovery.");
-    else
+    err_set(&job->em, "%s", "");
+    if (r->ephemeral.revision >
+        max_u64(r->usable.revision, r->permanent.revision))
         err_append(&job->em,
-                   " Run `firn cluster recover` on %s, or `firn cluster "
-                   "recover --force` on this node to discard those keys.",
-                   name);
+                   "%s has revision %" PRIu64
+                   ", but is ephemeral and cannot lead a recovery. ",
+                   name_keys(job, &r->ephemeral, id), r->ephemeral.revision);
+    if (r->permanent.revision > r->usable.revision)
+        err_append(&job->em,
+                   "%s has revision %" PRIu64
+                   "; to keep it, run `firn cluster recover` there. ",
+                   name_keys(job, &r->permanent, id), r->permanent.revision);
+    err_append(&job->em,
+               "`firn cluster recover --force` continues with revision %" PRIu64
+               " of %s.",
+               r->usable.revision, name_keys(job, &r->usable, id));
 }
 
 static void on_recovered(enum err e, const struct consensus_recovery *r,
                          void *arg)
 {
     struct http_job *job = arg;
+    char id[NODE_ID_SHORT_SIZE];
 
     if (job_is_open(job) && e == ERR_CONFLICT)
         describe_newer_keys(job, r);
+    else if (job_is_open(job) && e == ERR_TIMEOUT)
+        err_set(&job->em,
+                "%s has the newest keys and may have started the recovery, but "
+                "has not confirmed it.",
+                name_keys(job, &r->usable, id));
+    else if (job_is_open(job) && e == ERR_REFUSED)
+        err_set(
+            &job->em,
+            "%s has the newest keys, but refused the recovery; it may still "
+            "have a leader. Check `firn cluster ls` there, and try again.",
+            name_keys(job, &r->usable, id));
     else if (job_is_open(job))
         job->em = r->em;
     job_finish(job, e);
@@ -623,8 +650,10 @@ static void reply_recovery(struct call *c)
 
     if (job->err == ERR_EXISTS)
         reply_problem(c, PROBLEM_KV_HAS_MAJORITY, "%s", job->em.text);
-    else if (job->err == ERR_CONFLICT)
+    else if (job->err == ERR_CONFLICT || job->err == ERR_REFUSED)
         reply_problem(c, PROBLEM_KV_NEWER_KEYS, "%s", job->em.text);
+    else if (job->err == ERR_TIMEOUT)
+        reply_problem(c, PROBLEM_KV_RECOVERY_UNKNOWN, "%s", job->em.text);
     else if (job->err == ERR_ACCESS)
         reply_problem(c, PROBLEM_CLUSTER_EPHEMERAL, "%s", job->em.text);
     else if (job->err != ERR_OK)

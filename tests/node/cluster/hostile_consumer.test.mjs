@@ -384,6 +384,14 @@ test('the same calls and commands of a full member have an effect', async () => 
   assert.equal((await callKey(follower, 'GET', 'k')).value, 'forged');
 });
 
+test('a full member cannot announce an epoch that would wrap', async () => {
+  const state = raftMember(follower);
+  for (const epoch of [2n ** 32n - 1n, 2n ** 63n - 1n, 2n ** 64n - 1n]) {
+    assert.equal(await sendRaft(member, follower, [], { epoch }), CLOSE.malformed);
+    assert.deepEqual(raftMember(follower), state);
+  }
+});
+
 test('the same Raft messages of a full member have an effect', async () => {
   for (const [type, make] of forbidden(TYPES.raftMessages)) {
     // Raft ignores these two unless they come from a voter, or from the leader.

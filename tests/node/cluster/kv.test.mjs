@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { succeed } from '../lib/cli.mjs';
 import { admit, keysOf, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { callKey, raftProcess } from '../lib/kv.mjs';
+import { raftMember } from '../lib/raw_peer.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sseEvents } from '../lib/sse.mjs';
@@ -214,8 +215,9 @@ test('after all members are restored from backups, one recovers on request', asy
   for (const node of nodes) assert.equal((await get(node, 'k')).value, 'old');
 });
 
-/** Restore the only voter from a backup that lacks the value 'new', which `others` have. */
-async function restoreVoter(t, voter, others) {
+/** Restore the only voter from a backup that lacks the value 'new', which `others` have.
+ * `beforeRestore` returns the members that it has stopped; they start while the voter is offline. */
+async function restoreVoter(t, voter, others, beforeRestore) {
   const copy = join(tempDir(t), 'backup');
   await put(voter, 'k', 'old');
   await voter.stop();
@@ -223,9 +225,11 @@ async function restoreVoter(t, voter, others) {
   await voter.restart({ samePort: true });
   await until('the key is written', async () => (await put(voter, 'k', 'new')).status === 200);
   await untilValue(others, 'new');
+  const stopped = await beforeRestore?.();
   await voter.stop();
   rmSync(voter.dir, { recursive: true });
   cpSync(copy, voter.dir, { recursive: true });
+  for (const node of stopped ?? []) await node.restart({ samePort: true });
   await voter.restart({ samePort: true });
   await until('the majority is missing', async () =>
     (await Promise.all(others.map(keysOf))).every(({ state }) => state === 'no_leader'));
@@ -246,8 +250,8 @@ test('a recovery on a restored voter keeps the newer keys of a member', async (t
 
 const released = releasedPrograms('0.4.0');
 for (const [kind, skip, flags, program, advice] of [
-  ['an ephemeral', false, ['--ephemeral'], undefined, /An ephemeral member cannot lead/],
-  ['a released', released.skip, [], released.firnd, /Run `firn cluster recover` on survivor/],
+  ['an ephemeral', false, ['--ephemeral'], undefined, /is ephemeral and cannot lead/],
+  ['a released', released.skip, [], released.firnd, /run `firn cluster recover` there/],
 ]) {
   test(`a recovery discards the newer keys of ${kind} member only with --force`, { skip }, async (t) => {
     const [a] = await startCluster(t, 1);
@@ -255,13 +259,55 @@ for (const [kind, skip, flags, program, advice] of [
     await restoreVoter(t, a, [b]);
     const { code, err } = await a.cli(['cluster', 'recover', '--yes']);
     assert.equal(code, 1);
-    assert.match(err, /survivor has revision 2, and this node has 1\..*--force/s);
+    assert.match(err, /survivor has revision 2.*--force` continues with revision 1 of this node/s);
     assert.match(err, advice);
     await untilValue([b], 'new');
     await a.quiet('cluster', 'recover', '--yes', '--force');
     await untilValue([a, b], 'old');
   });
 }
+
+/** The only voter, a permanent member and an ephemeral member. */
+async function startWithVisitor(t) {
+  const [a] = await startCluster(t, 1);
+  const add = async (name, ...flags) => admit(a, await startNode(t, { name, discovery: ['exchange'] }), ...flags);
+  return [a, await add('steady'), await add('visitor', '--ephemeral')];
+}
+
+test('a forced recovery keeps the newest keys that can be used', async (t) => {
+  const [a, b, visitor] = await startWithVisitor(t);
+  await restoreVoter(t, a, [b, visitor], async () => {
+    await b.stop();
+    await put(a, 'k', 'newest');
+    await untilValue([visitor], 'newest');
+    return [b];
+  });
+  await a.fails(['cluster', 'recover', '--yes'], 1, /visitor has revision 3.*--force` continues with revision 2 of steady/s);
+  await a.quiet('cluster', 'recover', '--yes', '--force');
+  await untilValue([a, b, visitor], 'new');
+});
+
+test('an unconfirmed recovery has an unknown outcome, and the next one exceeds its epoch', async (t) => {
+  const [a, b, visitor] = await startWithVisitor(t);
+  await restoreVoter(t, a, [b, visitor]);
+  const { epoch } = raftMember(a);
+  // The survey waits for the stopped member, so the other one fails between the survey and the request.
+  await visitor.stop();
+  const recovery = a.cli(['cluster', 'recover', '--yes']);
+  await until('the member is surveyed', () => b.log.includes('prepares a recovery'));
+  await keysOf(b);
+  await b.kill9();
+  const { code, err } = await recovery;
+  assert.equal(code, 6, err);
+  assert.match(err, /steady .*may have started the recovery/s);
+  assert.doesNotMatch(err, /force/);
+
+  await a.stop();
+  await a.restart({ samePort: true });
+  await a.quiet('cluster', 'recover', '--yes');
+  await until('it writes again', async () => (await put(a, 'after', 'recovery')).status === 200);
+  assert.equal(raftMember(a).epoch, epoch + 2);
+});
 
 test('after two of three members are lost, the third recovers on request', async (t) => {
   const [a, b, c] = await startCluster(t, 3);

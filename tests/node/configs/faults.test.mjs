@@ -234,7 +234,9 @@ describe('members of which one votes', () => {
     await b.restart({ samePort: true });
     await untilSeen(b, [c], 'online');
     await until('the majority is missing', async () => (await keysOf(b)).state === 'no_leader');
-    await b.quiet('cluster', 'recover', '--yes', '--force');
+    // A member that responds would contribute its newer keys.
+    c.freeze(true);
+    await b.quiet('cluster', 'recover', '--yes').finally(() => c.freeze(false));
     assert.equal((await within(STEP_MS, 'the poll ends', waiting)).revision, 1);
     await untilReady(c);
     await until('the running follower has repeated its lost report', async () =>

@@ -115,3 +115,20 @@ TEST(consumers, the_rate_of_reports_is_limited_for_each_consumer)
     CHECK_OK(send_report(&c, &one));
     loop_free(c.cfg.loop);
 }
+
+TEST(consumers, a_response_with_an_epoch_that_could_wrap_is_malformed)
+{
+    const uint64_t epochs[] = {RAFT_EPOCH_LIMIT - 1, RAFT_EPOCH_LIMIT,
+                               UINT64_MAX};
+
+    for (size_t i = 0; i < sizeof epochs / sizeof *epochs; i++) {
+        struct raft_response a = {.epoch = epochs[i]};
+        struct buf b;
+
+        buf_init(&b, SIZE_MAX);
+        CHECK_OK(raft_put_response(&b, &a));
+        CHECK((raft_read_response((struct slice){b.ptr, b.len}, &a) ==
+               ERR_OK) == (i == 0));
+        buf_clear(&b);
+    }
+}
