@@ -423,16 +423,15 @@ static enum err check_not_snapshot(struct cli *c, const char *file,
     struct overlay_search s;
     struct stat st;
     bool is_other;
+    int failure;
     enum err e;
 
     snprintf(path, sizeof path, "%.*s%s",
              *backing == '/' ? 0 : (int)(path_last_part(file) - file), file,
              backing);
-    if (stat(path, &st) != 0)
-        is_other = is_unknown && names_local_file(backing);
-    else
-        is_other = base != NULL && S_ISREG(st.st_mode) &&
-                   (uint64_t)st.st_size != api_u64(base, "size", 0);
+    failure = stat(path, &st) != 0 ? errno : 0;
+    is_other = failure == 0 && base != NULL && S_ISREG(st.st_mode) &&
+               (uint64_t)st.st_size != api_u64(base, "size", 0);
     e = search_place(c, path, &s, em);
     if (e == ERR_OK && (json_array_size(s.found) > 0 || is_other)) {
         err_set(em,
@@ -441,6 +440,16 @@ static enum err check_not_snapshot(struct cli *c, const char *file,
                 "Merge the snapshot with `virsh blockcommit` or `qemu-img "
                 "commit`, and commit the overlay that remains.",
                 file);
+        e = ERR_CONFLICT;
+    } else if (e == ERR_OK && failure != 0 && is_unknown &&
+               names_local_file(backing)) {
+        err_set(em,
+                "Cannot examine the backing file of %s: %s. It may be another "
+                "overlay, as after an external snapshot.\n"
+                "If it was a copy of %s:%s, restore it, or run `qemu-img "
+                "rebase -u` with the address from `firn images url`.",
+                file, strerror(failure), api_str(base, "name"),
+                api_str(base, "version"));
         e = ERR_CONFLICT;
     }
     json_decref(s.found);

@@ -180,6 +180,17 @@ describe('images commit', { concurrency: 3, skip: noQemu }, () => {
       await node.succeed(['images', 'commit', top, ref]);
       await qemuImg('compare', '-F', 'raw', top, node.nbd(ref));
     }
+
+    // A deleted copy of the base cannot have been an overlay if it was raw.
+    const [ofCopy, ofRaw] = [join(dir, 'of-a-copy'), join(dir, 'of-raw')];
+    await qemuImg('create', '-f', 'qcow2', '-F', 'raw', '-b', base, ofRaw);
+    await node.succeed(['images', 'overlay', '--register', 'base:1', ofRaw]);
+    for (const copy of [base, join(dir, 'copy')]) rmSync(copy);
+    assert.match((await node.succeed(['images', 'commit', ofRaw, 'web:3'])).err, /cannot verify/);
+    await node.fails(['images', 'commit', ofCopy, 'web:4'], code.failed, /Cannot examine the backing file .*No such file/);
+    await qemuImg('rebase', '-u', '-F', 'qcow2', '-b', (await node.output(['images', 'url', 'qcow2:1'])).trim(), ofCopy);
+    await node.succeed(['images', 'commit', ofCopy, 'web:4']);
+    await qemuImg('compare', '-f', 'raw', '-F', 'raw', node.nbd('web:2'), node.nbd('web:4'));
   });
 
   test('the node fetches the base first, also for a token that is limited to images', async (t) => {
