@@ -11,6 +11,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/io.h"
 #include "crypto/hash.h"
 
@@ -179,10 +180,11 @@ static void watch_file(int inotify, const char *path, const struct statx *st,
     if (f->watch != 0 || inotify < 0)
         return;
     snprintf(dir, sizeof dir, "%s", path);
-    f->watch = inotify_add_watch(inotify, path, IN_DELETE_SELF);
+    f->watch = inotify_add_watch(inotify, path, IN_DELETE_SELF | IN_CLOSE);
     f->watches_directory = f->watch < 0;
     if (f->watches_directory && st->stx_nlink == 1 && go_up(dir))
-        f->watch = inotify_add_watch(inotify, dir, IN_DELETE | IN_MOVE);
+        f->watch =
+            inotify_add_watch(inotify, dir, IN_DELETE | IN_MOVE | IN_CLOSE);
     /* The path may have changed before the watch began. */
     if (f->watch < 0 || !is_same_file(path, f, &(struct statx){0}))
         f->watch = 0;
@@ -193,15 +195,21 @@ static void apply_event(const struct inotify_event *e, struct checked_file *c)
     struct overlay_file *f = &c->file;
 
     if ((e->mask & IN_Q_OVERFLOW) != 0) {
-        /* After a lost event, the name may belong to another file. */
+        /* A lost event may be a read, or may have given the name to another file. */
+        f->read_ms = clock_mono_ms();
         if (f->watches_directory)
             f->watch = 0;
         return;
     }
-    if (e->wd != f->watch ||
+    if (e->wd != f->watch || (e->mask & IN_ISDIR) != 0 ||
         (e->len > 0 && strcmp(e->name, strrchr(c->path, '/') + 1) != 0))
         return;
+    if ((e->mask & IN_CLOSE) != 0) {
+        f->read_ms = (e->mask & IN_CLOSE_NOWRITE) != 0 ? clock_mono_ms() : 0;
+        return;
+    }
     f->was_deleted =
+        f->read_ms == 0 &&
         (e->mask & (IN_DELETE_SELF | IN_DELETE | IN_MOVED_TO)) != 0;
     f->watch = 0;
 }
@@ -251,7 +259,14 @@ static enum overlay_presence check_file(int inotify, char *path,
 
 void overlay_files_check(int inotify, struct checked_file *files, size_t len)
 {
+    uint64_t started_ms = clock_mono_ms();
+
     read_events(inotify, files, len);
-    for (size_t i = 0; i < len; i++)
-        files[i].presence = check_file(inotify, files[i].path, &files[i].file);
+    for (size_t i = 0; i < len; i++) {
+        struct overlay_file *f = &files[i].file;
+
+        if (started_ms >= f->read_ms + OVERLAY_MOVE_MS)
+            f->read_ms = 0;
+        files[i].presence = check_file(inotify, files[i].path, f);
+    }
 }

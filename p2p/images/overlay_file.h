@@ -7,10 +7,12 @@
  *   1. an earlier check found the very file that the client described by its id; and
  *   2. inotify has since reported the deletion, to a watch of the file or, if the file is not
  *      readable, of its directory; and
- *   3. no other file has taken its place, as a restored copy would.
+ *   3. no other file has taken its place, as a restored copy would; and
+ *   4. the deletion did not directly follow a read, as it does in a move to another file system.
  *
- * A move to another file system is a copy and a deletion, and cannot be told from those. A file or a
- * directory that is renamed within a directory that can be listed is found under its new name.
+ * Events have no time, so a read counts until a check starts OVERLAY_MOVE_MS after the one that saw it.
+ * A file or a directory that is renamed within a directory that can be listed is found under its new
+ * name.
  *
  * A file's id is "INODE:SECONDS.NANOSECONDS" with its time of birth, as `stat -c %i:%.9W` prints it.
  * A client that does not know the id learns nothing about a path. No file is opened.
@@ -26,6 +28,7 @@
 
 #define OVERLAY_FILE_ID_SIZE 56
 #define OVERLAY_FILE_DIRS 4
+#define OVERLAY_MOVE_MS 1000
 
 /* What is known about a file. The owner keeps it between checks, and saves the first three fields. */
 struct overlay_file {
@@ -36,6 +39,8 @@ struct overlay_file {
     bool was_deleted; /* as inotify reported */
     int watch;        /* of inotify; 0: none. Several files may share it. */
     bool watches_directory;
+    /* When a check saw a reader close the file, by clock_mono_ms(); 0: no read counts. */
+    uint64_t read_ms;
     /* The latest check neither found the file that an earlier one had found, nor had proof of its
      * deletion. Another file may be at the path. */
     bool may_be_elsewhere;

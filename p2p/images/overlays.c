@@ -397,6 +397,10 @@ static void apply_result(struct overlays *o, struct own_overlay *v,
     bool is_visible = f->presence != OVERLAY_HIDDEN;
 
     v->file = f->file;
+    /* The sooner a check ends the doubt after a read, the more deletions are proved. */
+    if (v->file.read_ms != 0)
+        o->check_due_ms = min_u64(o->check_due_ms,
+                                  loop_now_ms(o->cfg.loop) + OVERLAY_MOVE_MS);
     if (v->is_displaced)
         return;
     v->is_checked = true;

@@ -172,6 +172,54 @@ TEST(overlay_file, a_restored_copy_is_watched_in_place_of_the_file)
     clean_up();
 }
 
+static void open_and_close(int flags)
+{
+    int fd = open(path, flags | O_CLOEXEC);
+
+    CHECK(fd >= 0);
+    close(fd);
+}
+
+TEST(overlay_file, a_deletion_directly_after_a_read_may_be_a_move)
+{
+    for (int checks = 0; checks <= 1; checks++) {
+        prepare();
+        CHECK(check() == OVERLAY_PRESENT);
+        open_and_close(O_RDONLY);
+        CHECK(checks == 0 || check() == OVERLAY_PRESENT);
+        CHECK(unlink(path) == 0);
+        CHECK(check() == OVERLAY_HIDDEN && checked.file.may_be_elsewhere);
+        checked.file.read_ms -= OVERLAY_MOVE_MS;
+        CHECK(check() == OVERLAY_HIDDEN);
+        clean_up();
+    }
+}
+
+TEST(overlay_file, a_deletion_some_time_after_a_read_is_proved)
+{
+    prepare();
+    CHECK(check() == OVERLAY_PRESENT);
+    open_and_close(O_RDONLY);
+    CHECK(check() == OVERLAY_PRESENT);
+    checked.file.read_ms -= OVERLAY_MOVE_MS;
+    CHECK(check() == OVERLAY_PRESENT);
+    CHECK(unlink(path) == 0);
+    CHECK(check() == OVERLAY_DELETED);
+    clean_up();
+}
+
+/* qemu reads the header before it opens an overlay for writing. */
+TEST(overlay_file, a_deletion_directly_after_a_write_is_proved)
+{
+    prepare();
+    CHECK(check() == OVERLAY_PRESENT);
+    open_and_close(O_RDONLY);
+    open_and_close(O_RDWR);
+    CHECK(unlink(path) == 0);
+    CHECK(check() == OVERLAY_DELETED);
+    clean_up();
+}
+
 static enum overlay_presence check_unprivileged(void)
 {
     bool is_root = geteuid() == 0;
@@ -197,6 +245,19 @@ TEST(overlay_file, the_directory_reports_the_deletion_of_an_unreadable_file)
     CHECK(check_unprivileged() == OVERLAY_PRESENT);
     CHECK(unlink("vms/web/renamed") == 0);
     CHECK(check_unprivileged() == OVERLAY_DELETED);
+    clean_up();
+}
+
+TEST(overlay_file, the_directory_reports_the_read_before_a_move)
+{
+    prepare();
+    CHECK(chmod(".", 0711) == 0 && chmod("vms", 0711) == 0 &&
+          chmod("vms/web", 0755) == 0 && chmod(path, 0) == 0);
+    CHECK(check_unprivileged() == OVERLAY_PRESENT);
+    CHECK(chmod(path, 0600) == 0);
+    open_and_close(O_RDONLY);
+    CHECK(unlink(path) == 0);
+    CHECK(check_unprivileged() == OVERLAY_HIDDEN);
     clean_up();
 }
 
