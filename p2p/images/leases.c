@@ -664,6 +664,16 @@ static bool leases_removed_content(const struct leases *l,
                            &r->image.hash) == NULL;
 }
 
+static bool is_protected(const struct hash *hash, void *arg);
+static void tag_content(struct leases *l, const struct hash *hash);
+
+static bool add_former_replica(struct leases *l, const struct hash *h)
+{
+    return map_set(&l->former_replicas, h,
+                   (void *)(uintptr_t)clock_wall_ms()) == ERR_OK;
+}
+
+/* The store sets the tag before it deletes the entry that reports the replica. */
 static void note_former_replica(enum store_change change, const struct hash *h,
                                 uint64_t size, const char *tag, void *arg)
 {
@@ -676,11 +686,24 @@ static void note_former_replica(enum store_change change, const struct hash *h,
         return;
     snprintf(text, sizeof text, "%s", tag + strlen(REPLICA_TAG));
     name = strsep(&version, ":");
-    if (version != NULL &&
-        catalogue_entry(l->cfg.catalogue, name, version, h) == NULL &&
-        map_set(&l->former_replicas, h, (void *)(uintptr_t)clock_wall_ms()) ==
-            ERR_OK)
-        leases_reconcile(l);
+    if (version == NULL ||
+        catalogue_entry(l->cfg.catalogue, name, version, h) != NULL ||
+        !add_former_replica(l, h))
+        return;
+    if (is_protected(h, l))
+        tag_content(l, h);
+    leases_reconcile(l);
+}
+
+/* After a crash that directly followed the release of a replica, only its entry remains. */
+static void note_reported_replicas(struct leases *l)
+{
+    const struct catalogue_record *r;
+
+    for (size_t it = 0; (r = next_entry(l, &it)) != NULL;)
+        if (leases_removed_content(l, r) &&
+            catalogue_copy(l->cfg.catalogue, &r->image, &l->cfg.self) != NULL)
+            (void)add_former_replica(l, &r->image.hash);
 }
 
 static void forget_former_replicas(struct leases *l)
@@ -782,12 +805,12 @@ static struct disk_address make_address(const char *name, const char *version,
     return a;
 }
 
-bool leases_allow(const struct leases *l, const char *name, const char *version,
-                  const struct hash *hash)
+bool leases_allow_overlay(const struct leases *l, const char *name,
+                          const char *version, const struct hash *hash)
 {
     struct disk_address a = make_address(name, version, hash);
 
-    return signed_disks_allow(&l->signed_disks, &a);
+    return signed_disks_trust(&l->signed_disks, &a);
 }
 
 static void note_signers(struct leases *l)
@@ -837,6 +860,7 @@ static void continue_pass(enum err e, void *arg)
         end_call(e, l);
         return;
     }
+    note_reported_replicas(l);
     store_tag_list(l->cfg.store, LEASE_TAG, TAGS_MAX, update_tags, l);
     publish_leases(l);
     note_signers(l);
@@ -940,7 +964,9 @@ static enum err resolve_removed_name(struct leases *l, struct disk_address *a)
     enum err e = ERR_NOT_FOUND;
 
     for (size_t it = 0; (r = next_overlay(l, f, &it)) != NULL;) {
-        if (!leases_allow(l, r->name, r->version, &r->hash))
+        struct disk_address base = make_address(r->name, r->version, &r->hash);
+
+        if (!signed_disks_allow(&l->signed_disks, &base))
             continue;
         if (e != ERR_OK || r->is_by_name)
             a->hash = r->hash;

@@ -90,9 +90,9 @@ struct disk_address {
 ERR_RESULT enum err leases_acquire(struct leases *l, struct disk_address *a,
                                    catalogue_done_fn *done, void *arg);
 
-/* May this content be served under this name and version, as far as signatures are concerned? */
-bool leases_allow(const struct leases *l, const char *name, const char *version,
-                  const struct hash *hash);
+/* May this content become the base of a new overlay, as far as signatures are concerned? */
+bool leases_allow_overlay(const struct leases *l, const char *name,
+                          const char *version, const struct hash *hash);
 
 /* The next five functions report the use of a disk. `a` must be the result of a successful
  * leases_acquire(); only leases_release() also accepts any other address. */

@@ -62,25 +62,31 @@ void signed_disks_clear(struct signed_disks *s)
     map_clear(&s->by_address);
 }
 
-bool signed_disks_allow(const struct signed_disks *s,
+bool signed_disks_trust(const struct signed_disks *s,
                         const struct disk_address *a)
 {
-    const struct catalogue_config *cfg = &s->catalogue->cfg;
-    const struct publishers *list = cfg->publishers;
+    const struct publishers *list = s->catalogue->cfg.publishers;
     const struct signed_disk *d;
 
     if (!catalogue_protects(s->catalogue, a->name) ||
         catalogue_content(s->catalogue, a->name, a->version, &a->hash) != NULL)
         return true;
     d = find_disk(s, a);
-    if (d != NULL && cfg->has_own_overlay != NULL &&
-        cfg->has_own_overlay(a->name, a->version, &a->hash, cfg->arg))
-        return true;
     for (size_t i = 0; d != NULL && i < list->len; i++)
         if (node_id_equal(&list->at[i].key.key, &d->key) &&
             publisher_covers(&list->at[i], STATEMENT_IMAGE, a->name))
             return true;
     return false;
+}
+
+bool signed_disks_allow(const struct signed_disks *s,
+                        const struct disk_address *a)
+{
+    const struct catalogue_config *cfg = &s->catalogue->cfg;
+
+    return signed_disks_trust(s, a) ||
+           (find_disk(s, a) != NULL && cfg->has_own_overlay != NULL &&
+            cfg->has_own_overlay(a->name, a->version, &a->hash, cfg->arg));
 }
 
 bool signed_disks_note(struct signed_disks *s, const struct disk_address *a)

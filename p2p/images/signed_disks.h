@@ -35,6 +35,9 @@ void signed_disks_clear(struct signed_disks *s);
  * below. */
 bool signed_disks_allow(const struct signed_disks *s,
                         const struct disk_address *a);
+/* The same, without the exception for the bases of overlays. */
+bool signed_disks_trust(const struct signed_disks *s,
+                        const struct disk_address *a);
 
 /* Record the signer that the catalogue has verified, if any. Returns whether a record changed. */
 bool signed_disks_note(struct signed_disks *s, const struct disk_address *a);

@@ -116,8 +116,8 @@ static bool find_base(const struct daemon *d, struct registered_overlay *r)
                                  .is_trusted = true},
         &(size_t){0});
 
-    if (other != NULL &&
-        !leases_allow(d->leases, other->name, other->version, &other->hash))
+    if (other != NULL && !leases_allow_overlay(d->leases, other->name,
+                                               other->version, &other->hash))
         other = NULL;
     if (im != NULL) {
         memcpy(r->version, im->version, sizeof r->version);

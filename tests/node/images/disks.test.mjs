@@ -137,6 +137,15 @@ test('a removed version is released a day after its latest read', async (t) => {
   assert.equal((await disk(node, 'base/1', hash)).status, 404);
 });
 
+test('a removed replica of which a crash has left only the entry is kept for its reader', async (t) => {
+  const node = await Firnd.start(t);
+  const { hash } = await node.addBytes(OLD);
+  const put = (key, value) => node.api('PUT', `/docs/image-catalogue/entries/${key}/${node.id}/`, { body: JSON.stringify(value) });
+  await put(`lease/base/1/${hash}`, { read_ms: Date.now() });
+  await put('copy/base/1', { hash });
+  await until('the lease has a tag', async () => (await tags(node)).includes(`image-lease:${hash}`));
+});
+
 test('qemu reads every format through an overlay, and writes only to the overlay',
   { skip: noQemu }, async (t) => {
     const node = await Firnd.start(t);
