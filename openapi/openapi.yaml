@@ -2376,13 +2376,13 @@ paths:
         has `overlays` stays readable while they are registered.
 
         The channels that point to the deleted content are deleted first. If a majority of the voters
-        cannot confirm the channels, the version stays, and the response is `503`. With `force`, or in a
-        cluster without a member list, the version is then deleted, its channels stay, and the response has
-        the header `X-Firn-Stale`.
+        cannot confirm the channels, the response has the header `X-Firn-Stale`. The channels that the node
+        knows are then deleted later, unless they have moved, and the version is added again if another
+        channel points to it.
       parameters:
         - name: force
           in: query
-          description: Also unregister the overlays of the version, even if it has been deleted already, and delete the version without a majority.
+          description: Also unregister the overlays of the version, even if it has been deleted already.
           schema: {type: boolean}
         - name: report
           in: query
@@ -8555,7 +8555,7 @@ components:
           type: array
           description: The commands that restore the content and the channels, as long as a node has the file.
           items: {type: string}
-        stale: {type: boolean, description: "The channels could not be confirmed, so none was deleted with the version."}
+        stale: {type: boolean, description: "The channels could not be confirmed, so their deletion is pending, and the version may return."}
     Trust:
       type: object
       required: [cluster, publishers, refused, refusals, truncated, counters_error]

@@ -201,6 +201,8 @@ static void on_images_changed(void *arg)
         leases_reconcile(d->leases);
     if (d->copies != NULL)
         copies_reconcile(d->copies);
+    if (d->channels != NULL)
+        node_channels_reconcile(d->channels);
     long_polls_notify(d, LONG_POLL_IMAGES);
 }
 
@@ -772,6 +774,7 @@ void daemon_free(struct daemon *d)
     imports_free(d->imports);
     member_expiry_free(d->expiry);
     node_channels_free(d->channels);
+    d->channels = NULL;
     node_settings_free(d->settings);
     stop_stage_set("the Raft process");
     node_kv_free(d->kv);

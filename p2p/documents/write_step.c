@@ -236,8 +236,10 @@ uint64_t write_step_date(struct write_step *s, uint64_t now_us, uint64_t newest)
     if (!write_date_leads(now_us, &past) && newest >= now_us)
         date = newest + 1;
     s->now_us = now_us;
-    for (size_t i = 0; i < s->len; i++)
-        s->entries[i].timestamp = date++;
+    for (size_t i = 0; i < s->len; i++, date++)
+        s->entries[i].timestamp = s->writes[i].is_backdated
+                                      ? s->writes[i].version.timestamp + 1
+                                      : date;
     return date - 1;
 }
 
@@ -325,6 +327,10 @@ static enum err set_date(struct db *db, struct write_step *s, size_t i)
     uint64_t date;
     enum err e;
 
+    if (w->is_backdated) {
+        s->has_led |= entry->timestamp <= s->newest;
+        return ERR_OK;
+    }
     /* The usual case, in which nothing needs to be looked up. */
     if (s->is_latest ||
         (s->newest_of_all < entry->timestamp && s->newest < entry->timestamp))

@@ -141,6 +141,27 @@ static void mark_unsorted(struct catalogue *c, enum entry_kind kind)
         c->are_nodes_sorted = false;
 }
 
+/* The node that has deleted a promoted version adds it again, but may have missed a signature. Takes
+ * over `r`, and frees the records that no channel names any more. */
+static void remember_signatures(struct catalogue *c, const struct hash *id,
+                                struct catalogue_record *r)
+{
+    struct catalogue_record *old;
+    const void *key;
+
+    for (size_t it = 0; (old = map_next(&c->deleted, &it, &key)) != NULL;) {
+        struct hash old_id = *(const struct hash *)key;
+
+        if (hash_equal(&old_id, id) || !catalogue_is_promoted(c, &old->image))
+            entry_free(map_remove(&c->deleted, &old_id));
+    }
+    list_remove(&r->shortage);
+    list_remove(&r->anticipated);
+    if (!catalogue_is_promoted(c, &r->image) ||
+        map_set(&c->deleted, id, r) != ERR_OK)
+        entry_free(r);
+}
+
 static void drop_record(struct catalogue *c, struct catalogue_record *r)
 {
     struct hash id;
@@ -157,7 +178,10 @@ static void drop_record(struct catalogue *c, struct catalogue_record *r)
     mark_unsorted(c, r->kind);
     if (r->kind == ENTRY_CHANNEL)
         promoted_rank_conflicts(c, r->image.name);
-    entry_free(r);
+    if (r->image.signatures_len > 0)
+        remember_signatures(c, &id, r);
+    else
+        entry_free(r);
 }
 
 static enum err add_record(struct catalogue *c, const struct hash *id,
@@ -190,19 +214,26 @@ static bool can_be_guarded(enum entry_kind kind)
 
 /* An edit replaces the complete entry, so a node that has missed a signature erases it. No request
  * removes a signature from a list that is not full, so each node that notices the loss adds the
- * signature again. In a guarded catalogue, that write would make the image this node's own. */
-static bool parse_record(struct catalogue *c, struct catalogue_record *r,
-                         const struct slice *value)
+ * signature again. Another `added` shows that the version was removed and added again, which withdraws
+ * its signatures. In a guarded catalogue, the write would make the image this node's own. */
+static bool parse_record(struct catalogue *c, const struct hash *id,
+                         struct catalogue_record *r, const struct slice *value)
 {
+    const struct catalogue_record *deleted = map_get(&c->deleted, id);
+    const struct image *before = deleted != NULL ? &deleted->image : &r->image;
     bool may_restore = !c->is_guarded && !catalogue_is_consumer(c);
-    size_t len = may_restore ? r->image.signatures_len : 0;
+    size_t len = may_restore ? before->signatures_len : 0;
     char former[IMAGE_SIGNATURES_MAX][MINISIGN_SIGNATURE_SIZE];
+    char added[CLOCK_RFC3339_SIZE];
 
+    memcpy(added, before->added, sizeof added);
     for (size_t i = 0; i < len; i++)
-        snprintf(former[i], sizeof former[i], "%s", r->signatures[i].text);
+        snprintf(former[i], sizeof former[i], "%s", before->signatures[i].text);
     if (!entry_parse_value(r, value))
         return false;
-    for (size_t i = 0; i < len; i++)
+    if (deleted != NULL)
+        entry_free(map_remove(&c->deleted, id));
+    for (size_t i = 0; i < len && strcmp(added, r->image.added) == 0; i++)
         if (trust_lacks_signature(&r->image, former[i]))
             queue_restoration(c, &r->image, former[i]);
     return true;
@@ -231,6 +262,7 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     if (c->is_full_read && r->is_guarded && r->seen == c->reading)
         return ERR_OK;
     r->seen = c->reading;
+    r->timestamp_us = item->timestamp;
     if (r->is_own != is_own)
         catalogue_touch(c, r);
     r->is_own = is_own;
@@ -255,7 +287,7 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     if (!r->is_missing || (r->kind != ENTRY_NODE && r->kind != ENTRY_LEASE &&
                            r->kind != ENTRY_AUTO && r->kind != ENTRY_LATER &&
                            r->kind != ENTRY_PROGRESS))
-        r->is_read = parse_record(c, r, &item->value);
+        r->is_read = parse_record(c, &id, r, &item->value);
     if (r->kind == ENTRY_IMAGE)
         trust_verify_record(c, r);
     index_add(c, r);
@@ -384,6 +416,7 @@ static void drop_all(struct catalogue *c)
         trust_withdraw_all(c);
     verified_clear(c);
     clear_records(&c->by_key);
+    clear_records(&c->deleted);
     index_clear(c);
     c->channels_len = c->nodes_len = 0;
     news_note_reset(c);
@@ -1297,7 +1330,10 @@ struct catalogue_change {
     bool has_hash, has_version;
     struct hash hash;
     char *json;
-    char *policy; /* PUT: the policy of a new version, as JSON */
+    char *signature; /* RESTORE */
+    char *policy;    /* PUT: the policy of a new version, as JSON */
+    char added[CLOCK_RFC3339_SIZE];  /* RESTORE: of the version */
+    bool is_backdated;               /* ENTRY */
     char key[CATALOGUE_KEY_MAX + 1]; /* ENTRY */
     struct node_id doc;              /* ENTRY: the document to write to */
     struct doc_write *writes;        /* their keys are in `keys` */
@@ -1317,6 +1353,7 @@ static void end_change(struct catalogue_change *x, enum err e)
     x->done(e, x->arg);
     free(x->json);
     free(x->policy);
+    free(x->signature);
     free(x->writes);
     free(x->keys);
     free(x);
@@ -1327,7 +1364,16 @@ static void end_change(struct catalogue_change *x, enum err e)
 static void on_applied(enum err e, void *arg)
 {
     struct catalogue_change *x = arg;
+    const struct catalogue_record *r =
+        x->what == CHANGE_RESTORE && x->e == ERR_MISMATCH && e == ERR_OK
+            ? find_key(x->c, x->keys[0])
+            : NULL;
 
+    /* Another edit has arrived during the restoration, and may lack the signature too. */
+    if (r != NULL && strcmp(r->image.added, x->added) == 0 &&
+        (r->timestamp_us != x->writes[0].version.timestamp ||
+         !hash_equal(&r->value, &x->writes[0].version.hash)))
+        queue_restoration(x->c, &r->image, x->signature);
     end_change(x, x->e != ERR_OK ? x->e : e);
 }
 
@@ -1508,7 +1554,20 @@ static enum err prepare_put(struct catalogue_change *x)
     return e;
 }
 
-/* `x->json` is the signature. Another node may have restored it, or deleted the version. */
+/* Date the only write of `x` directly after the entry that this node has read. */
+static void backdate_write(struct catalogue_change *x)
+{
+    const struct catalogue_record *r = get_record(&x->c->by_key, x->keys[0]);
+
+    assert(x->len == 1);
+    x->writes[0].only_if = r != NULL ? DOC_IF_MATCH : DOC_IF_ABSENT;
+    x->writes[0].is_backdated = r != NULL;
+    if (r != NULL)
+        x->writes[0].version = (struct doc_etag){r->value, r->timestamp_us};
+}
+
+/* Another node may have restored the signature, or deleted the version. The write is backdated,
+ * because such a deletion may have yet to arrive. */
 static enum err prepare_restoration(struct catalogue_change *x)
 {
     const struct image *im =
@@ -1517,18 +1576,22 @@ static enum err prepare_restoration(struct catalogue_change *x)
     json_t *patch;
     enum err e;
 
-    if (im == NULL || x->json == NULL || !trust_lacks_signature(im, x->json))
+    if (im == NULL || x->signature == NULL ||
+        strcmp(im->added, x->added) != 0 ||
+        !trust_lacks_signature(im, x->signature))
         return ERR_CANCELLED;
-    patch = json_pack("{s:s}", "signature", x->json);
+    patch = json_pack("{s:s}", "signature", x->signature);
     e = make_metadata(x, patch, im);
     json_decref(patch);
     if (e == ERR_OK)
         e = make_writes(x, 1);
     hash_format(&x->hash, hash);
     snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", x->name, x->version, hash);
-    if (e == ERR_OK)
-        add_write(x, key, x->json);
-    return e;
+    if (e != ERR_OK)
+        return e;
+    add_write(x, key, x->json);
+    backdate_write(x);
+    return ERR_OK;
 }
 
 static bool matches_deletion(const struct catalogue_change *x,
@@ -1600,6 +1663,9 @@ static enum err prepare_entry(struct catalogue_change *x)
 
     if (e == ERR_OK)
         add_write(x, x->key, x->json);
+    /* In a guarded catalogue, this node's entries take precedence anyway. */
+    if (e == ERR_OK && x->is_backdated && !x->c->is_guarded)
+        backdate_write(x);
     return e;
 }
 
@@ -1705,7 +1771,8 @@ void catalogue_put(struct catalogue *c, const char *name, const char *version,
 
 static void on_restored(enum err e, void *arg)
 {
-    if (e != ERR_OK && e != ERR_CANCELLED && e != ERR_CLOSED)
+    if (e != ERR_OK && e != ERR_CANCELLED && e != ERR_CLOSED &&
+        e != ERR_MISMATCH)
         log_warn(LOG_IMAGES,
                  "cannot restore a signature that an edit erased: %s",
                  err_text(e));
@@ -1722,7 +1789,8 @@ static void queue_restoration(struct catalogue *c, const struct image *im,
     x->what = CHANGE_RESTORE;
     memcpy(x->version, im->version, sizeof x->version);
     x->hash = im->hash;
-    x->json = strdup(signature);
+    memcpy(x->added, im->added, sizeof x->added);
+    x->signature = strdup(signature);
 }
 
 void catalogue_delete(struct catalogue *c, const char *name,
@@ -1783,8 +1851,8 @@ void catalogue_move_channel(struct catalogue *c, const char *name,
     run_change(c);
 }
 
-void catalogue_write(struct catalogue *c, const char *key, const char *json,
-                     catalogue_done_fn *done, void *arg)
+static void queue_entry(struct catalogue *c, const char *key, const char *json,
+                        bool is_backdated, catalogue_done_fn *done, void *arg)
 {
     struct catalogue_change *x = new_change(c, "", done, arg);
 
@@ -1794,7 +1862,20 @@ void catalogue_write(struct catalogue *c, const char *key, const char *json,
     x->doc = c->doc;
     snprintf(x->key, sizeof x->key, "%s", key);
     x->json = json != NULL ? strdup(json) : NULL;
+    x->is_backdated = is_backdated;
     run_change(c);
+}
+
+void catalogue_write(struct catalogue *c, const char *key, const char *json,
+                     catalogue_done_fn *done, void *arg)
+{
+    queue_entry(c, key, json, false, done, arg);
+}
+
+void catalogue_delete_known(struct catalogue *c, const char *key,
+                            catalogue_done_fn *done, void *arg)
+{
+    queue_entry(c, key, NULL, true, done, arg);
 }
 
 /* ---- opening, closing --------------------------------------------------------*/
@@ -1820,6 +1901,7 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     backoff_init(&c->backoff, PAUSE_MIN_MS, PAUSE_MAX_MS);
     map_init(&c->by_key, HASH_SIZE, SIZE_MAX);
     map_init(&c->copies, HASH_SIZE, SIZE_MAX);
+    map_init(&c->deleted, HASH_SIZE, SIZE_MAX);
     map_init(&c->agreed, HASH_SIZE, SIZE_MAX);
     map_init(&c->verified, HASH_SIZE, SIZE_MAX);
     map_init(&c->promotions, HASH_SIZE, SIZE_MAX);

@@ -158,6 +158,7 @@ static const struct {
                   [ENTRY_PROGRESS] = {PROGRESS_KEY, parse_node_key},
                   [ENTRY_OVERLAY] = {OVERLAY_KEY, parse_overlay_key},
                   [ENTRY_PIN] = {PIN_KEY, parse_lease_key},
+                  [ENTRY_REMOVAL] = {REMOVAL_KEY, parse_image_key},
                   [ENTRY_BOOT] = {BOOT_KEY, parse_boot_key}};
 
 void entry_parse_key(struct catalogue_record *r)
@@ -517,6 +518,13 @@ static bool parse_pin(struct catalogue_record *r, json_t *metadata)
     return true;
 }
 
+static bool parse_removal(struct catalogue_record *r, json_t *metadata)
+{
+    free(r->json);
+    r->json = json_dumps(metadata, JSON_COMPACT);
+    return r->json != NULL;
+}
+
 /* The "groups" array consists of pairs: the number of groups that the VM skipped, followed by
  * the number that it read. A group is TREE_GROUP bytes. */
 static bool parse_boot(struct catalogue_record *r, json_t *metadata)
@@ -549,8 +557,11 @@ bool entry_parse_value(struct catalogue_record *r, const struct slice *value)
         [ENTRY_LEASE] = parse_lease,     [ENTRY_DRAIN] = parse_drain,
         [ENTRY_AUTO] = parse_auto,       [ENTRY_PROGRESS] = parse_progress,
         [ENTRY_OVERLAY] = parse_overlay, [ENTRY_LATER] = parse_later,
-        [ENTRY_PIN] = parse_pin};
-    json_t *metadata = value->len > 0 && value->len <= IMAGE_JSON_MAX
+        [ENTRY_PIN] = parse_pin,         [ENTRY_REMOVAL] = parse_removal};
+    /* A removal contains the value of an image. */
+    size_t max_len =
+        r->kind == ENTRY_REMOVAL ? 2 * IMAGE_JSON_MAX : IMAGE_JSON_MAX;
+    json_t *metadata = value->len > 0 && value->len <= max_len
                            ? json_loadb((const char *)value->ptr, value->len,
                                         JSON_REJECT_DUPLICATES, NULL)
                            : NULL;

@@ -127,6 +127,8 @@ static void edit_indexes(struct catalogue *c, struct catalogue_record *r,
         return;
     if (r->kind == ENTRY_LEASE) {
         (void)edit(&c->leases, order_by_key, r);
+    } else if (r->kind == ENTRY_REMOVAL) {
+        (void)edit(&c->removals, order_by_key, r);
     } else if (r->kind == ENTRY_CHANNEL) {
         (void)edit(&c->stored_channels, order_by_key, r);
     } else if (r->kind == ENTRY_IMAGE && r->refusal != NULL) { /* invariant 8 */
@@ -158,7 +160,7 @@ enum err index_reserve(struct catalogue *c)
     return reserve(&c->images) && reserve(&c->by_hash) && reserve(&c->leases) &&
                    reserve(&c->refused) && reserve(&c->overlays) &&
                    reserve(&c->pins) && reserve(&c->stored_channels) &&
-                   reserve(&c->missing)
+                   reserve(&c->removals) && reserve(&c->missing)
                ? ERR_OK
                : ERR_NOMEM;
 }
@@ -171,10 +173,12 @@ void index_clear(struct catalogue *c)
     free(c->leases.at);
     free(c->overlays.at);
     free(c->pins.at);
+    free(c->removals.at);
     free(c->stored_channels.at);
     free(c->missing.at);
     c->images = c->by_hash = c->refused = c->leases = c->overlays = c->pins =
-        c->stored_channels = c->missing = (struct record_index){0};
+        c->removals = c->stored_channels = c->missing =
+            (struct record_index){0};
 }
 
 size_t index_after(const struct record_index *x, const char *name,

@@ -34,6 +34,7 @@
 #define PROGRESS_KEY "progress/"
 #define OVERLAY_KEY "overlay/"
 #define PIN_KEY "pin/"
+#define REMOVAL_KEY "removal/"
 
 /* The value of a POLICY entry that exempts its version from the LATER entry. Older releases ignore
  * the value as malformed. */
@@ -59,6 +60,7 @@ enum entry_kind {
     ENTRY_PROGRESS, /* a node's downloads of replicas; see progress.h */
     ENTRY_OVERLAY,  /* an overlay is registered; see overlays.h */
     ENTRY_PIN,      /* a node has a pinned copy; see pins.h */
+    ENTRY_REMOVAL,  /* an unconfirmed deletion; see lifecycle/removals.h */
     ENTRY_BOOT      /* the boot profile of an image */
 };
 
@@ -70,9 +72,10 @@ struct catalogue_record {
     enum entry_kind kind;
     char key[CATALOGUE_KEY_MAX + 1];
     struct hash value;
-    bool is_read;      /* the value has arrived and is valid */
-    bool is_missing;   /* the latest value has not arrived */
-    bool is_own;       /* this node wrote the entry */
+    uint64_t timestamp_us; /* of the entry */
+    bool is_read;          /* the value has arrived and is valid */
+    bool is_missing;       /* the latest value has not arrived */
+    bool is_own;           /* this node wrote the entry */
     unsigned seen;     /* number of the last full read that found the entry */
     uint64_t known_ms; /* when the key was first read, by the loop's clock */
     /* This node wrote the entry, and other authors cannot override it. */
@@ -135,6 +138,8 @@ struct catalogue {
     struct map agreed;     /* like `by_key`, for the channels in Raft */
     struct map verified;   /* likewise; see catalogue_verified.c */
     struct map promotions; /* see lifecycle/promoted.c */
+    /* Like `by_key`: signed versions that were deleted while a channel named them. */
+    struct map deleted;
     struct timer *expiry_timer;
     uint64_t expiry_due_ms; /* by the loop's clock */
     /* catalogue_version_id() -> struct list of COPY records; with the version "", of LEASE
@@ -147,6 +152,7 @@ struct catalogue {
     struct record_index leases;   /* by key */
     struct record_index overlays; /* by key, with or without a value */
     struct record_index pins;     /* by key, with or without a value */
+    struct record_index removals; /* by key */
     struct record_index stored_channels; /* of the document, by key */
     struct record_index missing; /* records whose value has not arrived */
     struct catalogue_record **channels;
@@ -254,6 +260,8 @@ bool trust_lacks_signature(const struct image *im, const char *signature);
 /* Choose the winners of the conflicts of a name again, after a change of its entries or channels. */
 void promoted_rank_conflicts(struct catalogue *c, const char *name);
 void promoted_clear(struct catalogue *c);
+/* Does a channel name this content of this version, which need not be in the catalogue? */
+bool catalogue_is_promoted(struct catalogue *c, const struct image *im);
 
 /* If `r` is a channel of a protected name, decide again what the node serves. Call this after a
  * stored record has changed or was removed from its map, and before the news. */
@@ -338,3 +346,7 @@ static inline bool catalogue_is_consumer(const struct catalogue *c)
  * changed clusters since the call. Other errors are those of doc_write(). */
 void catalogue_write(struct catalogue *c, const char *key, const char *json,
                      catalogue_done_fn *done, void *arg);
+/* Delete the entry that this node has read. A write that it has missed takes precedence, even if it is
+ * earlier. Errors are those of catalogue_write(), and ERR_MISMATCH. */
+void catalogue_delete_known(struct catalogue *c, const char *key,
+                            catalogue_done_fn *done, void *arg);

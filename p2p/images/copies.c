@@ -281,6 +281,7 @@ static void reconcile_replica(struct copies *k, struct own_copy *o)
         own_drop(k, o);
         return;
     } else if (o->surplus_ms == 0 && !o->is_publishing &&
+               !own_awaits_restoration(o) &&
                (is_kept || o->state == OWN_FETCHING ||
                 (is_idle && o->has_tag &&
                  (!own_is_listed(o) || own_lacks_signature(o))))) {

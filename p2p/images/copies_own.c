@@ -331,11 +331,19 @@ void own_note_listed(struct own_copy *o)
     o->was_listed = true;
 }
 
+bool own_awaits_restoration(const struct own_copy *o)
+{
+    struct image im = own_image(o);
+
+    return o->has_tag && !own_is_listed(o) &&
+           catalogue_is_promoted(o->copies->cfg.catalogue, &im);
+}
+
 bool own_is_deleted(const struct own_copy *o)
 {
     const struct catalogue_record *r;
 
-    if (own_is_listed(o))
+    if (own_is_listed(o) || own_awaits_restoration(o))
         return false;
     if (o->was_listed)
         return !o->is_inherited;

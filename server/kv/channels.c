@@ -11,6 +11,7 @@
 #include "server/kv/follow.h"
 #include "server/kv/histories.h"
 #include "server/kv/kv.h"
+#include "server/kv/settlement.h"
 #include "server/kv/walk.h"
 #include "server/node/node.h"
 
@@ -36,6 +37,7 @@ struct node_channels {
     struct list reads;   /* struct channel_read, likewise */
     struct list retries; /* struct channel_read, until `retry_timer` fires */
     struct timer *retry_timer;
+    struct settlement *settlement;
 };
 
 /* ---- from the keys into the catalogue -------------------------------------*/
@@ -211,7 +213,7 @@ struct channel_read {
     void *arg;
 };
 
-static bool has_member_list(const struct node_channels *ch)
+bool node_channels_use_raft(const struct node_channels *ch)
 {
     struct consensus_info info;
 
@@ -229,14 +231,14 @@ static bool has_other_members(const struct node_channels *ch)
 
 bool node_channels_is_cut_off(const struct node_channels *ch)
 {
-    return !has_member_list(ch) && has_other_members(ch) &&
+    return !node_channels_use_raft(ch) && has_other_members(ch) &&
            !ch->survey->roster.has_majority;
 }
 
 /* With a member list, the leader confirms a channel, and only its version can be missing. */
 static bool needs_catalogue(const struct channel_read *x)
 {
-    return x->out == NULL || !has_member_list(x->owner) ||
+    return x->out == NULL || !node_channels_use_raft(x->owner) ||
            (*x->out->version != '\0' &&
             catalogue_resolve(x->owner->catalogue, x->name, x->out->version,
                               &x->out->hash) == NULL);
@@ -432,6 +434,11 @@ void node_channels_refresh(struct node_channels *ch, const char *name,
     node_channels_get(ch, name, "", is_stale, NULL, done, arg);
 }
 
+void node_channels_reconcile(struct node_channels *ch)
+{
+    settlement_reconcile(ch->settlement);
+}
+
 /* ---- opening, closing -----------------------------------------------------*/
 
 static enum err follow_keys(struct node_channels *ch)
@@ -475,6 +482,8 @@ enum err node_channels_new(struct node *n, struct node_kv *kv,
     if (ch->signatures != NULL)
         e = timer_new(n->loop, on_retry_timer, ch, &ch->retry_timer);
     if (e == ERR_OK)
+        e = settlement_new(n->loop, ch->catalogue, ch, &ch->settlement);
+    if (e == ERR_OK)
         e = follow_keys(ch);
     if (e != ERR_OK) {
         node_channels_free(ch);
@@ -490,6 +499,7 @@ void node_channels_free(struct node_channels *ch)
 
     if (ch == NULL)
         return;
+    settlement_free(ch->settlement);
     while ((node = list_pop_front(&ch->retries)) != NULL)
         finish_read(LIST_ENTRY(node, struct channel_read, node), ERR_CLOSED);
     /* The other reads and the changes end later, with the Raft process. */
@@ -706,7 +716,7 @@ void node_channels_set(struct node_channels *ch, const char *name,
 
     inherit_last_signed(catalogue_get_channel(ch->catalogue, name, channel),
                         target);
-    if (!has_member_list(ch)) {
+    if (!node_channels_use_raft(ch)) {
         set_entry(ch->catalogue, name, channel, by, target, done, arg);
         return;
     }

@@ -39,6 +39,11 @@ ERR_RESULT enum err node_channels_new(struct node *n, struct node_kv *kv,
 /* Pending calls complete at the latest in node_kv_free(). The argument may be NULL. */
 void node_channels_free(struct node_channels *ch);
 
+/* Call this when the catalogue has changed. */
+void node_channels_reconcile(struct node_channels *ch);
+
+/* Does the cluster have a member list, so that the channels are keys? */
+bool node_channels_use_raft(const struct node_channels *ch);
 /* Does the cluster lack a member list, with at most half of its nodes online? The catalogue's
  * channels may then be outdated. */
 bool node_channels_is_cut_off(const struct node_channels *ch);

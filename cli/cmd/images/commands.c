@@ -137,7 +137,7 @@ static const struct opt rm_options[] = {
     {"hash", 0, "HASH", OPT_NOTHING,
      "if a version has a conflict, delete only this hash"},
     {"force", 'f', NULL, OPT_NOTHING,
-     "unregister its overlays; work without a majority"},
+     "also unregister the overlays of the version"},
     {0},
 };
 
@@ -437,8 +437,8 @@ static const struct cmd images_subcommands[] = {
          "the version. Their disks stay readable, unless you give --force.\n"
          "\n"
          "The command names the channels that it deletes, and how to undo the\n"
-         "deletion. It fails if it cannot check the channels with a majority\n"
-         "of the voters, unless you give --force.",
+         "deletion. Without a majority of the voters, it prints a warning;\n"
+         "the version returns if the node has missed its promotion.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,

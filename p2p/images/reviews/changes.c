@@ -19,6 +19,7 @@ void copies_note_record(const struct catalogue_record *r, void *arg)
     case ENTRY_POLICY:
     case ENTRY_COPY:
     case ENTRY_PIN:
+    case ENTRY_REMOVAL:
         copies_queue(k, r->image.name, r->image.version, REVIEW_NOW);
         break;
     case ENTRY_NODE:

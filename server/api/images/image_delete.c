@@ -3,11 +3,12 @@
  *     read the channels from the leader -> delete one channel of the version, with a compare-and-set
  *         -> read them again ... -> delete the version
  *
- * This node's own copy of the channels may be outdated, so it never decides that a channel is
- * deleted. */
+ * This node's own copy of the channels may be outdated. Without a majority, the node therefore
+ * records the deletion, and settles it later; see server/kv/settlement.h. */
 #include <stdio.h>
 #include <string.h>
 
+#include "images/lifecycle/removals.h"
 #include "images/overlays.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
@@ -81,15 +82,15 @@ static bool select_content(struct image_deletion_job *del)
     return del->has_content;
 }
 
-/* A channel that would be left without its content, or NULL. */
-static const char *find_dependent_channel(const struct image_deletion_job *del)
+/* Iterate over the channels that would be left without their content. Start with *it = 0. */
+static const char *next_dependent_channel(const struct image_deletion_job *del,
+                                          size_t *it)
 {
     const struct image_job *job = &del->image;
     struct catalogue *c = job->job.daemon->images;
     const char *channel;
 
-    for (size_t it = 0;
-         (channel = catalogue_next_channel_name(c, job->name, &it)) != NULL;) {
+    while ((channel = catalogue_next_channel_name(c, job->name, it)) != NULL) {
         const struct image_channel *ch =
             catalogue_get_channel(c, job->name, channel);
         struct hash promoted =
@@ -154,6 +155,32 @@ static void end_overlays(enum err e, void *arg)
         e == ERR_OK ? on_overlays_ended : job_done, job);
 }
 
+/* A channel in Raft can be deleted only later. Otherwise the deletion of its entry yields to a move. */
+static void record_removal(struct image_deletion_job *del)
+{
+    struct image_job *job = &del->image;
+    const struct daemon *d = job->job.daemon;
+    json_t *pending = json_object();
+    const struct image *im;
+    const char *channel;
+
+    for (size_t it = 0; (channel = next_dependent_channel(del, &it)) != NULL;) {
+        select_channel(del, channel);
+        report_channel(del);
+        if (node_channels_use_raft(d->channels))
+            (void)json_object_set_new(pending, channel,
+                                      json_u64(catalogue_agreed_revision(
+                                          d->images, job->name, channel)));
+        else
+            removal_delete_channel(d->images, job->name, channel);
+    }
+    for (size_t it = 0; (im = catalogue_next_content(d->images, job->name,
+                                                     job->word, &it)) != NULL;)
+        if (!job->has_hash || hash_equal(&im->hash, &job->hash))
+            removal_record(d->images, im, pending, image_get_mover(job));
+    json_decref(pending);
+}
+
 static void delete_version(struct image_deletion_job *del)
 {
     struct image_job *job = &del->image;
@@ -161,7 +188,9 @@ static void delete_version(struct image_deletion_job *del)
     const char *channel = NULL;
 
     if (select_content(del) && !del->is_unconfirmed)
-        channel = find_dependent_channel(del);
+        channel = next_dependent_channel(del, &(size_t){0});
+    else if (del->has_content)
+        record_removal(del);
     if (channel != NULL) {
         delete_dependent_channel(del, channel);
         return;
@@ -204,9 +233,6 @@ static void on_channels(enum err e, void *arg)
 
     if (e == ERR_CLOSED || !job_is_open(job)) {
         job_finish(job, ERR_CLOSED);
-    } else if (e != ERR_OK && !del->is_forced) {
-        kv_describe_missing(job->daemon, &job->em);
-        job_finish(job, ERR_UNREACHABLE);
     } else {
         del->is_unconfirmed =
             e != ERR_OK || node_channels_is_cut_off(job->daemon->channels);
@@ -285,12 +311,7 @@ static void reply_deleted(struct call *c)
     const struct image_deletion_job *del = c->job;
     const struct image_job *job = &del->image;
 
-    if (job->job.err == ERR_UNREACHABLE && !job->is_channel)
-        reply_problem(c, PROBLEM_KV_NO_MAJORITY,
-                      "%s:%s was not deleted, because the channels of %s "
-                      "cannot be checked: %s",
-                      job->name, job->word, job->name, job->job.em.text);
-    else if (job->job.err != ERR_OK)
+    if (job->job.err != ERR_OK)
         image_reply_err(c, &job->job);
     else if (del->wants_report)
         reply_json(c, 200, json_deletion(del));

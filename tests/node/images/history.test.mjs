@@ -7,6 +7,8 @@ import { describe, test } from 'node:test';
 import { code } from '../lib/cli.mjs';
 import { addMember, admit, keysOf, startCluster, startNode, startWithSecret } from '../lib/cluster.mjs';
 import { asOwner, releasedPrograms } from '../lib/released.mjs';
+import { newPublisher } from '../lib/signing.mjs';
+import { hasReplica } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.3.0');
@@ -177,7 +179,6 @@ describe('outdated nodes', { concurrency: 3 }, () => {
     // The node's content is the earlier one, which would win the conflict.
     await leader.stop();
     const untested = await node.addImage('os:3', 100);
-    await node.fails(['images', 'rm', 'os:2'], code.failed, /os:2 was not deleted/);
     assert.match((await node.succeed(['images', 'show', 'os:stable'])).err, UNCONFIRMED);
     assert.equal((await node.succeed(['images', 'show', 'os:2'])).err, '');
     await node.stop();
@@ -204,7 +205,7 @@ describe('outdated nodes', { concurrency: 3 }, () => {
     assert.deepEqual(await contentOf(leader), tested.bytes);
   });
 
-  test('without a member list, a node that is cut off deletes no channel', async (t) => {
+  test('without a member list, a node that is cut off overrides no move', async (t) => {
     const [a, b] = await startWithSecret(t, 'a', 'b');
     await b.connect(a.peer);
     await addVersions([a, b], 2);
@@ -217,11 +218,51 @@ describe('outdated nodes', { concurrency: 3 }, () => {
     await b.restart({ samePort: true });
     assert.match((await b.succeed(['images', 'rm', 'os:1'])).err, UNCONFIRMED);
     await b.addImage('os:1', 200);
-    await b.fails(['images', 'show', 'os:stable'], code.notFound, /version 1, which may have other content/);
+    await b.fails(['images', 'show', 'os:stable'], code.notFound, /stable/);
     await a.restart({ samePort: true });
     await b.connect(a.peer);
     await until('the later move applies', async () => (await b.call('GET', '/api/v1/images/os/stable')).body.version === '2');
   });
+
+  for (const kind of ['with', 'without'])
+    test(`${kind} a member list, a deletion without a majority yields to a missed promotion`, async (t) => {
+      const [a, b] = kind === 'with' ? await startCluster(t, 2) : await startWithSecret(t, 'a', 'b');
+      const rejoin = async () => kind === 'with' || await b.connect(a.peer);
+      const listing = async (node) => (await node.api('GET', '/images')).items.map((im) => `${im.version}=${im.channels}`).join(' ');
+      const ci = newPublisher(t);
+      await rejoin();
+      await addVersions([a, b], 2);
+      const promoted = await a.addImage('os:3', 20_000);
+      await a.api('PATCH', '/images/os/3', { json: { description: 'tested' } });
+      await move(a, 2);
+      await a.api('PUT', '/images/os/old', { json: { version: '2' } });
+      await until('b is current', async () => await listing(b) === '1= 2=old,stable 3=' &&
+        (await b.api('GET', '/images/os/3')).description === 'tested' &&
+        (await b.api('GET', '/images/os/1/placement')).items.length === 2);
+      // The entry of a channel can arrive before its key, whose revision shows that it has not moved.
+      await until('b has the keys', async () => kind === 'without' ||
+        (await b.call('GET', '/api/v1/cluster/kv/firn/channels/os/old?consistency=local')).status === 200);
+      await b.stop();
+      await a.succeed(['images', 'sign', 'os:3', '--sign', ci.file]);
+      await move(a, 3);
+      await a.stop();
+
+      await b.restart({ samePort: true });
+      for (const { err } of await Promise.all([['os:1'], ['os:2'], ['os:3', '--force']].map((args) => b.succeed(['images', 'rm', ...args]))))
+        assert.match(err, UNCONFIRMED);
+      assert.equal(await listing(b), '');
+      await b.stopAndRestart({ samePort: true });
+      await a.restart({ samePort: true });
+      await rejoin();
+      for (const node of [b, a]) {
+        await until('only the promoted version returns, with its signature', async () => await listing(node) === '3=stable' &&
+          (await node.api('GET', '/images/os/3')).signatures?.[0].key_id === ci.id);
+        assert.equal((await node.api('GET', '/images/os/stable')).description, 'tested');
+        await until('the known channel is deleted', async () =>
+          !(await historyOf(node)).some((it) => it.channel === 'old' && it.version));
+      }
+      assert.ok(await hasReplica(a, promoted));
+    });
 
   test('a move by version 0.4.0 binds the channel to its content', { skip: recording.skip }, async (t) => {
     const [released] = await startCluster(t, 1, { options: { program: recording.firnd } });

@@ -199,6 +199,11 @@ describe('signed versions', { concurrency: 3 }, () => {
     await refuses(node, ['os:2', 'os:6']);
     for (const { version, hash, bytes } of images.slice(0, 2))
       assert.deepEqual(await node.api('GET', `/images/os/${version}/disk?hash=${hash}`), bytes);
+    for (const { version, hash } of images.slice(0, 2))
+      for (const content of [{}, { hash }]) {
+        const json = { name: 'os', version, ...content, host: 'elsewhere', path: '/new.qcow2' };
+        assert.equal((await node.call('POST', '/api/v1/overlays', { json })).status, 404, 'a new overlay is refused');
+      }
     assert.equal(await statusOf(node, '/images/os/2/content'), 404);
     await node.succeed(['images', 'rm', 'os:2', '--force']);
     assert.equal(await statusOf(node, `/images/os/2/disk?hash=${images[1].hash}`), 404);
@@ -222,6 +227,42 @@ describe('signed versions', { concurrency: 3 }, () => {
         const [image] = await listed(node);
         return image?.description === 'edited' && image.signatures?.[0].key_id === ci.id;
       });
+  });
+
+  test('the restoration of a signature undoes neither a withdrawal nor a deletion', async (t) => {
+    const ci = newPublisher(t);
+    const [signer, editor] = await startWithSecret(t, 'signer', 'editor');
+    await editor.connect(signer.peer);
+    const withdrawn = await signer.addImage('withdrawn:1', 1000);
+    await signer.succeed(['images', 'sign', 'withdrawn:1', '--sign', ci.file]);
+    await signer.addImage('deleted:1', 1000);
+    await until('the signature has arrived', async () => (await listed(editor))[1]?.signatures?.length === 1);
+    await editor.stop();
+    await signer.succeed(['images', 'sign', 'deleted:1', '--sign', ci.file]);
+    signer.freeze(true);
+    await editor.restart({ samePort: true });
+    await editor.api('PATCH', '/images/deleted/1', { json: { description: 'edited' } });
+    const dateOf = async (node) => {
+      const [{ timestamp }] = (await node.api('GET', '/docs/image-catalogue/entries?prefix=image/deleted/')).items;
+      return Date.parse(timestamp) * 1000 + Number(timestamp.slice(-4, -1)); // microseconds
+    };
+    const edited = await dateOf(editor);
+    await editor.api('DELETE', '/images/withdrawn/1');
+    await editor.addBytes(withdrawn.bytes);
+    await editor.succeed(['images', 'add', 'withdrawn:1', withdrawn.hash]);
+    const { added } = await editor.api('GET', '/images/withdrawn/1');
+    signer.freeze(false);
+    await editor.connect(signer.peer);
+    for (const node of [signer, editor]) {
+      await until('the changes have arrived', async () => {
+        const [first, second] = await listed(node);
+        return first?.description === 'edited' && first.signatures?.length === 1 && second?.added === added;
+      });
+      assert.equal(await dateOf(node), edited + 1, 'any deletion after the edit takes precedence');
+    }
+    // This write follows any restoration that the signer has queued.
+    await signer.api('PATCH', '/images/withdrawn/1', { json: { description: 'unsigned' } });
+    assert.deepEqual((await listed(signer))[1].signatures ?? [], []);
   });
 
   test('neither another spelling nor a tag substitutes for a missing image', async (t) => {

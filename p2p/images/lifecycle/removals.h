@@ -1,0 +1,49 @@
+/* The records of deletions that no majority has confirmed.
+ *
+ * A node that is cut off deletes a version although it may have missed a promotion. It first writes
+ * the entry removal/NAME/VERSION/HASH/, which has all that is needed to add the version again. Only
+ * that node acts on the entry; see server/kv/settlement.h. Meanwhile, the holders keep the replicas
+ * of content that a channel names.
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <jansson.h>
+
+#include "images/catalogue.h"
+#include "images/channel_history.h"
+
+struct removal_id {
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    struct hash hash;
+};
+
+/* Record the deletion of `im`. Call this in a turn of the catalogue's writes, before
+ * catalogue_delete(). `channels` is borrowed, and maps the name of each channel that is to be deleted
+ * to its revision. A failure is logged. */
+void removal_record(struct catalogue *c, const struct image *im,
+                    json_t *channels, const struct channel_mover *by);
+/* Delete the entry of a channel, such that any move that this node has missed takes precedence. A
+ * failure is logged. */
+void removal_delete_channel(struct catalogue *c, const char *name,
+                            const char *channel);
+
+/* Iterate over this node's records. Start with *it = 0. Returns false at the end. */
+bool removal_next(const struct catalogue *c, size_t *it,
+                  struct removal_id *out);
+/* Iterate over the channels that name this content, which need not be in the catalogue. Start with
+ * *it = 0. Returns NULL at the end. */
+const char *removal_next_channel(struct catalogue *c,
+                                 const struct removal_id *id, size_t *it);
+/* Was the channel to be deleted, and has it not moved since? If so, `*by` receives who deleted it. */
+bool removal_includes(struct catalogue *c, const struct removal_id *id,
+                      const char *channel, struct channel_mover *by);
+/* Does the catalogue have the content again? */
+bool removal_is_undone(const struct catalogue *c, const struct removal_id *id);
+
+/* Add the version again, with its metadata, signatures and policy; or delete the record. Call these
+ * in a turn of the catalogue's writes. Errors are those of doc_write(), and ERR_CORRUPT. */
+void removal_undo(struct catalogue *c, const struct removal_id *id,
+                  catalogue_done_fn *done, void *arg);
+void removal_forget(struct catalogue *c, const struct removal_id *id,
+                    catalogue_done_fn *done, void *arg);
