@@ -182,8 +182,7 @@ static const struct advice {
      "The node runs an older or newer version than this program; see `firn "
      "version`."},
     {"blob_tagged", SHOW,
-     "`firn rm --force` removes the file together with its tags. "
-     "`firn ls --why` shows what keeps it."},
+     "`firn rm --force` removes the file together with its tags."},
     {"blob_partial", HIDE,
      "Fetch the rest with `firn get TICKET`, or with `firn get HASH --peer "
      "ID@IP:PORT`."},
