@@ -201,6 +201,11 @@ void configs_tick(struct configs *k)
     }
 }
 
+uint64_t configs_resets(const struct configs *k)
+{
+    return k->resets;
+}
+
 bool configs_is_loaded(const struct configs *k)
 {
     return k->is_loaded;

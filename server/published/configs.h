@@ -83,6 +83,9 @@ void configs_tick(struct configs *k);
 /* Has the copy been read since the start? */
 bool configs_is_loaded(const struct configs *k);
 
+/* Changes when all keys were replaced, as by a recovery. The copy can then lack records for a while. */
+uint64_t configs_resets(const struct configs *k);
+
 /* The results are valid until the next event of the loop, and include deleted configurations.
  * Start an iteration with *it = 0. */
 const struct configuration *configs_find(const struct configs *k,

@@ -64,6 +64,7 @@ struct config_replicas {
     size_t fetching;
     uint64_t next_pass_ms, fingerprint;
     uint64_t tight_until_ms;
+    uint64_t resets; /* configs_resets() at the latest pass */
 
     /* One holding is written at a time. */
     bool is_reporting;
@@ -772,6 +773,19 @@ static void extend_pins(struct config_replicas *k)
     }
 }
 
+/* A recovery empties the keys before it loads the records again. */
+static void pin_after_reset(struct config_replicas *k, bool has_cluster)
+{
+    bool is_reset = k->resets != configs_resets(k->cfg.configs);
+
+    k->resets = configs_resets(k->cfg.configs);
+    if (!is_reset || !has_cluster)
+        return;
+    LIST_FOREACH (it, tmp, &k->all)
+        LIST_ENTRY(it, struct replica, node)->pinned_until_ms =
+            now_ms(k) + PIN_MS;
+}
+
 static bool has_work(const struct config_replicas *k)
 {
     return k->has_tags && configs_is_loaded(k->cfg.configs) &&
@@ -788,6 +802,7 @@ static void run_pass(struct defer *d)
     if (!has_work(k))
         return;
     consensus_get_info(k->cfg.consensus, &info);
+    pin_after_reset(k, info.state != CONSENSUS_NONE);
     survey_nodes(k->cfg.survey);
     k->fingerprint = k->cfg.survey->roster.fingerprint;
     k->next_pass_ms =

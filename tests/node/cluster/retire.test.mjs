@@ -198,6 +198,20 @@ describe('a member is retired', { concurrency: 3 }, () => {
     await b.fails(['publish', '--rollback', 'web', '1'], code.notFound, /No member has the files of revision 1/);
   });
 
+  test('a recovery keeps the earlier revisions', async (t) => {
+    const dir = tempDir(t);
+    const [a, b] = await startCluster(t, { a: [], b: [] });
+    for (const text of ['first', 'second']) await a.succeed(['publish', 'web', write(dir, 'web', text)]);
+    await until('the survivor has both revisions', async () => (await drainOf(b, a)).safe);
+    await a.stop();
+    await until('the recovery succeeds', async () => (await b.cli(['cluster', 'recover', '--yes'])).code === 0);
+    await until('the keys work', async () => (await b.cli(['kv', 'set', 'ready', '1'])).code === 0);
+    await b.succeed(['prune']);
+    await b.succeed(['publish', '--rollback', 'web', '1']);
+    await b.succeed(['follow', 'web', join(dir, 'applied'), '--once']);
+    assert.equal(readFileSync(join(dir, 'applied'), 'utf8'), 'first');
+  });
+
   test('the files of a kept folder do not count as free space', async (t) => {
     const dir = tempDir(t);
     const [node] = await startNodes(t, ['a'], { args: ['--store.quota=4MiB'] });
