@@ -358,6 +358,46 @@ void store_keep_until(struct store *s, const struct hash *h, uint64_t until_ms)
     store_step_copy(s, STORE_WRITE, keep_until, NULL, &k, sizeof k);
 }
 
+struct unprotecting {
+    struct store *store;
+    struct hash hash;
+    store_done_fn *done;
+    void *arg;
+};
+
+static enum err unprotect_row(struct db *db, void *arg)
+{
+    const struct unprotecting *u = arg;
+    uint64_t now = clock_wall_ms();
+    struct row old, new;
+    enum err e = row_get(db, &u->hash, &old);
+
+    if (e != ERR_OK || old.owner != ROW_CACHED || old.used_ms <= now ||
+        old.used_ms > now + STORE_CACHE_SAFE_MS)
+        return e == ERR_NOT_FOUND ? ERR_OK : e;
+    new = old;
+    new.used_ms = now;
+    cache_found_more(u->store);
+    return row_put(db, &u->hash, &old, &new);
+}
+
+static void finish_unprotect(enum err e, void *arg)
+{
+    const struct unprotecting *u = arg;
+
+    if (u->done != NULL)
+        u->done(e, u->arg);
+}
+
+void store_end_protection(struct store *s, const struct hash *h,
+                          store_done_fn *done, void *arg)
+{
+    struct unprotecting u = {.store = s, .hash = *h, .done = done, .arg = arg};
+
+    store_step_copy(s, STORE_WRITE, unprotect_row, finish_unprotect, &u,
+                    sizeof u);
+}
+
 struct abandoning {
     struct store *store;
     struct hash hash;

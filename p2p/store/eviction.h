@@ -7,6 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/err.h"
+
 struct blob;
 struct hash;
 struct store;
@@ -20,6 +22,11 @@ bool store_has_quota(struct store *s, uint64_t bytes);
 
 /* [any] Is the blob a cached file, which can be evicted once its handles are released? */
 bool blob_is_cached(const struct blob *b);
+
+/* [loop] End the STORE_CACHE_SAFE_MS of a cached file, so that it is evictable once its handles are
+ * released. A longer protection stays. `done` may be NULL; errors are those of store_step(). */
+void store_end_protection(struct store *s, const struct hash *h,
+                          void (*done)(enum err e, void *arg), void *arg);
 
 /* [loop] No download of this blob remains. If it is partial, it becomes a cached file, from which a
  * later download can resume until its space is needed. A damaged blob, and one that a tag, a

@@ -18,6 +18,7 @@
 #include "server/import/import_lock.h"
 #include "server/node/membership.h"
 #include "server/origin/origin.h"
+#include "store/eviction.h"
 #include "transfers/transfers.h"
 
 static struct import *import_of(struct transfer_importer *i)
@@ -496,10 +497,14 @@ static void finish(struct import *im, enum err e)
                              has_checksum(im) ? KV_TTL_MAX_MS : 2 * lease_ms);
         im->lock = NULL;
     }
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         transfer_import_complete(&im->importer);
-    else
-        fail(im, e, im->publish.em.text);
+        return;
+    }
+    /* No listed version needs the download, so it must not block its space. */
+    if (catalogue_find_hash(im->all->cfg.catalogue, &im->hash) == NULL)
+        store_end_protection(im->all->cfg.node->store, &im->hash, NULL, NULL);
+    fail(im, e, im->publish.em.text);
 }
 
 static void on_published(struct image_publish *p, enum err e)

@@ -15,6 +15,7 @@
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "store/eviction.h"
 
 struct parent_job {
     struct http_job job;
@@ -24,7 +25,7 @@ struct parent_job {
 
 struct derive_job {
     struct upload_job up;
-    char name[IMAGE_NAME_SIZE];
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
 };
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -87,11 +88,17 @@ static struct hash result_key(const char *name, const struct hash *hash)
 
 static void remember_result(struct upload_job *u)
 {
+    const struct derive_job *job = (struct derive_job *)u;
     struct daemon *d = u->job.daemon;
+    bool is_fixed = false;
 
     d->derived[d->derived_count++ % DERIVED_MAX] =
-        result_key(((struct derive_job *)u)->name, &u->added.hash);
-    job_finish(&u->job, ERR_OK);
+        result_key(job->name, &u->added.hash);
+    /* A client that finds the version taken sends no PUT, which would end the protection. */
+    if (catalogue_find(d->images, job->name, job->version, &is_fixed) != NULL)
+        store_end_protection(u->job.node->store, &u->added.hash, job_done, u);
+    else
+        job_finish(&u->job, ERR_OK);
 }
 
 bool image_was_derived(const struct http_job *job, const char *name,
@@ -114,6 +121,7 @@ static void begin_patch(struct call *c, struct blob *base)
     if (job == NULL)
         return;
     snprintf(job->name, sizeof job->name, "%s", c->args[0]);
+    snprintf(job->version, sizeof job->version, "%s", c->args[1]);
     job->up.then = remember_result;
     store_add_keep(job->up.add, STORE_KEEP_CACHE);
     upload_use_base(c, base);

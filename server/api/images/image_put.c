@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "images/copies.h"
 #include "server/api/auth/login.h"
@@ -22,6 +23,7 @@
 #include "server/http/reply.h"
 #include "server/import/image_publish.h"
 #include "server/kv/channels.h"
+#include "store/eviction.h"
 
 #define TEXT_MAX 1000 /* bytes of a description */
 #define LABELS_MAX 32
@@ -32,11 +34,15 @@ static void put_done(enum err e, void *arg)
 {
     struct image_job *put = arg;
 
-    if (e == ERR_OK)
-        copies_keep(put->job.daemon->copies, put->name, put->word, &put->hash,
-                    job_done, put);
-    else
+    if (e != ERR_OK) {
         job_finish(&put->job, e);
+        return;
+    }
+    /* This may be the only copy, so it must outlast a failed attempt to keep it. */
+    store_keep_until(put->job.node->store, &put->hash,
+                     clock_wall_ms() + STORE_CACHE_SAFE_MS);
+    copies_keep(put->job.daemon->copies, put->name, put->word, &put->hash,
+                job_done, put);
 }
 
 static void put_synced(enum err e, void *arg)
@@ -386,6 +392,17 @@ static bool read_file(struct call *c, struct blob *b,
     return e == ERR_OK;
 }
 
+struct blob_put_job {
+    struct image_job put;
+    struct blob *blob; /* the job's reference, which prevents an eviction */
+};
+
+static void blob_put_release(void *arg)
+{
+    blob_unref(((struct blob_put_job *)arg)->blob);
+    image_job_release(arg);
+}
+
 /* Add the blob to the catalogue. Takes over the caller's reference to `metadata`. */
 static void put_blob(struct call *c, struct blob *b, enum image_format declared,
                      json_t *metadata)
@@ -406,11 +423,13 @@ static void put_blob(struct call *c, struct blob *b, enum image_format declared,
     json_decref(metadata);
     if (json == NULL)
         return;
-    put = image_job_new(c, put_run);
+    put = image_job_open(c, sizeof(struct blob_put_job), put_run,
+                         blob_put_release);
     if (put == NULL) {
         free(json);
         return;
     }
+    ((struct blob_put_job *)put)->blob = blob_ref(b);
     put->json = json;
     put->has_hash = true;
     put->hash = im.hash;
@@ -440,6 +459,26 @@ static void file_opened(enum err e, struct blob *b, void *arg)
     job_finish(&file->up.job, e);
 }
 
+static void finish_opening(enum err e, void *arg)
+{
+    /* After an error, the protection ends by itself. */
+    job_finish(arg, ERR_OK);
+}
+
+/* The reference protects an upload from now on, so a refusal leaves its space evictable. */
+static void upload_opened(enum err e, struct blob *b, void *arg)
+{
+    struct image_file_job *file = arg;
+
+    if (e != ERR_OK || !job_is_open(&file->up.job) || !blob_is_cached(b)) {
+        file_opened(e, b, file);
+        return;
+    }
+    file->blob = b;
+    store_end_protection(file->up.job.node->store, blob_hash(b), finish_opening,
+                         file);
+}
+
 /* Adding an image makes its blob readable. The caller must therefore already be able to read that
  * content, either as a blob or as another image, unless a patch has made it for this name. */
 bool image_may_add(struct http_job *job, const char *name,
@@ -459,7 +498,11 @@ static void open_if_allowed(enum err e, void *arg)
     if (e == ERR_OK && !image_may_add(job, file->name, &file->hash))
         e = ERR_ACCESS;
     if (e == ERR_OK)
-        store_get(job->node->store, &file->hash, file_opened, file);
+        store_get(job->node->store, &file->hash,
+                  image_was_derived(job, file->name, &file->hash)
+                      ? upload_opened
+                      : file_opened,
+                  file);
     else
         job_finish(job, e);
 }
@@ -473,7 +516,7 @@ static void file_run(void *arg)
 
 static void file_added(struct upload_job *u)
 {
-    store_get(u->job.node->store, &u->added.hash, file_opened, u);
+    store_get(u->job.node->store, &u->added.hash, upload_opened, u);
 }
 
 /* Take over the job's reference to the blob, because the call's next job will replace this
@@ -754,7 +797,7 @@ static void stored_run(void *arg)
 {
     struct image_file_job *file = arg;
 
-    store_get(file->up.job.node->store, &file->hash, file_opened, file);
+    store_get(file->up.job.node->store, &file->hash, upload_opened, file);
 }
 
 static void on_stored_opened(struct call *c)

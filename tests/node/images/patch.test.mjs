@@ -110,6 +110,21 @@ test('patches', async (t) => {
     await b.remove(hash, { force: true });
   });
 
+  await t.test('a refused image or patch does not block its space', async () => {
+    const upload = (ref) => b.call('PUT', `/api/v1/images/${ref}`, { body: randomBytes(5 * MIB) });
+    const patch = (ref) => b.api('POST', pathOf(debian, ref).slice('/api/v1'.length), patchOf([['D', randomBytes(5 * MIB)]]));
+    const taken = await b.api('PUT', '/images/taken/1', { body: randomBytes(MIB) });
+    assert.equal((await upload('taken/1')).status, 409);
+    assert.equal((await upload('taken/1')).status, 409);
+    await patch('taken/1');
+    const { hash } = await patch('taken/2');
+    assert.equal((await b.call('PUT', '/api/v1/images/taken/1', { json: { hash } })).status, 409);
+    assert.equal((await upload('taken/2')).status, 201);
+    await b.api('DELETE', '/images/taken/2');
+    await until('the removed image is evictable', async () => (await upload('taken/1')).status === 409);
+    assert.equal((await b.status(taken.hash)).state, 'complete');
+  });
+
   await t.test('another node uses the parent as its base, although the name differs', async () => {
     const { hash } = await checkPatch(a, debian, base, change);
     const parent = parentOf(debian);
