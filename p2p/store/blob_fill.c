@@ -12,6 +12,7 @@
 #include "store/blob_int.h"
 #include "store/cache.h"
 #include "store/db.h"
+#include "store/eviction.h"
 #include "store/files.h"
 #include "store/store_int.h"
 
@@ -259,6 +260,37 @@ static size_t count_data(uint64_t offset, const struct iovec *iov, size_t len)
     return n;
 }
 
+void blob_set_unreserved(struct blob *b, bool is_unreserved)
+{
+    atomic_store(&b->is_unreserved, is_unreserved);
+}
+
+void blob_release_writes(struct blob *b)
+{
+    int64_t bytes = atomic_exchange(&b->reserved_bytes, 0);
+
+    if (bytes > 0)
+        store_promise(b->store, -bytes);
+}
+
+/* cache_check_room() takes every cached file for evictable, even an open or leased one, and so it
+ * suffices only behind a reservation. Any other write reserves its own bytes first, which makes it
+ * visible to concurrent writes. */
+static enum err admit_write(struct blob *b, uint64_t bytes)
+{
+    enum err e = cache_check_room(b->store, bytes);
+
+    if (e != ERR_OK || bytes == 0 || !atomic_load(&b->is_unreserved))
+        return e;
+    store_promise(b->store, (int64_t)bytes);
+    if (!store_has_quota(b->store, 0)) {
+        store_promise(b->store, -(int64_t)bytes);
+        return ERR_NO_SPACE;
+    }
+    atomic_fetch_add(&b->reserved_bytes, (long long)bytes);
+    return ERR_OK;
+}
+
 /* The store counts bytes only once they are held, so concurrent writes can all pass
  * cache_check_room(). That check also takes the earlier part of a cached blob for evictable. The
  * file's allocation after a write shows both. */
@@ -290,7 +322,7 @@ enum err blob_write_data(struct blob *b, uint64_t offset,
     e = begin_write(b, offset, iov, len, &fd);
     pthread_mutex_unlock(&b->lock);
     if (e == ERR_OK && fd >= 0)
-        e = cache_check_room(b->store, data);
+        e = admit_write(b, data);
     if (e != ERR_OK || fd < 0)
         return e;
     e = write_sparse(b, fd, offset, iov, len);
@@ -386,6 +418,7 @@ enum err blob_mark_held(struct blob *b, uint64_t begin, uint64_t end)
     pthread_mutex_lock(&b->lock);
     e = mark_held(b, begin, end);
     pthread_mutex_unlock(&b->lock);
+    blob_release_writes(b);
     if (e == ERR_OK)
         blob_trim_tree(b, begin, end);
     return e;
@@ -498,7 +531,7 @@ static enum err copy_run(struct blob *b, const struct blob *from, uint64_t *at,
 
     *at = run_end < end ? run_end : end;
     to = *at * TREE_GROUP < b->size ? *at * TREE_GROUP : b->size;
-    e = cache_check_room(b->store, is_zero ? 0 : to - begin);
+    e = admit_write(b, is_zero ? 0 : to - begin);
     if (e != ERR_OK)
         return e;
     if (is_zero)

@@ -103,8 +103,10 @@ struct blob {
     struct mapping *old[8]; /* maps of an earlier claim, still readable */
     size_t old_len;
     uint64_t unsent; /* bytes written since write-back was last asked for */
-    atomic_bool is_complete; /* written under the lock */
-    atomic_bool is_doubted;  /* a flush found no room: blob_keep.c */
+    atomic_bool is_complete;     /* written under the lock */
+    atomic_bool is_unreserved;   /* see blob_set_unreserved() */
+    atomic_llong reserved_bytes; /* by unreserved writes, until they are held */
+    atomic_bool is_doubted;      /* a flush found no room: blob_keep.c */
 };
 
 /* ---- state: blob.c ----------------------------------------------------------*/
@@ -301,6 +303,9 @@ uint64_t measure_holes(int fd, uint64_t held, uint64_t size);
 
 /* The same for a handle. Locked. */
 uint64_t blob_measure_holes(const struct blob *b);
+
+/* [any] Release the space that unreserved writes have reserved for themselves. */
+void blob_release_writes(struct blob *b);
 
 /* ---- the table of open handles: store.c. Loop. ------------------------------------*/
 

@@ -23,6 +23,11 @@ bool store_has_quota(struct store *s, uint64_t bytes);
 /* [any] Is the blob a cached file, which can be evicted once its handles are released? */
 bool blob_is_cached(const struct blob *b);
 
+/* [any] While `is_unreserved`, no space is reserved for the writes to this partial blob. They must
+ * then fit into the quota beside all cached files and all reservations, or fail with ERR_NO_SPACE
+ * before they happen. The mark ends when the last reference is released. */
+void blob_set_unreserved(struct blob *b, bool is_unreserved);
+
 /* [loop] End the STORE_CACHE_SAFE_MS of a cached file, so that it is evictable once its handles are
  * released. A longer protection stays. `done` may be NULL; errors are those of store_step(). */
 void store_end_protection(struct store *s, const struct hash *h,

@@ -468,6 +468,8 @@ void blob_on_returned(struct letter *l)
 
     if (atomic_fetch_and(&b->refs, ~BLOB_RETURNED) != BLOB_RETURNED)
         return;
+    atomic_store(&b->is_unreserved, false);
+    blob_release_writes(b);
     if (!b->in_table) {
         free_handle(b);
         return;

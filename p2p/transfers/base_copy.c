@@ -109,6 +109,7 @@ static enum err keep_end(struct base_copy *bc)
     uint64_t groups = tree_groups(bc->size);
     enum err e = blob_set_size(bc->blob, bc->size);
 
+    blob_set_unreserved(bc->blob, true);
     if (e == ERR_OK)
         e = tree_end_check(&bc->cfg.hash, bc->size, bc->query.response.ptr + 8,
                            bc->query.response.len - 8, write_parents, bc->blob,
@@ -392,6 +393,9 @@ static void report_groups(struct base_copy *bc)
     /* Without memory for the list nothing is copied. */
     if (bc->err != ERR_OK)
         ranges_clear(&bc->todo);
+    /* The copy does not wait for the fetch, which reserves the space of both. */
+    if (bc->blob != NULL)
+        blob_set_unreserved(bc->blob, true);
     loop_defer(module_of(bc)->cfg.loop, &bc->next);
     bc->cfg.ops->compared(&c, bc->cfg.arg);
 }

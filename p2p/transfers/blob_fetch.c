@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "blobs/blob_wire.h"
 #include "blobs/blobs_limits.h"
 #include "crypto/tree.h"
@@ -273,6 +274,9 @@ size_t claims_bad(const struct claims *c, struct claim out[static CLAIMS_MAX])
  * sources what they hold, and to announce parts. */
 #define GROUPS_AT_ONCE 64
 
+/* Bytes that are reserved for the first answers if the space of a blob is unknown. */
+#define ADVANCE_BYTES ((uint64_t)(GROUPS_AT_ONCE + 1) * TREE_GROUP)
+
 struct blob_fetch {
     struct blob_fetch_config cfg;
     struct blob *blob; /* own reference; NULL: not yet */
@@ -281,7 +285,10 @@ struct blob_fetch {
     struct puts *puts;
     struct blob_want *want;     /* asked of the store */
     struct blob_want *eviction; /* the fetch is held until it has ended */
-    struct defer tell; /* reports that nothing was missing, or no room */
+    struct blob_want *advance;  /* the same, for reserve_advance() */
+    uint64_t advance_end; /* allocated bytes that the advance covers; 0: none */
+    bool has_asked_room;  /* by reserve_advance() or reserve_room() */
+    struct defer tell;    /* reports that nothing was missing, or no room */
     struct claims claims;
     struct timer *patience; /* with a claim that others contradict */
     uint64_t held_before;
@@ -349,8 +356,13 @@ static uint64_t bytes_to_come(const struct blob_fetch *bf)
 /* Release the room for what has been written, and for what has turned out to be zeros. */
 static void shrink_room(struct blob_fetch *bf)
 {
-    uint64_t need = bf->promised > 0 ? bytes_to_come(bf) : 0;
+    uint64_t need;
 
+    if (bf->promised == 0)
+        return;
+    need = bf->advance_end > 0
+               ? sub_or_zero(bf->advance_end, blob_allocated_bytes(bf->blob))
+               : bytes_to_come(bf);
     if (need < bf->promised)
         release_room(bf, bf->promised - need);
 }
@@ -400,6 +412,7 @@ bool blob_fetch_fits(const struct transfers *ts, struct blob *b)
 static void refuse_blob(struct blob_fetch *bf)
 {
     release_room(bf, bf->promised);
+    blob_set_unreserved(bf->blob, true);
     bf->has_no_room = true;
     fetch_hold(bf->fetch, true);
     loop_defer(bf->cfg.transfers->cfg.loop, &bf->tell);
@@ -408,6 +421,7 @@ static void refuse_blob(struct blob_fetch *bf)
 static void admit_blob(struct blob_fetch *bf)
 {
     bf->had_room = true;
+    blob_set_unreserved(bf->blob, false);
     fetch_hold(bf->fetch, false);
     pulls_on_progress(bf->cfg.transfers, bf->blob);
 }
@@ -451,6 +465,9 @@ static void reserve_room(struct blob_fetch *bf)
     struct store *s = bf->cfg.transfers->cfg.store;
 
     bf->is_room_pending = false;
+    bf->has_asked_room = true;
+    bf->advance_end = 0;
+    release_room(bf, bf->promised);
     if (bf->size <= TREE_GROUP)
         return;
     if (!may_fit(bf->cfg.transfers, bf->blob)) {
@@ -460,11 +477,70 @@ static void reserve_room(struct blob_fetch *bf)
     bf->promised = bytes_to_come(bf);
     store_promise(s, (int64_t)bf->promised);
     bf->had_room = bf->promised == 0 || store_has_quota(s, 0);
-    if (bf->had_room)
+    if (bf->had_room) {
+        blob_set_unreserved(bf->blob, false);
         return;
+    }
     fetch_hold(bf->fetch, true);
     if (want_room(s, 0, on_evicted, bf, &bf->eviction) != ERR_OK)
         refuse_blob(bf);
+}
+
+static void admit_claims(struct blob_fetch *bf);
+
+/* A blob without an advance is not refused yet, because its zeros may make it fit. */
+static void settle_advance(struct blob_fetch *bf)
+{
+    const struct transfers *ts = bf->cfg.transfers;
+    uint64_t known = transfers_known_space(ts, &bf->cfg.hash);
+    bool is_granted = store_has_quota(ts->cfg.store, 0);
+    bool is_reserved = is_granted && bf->advance_end >= known;
+
+    bf->was_blocked = !is_granted;
+    blob_set_unreserved(bf->blob, !is_reserved);
+    if (!is_reserved)
+        release_room(bf, bf->promised);
+}
+
+static void on_advance_evicted(enum err e, struct blob *unused, void *arg)
+{
+    struct blob_fetch *bf = arg;
+
+    bf->advance = NULL;
+    if (bf->advance_end > 0)
+        settle_advance(bf);
+    if (bf->eviction == NULL && !bf->has_no_room)
+        fetch_hold(bf->fetch, false);
+    admit_claims(bf);
+}
+
+/* Under a quota, reserve space for the writes that precede reserve_room(): the known space of the
+ * blob if that may fit, else little, because `size` may be a wrong claim or mostly zeros. */
+static void reserve_advance(struct blob_fetch *bf, uint64_t size)
+{
+    struct store *s = bf->cfg.transfers->cfg.store;
+    uint64_t known = transfers_known_space(bf->cfg.transfers, &bf->cfg.hash);
+    uint64_t held = blob_allocated_bytes(bf->blob);
+
+    bf->has_asked_room = true;
+    if (!store_exceeds_quota(s, UINT64_MAX)) {
+        blob_set_unreserved(bf->blob, false);
+        return;
+    }
+    bf->advance_end = known;
+    if (known == 0 || store_exceeds_quota(s, known) ||
+        !store_may_fit(s, sub_or_zero(known, held)))
+        bf->advance_end = min_u64(size, held + ADVANCE_BYTES);
+    bf->promised = sub_or_zero(bf->advance_end, held);
+    store_promise(s, (int64_t)bf->promised);
+    if (store_has_quota(s, 0) ||
+        want_room(s, 0, on_advance_evicted, bf, &bf->advance) != ERR_OK) {
+        settle_advance(bf);
+        return;
+    }
+    /* Requests for a blob without a proven size wait in admit_claims(). */
+    if (bf->size_known)
+        fetch_hold(bf->fetch, true);
 }
 
 /* ---- asking -------------------------------------------------------------*/
@@ -573,6 +649,10 @@ static void admit_claims(struct blob_fetch *bf)
 {
     uint32_t id;
 
+    if (!bf->has_asked_room && bf->claims.len > 0)
+        reserve_advance(bf, bf->claims.at[0].size);
+    if (bf->advance != NULL)
+        return;
     while (claims_next(&bf->claims, &id))
         fetch_give(bf->fetch, id, blob_ref(bf->blob), ERR_OK);
     if (claims_in_conflict(&bf->claims) == 0)
@@ -731,7 +811,9 @@ static void on_done(struct fetch *f, enum err e, const struct errmsg *em,
 {
     struct blob_fetch *bf = arg;
 
-    if (e == ERR_NO_SPACE && bf->size_known) {
+    if (e == ERR_NO_SPACE && !bf->size_known && bf->blob != NULL)
+        bf->size = blob_size(bf->blob, NULL);
+    if (e == ERR_NO_SPACE && bf->size > 0) {
         finish_without_room(bf);
         return;
     }
@@ -880,7 +962,9 @@ static void start_fetch(struct blob_fetch *bf, const struct ranges *first)
     bf->is_room_pending = !store_has_room(ts->cfg.store, bytes_to_come(bf)) &&
                           (transfers_known_space(ts, &bf->cfg.hash) == 0 ||
                            !transfers_was_refused(ts, &bf->cfg.hash));
-    if (!bf->is_room_pending)
+    if (bf->is_room_pending)
+        reserve_advance(bf, bf->size);
+    else
         reserve_room(bf);
     fetch_count(bf->fetch, tree_groups(bf->size));
     if (tree_groups(bf->size) > GROUPS_AT_ONCE)
@@ -928,6 +1012,7 @@ void blob_fetch_free(struct blob_fetch *bf)
     puts_free(bf->puts);
     want_cancel(bf->want);
     want_cancel(bf->eviction);
+    want_cancel(bf->advance);
     timer_free(bf->patience);
     loop_defer_cancel(&bf->tell);
     blob_unref(bf->blob);
@@ -973,6 +1058,7 @@ void blob_fetch_get_progress(const struct blob_fetch *bf,
     if (bf->blob != NULL && !bf->size_known)
         out->size = blob_size(bf->blob, NULL);
     out->size_known = out->size != 0;
+    out->reserved = bf->promised;
     out->had_room = bf->had_room;
     out->was_blocked = bf->was_blocked;
 }

@@ -64,7 +64,8 @@ struct blob_fetch_progress {
     uint64_t fetched;
     uint64_t size;
     bool size_known;
-    bool had_room;    /* for all that was to come, when it began */
+    uint64_t reserved; /* bytes, in the store */
+    bool had_room;     /* for all that was to come, when it began */
     bool was_blocked; /* it would have had room, but some cached files stayed */
 };
 void blob_fetch_get_progress(const struct blob_fetch *bf,

@@ -296,6 +296,16 @@ static bool has_reserved(const struct transfer *t)
     return p.had_room;
 }
 
+/* The bytes that a fetch has reserved for its first answers. `t` may be NULL. */
+static uint64_t get_advance(const struct transfer *t)
+{
+    struct blob_fetch_progress p = {0};
+
+    if (t != NULL && t->blob_fetch != NULL)
+        blob_fetch_get_progress(t->blob_fetch, &p);
+    return p.reserved;
+}
+
 /* The bytes of other blobs that have passed the check, but whose download has not begun. */
 static uint64_t sum_checked_space(const struct transfer *t)
 {
@@ -308,7 +318,8 @@ static uint64_t sum_checked_space(const struct transfer *t)
         if (other->checked_space > 0 && other->state < TRANSFER_COMPLETED &&
             !hash_equal(&other->hash, &t->hash) && other->shown == 0 &&
             !has_reserved(map_get(&ts->owners, &other->hash)))
-            sum += other->checked_space;
+            sum += sub_or_zero(other->checked_space,
+                               get_advance(map_get(&ts->owners, &other->hash)));
     }
     return sum;
 }

@@ -309,6 +309,36 @@ TEST(cache, a_failed_eviction_stops_further_writes_beyond_the_quota)
     fixture_close(&f);
 }
 
+TEST(cache, unreserved_writes_fit_beside_cached_files_and_each_other)
+{
+    struct iovec part = {make_bytes(2 * MIB, 3), 2 * MIB};
+    struct blob *reader, *b[2];
+    struct fixture f;
+    struct hash h;
+
+    open_with_quota(&f, QUOTA);
+    h = add_cached(&f, 5 * MIB, 1);
+    CHECK_OK(get_blob(&f, &h, &reader));
+    for (size_t i = 0; i < 2; i++) {
+        hash_bytes(&i, sizeof i, &h);
+        b[i] = want_blob(&f, &h);
+        CHECK_OK(blob_set_size(b[i], 4 * MIB));
+        blob_set_unreserved(b[i], true);
+    }
+    store_promise(f.store, 2 * MIB);
+    CHECK_OK(blob_write_data(b[0], 0, &part, 1));
+    CHECK_ERR(blob_write_data(b[1], 0, &part, 1), ERR_NO_SPACE);
+    CHECK_OK(blob_mark_held(b[0], 0, 2 * MIB / STORE_INLINE_MAX));
+    CHECK_ERR(blob_write_data(b[1], 0, &part, 1), ERR_NO_SPACE);
+    store_promise(f.store, -(int64_t)(2 * MIB));
+    CHECK_OK(blob_write_data(b[1], 0, &part, 1));
+    blob_unref(b[0]);
+    blob_unref(b[1]);
+    blob_unref(reader);
+    free(part.iov_base);
+    fixture_close(&f);
+}
+
 TEST(cache, of_small_blobs_that_come_together_those_fail_that_do_not_fit)
 {
     static const size_t sizes[] = {1000, 16000, 2000};
