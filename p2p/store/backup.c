@@ -34,6 +34,7 @@
 #include "base/err.h"
 #include "base/io.h"
 #include "base/text.h"
+#include "crypto/id.h"
 #include "crypto/tree.h"
 #include "store/backup.h"
 #include "store/db.h"
@@ -42,6 +43,7 @@
 #include "store/pack/record.h"
 
 #define DB_NEW "firn.db.new"
+#define DOC_KEY_PREFIX "keys/doc-"
 #define STEP_PAGES 1024
 #define BUSY_MS 10000
 #define ROUNDS_MAX 20
@@ -672,7 +674,7 @@ static enum err copy_keys(struct backup_work *w)
     return e;
 }
 
-static bool is_deleted(const struct backup_work *w, const char *path)
+static bool is_absent(const struct backup_work *w, const char *path)
 {
     return faccessat(w->from, path, F_OK, 0) != 0 && errno == ENOENT;
 }
@@ -691,7 +693,7 @@ static enum err find_deleted_in(struct backup_work *w, const char *folder,
         char path[NAME_SIZE + NAME_MAX + 1];
 
         snprintf(path, sizeof path, "%s%s", prefix, ent->d_name);
-        if (kind_of_file(path) == DATA_COPIED && is_deleted(w, path))
+        if (kind_of_file(path) == DATA_COPIED && is_absent(w, path))
             e = buf_add(&w->deleted, path, strlen(path) + 1);
     }
     if (listed != ERR_OK)
@@ -716,16 +718,47 @@ static enum err find_deleted(struct backup_work *w)
     return e;
 }
 
-/* The earlier database may need these files, so it must have been replaced. */
+/* False after an error, so that an error removes no key. */
+static bool lacks_document(const struct backup_work *w, const char *hex)
+{
+    struct node_id id;
+    sqlite3_stmt *st;
+    bool is_lacking;
+
+    if (node_id_parse(hex, &id, NULL) != ERR_OK ||
+        sqlite3_prepare_v2(w->db, "SELECT 1 FROM docs WHERE id = ?1", -1, &st,
+                           NULL) != SQLITE_OK)
+        return false;
+    sqlite3_bind_blob(st, 1, id.b, sizeof id.b, SQLITE_STATIC);
+    is_lacking = sqlite3_step(st) == SQLITE_DONE;
+    sqlite3_finalize(st);
+    return is_lacking;
+}
+
+/* Can a command have deleted this absent file? Otherwise the node has lost it. A change of
+ * membership deletes or moves the files of Raft, but never their folder. */
+static bool is_deleted(const struct backup_work *w, const char *path)
+{
+    if (fnmatch(DOC_KEY_PREFIX "*", path, 0) == 0)
+        return lacks_document(w, path + strlen(DOC_KEY_PREFIX));
+    if (fnmatch("raft/*", path, 0) == 0)
+        return !is_absent(w, "raft");
+    return strcmp(path, "cluster") == 0;
+}
+
+/* The earlier database may need these files, so it must have been replaced. Lost files are kept. */
 static enum err remove_deleted(struct backup_work *w)
 {
     for (size_t at = 0; at < w->deleted.len;) {
         const char *path = (const char *)w->deleted.ptr + at;
 
-        if (is_deleted(w, path) && unlinkat(w->to, path, 0) != 0 &&
-            errno != ENOENT)
-            return failed(w, "remove", path);
         at += strlen(path) + 1;
+        if (!is_absent(w, path))
+            continue;
+        if (!is_deleted(w, path))
+            w->b->kept++;
+        else if (unlinkat(w->to, path, 0) != 0 && errno != ENOENT)
+            return failed(w, "remove", path);
     }
     if (w->deleted.len > 0 && syncfs(w->to) != 0)
         return failed(w, "flush", w->b->to);

@@ -33,8 +33,8 @@ struct backup {
     uint64_t blobs, bytes; /* without those of documents */
     uint64_t copied_bytes; /* that take up new space; without the database */
     uint64_t lost;         /* blobs whose files are missing in `from` */
-    uint64_t
-        kept; /* blobs that are damaged in `from`, and stay as in the earlier backup */
+    /* Damaged blobs and lost small files of `from` that stay as in the earlier backup. */
+    uint64_t kept;
     /* Blobs that the node keeps, but that are complete neither there nor in the backup. */
     struct backup_omissions incomplete;
     /* Files in `from` that are neither copied nor known to be disposable. */

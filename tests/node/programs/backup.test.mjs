@@ -134,6 +134,29 @@ test('a later backup drops the membership and the keys that the node no longer h
   assert.ok(!existsSync(join(dir, 'cluster')));
 });
 
+test('a later backup keeps the keys and settings that the node has lost', async (t) => {
+  const dir = join(tempDir(t), 'backup');
+  const node = await startNode(t, { cluster: '' });
+  await node.quiet('cluster', 'new');
+  await node.quiet('kv', 'set', 'key', 'value');
+  const { id } = await node.api('POST', '/docs', { json: { name: 'deleted' } });
+  await node.api('POST', '/docs', { json: { name: 'notes' } });
+  writeFileSync(join(node.dir, 'key.old.1'), 'a former key');
+  await backup(node, dir);
+  await node.api('DELETE', '/docs/deleted');
+  await node.stop();
+  const small = () => names(dir).filter((name) => /^(key\.old|keys\/|raft\/)/.test(name));
+  assert.ok(small().includes(`keys/doc-${id}`));
+  const lost = small().filter((name) => name !== `keys/doc-${id}`);
+  for (const name of ['keys', 'raft', 'key.old.1']) rmSync(join(node.dir, name), { recursive: true });
+
+  for (const round of [1, 2]) {
+    const { out, err } = await succeed(['backup', dir, '--data-dir', node.dir, '--json']);
+    assert.deepEqual([small(), lines(out)[0].kept], [lost, lost.length], `backup ${round}`);
+    assert.match(err, /keeps its earlier copy/);
+  }
+});
+
 // Each value has its own file, which is deleted when the next value is written. A
 // backup without one of these files would have a key without a value.
 test('values that are replaced and blobs that go meanwhile leave no gap',
