@@ -520,6 +520,10 @@ static bool parse_pin(struct catalogue_record *r, json_t *metadata)
 
 static bool parse_removal(struct catalogue_record *r, json_t *metadata)
 {
+    const char *node = json_string_value(json_object_get(metadata, "node"));
+
+    if (node == NULL || node_id_parse(node, &r->node, NULL) != ERR_OK)
+        r->node = (struct node_id){0};
     free(r->json);
     r->json = json_dumps(metadata, JSON_COMPACT);
     return r->json != NULL;

@@ -93,8 +93,8 @@ struct catalogue_record {
     enum promotion promotion; /* IMAGE: current only during a conflict */
     /* Labels of an image or a node, or those that a policy requires. */
     char *labels;
-    /* For NODE, COPY, LEASE, DRAIN and PROGRESS, the node named in the key. For IMAGE, the node that
-     * added the image, or zero if unknown. */
+    /* For NODE, COPY, LEASE, DRAIN and PROGRESS, the node named in the key. For IMAGE and REMOVAL, the
+     * node that added or deleted the image, or zero if unknown. */
     struct node_id node;
     uint8_t weight;  /* NODE: see placement.h */
     size_t replicas; /* POLICY, AUTO, LATER: the number of replicas */
@@ -262,6 +262,11 @@ void promoted_rank_conflicts(struct catalogue *c, const char *name);
 void promoted_clear(struct catalogue *c);
 /* Does a channel name this content of this version, which need not be in the catalogue? */
 bool catalogue_is_promoted(struct catalogue *c, const struct image *im);
+/* Like catalogue_is_promoted(), but a move that this node refuses never counts. */
+bool catalogue_is_served(struct catalogue *c, const struct image *im);
+/* The REMOVAL record of this content, with or without a value, or NULL. */
+const struct catalogue_record *catalogue_removal(const struct catalogue *c,
+                                                 const struct image *im);
 
 /* If `r` is a channel of a protected name, decide again what the node serves. Call this after a
  * stored record has changed or was removed from its map, and before the news. */

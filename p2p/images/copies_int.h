@@ -177,8 +177,8 @@ void own_note_listed(struct own_copy *o);
  * inference does not hold after the node joins a cluster, because the replica's entry may arrive
  * before the image's entry. */
 bool own_is_deleted(const struct own_copy *o);
-/* Does a channel name the replica although its version is missing? Such a version does not count as
- * deleted; see lifecycle/removals.h. */
+/* Is the version missing, while its deletion is unsettled or a channel names it? Such a version does
+ * not count as deleted; see lifecycle/removals.h. */
 bool own_awaits_restoration(const struct own_copy *o);
 /* Switch the version to different content. The version's tag will move to the new content. If
  * the old content is refused or from a former cluster, it is kept as an ordinary file, because this node

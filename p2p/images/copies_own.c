@@ -331,12 +331,38 @@ void own_note_listed(struct own_copy *o)
     o->was_listed = true;
 }
 
+/* Without a member list, a node belongs to the cluster until the roster forgets it. */
+static bool is_in_cluster(const struct survey *s, const struct node_id *node)
+{
+    const struct survey_cluster *cluster = &s->cluster;
+
+    if (cluster->count_members(true, cluster->arg) > 0)
+        return cluster->get_member(node, &(struct survey_member){0},
+                                   cluster->arg);
+    for (size_t i = 0; i < s->roster.len; i++)
+        if (node_id_equal(&s->roster.nodes[i].id, node))
+            return true;
+    return cluster->is_online(node, cluster->arg);
+}
+
+/* Only the deleting node settles a deletion, and only in a cluster. The value that names this node
+ * can arrive after the deletion itself. */
+static bool is_unsettled(const struct copies *k, const struct image *im)
+{
+    const struct catalogue_record *r = catalogue_removal(k->cfg.catalogue, im);
+
+    if (r == NULL || k->cfg.catalogue->is_guarded)
+        return false;
+    return r->is_read ? is_in_cluster(&k->survey, &r->node) : r->is_missing;
+}
+
 bool own_awaits_restoration(const struct own_copy *o)
 {
     struct image im = own_image(o);
 
     return o->has_tag && !own_is_listed(o) &&
-           catalogue_is_promoted(o->copies->cfg.catalogue, &im);
+           (is_unsettled(o->copies, &im) ||
+            catalogue_is_served(o->copies->cfg.catalogue, &im));
 }
 
 bool own_is_deleted(const struct own_copy *o)

@@ -26,17 +26,24 @@ static struct removal_id id_of(const struct image *im)
     return id;
 }
 
+static const struct catalogue_record *find_record(const struct catalogue *c,
+                                                  const struct removal_id *id)
+{
+    char key[CATALOGUE_KEY_MAX + 1];
+    struct hash key_hash;
+
+    format_key(REMOVAL_KEY, id, key);
+    hash_bytes(key, strlen(key), &key_hash);
+    return map_get(&c->by_key, &key_hash);
+}
+
 /* The caller releases the result, which may be NULL. */
 static json_t *load_value(const struct catalogue *c,
                           const struct removal_id *id)
 {
-    char key[CATALOGUE_KEY_MAX + 1];
+    const struct catalogue_record *r = find_record(c, id);
 
-    format_key(REMOVAL_KEY, id, key);
-    for (size_t i = 0; i < c->removals.len; i++)
-        if (strcmp(c->removals.at[i]->key, key) == 0)
-            return json_loads(c->removals.at[i]->json, 0, NULL);
-    return NULL;
+    return r != NULL && r->is_read ? json_loads(r->json, 0, NULL) : NULL;
 }
 
 static void log_failure(enum err e, void *arg)
@@ -86,17 +93,20 @@ static json_t *format_policy(const struct catalogue *c, const struct image *im)
 }
 
 void removal_record(struct catalogue *c, const struct image *im,
-                    json_t *channels, const struct channel_mover *by)
+                    json_t *channels, json_t *refused,
+                    const struct channel_mover *by, const struct node_id *self)
 {
     const struct removal_id id = id_of(im);
     char key[CATALOGUE_KEY_MAX + 1], node[NODE_ID_HEX_SIZE];
+    char self_hex[NODE_ID_HEX_SIZE];
     json_t *value;
 
     node_id_hex(&by->node, node);
-    value =
-        json_pack("{s:o, s:o*, s:O, s:[s, s, s, s]}", "image", format_image(im),
-                  "policy", format_policy(c, im), "channels", channels, "by",
-                  by->kind, by->name, node, by->node_name);
+    node_id_hex(self, self_hex);
+    value = json_pack("{s:o, s:o*, s:O, s:O, s:s, s:[s, s, s, s]}", "image",
+                      format_image(im), "policy", format_policy(c, im),
+                      "channels", channels, "refused", refused, "node",
+                      self_hex, "by", by->kind, by->name, node, by->node_name);
     format_key(REMOVAL_KEY, &id, key);
     write_object(c, key, value, log_failure, NULL);
     json_decref(value);
@@ -135,6 +145,37 @@ static bool names_content(struct catalogue *c, const struct removal_id *id,
                : hash_equal(&promoted, &id->hash);
 }
 
+static bool serves_content(struct catalogue *c, const struct removal_id *id,
+                           const struct catalogue_record *r)
+{
+    const struct channel_target *t = &r->state->target;
+
+    return names_content(c, id, t->version,
+                         catalogue_promoted_hash(c, id->name, r->channel, t));
+}
+
+/* Does `revisions`, a member of a record's value, have the current revision of the channel? */
+static bool is_unmoved(const struct catalogue *c, const struct removal_id *id,
+                       const json_t *revisions, const char *channel)
+{
+    const json_t *revision = json_object_get(revisions, channel);
+
+    return json_is_integer(revision) &&
+           (uint64_t)json_integer_value(revision) ==
+               catalogue_agreed_revision(c, id->name, channel);
+}
+
+static bool was_refused(const struct catalogue *c, const struct removal_id *id,
+                        const char *channel)
+{
+    json_t *value = load_value(c, id);
+    bool is_known =
+        is_unmoved(c, id, json_object_get(value, "refused"), channel);
+
+    json_decref(value);
+    return is_known;
+}
+
 /* Under a protected name, other nodes may follow a stored move that this node refuses. */
 const char *removal_next_channel(struct catalogue *c,
                                  const struct removal_id *id, size_t *it)
@@ -142,13 +183,10 @@ const char *removal_next_channel(struct catalogue *c,
     const struct catalogue_record *r;
 
     while ((r = catalogue_next_channel_of(c, id->name, it)) != NULL) {
-        const struct channel_target *t = &r->state->target;
-
-        if (names_content(
-                c, id, t->version,
-                catalogue_promoted_hash(c, id->name, r->channel, t)) ||
-            (strcmp(r->state->stored, t->version) != 0 &&
-             names_content(c, id, r->state->stored, (struct hash){0})))
+        if (serves_content(c, id, r) ||
+            (strcmp(r->state->stored, r->state->target.version) != 0 &&
+             names_content(c, id, r->state->stored, (struct hash){0}) &&
+             !was_refused(c, id, r->channel)))
             return r->channel;
     }
     return NULL;
@@ -159,6 +197,26 @@ bool catalogue_is_promoted(struct catalogue *c, const struct image *im)
     const struct removal_id id = id_of(im);
 
     return removal_next_channel(c, &id, &(size_t){0}) != NULL;
+}
+
+bool catalogue_is_served(struct catalogue *c, const struct image *im)
+{
+    const struct removal_id id = id_of(im);
+    const struct catalogue_record *r;
+
+    for (size_t it = 0;
+         (r = catalogue_next_channel_of(c, id.name, &it)) != NULL;)
+        if (serves_content(c, &id, r))
+            return true;
+    return false;
+}
+
+const struct catalogue_record *catalogue_removal(const struct catalogue *c,
+                                                 const struct image *im)
+{
+    const struct removal_id id = id_of(im);
+
+    return find_record(c, &id);
 }
 
 static void parse_mover(json_t *json, struct channel_mover *out)
@@ -179,11 +237,8 @@ bool removal_includes(struct catalogue *c, const struct removal_id *id,
                       const char *channel, struct channel_mover *by)
 {
     json_t *value = load_value(c, id);
-    const json_t *revision =
-        json_object_get(json_object_get(value, "channels"), channel);
-    bool is_included = json_is_integer(revision) &&
-                       (uint64_t)json_integer_value(revision) ==
-                           catalogue_agreed_revision(c, id->name, channel);
+    bool is_included =
+        is_unmoved(c, id, json_object_get(value, "channels"), channel);
 
     parse_mover(json_object_get(value, "by"), by);
     json_decref(value);

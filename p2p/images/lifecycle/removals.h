@@ -2,8 +2,8 @@
  *
  * A node that is cut off deletes a version although it may have missed a promotion. It first writes
  * the entry removal/NAME/VERSION/HASH/, which has all that is needed to add the version again. Only
- * that node acts on the entry; see server/kv/settlement.h. Meanwhile, the holders keep the replicas
- * of content that a channel names.
+ * that node acts on the entry; see server/kv/settlement.h. Meanwhile, the holders keep their replicas,
+ * because they may have missed the same promotion.
  *
  * Thread: the loop. */
 #pragma once
@@ -20,9 +20,11 @@ struct removal_id {
 
 /* Record the deletion of `im`. Call this in a turn of the catalogue's writes, before
  * catalogue_delete(). `channels` is borrowed, and maps the name of each channel that is to be deleted
- * to its revision. A failure is logged. */
+ * to its revision. `refused` is the same for the channels that stay, and whose move to this version
+ * the node refuses. `self` is this node. A failure is logged. */
 void removal_record(struct catalogue *c, const struct image *im,
-                    json_t *channels, const struct channel_mover *by);
+                    json_t *channels, json_t *refused,
+                    const struct channel_mover *by, const struct node_id *self);
 /* Delete the entry of a channel, such that any move that this node has missed takes precedence. A
  * failure is logged. */
 void removal_delete_channel(struct catalogue *c, const char *name,
@@ -31,8 +33,8 @@ void removal_delete_channel(struct catalogue *c, const char *name,
 /* Iterate over this node's records. Start with *it = 0. Returns false at the end. */
 bool removal_next(const struct catalogue *c, size_t *it,
                   struct removal_id *out);
-/* Iterate over the channels that name this content, which need not be in the catalogue. Start with
- * *it = 0. Returns NULL at the end. */
+/* Iterate over the channels that name this content, which need not be in the catalogue. A refused
+ * move that the record lists does not count. Start with *it = 0. Returns NULL at the end. */
 const char *removal_next_channel(struct catalogue *c,
                                  const struct removal_id *id, size_t *it);
 /* Was the channel to be deleted, and has it not moved since? If so, `*by` receives who deleted it. */

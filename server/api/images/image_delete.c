@@ -155,18 +155,40 @@ static void end_overlays(enum err e, void *arg)
         e == ERR_OK ? on_overlays_ended : job_done, job);
 }
 
+/* The revision of each channel whose move to the version this node refuses. */
+static json_t *json_refused_moves(const struct image_job *job)
+{
+    struct catalogue *c = job->job.daemon->images;
+    json_t *revisions = json_object();
+    const char *channel;
+
+    for (size_t it = 0;
+         (channel = catalogue_next_channel_name(c, job->name, &it)) != NULL;) {
+        const struct image_channel *ch =
+            catalogue_get_channel(c, job->name, channel);
+
+        if (strcmp(ch->stored, job->word) == 0 &&
+            strcmp(ch->target.version, job->word) != 0)
+            (void)json_object_set_new(
+                revisions, channel,
+                json_u64(catalogue_agreed_revision(c, job->name, channel)));
+    }
+    return revisions;
+}
+
 /* A channel in Raft can be deleted only later. Otherwise the deletion of its entry yields to a move. */
 static void record_removal(struct image_deletion_job *del)
 {
     struct image_job *job = &del->image;
     const struct daemon *d = job->job.daemon;
-    json_t *pending = json_object();
+    json_t *pending = json_object(), *refused = json_refused_moves(job);
     const struct image *im;
     const char *channel;
 
     for (size_t it = 0; (channel = next_dependent_channel(del, &it)) != NULL;) {
         select_channel(del, channel);
         report_channel(del);
+        (void)json_object_del(refused, channel);
         if (node_channels_use_raft(d->channels))
             (void)json_object_set_new(pending, channel,
                                       json_u64(catalogue_agreed_revision(
@@ -177,8 +199,10 @@ static void record_removal(struct image_deletion_job *del)
     for (size_t it = 0; (im = catalogue_next_content(d->images, job->name,
                                                      job->word, &it)) != NULL;)
         if (!job->has_hash || hash_equal(&im->hash, &job->hash))
-            removal_record(d->images, im, pending, image_get_mover(job));
+            removal_record(d->images, im, pending, refused,
+                           image_get_mover(job), &d->node->key.id);
     json_decref(pending);
+    json_decref(refused);
 }
 
 static void delete_version(struct image_deletion_job *del)

@@ -158,6 +158,13 @@ const contentOf = (node) => node.api('GET', '/images/os/stable/content');
 const untilConflict = (node, version) => until('the node knows both contents', async () =>
   (await node.call('GET', `/api/v1/images/os/${version}`)).body.conflict);
 
+/** Returns when the node has reviewed its replicas, which the report of a new replica shows. */
+async function untilReviewed(node) {
+  await node.addImage('marker:1', 100);
+  await until('the replica is reported', async () =>
+    (await node.api('GET', '/docs/image-catalogue/entries?prefix=copy/marker/')).items.length > 0);
+}
+
 describe('outdated nodes', { concurrency: 3 }, () => {
   test('a member that has just started or is cut off overrides no promotion', async (t) => {
     const [leader, node] = await startCluster(t, 2);
@@ -263,6 +270,47 @@ describe('outdated nodes', { concurrency: 3 }, () => {
       }
       assert.ok(await hasReplica(a, promoted));
     });
+
+  test('a holder that is cut off keeps its replica until the deletion is settled', async (t) => {
+    const [a, b] = await startCluster(t, 2);
+    const [promoted, unused] = [await b.addImage('os:1', 20_000), await b.addImage('os:2', 20_000)];
+    for (const version of [1, 2]) await b.api('PUT', `/images/os/${version}/placement`, { json: { replicas: 1 } });
+    await until('a has the versions', async () => (await a.api('GET', '/images')).items.length === 2);
+    await b.stop();
+    await move(a, 1);
+    await a.stop();
+
+    await b.restart({ samePort: true });
+    await Promise.all(['os:1', 'os:2'].map((ref) => b.succeed(['images', 'rm', ref])));
+    await untilReviewed(b);
+    assert.deepEqual([await hasReplica(b, promoted), await hasReplica(b, unused)], [true, true]);
+    await b.api('POST', '/storage/prune');
+    await a.restart({ samePort: true });
+    await until('the settled deletion releases the replica', async () => !await hasReplica(b, unused));
+    await until('the version returns', async () => (await b.call('GET', '/api/v1/images/os/stable')).status === 200);
+    assert.deepEqual(await contentOf(b), promoted.bytes);
+  });
+
+  test('the unsettled deletion of a removed member keeps no replica', async (t) => {
+    const [a, b] = await startCluster(t, 2);
+    const image = await a.addImage('os:1', 20_000);
+    await a.api('PUT', '/images/os/1/placement', { json: { replicas: 1 } });
+    await until('b has the version', async () => (await b.api('GET', '/images')).items.length === 1);
+    const key = `removal/os/1/${image.hash}/`;
+    // With another author, a does not settle the entry itself.
+    const { id: author } = await a.api('POST', '/authors', { json: {} });
+    await b.stop();
+    await a.api('PUT', `/docs/image-catalogue/entries/${key}?author=${author}`, { body: JSON.stringify({ node: b.id }) });
+    await a.succeed(['images', 'rm', 'os:1']);
+    await untilReviewed(a);
+    assert.ok(await hasReplica(a, image));
+    await a.api('DELETE', `/cluster/members/${b.id}`);
+    await until('the replica is released', async () => !await hasReplica(a, image));
+
+    const last = await a.addImage('os:2', 20_000);
+    assert.equal((await a.api('DELETE', '/images/os/2?report=true')).stale, false);
+    await until('the only member releases its replica', async () => !await hasReplica(a, last));
+  });
 
   test('a move by version 0.4.0 binds the channel to its content', { skip: recording.skip }, async (t) => {
     const [released] = await startCluster(t, 1, { options: { program: recording.firnd } });

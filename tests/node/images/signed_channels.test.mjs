@@ -12,6 +12,7 @@ import { Firnd } from '../lib/firnd.mjs';
 import { asOwner, releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { clusterId, newPublisher, statement } from '../lib/signing.mjs';
+import { hasReplica } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.3.0');
@@ -238,6 +239,38 @@ describe('signed channels', { concurrency: 3 }, () => {
     await released.api('PUT', '/images/debian/stable', { json: { version: '2' } });
     await refuses(host, /^stable: it is not signed$/);
     assert.equal((await host.api('GET', '/images/debian/stable')).version, '1');
+  });
+
+  test('a refused move keeps neither a deleted version nor its replica', async (t) => {
+    const ci = newPublisher(t);
+    const [member] = await startCluster(t, 1);
+    const host = await addMember(t, member, { args: trusting(ci) });
+    const disks = await addVersions(t, [host, member], ci, 3);
+    await promote(host, 1, '--sign', ci.file);
+    const moveUnsigned = async (version) => {
+      const { hash } = await host.api('GET', `/images/debian/${version}`);
+      const image = { ref: `debian:${version}`, hash, bytes: disks[version] };
+      assert.ok(await hasReplica(host, image));
+      await promote(member, version);
+      const key = '/cluster/kv/firn/channels/debian/stable?consistency=local';
+      await until('the host has the key', async () =>
+        JSON.stringify(await host.api('GET', key)) === JSON.stringify(await member.api('GET', key)));
+      await refuses(host, /^stable: it is not signed$/);
+      return image;
+    };
+    const confirmed = await moveUnsigned(2);
+    await host.succeed(['images', 'rm', confirmed.ref]);
+    await until('the replica is released', async () => !await hasReplica(host, confirmed));
+
+    const unconfirmed = await moveUnsigned(3);
+    await member.stop();
+    assert.match((await host.succeed(['images', 'rm', unconfirmed.ref])).err, /cannot reach a majority/);
+    await member.restart({ samePort: true });
+    await until('the deletion is settled', async () =>
+      (await host.api('GET', '/docs/image-catalogue/entries?prefix=removal/')).items.length === 0);
+    assert.equal((await ask(host, 'GET', '/images/debian/3')).status, 404);
+    assert.equal(await channelsOf(host), 'stable=1');
+    await until('the replica is released', async () => !await hasReplica(host, unconfirmed));
   });
 
   test('a member cannot make a host import a file or examine a path', async (t) => {
