@@ -31,6 +31,7 @@ enum drain_answer {
     ANSWER_CONFLICT,
     ANSWER_NO_DOCUMENT,
     ANSWER_COPY, /* STANDING_COPY, and the sender is not known to be draining */
+    ANSWER_NO_DRAIN, /* STANDING_MISSING, and the same */
     ANSWER_COUNT
 };
 

@@ -19,6 +19,8 @@
 #define WAIT_MS 5000 /* of a request for a round; less than DRAIN_EXCHANGE_MS */
 #define BUSY_PAUSE_MS 500
 #define IDLE_PAUSE_MS 10000
+/* A member that has not learned of the drain after this time is passed over. Its disk may be full. */
+#define ANNOUNCEMENT_MS 10000
 /* If content is copied or lost in any case, the search for further holders ends after so many members. */
 #define ASKED_MAX 16
 
@@ -285,8 +287,11 @@ static void note_answer(struct handover_round *r, struct handover_item *c,
 
     c->is_safe = answer == ANSWER_HELD ||
                  (answer == ANSWER_COPY && (!r->is_draining || c->is_fixed));
-    c->is_open =
-        !c->is_safe && answer != ANSWER_FETCHING && answer != ANSWER_COPY;
+    if (answer == ANSWER_NO_DRAIN || (answer == ANSWER_COPY && !c->is_safe))
+        answer = now_ms(r->holds) < r->holds->undrained_ms + ANNOUNCEMENT_MS
+                     ? ANSWER_FETCHING
+                     : ANSWER_FAILED;
+    c->is_open = !c->is_safe && answer != ANSWER_FETCHING;
     r->losses.copied_bytes = loss_sum(r->losses.copied_bytes, copied);
     /* In a drain, DRAIN_TAKE decides about the missing content. */
     if (c->is_fixed || (answer == ANSWER_MISSING && r->is_draining))
@@ -492,6 +497,8 @@ void handover_tick(struct holds *h)
     }
     if (h->is_stopping)
         return;
+    if (!is_draining(h) || h->undrained_ms == 0)
+        h->undrained_ms = now_ms(h);
     if (!h->latest_mark.is_draining || !is_draining(h))
         h->next_round_ms = 0;
     if (!list_is_empty(&h->askers) ||

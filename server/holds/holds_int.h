@@ -33,6 +33,8 @@ struct holds {
     struct docs_listener listener;
     uint64_t doc_writes; /* of this node's users */
     uint64_t next_round_ms;
+    uint64_t
+        undrained_ms; /* the last tick before the drain, or the first one */
 
     struct map takeovers; /* takeover.c: by the hash of the reason */
     struct list reports;  /* loss.c: struct loss_inquiry */

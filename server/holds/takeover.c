@@ -23,7 +23,8 @@ struct takeover {
     struct hash id;
     struct node_id member;
     struct store_reason reason;
-    struct hold *hold; /* NULL: the store is recording the reason */
+    struct hold *hold; /* NULL: the content has arrived */
+    bool is_recording; /* the store has a pointer to the takeover */
     enum drain_answer answer;
     uint64_t asked_ms;
 };
@@ -61,17 +62,28 @@ static void drop_takeover(struct takeover *t, bool cancels)
     free(t);
 }
 
-/* After an error, the next request starts another takeover. */
+static enum drain_answer answer_error(enum err e)
+{
+    return e == ERR_NO_SPACE || e == ERR_TOO_LARGE ? ANSWER_NO_SPACE
+                                                   : ANSWER_FAILED;
+}
+
+/* A failure is reported until it expires. The next request then starts another takeover. */
 static void on_taken(enum err e, void *arg)
 {
     struct takeover *t = arg;
     char hash[HASH_SHORT_SIZE];
 
+    if (e == ERR_OK || e == ERR_NOT_FOUND || t->holds->is_stopping) {
+        drop_takeover(t, false);
+        return;
+    }
     hash_format_short(&t->reason.hash, hash);
-    if (e != ERR_OK && e != ERR_NOT_FOUND && e != ERR_CLOSED)
-        log_warn(LOG_STORE, "cannot keep blob %s of a draining member: %s",
-                 hash, err_text(e));
-    drop_takeover(t, false);
+    log_warn(LOG_STORE, "cannot keep blob %s of a draining member: %s", hash,
+             err_text(e));
+    t->is_recording = false;
+    t->answer = answer_error(e);
+    t->asked_ms = loop_now_ms(t->holds->cfg.node->loop);
 }
 
 /* The content of a pin or a base becomes a cached file when its tag is removed. */
@@ -93,13 +105,13 @@ static void on_attempt(enum hold_state state, enum err e, void *arg)
     struct takeover *t = arg;
 
     if (state == HOLD_FAILED) {
-        t->answer = e == ERR_NO_SPACE || e == ERR_TOO_LARGE ? ANSWER_NO_SPACE
-                                                            : ANSWER_FAILED;
+        t->answer = answer_error(e);
         return;
     }
     t->answer = ANSWER_FETCHING;
     hold_release(t->hold, false);
     t->hold = NULL;
+    t->is_recording = true;
     keep_content(t);
 }
 
@@ -144,7 +156,7 @@ static enum drain_answer answer_missing(const struct takeover_request *rq,
     struct takeover *t = map_get(&h->takeovers, &id);
 
     /* A failed takeover expires while another member has the content. */
-    if (t != NULL && rq->type == DRAIN_TAKE)
+    if (t != NULL && t->hold != NULL && rq->type == DRAIN_TAKE)
         t->asked_ms = loop_now_ms(h->cfg.node->loop);
     if (t != NULL && t->hold != NULL)
         *copied = hold_progress(t->hold);
@@ -157,7 +169,7 @@ static enum drain_answer answer_missing(const struct takeover_request *rq,
         return ANSWER_NO_SPACE;
     /* Only a drain lets a member store content here. Its entry may still be under way. */
     if (!survey_is_draining(h->cfg.survey, rq->member))
-        return has_copy ? ANSWER_COPY : ANSWER_FETCHING;
+        return has_copy ? ANSWER_COPY : ANSWER_NO_DRAIN;
     if (h->takeovers.len == DRAIN_REASONS_MAX)
         return rq->if_full;
     start_takeover(rq, r, &id);
@@ -254,7 +266,7 @@ void takeover_tick(struct holds *h)
     struct takeover *t;
 
     for (size_t it = 0; (t = map_next(&h->takeovers, &it, NULL)) != NULL;)
-        if (t->hold != NULL &&
+        if (!t->is_recording &&
             ((t->answer != ANSWER_FETCHING && now - t->asked_ms >= EXPIRY_MS) ||
              !survey_is_draining(h->cfg.survey, &t->member)))
             drop_takeover(t, true);
@@ -266,7 +278,7 @@ void takeover_close(struct holds *h)
     struct takeover *t;
 
     for (size_t it = 0; (t = map_next(&h->takeovers, &it, NULL)) != NULL;)
-        if (t->hold != NULL)
+        if (!t->is_recording)
             drop_takeover(t, true);
     while (h->takeovers.len > 0)
         loop_run_once(h->cfg.node->loop, 100);

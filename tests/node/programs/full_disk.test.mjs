@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { formCluster, startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { FullDisk } from '../lib/full_disk.mjs';
@@ -45,6 +46,30 @@ test('a disk that stays full is logged once, and so is its recovery', (t) =>
     disk.clear();
     await until('the recovery is logged', () => changes().length > 1);
     assert.deepEqual(changes(), ['store: cannot write:', 'store: writing works again']);
+  }));
+
+test('a drain does not wait for a successor whose disk is full', (t) =>
+  scoped(async (scope) => {
+    const disk = SmallDisk.create(scope, 64 << 20);
+    if (!disk) {
+      t.skip('no file system can be mounted here; root may');
+      return;
+    }
+    const leaving = await startNode(scope);
+    const full = await startNode(scope, { dir: `${disk.dir}/data` });
+    const readDrain = () => leaving.api('GET', `/cluster/members/${leaving.id}/drain`);
+    await formCluster([leaving, full]);
+    const { hash } = await leaving.addBytes(noise(400_000), { tag: 'dump' });
+    disk.fill();
+    // SQLite reuses its log, so the node can store the drain's entry until that log is full.
+    await until('the node cannot write', async () =>
+      (await full.call('PUT', `/api/v1/docs/metadata/entries/${Math.random()}`, { body: 'x' })).status >= 500);
+    await leaving.api('PUT', `/cluster/members/${leaving.id}/drain`);
+    await until('the drain is blocked', async () => (await readDrain()).state === 'blocked', 40_000);
+    assert.deepEqual((await readDrain()).losses.map(({ name }) => name), ['dump']);
+    disk.clear();
+    await until('the drain is complete', async () => (await readDrain()).safe, 40_000);
+    assert.equal((await full.api('GET', '/tags/dump')).hash, hash);
   }));
 
 const SIZE = 24 << 20;

@@ -146,7 +146,9 @@ export class Site {
 
   async drain(node, meanwhile) {
     const admin = this.hosts.find((host) => host !== node);
-    await this.run(admin, 'cluster', 'drain', node.name);
+    const done = await within(LIMIT_MS, `the drain of ${node.name}`, admin.cli(['cluster', 'drain', node.name]));
+    // The other nodes may have their own tag `dump`, or a full disk. The drain must then name the tag.
+    if (done.code !== 0) assert.match(done.out + done.err, /tag dump/);
     await meanwhile();
     await this.run(admin, 'cluster', 'drain', node.name, '--undo');
   }
