@@ -269,6 +269,7 @@ static void reconcile_replica(struct copies *k, struct own_copy *o)
     bool is_kept = o->state == OWN_KEPT, is_idle = o->state == OWN_NONE;
     bool is_needed = own_is_listed(o) ? o->is_wanted || o->has_tag : o->has_tag;
 
+    own_note_waiting(o);
     if ((is_kept || is_idle) && o->has_tag && own_is_deleted(o)) {
         own_release(o);
     } else if (is_kept ? own_is_listed(o) && !own_is_published(o)

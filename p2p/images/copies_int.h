@@ -180,6 +180,9 @@ bool own_is_deleted(const struct own_copy *o);
 /* Is the version missing, while its deletion is unsettled or a channel names it? Such a version does
  * not count as deleted; see lifecycle/removals.h. */
 bool own_awaits_restoration(const struct own_copy *o);
+/* Remember that such a version belongs to this cluster. After a restore, the deletion of the
+ * replica's entry can arrive before the settlement. */
+void own_note_waiting(struct own_copy *o);
 /* Switch the version to different content. The version's tag will move to the new content. If
  * the old content is refused or from a former cluster, it is kept as an ordinary file, because this node
  * may have its only copy. */

@@ -365,16 +365,24 @@ bool own_awaits_restoration(const struct own_copy *o)
             catalogue_is_served(o->copies->cfg.catalogue, &im));
 }
 
+static bool was_listed_before_start(const struct own_copy *o)
+{
+    const struct catalogue_record *r = find_entry(o);
+
+    return r != NULL && !r->is_inherited && !o->copies->has_changed_cluster;
+}
+
+void own_note_waiting(struct own_copy *o)
+{
+    if (!o->was_listed && own_awaits_restoration(o))
+        o->was_listed = was_listed_before_start(o);
+}
+
 bool own_is_deleted(const struct own_copy *o)
 {
-    const struct catalogue_record *r;
-
     if (own_is_listed(o) || own_awaits_restoration(o))
         return false;
-    if (o->was_listed)
-        return !o->is_inherited;
-    r = find_entry(o);
-    return r != NULL && !r->is_inherited && !o->copies->has_changed_cluster;
+    return o->was_listed ? !o->is_inherited : was_listed_before_start(o);
 }
 
 void own_change_content(struct own_copy *o, const struct hash *hash)
