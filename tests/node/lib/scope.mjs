@@ -39,8 +39,14 @@ export class Scope {
     this.#undo.push(fn);
   }
 
+  /** A function that throws does not prevent the others, whose processes would keep the test alive. */
   async close() {
-    while (this.#undo.length > 0) await this.#undo.pop()();
+    if (this.#undo.length === 0) return;
+    try {
+      await this.#undo.pop()();
+    } finally {
+      await this.close();
+    }
   }
 }
 

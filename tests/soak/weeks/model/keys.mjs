@@ -99,6 +99,12 @@ export class Documents {
     'docs get': [1, (draw) => this.#get(draw)],
   };
   #entries = new Map(ENTRIES.map((key) => [key, new Register()]));
+  #written = new Set(); // "NODE KEY"
+
+  /** Only its author replaces an entry, so a document may keep one value for each node and key. */
+  get retainedBytes() {
+    return this.#written.size * Math.ceil(VALUE_SIZE / 4096) * 4096;
+  }
 
   constructor(cluster) {
     this.cluster = cluster;
@@ -122,6 +128,7 @@ export class Documents {
     const value = new Content(key, draw.bytes(VALUE_SIZE), (copy) => !copy.node.isConsumer);
     const path = cluster.newFile(key, value.data);
     const done = await cluster.run(node, ['docs', 'set', DOCUMENT, key, `@${path}`, '--json']);
+    this.#written.add(`${node.name} ${key}`);
     value.isValue = true;
     value.hash = done.isOk ? JSON.parse(done.out).hash : undefined;
     this.#entries.get(key).write(value, done.isOk);

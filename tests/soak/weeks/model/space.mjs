@@ -113,8 +113,9 @@ export class Space {
   }
 
   /** Everything has been deleted. `release(node, blob)` returns the command with which an operator
-   * releases a remaining blob, or undefined if the blob should not be there. */
-  async checkEmpty(release) {
+   * releases a remaining blob, or undefined if the blob should not be there. Documents may still
+   * have `retainedBytes`. */
+  async checkEmpty(release, retainedBytes) {
     const { cluster } = this;
     const tried = new Set();
     let left = [];
@@ -123,10 +124,12 @@ export class Space {
       assert.equal(left.length, 0);
       for (const node of cluster.nodes) {
         const { by } = await node.api('GET', '/storage');
-        assert.ok(bytesOnDisk(node) <= OVERHEAD, `${node.name} has ${bytesOnDisk(node)} bytes; ${JSON.stringify(by)}`);
+        assert.ok(bytesOnDisk(node) <= OVERHEAD + Math.min(by.documents.allocated, retainedBytes),
+          `${node.name} has ${bytesOnDisk(node)} bytes; ${JSON.stringify(by)}`);
       }
-    }).catch((error) => {
+    }).catch(async (error) => {
       if (left.length === 0) throw error;
+      for (const { node, hash } of left) await cluster.run(node, ['ls', '--why', hash]);
       throw new AggregateError(left.map(({ node, hash, state, tags, names }) => new Violation(5,
         `a ${state} file remains with ${tags.map((tag) => `a tag ${tag.split(':')[0]}`).join(' and ') || 'no tag'}`,
         `${hash.slice(0, 10)} on ${node.name} ${[...tags, ...names].join(', ')}`)));
