@@ -159,8 +159,8 @@ void quic_crash(struct quic *q, quic_closed_fn *done, void *arg);
 /* Length of the connection ids that we choose. */
 #define QUIC_CID_LEN 8
 
-/* Protocols of an endpoint, and the longest name of one with its NUL: what
- * GnuTLS takes (ALPN). */
+/* The most protocols of an endpoint, and the longest name that GnuTLS takes
+ * (ALPN), with its NUL. */
 #define QUIC_MAX_PROTOCOLS 24
 #define QUIC_ALPN_SIZE 32
 

@@ -165,7 +165,7 @@ async function tour(t, user) {
     await a.confirm('Drain');
     await a.sees('birch is drained');
     await a.press('Remove…', a.page.locator('.drawer'));
-    await a.sees('No image is lost');
+    await a.sees('Nothing is lost');
     await a.confirm('Remove');
     await a.page.locator(`tr[data-id="${birch.id}"]`).waitFor({ state: 'detached' });
     assert.deepEqual((await atlas.api('GET', '/cluster')).members.map((m) => m.name), ['atlas']);

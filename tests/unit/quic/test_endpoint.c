@@ -99,7 +99,7 @@ TEST(endpoint, protocols_that_tls_cannot_offer_are_refused_when_it_opens)
     cfg.protocols = protocols;
     cfg.protocols_len = QUIC_MAX_PROTOCOLS + 1;
     CHECK_ERR(quic_open(&cfg, &b.q, &em), ERR_INVALID);
-    CHECK(strstr(em.text, "17 protocols") != NULL);
+    CHECK(strstr(em.text, "25 protocols") != NULL);
     protocols[3].alpn = "/firn/test/with-32-bytes-in-all!";
     cfg.protocols_len = QUIC_MAX_PROTOCOLS;
     CHECK_ERR(quic_open(&cfg, &b.q, &em), ERR_INVALID);
