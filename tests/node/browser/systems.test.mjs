@@ -281,7 +281,8 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await page.goto(atlas.url('/#/nodes'));
     await page.locator(`tr[data-id="${atlas.id}"]`).getByRole('button', { name: /^More/ }).click();
     await page.getByRole('menuitem', { name: 'Leave cluster…' }).click();
-    await dialog.getByText('Without atlas, no online member has 1 configuration: nginx.').waitFor();
+    await dialog.locator('.problem', { hasText: 'Without atlas, the cluster loses:' })
+      .getByRole('listitem').filter({ hasText: /configuration nginx/ }).first().waitFor();
     await confirm('Cancel');
 
     await atlas.api('DELETE', `/cluster/members/${birch.id}`, { headers });
