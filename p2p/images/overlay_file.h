@@ -30,7 +30,7 @@
 #define OVERLAY_FILE_DIRS 4
 #define OVERLAY_MOVE_MS 1000
 
-/* What is known about a file. The owner keeps it between checks, and saves the first three fields. */
+/* The state of a file. The owner keeps the state between checks, and saves the first three fields. */
 struct overlay_file {
     char id[OVERLAY_FILE_ID_SIZE]; /* "": unknown */
     /* Fingerprints of the directories above the file, the nearest first; 0: unknown. Each is below

@@ -440,7 +440,7 @@ static void read_page(struct handover_round *r)
     store_read_inventory(r->holds->cfg.node->store, &r->inventory, on_page, r);
 }
 
-/* Members that are drained together must not rely on each other. Those of this site come first. */
+/* Members that are drained together must not rely on each other. This site's members come first. */
 static enum err list_members(struct handover_round *r)
 {
     struct survey *s = r->holds->cfg.survey;

@@ -128,7 +128,7 @@ export class Cluster {
     return running.includes(this.focus) ? this.focus : drawn;
   }
 
-  /** The nodes that may download something. Those with a quota appear twice, because they must evict. */
+  /** The nodes that may download something. A node with a quota appears twice, because it must evict. */
   get downloaders() {
     return [...this.nodes, ...this.nodes.filter((node) => node.quota > 0)];
   }
@@ -267,7 +267,7 @@ export class Cluster {
     return (await this.survey([content])).get(content);
   }
 
-  /** The test has destroyed copies of `contents`. Those that no node keeps any more may be lost. */
+  /** The test has destroyed copies of `contents`. Content that no node keeps any more may be lost. */
   async excuseUnkept(contents) {
     for (const [content, copies] of await this.survey(contents))
       if (!copies.some((copy) => content.isKept(copy))) content.mayBeLost = true;

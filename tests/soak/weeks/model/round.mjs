@@ -29,7 +29,7 @@ const STEPS_AFTER_RETURN = 3;
 const LOG_SHOWN = 4000;
 
 class Round {
-  /** What has gone wrong, each as { symptom, text }. */
+  /** The failures, each as { symptom, text }. */
   #failures = [];
   #checks = 0;
   #images;
