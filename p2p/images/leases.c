@@ -489,7 +489,7 @@ const struct disk_address *leases_next_use(const struct leases *l, size_t *it,
 static const struct registered_overlay *
 next_overlay(const struct leases *l, struct overlay_filter f, size_t *it)
 {
-    f.is_trusted = true;
+    f.is_trusted = f.includes_stranded = true;
     return l->cfg.overlays != NULL ? overlays_next(l->cfg.overlays, &f, it)
                                    : NULL;
 }

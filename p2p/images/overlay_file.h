@@ -8,9 +8,14 @@
  *   2. inotify has since reported the deletion, to a watch of the file or, if the file is not
  *      readable, of its directory; and
  *   3. no other file has taken its place, as a restored copy would; and
- *   4. the deletion did not directly follow a read, as it does in a move to another file system.
+ *   4. the deletion did not directly follow a read, as it does in a move to another file system; and
+ *   5. if the file was read within OVERLAY_COPY_MS and not written since, its directory has outlived it.
  *
- * Events have no time, so a read counts until a check starts OVERLAY_MOVE_MS after the one that saw it.
+ * Events have no time, so a read is recent until a check starts OVERLAY_MOVE_MS after the one that saw
+ * it. A move of a directory copies all files before it deletes any, and deletes the directory last.
+ * Deleting is faster than copying, so the directory must remain for as long as the time between the read
+ * and the deletion, but at most for OVERLAY_REMOVE_MS.
+ *
  * A file or a directory that is renamed within a directory that can be listed is found under its new
  * name.
  *
@@ -29,6 +34,8 @@
 #define OVERLAY_FILE_ID_SIZE 56
 #define OVERLAY_FILE_DIRS 4
 #define OVERLAY_MOVE_MS 1000
+#define OVERLAY_COPY_MS (UINT64_C(24) * 3600 * 1000)
+#define OVERLAY_REMOVE_MS (UINT64_C(10) * 60 * 1000)
 
 /* The state of a file. The owner keeps the state between checks, and saves the first three fields. */
 struct overlay_file {
@@ -39,8 +46,11 @@ struct overlay_file {
     bool was_deleted; /* as inotify reported */
     int watch;        /* of inotify; 0: none. Several files may share it. */
     bool watches_directory;
-    /* When a check saw a reader close the file, by clock_mono_ms(); 0: no read counts. */
+    /* When a check saw a reader close the file, by the checks' clock; 0: no read counts. */
     uint64_t read_ms;
+    bool is_read_recent;
+    uint64_t
+        proof_ms; /* when a reported deletion will count; 0: none is pending */
     /* The latest check neither found the file that an earlier one had found, nor had proof of its
      * deletion. Another file may be at the path. */
     bool may_be_elsewhere;
@@ -56,5 +66,7 @@ struct checked_file {
 };
 
 /* Check and update the files. `inotify` is a non-blocking inotify descriptor, or -1. The call
- * consumes its events, so `files` must include every file that has a watch on it. */
-void overlay_files_check(int inotify, struct checked_file *files, size_t len);
+ * consumes its events, so `files` must include every file that has a watch on it. `now_ms` is a
+ * monotonic time, and not 0. */
+void overlay_files_check(int inotify, struct checked_file *files, size_t len,
+                         uint64_t now_ms);

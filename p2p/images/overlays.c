@@ -10,7 +10,10 @@
  *     -> reconcile the node's entries overlay/NAME/VERSION/HASH/NODE/ID/ with the registrations
  *
  * Any member ends a registration by setting "unregistered" in its entry. The node of the
- * registration then drops it from its file, and deletes the entry. */
+ * registration then drops it from its file, and deletes the entry.
+ *
+ * A consumer may not write such entries, so its leases report its overlays (leases.c). After a
+ * demotion, the members delete each entry of the node as soon as a lease has taken its place. */
 #include "images/overlays.h"
 
 #include <fcntl.h>
@@ -52,6 +55,8 @@ struct own_overlay {
     bool is_displaced;   /* the running check still has the earlier path */
     bool was_replaced;   /* likewise: another file has taken over its id */
     bool is_overwritten; /* another overlay was renamed to this path */
+    bool
+        is_stranded; /* this consumer cannot delete the entry, which still counts */
 };
 
 /* One check of all files. A file system can block for ever, so the check has a detached thread,
@@ -349,7 +354,8 @@ static void *run_check(void *arg)
 {
     struct overlay_check *check = arg;
 
-    overlay_files_check(check->inotify, check->files, check->len);
+    overlay_files_check(check->inotify, check->files, check->len,
+                        clock_mono_ms());
     release_check(check);
     return NULL;
 }
@@ -398,7 +404,7 @@ static void apply_result(struct overlays *o, struct own_overlay *v,
 
     v->file = f->file;
     /* The sooner a check ends the doubt after a read, the more deletions are proved. */
-    if (v->file.read_ms != 0)
+    if (v->file.is_read_recent)
         o->check_due_ms = min_u64(o->check_due_ms,
                                   loop_now_ms(o->cfg.loop) + OVERLAY_MOVE_MS);
     if (v->is_displaced)
@@ -498,15 +504,20 @@ static void adopt_entries(struct overlays *o)
 static bool publish_own(struct overlays *o, struct own_overlay *v)
 {
     char key[CATALOGUE_KEY_MAX + 1], *value = NULL;
+    bool is_consumer = catalogue_is_consumer(o->cfg.catalogue);
     const struct registered_overlay *entry;
 
     format_key(&v->r, key);
     entry = find_entry(o, key);
     if (entry != NULL && entry->is_ended)
         end_own(o, v, "it was unregistered");
-    /* A consumer may not write the entry, so leases.c protects the base with a lease. An ended
-     * registration stays as long as its entry, which adopt_entries() would otherwise restore. */
-    if (catalogue_is_consumer(o->cfg.catalogue))
+    if (v->is_stranded != (is_consumer && entry != NULL && !entry->is_ended)) {
+        v->is_stranded = !v->is_stranded;
+        o->cfg.changed(o->cfg.arg);
+    }
+    /* An ended registration stays as long as its entry, which adopt_entries() would otherwise
+     * restore. */
+    if (is_consumer)
         return !v->r.is_ended || entry != NULL;
     if (v->r.is_ended) {
         if (entry == NULL)
@@ -524,6 +535,40 @@ static bool publish_own(struct overlays *o, struct own_overlay *v)
     catalogue_write(o->cfg.catalogue, key, value, end_call, o);
     free(value);
     return true;
+}
+
+static bool is_reported_by_lease(const struct catalogue *c,
+                                 const struct registered_overlay *r)
+{
+    for (size_t i = index_find_leases(c, r->name, r->version);
+         i < c->leases.len; i++) {
+        const struct catalogue_record *lease = c->leases.at[i];
+
+        if (strcmp(lease->image.name, r->name) != 0 ||
+            strcmp(lease->image.version, r->version) != 0)
+            break;
+        if (lease->has_overlay && node_id_equal(&lease->node, &r->node) &&
+            hash_equal(&lease->image.hash, &r->hash))
+            return true;
+    }
+    return false;
+}
+
+/* An entry that a member has ended stays, because it is the only message to the consumer. */
+static void delete_demoted_entries(struct overlays *o)
+{
+    struct catalogue *c = o->cfg.catalogue;
+
+    for (size_t i = 0; i < c->overlays.len && !catalogue_is_consumer(c); i++) {
+        const struct catalogue_record *r = c->overlays.at[i];
+
+        if (!r->is_read || r->overlay->is_ended ||
+            !docs_is_consumer(c->cfg.docs, &r->node) ||
+            !is_reported_by_lease(c, r->overlay))
+            continue;
+        o->calls++;
+        catalogue_delete_known(c, r->key, end_call, o);
+    }
 }
 
 /* Registrations of one file, or of unreadable files in one directory, share a watch. */
@@ -545,6 +590,7 @@ static void publish(enum err e, void *arg)
 
     if (e == ERR_OK && !o->is_closing) {
         adopt_entries(o);
+        delete_demoted_entries(o);
         for (size_t i = 0; i < o->len; i++)
             if (publish_own(o, &o->own[i]))
                 o->own[kept++] = o->own[i];
@@ -614,6 +660,8 @@ static void schedule_pass(struct overlays *o, uint64_t now_ms)
         due_ms = min_u64(due_ms, o->publish_due_ms);
     if (o->len > 0)
         timer_start(o->timer, due_ms > now_ms ? due_ms - now_ms : 0);
+    else if (o->publish_due_ms > now_ms)
+        timer_start(o->timer, o->publish_due_ms - now_ms);
 }
 
 static void run_pass(struct defer *d)
@@ -647,7 +695,7 @@ static bool matches_word(const char *wanted, const char *word)
 static bool matches(const struct overlay_filter *f,
                     const struct registered_overlay *r)
 {
-    return !r->is_ended && matches_word(f->name, r->name) &&
+    return matches_word(f->name, r->name) &&
            matches_word(f->version, r->version) && matches_word(f->id, r->id) &&
            matches_word(f->path, r->path) &&
            (f->hash == NULL || hash_equal(f->hash, &r->hash));
@@ -661,9 +709,13 @@ const struct registered_overlay *overlays_next(const struct overlays *o,
     const struct catalogue *c = o->cfg.catalogue;
     char prefix[CATALOGUE_KEY_MAX + 1] = "";
 
-    while (*it < o->len)
-        if (matches(f, &o->own[(*it)++].r))
-            return &o->own[*it - 1].r;
+    while (*it < o->len) {
+        const struct own_overlay *v = &o->own[(*it)++];
+
+        if ((!v->r.is_ended || (v->is_stranded && f->includes_stranded)) &&
+            matches(f, &v->r))
+            return &v->r;
+    }
     if (f->is_own || (f->is_trusted && c->is_guarded))
         return NULL;
     if (f->name != NULL)
@@ -676,7 +728,8 @@ const struct registered_overlay *overlays_next(const struct overlays *o,
 
         if (strncmp(r->key, prefix, strlen(prefix)) != 0)
             break;
-        if (matches(f, r->overlay) && !node_id_equal(&r->node, &o->cfg.self) &&
+        if (!r->overlay->is_ended && matches(f, r->overlay) &&
+            !node_id_equal(&r->node, &o->cfg.self) &&
             o->cfg.is_member(&r->node, o->cfg.arg))
             return r->overlay;
     }

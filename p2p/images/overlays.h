@@ -86,6 +86,8 @@ struct overlay_filter {
     bool is_own; /* only those of this node */
     /* Skip those of non-members, who can write to a guarded catalogue (catalogue.h). */
     bool is_trusted;
+    /* Include the ended registrations of this demoted node that still count on the members. */
+    bool includes_stranded;
 };
 
 /* Iterate over the registrations that count, those of this node first. Start with *it = 0. Returns

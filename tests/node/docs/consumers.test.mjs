@@ -240,6 +240,35 @@ test('a consumer protects the base of its overlay with a lease', async () => {
     (await honest.api('GET', '/overlays?name=golden')).items.length === 0);
 });
 
+test('the overlays of a demoted member keep their bases until it unregisters them', async () => {
+  const [node] = await startNodes(scope, ['retired'], { discovery: ['exchange'] });
+  await admit(a, node);
+  const ids = [];
+  for (const version of ['1', '2', '3']) await a.addImage(`older:${version}`);
+  for (const version of ['1', '2']) {
+    await until('the node lists the image', async () =>
+      (await node.call('GET', `/api/v1/images/older/${version}`)).status === 200);
+    const json = { name: 'older', version, host: 'elsewhere', path: `/vm${version}.qcow2` };
+    ids.push((await node.api('POST', '/overlays', { json })).id);
+  }
+  const plan = async () => (await a.succeed(['images', 'keep', 'older', '--last', '1', '--dry-run'])).out;
+  await until('the overlays are published', async () => (await a.api('GET', '/overlays?name=older')).items.length === 2);
+  await node.stop();
+  await a.succeed(['cluster', 'demote', '--yes', 'retired']);
+  assert.doesNotMatch(await plan(), /\tdelete/);
+
+  await node.restart({ samePort: true });
+  await until('the node knows of its demotion', async () => (await node.api('GET', '/node')).cluster.consumer);
+  await node.api('DELETE', `/overlays/${ids[0]}`);
+  await until('only the second base is kept', async () => {
+    const out = await plan();
+    assert.match(out, /^older:2\tkeep/m);
+    return /^older:1\tdelete/m.test(out) && /^older:2\tkeep\t.*on the consumer retired$/m.test(out);
+  });
+  assert.deepEqual((await node.api('GET', '/overlays?name=older')).items.map(({ id }) => id), [ids[1]]);
+  await node.stop();
+});
+
 test('a demoted member keeps its images in the cluster, and can add none', async () => {
   const [node] = await startNodes(scope, ['demoted'], { discovery: ['exchange'] });
   await admit(a, node);

@@ -221,9 +221,7 @@ export class Overlays {
     await cluster.eventually(5, 'an overlay cannot be unregistered', async () => {
       for (const node of cluster.nodes) {
         const { items } = await node.api('GET', '/overlays');
-        // A demoted node cannot delete the entries that it published as a member.
-        const owners = [node, ...node.isConsumer ? [] : cluster.nodes.filter(({ isConsumer }) => isConsumer)];
-        const ids = items.filter((item) => owners.some(({ id }) => id === item.node)).map(({ id }) => id);
+        const ids = items.filter((item) => item.node === node.id).map(({ id }) => id);
         const done = ids.length > 0 && await cluster.run(node, ['images', 'overlay', '--unregister', ...ids]);
         assert.ok(!done, done.summary);
       }
