@@ -55,20 +55,43 @@ static json_t *json_omissions(const struct backup_omissions *o)
                      names);
 }
 
-/* --quiet and --json do not suppress this warning. */
-static void warn_of_incomplete(const struct backup_omissions *o)
+static struct errmsg format_names(const struct backup_omissions *o)
 {
     struct errmsg names = {0};
 
     for (size_t i = 0; i < o->count && i < BACKUP_NAMED_MAX; i++)
-        err_append(&names, "%s%.64s", i > 0 ? ", " : "", o->names[i]);
+        err_append(&names, "%s%.80s", i > 0 ? ", " : "", o->names[i]);
     if (o->count > BACKUP_NAMED_MAX)
         err_append(&names, " and %" PRIu64 " more",
                    o->count - BACKUP_NAMED_MAX);
-    cli_note(&(struct cli){0},
-             "Warning: the backup has no complete copy of %s, because the node "
-             "has none. Add or fetch %s again, and repeat the backup.",
-             names.text, o->count == 1 ? "that file" : "those files");
+    return names;
+}
+
+/* --quiet and --json do not suppress these warnings. */
+static void print_warnings(const struct backup *b)
+{
+    const struct cli loud = {0};
+
+    if (b->kept > 0)
+        cli_note(&loud,
+                 "Warning: %" PRIu64
+                 " %s damaged or incomplete on the node, so "
+                 "the backup keeps its earlier copy. `firn ls` shows which are "
+                 "incomplete.",
+                 b->kept, b->kept == 1 ? "file is" : "files are");
+    if (b->kept_files.count > 0)
+        cli_note(&loud,
+                 "Warning: the node has lost %s, so the backup keeps its "
+                 "earlier copy. "
+                 "Copy each such file back to %s, or delete it in the backup.",
+                 format_names(&b->kept_files).text, b->from);
+    if (b->incomplete.count > 0)
+        cli_note(
+            &loud,
+            "Warning: the backup has no complete copy of %s, because the node "
+            "has none. Add or fetch %s again, and repeat the backup.",
+            format_names(&b->incomplete).text,
+            b->incomplete.count == 1 ? "that file" : "those files");
 }
 
 static enum err print_made(const struct cli *c, const struct backup *b)
@@ -78,12 +101,13 @@ static enum err print_made(const struct cli *c, const struct backup *b)
     json_t *v;
 
     if (c->json) {
-        v = json_pack(
-            "{s:s, s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "dir", b->to, "blobs",
-            (json_int_t)b->blobs, "bytes", (json_int_t)b->bytes, "copied_bytes",
-            (json_int_t)b->copied_bytes, "lost", (json_int_t)b->lost, "kept",
-            (json_int_t)b->kept, "incomplete", json_omissions(&b->incomplete),
-            "unlisted", json_omissions(&b->unlisted));
+        v = json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "dir", b->to,
+                      "blobs", (json_int_t)b->blobs, "bytes",
+                      (json_int_t)b->bytes, "copied_bytes",
+                      (json_int_t)b->copied_bytes, "lost", (json_int_t)b->lost,
+                      "kept", (json_int_t)(b->kept + b->kept_files.count),
+                      "incomplete", json_omissions(&b->incomplete), "unlisted",
+                      json_omissions(&b->unlisted));
         e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
         json_decref(v);
         return e;
@@ -118,17 +142,9 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
         if (e == ERR_OK)
             e = print_made(c, &b);
     }
+    if (e == ERR_OK)
+        print_warnings(&b);
     json_decref(node);
-    /* --quiet and --json do not suppress this warning. */
-    if (e == ERR_OK && b.kept > 0)
-        cli_note(&(struct cli){0},
-                 "Warning: %" PRIu64
-                 " %s damaged or incomplete on the node, so "
-                 "the backup keeps its earlier copy. `firn ls` shows which are "
-                 "incomplete.",
-                 b.kept, b.kept == 1 ? "file is" : "files are");
-    if (e == ERR_OK && b.incomplete.count > 0)
-        warn_of_incomplete(&b.incomplete);
     if (e == ERR_OK && b.lost > 0) {
         err_set(em,
                 "backup: copied all but %" PRIu64

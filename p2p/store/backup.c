@@ -35,6 +35,7 @@
 #include "base/io.h"
 #include "base/text.h"
 #include "crypto/id.h"
+#include "crypto/key.h"
 #include "crypto/tree.h"
 #include "store/backup.h"
 #include "store/db.h"
@@ -44,6 +45,7 @@
 
 #define DB_NEW "firn.db.new"
 #define DOC_KEY_PREFIX "keys/doc-"
+#define AUTHOR_KEY "keys/author"
 #define STEP_PAGES 1024
 #define BUSY_MS 10000
 #define ROUNDS_MAX 20
@@ -660,6 +662,44 @@ static enum err copy_folder(struct backup_work *w, const char *name)
     return e;
 }
 
+static bool is_absent(const struct backup_work *w, const char *path)
+{
+    return faccessat(w->from, path, F_OK, 0) != 0 && errno == ENOENT;
+}
+
+static enum err read_author(const char *dir, struct node_id *out)
+{
+    char path[PATH_MAX + sizeof AUTHOR_KEY];
+    struct key key;
+    enum err e;
+
+    snprintf(path, sizeof path, "%s/" AUTHOR_KEY, dir);
+    e = key_load(path, &key, NULL);
+    if (e == ERR_OK)
+        *out = key.id;
+    key_wipe(&key);
+    return e;
+}
+
+/* A node that has lost the key of its default author creates another one. The saved key then gets the
+ * name of an additional author, under which a restored node can still use it. A file that is no
+ * key is replaced. */
+static enum err preserve_author(struct backup_work *w)
+{
+    char hex[NODE_ID_HEX_SIZE], path[sizeof AUTHOR_KEY + NODE_ID_HEX_SIZE];
+    struct node_id saved, current;
+
+    if (read_author(w->b->to, &saved) != ERR_OK || is_absent(w, AUTHOR_KEY) ||
+        (read_author(w->b->from, &current) == ERR_OK &&
+         node_id_equal(&saved, &current)))
+        return ERR_OK;
+    node_id_hex(&saved, hex);
+    snprintf(path, sizeof path, AUTHOR_KEY "-%s", hex);
+    return renameat(w->to, AUTHOR_KEY, w->to, path) == 0
+               ? ERR_OK
+               : failed(w, "rename", AUTHOR_KEY);
+}
+
 /* Called before and after the copy of the database, so that a document that is made
  * or deleted meanwhile has its key. */
 static enum err copy_keys(struct backup_work *w)
@@ -672,11 +712,6 @@ static enum err copy_keys(struct backup_work *w)
         if (e == ERR_OK && data_files[i].kind == DATA_FOLDER)
             e = copy_folder(w, data_files[i].pattern);
     return e;
-}
-
-static bool is_absent(const struct backup_work *w, const char *path)
-{
-    return faccessat(w->from, path, F_OK, 0) != 0 && errno == ENOENT;
 }
 
 /* `prefix` is the path of a folder of the backup, with its slash. */
@@ -756,7 +791,7 @@ static enum err remove_deleted(struct backup_work *w)
         if (!is_absent(w, path))
             continue;
         if (!is_deleted(w, path))
-            w->b->kept++;
+            note_omission(&w->b->kept_files, path);
         else if (unlinkat(w->to, path, 0) != 0 && errno != ENOENT)
             return failed(w, "remove", path);
     }
@@ -1214,6 +1249,8 @@ enum err backup_make(struct backup *b, struct errmsg *em)
     buf_init(&w.deleted, SIZE_MAX / 2);
     if (e == ERR_OK)
         e = open_to(&w);
+    if (e == ERR_OK)
+        e = preserve_author(&w);
     if (e == ERR_OK)
         e = find_deleted(&w);
     if (e == ERR_OK) {

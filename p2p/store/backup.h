@@ -18,7 +18,7 @@
 
 #define BACKUP_NAMED_MAX 5
 
-/* Files that the backup lacks, and the names of the first ones in UTF-8. */
+/* Files that the backup or the node lacks, and the names of the first ones in UTF-8. */
 struct backup_omissions {
     uint64_t count;
     char names[BACKUP_NAMED_MAX][128];
@@ -33,8 +33,10 @@ struct backup {
     uint64_t blobs, bytes; /* without those of documents */
     uint64_t copied_bytes; /* that take up new space; without the database */
     uint64_t lost;         /* blobs whose files are missing in `from` */
-    /* Damaged blobs and lost small files of `from` that stay as in the earlier backup. */
+    /* Damaged blobs of `from` that stay as in the earlier backup. */
     uint64_t kept;
+    /* Keys and settings that `from` has lost, and that stay likewise. */
+    struct backup_omissions kept_files;
     /* Blobs that the node keeps, but that are complete neither there nor in the backup. */
     struct backup_omissions incomplete;
     /* Files in `from` that are neither copied nor known to be disposable. */

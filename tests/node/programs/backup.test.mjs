@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync,
+import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync,
   utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -155,6 +155,25 @@ test('a later backup keeps the keys and settings that the node has lost', async 
     assert.deepEqual([small(), lines(out)[0].kept], [lost, lost.length], `backup ${round}`);
     assert.match(err, /keeps its earlier copy/);
   }
+});
+
+test('a later backup keeps the key of an author that the node has lost and replaced', async (t) => {
+  const dir = join(tempDir(t), 'backup');
+  const node = await startNode(t);
+  const authors = async () => (await node.succeed(['docs', 'authors', '--quiet'])).out.trim().split('\n');
+  const [former] = await authors();
+  await backup(node, dir);
+  await node.stop();
+  rmSync(join(node.dir, 'keys/author'));
+  await node.restart();
+  const [current] = await authors();
+
+  const { err } = await node.succeed(['backup', dir]);
+  assert.match(err, new RegExp(`the node has lost keys/author-${former}, so the backup keeps`));
+  await node.stop();
+  cpSync(join(dir, 'keys'), join(node.dir, 'keys'), { recursive: true });
+  await node.restart();
+  assert.deepEqual(await authors(), [current, former]);
 });
 
 // Each value has its own file, which is deleted when the next value is written. A
