@@ -8632,6 +8632,10 @@ components:
       properties:
         dry_run: {type: boolean, default: false, description: Delete nothing.}
         untagged: {type: boolean, default: false}
+        superseded:
+          type: boolean
+          default: false
+          description: Also delete the values of documents whose keys another author has since changed or deleted.
     Pruned:
       type: object
       required: [blobs, bytes, items]

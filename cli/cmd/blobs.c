@@ -722,8 +722,12 @@ static enum err cmd_prune(struct cli *c, const struct opts *o,
     json_t *rq = json_pack("{s:b, s:b}", "dry_run", (int)is_dry, "untagged",
                            (int)opts_has(o, "untagged"));
     json_t *v = NULL;
-    enum err e = api_call_slow(c, "POST", "/api/v1/storage/prune", rq, &v, em);
+    enum err e = ERR_NOMEM;
 
+    /* A node of 0.4.0 refuses the field, so it is sent only if it is set. */
+    if (!opts_has(o, "superseded") ||
+        json_object_set_new(rq, "superseded", json_true()) == 0)
+        e = api_call_slow(c, "POST", "/api/v1/storage/prune", rq, &v, em);
     if (e == ERR_OK && c->json)
         e = cli_print_json(v);
     else if (e == ERR_OK)
@@ -787,6 +791,8 @@ static const struct opt prune_options[] = {
     {"dry-run", 'n', NULL, OPT_NOTHING, "only print what would be deleted"},
     {"untagged", 0, NULL, OPT_NOTHING,
      "also delete added and sent files without a tag"},
+    {"superseded", 0, NULL, OPT_NOTHING,
+     "also delete the superseded values of documents"},
     {0},
 };
 

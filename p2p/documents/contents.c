@@ -4,7 +4,8 @@
  *     -> want_go: ask the next node -> want_ended -> contents_came, or again
  *
  * If there is no node left to ask, the content is in contents.missing until
- * contents_look() asks a random neighbour (probe). */
+ * contents_look() asks a random neighbour (probe). All nodes may have pruned a superseded value
+ * (store/doc_superseded.h), so a document stops wanting one that is missing. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +19,8 @@
 
 #define ASKED_AT_ONCE 8 /* partners, when a caller waits */
 #define WANT_FROM 2
-#define PROBE 256 /* contents that a random node is asked for */
+#define WANT_KEY_MAX 1024 /* bytes */
+#define PROBE 256         /* contents that a random node is asked for */
 
 /* From one random node to the next; the pause doubles while nothing new is
  * wanted. */
@@ -53,6 +55,10 @@ struct content_want {
     uint64_t transfer; /* its number; 0: none */
     struct transfer_watcher watch;
     struct list waits; /* struct content_wait */
+    bool
+        has_key; /* the content is wanted for this key alone, and only until it is superseded */
+    size_t key_len;
+    uint8_t key[];
 };
 
 /* A call of doc_fetch(). */
@@ -96,23 +102,34 @@ static void mark_overdue(struct content_want *w)
     w->is_overdue = true;
 }
 
-/* Find or add. `is_urgent`: also above CONTENTS_MAX. NULL: no memory, or too
- * many. */
-static struct content_want *want_get(struct doc *doc, const struct hash *h,
-                                     uint64_t size, bool is_urgent)
+/* A purge can make a superseded entry current again. */
+static bool wants_superseded(const struct doc *doc)
 {
+    return purge_has_node_keys(doc);
+}
+
+/* Find or add. `key` is NULL for a caller that waits, which may exceed CONTENTS_MAX. NULL: no
+ * memory, or too many. */
+static struct content_want *want_get(struct doc *doc, const struct hash *h,
+                                     uint64_t size, const struct slice *key)
+{
+    bool has_key =
+        key != NULL && key->len <= WANT_KEY_MAX && !wants_superseded(doc);
     struct contents *c = &doc->contents;
     struct content_want *w = map_get(&c->by_hash, h);
 
     if (w != NULL) {
         w->is_doubted = false;
+        if (key != NULL &&
+            slice_compare(*key, (struct slice){w->key, w->key_len}) != 0)
+            w->has_key = false;
         return w;
     }
-    if (c->by_hash.len >= CONTENTS_MAX && !is_urgent) {
+    if (c->by_hash.len >= CONTENTS_MAX && key != NULL) {
         c->is_unsure = true;
         return NULL;
     }
-    w = calloc(1, sizeof *w);
+    w = calloc(1, sizeof *w + (has_key ? key->len : 0));
     if (w == NULL || map_set(&c->by_hash, h, w) != ERR_OK) {
         c->is_unsure = true;
         free(w);
@@ -121,6 +138,10 @@ static struct content_want *want_get(struct doc *doc, const struct hash *h,
     w->doc = doc;
     w->hash = *h;
     w->size = size;
+    w->has_key = has_key;
+    w->key_len = has_key ? key->len : 0;
+    if (w->key_len > 0)
+        memcpy(w->key, key->ptr, w->key_len);
     w->patience_ms = PATIENCE_FIRST_MS;
     list_init(&w->waits);
     doc->docs->stats.contents_missing++;
@@ -342,7 +363,7 @@ void contents_entry(struct doc *doc, const struct doc_entry *e,
 
     if (e->size == 0 || put->has_content || !policy_wants(&doc->policy, e->key))
         return;
-    w = want_get(doc, &e->hash, e->size, false);
+    w = want_get(doc, &e->hash, e->size, &e->key);
     if (w == NULL)
         return;
     if (status == CONTENT_COMPLETE)
@@ -472,6 +493,7 @@ static void ask_random(struct doc *doc)
 struct content_scan {
     struct doc *doc;
     int64_t number;
+    bool wants_superseded;
     struct buf place; /* begin here */
     size_t looks;
     struct buf lacking; /* hash, size, key length, key; one after the other */
@@ -488,14 +510,17 @@ static enum err check_content(const struct doc_entry *e, void *arg)
 {
     struct content_scan *s = arg;
     struct lack lack = {e->hash, e->size, e->key.len};
-    bool is_here = true;
+    bool is_skipped = true;
     enum err err = ERR_OK;
 
     if (e->size > 0)
-        err = doc_has_content(s->db, &e->hash, &is_here);
-    if (err == ERR_OK && !is_here)
+        err = doc_has_content(s->db, &e->hash, &is_skipped);
+    if (err == ERR_OK && !is_skipped && !s->wants_superseded)
+        err =
+            doc_is_superseded(s->db, s->number, e->key, &e->hash, &is_skipped);
+    if (err == ERR_OK && !is_skipped)
         err = buf_add(&s->lacking, &lack, sizeof lack);
-    if (err == ERR_OK && !is_here)
+    if (err == ERR_OK && !is_skipped)
         err = buf_add(&s->lacking, e->key.ptr, e->key.len);
     if (err != ERR_OK || ++s->looks < SCAN_LOOKS)
         return err;
@@ -532,7 +557,7 @@ static void add_lacking(const struct content_scan *s)
         key = (struct slice){at + sizeof lack, lack.key_len};
         offset += sizeof lack + key.len;
         if (policy_wants(&s->doc->policy, key))
-            w = want_get(s->doc, &lack.hash, lack.size, false);
+            w = want_get(s->doc, &lack.hash, lack.size, &key);
         if (w != NULL && !list_is_linked(&w->node))
             want_go(w);
     }
@@ -568,6 +593,7 @@ void contents_scan(struct doc *doc)
         return;
     s->doc = doc;
     s->number = doc->row.number;
+    s->wants_superseded = wants_superseded(doc);
     buf_init(&s->place, SIZE_MAX);
     buf_init(&s->lacking, SIZE_MAX);
     doc->contents.is_scanning = true;
@@ -580,11 +606,19 @@ void contents_scan(struct doc *doc)
 
 #define REVIEWED 256 /* at once */
 
+struct reviewed {
+    struct hash hash;
+    bool is_named;
+    bool has_key;
+    size_t key_len;
+    uint8_t key[WANT_KEY_MAX];
+};
+
 struct review {
     struct doc *doc;
+    int64_t number;
     size_t len;
-    struct hash hash[REVIEWED];
-    bool is_named[REVIEWED];
+    struct reviewed at[REVIEWED];
 };
 
 static enum err check_named(struct db *db, void *arg)
@@ -592,8 +626,16 @@ static enum err check_named(struct db *db, void *arg)
     struct review *r = arg;
     enum err e = ERR_OK;
 
-    for (size_t i = 0; i < r->len && e == ERR_OK; i++)
-        e = doc_is_named(db, &r->hash[i], &r->is_named[i]);
+    for (struct reviewed *v = r->at; v < r->at + r->len && e == ERR_OK; v++) {
+        bool is_superseded = false;
+
+        e = doc_is_named(db, &v->hash, &v->is_named);
+        if (e == ERR_OK && v->is_named && v->has_key)
+            e = doc_is_superseded(db, r->number,
+                                  (struct slice){v->key, v->key_len}, &v->hash,
+                                  &is_superseded);
+        v->is_named = v->is_named && !is_superseded;
+    }
     return e;
 }
 
@@ -616,7 +658,7 @@ static void on_reviewed(enum err e, void *arg)
     struct doc *doc = r->doc;
 
     for (size_t i = 0; i < r->len && e == ERR_OK && !doc->is_gone; i++)
-        finish_review(doc, &r->hash[i], r->is_named[i]);
+        finish_review(doc, &r->at[i].hash, r->at[i].is_named);
     doc->contents.is_reviewing = false;
     if (!doc->is_gone)
         ask_random(doc);
@@ -639,6 +681,7 @@ static void review_missing(struct doc *doc)
         return;
     }
     r->doc = doc;
+    r->number = doc->row.number;
     r->len = 0;
     LIST_FOREACH (it, next, &c->missing) {
         struct content_want *w = LIST_ENTRY(it, struct content_want, node);
@@ -646,7 +689,10 @@ static void review_missing(struct doc *doc)
         if (r->len == REVIEWED)
             break;
         w->is_doubted = true;
-        r->hash[r->len++] = w->hash;
+        r->at[r->len].hash = w->hash;
+        r->at[r->len].has_key = w->has_key;
+        r->at[r->len].key_len = w->key_len;
+        memcpy(r->at[r->len++].key, w->key, w->key_len);
     }
     c->is_reviewing = true;
     doc_hold(doc);
@@ -713,7 +759,7 @@ void doc_fetch(struct doc *doc, const struct hash *h, uint64_t size,
                uint64_t timeout_ms, doc_fetch_fn *done, void *arg)
 {
     struct content_wait *cw = calloc(1, sizeof *cw);
-    struct content_want *w = cw != NULL ? want_get(doc, h, size, true) : NULL;
+    struct content_want *w = cw != NULL ? want_get(doc, h, size, NULL) : NULL;
 
     if (w == NULL) {
         free(cw);

@@ -49,6 +49,11 @@ static const char *const *find_node_keys(const struct doc *doc)
     return shared != NULL ? shared->node_keys : NULL;
 }
 
+bool purge_has_node_keys(const struct doc *doc)
+{
+    return find_node_keys(doc) != NULL;
+}
+
 /* False: the key describes no node. */
 static bool find_subject(const struct doc *doc, struct slice key,
                          struct node_id *out)
@@ -240,7 +245,7 @@ static void on_keys_read(enum err e, void *arg)
 
 static bool needs_scan(const struct doc *doc)
 {
-    return find_node_keys(doc) != NULL ||
+    return purge_has_node_keys(doc) ||
            (doc->shared != NULL && authors_has_consumers(doc->docs));
 }
 

@@ -33,6 +33,9 @@ struct purge {
 size_t purge_match_key(const char *pattern, struct slice key,
                        struct node_id *node);
 
+/* Do some keys of this document describe nodes? */
+bool purge_has_node_keys(const struct doc *doc);
+
 /* Was this node removed from the cluster? Never true of the local node. */
 bool purge_is_removed(const struct docs *d, const struct node_id *id);
 

@@ -20,6 +20,7 @@
 #include "store/blob_int.h"
 #include "store/cache_stats.h"
 #include "store/doc_refs.h"
+#include "store/doc_superseded.h"
 #include "store/eviction.h"
 #include "store/list.h"
 #include "store/pack/reclaim.h"
@@ -1053,6 +1054,8 @@ struct pruned_row {
     struct prune_op *op;
     struct hash hash;
     uint64_t bytes, holes;
+    const struct superseded_value
+        *value;   /* in op->values; NULL for other rows */
     bool is_file; /* of a collection */
     bool stays;   /* it is in use, or needed meanwhile */
 };
@@ -1062,6 +1065,8 @@ struct prune_op {
     struct store_prune how;
     struct pruned_row *rows;
     size_t len, cap, at, waiting;
+    struct superseded_value *values;
+    size_t values_len, values_checked;
     bool has_stayed; /* a row */
     struct store_pruned result;
     struct store_item *items;
@@ -1074,31 +1079,39 @@ static struct prune_op *to_prune(struct job *j)
     return LIST_ENTRY(j, struct prune_op, job);
 }
 
-static enum err add_pruned(sqlite3_stmt *st, void *arg)
+static enum err add_pruned_row(struct prune_op *op,
+                               const struct pruned_row *row)
 {
-    struct prune_op *op = arg;
     enum err e = ARRAY_GROW(op->rows, op->len, op->cap);
-    struct pruned_row *row;
 
     if (e != ERR_OK)
         return e;
-    row = &op->rows[op->len];
-    e = db_column_hash(st, 0, &row->hash);
-    row->bytes = db_column_u64(st, 1);
-    row->is_file = sqlite3_column_int(st, 2) == ROW_DOCS;
-    row->holes = db_column_u64(st, 3);
+    op->rows[op->len++] = *row;
     op->result.bytes += row->bytes;
     op->result.allocated += row->bytes - row->holes;
-    op->len++;
-    return e;
+    return ERR_OK;
+}
+
+static enum err add_pruned(sqlite3_stmt *st, void *arg)
+{
+    struct pruned_row row = {.bytes = db_column_u64(st, 1),
+                             .is_file = sqlite3_column_int(st, 2) == ROW_DOCS,
+                             .holes = db_column_u64(st, 3)};
+    enum err e = db_column_hash(st, 0, &row.hash);
+
+    return e == ERR_OK ? add_pruned_row(arg, &row) : e;
 }
 
 static enum err find_pruned(struct job *j)
 {
     struct prune_op *op = to_prune(j);
+    enum err e = store_query_rows(j->store, UNNEEDED, !op->how.is_untagged,
+                                  add_pruned, op);
 
-    return store_query_rows(j->store, UNNEEDED, !op->how.is_untagged,
-                            add_pruned, op);
+    return e == ERR_OK && op->how.is_superseded
+               ? superseded_find(j->store, &op->how, &op->values,
+                                 &op->values_len)
+               : e;
 }
 
 static void answer_prune(struct job *j)
@@ -1108,6 +1121,9 @@ static void answer_prune(struct job *j)
     op->result.items = op->items;
     op->done(j->err, &op->result, op->arg);
     items_free(op->items, op->result.len);
+    for (size_t i = 0; i < op->values_len; i++)
+        buf_clear(&op->values[i].keys);
+    free(op->values);
     free(op->rows);
     op_free(op);
 }
@@ -1161,8 +1177,11 @@ static void prune_one(struct prune_op *op, struct pruned_row *row)
 {
     row->op = op;
     op->waiting++;
-    remove_unneeded(op->job.store, &row->hash, op->how.is_untagged, one_pruned,
-                    row);
+    if (row->value != NULL)
+        remove_superseded(op->job.store, row->value, one_pruned, row);
+    else
+        remove_unneeded(op->job.store, &row->hash, op->how.is_untagged,
+                        one_pruned, row);
 }
 
 static void prune_lot(struct prune_op *op)
@@ -1231,13 +1250,40 @@ static void skip_protected(struct prune_op *op)
     op->len = len;
 }
 
+/* The response must not list a value that something else names. */
+static enum err check_values(struct job *j, struct db *db)
+{
+    struct prune_op *op = to_prune(j);
+    size_t end = min_u64(op->values_len, op->values_checked + USES);
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK && op->values_checked < end) {
+        const struct superseded_value *v = &op->values[op->values_checked++];
+
+        e = superseded_check(db, v);
+        if (e == ERR_OK)
+            e = add_pruned_row(op, &(struct pruned_row){.hash = v->hash,
+                                                        .bytes = v->bytes,
+                                                        .holes = v->holes,
+                                                        .value = v});
+        else if (e == ERR_CONFLICT)
+            e = ERR_OK;
+    }
+    return e;
+}
+
 static void pruned_found(struct job *j)
 {
-    skip_protected(to_prune(j));
-    if (j->err != ERR_OK)
+    struct prune_op *op = to_prune(j);
+
+    if (j->err != ERR_OK) {
         answer_prune(j);
-    else
+    } else if (op->values_checked < op->values_len) {
+        job_db_read(j, check_values, pruned_found);
+    } else {
+        skip_protected(op);
         job_db_read(j, read_pruned, pruned_read);
+    }
 }
 
 void store_prune(struct store *s, const struct store_prune *how,

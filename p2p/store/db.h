@@ -285,6 +285,11 @@ struct store;
     X(KEY_GET, "SELECT timestamp, author FROM doc_entries "                    \
                "INDEXED BY doc_entries_by_key WHERE doc = ?1 AND key = ?2 "    \
                "ORDER BY timestamp DESC, author")                              \
+    X(KEY_SUPERSEDED,                                                          \
+      "SELECT count(*) FROM doc_entries INDEXED BY doc_entries_by_key "        \
+      "WHERE doc = ?1 AND key = ?2 AND hash = ?3 AND size <> 0 AND timestamp " \
+      "< "                                                                     \
+      "(SELECT max(timestamp) FROM doc_entries WHERE doc = ?1 AND key = ?2)")  \
     X(SUM_AT, "SELECT place, entries, tombstones, bytes, marks, oldest "       \
               "FROM doc_sums WHERE doc = ?1 AND place <= ?2 "                  \
               "ORDER BY place DESC LIMIT 1")                                   \

@@ -219,6 +219,11 @@ ERR_RESULT enum err doc_newest(struct db *db, int64_t doc, struct slice key,
 ERR_RESULT enum err doc_key_date(struct db *db, int64_t doc, struct slice key,
                                  uint64_t *newest, bool *is_shared);
 
+/* Does the key's newest entry, if there is one, lack this content? May be called from a doc_walk_fn. */
+ERR_RESULT enum err doc_is_superseded(struct db *db, int64_t doc,
+                                      struct slice key, const struct hash *h,
+                                      bool *out);
+
 struct doc_query {
     struct slice prefix;
     struct slice after; /* continue after this key; used only with has_after */

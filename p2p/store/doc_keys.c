@@ -70,6 +70,22 @@ enum err doc_newest(struct db *db, int64_t doc, struct slice key,
                : e;
 }
 
+static enum err copy_hash(const struct doc_entry *e, void *arg)
+{
+    *(struct hash *)arg = e->hash;
+    return ERR_OK;
+}
+
+enum err doc_is_superseded(struct db *db, int64_t doc, struct slice key,
+                           const struct hash *h, bool *out)
+{
+    struct hash newest = *h;
+    enum err e = doc_newest(db, doc, key, NULL, copy_hash, &newest);
+
+    *out = !hash_equal(h, &newest);
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
 enum err doc_key_date(struct db *db, int64_t doc, struct slice key,
                       uint64_t *newest, bool *is_shared)
 {

@@ -334,10 +334,15 @@ enum err refs_remove(struct db *db, const struct hash *h)
     return e == ERR_OK && !is_named ? refs_doubt(db, h) : e;
 }
 
+enum err refs_count(struct db *db, const struct hash *h, int64_t *out)
+{
+    return ref_log_count(db, refs_start(h), out);
+}
+
 enum err refs_find(struct db *db, const struct hash *h, bool *is_named)
 {
     int64_t entries = 0;
-    enum err e = ref_log_count(db, refs_start(h), &entries);
+    enum err e = refs_count(db, h, &entries);
 
     *is_named = entries > 0;
     return e;

@@ -33,6 +33,8 @@ ERR_RESULT enum err refs_add(struct db *db, const struct hash *h);
 ERR_RESULT enum err refs_remove(struct db *db, const struct hash *h);
 ERR_RESULT enum err refs_find(struct db *db, const struct hash *h,
                               bool *is_named);
+ERR_RESULT enum err refs_count(struct db *db, const struct hash *h,
+                               int64_t *out);
 
 /* Find the owner of a blob whose row is about to be made; *owner is the one that it has
  * if nothing names it. refs_claim() changes *owner only if somebody has asked for the

@@ -17,6 +17,7 @@
 #include "store/blob_int.h"
 #include "store/cache.h"
 #include "store/doc_refs.h"
+#include "store/doc_superseded.h"
 #include "store/list.h"
 #include "store/pack/pack_rows.h"
 #include "store/store_int.h"
@@ -758,8 +759,9 @@ void store_stat(struct store *s, const struct hash *h, store_list_fn *done,
 
 enum remove_kind {
     REMOVE_ASKED,
-    REMOVE_UNNEEDED, /* not in use, and no tag */
-    REMOVE_DOUBTFUL  /* only if nobody needs it: doc_refs.h */
+    REMOVE_UNNEEDED,   /* not in use, and no tag */
+    REMOVE_SUPERSEDED, /* likewise, and only superseded entries name it */
+    REMOVE_DOUBTFUL    /* only if nobody needs it: doc_refs.h */
 };
 
 struct remove_op {
@@ -770,7 +772,8 @@ struct remove_op {
     bool takes_any;       /* not only cached files */
     uint64_t max_used_ms; /* a blob that was used later stays; 0: no limit */
     int64_t doubt;        /* the note of REMOVE_DOUBTFUL */
-    bool stays;           /* it is needed */
+    const struct superseded_value *value; /* of REMOVE_SUPERSEDED; borrowed */
+    bool stays;                           /* it is needed */
     bool has_files;
     uint64_t number; /* of its note in sweep.h, if is_noted */
     bool is_noted;
@@ -983,19 +986,39 @@ static enum err delete_unneeded(struct job *j, struct db *db)
     return row_put(db, &op->hash, &row, &new);
 }
 
+static enum err delete_superseded(struct job *j, struct db *db)
+{
+    struct remove_op *op = to_remove(j);
+    struct row row;
+    enum err e = row_get(db, &op->hash, &row);
+
+    if (e == ERR_OK)
+        e = row.owner == ROW_DOCS ? superseded_check(db, op->value)
+                                  : ERR_CONFLICT;
+    if (e == ERR_OK)
+        e = delete_tags(op, db);
+    if (e != ERR_OK)
+        return e;
+    op->size = row.size;
+    op->has_files = row.content == 0;
+    return delete_row(op, db, &row);
+}
+
 static void remove_entered(struct job *j)
 {
     static job_db_fn *const steps[] = {[REMOVE_ASKED] = delete_rows,
                                        [REMOVE_UNNEEDED] = delete_unneeded,
+                                       [REMOVE_SUPERSEDED] = delete_superseded,
                                        [REMOVE_DOUBTFUL] = delete_doubtful};
     struct remove_op *op = to_remove(j);
     struct blob *b = table_peek(j->store, &op->hash);
+    bool spares_used =
+        op->kind == REMOVE_UNNEEDED || op->kind == REMOVE_SUPERSEDED;
 
     if (j->err == ERR_OK && b != NULL &&
-        (!blob_is_complete(b) || op->kind == REMOVE_UNNEEDED) &&
-        table_is_used(b))
+        (!blob_is_complete(b) || spares_used) && table_is_used(b))
         j->err = ERR_BUSY;
-    if (j->err == ERR_OK && op->kind == REMOVE_UNNEEDED &&
+    if (j->err == ERR_OK && spares_used &&
         cache_is_protected(j->store, &op->hash))
         j->err = ERR_BUSY;
     if (j->err != ERR_OK) {
@@ -1078,5 +1101,17 @@ void remove_unneeded(struct store *s, const struct hash *h, bool any,
     if (op == NULL)
         return;
     op->takes_any = any;
+    start_remove(op);
+}
+
+void remove_superseded(struct store *s, const struct superseded_value *v,
+                       store_done_fn *done, void *arg)
+{
+    struct remove_op *op =
+        new_remove(s, REMOVE_SUPERSEDED, &v->hash, done, arg);
+
+    if (op == NULL)
+        return;
+    op->value = v;
     start_remove(op);
 }

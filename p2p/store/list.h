@@ -116,6 +116,12 @@ ERR_RESULT enum err rows_cached(struct db *db, enum store_policy policy,
 void remove_unneeded(struct store *s, const struct hash *h, bool any,
                      store_done_fn *done, void *arg);
 
+/* [loop] Delete a value that only superseded entries name. `v` is borrowed until `done`. The errors are
+ * those of remove_unneeded(). */
+struct superseded_value;
+void remove_superseded(struct store *s, const struct superseded_value *v,
+                       store_done_fn *done, void *arg);
+
 /* Add up all rows into db->tally and db->sure. */
 ERR_RESULT enum err rows_count(struct db *db);
 

@@ -449,9 +449,13 @@ void store_protect(struct store *s, store_protect_fn *fn, void *arg);
  * blobs that no tag, no document and no tagged collection needs. Files of collections
  * follow after the answer. */
 #define STORE_PRUNED_ITEMS 100
+#define STORE_SYSTEM_DOCS 2
 struct store_prune {
     bool is_dry_run; /* delete nothing */
     bool is_untagged;
+    /* Also delete the values of superseded entries (doc_superseded.h), except in these documents. */
+    bool is_superseded;
+    struct node_id system_docs[STORE_SYSTEM_DOCS];
 };
 struct store_pruned {
     uint64_t blobs, bytes;

@@ -51,6 +51,7 @@ static void add_reason(struct hold_listing *l, const struct store_reason *r)
     char name[HOLD_NAME_SIZE], id[HASH_TEXT_SIZE];
     struct hold_subject subject;
     enum hold_kind kind = hold_kind_of(r, &subject);
+    size_t at = l->len;
 
     if (kind == HOLD_BASE)
         (void)drain_find_reader(l->holds->cfg.survey, &r->hash, NULL,
@@ -67,6 +68,8 @@ static void add_reason(struct hold_listing *l, const struct store_reason *r)
         add_item(l, kind, &r->hash, name, "", "");
     else
         add_item(l, kind, &r->hash, name, *r->name != '\0' ? name : id, r->key);
+    if (l->len > at)
+        l->at[at].is_superseded = r->is_superseded;
 }
 
 static bool has_kind(const struct hold_listing *l, enum hold_kind kind)

@@ -52,6 +52,7 @@ struct hold_item {
     struct hash hash;
     /* Of the command that releases the hold. Unused ones are "". */
     char arguments[2][HOLD_NAME_SIZE];
+    bool is_superseded; /* a value of a document that only a prune releases */
 };
 
 /* List the holds on a blob, in an order in which they can be released. `at` is borrowed for the call, which may occur inside holds_list().

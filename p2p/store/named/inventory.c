@@ -61,13 +61,14 @@ static const char labels_sql[] =
 
 static const char values_sql[] =
     VALUE_COLUMNS "ifnull(b.state, 0) > 0, " IS_NOTED("e.hash") ", "
-    "e.doc, e.author, e.key FROM doc_entries e CROSS JOIN docs d USING (doc) "
+    "e.doc, e.author, e.key, 0 FROM doc_entries e CROSS JOIN docs d USING (doc) "
     "LEFT JOIN blobs b ON b.hash = e.hash "
     "WHERE (e.doc, e.author, e.key) > (?1, ?2, ?3) "
     "ORDER BY e.doc, e.author, e.key LIMIT " PAGE_VALUES;
 
 static const char documents_sql[] =
-    VALUE_COLUMNS "1, 0, e.doc, e.author, e.key "
+    VALUE_COLUMNS "1, 0, e.doc, e.author, e.key, max(e.timestamp) < (SELECT "
+    "max(timestamp) FROM doc_entries WHERE doc = e.doc AND key = e.key) "
     "FROM doc_entries e CROSS JOIN docs d USING (doc) "
     "WHERE e.hash = ?1 AND e.size > 0 GROUP BY e.doc, e.key LIMIT " FOUND_BLOBS;
 
@@ -218,7 +219,8 @@ static enum err read_value(struct reasons_op *op, sqlite3_stmt *st)
 {
     struct store_reason r = {.kind = REASON_VALUE,
                              .bytes = db_column_u64(st, 3),
-                             .is_damaged = sqlite3_column_int(st, 5) != 0};
+                             .is_damaged = sqlite3_column_int(st, 5) != 0,
+                             .is_superseded = sqlite3_column_int(st, 9) != 0};
     const void *key = sqlite3_column_blob(st, 8);
     size_t key_len = (size_t)sqlite3_column_bytes(st, 8);
     enum err e = db_column_hash(st, 0, &r.hash);

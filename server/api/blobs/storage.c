@@ -1,6 +1,7 @@
 /* The storage routes: usage by category, free space, and pruning of unneeded blobs. */
 #include <stdlib.h>
 
+#include "documents/documents.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
@@ -77,8 +78,18 @@ static void pruned(enum err e, const struct store_pruned *p, void *arg)
 
 static void prune_run(void *arg)
 {
+    static const char *const system[STORE_SYSTEM_DOCS] = {NODE_DOC_STATE,
+                                                          NODE_DOC_IMAGES};
     struct prune_job *prune = arg;
 
+    for (size_t i = 0; i < STORE_SYSTEM_DOCS; i++) {
+        const struct doc *doc = docs_shared(prune->job.node->docs, system[i]);
+        struct doc_info info = {0};
+
+        if (doc != NULL)
+            doc_get_info(doc, &info);
+        prune->how.system_docs[i] = info.id;
+    }
     store_prune(prune->job.node->store, &prune->how, pruned, prune);
 }
 
@@ -173,6 +184,7 @@ void handle_prune(struct call *c)
             return;
         read_choice(&in, "dry_run", &p->how.is_dry_run);
         read_choice(&in, "untagged", &p->how.is_untagged);
+        read_choice(&in, "superseded", &p->how.is_superseded);
         if (!json_in_end(&in))
             return;
     }

@@ -86,6 +86,8 @@ static json_t *json_command(const struct hold_item *item)
     const char *command = hold_kinds[item->kind].release;
     char words[4 * sizeof item->arguments + 8], *to = words;
 
+    if (item->is_superseded)
+        return json_string("firn prune --superseded");
     if (command == NULL || *item->arguments[0] == '\0')
         return json_null();
     if (*item->arguments[0] == '-' || *item->arguments[1] == '-')

@@ -225,6 +225,46 @@ test('three nodes write while none reaches another, and are soon the same',
     for (const doc of docs) await arrives(doc, 'same', value);
   });
 
+test('prune --superseded deletes the values that another node has replaced or deleted', async (t) => {
+  const [first, second, late] = await Promise.all([1, 2, 3].map(() => startNode(t, CLUSTER)));
+  await second.connect(first.peer);
+  const docs = await shared([first, second], 'notes');
+  const [author] = (await first.succeed(['docs', 'authors', '--quiet'])).out.split('\n');
+  const values = { replaced: 'r'.repeat(50_000), deleted: 'd'.repeat(100), reused: 'u', current: 'u' };
+  const hashes = {};
+  for (const [key, value] of Object.entries(values)) {
+    hashes[key] = JSON.parse((await first.succeed(['docs', 'set', 'notes', key, value, '--json'])).out).hash;
+    await arrives(docs[1], key, value);
+  }
+  await second.succeed(['docs', 'set', 'notes', 'replaced', 'new']);
+  await second.succeed(['docs', 'rm', 'notes', 'deleted', 'reused']);
+  await untilSame(docs);
+  await arrives(docs[0], 'replaced', 'new');
+  const prune = async (node, ...flags) =>
+    (await node.succeed(['prune', '--quiet', ...flags])).out.split('\n').filter(Boolean).sort();
+  const superseded = [hashes.replaced, hashes.deleted].sort();
+
+  assert.deepEqual(await prune(first, '--untagged'), []);
+  assert.deepEqual(await prune(first, '--superseded', '--dry-run'), superseded);
+  assert.equal((await first.succeed(['docs', 'get', 'notes', 'deleted', '--author', author])).out, values.deleted);
+  assert.match((await first.succeed(['ls', '--why', hashes.replaced])).out, /firn prune --superseded/);
+  for (const node of [first, second]) {
+    assert.deepEqual(await prune(node, '--superseded'), superseded);
+    assert.equal((await node.call('HEAD', `/api/v1/blobs/${hashes.replaced}`)).status, 404);
+    assert.equal((await node.succeed(['docs', 'get', 'notes', 'current'])).out, 'u');
+  }
+
+  // No node has the values any more, so a node that joins must stop requesting them.
+  await late.connect(first.peer);
+  const joined = await FirnDoc.join(late, await docs[0].share('read'), 'notes');
+  await untilSame([...docs, joined]);
+  await until('the node lacks no value', async () => await late.metric('firn_docs_values_missing') === 0);
+  await arrives(joined, 'replaced', 'new');
+
+  await first.succeed(['docs', 'set', 'notes', 'deleted', values.deleted]);
+  await arrives(joined, 'deleted', values.deleted);
+});
+
 test('a neighbor that creates a cluster causes no warning of failed syncs', async (t) => {
   const [founder, other] = await Promise.all([0, 1].map(() =>
     startNode(t, { discovery: ['exchange'] })));

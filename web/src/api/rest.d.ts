@@ -125,7 +125,7 @@ declare namespace Rest {
   type ImageDeletion = { "name": ImageWord; "version": string | null; "hash": string | null; "channels": ({ "channel": ImageWord; "version": string | null; "signed": boolean })[]; "undo": (string)[]; "stale": boolean };
   type Trust = { "cluster": Hash; "publishers": ({ "label": string; "key": string; "key_id": string; "patterns": (string)[] })[]; "refused": number; "refusals": (Refusal)[]; "truncated": boolean; "counters_error": string | null; "future_counters"?: ({ "kind": "channel" | "config"; "name": string; "channel"?: string; "version"?: string; "hash": Hash; "file"?: boolean; "mode"?: number; "counter": number; "expires": string | null; "signatures": Signatures })[] };
   type Storage = { "used": Bytes; "allocated"?: Bytes; "free": Bytes; "quota": Bytes; "min_free": Bytes; "disk": Bytes; "blobs": StoragePart; "by": { "kept": StoragePart; "cache": StoragePart; "documents": StoragePart; "collections": StoragePart; "partial": StoragePart }; "uploads"?: { "count": number; "allocated": Bytes } };
-  type PruneRequest = { "dry_run"?: boolean; "untagged"?: boolean };
+  type PruneRequest = { "dry_run"?: boolean; "untagged"?: boolean; "superseded"?: boolean };
   type Pruned = { "blobs": number; "bytes": Bytes; "allocated"?: Bytes; "items": (Blob)[] };
   type NameVersion = { "state": "current" | "incomplete" | "owner_offline" | "unordered" | "removed"; "owner": NameOwner | null; "added": Time | null; "age_s": number | null; "others": (NameOwner)[]; "replaces"?: { "owner": NameOwner; "hash": Hash }; "newer"?: { "owner": NameOwner; "hash": Hash } };
   type Site = { "name": string; "members": number; "voters": number; "loses_majority": boolean; "lost_images": SiteContent; "lost_configs": SiteContent };

@@ -96,15 +96,10 @@ export class Documents {
     'docs rm': [1, (draw) => this.#remove(draw)],
     'docs policy': [3, (draw) => this.cluster.run(this.cluster.pick(draw),
       ['docs', 'policy', DOCUMENT, draw.chance(0.8) ? 'nothing' : 'everything'])],
+    'prune --superseded': [1, (draw) => this.cluster.run(this.cluster.pick(draw), ['prune', '--superseded'])],
     'docs get': [1, (draw) => this.#get(draw)],
   };
   #entries = new Map(ENTRIES.map((key) => [key, new Register()]));
-  #written = new Set(); // "NODE KEY"
-
-  /** Only its author replaces an entry, so a document may keep one value for each node and key. */
-  get retainedBytes() {
-    return this.#written.size * Math.ceil(VALUE_SIZE / 4096) * 4096;
-  }
 
   constructor(cluster) {
     this.cluster = cluster;
@@ -128,7 +123,6 @@ export class Documents {
     const value = new Content(key, draw.bytes(VALUE_SIZE), (copy) => !copy.node.isConsumer);
     const path = cluster.newFile(key, value.data);
     const done = await cluster.run(node, ['docs', 'set', DOCUMENT, key, `@${path}`, '--json']);
-    this.#written.add(`${node.name} ${key}`);
     value.isValue = true;
     value.hash = done.isOk ? JSON.parse(done.out).hash : undefined;
     this.#entries.get(key).write(value, done.isOk);

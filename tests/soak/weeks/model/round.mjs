@@ -150,8 +150,7 @@ class Round {
     cluster.note('everything is deleted');
     for (const subject of this.subjects.toReversed()) await subject.deleteAll?.();
     await this.space.checkEmpty((node, blob) =>
-      this.subjects.map((subject) => subject.release?.(node, blob)).find(Boolean),
-    this.subjects.reduce((sum, { retainedBytes = 0 }) => sum + retainedBytes, 0));
+      this.subjects.map((subject) => subject.release?.(node, blob)).find(Boolean));
     this.#count('rounds');
   }
 

@@ -99,7 +99,7 @@ export class Space {
     }
   }
 
-  /** The blobs that `node` has after the commands of `release` and `firn prune`. */
+  /** The blobs that `node` has after the commands of `release` and `firn prune --superseded`. */
   async #remaining(node, release, tried) {
     for (const blob of (await node.api('GET', '/blobs?limit=1000')).items) {
       const command = release(node, blob);
@@ -107,15 +107,14 @@ export class Space {
       if (command && !tried.has(attempt)) await this.cluster.run(node, command);
       tried.add(attempt);
     }
-    await node.api('POST', '/storage/prune');
+    await node.api('POST', '/storage/prune', { json: { superseded: true } });
     return (await node.api('GET', '/blobs?limit=1000')).items
       .filter((blob) => blob.allocated_bytes > SMALL_VALUE || blob.tags.length > 0).map((blob) => ({ node, ...blob }));
   }
 
   /** Everything has been deleted. `release(node, blob)` returns the command with which an operator
-   * releases a remaining blob, or undefined if the blob should not be there. Documents may still
-   * have `retainedBytes`. */
-  async checkEmpty(release, retainedBytes) {
+   * releases a remaining blob, or undefined if the blob should not be there. */
+  async checkEmpty(release) {
     const { cluster } = this;
     const tried = new Set();
     let left = [];
@@ -124,8 +123,7 @@ export class Space {
       assert.equal(left.length, 0);
       for (const node of cluster.nodes) {
         const { by } = await node.api('GET', '/storage');
-        assert.ok(bytesOnDisk(node) <= OVERHEAD + Math.min(by.documents.allocated, retainedBytes),
-          `${node.name} has ${bytesOnDisk(node)} bytes; ${JSON.stringify(by)}`);
+        assert.ok(bytesOnDisk(node) <= OVERHEAD, `${node.name} has ${bytesOnDisk(node)} bytes; ${JSON.stringify(by)}`);
       }
     }).catch(async (error) => {
       if (left.length === 0) throw error;
