@@ -9192,6 +9192,9 @@ components:
                 type: string
                 format: date-time
                 description: The latest read was at this time or up to an hour later.
+              overlay:
+                type: boolean
+                description: Present if the node is a consumer that has an overlay of this content.
         state:
           readOnly: true
           type: string

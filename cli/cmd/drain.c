@@ -171,7 +171,8 @@ static void warn_if_uninspected(const json_t *drain, const char *name)
         has_field(drain, "inventory", "offline")       ? "is offline"
         : has_field(drain, "inventory", "unsupported") ? "runs an older release"
         : has_field(drain, "inventory", "pending") ? "has not responded in time"
-                                                   : NULL;
+        : has_field(drain, "inventory", "consumer") ? "is a consumer"
+                                                    : NULL;
     char line[240];
 
     snprintf(
@@ -466,10 +467,12 @@ static bool note_copying(struct cli *c, const char *id, const char *name)
                  "Some images or configurations are only on %s. Keep it "
                  "running until the other members have copied them.",
                  name);
-    snprintf(heading, sizeof heading,
-             "Warning: the members do not copy these items from a consumer. To "
-             "keep them, run `firn cluster drain %s` first:",
-             name);
+    snprintf(
+        heading, sizeof heading,
+        "Warning: the members do not copy these items from a consumer. "
+        "Before a demotion, `firn cluster drain %.64s` copies them; after it, "
+        "fetch each by its hash:",
+        name);
     has_warned = print_other_losses(stderr, drain, heading, false) > 0;
     json_decref(drain);
     return has_warned;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/io.h"
+#include "base/log.h"
 
 #define PATH_SIZE 4096
 
@@ -196,13 +197,19 @@ static enum err read_keys(struct keyring *k, struct errmsg *em)
     return e;
 }
 
-static enum err read_default_author(struct keyring *k, struct errmsg *em)
+static enum err read_default_author(struct keyring *k, bool is_new,
+                                    struct errmsg *em)
 {
     char path[PATH_SIZE];
     struct key key;
     enum err e;
 
     snprintf(path, sizeof path, "%s/author", k->dir);
+    if (!is_new && access(path, F_OK) != 0 && errno == ENOENT)
+        log_warn(LOG_DOCS,
+                 "%s is missing, so the node writes documents as a new author; "
+                 "a backup has the former key",
+                 path);
     e = key_load_or_create(path, &key, em);
     if (e != ERR_OK)
         return e;
@@ -213,6 +220,7 @@ static enum err read_default_author(struct keyring *k, struct errmsg *em)
 
 enum err keyring_open(struct keyring *k, const char *dir, struct errmsg *em)
 {
+    bool is_new = access(dir, F_OK) != 0;
     enum err e = ERR_OK;
 
     *k = (struct keyring){0};
@@ -224,7 +232,7 @@ enum err keyring_open(struct keyring *k, const char *dir, struct errmsg *em)
         e = err_from_errno(errno);
     }
     if (e == ERR_OK)
-        e = read_default_author(k, em);
+        e = read_default_author(k, is_new, em);
     if (e == ERR_OK)
         e = read_keys(k, em);
     if (e != ERR_OK) {

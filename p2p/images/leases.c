@@ -529,7 +529,8 @@ bool leases_next_reader(const struct leases *l, const char *name,
            strcmp(r->image.name, name) == 0 &&
            strcmp(r->image.version, version) == 0) {
         if (is_current(r->read_ms)) {
-            *out = (struct lease_reader){r->node, r->image.hash, r->read_ms};
+            *out = (struct lease_reader){r->node, r->image.hash, r->read_ms,
+                                         r->has_overlay};
             return true;
         }
     }

@@ -127,6 +127,8 @@ struct lease_reader {
     struct hash hash;
     /* Wall-clock time of a recent read; the latest read may be up to an hour later. */
     uint64_t read_ms;
+    bool
+        has_overlay; /* the node is a consumer, and the content is the base of one of its overlays */
 };
 
 /* Iterate, in no particular order, over the nodes that have a lease on this version, whichever

@@ -397,6 +397,24 @@ bool image_users(const json_t *image, enum image_use use, char *out,
     return *out != '\0';
 }
 
+bool image_overlay_consumers(const json_t *image, const char *hash, char *out,
+                             size_t size)
+{
+    json_t *consumers = json_array(),
+           *only = json_pack("{s:o}", "readers", consumers), *reader;
+    bool has_any;
+    size_t i;
+
+    json_array_foreach(json_object_get(image, "readers"), i, reader)
+    {
+        if (only != NULL && json_is_true(json_object_get(reader, "overlay")))
+            (void)json_array_append(consumers, reader);
+    }
+    has_any = image_readers(only, hash, false, out, size);
+    json_decref(only);
+    return has_any;
+}
+
 bool image_readers(const json_t *image, const char *hash, bool is_other,
                    char *out, size_t size)
 {

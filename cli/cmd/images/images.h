@@ -110,6 +110,9 @@ ERR_RESULT enum err image_from_arg(struct cli *c, const struct opts *o,
  * false if the list is empty. */
 bool image_readers(const json_t *image, const char *hash, bool is_other,
                    char *out, size_t size);
+/* The same for the consumers that have an overlay of the content. */
+bool image_overlay_consumers(const json_t *image, const char *hash, char *out,
+                             size_t size);
 
 /* The names of the nodes that use the image or have an overlay of it, each once, as the keys of an
  * object. The caller releases the result, which is NULL if memory runs out. */

@@ -304,8 +304,13 @@ enum err image_register_existing(struct cli *c, const struct image_ref *base,
         return e;
     e = image_register_overlay(c, base, has_hash ? hash : NULL, file, &overlay,
                                em);
-    if (e != ERR_OK && has_hash && strcmp(c->problem, "image_not_found") == 0)
-        return refuse_base(base, file, em);
+    if (e != ERR_OK && has_hash && strcmp(c->problem, "image_not_found") == 0) {
+        e = refuse_base(base, file, em);
+        err_append(em,
+                   "\nIf it is that version, the node may refuse its "
+                   "signature; see `firn images show %s:%s`.",
+                   base->name, base->version);
+    }
     if (e != ERR_OK)
         return e;
     cli_note(c, "Registered %s as an overlay of %s:%s.", file,

@@ -8,6 +8,7 @@
 
 /* The names of the nodes that use a version, and its overlays. */
 struct version_use {
+    char consumers[200]; /* that have an overlay */
     char open[200], readers[200];
     json_t *overlays; /* an array; NULL if the node is too old */
 };
@@ -19,6 +20,8 @@ static void find_use(const json_t *image, const char *hash,
     if (hash == NULL || strcmp(hash, api_str(image, "hash")) == 0)
         (void)image_users(image, IMAGE_OPEN, out->open, sizeof out->open);
     (void)image_readers(image, hash, false, out->readers, sizeof out->readers);
+    (void)image_overlay_consumers(image, hash, out->consumers,
+                                  sizeof out->consumers);
 }
 
 /* The list of the node also has the overlays of a removed version, and of each side of a conflict. */
@@ -77,10 +80,16 @@ static void warn_about_use(const struct cli *c, const struct image_ref *ref,
     if (*use->open != '\0')
         cli_note(c, "Warning: %s:%s is in use: VMs have it open on %s.",
                  ref->name, ref->version, use->open);
-    if (json_array_size(use->overlays) > 0) {
+    if (*use->consumers != '\0')
+        cli_note(c,
+                 "Warning: %s:%s is the base of overlays on these consumers: "
+                 "%s. The disk stays readable "
+                 "until they run `firn images overlay --unregister`.",
+                 ref->name, ref->version, use->consumers);
+    if (json_array_size(use->overlays) > 0)
         warn_about_overlays(c, ref, use->overlays, is_forced);
+    if (*use->consumers != '\0' || json_array_size(use->overlays) > 0)
         return;
-    }
     /* The nodes that have a disk open are among its readers, in another order. */
     if (strlen(use->readers) > strlen(use->open))
         cli_note(c,

@@ -38,10 +38,12 @@ static void print_users(const json_t *image)
 {
     const json_t *users = json_object_get(image, "in_use"), *user;
     const json_t *overlays = json_object_get(image, "overlays");
-    char text[1200];
+    char text[1200], consumers[200];
+    bool has_consumers = image_overlay_consumers(image, api_str(image, "hash"),
+                                                 consumers, sizeof consumers);
     size_t i;
 
-    if (users != NULL &&
+    if (users != NULL && !has_consumers &&
         json_array_size(users) + json_array_size(overlays) == 0)
         image_print_field("in use", "no");
     if (json_array_size(users) == 0)
@@ -62,6 +64,10 @@ static void print_users(const json_t *image)
         snprintf(text, sizeof text, "%.64s: %s", image_overlay_node(user),
                  api_str(user, "path"));
         image_print_field("overlay", text);
+    }
+    if (has_consumers) {
+        snprintf(text, sizeof text, "%s: base of an overlay", consumers);
+        image_print_field("in use", text);
     }
 }
 

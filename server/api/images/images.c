@@ -136,9 +136,11 @@ static enum err add_image(struct buf *out, const struct http_job *job,
 
 static json_t *json_reader(const struct node *n, const struct lease_reader *r)
 {
-    return json_pack("{s:o, s:o, s:o, s:o}", "node", json_node_id(&r->node),
-                     "name", json_text(image_node_name(n, &r->node)), "hash",
-                     json_hash(&r->hash), "read", json_time(r->read_ms));
+    return json_pack("{s:o, s:o, s:o, s:o, s:o*}", "node",
+                     json_node_id(&r->node), "name",
+                     json_text(image_node_name(n, &r->node)), "hash",
+                     json_hash(&r->hash), "read", json_time(r->read_ms),
+                     "overlay", r->has_overlay ? json_true() : NULL);
 }
 
 static enum err add_nbd_socket(struct buf *out, const struct config *config)

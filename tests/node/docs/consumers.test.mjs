@@ -233,6 +233,8 @@ test('a consumer protects the base of its overlay with a lease', async () => {
   const { out, err } = await keep();
   assert.match(out, /^golden:1\tkept/m);
   assert.doesNotMatch(err, /honest/);
+  assert.match((await a.succeed(['images', 'show', 'golden:1'])).out, /^in use\s+honest: base of an overlay$/m);
+  assert.match((await a.succeed(['cluster', 'drain', '--status', 'honest'])).err, /honest is a consumer, so .* not checked/);
 
   await honest.api('DELETE', `/overlays/${id}`);
   await until('the base is deleted', async () => /^golden:1\tdeleted/m.test((await keep()).out));
@@ -266,6 +268,7 @@ test('the overlays of a demoted member keep their bases until it unregisters the
     return /^older:1\tdelete/m.test(out) && /^older:2\tkeep\t.*on the consumer retired$/m.test(out);
   });
   assert.deepEqual((await node.api('GET', '/overlays?name=older')).items.map(({ id }) => id), [ids[1]]);
+  assert.match((await a.succeed(['images', 'rm', '--force', 'older:2'])).err, /overlays on these consumers: retired\./);
   await node.stop();
 });
 

@@ -167,6 +167,7 @@ test('a later backup keeps the key of an author that the node has lost and repla
   rmSync(join(node.dir, 'keys/author'));
   await node.restart();
   const [current] = await authors();
+  await node.untilLogged(/keys\/author is missing/);
 
   const { err } = await node.succeed(['backup', dir]);
   assert.match(err, new RegExp(`the node has lost keys/author-${former}, so the backup keeps`));
