@@ -5,7 +5,7 @@
  *
  * If there is no node left to ask, the content is in contents.missing until
  * contents_look() asks a random neighbour (probe). All nodes may have pruned a superseded value
- * (store/doc_superseded.h), so a document stops wanting one that is missing. */
+ * (store/named/superseded.h), so a document stops wanting one that is missing. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -20,9 +20,9 @@
 #include "store/blob_int.h"
 #include "store/cache_stats.h"
 #include "store/doc_refs.h"
-#include "store/doc_superseded.h"
 #include "store/eviction.h"
 #include "store/list.h"
+#include "store/named/superseded.h"
 #include "store/pack/reclaim.h"
 #include "store/store_int.h"
 

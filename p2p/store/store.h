@@ -453,7 +453,7 @@ void store_protect(struct store *s, store_protect_fn *fn, void *arg);
 struct store_prune {
     bool is_dry_run; /* delete nothing */
     bool is_untagged;
-    /* Also delete the values of superseded entries (doc_superseded.h), except in these documents. */
+    /* Also delete the values of superseded entries (named/superseded.h), except in these documents. */
     bool is_superseded;
     struct node_id system_docs[STORE_SYSTEM_DOCS];
 };

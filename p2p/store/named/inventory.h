@@ -35,7 +35,7 @@ struct store_reason {
     uint64_t children; /* distinct files of a collection */
     bool is_sequence;
     bool
-        is_superseded; /* of a value (doc_superseded.h); set only in the reasons of one blob */
+        is_superseded; /* of a value (superseded.h); set only in the reasons of one blob */
     bool
         is_damaged; /* the blob or one of its files was complete, and no longer is */
 };

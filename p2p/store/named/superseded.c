@@ -1,4 +1,4 @@
-#include "store/doc_superseded.h"
+#include "store/named/superseded.h"
 
 #include <string.h>
 
