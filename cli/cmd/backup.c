@@ -101,13 +101,13 @@ static enum err print_made(const struct cli *c, const struct backup *b)
     json_t *v;
 
     if (c->json) {
-        v = json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "dir", b->to,
-                      "blobs", (json_int_t)b->blobs, "bytes",
-                      (json_int_t)b->bytes, "copied_bytes",
-                      (json_int_t)b->copied_bytes, "lost", (json_int_t)b->lost,
-                      "kept", (json_int_t)(b->kept + b->kept_files.count),
-                      "incomplete", json_omissions(&b->incomplete), "unlisted",
-                      json_omissions(&b->unlisted));
+        v = json_pack(
+            "{s:s, s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "dir", b->to, "blobs",
+            (json_int_t)b->blobs, "bytes", (json_int_t)b->bytes, "copied_bytes",
+            (json_int_t)b->copied_bytes, "lost", (json_int_t)b->lost, "kept",
+            (json_int_t)b->kept + (json_int_t)b->kept_files.count, "incomplete",
+            json_omissions(&b->incomplete), "unlisted",
+            json_omissions(&b->unlisted));
         e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
         json_decref(v);
         return e;
