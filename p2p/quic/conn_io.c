@@ -2,9 +2,13 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "quic/conn_int.h"
 #include "quic/stream_int.h"
+
+#define RUN_PACKETS 10                 /* the initial congestion window */
+#define QUEUE_NS (5 * CLOCK_NS_PER_MS) /* of delay shows a queue on the path */
 
 /* Reading, writing and deadlines.
  *
@@ -245,6 +249,35 @@ static bool is_blocked(const struct conn *c)
     return udp_is_blocked(ngtcp2_conn_get_path(c->ng)->user_data);
 }
 
+/* A run costs little more CPU time than one packet, at both ends, and gets one acknowledgement. It has
+ * a third of the congestion window, and at most the initial window. */
+static uint64_t run_bytes(const struct conn *c, const ngtcp2_conn_info *info)
+{
+    uint64_t packet = ngtcp2_conn_get_path_max_tx_udp_payload_size(c->ng);
+
+    return max_u64(min_u64(info->cwnd / 3, RUN_PACKETS * packet),
+                   QUIC_TX_LEAST * packet);
+}
+
+/* Behind a full link, each acknowledgement frees the window for a packet or two, and the runs would
+ * never grow again. Bulk data therefore waits for further acknowledgements, as in TCP with
+ * segmentation offload. */
+static void defer_bulk(struct conn *c, const ngtcp2_conn_info *info)
+{
+    uint64_t run = run_bytes(c, info);
+
+    if (info->bytes_in_flight < run ||
+        info->bytes_in_flight + run <= info->cwnd ||
+        info->smoothed_rtt < 2 * info->min_rtt + QUEUE_NS)
+        return;
+    LIST_FOREACH (it, tmp, &c->sending) {
+        struct stream *s = LIST_ENTRY(it, struct stream, turn);
+
+        if (stream_unsent(s) > run)
+            stream_block(s);
+    }
+}
+
 /* Bytes written before the connection waits for its pacing: what the path carries in
  * a millisecond. A longer run fills the buffer of a slow link on the way, which loses
  * what does not fit. On a path below a millisecond, as in one machine or one room, a
@@ -257,7 +290,7 @@ static size_t turn_bytes(const struct conn *c, const ngtcp2_conn_info *info)
     if (info->min_rtt < CLOCK_NS_PER_MS || info->min_rtt == UINT64_MAX)
         return QUIC_TX_TURN;
     bytes = info->cwnd * (CLOCK_NS_PER_MS * 5 / 4) / info->smoothed_rtt;
-    least = QUIC_TX_LEAST * ngtcp2_conn_get_path_max_tx_udp_payload_size(c->ng);
+    least = run_bytes(c, info);
     if (bytes < least)
         bytes = least;
     return bytes < QUIC_TX_TURN ? bytes : QUIC_TX_TURN;
@@ -274,6 +307,7 @@ static int write_packets(struct conn *c, uint64_t now_ns)
     ngtcp2_conn_get_conn_info(c->ng, &info);
     lossy_look(c, &info, now_ns);
     most = turn_bytes(c, &info);
+    defer_bulk(c, &info);
     conn_mtu_update(c, now_ns);
     protect_update_keys(c, now_ns);
     ngtcp2_path_storage_zero(&p.ps);
