@@ -49,6 +49,8 @@
 #define CONFIRM_NAMES 8
 /* Of the members that have only a copy under a name, LOOKUP_ALL dials this many. */
 #define CONFIRM_COPIES 3
+/* Of the members that have a part of a blob, a lookup dials this many. During a rollout, all have one. */
+#define CONFIRM_PARTS 8
 
 enum lookup_stage { STAGE_LINKS, STAGE_HINTS, STAGE_TREE, STAGE_DIRECT };
 
@@ -471,6 +473,13 @@ static void report_holder(struct core *c, const struct core_lookup *l,
     a->len = 1;
 }
 
+static bool should_confirm_copy(struct core_lookup *l)
+{
+    if (l->options.reach == LOOKUP_ALL)
+        return !l->is_found && l->copies++ < CONFIRM_COPIES;
+    return l->name_len > 0 || l->copies++ < CONFIRM_PARTS;
+}
+
 static void take_result(struct core *c, struct core_lookup *l,
                         const struct node_result *r, size_t slot)
 {
@@ -490,8 +499,7 @@ static void take_result(struct core *c, struct core_lookup *l,
         report_holder(c, l, r, slot);
     else if (r->have.state == NODE_HAVE_WHOLE)
         set_likely(t);
-    else if (r->is_withheld || l->options.reach != LOOKUP_ALL ||
-             (!l->is_found && l->copies++ < CONFIRM_COPIES))
+    else if (r->is_withheld || should_confirm_copy(l))
         t->state = TARGET_DIRECT;
 }
 

@@ -456,6 +456,17 @@ TEST(lookup, a_slow_tree_causes_no_dials)
     world_free(w);
 }
 
+TEST(lookup, few_members_are_dialled_when_all_have_a_part)
+{
+    struct world *w = cluster(5, 0);
+
+    memset(sim.is_copy, true, sizeof sim.is_copy);
+    cost(w);
+    CHECK_EQ_U64(look(w, 3, false, LOOKUP_MEMBERS)->holders, 0);
+    CHECK_EQ_U64(cost(w).dials, 8);
+    world_free(w);
+}
+
 TEST(lookup, a_third_of_the_members_cannot_forward)
 {
     struct world *w = cluster(3, 3);
