@@ -46,6 +46,7 @@
 #include "server/published/fetches.h"
 #include "server/published/followers.h"
 #include "server/published/replicas.h"
+#include "server/rollout/progress_queries.h"
 #include "server/services/directory.h"
 #include "server/services/registry.h"
 #include "server/uploads/resumable.h"
@@ -78,6 +79,8 @@ static void on_tick(struct timer *t, void *arg)
     tick_logs(d);
     if (d->holds != NULL)
         holds_tick(d->holds);
+    if (d->progress != NULL)
+        progress_queries_tick(d->progress);
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
         history_sample(d);
     if (d->ticks % TICKS_PER_TRIM == 0)
@@ -403,6 +406,14 @@ static bool offers_tag(const char *tag, void *arg)
     return k != NULL && copies_offers_tag(k, tag);
 }
 
+static const struct progress_report *
+find_progress(const struct node_id *node, const struct hash *h, void *arg)
+{
+    const struct progress_queries *q = ((struct daemon *)arg)->progress;
+
+    return q != NULL ? progress_queries_find(q, node, h) : NULL;
+}
+
 static enum err join_labels(struct daemon *d)
 {
     const struct config_texts *t = &d->node->config->node_labels;
@@ -473,6 +484,7 @@ static enum err open_images(struct daemon *d)
                                                .count_members = count_members,
                                                .arg = d},
                                    .find_tag = find_tag,
+                                   .find_progress = find_progress,
                                    .arg = d};
     struct boot_profiles_config profiles = {
         .loop = d->node->loop,
@@ -490,6 +502,8 @@ static enum err open_images(struct daemon *d)
     copies.labels = d->labels;
     if (e == ERR_OK)
         e = copies_new(&copies, &d->copies);
+    if (e == ERR_OK)
+        e = progress_queries_new(d->node, d->copies, &d->progress);
     d->node->images = (struct node_images){on_members_changed, d};
     if (d->node->peers != NULL)
         peers_filter_tags(d->node->peers, offers_tag, d);
@@ -728,6 +742,8 @@ void daemon_close(struct daemon *d)
 
 static void close_images(struct daemon *d)
 {
+    progress_queries_free(d->progress);
+    d->progress = NULL;
     leases_free(d->leases);
     d->leases = NULL; /* the catalogue may still report changes */
     overlays_free(d->overlays);

@@ -63,6 +63,7 @@ struct daemon {
     struct catalogue *images;
     char *labels; /* of this node; see copies.h */
     struct copies *copies;
+    struct progress_queries *progress;
     struct boot_profiles *profiles;
     struct leases *leases;
     struct overlays *overlays;

@@ -36,7 +36,7 @@ set(on_disk "^blobs/(api|damage|packs|sparse|storage)$|^cli/(files|folders|get_a
 set(computing blobs/base blobs/collections blobs/sizes browser/dist browser/keyboard
   cli/basics cli/collections docs/api docs/crash images/vm programs/library
   status/daemon)
-set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/sources
+set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/sources blobs/swarm
   cli/errors cli/images cluster/cluster cluster/kv_locks cluster/nodes cluster/settings
   docs/gossip docs/partners http/listeners http/malformed http/tls images/images
   network/bottleneck network/dht

@@ -18,8 +18,9 @@ static const struct {
     {"/iroh-gossip/", ALLOW},
     {"/iroh-sync/", ALLOW},
     {"/firn/sync/", ALLOW},
-    {"/firn/join/", ALLOW},  /* the invitation decides */
-    {"/firn/relay/", ALLOW}, /* both ends authenticate each other */
+    {"/firn/progress/", ALLOW}, /* a node reports only its own downloads */
+    {"/firn/join/", ALLOW},     /* the invitation decides */
+    {"/firn/relay/", ALLOW},    /* both ends authenticate each other */
     /* `messages` decides about each type. */
     {"/firn/node/", ALLOW},
     {"/firn/logs/", ALLOW},

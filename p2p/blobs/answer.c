@@ -18,6 +18,7 @@
 #include "blobs/blobs_limits.h"
 #include "blobs/observe.h"
 #include "blobs/provider.h"
+#include "blobs/rations.h"
 #include "blobs/sender.h"
 #include "blobs/traffic.h"
 #include "blobs/zero_map.h"
@@ -328,6 +329,7 @@ static void end_answer(struct answer *a)
     a->get = NULL;
     observer_free(a->observer);
     a->observer = NULL;
+    rations_leave(a);
     request_clear(&a->request);
     buf_clear(&a->bytes);
     a->provider->request_bytes -= a->counted;
@@ -597,11 +599,34 @@ static void run_get(struct answer *a)
 static void run_observe(struct answer *a)
 {
     const struct provider_config *p = &a->provider->cfg;
+    const struct request *r = &a->request;
+    struct observer_config cfg = {
+        .store = p->store,
+        .stream = a->stream,
+        .hash = r->hash,
+        .list_pending = r->wants_pending ? p->list_pending : NULL,
+        .list_children = r->wants_children ? p->list_children : NULL,
+        .hide_groups = r->wants_pending ? NULL : p->hide_groups,
+        .arg = p->arg,
+    };
 
-    if (observer_new(p->store, a->stream, &a->request.hash,
-                     a->request.wants_pending ? p->list_pending : NULL,
-                     p->list_pending_arg, &a->observer) != ERR_OK)
+    if (observer_new(&cfg, &a->observer) != ERR_OK)
         finish_answer(a, ERR_NOMEM);
+    else if (p->observed != NULL)
+        p->observed(a->conn->conn, &cfg.hash, r->wants_children, p->arg);
+}
+
+void answer_grant(struct answer *a, const struct grant *g)
+{
+    struct buf b;
+    enum err e;
+
+    buf_init(&b, STREAM_COPY_MAX);
+    e = grant_write(&b, g);
+    if (e == ERR_OK)
+        e = stream_send_copy(a->stream, b.ptr, b.len);
+    buf_clear(&b);
+    finish_answer(a, e);
 }
 
 void answer_run(struct answer *a)
@@ -691,10 +716,11 @@ static enum err check_access(const struct answer *a)
     const struct request *r = &a->request;
     enum err e = ERR_OK;
 
-    if (r->kind == REQUEST_GET || r->kind == REQUEST_OBSERVE)
+    if (r->kind != REQUEST_GET_MANY)
         return p->may_read(peer, &r->hash,
-                           r->kind == REQUEST_GET &&
-                               !range_seq_is_root_only(&r->seq),
+                           r->kind == REQUEST_GET
+                               ? !range_seq_is_root_only(&r->seq)
+                               : r->wants_children,
                            p->may_read_arg);
     for (size_t i = 0; i < r->hashes_len && e == ERR_OK; i++)
         e = p->may_read(peer, &r->hashes[i], false, p->may_read_arg);

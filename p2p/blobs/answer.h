@@ -30,6 +30,7 @@
 
 struct get_answer;
 struct observer;
+struct rationed_blob;
 struct stream;
 struct timer;
 struct upload;
@@ -63,6 +64,7 @@ struct answer {
     struct request request;
     struct get_answer *get;
     struct observer *observer;
+    struct rationed_blob *rationed; /* while a Demand waits: rations.c */
     struct upload *upload;      /* from the first content byte on; or NULL */
     struct sent_bytes in_stats; /* already counted there */
     uint64_t moved_ms;          /* when something last moved */
@@ -78,6 +80,9 @@ void answer_run(struct answer *a);
 
 /* See provider_check_access(). */
 void answer_check_access(struct answer *a);
+
+/* End a Demand with this response. */
+void answer_grant(struct answer *a, const struct grant *g);
 
 /* End it with a reset. */
 void answer_refuse(struct answer *a, uint64_t code);
@@ -115,6 +120,8 @@ struct provider {
     struct list answers; /* all that do not wait */
     struct list waiting; /* in order of arrival */
     size_t waiting_len;
+    struct list rations; /* struct rationed_blob, the oldest first */
+    size_t rations_len;
     struct compressors compressors;
     struct cpu_meter cpu;
     uint64_t trim_ms;  /* when the next trimming of `compressors` is due */

@@ -31,7 +31,11 @@ static enum err read_observe(struct cursor *c, struct request *r)
     ranges_init(&ignored);
     e = range_spec_read(c, &ignored);
     ranges_clear(&ignored);
-    r->wants_pending = cursor_u8(c, &option) && option == OBSERVE_WANTS_PENDING;
+    if (!cursor_u8(c, &option) ||
+        option > (OBSERVE_WANTS_PENDING | OBSERVE_WANTS_CHILDREN))
+        option = 0;
+    r->wants_pending = (option & OBSERVE_WANTS_PENDING) != 0;
+    r->wants_children = (option & OBSERVE_WANTS_CHILDREN) != 0;
     return e;
 }
 
@@ -53,6 +57,16 @@ static enum err read_get_many(struct cursor *c, struct request *r)
     return range_seq_read(c, &r->seq);
 }
 
+static enum err read_demand(struct cursor *c, struct request *r)
+{
+    enum err e = read_hash(c, &r->hash);
+
+    if (e == ERR_OK)
+        e = demand_read(c, &r->demand);
+    r->wants_children = r->demand.is_sequence;
+    return e;
+}
+
 static enum err read_body(struct cursor *c, uint8_t kind, struct request *r)
 {
     r->kind = (enum request_kind)kind;
@@ -63,6 +77,8 @@ static enum err read_body(struct cursor *c, uint8_t kind, struct request *r)
         return read_observe(c, r);
     case REQUEST_GET_MANY:
         return read_get_many(c, r);
+    case REQUEST_DEMAND:
+        return read_demand(c, r);
     default:
         return ERR_UNSUPPORTED;
     }
@@ -108,6 +124,7 @@ void request_clear(struct request *r)
 {
     range_seq_clear(&r->seq);
     ranges_clear(&r->encoding.omitted);
+    demand_clear(&r->demand);
     free(r->hashes);
     r->hashes = NULL;
     r->hashes_len = 0;

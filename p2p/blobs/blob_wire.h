@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/ranges.h"
+#include "blobs/demand.h"
 #include "blobs/item_wire.h"
 #include "crypto/hash.h"
 
@@ -64,10 +65,11 @@ bool range_seq_is_root_only(const struct range_seq *s);
 /* A request is all that its sender writes to a stream.
  *
  *     0  Get       hash, RangeSpecSeq
- *     1  Observe   hash, RangeSpec, and optionally OBSERVE_WANTS_PENDING
+ *     1  Observe   hash, RangeSpec, and optionally a byte of OBSERVE_WANTS_*
  *     8  Push      varint length, (hash, RangeSpecSeq), data: refused here
  *     9  GetMany   varint count, count hashes, RangeSpecSeq
  *    16  Encoded   options (item_wire.h), then a Get or a GetMany; not in iroh
+ *    18  Demand    hash, struct demand; not in iroh
  *
  * Other bytes after a request are ignored, as in iroh. Own requests are Gets of
  * whole groups, open-ended where the end is wanted. */
@@ -76,19 +78,24 @@ enum request_kind {
     REQUEST_OBSERVE = 1,
     REQUEST_PUSH = 8,
     REQUEST_GET_MANY = 9,
-    REQUEST_ENCODED = 16 /* never the `kind` of a struct request */
+    REQUEST_ENCODED = 16, /* never the `kind` of a struct request */
+    REQUEST_DEMAND = 18
 };
 
-#define OBSERVE_WANTS_PENDING 1 /* one byte; not in iroh */
+/* Not in iroh. With the second flag, a child of the sequence takes the place of a group. */
+#define OBSERVE_WANTS_PENDING 1
+#define OBSERVE_WANTS_CHILDREN 2
 
 struct request {
     enum request_kind kind;
-    struct hash hash;     /* GET, OBSERVE */
+    struct hash hash;     /* GET, OBSERVE, DEMAND */
     struct range_seq seq; /* GET: position 0 is the root, k child k - 1;
                               GET_MANY: position k is hash k */
     struct hash *hashes;  /* GET_MANY; owned */
     size_t hashes_len;
-    bool wants_pending; /* OBSERVE */
+    bool wants_pending;   /* OBSERVE */
+    bool wants_children;  /* OBSERVE, DEMAND */
+    struct demand demand; /* DEMAND; owned */
     bool is_encoded;
     struct encoding encoding; /* if `is_encoded` */
 };

@@ -10,7 +10,8 @@
 #define SEQ_MAX_PAIRS 65536            /* of a RangeSpecSeq */
 #define SPEC_MAX_WIDTHS 65536          /* of a RangeSpec */
 #define ANSWERS_MAX_WAITING 1024       /* requests that wait for a place */
-#define OBSERVERS_MAX 256              /* Observe answers open at once */
+#define RATIONS_MAX 256    /* blobs whose getters are remembered: ration.h */
+#define OBSERVERS_MAX 1024 /* Observe answers open at once */
 #define OBSERVERS_MAX_PER_PEER 16
 #define OBSERVE_TICK_MS 100 /* how often changes are looked for */
 
@@ -84,8 +85,11 @@
 #define FIRST_BYTE_TIMEOUT_MS 4000
 #define READER_RETRY_MS 4000 /* longest pause while a reader waits */
 
-#define SWARM_SOURCES 8      /* that a blob is fetched from at once */
-#define SWARM_DIALS 4        /* at once */
+#define SWARM_SOURCES 8 /* that a blob is fetched from at once */
+#define SWARM_HOLDERS 3 /* complete holders that a swarm dials */
+#define SWARM_MIN_CHILDREN                                                     \
+    16                /* with more, a sequence waits to learn of a swarm */
+#define SWARM_DIALS 4 /* at once */
 #define DIAL_STAGGER_MS 500  /* then the next source is dialled as well */
 #define SWARM_WAIT_MS 4500   /* for a first source, while peers are asked */
 #define SWARM_STARVE_MS 4000 /* for sources with a part to get more */

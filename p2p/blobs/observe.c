@@ -1,6 +1,7 @@
 #include <stdlib.h>
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/minmax.h"
@@ -15,19 +16,21 @@
 
 /* Pending groups are urgent, so their item may follow so many unsent bytes. */
 #define PENDING_MAX_UNSENT 4096
+#define STAT_MS 1000
 
 /* ---- answering ----------------------------------------------------------*/
 
 struct observer {
-    struct store *store;
-    struct stream *stream;
-    struct hash hash;
+    struct observer_config cfg;
     struct blob *blob;   /* own reference, once there is one */
     struct ranges told;  /* chunks the peer knows that we hold */
     uint64_t told_bytes; /* held then: while it is the same, nothing is new */
     bool told_whole;
-    observer_pending_fn *list_pending; /* NULL: the peer does not want them */
-    void *arg;
+    bool has_hidden; /* some groups were left out then */
+    /* The store lists the blob as a sequence, and no fetch runs. */
+    bool has_children;
+    /* When the store is asked about that next, by clock_mono_ms(). */
+    uint64_t stat_ms;
     struct pending_groups pending;
     bool is_pending_new; /* the peer does not know `pending` */
     bool has_told;       /* the first item went out */
@@ -51,23 +54,17 @@ static void on_blob(enum err e, struct blob *b, void *arg)
     observer_tick(o);
 }
 
-enum err observer_new(struct store *store, struct stream *stream,
-                      const struct hash *h, observer_pending_fn *pending,
-                      void *arg, struct observer **out)
+enum err observer_new(const struct observer_config *cfg, struct observer **out)
 {
     struct observer *o = calloc(1, sizeof *o);
 
     if (o == NULL)
         return ERR_NOMEM;
-    o->store = store;
-    o->stream = stream;
-    o->hash = *h;
-    o->list_pending = pending;
-    o->arg = arg;
+    o->cfg = *cfg;
     ranges_init(&o->told);
     o->is_waiting = true;
     *out = o;
-    store_get(store, h, on_blob, o);
+    store_get(cfg->store, &cfg->hash, on_blob, o);
     return ERR_OK;
 }
 
@@ -85,18 +82,24 @@ void observer_free(struct observer *o)
 }
 
 /* Groups held as chunks. With the last group in it the set has no end. */
-static enum err chunks_held(const struct blob *b, struct ranges *out,
+static enum err chunks_held(struct observer *o, struct ranges *out,
                             uint64_t *size)
 {
     struct ranges groups;
+    uint64_t held;
     bool is_proven;
     enum err e;
 
-    *size = blob_size(b, &is_proven);
-    if (blob_is_complete(b))
+    *size = blob_size(o->blob, &is_proven);
+    if (blob_is_complete(o->blob))
         return ranges_add(out, 0, UINT64_MAX);
     ranges_init(&groups);
-    e = blob_held(b, &groups);
+    e = blob_held(o->blob, &groups);
+    held = ranges_count(&groups);
+    if (e == ERR_OK && o->cfg.hide_groups != NULL)
+        e = o->cfg.hide_groups(conn_peer(stream_conn(o->cfg.stream)),
+                               &o->cfg.hash, &groups, o->cfg.arg);
+    o->has_hidden = ranges_count(&groups) < held;
     for (size_t i = 0; e == ERR_OK && i < groups.len; i++) {
         bool is_last = groups.at[i].end >= tree_groups(*size);
 
@@ -121,7 +124,7 @@ static enum err send_item(struct observer *o, uint64_t size,
     for (size_t at = 0; e == ERR_OK && at < b.len; at += STREAM_COPY_MAX) {
         size_t left = b.len - at;
 
-        e = stream_send_copy(o->stream, b.ptr + at,
+        e = stream_send_copy(o->cfg.stream, b.ptr + at,
                              left < STREAM_COPY_MAX ? left : STREAM_COPY_MAX);
     }
     buf_clear(&b);
@@ -142,7 +145,7 @@ static enum err send_news(struct observer *o, uint64_t size, struct ranges *now)
         (!o->has_told || o->is_pending_new || !ranges_is_empty(&fresh))) {
         e = send_item(o, size, &fresh);
         if (e == ERR_OK)
-            e = ranges_copy(&o->told, now);
+            e = ranges_add_all(&o->told, &fresh);
         o->has_told = true;
     }
     ranges_clear(&fresh);
@@ -154,9 +157,9 @@ static void update_pending(struct observer *o)
 {
     struct pending_groups now = {0};
 
-    if (o->list_pending == NULL)
+    if (o->cfg.list_pending == NULL)
         return;
-    if (o->list_pending(&o->hash, &now, o->arg) != ERR_OK) {
+    if (o->cfg.list_pending(&o->cfg.hash, &now, o->cfg.arg) != ERR_OK) {
         pending_groups_clear(&now);
         return;
     }
@@ -175,6 +178,45 @@ static bool is_unchanged(const struct observer *o, uint64_t held, bool is_whole)
            is_whole == o->told_whole;
 }
 
+static void on_stat(enum err e, const struct store_item *items, size_t len,
+                    bool more, void *arg)
+{
+    struct observer *o = arg;
+
+    o->is_waiting = false;
+    if (o->is_dead) {
+        free(o);
+        return;
+    }
+    o->has_children = e == ERR_OK && len == 1 && items->is_sequence;
+    observer_tick(o);
+}
+
+/* Each child counts as a group, and the set has no end. ERR_AGAIN: nothing is known yet. */
+static enum err children_held(struct observer *o, struct ranges *out)
+{
+    bool has_root = o->blob != NULL && blob_is_complete(o->blob);
+    enum err e = o->cfg.list_children(&o->cfg.hash, out, o->cfg.arg);
+
+    if (e != ERR_NOT_FOUND) {
+        o->has_children = false;
+        o->stat_ms = 0;
+        for (struct range *r = out->at; r < out->at + out->len; r++)
+            *r = (struct range){
+                r->begin * TREE_GROUP_CHUNKS,
+                r->end == UINT64_MAX ? UINT64_MAX : r->end * TREE_GROUP_CHUNKS};
+        return e;
+    }
+    if (!has_root || o->has_children)
+        return ranges_add(out, 0, has_root ? UINT64_MAX : 0);
+    if (clock_mono_ms() >= o->stat_ms) {
+        o->stat_ms = clock_mono_ms() + STAT_MS;
+        o->is_waiting = true;
+        store_stat(o->cfg.store, &o->cfg.hash, on_stat, o);
+    }
+    return ERR_AGAIN;
+}
+
 void observer_tick(struct observer *o)
 {
     struct ranges now;
@@ -182,28 +224,32 @@ void observer_tick(struct observer *o)
     bool is_whole = false;
     enum err e = ERR_OK;
 
-    if (o->is_waiting || stream_unsent(o->stream) >
-                             (o->list_pending != NULL ? PENDING_MAX_UNSENT : 0))
+    if (o->is_waiting ||
+        stream_unsent(o->cfg.stream) >
+            (o->cfg.list_pending != NULL ? PENDING_MAX_UNSENT : 0))
         return;
     update_pending(o);
     if (o->blob == NULL)
-        o->blob = store_peek(o->store, &o->hash);
+        o->blob = store_peek(o->cfg.store, &o->cfg.hash);
     if (o->blob != NULL) {
         held = blob_held_bytes(o->blob);
         is_whole = blob_is_complete(o->blob);
     }
-    if (is_unchanged(o, held, is_whole))
+    if (o->cfg.list_children == NULL && !o->has_hidden &&
+        is_unchanged(o, held, is_whole))
         return;
     ranges_init(&now);
-    if (o->blob != NULL)
-        e = chunks_held(o->blob, &now, &size);
+    if (o->cfg.list_children != NULL)
+        e = children_held(o, &now);
+    else if (o->blob != NULL)
+        e = chunks_held(o, &now, &size);
     if (e == ERR_OK)
         e = send_news(o, size, &now);
     if (e == ERR_OK) {
         o->told_bytes = held;
         o->told_whole = is_whole;
         o->is_pending_new = false;
-    } else {
+    } else if (e != ERR_AGAIN) {
         log_debug(LOG_BLOBS, "observe: %s", err_text(e));
     }
     ranges_clear(&now);
@@ -221,8 +267,8 @@ struct holds_watch {
     struct ranges chunks;          /* held, by all items so far */
     struct ranges groups;          /* the same in groups, as last told */
     struct pending_groups pending; /* of the latest item */
-    bool is_told;                  /* something was */
-    bool is_everything;            /* or it is not known */
+    uint64_t quiet_ms;  /* nothing is reported before, by the loop's clock */
+    bool is_everything; /* or it is not known */
 };
 
 static bool has_end(const struct holds_watch *w)
@@ -263,16 +309,17 @@ static void on_timer(struct timer *t, void *arg)
         w->is_everything = true;
     if (w->is_everything)
         stream_abandon(&w->stream);
-    w->is_told = true;
+    if (!w->cfg.wants_pending)
+        w->quiet_ms = loop_now_ms(w->cfg.loop) + HOLDS_PAUSE_MS;
     w->cfg.fn(w->is_everything ? NULL : &w->groups, w->cfg.arg);
 }
 
-/* The first item at once, later ones together. */
+/* Items that follow each other closely are reported together. */
 static void report_soon(struct holds_watch *w)
 {
     if (!timer_is_active(w->timer))
         timer_start(w->timer,
-                    w->is_told && !w->cfg.wants_pending ? HOLDS_PAUSE_MS : 0);
+                    sub_or_zero(w->quiet_ms, loop_now_ms(w->cfg.loop)));
 }
 
 static void assume_all(struct holds_watch *w)
@@ -367,13 +414,15 @@ static const struct stream_ops holds_ops = {
 
 static enum err send_request(struct holds_watch *w)
 {
+    uint8_t option = (w->cfg.wants_pending ? OBSERVE_WANTS_PENDING : 0) |
+                     (w->cfg.wants_children ? OBSERVE_WANTS_CHILDREN : 0);
     struct buf request;
     enum err e;
 
     buf_init(&request, REQUEST_MAX);
     e = request_write_observe(&request, &w->cfg.hash);
-    if (e == ERR_OK && w->cfg.wants_pending)
-        e = buf_add_u8(&request, OBSERVE_WANTS_PENDING);
+    if (e == ERR_OK && option != 0)
+        e = buf_add_u8(&request, option);
     if (e == ERR_OK)
         e = conn_open_stream(w->cfg.conn, &holds_ops, w, &w->stream);
     if (e == ERR_OK)

@@ -11,6 +11,7 @@
 struct conn;
 struct holds_watch;
 struct loop;
+struct node_id;
 struct observer;
 struct pending_groups;
 struct ranges;
@@ -23,13 +24,33 @@ struct stream;
 typedef enum err observer_pending_fn(const struct hash *h,
                                      struct pending_groups *out, void *arg);
 
+/* Fill the empty `out` with the children of a sequence that a running fetch has stored or did not need.
+ * ERR_NOT_FOUND: no fetch runs. ERR_NOMEM */
+typedef enum err observer_children_fn(const struct hash *h, struct ranges *out,
+                                      void *arg);
+
+/* Remove the groups that are held, but should not be reported yet. ERR_NOMEM */
+typedef enum err observer_hide_fn(const struct node_id *peer,
+                                  const struct hash *h, struct ranges *groups,
+                                  void *arg);
+
+struct observer_config {
+    struct store *store; /* borrowed, like the stream */
+    struct stream *stream;
+    struct hash hash;
+    observer_pending_fn
+        *list_pending; /* NULL: the items have no pending groups */
+    observer_children_fn
+        *list_children; /* not NULL: the items describe the children */
+    observer_hide_fn *hide_groups; /* may be NULL */
+    void *arg;
+};
+
 /* Tells a peer what is held of a blob, and then what is added, until the
  * peer closes the stream. The first item follows when the store has
- * answered. Unless `pending` is NULL, the items also have the pending groups.
- * ERR_NOMEM */
-ERR_RESULT enum err observer_new(struct store *store, struct stream *stream,
-                                 const struct hash *h,
-                                 observer_pending_fn *pending, void *arg,
+ * answered. A node sends no item while it has a sequence, but does not know whether it has the
+ * children. ERR_NOMEM */
+ERR_RESULT enum err observer_new(const struct observer_config *cfg,
                                  struct observer **out);
 
 /* Send what is new. Called every OBSERVE_TICK_MS. Does nothing while the
@@ -56,6 +77,7 @@ struct holds_watch_config {
     struct conn *conn;
     struct hash hash;
     bool wants_pending;
+    bool wants_children; /* they take the place of the groups */
     holds_watch_fn *fn;
     void *arg;
 };

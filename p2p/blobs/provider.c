@@ -10,6 +10,7 @@
 #include "blobs/blob_wire.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/provider.h"
+#include "blobs/rations.h"
 #include "blobs/sender.h"
 #include "crypto/tree.h"
 #include "quic/conn.h"
@@ -53,6 +54,9 @@ void provider_enter(struct provider *p, struct answer *a)
 {
     if (a->request.kind == REQUEST_OBSERVE) {
         enter_observer(p, a);
+    } else if (a->request.kind == REQUEST_DEMAND) {
+        a->state = ANSWER_RUNNING;
+        rations_enter(p, a);
     } else if (has_room(p, a)) {
         give_place(p, a);
     } else if (p->waiting_len < ANSWERS_MAX_WAITING) {
@@ -137,8 +141,7 @@ void provider_report(struct provider *p, const struct hash *h)
     LIST_FOREACH (it, tmp, &p->answers) {
         struct answer *a = LIST_ENTRY(it, struct answer, node);
 
-        if (a->observer != NULL && a->request.wants_pending &&
-            hash_equal(&a->request.hash, h))
+        if (a->observer != NULL && hash_equal(&a->request.hash, h))
             observer_tick(a->observer);
     }
 }
@@ -289,6 +292,7 @@ enum err provider_new(const struct provider_config *cfg, struct provider **out)
     map_init(&p->peers, NODE_ID_LEN, SIZE_MAX);
     list_init(&p->answers);
     list_init(&p->waiting);
+    list_init(&p->rations);
     compressors_init(&p->compressors);
     e = timer_new(cfg->loop, on_tick, p, &p->tick);
     if (e != ERR_OK) {
@@ -318,6 +322,7 @@ void provider_free(struct provider *p)
     assert(p->conns.len == 0 && p->peers.len == 0);
     assert(p->serving == 0 && p->observing == 0 && p->waiting_len == 0);
     assert(p->request_bytes == 0);
+    rations_clear(p);
     loop_defer_cancel(&p->next);
     timer_free(p->tick);
     compressors_clear(&p->compressors);

@@ -76,8 +76,16 @@ struct provider_config {
     enum err (*may_read)(const struct node_id *peer, const struct hash *h,
                          bool with_children, void *arg);
     void *may_read_arg;
-    observer_pending_fn *list_pending; /* may be NULL */
-    void *list_pending_arg;
+    /* Each of these five may be NULL, and gets `arg`. */
+    observer_pending_fn *list_pending;
+    observer_children_fn *list_children;
+    observer_hide_fn *hide_groups;
+    /* See struct ration_caller. 0: the peer takes no part in swarms. */
+    unsigned (*circle_of)(const struct node_id *peer, void *arg);
+    /* The peer has begun to observe the blob, so it fetches it. */
+    void (*observed)(struct conn *c, const struct hash *h, bool is_sequence,
+                     void *arg);
+    void *arg;
     size_t max_serving;
     size_t max_serving_per_peer;
     enum compression_mode compression;
@@ -98,7 +106,7 @@ void provider_set_compression(struct provider *p, enum compression_mode mode);
  * is no longer allowed. */
 void provider_check_access(struct provider *p);
 
-/* The pending groups of this blob have changed: notify the observers that want them now. */
+/* The held or pending units of this blob have changed: notify its observers now. */
 void provider_report(struct provider *p, const struct hash *h);
 
 /* All connections must be gone, and no worker may have work of it. May be NULL. */

@@ -377,6 +377,7 @@ static bool parse_node(struct catalogue_record *r, json_t *metadata)
         (uint8_t)json_integer_value(json_object_get(metadata, "weight"));
     r->is_full = json_is_true(json_object_get(metadata, "full"));
     r->follows_auto = json_is_true(json_object_get(metadata, "auto"));
+    r->queries_progress = json_is_true(json_object_get(metadata, "queries"));
     r->full_from = full_from > 0 ? (uint64_t)full_from : 0;
     snprintf(r->day, sizeof r->day, "%s", day != NULL ? day : "");
     return take_labels(r, json_object_get(metadata, "labels"));

@@ -647,13 +647,29 @@ bool copies_needs_tag(const struct copies *k, const char *tag)
     return !k->has_tags || (o != NULL && own_is_listed(o));
 }
 
+/* The entry of a holder is final once it reports the end of the download. */
+static const struct progress_report *find_report(const struct copies *k,
+                                                 const struct node_id *node,
+                                                 const struct hash *hash,
+                                                 bool is_wanted)
+{
+    const struct progress_report *queried = NULL,
+                                 *written = progress_find(k->cfg.catalogue,
+                                                          node, hash);
+
+    if (k->survey.queries_progress && k->cfg.find_progress != NULL &&
+        (is_wanted || written == NULL || written->state != PROGRESS_COMPLETED))
+        queried = k->cfg.find_progress(node, hash, k->cfg.arg);
+    return queried != NULL ? queried : written;
+}
+
 /* A report can be left from an earlier download, so it counts only if it agrees with the state of
  * the replica. A holder's last report may still be due, and its savings must not vanish meanwhile. */
 static bool find_progress(const struct copies *k, const struct image *im,
                           const struct own_copy *o, struct copies_place *p)
 {
     const struct progress_report *r =
-        progress_find(k->cfg.catalogue, &p->node, &im->hash);
+        find_report(k, &p->node, &im->hash, p->state == COPY_WANTED);
 
     if (o != NULL && o->state == OWN_FETCHING &&
         own_get_progress(o, &p->progress) &&
@@ -664,6 +680,29 @@ static bool find_progress(const struct copies *k, const struct image *im,
     p->progress = *r;
     return p->state == COPY_WANTED ? r->state != PROGRESS_COMPLETED
                                    : !progress_has_failed(r->state);
+}
+
+size_t copies_list_queried(struct copies *k, const struct image *im,
+                           struct node_id *out, size_t max)
+{
+    struct survey *s = &k->survey;
+    size_t len = 0;
+
+    survey_nodes(s);
+    if (!s->queries_progress)
+        return 0;
+    (void)survey_image(s, im);
+    for (size_t i = 0; i < s->roster.len && len < max; i++) {
+        const struct node_id *id = &s->roster.nodes[i].id;
+        const struct progress_report *r = find_report(k, id, &im->hash, false);
+        bool has_just_ended = s->states[i] == COPY_KEPT && r != NULL &&
+                              r->state == PROGRESS_RUNNING;
+
+        if (s->roster.status[i].is_online &&
+            (s->states[i] == COPY_WANTED || has_just_ended))
+            out[len++] = *id;
+    }
+    return len;
 }
 
 static struct copies_place make_place(const struct copies *k,

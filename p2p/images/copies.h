@@ -57,6 +57,10 @@ struct copies_config {
      * must call copies_note_response() for each match, and then copies_end_query() exactly once,
      * within COPIES_CONFIRM_MS. */
     void (*find_tag)(const char *tag, struct copies_query *q, void *arg);
+    /* Another node's last response to a query for its progress, or NULL. May be NULL. */
+    const struct progress_report *(*find_progress)(const struct node_id *node,
+                                                   const struct hash *hash,
+                                                   void *arg);
     void *arg;
 };
 
@@ -123,6 +127,14 @@ struct copies_place {
     bool is_guarded; /* the replica is kept regardless of the policy */
     bool is_refused; /* there is no space for this guest replica */
 };
+
+/* This node's running or latest download of this content. Returns false if there is none. */
+bool copies_get_progress(const struct copies *k, const struct hash *hash,
+                         struct progress_report *out);
+/* List the online nodes whose progress with this version must be queried, because the catalogue
+ * does not have it. Returns their number, which is at most `max`. */
+size_t copies_list_queried(struct copies *k, const struct image *im,
+                           struct node_id *out, size_t max);
 
 /* Count the replicas of one version, with the current view of the nodes. */
 void copies_count(struct copies *k, const struct image *im,

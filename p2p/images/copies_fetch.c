@@ -5,7 +5,6 @@
 #include "base/log.h"
 #include "images/boot_profiles.h"
 #include "images/copies_int.h"
-#include "images/rollout.h"
 
 static void finish_keep(struct own_copy *o, enum err e)
 {
@@ -121,8 +120,9 @@ static void report_restored_fetch(struct own_copy *o)
     struct transfer_restored restored;
     struct progress_report r;
 
-    if (o->transfer != 0 || latest == NULL ||
-        latest->state == PROGRESS_COMPLETED ||
+    if (o->transfer != 0 ||
+        (latest != NULL ? latest->state == PROGRESS_COMPLETED
+                        : !k->survey.queries_progress) ||
         !transfer_find_restored(k->cfg.transfers, &o->hash, &restored))
         return;
     o->transfer = restored.id;
@@ -254,9 +254,27 @@ static void note_progress(struct own_copy *o)
 
     if (im == NULL || !own_get_progress(o, &r))
         return;
+    k->progress.omits_running = k->survey.queries_progress;
     progress_note(&k->progress, &r, im->size, o->fetchers, now);
     if (r.state == PROGRESS_RUNNING)
         copies_schedule_tick(k, now + TICK_MS);
+}
+
+bool copies_get_progress(const struct copies *k, const struct hash *hash,
+                         struct progress_report *out)
+{
+    const struct progress_report *r = progress_find_own(&k->progress, hash);
+
+    LIST_FOREACH (it, tmp, &k->fetches) {
+        const struct own_copy *o = LIST_ENTRY(it, struct own_copy, fetch);
+
+        if (hash_equal(&o->hash, hash) && own_get_progress(o, out) &&
+            (r == NULL || !progress_is_retry(r, out)))
+            return true;
+    }
+    if (r != NULL)
+        *out = *r;
+    return r != NULL;
 }
 
 static void on_progress_published(enum err e, void *arg)
@@ -312,37 +330,6 @@ static void on_fetch_done(struct transfer_watcher *w, enum err e)
     }
 }
 
-/* If many nodes fetch the image at once, name this node's parent as the source (rollout.h). A holder
- * is named too, because only a holder can send the hash tree for the comparison with a base. */
-static enum err start_transfer(struct own_copy *o, struct transfer_request rq)
-{
-    struct copies *k = o->copies;
-    struct survey *s = &k->survey;
-    const struct image *im =
-        catalogue_content(k->cfg.catalogue, o->name, o->version, &o->hash);
-    struct node_addr sources[2];
-    struct node_id *spared = NULL;
-    struct rollout place;
-    enum err e;
-
-    survey_nodes(s);
-    if (im != NULL && survey_image(s, im).fetching >= ROLLOUT_MIN_NODES)
-        spared = calloc(s->roster.len, sizeof *spared);
-    if (spared != NULL && rollout_place(&s->roster, s->states, &o->hash,
-                                        s->self, &place, spared)) {
-        node_addr_init(&sources[0], &place.parent);
-        node_addr_init(&sources[1], &spared[0]);
-        rq.sources = sources;
-        rq.sources_len = place.spared_len > 0 ? 2 : 1;
-        rq.spared = spared;
-        rq.spared_len = place.spared_len;
-        rq.spare_ms = place.spare_ms;
-    }
-    e = transfer_start(k->cfg.transfers, &rq, NULL, NULL, &o->transfer);
-    free(spared);
-    return e;
-}
-
 /* A transfer survives a restart, and a second one would only wait for it. */
 static enum err resume_or_start(struct own_copy *o, struct transfer_request rq)
 {
@@ -355,7 +342,7 @@ static enum err resume_or_start(struct own_copy *o, struct transfer_request rq)
     o->carry = progress_carry_over(progress_find_own(&k->progress, &o->hash),
                                    is_resumed ? &restored : NULL);
     if (!is_resumed)
-        return start_transfer(o, rq);
+        return transfer_start(k->cfg.transfers, &rq, NULL, NULL, &o->transfer);
     o->transfer = restored.id;
     return ERR_OK;
 }

@@ -241,6 +241,17 @@ bool progress_is_retry(const struct progress_report *old,
            (r->state == PROGRESS_QUEUED || r->state == PROGRESS_RUNNING);
 }
 
+static bool is_under_way(const struct progress_report *r)
+{
+    return r->state == PROGRESS_QUEUED || r->state == PROGRESS_RUNNING;
+}
+
+/* Would the entry be wrong, and not merely outdated, while the download runs again? */
+static bool reports_stop(const struct progress_report *r)
+{
+    return r != NULL && !is_under_way(r) && r->state != PROGRESS_COMPLETED;
+}
+
 static bool needs_write(const struct progress_report *old,
                         const struct progress_report *r, uint64_t size)
 {
@@ -277,7 +288,8 @@ void progress_note(struct progress_reporter *p, const struct progress_report *r,
     if (old == NULL && list != NULL && list->len == PROGRESS_MAX &&
         r->done == 0 && list->at[PROGRESS_MAX - 1].state != PROGRESS_COMPLETED)
         return;
-    if (!needs_write(old, r, size))
+    if (!needs_write(old, r, size) ||
+        (p->omits_running && is_under_way(r) && !reports_stop(old)))
         return;
     if (p->pending == NULL) {
         p->pending = calloc(1, sizeof *p->pending);
@@ -289,6 +301,9 @@ void progress_note(struct progress_reporter *p, const struct progress_report *r,
     put_report(p->pending, r);
     if (p->is_changed)
         return;
+    /* The savings can wait until the other nodes have finished too. */
+    if (p->omits_running && r->state == PROGRESS_COMPLETED)
+        due_ms += gap_ms;
     /* The nodes of a rollout start together, so a random delay spreads their first writes. */
     if (gap_ms > GAP_MIN_MS)
         due_ms += rng_u64() % (gap_ms - GAP_MIN_MS);
@@ -325,20 +340,24 @@ static json_t *json_report(const struct progress_report *r)
                      json_sources(r));
 }
 
-json_t *progress_take(struct progress_reporter *p, uint64_t now_ms)
+json_t *progress_format(const struct progress_list *l)
 {
     json_t *items = json_array();
 
-    p->is_changed = false;
-    p->taken_ms = now_ms;
-    for (size_t i = 0; i < p->pending->len; i++) {
-        if (json_array_append_new(items, json_report(&p->pending->at[i])) !=
-            0) {
+    for (size_t i = 0; i < l->len; i++) {
+        if (json_array_append_new(items, json_report(&l->at[i])) != 0) {
             json_decref(items);
             return NULL;
         }
     }
     return json_pack("{s:o}", "downloads", items);
+}
+
+json_t *progress_take(struct progress_reporter *p, uint64_t now_ms)
+{
+    p->is_changed = false;
+    p->taken_ms = now_ms;
+    return progress_format(p->pending);
 }
 
 void progress_written(struct progress_reporter *p, bool is_ok, uint64_t now_ms)

@@ -1,10 +1,11 @@
 /* The progress of each node's downloads of replicas, and the bytes that those downloads saved.
  *
- * A node reports its latest downloads in one entry of the catalogue, so every member knows them
- * without a request. A node rewrites the entry only if a download has changed its state or advanced
- * by 1 %. The more nodes download an image, the less often each of them writes, so that a rollout
- * causes about four writes per second in a cluster of any size. Reports are only displayed; no
- * decision depends on them.
+ * A node reports its latest downloads in one entry of the catalogue. Every write costs all nodes a
+ * signature check and a commit, so in a large cluster the entry only records how downloads have
+ * stopped or ended. A node that shows a running download queries it; see survey.queries_progress.
+ *
+ * Elsewhere a node also rewrites the entry when a download has advanced by 1 %. The more nodes download
+ * an image, the less often each of them writes, about four times per second in total.
  *
  * Thread: the loop. */
 #pragma once
@@ -94,10 +95,14 @@ const struct progress_report *progress_find(const struct catalogue *c,
 /* Parse the value of an entry, which is untrusted. Malformed reports are skipped. */
 void progress_parse(const json_t *value, struct progress_list *out);
 
-/* This node's unpublished reports. The owner sets the first two fields and zeroes the others. */
+/* The opposite. Returns a new reference, or NULL if memory runs out. */
+json_t *progress_format(const struct progress_list *l);
+
+/* This node's unpublished reports. The owner sets the first three fields and zeroes the others. */
 struct progress_reporter {
     struct catalogue *catalogue; /* borrowed */
     struct node_id self;
+    bool omits_running;            /* other nodes query such downloads */
     struct progress_list *pending; /* NULL if the entry is up to date */
     bool is_changed;               /* since progress_take() */
     uint64_t taken_ms, due_ms;     /* by the loop's clock */

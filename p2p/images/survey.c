@@ -10,6 +10,7 @@
 #include "images/usage.h"
 
 /* A node that has not refreshed its entry for this long is ignored. */
+#define SMALL_CLUSTER 8 /* nodes */
 #define FORGET_DAYS 7
 #define NEW_IMAGE_MS 5000
 
@@ -84,6 +85,8 @@ static void add_node(struct survey *s, size_t at, const char *oldest)
     bool is_full = is_online && cluster->is_full(&r->node, cluster->arg);
     uint64_t id;
 
+    if (is_online && !is_self && !r->queries_progress)
+        s->queries_progress = false;
     memcpy(&id, r->node.b, sizeof id);
     s->fingerprint +=
         id * (16 * (uint64_t)member.is_consumer +
@@ -122,6 +125,7 @@ void survey_nodes(struct survey *s)
     survey_format_day(oldest, FORGET_DAYS);
     s->self = ROSTER_NONE;
     s->fingerprint = 0;
+    s->queries_progress = !c->is_guarded && c->nodes_len > SMALL_CLUSTER;
     if (reserve_nodes(s, c->nodes_len) == ERR_OK)
         for (size_t i = 0; i < c->nodes_len; i++)
             if (c->nodes[i]->kind == ENTRY_NODE)

@@ -677,7 +677,8 @@ static void on_patience(struct timer *t, void *arg)
     refuse_claims(arg);
 }
 
-/* With a proven size the part that is held can be served to others. */
+/* With a proven size the part that is held can be served to others. The nodes of a swarm learn that
+ * from the holder. */
 static void announce(struct blob_fetch *bf)
 {
     const struct transfers_peers *p = &bf->cfg.transfers->peers;
@@ -686,7 +687,7 @@ static void announce(struct blob_fetch *bf)
         tree_groups(bf->size) <= GROUPS_AT_ONCE)
         return;
     bf->is_announced = true;
-    if (p->holding != NULL)
+    if (p->holding != NULL && !scheduler_is_in_swarm(&bf->fetch->scheduler))
         p->holding(&bf->cfg.hash, bf->size, false, p->arg);
 }
 

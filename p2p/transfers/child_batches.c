@@ -16,6 +16,7 @@ struct child_batch {
     struct child_batch *next; /* among the spare ones */
     size_t len, used;
     struct store_batch_item items[STORE_BATCH_BLOBS];
+    uint64_t children[STORE_BATCH_BLOBS]; /* the numbers of the items */
     uint8_t bytes[STORE_BATCH_BYTES];
 };
 
@@ -23,6 +24,7 @@ struct child_batches {
     struct loop *loop;
     struct store *store;
     const struct puts_ops *ops;
+    child_stored_fn *stored;
     void *arg;
     struct timer *timer;
     struct child_batch *open;  /* being filled; or NULL */
@@ -62,6 +64,8 @@ static void batch_stored(enum err e, void *arg)
             free(cb);
         return;
     }
+    for (size_t i = 0; e == ERR_OK && i < batch->len; i++)
+        cb->stored(batch->children[i], cb->arg);
     batch->next = cb->spare;
     cb->spare = batch;
     if (cb->storing == BATCHES_MAX - 1)
@@ -105,8 +109,8 @@ static enum err open_batch(struct child_batches *cb)
     return ERR_OK;
 }
 
-void child_batches_add(struct child_batches *cb, const struct hash *h,
-                       const void *bytes, size_t len)
+void child_batches_add(struct child_batches *cb, uint64_t child,
+                       const struct hash *h, const void *bytes, size_t len)
 {
     struct child_batch *batch = cb->open;
 
@@ -118,6 +122,7 @@ void child_batches_add(struct child_batches *cb, const struct hash *h,
         return;
     }
     batch = cb->open;
+    batch->children[batch->len] = child;
     batch->items[batch->len++] = (struct store_batch_item){
         .hash = *h, .bytes = batch->bytes + batch->used, .len = len};
     memcpy(batch->bytes + batch->used, bytes, len);
@@ -133,8 +138,8 @@ bool child_batches_flush(struct child_batches *cb)
 }
 
 enum err child_batches_new(struct loop *loop, struct store *store,
-                           const struct puts_ops *ops, void *arg,
-                           struct child_batches **out)
+                           const struct puts_ops *ops, child_stored_fn *stored,
+                           void *arg, struct child_batches **out)
 {
     struct child_batches *cb = calloc(1, sizeof *cb);
     enum err e;
@@ -145,6 +150,7 @@ enum err child_batches_new(struct loop *loop, struct store *store,
     cb->report.fn = report_failure;
     cb->store = store;
     cb->ops = ops;
+    cb->stored = stored;
     cb->arg = arg;
     e = timer_new(loop, on_timer, cb, &cb->timer);
     if (e == ERR_OK)

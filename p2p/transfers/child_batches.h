@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/err.h"
 #include "crypto/hash.h"
@@ -16,9 +17,13 @@ struct loop;
 struct puts_ops;
 struct store;
 
+/* The store has this child. Must not call the batches. */
+typedef void child_stored_fn(uint64_t child, void *arg);
+
 /* `ops` (blob_fetch.h) is borrowed. ERR_NOMEM */
 ERR_RESULT enum err child_batches_new(struct loop *loop, struct store *store,
-                                      const struct puts_ops *ops, void *arg,
+                                      const struct puts_ops *ops,
+                                      child_stored_fn *stored, void *arg,
                                       struct child_batches **out);
 
 /* The collected children are still stored, but no callback runs. May be NULL. */
@@ -26,8 +31,8 @@ void child_batches_free(struct child_batches *cb);
 
 /* Copy a verified child of at most STORE_BATCH_BLOB_MAX bytes. `full` may run
  * within this call. */
-void child_batches_add(struct child_batches *cb, const struct hash *h,
-                       const void *bytes, size_t len);
+void child_batches_add(struct child_batches *cb, uint64_t child,
+                       const struct hash *h, const void *bytes, size_t len);
 
 /* Store the open batch now. Returns true if all children are stored already; otherwise
  * `empty` or `failed` will run. */

@@ -43,6 +43,7 @@
 #include "transfers/transfer_int.h"
 
 #define PROBES 4 /* of a silent connection before it counts as stalled */
+#define BUSY_STALLS 3
 #define ALIVE_EVERY_MS 50 /* the scheduler hears of bytes at most so often */
 
 struct loop *fetch_loop(const struct fetch *f)
@@ -97,10 +98,26 @@ static void leave_source(struct fetch_request *rq)
         s->info.state = SOURCE_IDLE;
 }
 
+static void on_report(struct defer *d)
+{
+    struct fetch *f = LIST_ENTRY(d, struct fetch, report);
+
+    provider_report(f->cfg.transfers->provider, &f->cfg.hash);
+}
+
+/* A request to this source has begun or ended, which changes the pending units of a shared fetch. */
+static void report_pending(struct fetch *f, size_t source)
+{
+    if (f->is_shared && f->cfg.sources->at[source]->site == PEER_SITE_OTHER)
+        loop_defer(fetch_loop(f), &f->report);
+}
+
 /* Stop it. It is freed when no worker has it any more. */
 static void drop_request(struct fetch_request *rq)
 {
-    fetch_report_soon(rq->fetch, rq->source);
+    report_pending(rq->fetch, rq->source);
+    if (scheduler_is_in_swarm(&rq->fetch->scheduler))
+        loop_defer(fetch_loop(rq->fetch), &rq->fetch->report);
     leave_source(rq);
     list_remove(&rq->node);
     list_push_back(&rq->fetch->leaving, &rq->node);
@@ -319,7 +336,11 @@ static void explain_failure(struct fetch *f, struct fetch_request *rq,
     if (f->cfg.is_sequence && end->fault.part < rq->order.parts_len)
         p = &rq->order.parts[end->fault.part];
     source_fail_answer(s, end, p != NULL ? &p->hash : NULL);
-    log_info(LOG_BLOBS, "fetch: %s", s->info.error);
+    /* In a swarm, many sources have not begun their own download yet. */
+    if (end->err == ERR_NOT_FOUND)
+        log_debug(LOG_BLOBS, "fetch: %s", s->info.error);
+    else
+        log_info(LOG_BLOBS, "fetch: %s", s->info.error);
 }
 
 /* A source that lacked something may still be used. Its error text stays
@@ -600,6 +621,18 @@ static void ask_refused(struct fetch *f, size_t source)
 /* Nothing came for too long. If not even probes were answered, the
  * connection is dead, as when the peer was restarted or has moved, and
  * another is tried. */
+/* A holder with many getters responds late. If they left it, each would dial it again, and would
+ * meanwhile request the same units from everybody else. */
+static bool may_be_busy(struct fetch_request *rq)
+{
+    const struct scheduler *c = &rq->fetch->scheduler;
+
+    return rq->verified == 0 &&
+           (scheduler_is_rationed(c, rq->source) ||
+            scheduler_expects_rationing(c, rq->source)) &&
+           rq->stalls++ < BUSY_STALLS;
+}
+
 static void stop_stalled(struct fetch *f, uint32_t id)
 {
     struct fetch_request *rq = find_request(f, id);
@@ -619,6 +652,10 @@ static void stop_stalled(struct fetch *f, uint32_t id)
     if (rq->is_refused || (rq->getter != NULL && getter_is_busy(rq->getter)) ||
         (quic != NULL && quic_is_behind(quic))) {
         note_activity(rq);
+        return;
+    }
+    if (may_be_busy(rq)) {
+        restart_timeout(f, id);
         return;
     }
     s = f->cfg.sources->at[rq->source];
@@ -679,13 +716,16 @@ static void carry_out(struct fetch *f, const struct fetch_action *a)
         break;
     case FETCH_ASK:
         ask_source(f, a);
-        fetch_report_soon(f, a->source);
+        report_pending(f, a->source);
         break;
     case FETCH_STALLED:
         stop_stalled(f, a->id);
         break;
     case FETCH_DROP:
         drop_by_id(f, a->id);
+        break;
+    case FETCH_DEMAND:
+        fetch_send_demand(f, a->source, a->demand);
         break;
     case FETCH_DONE:
         f->result = a->err;
@@ -777,21 +817,23 @@ void fetch_count(struct fetch *f, uint64_t units)
 void fetch_source_added(struct fetch *f)
 {
     const struct sources *all = f->cfg.sources;
-    struct fetch_event ev = {.kind = FETCH_SOURCE,
-                             .begin = sources_is_reserve(all, all->len - 1)};
     size_t source = all->len - 1;
+    struct fetch_event ev = {.kind = FETCH_SOURCE,
+                             .begin = all->at[source]->is_reserve};
 
     if (f->scheduler.is_done)
         return;
     fetch_feed(f, ev);
     fetch_place_source(f, source);
+    fetch_invite_source(f, source);
 }
 
 void fetch_source_again(struct fetch *f, size_t source)
 {
-    if (source < f->scheduler.sources)
-        fetch_feed(f,
-                   (struct fetch_event){.kind = FETCH_RETRY, .source = source});
+    if (source >= f->scheduler.sources)
+        return;
+    fetch_feed(f, (struct fetch_event){.kind = FETCH_RETRY, .source = source});
+    fetch_invite_source(f, source);
 }
 
 void fetch_searched(struct fetch *f)
@@ -912,6 +954,13 @@ static void on_end(struct defer *d)
 
 /* ---- life ---------------------------------------------------------------*/
 
+static bool is_large(const struct fetch_config *cfg)
+{
+    if (cfg->is_sequence)
+        return ranges_count(cfg->missing) > SWARM_MIN_CHILDREN;
+    return transfers_known_space(cfg->transfers, &cfg->hash) > PLAN_PIECE_FIRST;
+}
+
 enum err fetch_new(const struct fetch_config *cfg, struct fetch **out)
 {
     const struct transfers_config *bc = &cfg->transfers->cfg;
@@ -933,7 +982,8 @@ enum err fetch_new(const struct fetch_config *cfg, struct fetch **out)
         .want_sources = SWARM_SOURCES,
         .max_dials = SWARM_DIALS,
         .wait_ms = cfg->is_searching ? SWARM_WAIT_MS : 0,
-        .spare_ms = cfg->sources->spare_ms,
+        .may_swarm = true,
+        .is_large = is_large(cfg),
         .starve_ms = SWARM_STARVE_MS,
     };
     struct fetch *f = calloc(1, sizeof *f);
@@ -945,6 +995,7 @@ enum err fetch_new(const struct fetch_config *cfg, struct fetch **out)
         cc.first_byte_ms = cc.stall_ms;
     f->cfg = *cfg;
     f->tell.fn = on_end;
+    f->report.fn = on_report;
     list_init(&f->requests);
     list_init(&f->leaving);
     for (size_t i = 0; i < FETCH_MAX_SOURCES; i++)
@@ -968,17 +1019,23 @@ static void restore_sources(struct fetch *f)
     for (size_t i = 0; i < f->scheduler.sources; i++) {
         const struct source *s = f->cfg.sources->at[i];
 
-        if (sources_is_reserve(f->cfg.sources, i))
+        if (s->is_reserve)
             scheduler_reserve(&f->scheduler, i);
         if (s->info.state == SOURCE_FAILED && s->info.err == ERR_MISMATCH)
             scheduler_exclude(&f->scheduler, i);
         fetch_place_source(f, i);
+        fetch_invite_source(f, i);
     }
 }
 
 void fetch_start(struct fetch *f)
 {
+    if (f->cfg.is_sequence)
+        fetch_invite_first_source(f);
     restore_sources(f);
+    /* The size of a sequence is unknown until its end. */
+    if (f->cfg.is_sequence)
+        fetch_watch(f);
     fetch_feed(f, (struct fetch_event){.kind = FETCH_START});
 }
 
@@ -988,7 +1045,8 @@ void fetch_free(struct fetch *f)
         return;
     assert(!f->is_stepping);
     drop_all(f);
-    fetch_unshare(f);
+    list_remove(&f->watching_node);
+    loop_defer_cancel(&f->report);
     for (size_t i = 0; i < f->cfg.sources->len; i++)
         fetch_disconnect(f, i);
     loop_defer_cancel(&f->tell);

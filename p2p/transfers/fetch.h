@@ -167,6 +167,7 @@ struct fetch_request {
     bool has_omission; /* fetch_ops.omit has run */
     struct omission omission;
     struct getter *getter;
+    unsigned stalls;   /* timeouts that a busy holder was excused */
     uint64_t verified; /* content bytes */
     uint64_t told_ms;  /* when the scheduler last heard of bytes */
 };
@@ -178,7 +179,8 @@ struct fetch_watch {
     struct holds_watch *watch; /* NULL: not asked */
     bool is_refused;           /* waits for a stream */
     bool has_zero_map;         /* the source has reported its zeros */
-    struct conn_wait room;     /* for a stream, of a request or the watch */
+    struct demand_query demand;
+    struct conn_wait room; /* for a stream, of a request or the watch */
 };
 
 /* One dial under way. Outlives the fetch. */
@@ -196,12 +198,12 @@ struct fetch {
     struct list leaving; /* requests that a worker still has */
     struct fetch_watch watch[FETCH_MAX_SOURCES];
     bool is_watching;
-    bool is_shared;          /* with the neighbours: fetch_site.c */
-    struct list shared_node; /* then: in transfers.shared */
-    struct defer report;     /* sends the pending groups to the neighbours */
-    uint64_t omitted_blocks; /* in all requests so far */
-    struct ranges unmatched; /* groups whose supplied blocks were wrong */
-    uint32_t receipt_of;     /* request whose receipts are being handled */
+    struct list watching_node; /* then: in transfers.watching */
+    bool is_shared;            /* with the neighbours: fetch_site.c */
+    struct defer report;       /* notifies the observers of this node */
+    uint64_t omitted_blocks;   /* in all requests so far */
+    struct ranges unmatched;   /* groups whose supplied blocks were wrong */
+    uint32_t receipt_of;       /* request whose receipts are being handled */
     struct fetch_dial *dials[FETCH_MAX_SOURCES];
     struct fetch_event events[FETCH_EVENTS];
     size_t events_begin, events_len;
@@ -238,14 +240,24 @@ ERR_RESULT enum err fetch_note_unmatched(struct fetch *f,
 /* Tell the scheduler where a source is. Call it once for each source. */
 void fetch_place_source(struct fetch *f, size_t source);
 
-/* Begin to share the fetch with the neighbours, if the conditions hold by now; and stop. */
+/* Begin to share the fetch with the neighbours, if the conditions hold by now. */
 void fetch_share(struct fetch *f);
-void fetch_unshare(struct fetch *f);
 
-/* A request to this source has begun or ended. */
-void fetch_report_soon(struct fetch *f, size_t source);
+/* ---- fetch_swarm.c ------------------------------------------------------*/
+
+/* Tell the scheduler if a source is invited. */
+void fetch_invite_source(struct fetch *f, size_t source);
+void fetch_invite_first_source(
+    struct fetch *f); /* of a sequence, before it starts */
+
+/* FETCH_DEMAND */
+void fetch_send_demand(struct fetch *f, size_t source, const struct demand *d);
 
 /* ---- sources.c ----------------------------------------------------------*/
+
+/* Add a node that may have nothing yet, unless it is a source or has a bad reputation. It gets no
+ * request before its first report. */
+void fetch_add_peer(struct fetch *f, const struct node_id *id);
 
 /* FETCH_DIAL, FETCH_HANG_UP. */
 void fetch_dial_source(struct fetch *f, size_t source);

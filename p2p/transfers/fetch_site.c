@@ -54,7 +54,7 @@ void fetch_place_source(struct fetch *f, size_t source)
                              .end = rank_of(f, &s->node.id)};
 
     s->site = transfers_site_of(ts, &s->node.id);
-    if (s->site == PEER_SITE_NONE || f->cfg.is_sequence)
+    if (s->site == PEER_SITE_NONE)
         return;
     if (s->site == PEER_SITE_SAME && s->is_reserve)
         return;
@@ -64,25 +64,6 @@ void fetch_place_source(struct fetch *f, size_t source)
 }
 
 /* ---- adding the neighbours ----------------------------------------------*/
-
-static void add_neighbour(struct fetch *f, const struct node_id *id)
-{
-    static const struct ranges none;
-    const struct transfers_peers *p = &f->cfg.transfers->peers;
-    struct sources *all = f->cfg.sources;
-    size_t source = all->len;
-    struct node_addr node;
-
-    node_addr_init(&node, id);
-    if (sources_find(all, id) < all->len ||
-        (p->is_trusted != NULL && !p->is_trusted(id, p->arg)) ||
-        sources_add_named(all, p, &node) != ERR_OK)
-        return;
-    all->at[source]->is_asked_only = true;
-    /* The scheduler requests nothing from this source before its first report. */
-    fetch_feed(f, (struct fetch_event){.kind = FETCH_SOURCE, .units = &none});
-    fetch_place_source(f, source);
-}
 
 /* Add the gateways of the site. Returns true if this node is one of them. Without memory, only
  * the neighbours that the search finds are used. */
@@ -103,17 +84,10 @@ static bool add_gateways(struct fetch *f)
     is_gateway = len < SITE_GATEWAYS ||
                  rank_of(f, p->self) < nodes[SITE_GATEWAYS - 1].rank;
     for (size_t i = 0; i < len && i + is_gateway < SITE_GATEWAYS; i++)
-        add_neighbour(f, &nodes[i].id);
+        fetch_add_peer(f, &nodes[i].id);
     free(nodes);
     free(ids);
     return is_gateway;
-}
-
-static void on_report(struct defer *d)
-{
-    struct fetch *f = LIST_ENTRY(d, struct fetch, report);
-
-    provider_report(f->cfg.transfers->provider, &f->cfg.hash);
 }
 
 void fetch_share(struct fetch *f)
@@ -122,8 +96,6 @@ void fetch_share(struct fetch *f)
         sources_count_outside(f->cfg.sources) == 0)
         return;
     f->is_shared = true;
-    f->report.fn = on_report;
-    list_push_back(&f->cfg.transfers->shared, &f->shared_node);
     fetch_feed(f, (struct fetch_event){
                       .kind = FETCH_SHARE,
                       .begin = add_gateways(f),
@@ -131,21 +103,7 @@ void fetch_share(struct fetch *f)
     loop_defer(fetch_loop(f), &f->report);
 }
 
-void fetch_unshare(struct fetch *f)
-{
-    if (!f->is_shared)
-        return;
-    list_remove(&f->shared_node);
-    loop_defer_cancel(&f->report);
-}
-
 /* ---- reporting to the neighbours ----------------------------------------*/
-
-void fetch_report_soon(struct fetch *f, size_t source)
-{
-    if (f->is_shared && f->cfg.sources->at[source]->site == PEER_SITE_OTHER)
-        loop_defer(fetch_loop(f), &f->report);
-}
 
 enum err transfers_list_pending(const struct hash *h,
                                 struct pending_groups *out, void *transfers)
@@ -153,10 +111,10 @@ enum err transfers_list_pending(const struct hash *h,
     struct transfers *ts = transfers;
     enum err e = ERR_OK;
 
-    LIST_FOREACH (it, tmp, &ts->shared) {
-        const struct fetch *f = LIST_ENTRY(it, struct fetch, shared_node);
+    LIST_FOREACH (it, tmp, &ts->watching) {
+        const struct fetch *f = LIST_ENTRY(it, struct fetch, watching_node);
 
-        if (e != ERR_OK || !hash_equal(&f->cfg.hash, h))
+        if (e != ERR_OK || !f->is_shared || !hash_equal(&f->cfg.hash, h))
             continue;
         e = scheduler_list_pending(&f->scheduler, &out->bulk, &out->reads);
         out->is_active |= f->scheduler.site.is_gateway || out->bulk.len > 0 ||

@@ -143,6 +143,11 @@ static uint64_t now_ms(const struct matcher *m)
     return loop_now_ms(m->cfg.transfers->cfg.loop);
 }
 
+static bool is_in_swarm(const struct matcher *m)
+{
+    return transfers_is_in_swarm(m->cfg.transfers, m->cfg.sources);
+}
+
 static uint64_t timeout_ms(const struct matcher *m)
 {
     uint64_t stall_ms = m->cfg.transfers->cfg.stall_timeout_ms;
@@ -548,10 +553,11 @@ static enum err take_sample(struct list_job *j)
                      &j->asked);
 }
 
+/* In a swarm, each source lists its own pieces, so only samples are prefetched. */
 static bool may_prefetch(const struct matcher *m)
 {
     return !m->is_off && m->has_index && m->index_left == 0 &&
-           list_is_empty(&m->jobs) &&
+           list_is_empty(&m->jobs) && (is_barren(m) || !is_in_swarm(m)) &&
            !m->sources[m->prefetch_source].is_partial &&
            !has_failed(m, m->prefetch_source) &&
            m->hashes < m->requested + PREFETCH_BLOCKS &&
@@ -672,6 +678,11 @@ static void take_probe(struct matcher *m, const struct list_job *probe)
     m->is_shifted = match_search_is_shifted(m->index);
     m->is_probed = m->is_shifted || 2 * ranges_count(&probe->list.groups) >=
                                         ranges_count(&probe->asked);
+    /* Lists cost a swarm one more connection for each source, so it gives them up sooner. */
+    if (m->is_probed && is_in_swarm(m)) {
+        count_matches(m, probe);
+        m->barren = m->matches == 0 ? BARREN_BLOCKS : 0;
+    }
     LIST_FOREACH (it, tmp, &m->jobs) {
         struct list_job *j = LIST_ENTRY(it, struct list_job, node);
 

@@ -198,6 +198,7 @@ static void on_connection(struct scheduler *c, uint64_t now,
         s->state = FETCH_READY;
         /* Perhaps by another path: its speed is measured anew. */
         s->pace = (struct pace){.rtt_ms = ev->begin};
+        scheduler_reset_swarm(c, ev->source);
     } else if (is_worth_redialling(c, now, ev->source, ev->err)) {
         pause_dialling(c, now, ev->source);
     } else {
@@ -326,8 +327,12 @@ static enum err on_source(struct scheduler *c, uint64_t now,
 static enum err on_holds(struct scheduler *c, uint64_t now,
                          const struct fetch_event *ev, struct fetch_actions *a)
 {
-    enum err e = scheduler_holds(c, now, ev->source, ev->units);
+    enum err e;
 
+    if (!c->source[ev->source].holds_known &&
+        !c->swarm[ev->source].has_responded)
+        c->swarm[ev->source].is_holder = c->cfg.may_swarm && ev->units == NULL;
+    e = scheduler_holds(c, now, ev->source, ev->units);
     return e == ERR_OK ? scheduler_note_pending(c, now, ev, a) : e;
 }
 
@@ -336,10 +341,7 @@ static enum err on_event(struct scheduler *c, uint64_t now,
 {
     switch (ev->kind) {
     case FETCH_START:
-        c->spare_until_ms = c->cfg.spare_ms > 0 ? now + c->cfg.spare_ms : 0;
         c->search_until_ms = now + c->cfg.wait_ms;
-        if (c->search_until_ms < c->spare_until_ms)
-            c->search_until_ms = c->spare_until_ms;
         c->hope_ms = now;
         break;
     case FETCH_CONNECTED:
@@ -373,11 +375,19 @@ static enum err on_event(struct scheduler *c, uint64_t now,
     case FETCH_SHARE:
         scheduler_share(c, now, ev);
         break;
+    case FETCH_INVITE:
+        scheduler_invite(c, now, ev);
+        break;
+    case FETCH_CROWD:
+        c->is_crowded = true;
+        break;
+    case FETCH_GRANT:
+        return scheduler_note_grant(c, now, ev, a);
     case FETCH_RETRY:
         on_retry(c, ev->source);
         break;
     case FETCH_SEARCHED:
-        c->search_until_ms = c->spare_until_ms;
+        c->search_until_ms = 0;
         break;
     case FETCH_HOLDS:
         return on_holds(c, now, ev, a);
@@ -436,9 +446,6 @@ static bool is_awaiting_dial(const struct scheduler *c, size_t source)
  * be. */
 static bool must_reserve_wait(const struct scheduler *c, uint64_t now)
 {
-    if (c->cfg.spare_ms > 0 &&
-        (c->reader_unit != UINT64_MAX || c->are_reads_waiting))
-        return false;
     if (now < c->search_until_ms)
         return true;
     for (size_t i = 0; i < c->sources; i++) {
@@ -499,17 +506,21 @@ static size_t dials_wanted(struct scheduler *c, uint64_t now)
 
 static void dial(struct scheduler *c, uint64_t now, struct fetch_actions *a)
 {
+    bool is_invited_only = now < scheduler_invited_only_ms(c);
+
     for (size_t i = 0; i < c->sources; i++)
         if (c->source[i].state == FETCH_WAITING &&
             now >= c->source[i].redial_ms)
             c->source[i].state = FETCH_IDLE;
     for (size_t i = 0; i < c->sources; i++) {
-        if (c->source[i].state != FETCH_IDLE || !scheduler_is_neighbour(c, i))
+        if (c->source[i].state != FETCH_IDLE ||
+            !(scheduler_is_neighbour(c, i) ||
+              (is_invited_only && c->swarm[i].is_invited)))
             continue;
         c->source[i].state = FETCH_DIALLING;
         scheduler_act(a, FETCH_DIAL)->source = i;
     }
-    for (size_t n = dials_wanted(c, now); n > 0; n--) {
+    for (size_t n = is_invited_only ? 0 : dials_wanted(c, now); n > 0; n--) {
         size_t i = next_to_dial(c, now);
 
         if (i == c->sources)
@@ -596,7 +607,7 @@ static bool is_starving(const struct scheduler *c)
            c->rest_due_ms == UINT64_MAX && c->site.due_ms == UINT64_MAX &&
            count_sources(c, FETCH_DIALLING) == 0 &&
            count_sources(c, FETCH_WAITING) == 0 &&
-           count_sources(c, FETCH_IDLE) == 0;
+           count_sources(c, FETCH_IDLE) == 0 && !scheduler_awaits_grant(c);
 }
 
 static uint64_t give_up_ms(const struct scheduler *c)
@@ -637,6 +648,11 @@ static void forget_lacks(struct scheduler *c, uint64_t now)
     }
 }
 
+static bool needs_ticks(const struct scheduler *c)
+{
+    return c->requests_len > 0 || scheduler_is_in_swarm(c);
+}
+
 static void go_on(struct scheduler *c, uint64_t now, struct fetch_actions *a)
 {
     enum err e = ERR_OK;
@@ -649,7 +665,7 @@ static void go_on(struct scheduler *c, uint64_t now, struct fetch_actions *a)
         return;
     forget_lacks(c, now);
     scheduler_site_tick(c, now);
-    if (c->requests_len > 0 && now >= c->tick_ms)
+    if (now >= c->tick_ms && needs_ticks(c))
         scheduler_compare(c, now, a);
     if (now >= c->rest_due_ms)
         c->is_plan_stale = c->is_all_stale = true;
@@ -693,12 +709,12 @@ static uint64_t go_on_due_ms(const struct scheduler *c)
         if (s->state == FETCH_READY && !ranges_is_empty(&s->lacks))
             due = min_u64(due, s->lacks_until_ms);
     }
-    if (c->requests_len > 0)
+    if (needs_ticks(c))
         due = min_u64(due, c->tick_ms);
     due = min_u64(due, min_u64(c->rest_due_ms, c->site.due_ms));
     if (is_starving(c))
         due = min_u64(due, give_up_ms(c));
-    return min_u64(due, dial_due_ms(c));
+    return min_u64(due, max_u64(dial_due_ms(c), scheduler_invited_only_ms(c)));
 }
 
 uint64_t scheduler_due_ms(const struct scheduler *c)
@@ -823,6 +839,7 @@ void scheduler_clear(struct scheduler *c)
         ranges_clear(&c->source[i].lacks);
         ranges_clear(&c->source[i].holds);
         ranges_clear(&c->source[i].zeros);
+        scheduler_reset_swarm(c, i);
         ranges_clear(&c->site.source[i].overdue);
         ranges_clear(&c->site.source[i].pending);
         ranges_clear(&c->site.source[i].pending_reads);

@@ -6,6 +6,7 @@
  *     scheduler_books.c  what came from which source, and how fast
  *     scheduler_zeros.c  requests for the runs of zeros that a source has reported
  *     scheduler_site.c   what is left to the other nodes of the site
+ *     scheduler_swarm.c  what is left to the other nodes that fetch the blob
  *     plan.c             which units of those that a source could bring
  *
  * The parts are units, numbered from 0: the chunk groups of one blob, or the
@@ -27,8 +28,8 @@
  *   and again when FETCH_HOLDS reports more, or after a while.
  * - A source that sent wrong data gets no further request. The requests it
  *   already has go on, since most of their data is usually right.
- * - A reserve is a source with a bad reputation, or one that is spared. It is dialled when the
- *   search is over, `spare_ms` have passed, and no other source can bring anything.
+ * - A reserve is a source with a bad reputation. It is dialled when the search is over and no other
+ *   source can bring anything.
  * - A source that is far slower than the others is demoted: it is asked for one
  *   unit at a time until it answers quickly again.
  * - A source whose connection was lost may be restarting, or have moved to
@@ -46,6 +47,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/ranges.h"
+#include "blobs/demand.h"
 #include "transfers/plan.h"
 
 /* ---- the speed of a source ----------------------------------------------*/
@@ -104,7 +106,7 @@ void pace_asked(struct pace *p, uint64_t wished, uint64_t asked);
 
 #define FETCH_MAX_SOURCES 32
 #define FETCH_MAX_REQUESTS (2 * FETCH_MAX_SOURCES)
-#define FETCH_MAX_ACTIONS (2 * FETCH_MAX_SOURCES + 3 * FETCH_MAX_REQUESTS + 1)
+#define FETCH_MAX_ACTIONS (3 * FETCH_MAX_SOURCES + 3 * FETCH_MAX_REQUESTS + 1)
 #define FETCH_MAX_HOLDS 4096 /* ranges remembered of what one source holds */
 
 enum fetch_event_kind {
@@ -128,12 +130,16 @@ enum fetch_event_kind {
     FETCH_TIME,          /* only time has passed */
     FETCH_BROKEN, /* err: this node cannot go on, e.g. the store failed */
 
-    FETCH_SOURCE,   /* one more: its index is `sources` before the step, which
+    FETCH_SOURCE, /* one more: its index is `sources` before the step, which
                        must be below FETCH_MAX_SOURCES; begin 1: a reserve;
                        `units`: what it holds, if that is known */
-    FETCH_PLACE,    /* source; begin: its enum fetch_place; end: its rank */
-    FETCH_SHARE,    /* share the work with the neighbours from now on; begin 1:
+    FETCH_PLACE,  /* source; begin: its enum fetch_place; end: its rank */
+    FETCH_SHARE,  /* share the work with the neighbours from now on; begin 1:
                        this node is a gateway; end: its rank */
+    FETCH_INVITE, /* source: dial it even in a swarm; begin 1: it is known to hold everything */
+    FETCH_CROWD, /* other nodes seem to be fetching the blob too */
+    FETCH_GRANT, /* source; err: it has refused the demand; begin 1: it is rationed;
+                       `units`: what it grants */
     FETCH_RETRY,    /* source: found again, so a failed one is tried again,
                        unless it sent wrong data */
     FETCH_SEARCHED, /* the search for sources is over: wait_ms ends */
@@ -180,7 +186,8 @@ enum fetch_action_kind {
                       source is not the cause, else stop the request and answer
                       with ENDED and the reason */
     FETCH_DROP,    /* id: stop the request; no answer */
-    FETCH_DONE     /* err: the end; the last action. Each source that was of no
+    FETCH_DEMAND, /* source: send `demand` in place of the open one; answer with GRANT */
+    FETCH_DONE /* err: the end; the last action. Each source that was of no
                       use has its `err`. */
 };
 
@@ -189,10 +196,11 @@ struct fetch_action {
     size_t source;
     uint32_t id;
     enum err err;
-    const struct ranges *units; /* of ASK: valid until the next step */
-    bool wants_last;            /* of ASK: the last unit proves the number of
+    const struct ranges *units;  /* of ASK: valid until the next step */
+    const struct demand *demand; /* of DEMAND: likewise */
+    bool wants_last;             /* of ASK: the last unit proves the number of
                                    units, which is not proven yet */
-    bool is_read;               /* of ASK: a short read waits for the units */
+    bool is_read;                /* of ASK: a short read waits for the units */
     bool is_zeros; /* of ASK: the source has claimed that they are zeros */
 };
 
@@ -224,9 +232,8 @@ struct scheduler_config {
     size_t max_dials;    /* at once */
     uint64_t wait_ms;    /* after START the first FETCH_SOURCE is awaited for so
                            long, or until FETCH_SEARCHED */
-    /* No reserve is dialled for this long after START. If this time is not 0, reserves count as
-     * ordinary sources while a reader waits. */
-    uint64_t spare_ms;
+    /* Send demands to complete holders; with `is_large`, even before their first report. */
+    bool may_swarm, is_large;
     uint64_t
         starve_ms; /* sources that hold a part, but nothing that is missing,
                            are awaited for so long after the last progress */
@@ -329,6 +336,30 @@ struct scheduler_site {
     uint64_t due_ms;       /* to plan again; UINT64_MAX: nothing is withheld */
 };
 
+/* See scheduler_swarm.c. */
+struct swarm_source {
+    bool is_invited;
+    uint64_t paused_until_ms; /* after a late request */
+
+    /* The source was complete when it was found, and has refused no demand. The other fields apply
+     * only then. */
+    bool is_holder;
+    bool is_rationed;
+    /* Only invited sources are dialled until the holder has responded on this connection, or until
+     * `verdict_ms`. */
+    bool has_responded;
+    uint64_t verdict_ms;
+    struct demand demand; /* the latest one */
+    bool is_open;         /* it has no response yet */
+    uint64_t sent_ms;
+    uint64_t checked_ms; /* when it was compared with the present needs */
+    uint64_t waiting_ms; /* the source has got no request since then */
+    uint64_t first_unit, first_ms; /* the lowest of DEMAND_FIRST; since when */
+    struct ranges grant;           /* until it is requested */
+    uint32_t request;              /* for the latest grant */
+    struct ranges taken;           /* what that request has brought */
+};
+
 /* `missing` is `free` and the `units` of all requests, each unit once. */
 struct scheduler {
     struct scheduler_config cfg;
@@ -365,7 +396,6 @@ struct scheduler {
     uint64_t chances;     /* random numbers drawn so far */
     bool has_started;
     uint64_t search_until_ms; /* sources may be found until then */
-    uint64_t spare_until_ms;  /* the earliest value of `search_until_ms` */
     uint64_t hope_ms;         /* last progress: a unit came, or a source holds
                                  more */
     uint64_t widen_ms;        /* when `is_wide` is set; UINT64_MAX: not known */
@@ -374,6 +404,10 @@ struct scheduler {
     uint64_t twice_max;
     uint64_t got_units, got_bytes; /* of a sequence */
     struct scheduler_site site;
+    struct swarm_source swarm[FETCH_MAX_SOURCES];
+    /* The mean duration of a request in a swarm; 0: unknown. */
+    uint64_t usual_ms;
+    bool is_crowded; /* FETCH_CROWD */
 };
 
 /* `missing` is copied; it may be without end. ERR_NOMEM */
@@ -401,6 +435,9 @@ uint64_t scheduler_due_ms(const struct scheduler *c);
 ERR_RESULT enum err scheduler_list_pending(const struct scheduler *c,
                                            struct ranges *bulk,
                                            struct ranges *reads);
+
+/* Does a holder ration the blob, because many nodes fetch it? The fetch then needs no search. */
+bool scheduler_is_in_swarm(const struct scheduler *c);
 
 /* ---- shared by the files of the scheduler only --------------------------*/
 
@@ -440,6 +477,16 @@ ERR_RESULT enum err scheduler_read(struct scheduler *c, uint64_t now,
 /* Give a request to every source that has room for one (scheduler_ask.c). */
 ERR_RESULT enum err scheduler_ask(struct scheduler *c, uint64_t now,
                                   struct fetch_actions *a);
+
+/* Describe the next ordinary request to a source. `free` is overwritten with the units that it may
+ * get, and becomes `out->free`. ERR_NOMEM */
+ERR_RESULT enum err scheduler_wish(struct scheduler *c, uint64_t now,
+                                   size_t source, struct plan_wish *out,
+                                   struct ranges *free);
+
+/* May the source be asked for units that no short read waits for? If not, the
+ * scheduler looks again at `rest_due_ms`. */
+bool scheduler_may_ask_rest(struct scheduler *c, uint64_t now, size_t source);
 
 /* Make a request for `units`, which the caller has removed from `free` or from another
  * request. Owns `units`. The request is then the last one, and so is its action. */
@@ -490,6 +537,60 @@ uint64_t scheduler_read_penalty_ms(const struct scheduler *c, uint64_t now,
 void scheduler_time_reads(struct scheduler *c);
 void scheduler_drop_late_reads(struct scheduler *c, uint64_t now,
                                struct fetch_actions *a);
+
+/* Swarms (scheduler_swarm.c). Is the source connected and rationed; and does the fetch wait for a grant? */
+bool scheduler_is_rationed(const struct scheduler *c, size_t source);
+bool scheduler_awaits_grant(const struct scheduler *c);
+/* Is this a holder that probably has many getters, and whose first response is outstanding? */
+bool scheduler_expects_rationing(const struct scheduler *c, size_t source);
+
+/* Until when only invited sources are dialled, because a holder may yet ration; 0: not at all.
+ * UINT64_MAX: it does. */
+uint64_t scheduler_invited_only_ms(const struct scheduler *c);
+
+/* The source has lacked a unit, so it is no holder. */
+void scheduler_note_incomplete(struct scheduler *c, size_t source);
+
+/* Handle FETCH_INVITE. */
+void scheduler_invite(struct scheduler *c, uint64_t now,
+                      const struct fetch_event *ev);
+
+/* Forget the demands and grants of a source. */
+void scheduler_reset_swarm(struct scheduler *c, size_t source);
+
+/* Handle FETCH_GRANT; record what a FETCH_GOT has brought of a grant; and send the demands that are
+ * due. ERR_NOMEM */
+ERR_RESULT enum err scheduler_note_grant(struct scheduler *c, uint64_t now,
+                                         const struct fetch_event *ev,
+                                         struct fetch_actions *a);
+ERR_RESULT enum err scheduler_note_taken(struct scheduler *c,
+                                         const struct fetch_event *ev);
+ERR_RESULT enum err scheduler_send_demands(struct scheduler *c, uint64_t now,
+                                           struct fetch_actions *a);
+
+/* In a swarm, move the long reads from `reads` to the reader. */
+void scheduler_follow_long_read(struct scheduler *c);
+
+/* Do the rules of a swarm apply to the source? */
+bool scheduler_follows_swarm(const struct scheduler *c, size_t source);
+
+/* A request is complete; and drop the requests of a source that take too long. */
+void scheduler_note_duration(struct scheduler *c, uint64_t now,
+                             const struct scheduler_request *q);
+void scheduler_drop_late(struct scheduler *c, uint64_t now, size_t source,
+                         struct fetch_actions *a);
+
+/* In a swarm: may the source get an ordinary request, and for how many bytes? */
+bool scheduler_swarm_has_room(const struct scheduler *c, uint64_t now,
+                              size_t source);
+uint64_t scheduler_swarm_piece(const struct scheduler *c, uint64_t now,
+                               size_t source);
+
+/* As plan_piece(), for a rationed source. The next request must be for `out`, unless that is empty. */
+ERR_RESULT enum err scheduler_plan_rationed(struct scheduler *c, uint64_t now,
+                                            size_t source,
+                                            struct plan_wish *wish,
+                                            struct ranges *out);
 
 /* The events of the same names (scheduler_books.c). */
 ERR_RESULT enum err scheduler_got(struct scheduler *c, uint64_t now,

@@ -2,7 +2,8 @@
  *
  * Short reads come first: see "short reads" below. Runs of zeros have requests of their
  * own, which the rules here ignore: see scheduler_zeros.c. Sources outside the site do not
- * get the units that neighbours can bring: see scheduler_site.c.
+ * get the units that neighbours can bring: see scheduler_site.c. A rationed source gets only
+ * what it has granted: see scheduler_swarm.c.
  *
  * Each source has up to two requests in flight, each as large as what it brings
  * in PLAN_PIECE_MS. Every source with room gets the first of these that there
@@ -16,11 +17,7 @@
  *
  * In cases 1 and 3 two sources may bring the same units, and the first to do so
  * counts. At most a quarter of the blob and TWICE_MIN units are requested
- * twice.
- *
- * So 8 nodes that download a blob together, each as fast as its origin, need
- * 1.1 to 1.25 times the time of one, and the origin sends as many copies
- * (tests/sim/transfers/test_swarm.c). */
+ * twice. */
 #include <assert.h>
 
 #include "transfers/scheduler.h"
@@ -210,7 +207,9 @@ static uint64_t piece_bytes(const struct scheduler *c, uint64_t now,
                             size_t source)
 {
     const struct scheduler_source *s = &c->source[source];
-    uint64_t bytes = pace_piece(&s->pace, now, s->quiet_ms != UINT64_MAX);
+    uint64_t bytes = scheduler_follows_swarm(c, source)
+                         ? scheduler_swarm_piece(c, now, source)
+                         : pace_piece(&s->pace, now, s->quiet_ms != UINT64_MAX);
     uint64_t ms = rest_may_take_ms(c, now, source);
     uint64_t most = scheduler_rate(c, source, now) / 1000;
 
@@ -220,9 +219,7 @@ static uint64_t piece_bytes(const struct scheduler *c, uint64_t now,
     return bytes < most ? bytes : most;
 }
 
-/* May the source be asked for units that no short read waits for? If not, the
- * scheduler looks again at `rest_due_ms`. */
-static bool may_ask_rest(struct scheduler *c, uint64_t now, size_t source)
+bool scheduler_may_ask_rest(struct scheduler *c, uint64_t now, size_t source)
 {
     uint64_t due;
 
@@ -244,7 +241,8 @@ static uint64_t answers_in_ms(const struct scheduler *c, uint64_t now,
                               size_t source)
 {
     return c->source[source].pace.rtt_ms + busy_ms(c, now, source) +
-           scheduler_read_penalty_ms(c, now, source);
+           scheduler_read_penalty_ms(c, now, source) +
+           (scheduler_is_rationed(c, source) ? READ_LATE_MS : 0);
 }
 
 /* The source that would bring one of `units` soonest, and which of them it has;
@@ -333,6 +331,7 @@ enum err scheduler_read(struct scheduler *c, uint64_t now,
     c->reads.len = 0;
     if (units != NULL)
         e = ranges_copy(&c->reads, units);
+    scheduler_follow_long_read(c);
     note_reads(c, now);
     if (e == ERR_OK)
         e = scheduler_release_reads(c);
@@ -398,17 +397,18 @@ static bool must_await_size(const struct scheduler *c, uint64_t now,
            !is_last_wanted(c, now);
 }
 
-static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
-                          struct fetch_actions *a)
+enum err scheduler_wish(struct scheduler *c, uint64_t now, size_t source,
+                        struct plan_wish *out, struct ranges *free)
 {
     static const struct ranges none;
-    struct scheduler_source *s = &c->source[source];
+    const struct scheduler_source *s = &c->source[source];
     bool is_fast = is_fast_enough(c, source, now);
     uint64_t bytes = piece_bytes(c, now, source);
     uint64_t align = alignment_of(c, &bytes);
-    struct ranges data = {0};
-    struct plan_wish wish = {
-        .free = &data,
+    enum err e = scheduler_free_data(c, free);
+
+    *out = (struct plan_wish){
+        .free = free,
         .holds = held_by(s),
         .lacks = &s->lacks,
         .urgent = is_fast ? &c->urgent : &none,
@@ -422,18 +422,30 @@ static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
         .align = in_units(c, align),
         .max_ranges = c->cfg.max_ranges,
     };
-    struct ranges units;
+    return e == ERR_OK ? scheduler_withhold(c, now, source, free, out) : e;
+}
+
+static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
+                          struct fetch_actions *a)
+{
+    struct scheduler_source *s = &c->source[source];
+    uint64_t bytes = piece_bytes(c, now, source);
+    struct ranges data = {0}, units = {0};
+    struct plan_wish wish;
     enum err e;
 
     s->is_barren = ranges_is_empty(&c->free) || must_await_size(c, now, source);
     if (s->is_barren)
         return ERR_OK;
-    ranges_init(&units);
-    e = scheduler_free_data(c, &data);
-    if (e == ERR_OK)
-        e = scheduler_withhold(c, now, source, &data, &wish);
+    (void)alignment_of(c, &bytes);
+    e = scheduler_wish(c, now, source, &wish, &data);
+    /* The holder would read a large piece for each getter, only to have it dropped. */
+    if (scheduler_expects_rationing(c, source))
+        wish.piece = wish.align = 1;
     if (e == ERR_OK && !ranges_is_empty(&data))
-        e = plan_piece(&wish, &units, &s->cursor);
+        e = scheduler_is_rationed(c, source)
+                ? scheduler_plan_rationed(c, now, source, &wish, &units)
+                : plan_piece(&wish, &units, &s->cursor);
     ranges_clear(&data);
     s->is_barren = ranges_is_empty(&units);
     if (e == ERR_OK && !s->is_barren)
@@ -655,7 +667,8 @@ static enum err rescue(struct scheduler *c, uint64_t now, size_t source,
     struct ranges units;
     enum err e;
 
-    if (q == NULL || !is_fast_enough(c, source, now))
+    if (q == NULL || !is_fast_enough(c, source, now) ||
+        scheduler_follows_swarm(c, source))
         return ERR_OK;
     ranges_init(&units);
     e = shared_units(c, source, q, &units);
@@ -673,7 +686,7 @@ static enum err rescue(struct scheduler *c, uint64_t now, size_t source,
 
 /* No request is in flight, or one of which less than half is to come, or one so short
  * that the source would soon be without work. */
-static bool has_room(const struct scheduler *c, size_t source)
+static bool has_room(const struct scheduler *c, uint64_t now, size_t source)
 {
     const struct scheduler_source *s = &c->source[source];
     const struct scheduler_request *only = NULL;
@@ -681,6 +694,9 @@ static bool has_room(const struct scheduler *c, size_t source)
 
     if (c->requests_len == c->cfg.max_requests || s->is_liar)
         return false;
+    if ((s->state == FETCH_READY || s->state == FETCH_ASKING) &&
+        scheduler_follows_swarm(c, source))
+        return scheduler_swarm_has_room(c, now, source);
     if (s->state == FETCH_READY)
         return true;
     if (s->state != FETCH_ASKING || s->small_units > 0)
@@ -718,9 +734,12 @@ static enum err fill_source(struct scheduler *c, uint64_t now, size_t source,
     size_t before;
     enum err e = ERR_OK;
 
+    /* The source must be considered again when the end of another request makes room. */
+    if (scheduler_follows_swarm(c, source))
+        c->source[source].is_barren &= has_room(c, now, source);
     do {
         before = c->requests_len;
-        if (has_room(c, source) && may_ask_rest(c, now, source))
+        if (has_room(c, now, source) && scheduler_may_ask_rest(c, now, source))
             e = ask_source(c, now, source, a);
     } while (e == ERR_OK && c->requests_len > before);
     return e;
@@ -774,6 +793,7 @@ enum err scheduler_ask(struct scheduler *c, uint64_t now,
                        struct fetch_actions *a)
 {
     bool is_served = false;
+    size_t first;
     enum err e;
 
     scheduler_drop_late_reads(c, now, a);
@@ -784,13 +804,19 @@ enum err scheduler_ask(struct scheduler *c, uint64_t now,
         e = serve_reads(c, now, &is_served, a);
     if (e == ERR_OK)
         e = scheduler_ask_zeros(c, now, a);
-    for (size_t i = 0; e == ERR_OK && i < c->sources; i++)
-        if (is_worth_asking(c, i))
-            e = fill_source(c, now, i, a);
+    /* In a swarm, a new piece is often at several sources, so these take turns. */
+    first = scheduler_is_in_swarm(c)
+                ? scheduler_random(c->cfg.seed, c->chances) % c->sources
+                : 0;
+    for (size_t i = first; e == ERR_OK && i < first + c->sources; i++)
+        if (is_worth_asking(c, i % c->sources))
+            e = fill_source(c, now, i % c->sources, a);
     for (size_t i = 0; e == ERR_OK && i < c->sources; i++)
         if (c->source[i].state == FETCH_READY && is_worth_asking(c, i) &&
-            may_steal(c))
+            !scheduler_follows_swarm(c, i) && may_steal(c))
             e = steal(c, now, i, a);
+    if (e == ERR_OK)
+        e = scheduler_send_demands(c, now, a);
     for (size_t i = 0; i < c->sources; i++)
         c->source[i].is_stale = false;
     scheduler_time_reads(c);

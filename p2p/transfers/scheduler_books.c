@@ -181,6 +181,10 @@ static void judge_source(struct scheduler *c, uint64_t now, size_t source,
         scheduler_fail_source(c, now, source, ERR_TIMEOUT, a);
         return;
     }
+    if (scheduler_follows_swarm(c, source)) {
+        scheduler_drop_late(c, now, source, a);
+        return;
+    }
     if (s->small_units > 0)
         return;
     others = scheduler_others(c, source, now);
@@ -291,7 +295,9 @@ enum err scheduler_got(struct scheduler *c, uint64_t now,
         credit_request(c, now, &c->requests[i], ev, fresh);
     if (fresh > 0)
         c->hope_ms = now;
-    e = ranges_remove(&c->missing, ev->begin, ev->end);
+    e = scheduler_note_taken(c, ev);
+    if (e == ERR_OK)
+        e = ranges_remove(&c->missing, ev->begin, ev->end);
     if (e == ERR_OK)
         e = ranges_remove(&c->free, ev->begin, ev->end);
     for (i = 0; e == ERR_OK && i < c->requests_len; i++)
@@ -415,10 +421,13 @@ enum err scheduler_ended(struct scheduler *c, uint64_t now,
     if (e == ERR_OK) {
         c->source[source].empty_answers = 0;
         grade_source(c, now, &c->requests[i]);
+        scheduler_note_duration(c, now, &c->requests[i]);
     }
     if (e == ERR_NOT_FOUND || e == ERR_TRUNCATED) {
         if (c->requests[i].is_zeros)
             scheduler_forget_zeros(c, source);
+        if (c->swarm[source].is_holder)
+            scheduler_note_incomplete(c, source);
         is_one = c->cfg.is_sequence && e == ERR_NOT_FOUND;
         result = note_lacks(c, now, &c->requests[i],
                             is_one ? ev->begin : UINT64_MAX);

@@ -284,7 +284,8 @@ static bool owns_stripe(const struct scheduler *c, uint64_t owners,
 static enum err divide_blob(struct scheduler *c, uint64_t now)
 {
     struct scheduler_site *site = &c->site;
-    uint64_t step = max_u64(STRIPE_BYTES / c->cfg.unit_bytes, 1);
+    uint64_t step =
+        c->cfg.is_sequence ? 1 : max_u64(STRIPE_BYTES / c->cfg.unit_bytes, 1);
     uint64_t width = (site->units / STRIPES_MAX / step + 1) * step;
     uint64_t owners = 0;
     enum err e = ERR_OK;

@@ -7,9 +7,10 @@
  * only the failure of a transfer without sources, by SEARCH_TIMEOUT_MS a round.
  *
  * Members without a link are expensive to ask. A transfer with given sources asks them only if it
- * is still running after FAR_LATER_MS, and later rounds accept a cached result. An attempt that spares
- * nodes does not ask them: every node of a rollout would dial the few complete holders, which are
- * the spared nodes. If that attempt fails, the next one asks them.
+ * is still running after FAR_LATER_MS, and later rounds accept a cached result. Holders that the
+ * catalogue records count as given, because a whole fleet may be searching at the same time.
+ *
+ * A fetch in a swarm gets its sources from the holder, so the search pauses.
  *
  * A peer with a bad reputation becomes a reserve (scheduler.h). Sources that
  * the request names are used whatever their reputation. */
@@ -23,6 +24,8 @@
 
 #define HEARD_MAX 8 /* announcements at once; the next round finds others */
 #define FAR_LATER_MS 1000
+#define RECORDED_WAIT_MS                                                       \
+    3000 /* for recorded holders, which a fleet keeps busy */
 
 /* A peer that does not have the blob, or did not answer. */
 struct answerer {
@@ -46,7 +49,8 @@ struct search {
     struct defer wake;
     uint64_t asked_ms;       /* start of the last round, on the loop's clock */
     enum search_reach reach; /* of the last round */
-    bool has_holder;         /* a peer has reported the complete blob */
+    uint64_t recorded_ms; /* when recorded holders were first added; 0: never */
+    bool has_holder;      /* a peer has reported the complete blob */
     bool has_unasked, has_denial; /* in the last round, even if `no` is full */
     bool is_repeated;             /* the first round; see was_cut_short() */
     bool is_done;                 /* the first round */
@@ -59,33 +63,60 @@ static enum err add_named(struct transfer *t, const struct node_addr *node)
     return sources_add_named(&t->sources, &t->transfers->peers, node);
 }
 
-/* The list keeps room for the gateways of the site (fetch_site.c). */
-static bool has_room_for(const struct transfer *t, const struct node_id *id)
+/* The invited complete holders that have not failed. */
+static size_t count_holders(const struct transfer *t)
 {
+    size_t n = 0;
+
+    for (size_t i = 0; i < t->sources.len; i++) {
+        const struct source *s = t->sources.at[i];
+
+        n += s->is_complete && s->info.state != SOURCE_FAILED;
+    }
+    return n;
+}
+
+/* The list keeps room for the gateways of the site (fetch_site.c), and for the referrals of a holder. */
+static bool has_room_for(const struct transfer *t, const struct node_id *id,
+                         enum peer_has what)
+{
+    if (what != PEER_HAS_ALL && t->sources.len >= SWARM_SOURCES &&
+        count_holders(t) > 0)
+        return false;
     return sources_count_outside(&t->sources) <
                TRANSFER_MAX_SOURCES - SITE_GATEWAYS ||
            transfers_site_of(t->transfers, id) != PEER_SITE_OTHER;
 }
 
+static bool is_in_swarm(const struct search *s)
+{
+    return transfers_is_in_swarm(s->transfer->transfers, &s->transfer->sources);
+}
+
 /* Without memory or place it is left out: the next round may add it. */
 static void add_source(struct search *s, const struct node_addr *node,
-                       bool is_sure)
+                       enum peer_has what)
 {
+    bool is_sure = what != PEER_HAS_MAYBE;
     struct transfer *t = s->transfer;
+    bool is_invited = what == PEER_HAS_ALL && count_holders(t) < SWARM_HOLDERS;
     const struct transfers_peers *p = &t->transfers->peers;
     size_t i = sources_find(&t->sources, &node->id);
     bool is_new = i == t->sources.len;
 
-    if (!is_new && !is_sure)
+    if (is_new ? !is_invited && is_in_swarm(s) : !is_sure)
         return;
     if (is_new) {
-        if (!has_room_for(t, &node->id) || add_named(t, node) != ERR_OK)
+        if (!has_room_for(t, &node->id, what) || add_named(t, node) != ERR_OK)
             return;
         t->sources.at[i]->site = transfers_site_of(t->transfers, &node->id);
         t->sources.at[i]->is_reserve =
             p->is_trusted != NULL && !p->is_trusted(&node->id, p->arg);
     }
+    if (is_invited && !t->sources.at[i]->is_reserve)
+        t->sources.at[i]->is_invited = t->sources.at[i]->is_complete = true;
     t->sources.at[i]->is_asked_only = false;
+    t->sources.at[i]->has_part |= what == PEER_HAS_PART;
     /* The first query for the name went only to the peers that were linked then. */
     if (is_new && is_sure && t->sources.len == 1)
         transfer_find_name(t);
@@ -120,6 +151,7 @@ static void note_answer(struct search *s, const struct node_addr *node,
     s->no[s->no_len++] = a;
 }
 
+/* A peer that has a sequence may lack its children. */
 static void on_found(const struct node_addr *node, enum peer_has what, void *to)
 {
     struct search *s = ((struct search_inquiry *)to)->search;
@@ -128,7 +160,10 @@ static void on_found(const struct node_addr *node, enum peer_has what, void *to)
         return;
     s->has_holder |= what == PEER_HAS_ALL;
     if (what == PEER_HAS_ALL || what == PEER_HAS_PART || what == PEER_HAS_MAYBE)
-        add_source(s, node, what != PEER_HAS_MAYBE);
+        add_source(s, node,
+                   what == PEER_HAS_ALL && s->transfer->is_sequence
+                       ? PEER_HAS_PART
+                       : what);
     else
         note_answer(s, node, what);
 }
@@ -148,6 +183,13 @@ static bool was_cut_short(const struct search *s)
     return false;
 }
 
+/* If the recorded holders deliver nothing, the other members must still be asked. */
+static bool may_repeat(const struct search *s)
+{
+    return !s->is_repeated ||
+           (s->reach == SEARCH_LINKS && s->transfer->sources.tally.wire == 0);
+}
+
 static void on_done(void *to)
 {
     struct search_inquiry *q = to;
@@ -159,7 +201,7 @@ static void on_done(void *to)
     s->inquiry = NULL;
     if (s->is_done)
         return;
-    if (!s->is_repeated && was_cut_short(s)) {
+    if (may_repeat(s) && was_cut_short(s)) {
         s->is_repeated = true;
         timer_start(s->timer, s->reach == SEARCH_LINKS && s->has_unasked
                                   ? FAR_LATER_MS
@@ -177,6 +219,46 @@ static void on_done(void *to)
 
 /* ---- asking peers -------------------------------------------------------*/
 
+/* Returns true if one of them may only be busy with a crowd. It is then tried again, and a search of all
+ * members by each node of the crowd would make it slower still. */
+static bool add_recorded_holders(struct search *s)
+{
+    const struct transfers_peers *p = &s->transfer->transfers->peers;
+    const struct sources *all = &s->transfer->sources;
+    struct node_id ids[SWARM_HOLDERS];
+    size_t len = p->recorded_holders != NULL
+                     ? p->recorded_holders(&s->transfer->hash, ids, p->arg)
+                     : 0;
+    bool has_busy = false;
+
+    for (size_t i = 0; i < len; i++) {
+        size_t at = sources_find(all, &ids[i]);
+        bool has_failed =
+            at < all->len && all->at[at]->info.state == SOURCE_FAILED;
+        bool is_busy = sources_are_crowd(all) &&
+                       !(has_failed && all->at[at]->info.err == ERR_NOT_FOUND);
+        struct node_addr node;
+
+        node_addr_init(&node, &ids[i]);
+        if (at == all->len || (has_failed && is_busy))
+            add_source(s, &node, PEER_HAS_ALL);
+        has_busy |= is_busy;
+    }
+    if (len > 0 && s->recorded_ms == 0)
+        s->recorded_ms = s->asked_ms;
+    return has_busy;
+}
+
+/* A query to the members without a link would end at such a holder. */
+static bool has_recorded_holder(const struct search *s)
+{
+    bool is_early = loop_now_ms(s->transfer->transfers->cfg.loop) <
+                    s->recorded_ms + RECORDED_WAIT_MS;
+
+    return s->recorded_ms != 0 && count_holders(s->transfer) > 0 &&
+           (is_early || s->transfer->sources.tally.wire > 0);
+}
+
 static void on_timer(struct timer *timer, void *arg)
 {
     struct search *s = arg;
@@ -185,7 +267,7 @@ static void on_timer(struct timer *timer, void *arg)
     struct search_inquiry *q;
 
     timer_start(timer, SEARCH_EVERY_MS);
-    if (s->inquiry != NULL)
+    if (s->inquiry != NULL || is_in_swarm(s))
         return;
     q = calloc(1, sizeof *q);
     if (q == NULL)
@@ -194,12 +276,13 @@ static void on_timer(struct timer *timer, void *arg)
     s->asked_ms = loop_now_ms(s->transfer->transfers->cfg.loop);
     q->search = s;
     s->inquiry = q;
-    if (s->transfer->sources.spared_len > 0)
-        s->reach = SEARCH_LINKS;
-    else if (s->is_done)
+    if (s->is_done)
         s->reach = SEARCH_MEMBERS_CACHED;
     else if (s->is_repeated)
         s->reach = SEARCH_MEMBERS;
+    if ((s->reach != SEARCH_LINKS && add_recorded_holders(s)) ||
+        has_recorded_holder(s))
+        s->reach = SEARCH_LINKS;
     to.to = q;
     to.reach = s->reach;
     p->holders(&s->transfer->hash, SEARCH_TIMEOUT_MS, &to, p->arg);
@@ -216,7 +299,7 @@ static void on_wake(struct defer *d)
     node_addr_init(&node, &s->heard[--s->heard_len]);
     if (s->heard_len > 0)
         loop_defer(s->transfer->transfers->cfg.loop, d);
-    add_source(s, &node, true);
+    add_source(s, &node, PEER_HAS_PART);
 }
 
 void search_heard(struct search *s, const struct node_id *peer)

@@ -354,7 +354,9 @@ struct seq_fetch {
     struct seq_fetch_config cfg;
     enum seq_stage stage;
     struct child_bases *bases;
-    size_t next_base;     /* the bases before it belong to finished children */
+    size_t next_base; /* the bases before it belong to finished children */
+    /* For observers: all but the missing children that are not stored yet. */
+    struct ranges held;
     struct ranges others; /* missing children that are left for step 1 */
     struct fetch *fetch;  /* NULL: nothing is left for it */
     struct child_batches *batches;
@@ -376,6 +378,28 @@ static void finish_fetch(struct seq_fetch *sf, enum err e,
     sf->cfg.done(e, em, sf->cfg.arg);
 }
 
+/* Without memory, other nodes do not learn of the child. */
+static void note_stored(uint64_t child, void *arg)
+{
+    struct seq_fetch *sf = arg;
+
+    (void)!ranges_add(&sf->held, child, child + 1);
+    if (sf->fetch != NULL && scheduler_is_in_swarm(&sf->fetch->scheduler))
+        loop_defer(fetch_loop(sf->fetch), &sf->fetch->report);
+}
+
+enum err transfers_list_children(const struct hash *h, struct ranges *out,
+                                 void *transfers)
+{
+    const struct transfers *ts = transfers;
+    const struct transfer *t = map_get(&ts->owners, h);
+
+    if (t == NULL || !t->is_sequence || t->has_children)
+        return ERR_NOT_FOUND;
+    return t->seq_fetch != NULL ? ranges_copy(out, &t->seq_fetch->held)
+                                : ERR_OK;
+}
+
 /* ---- large children -----------------------------------------------------*/
 
 static void on_child_done(enum err e, const struct errmsg *em, void *arg)
@@ -387,8 +411,10 @@ static void on_child_done(enum err e, const struct errmsg *em, void *arg)
     sf->copied = seq_fetch_copied(sf);
     child_fetch_free(sf->child);
     sf->child = NULL;
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        note_stored(k, sf);
         e = ranges_remove(&sf->large, k, k + 1);
+    }
     if (e != ERR_OK)
         finish_fetch(sf, e, em);
     else
@@ -572,13 +598,27 @@ static void on_receipt(struct fetch *f, const struct order *o,
                        const struct receipt *r, uint64_t fresh, void *arg)
 {
     struct seq_fetch *sf = arg;
+    uint64_t child = o->units[r->part];
+    const struct blob *b = children_partial(sf->cfg.children, child);
 
     sf->fetched += fresh;
     if (r->kind == RECEIPT_SMALL)
-        child_batches_add(sf->batches, &o->parts[r->part].hash, r->data,
+        child_batches_add(sf->batches, child, &o->parts[r->part].hash, r->data,
                           (size_t)r->bytes);
-    else if (r->kind == RECEIPT_PART)
-        fetch_got_child(f, o->units[r->part], r->size);
+    if (r->kind != RECEIPT_PART)
+        return;
+    if (b != NULL && blob_is_complete(b))
+        note_stored(child, sf);
+    fetch_got_child(f, child, r->size);
+}
+
+/* The other nodes of a swarm wait for these children. */
+static void on_over(struct fetch *f, uint32_t id, void *arg)
+{
+    struct seq_fetch *sf = arg;
+
+    if (scheduler_is_in_swarm(&f->scheduler))
+        (void)child_batches_flush(sf->batches);
 }
 
 static void drop_need(struct need *n)
@@ -651,6 +691,7 @@ static const struct fetch_ops seq_fetch_ops = {
     .order = on_order,
     .receipt = on_receipt,
     .need_blob = on_need_blob,
+    .over = on_over,
     .done = on_done,
 };
 
@@ -706,6 +747,15 @@ static enum err find_large(struct seq_fetch *sf)
     return e == ERR_OK ? ranges_subtract(&sf->others, &sf->large) : e;
 }
 
+static void start_fetch(struct seq_fetch *sf)
+{
+    uint64_t len;
+
+    (void)children_hashes(sf->cfg.children, &len);
+    fetch_count(sf->fetch, len);
+    fetch_start(sf->fetch);
+}
+
 static void fetch_others(struct seq_fetch *sf)
 {
     struct fetch_config fc = {
@@ -726,7 +776,7 @@ static void fetch_others(struct seq_fetch *sf)
     if (e != ERR_OK)
         finish_fetch(sf, e, NULL);
     else if (sf->fetch != NULL)
-        fetch_start(sf->fetch);
+        start_fetch(sf);
     else
         fetch_next(sf);
 }
@@ -791,9 +841,13 @@ enum err seq_fetch_start(const struct seq_fetch_config *cfg,
     sf->wake.fn = on_wake;
     list_init(&sf->needs);
     e = child_batches_new(cfg->transfers->cfg.loop, cfg->transfers->cfg.store,
-                          &seq_puts_ops, sf, &sf->batches);
+                          &seq_puts_ops, note_stored, sf, &sf->batches);
     if (e == ERR_OK)
         e = ranges_copy(&sf->others, children_missing(cfg->children));
+    if (e == ERR_OK)
+        e = ranges_add(&sf->held, 0, UINT64_MAX);
+    if (e == ERR_OK)
+        e = ranges_subtract(&sf->held, &sf->others);
     if (e == ERR_OK)
         e = find_bases(sf, cfg);
     if (e == ERR_OK)
@@ -820,6 +874,7 @@ void seq_fetch_free(struct seq_fetch *sf)
     loop_defer_cancel(&sf->wake);
     ranges_clear(&sf->large);
     ranges_clear(&sf->others);
+    ranges_clear(&sf->held);
     free(sf);
 }
 

@@ -59,6 +59,15 @@ size_t sources_count_outside(const struct sources *all)
     return n;
 }
 
+bool sources_are_crowd(const struct sources *all)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < all->len; i++)
+        n += all->at[i]->has_part;
+    return n > 1;
+}
+
 size_t sources_find(const struct sources *all, const struct node_id *id)
 {
     size_t i = 0;
@@ -66,22 +75,6 @@ size_t sources_find(const struct sources *all, const struct node_id *id)
     while (i < all->len && !node_id_equal(&all->at[i]->node.id, id))
         i++;
     return i;
-}
-
-bool sources_is_reserve(const struct sources *all, size_t i)
-{
-    for (size_t k = 0; k < all->spared_len; k++)
-        if (node_id_equal(&all->spared[k], &all->at[i]->node.id))
-            return true;
-    return all->at[i]->is_reserve;
-}
-
-void sources_stop_sparing(struct sources *all)
-{
-    free(all->spared);
-    all->spared = NULL;
-    all->spared_len = 0;
-    all->spare_ms = 0;
 }
 
 void sources_drop_asked(struct sources *all)
@@ -128,7 +121,6 @@ void sources_clear(struct sources *all)
         free(all->at[i]);
     }
     all->len = 0;
-    sources_stop_sparing(all);
 }
 
 void sources_describe_errors(const struct sources *all, enum err e,
@@ -371,6 +363,7 @@ static void start_watch(struct fetch *f, size_t source)
         .conn = f->cfg.sources->at[source]->conn,
         .hash = f->cfg.hash,
         .wants_pending = f->cfg.sources->at[source]->site == PEER_SITE_SAME,
+        .wants_children = f->cfg.is_sequence,
         .fn = on_holds,
         .arg = fw,
     };
@@ -392,12 +385,31 @@ void fetch_holds_again(struct fetch *f, size_t source)
 
 void fetch_watch(struct fetch *f)
 {
-    if (f->is_watching || f->cfg.is_sequence)
+    if (f->is_watching)
         return;
     f->is_watching = true;
+    list_push_back(&f->cfg.transfers->watching, &f->watching_node);
     for (size_t i = 0; i < f->scheduler.sources; i++)
         start_watch(f, i);
     fetch_share(f);
+}
+
+void fetch_add_peer(struct fetch *f, const struct node_id *id)
+{
+    static const struct ranges none;
+    const struct transfers_peers *p = &f->cfg.transfers->peers;
+    struct sources *all = f->cfg.sources;
+    size_t source = all->len;
+    struct node_addr node;
+
+    node_addr_init(&node, id);
+    if (sources_find(all, id) < all->len ||
+        (p->is_trusted != NULL && !p->is_trusted(id, p->arg)) ||
+        sources_add_named(all, p, &node) != ERR_OK)
+        return;
+    all->at[source]->is_asked_only = true;
+    fetch_feed(f, (struct fetch_event){.kind = FETCH_SOURCE, .units = &none});
+    fetch_place_source(f, source);
 }
 
 /* ---- connections --------------------------------------------------------*/
@@ -456,6 +468,7 @@ static void source_ready(struct fetch *f, size_t source)
 
     add_second(f, f->cfg.sources->at[source]);
     fetch_share(f);
+    demand_query_cancel(&f->watch[source].demand);
     conn_get_stats(f->cfg.sources->at[source]->conn, &st);
     fetch_feed(f,
                (struct fetch_event){.kind = FETCH_CONNECTED,
@@ -538,6 +551,7 @@ void fetch_disconnect(struct fetch *f, size_t source)
     struct source *s = f->cfg.sources->at[source];
 
     stop_watch(f, source);
+    demand_query_cancel(&f->watch[source].demand);
     conn_await_cancel(&f->watch[source].room);
     if (f->dials[source] != NULL) {
         f->dials[source]->fetch = NULL;

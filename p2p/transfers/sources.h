@@ -35,8 +35,11 @@ struct source {
     struct list requests; /* those requests, by fetch_request.source_node */
     struct status_query status;
     bool is_reserve;     /* it has a bad reputation: see scheduler.h */
+    bool is_complete;    /* the search has found it to hold the blob */
+    bool has_part;       /* it has reported a part of the blob */
+    bool is_invited;     /* a swarm dials it: see scheduler_swarm.c */
     bool is_asked_only;  /* listed only since it answered the search with no, or
-                           did not answer, or is in the same site */
+                           did not answer, or is in the same site or swarm */
     enum peer_site site; /* as of the latest fetch */
     /* The second connection to the node of an earlier source: sources.c. */
     bool is_second;
@@ -51,10 +54,7 @@ struct source {
 struct sources {
     struct source *at[TRANSFER_MAX_SOURCES]; /* in order of preference */
     size_t len;
-    struct limit_own *own;  /* speed limit of the transfer; borrowed, or NULL */
-    struct node_id *spared; /* owned; see struct transfer_request */
-    size_t spared_len;
-    uint64_t spare_ms;
+    struct limit_own *own; /* speed limit of the transfer; borrowed, or NULL */
     struct transfer_tally tally; /* of all sources and attempts */
 };
 
@@ -69,13 +69,11 @@ ERR_RESULT enum err sources_add_named(struct sources *all,
 
 /* The number of sources that are known to be outside the site of this node. */
 size_t sources_count_outside(const struct sources *all);
+/* Do several sources have only a part? Many nodes are then probably fetching the blob at once. */
+bool sources_are_crowd(const struct sources *all);
 
 /* The index of a node; `all->len`: it is not in the list. */
 size_t sources_find(const struct sources *all, const struct node_id *id);
-
-/* Is the source a reserve of the scheduler, because of its reputation or because it is spared? */
-bool sources_is_reserve(const struct sources *all, size_t i);
-void sources_stop_sparing(struct sources *all);
 
 /* Between two attempts: remove those with `is_asked_only` or `is_second`. */
 void sources_drop_asked(struct sources *all);

@@ -900,8 +900,7 @@ static bool may_retry(const struct transfer *t, enum err e)
         has_hope = !s->is_asked_only && s->info.state == SOURCE_FAILED &&
                    is_temporary(s->info.err);
     }
-    /* An attempt that spared nodes has searched only the links. */
-    return has_hope || t->sources.spared_len > 0;
+    return has_hope;
 }
 
 static void log_retry(const struct transfer *t, uint64_t pause)
@@ -988,7 +987,6 @@ void transfer_fail(struct transfer *t, enum err e, const struct errmsg *em)
     if (e == ERR_NO_SPACE && t->has_cached_base)
         t->has_base = false;
     t->has_cached_base = false;
-    sources_stop_sparing(&t->sources);
     if (t->import != NULL && !transfer_lacks_hash(t) && !is_local_fault(e))
         fail_import_fetch(t, e, &why);
     else if (t->import == NULL && t->transfers->is_held && !is_local_fault(e))

@@ -125,12 +125,6 @@ struct transfer_request {
     /* If transfers_peers knows the space of the blob, evict for it before `ready` runs, and fail
      * at once with ERR_NO_SPACE if it does not fit. */
     bool checks_space;
-    /* Nodes that many others download from. They are not used for `spare_ms`, and afterwards only
-     * if no other source has missing data. A waiting reader or a failed attempt lifts this
-     * restriction. The array is copied. */
-    const struct node_id *spared;
-    size_t spared_len;
-    uint64_t spare_ms;
     struct transfer_watcher *watch; /* may be NULL; unused if the start fails */
     /* Not NULL: an import (transfer_import.h), which has no hash yet; copied. */
     const struct store_import *import;

@@ -71,9 +71,9 @@ struct transfers {
     struct map by_id;
     struct map owners; /* hash -> the transfer that fetches it */
     struct transfer_queue queue;
-    bool is_held;       /* only imports run, since there is no endpoint */
-    struct list pulls;  /* see pull.c */
-    struct list shared; /* fetches, see fetch_site.c */
+    bool is_held;         /* only imports run, since there is no endpoint */
+    struct list pulls;    /* see pull.c */
+    struct list watching; /* fetches that observe their sources */
     struct read_run read_runs[READ_RUNS];
     size_t next_read_run;
     size_t active_len, paused_len, ended_len;
@@ -250,6 +250,24 @@ void transfer_poll_import(struct transfer *t);
 void transfer_publish_import(struct transfer *t);
 void transfer_stop_import(struct transfer *t);
 void transfer_end_import(struct transfer *t);
+
+/* ---- swarms (fetch_swarm.c) ---------------------------------------------*/
+
+/* Is a fetch with these sources in a swarm? */
+bool transfers_is_in_swarm(const struct transfers *ts,
+                           const struct sources *of);
+
+/* For struct provider_config; the last is in seq_fetch.c. */
+ERR_RESULT enum err transfers_hide_groups(const struct node_id *peer,
+                                          const struct hash *h,
+                                          struct ranges *groups,
+                                          void *transfers);
+unsigned transfers_circle_of(const struct node_id *peer, void *transfers);
+void transfers_note_observer(struct conn *c, const struct hash *h,
+                             bool is_sequence, void *transfers);
+ERR_RESULT enum err transfers_list_children(const struct hash *h,
+                                            struct ranges *out,
+                                            void *transfers);
 
 /* ---- the children of a sequence (seq_fetch.c) ---------------------------*/
 

@@ -435,15 +435,7 @@ static enum err fill_sources(struct transfer *t,
         return ERR_INVALID;
     for (size_t i = 0; e == ERR_OK && i < rq->sources_len; i++)
         e = sources_add(&t->sources, &rq->sources[i]);
-    if (e != ERR_OK || rq->spared_len == 0)
-        return e;
-    t->sources.spared = calloc(rq->spared_len, sizeof *rq->spared);
-    if (t->sources.spared == NULL)
-        return ERR_NOMEM;
-    memcpy(t->sources.spared, rq->spared, rq->spared_len * sizeof *rq->spared);
-    t->sources.spared_len = rq->spared_len;
-    t->sources.spare_ms = rq->spare_ms;
-    return ERR_OK;
+    return e;
 }
 
 static enum err fill_first(struct transfer *t,
@@ -812,7 +804,11 @@ enum err transfers_new(const struct transfers_config *cfg,
         .may_read = may_read,
         .may_read_arg = ts,
         .list_pending = transfers_list_pending,
-        .list_pending_arg = ts,
+        .list_children = transfers_list_children,
+        .hide_groups = transfers_hide_groups,
+        .circle_of = transfers_circle_of,
+        .observed = transfers_note_observer,
+        .arg = ts,
     };
     enum err e;
 
@@ -823,7 +819,7 @@ enum err transfers_new(const struct transfers_config *cfg,
     pc.works = &ts->works;
     run_pool_init(&ts->runs);
     list_init(&ts->pulls);
-    list_init(&ts->shared);
+    list_init(&ts->watching);
     e = init_table(ts);
     if (e == ERR_OK)
         e = limits_new(cfg->loop, &ts->limits);

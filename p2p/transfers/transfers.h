@@ -121,6 +121,10 @@ struct transfers_peers {
      * runs. */
     void (*holders)(const struct hash *h, uint64_t timeout_ms,
                     const struct holders_inquiry *to, void *arg);
+    /* Write up to SWARM_HOLDERS online members that are recorded to have the complete blob, and return
+     * their number. May be NULL. */
+    size_t (*recorded_holders)(const struct hash *h, struct node_id *out,
+                               void *arg);
     /* Look up the blob's file name on the members. `found` runs once, from the loop, with a
      * valid name or NULL. The name of a collection is reported only if `is_sequence`: a raw
      * blob with that name would pass for the folder. May be NULL. */
@@ -135,6 +139,8 @@ struct transfers_peers {
     /* False: the peer has a bad reputation. It is asked only when no other
      * source has what is missing, or when the request names it. */
     bool (*is_trusted)(const struct node_id *peer, void *arg);
+    /* Is the peer a member of this node's cluster? Only members form swarms. Requires `self`. */
+    bool (*is_member)(const struct node_id *peer, void *arg);
     /* These three are set together. `neighbours` writes up to `max` other members of this
      * node's site that are online, and returns their number. `self` is borrowed. */
     enum peer_site (*site)(const struct node_id *peer, void *arg);

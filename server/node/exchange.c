@@ -7,6 +7,7 @@
 #include "base/feature_level.h"
 #include "base/list.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "quic/conn.h"
 #include "quic/stream.h"
 #include "server/node/level.h"
@@ -356,7 +357,7 @@ static void close_if_unused(struct conn *c, void *arg)
 
     if (!conn_was_dialled(c) || strcmp(conn_alpn(c), xs->protocol->alpn) != 0)
         return;
-    if (conn_unused_ms(c) >= UNUSED_MS)
+    if (conn_unused_ms(c) >= max_u64(UNUSED_MS, xs->protocol->idle_ms))
         conn_close(c, 0, "");
     else
         xs->has_dialled = true;

@@ -23,6 +23,7 @@ struct exchange_protocol {
     const char *alpn;
     size_t request_max, response_max; /* bytes */
     uint64_t timeout_ms;              /* of an exchange, including the dial */
+    uint64_t idle_ms; /* an unused connection stays open this long; 0: 2 s */
     /* Must lead to exactly one exchange_reply(), also while the module is closing. `peer` and
      * `request` are borrowed until then. */
     void (*serve)(struct exchange *x, const struct node_id *peer,

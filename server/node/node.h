@@ -73,11 +73,14 @@ void node_docs_member(const struct peer *peer, bool is_there, void *arg);
  * `arg` is the node. */
 void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
                       const struct holders_inquiry *to, void *arg);
+size_t node_sources_recorded(const struct hash *h, struct node_id *out,
+                             void *arg);
 void node_sources_name(const struct hash *h, bool is_sequence,
                        void (*tell)(const char *name, void *to), void *to,
                        void *arg);
 const char *node_sources_label(const struct node_id *peer, void *arg);
 bool node_sources_is_trusted(const struct node_id *peer, void *arg);
+bool node_sources_is_member(const struct node_id *peer, void *arg);
 void node_sources_tell(const struct hash *h, uint64_t size, bool is_whole,
                        void *arg);
 void node_sources_heard(const struct node_id *peer,
@@ -206,6 +209,7 @@ struct node_watch {
 #define NODE_LOGS_ALPN "/firn/logs/1" /* likewise; see server/logs/exchange.h */
 #define NODE_DRAIN_ALPN                                                        \
     "/firn/drain/1" /* likewise; see server/holds/drain_wire.h */
+#define NODE_PROGRESS_ALPN "/firn/progress/1" /* likewise; see server/rollout */
 struct node_calls {
     void (*accept)(struct conn *c, void *arg); /* as quic_protocol.accept */
     void *arg;
@@ -284,7 +288,7 @@ struct node {
     struct node_repair repair;
     struct node_relays relays;
     struct node_watch watch;
-    struct node_calls calls, logs, drains;
+    struct node_calls calls, logs, drains, progress;
     struct node_raft raft;
     struct node_images images;
     struct node_tunnels tunnels;

@@ -92,7 +92,7 @@ static void set_advertised(const struct config_texts *t,
 static enum err open_endpoint(struct node *n, struct errmsg *em)
 {
     static const char *const raft_alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
-    struct quic_protocol protocols[9 + NODE_DOCS_PROTOCOLS +
+    struct quic_protocol protocols[10 + NODE_DOCS_PROTOCOLS +
                                    FEATURE_LEVEL_MAX] = {
         transfers_protocol(n->transfers),
         transfers_trees_protocol(n->transfers),
@@ -105,6 +105,10 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
          .is_low_volume = true,
          .accept = accept_call,
          .arg = &n->drains},
+        {.alpn = NODE_PROGRESS_ALPN,
+         .is_low_volume = true,
+         .accept = accept_call,
+         .arg = &n->progress},
         {.alpn = NODE_LOGS_ALPN,
          .is_low_volume = true,
          .accept = accept_call,
@@ -113,9 +117,9 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
     struct quic_config cfg = n->config->quic;
     enum err e;
 
-    node_docs_protocols(n, protocols + 9);
+    node_docs_protocols(n, protocols + 10);
     for (size_t i = 0; i < FEATURE_LEVEL_MAX; i++)
-        protocols[9 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
+        protocols[10 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
             .alpn = raft_alpns[i], .accept = accept_raft, .arg = n};
     cfg.listen = n->config->p2p_listen.at;
     cfg.listen_len = n->config->p2p_listen.len;
@@ -548,10 +552,12 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
                                     .has_clones = has_clones,
                                     .did = did,
                                     .holders = node_sources_ask,
+                                    .recorded_holders = node_sources_recorded,
                                     .name = node_sources_name,
                                     .label = node_sources_label,
                                     .relay = node_find_relay,
                                     .is_trusted = node_sources_is_trusted,
+                                    .is_member = node_sources_is_member,
                                     .site = node_site_of,
                                     .neighbours = node_site_neighbours,
                                     .self = &n->key.id,

@@ -1,8 +1,10 @@
+#include <assert.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/map.h"
+#include "blobs/blobs_limits.h"
 #include "peers/peers_limits.h"
 #include "peers/records.h"
 #include "server/node/membership.h"
@@ -226,6 +228,25 @@ void node_sources_ask(const struct hash *h, uint64_t timeout_ms,
     peers_ask_holders(n->peers, &question);
 }
 
+size_t node_sources_recorded(const struct hash *h, struct node_id *out,
+                             void *arg)
+{
+    const struct node *n = arg;
+    struct lookup_options found = {0};
+    size_t len = 0;
+
+    static_assert(LOOKUP_HINTS_MAX <= SWARM_HOLDERS, "the size of `out`");
+    if (n->catalogue.find_holders != NULL)
+        n->catalogue.find_holders(h, &found, n->catalogue.arg);
+    for (size_t i = 0; i < found.hints_len; i++) {
+        const struct peer *p = peers_get(n->peers, &found.hints[i]);
+
+        if (p != NULL && !p->is_banned && !peer_has_clones(p, clock_wall_ms()))
+            out[len++] = p->id;
+    }
+    return len;
+}
+
 struct name_inquiry {
     struct hash hash;
     bool is_sequence;
@@ -279,6 +300,11 @@ bool node_sources_is_trusted(const struct node_id *peer, void *arg)
     const struct peer *p = peers_get(n->peers, peer);
 
     return p == NULL || peer_is_trusted(p);
+}
+
+bool node_sources_is_member(const struct node_id *peer, void *arg)
+{
+    return node_has_cluster(arg) && node_is_member(arg, peer);
 }
 
 void node_sources_tell(const struct hash *h, uint64_t size, bool is_whole,

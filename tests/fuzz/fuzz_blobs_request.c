@@ -11,6 +11,8 @@ static enum err write_back(const struct request *r, struct buf *b)
         return request_write_get(b, &r->hash, &r->seq);
     if (r->kind == REQUEST_OBSERVE)
         return request_write_observe(b, &r->hash);
+    if (r->kind == REQUEST_DEMAND)
+        return demand_write(b, &r->hash, &r->demand);
     return request_write_get_many(b, r->hashes, r->hashes_len, &r->seq);
 }
 

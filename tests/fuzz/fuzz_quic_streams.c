@@ -70,12 +70,13 @@ static const struct fuzzed_protocol {
     const char *alpn;
     uint32_t raft_level;
 } protocols[] = {
-    {NODE_ALPN},         {BLOBS_ALPN},         {ENCODED_ALPN},
-    {TREES_ALPN},        {JOIN_ALPN},          {RELAY_ALPN},
-    {NODE_CALLS_ALPN},   {NODE_SERVICES_ALPN}, {NODE_LOGS_ALPN},
-    {SYNC_ALPN},         {SYNC_STREAMS_ALPN},  {GOSSIP_ALPN_ZERO},
-    {GOSSIP_ALPN_ONE},   {"/firn/raft/1", 1},  {"/firn/raft/2", 2},
-    {"/firn/raft/3", 3}, {"/firn/raft/4", 4},  {NODE_DRAIN_ALPN},
+    {NODE_ALPN},          {BLOBS_ALPN},         {ENCODED_ALPN},
+    {TREES_ALPN},         {JOIN_ALPN},          {RELAY_ALPN},
+    {NODE_CALLS_ALPN},    {NODE_SERVICES_ALPN}, {NODE_LOGS_ALPN},
+    {SYNC_ALPN},          {SYNC_STREAMS_ALPN},  {GOSSIP_ALPN_ZERO},
+    {GOSSIP_ALPN_ONE},    {"/firn/raft/1", 1},  {"/firn/raft/2", 2},
+    {"/firn/raft/3", 3},  {"/firn/raft/4", 4},  {NODE_DRAIN_ALPN},
+    {NODE_PROGRESS_ALPN},
 };
 
 /* The id of FUZZ_PEER, and the hashes of add_blob() and of two blobs that the corpus delivers. */

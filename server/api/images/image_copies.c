@@ -13,6 +13,7 @@
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/rollout/progress_queries.h"
 
 #define PLACES_MAX 1000
 #define REPLICAS_MAX 1000
@@ -300,6 +301,19 @@ static enum err read_places(struct placement_job *p, const struct image *im)
     return p->items != NULL ? placement_etag(&p->image, im) : ERR_NOMEM;
 }
 
+static void query_progress(struct placement_job *p, const struct image *im,
+                           progress_queries_fn *done)
+{
+    const struct daemon *d = p->image.job.daemon;
+    struct node_id *nodes = calloc(PLACES_MAX, sizeof *nodes);
+    size_t len = nodes != NULL
+                     ? copies_list_queried(d->copies, im, nodes, PLACES_MAX)
+                     : 0;
+
+    progress_queries_refresh(d->progress, &im->hash, nodes, len, done, p);
+    free(nodes);
+}
+
 /* A wait follows the version that a channel named at its start, even if the channel moves. */
 static const struct image *find_awaited(const struct placement_job *p)
 {
@@ -323,6 +337,7 @@ static bool is_wait_over(struct long_poll *poll)
     if (im == NULL)
         return !catalogue_has_entry(p->image.job.daemon->images,
                                     &p->image.image);
+    query_progress(p, im, NULL);
     copies_count(p->image.job.daemon->copies, im, &p->count);
     return is_reached(&p->count);
 }
@@ -336,14 +351,25 @@ static void on_wait_over(struct long_poll *poll)
         p->wait_err = im != NULL ? read_places(p, im) : ERR_NOT_FOUND;
 }
 
-static void start_wait(struct placement_job *p, const struct image *im)
+static void start_wait(struct placement_job *p)
 {
-    p->image.image = *im;
     p->poll.source = LONG_POLL_IMAGES;
     p->poll.is_ready = is_wait_over;
     p->poll.detach = on_wait_over;
     if (long_poll_start(&p->poll, &p->image.job) && is_wait_over(&p->poll))
         long_poll_end(&p->poll, ERR_OK);
+}
+
+static void on_progress_queried(enum err e, void *arg)
+{
+    struct placement_job *p = arg;
+
+    if (job_is_open(&p->image.job)) {
+        const struct image *im = find_awaited(p);
+
+        e = im != NULL ? read_places(p, im) : ERR_NOT_FOUND;
+    }
+    job_finish(&p->image.job, e);
 }
 
 static void get_synced(enum err e, void *arg)
@@ -357,13 +383,15 @@ static void get_synced(enum err e, void *arg)
     if (e == ERR_OK)
         im = catalogue_find(job->job.daemon->images, job->name, job->word,
                             &job->is_fixed);
-    if (im != NULL && p->waits) {
-        start_wait(p, im);
+    if (im == NULL) {
+        job_finish(&job->job, e != ERR_OK ? e : ERR_NOT_FOUND);
         return;
     }
-    if (e == ERR_OK)
-        e = im != NULL ? read_places(p, im) : ERR_NOT_FOUND;
-    job_finish(&job->job, e);
+    job->image = *im;
+    if (p->waits)
+        start_wait(p);
+    else
+        query_progress(p, im, on_progress_queried);
 }
 
 static void get_run(void *arg)

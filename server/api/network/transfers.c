@@ -156,6 +156,18 @@ static void start_ready(uint64_t id, void *arg)
     job_finish(&start->job, e);
 }
 
+/* A ticket has the name, but not its owner or its time. The file name of an image has no owner, and
+ * the search would cost each host of a fleet a query to all others. */
+static bool needs_name_search(const struct node *n,
+                              const struct transfer_request *rq)
+{
+    const struct node_catalogue *c = &n->catalogue;
+
+    return rq->name != NULL && rq->name[0] != '\0' &&
+           (rq->sources_len > 0 || c->space_needed == NULL ||
+            c->space_needed(&rq->hash, c->arg) == 0);
+}
+
 static void start_now(struct transfer_start_job *start)
 {
     struct node *n = start->job.node;
@@ -167,8 +179,7 @@ static void start_now(struct transfer_start_job *start)
     /* It stays even if the documents that name it are deleted. */
     if (start->request.keep != TRANSFER_KEEP_CACHE)
         store_keep(n->store, &start->request.hash);
-    /* A ticket has the name, but not its owner or its time. */
-    if (start->request.name != NULL && start->request.name[0] != '\0')
+    if (needs_name_search(n, &start->request))
         name_search_start(n, start->request.name, NULL, NULL, NULL);
     e = transfer_start(n->transfers, &start->request, start_ready, start, &id);
     if (e == ERR_LIMIT && job_is_open(&start->job))

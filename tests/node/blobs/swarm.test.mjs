@@ -1,143 +1,135 @@
-// One blob from all nodes that have it.
+// Members that fetch the same content at once get most of it from each other.
+// tests/sim/transfers/test_fleet.c has large fleets, failures and exact bounds.
 
 import assert from 'node:assert/strict';
-import { existsSync, writeFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
-import { pattern, sha256 } from '../lib/content.mjs';
-import { startEvil } from '../lib/evil.mjs';
-import { Firnd } from '../lib/firnd.mjs';
-import { Iroh035 } from '../lib/iroh.mjs';
-import { removeDir, tempDir } from '../lib/scope.mjs';
-import { isBenchmark, record } from '../lib/speed.mjs';
+import { admit, formCluster, startNode, startNodes, untilLinked } from '../lib/cluster.mjs';
+import { MIB } from '../lib/disk_image.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
+import { storedEntries } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
-const SIZE = 64_000_000;
-// In a benchmark large enough that the time for discovery does not matter.
-const FAN_OUT = Number(process.env.FIRN_FAN_OUT ?? (isBenchmark ? 256_000_000 : 48_000_000));
-const MBIT = 125_000; // bytes per second
-const LONG_MS = 120_000;
+const SIZE = 6 * MIB;
+const FILES = 48;
+const OPTIONS = { discovery: ['exchange'] };
+const released = releasedPrograms('0.4.0');
 
-const dir = tempDir({ after() {} });
-const file = join(dir, 'blob');
-process.on('exit', () => removeDir(dir));
-// The evil provider has this content too.
-before(() => writeFileSync(file, Buffer.alloc(SIZE, pattern(251))));
+const scope = fileScope();
+let origin;
+let fleet; // three members and three consumers
 
-const each = (list, fn) => Promise.all(list.map(fn));
-const count = (n) => Array.from({ length: n }, (_, i) => i);
+before(async () => {
+  [origin, ...fleet] = await Promise.all([startNode(scope, { ...OPTIONS, args: ['--limits.upload=3MiB'] }),
+    startNodes(scope, 'abcdef', OPTIONS)]).then((nodes) => nodes.flat());
+  await formCluster([origin, ...fleet.slice(0, 3)]);
+  for (const node of fleet.slice(3)) await admit(origin, node, '--consumer');
+  await untilLinked(origin, ...fleet);
+  await until('all nodes know all members', async () => (await Promise.all(fleet.map((node) =>
+    node.api('GET', '/cluster')))).every(({ members }) => members.length === 7));
+});
 
-// The content is a pattern, which compression would carry past every speed limit.
-const start = (t, { args = [], ...options } = {}) =>
-  Firnd.start(t, { args: ['--transfers.compression=off', ...args], ...options });
-
-function limit(node, { up = 0, down = 0 }) {
-  return node.api('PATCH', '/limits',
-    { json: { upload_bytes_per_s: up, download_bytes_per_s: down } });
+/** Returns the number of copies that the origin sends while `fetch` runs on all `nodes`. */
+async function copiesDuring(t, nodes, fetch) {
+  const sent = () => origin.metric('firn_transfer_bytes_total{direction="out",kind="verified"}');
+  const earlier = await sent();
+  await Promise.all(nodes.map(fetch));
+  const copies = (await sent() - earlier) / SIZE;
+  t.diagnostic(`${copies.toFixed(2)} copies`);
+  return copies;
 }
 
-function largeFile() {
-  const path = join(dir, 'large');
-  if (!existsSync(path)) {
-    writeFileSync(path, Buffer.alloc(FAN_OUT, pattern(251)));
+async function addImage(version, readers = fleet) {
+  const bytes = randomBytes(SIZE);
+  const { hash } = await origin.addBytes(bytes);
+  await origin.api('PUT', `/images/os/${version}`, { json: { hash } });
+  await until('all nodes list the image', async () => (await Promise.all(readers.map((node) =>
+    node.call('GET', `/api/v1/images/os/${version}`)))).every(({ status }) => status === 200));
+  return { bytes, hash };
+}
+
+test('the origin sends an image to members and consumers about once', async (t) => {
+  const { bytes, hash } = await addImage(1);
+  const copies = await copiesDuring(t, fleet, async (node) => {
+    await node.quiet('images', 'get', '--keep', 'os:1');
+    assert.ok(bytes.equals(await node.getBytes(hash)));
+  });
+  assert.ok(copies < 3, `${copies} copies`);
+});
+
+test('VMs that read the same disk in order share it', async (t) => {
+  const { bytes } = await addImage(2);
+  const copies = await copiesDuring(t, fleet, async (node) => {
+    for (let at = 0; at < SIZE; at += MIB) {
+      const headers = { range: `bytes=${at}-${at + MIB - 1}` };
+      assert.ok(bytes.subarray(at, at + MIB).equals(await node.api('GET', '/images/os/2/content', { headers })));
+    }
+  });
+  assert.ok(copies < 3, `${copies} copies`);
+});
+
+test('the files of a folder are shared', async (t) => {
+  const folder = join(tempDir(t), 'site');
+  const files = Array.from({ length: FILES }, () => randomBytes(SIZE / FILES));
+  mkdirSync(folder);
+  for (const [i, bytes] of files.entries()) writeFileSync(join(folder, `${i}`), bytes);
+  await origin.quiet('add', folder);
+  const copies = await copiesDuring(t, fleet, async (node) => {
+    const target = tempDir(t);
+    await node.quiet('get', 'site', '-o', target);
+    for (const [i, bytes] of files.entries()) assert.ok(bytes.equals(readFileSync(join(target, 'site', `${i}`))));
+  });
+  assert.ok(copies < 3, `${copies} copies`);
+});
+
+test('the others finish when a node hangs in the middle of the download', async (t) => {
+  const { bytes, hash } = await addImage(3);
+  const [hung, others] = [fleet.at(-1), fleet.slice(0, -1)];
+  const transfers = await Promise.all(fleet.map((node) => node.startTransfer({ hash })));
+  await until('the node has some pieces', async () => (await hung.transfer(transfers.at(-1).id)).bytes_done > MIB);
+  hung.freeze(true);
+  t.after(() => hung.freeze(false));
+  for (const [i, node] of others.entries()) {
+    assert.equal((await node.ended(transfers[i].id)).state, 'completed');
+    assert.ok(bytes.equals(await node.getBytes(hash)));
   }
-  return path;
-}
+});
 
-/** Nodes that have the blob, each sending at most `up` bytes per second. */
-async function providers(t, n, up, path = file) {
-  const nodes = await each(count(n), () => start(t));
-  await each(nodes, (node) => node.addFile(path));
-  await each(nodes, (node) => limit(node, { up }));
-  return nodes;
-}
-
-const seconds = ({ started, ended }) =>
-  (Date.parse(ended) - Date.parse(started)) / 1000;
-
-test('four peers of 50 Mbit/s share the work', { timeout: LONG_MS },
-  async (t) => {
-    const large = largeFile();
-    const nodes = await providers(t, 4, 50 * MBIT, large);
-    const sink = await start(t);
-    const { hash } = await nodes[0].addFile(large);
-    const done = await sink.fetch(
-      { hash, peers: nodes.map((n) => n.peer) }, LONG_MS);
-    const shares = done.sources.map((s) => s.bytes);
-    record('four sources of 50 Mbit/s, Mbit/s', FAN_OUT / seconds(done) / MBIT);
-    record('share of each of four sources', Math.min(...shares) / FAN_OUT);
-    assert.equal(shares.filter((b) => b > 0).length, 4, `${shares}`);
-    assert.equal(shares.reduce((a, b) => a + b), FAN_OUT);
+test('with nine nodes, progress is queried instead of written to the catalogue', async (t) => {
+  for (const node of await startNodes(t, 'gh', OPTIONS)) await admit(origin, node);
+  const [slow, watcher] = fleet;
+  const keysOf = async (node, prefix) =>
+    (await storedEntries(node, 'image-catalogue')).filter(({ key }) => key.toString().startsWith(prefix));
+  for (const node of [slow, watcher])
+    await until('the catalogue has nine nodes', async () => (await keysOf(node, 'node/')).length === 9);
+  await slow.api('PATCH', '/limits', { json: { download_bytes_per_s: 100_000 } });
+  await addImage('3.1');
+  await origin.api('PUT', '/images/os/3.1/placement', { json: { replicas: 'all' } });
+  const untilShown = (what, holds) => until(what, async () => {
+    const { items } = await watcher.api('GET', '/images/os/3.1/placement');
+    const { progress } = items.find(({ node }) => node === slow.id) ?? {};
+    return progress && holds(progress) && progress;
   });
 
-test('two Firn nodes and two of stock iroh 0.35 share the work',
-  { timeout: LONG_MS }, async (t) => {
-    const nodes = await providers(t, 2, 50 * MBIT);
-    const irohs = await each(count(2), () => Iroh035.start(t));
-    const [{ hash }] = await each(nodes, (n) => n.addFile(file));
-    await each(irohs, (n) => n.addFile(file));
-    const sink = await start(t);
-    // Stock iroh has no speed limit, so the receiver limits each peer.
-    await sink.api('PATCH', '/limits',
-      { json: { per_peer: { download_bytes_per_s: 50 * MBIT } } });
-    const done = await sink.fetch({ hash, peers: [
-      ...nodes.map((n) => n.peer),
-      ...irohs.map((n) => `${n.id}@${n.addresses.find((a) => a.startsWith('127.'))}`),
-    ] }, LONG_MS);
-    const shares = done.sources.map((s) => s.bytes);
-    record('share of each source, with stock iroh', Math.min(...shares) / SIZE);
-    assert.equal(shares.filter((b) => b > 0).length, 4, `${shares}`);
-    const out = join(dir, 'from-all');
-    await sink.getFile(hash, out);
-    assert.equal(await sha256(out), await sha256(file));
-  });
+  const first = await untilShown('the download runs', (it) => it.state === 'running' && it.bytes_done > 0);
+  await untilShown('it has advanced by 3 %', (it) => it.bytes_done > first.bytes_done + SIZE * 0.03);
+  assert.deepEqual(await keysOf(slow, `progress/${slow.id}`), []);
 
-test('one dies, one crawls, one lies: the rest does it, and the liar is named',
-  { timeout: LONG_MS }, async (t) => {
-    const nodes = await providers(t, 4, 50 * MBIT, largeFile());
-    const { hash } = await nodes[0].addFile(largeFile());
-    const liar = await startEvil(t, 'wrong-hash 50000', { size: FAN_OUT });
-    await limit(nodes[3], { up: 1000 });
-    const sink = await start(t);
-    const { id } = await sink.startTransfer(
-      { hash, peers: [liar.peer, ...nodes.map((n) => n.peer)] });
-    await until('a third of it is there',
-      async () => (await sink.transfer(id)).bytes_done > FAN_OUT / 3);
-    await nodes[2].kill9();
-    const done = await sink.ended(id, LONG_MS);
-    assert.equal(done.state, 'completed', JSON.stringify(done));
-    // A third from three, the rest from two.
-    const ideal = FAN_OUT / 3 / (150 * MBIT) + 2 * FAN_OUT / 3 / (100 * MBIT);
-    t.diagnostic(`${seconds(done)} s, ideal ${ideal.toFixed(1)} s`);
-    record('with three bad sources / ideal time', seconds(done) / ideal);
-    const named = done.sources.find((s) => s.peer === liar.id);
-    assert.equal(named.state, 'failed');
-    assert.equal(named.error.code, 'mismatch');
-  });
+  await slow.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
+  await until('the end of the download is written', async () => (await keysOf(watcher, `progress/${slow.id}`)).length === 1);
+  assert.equal((await untilShown('it is complete', (it) => it.state === 'completed')).bytes_done, SIZE);
+});
 
-test('from one to eight nodes, which help each other', { timeout: LONG_MS },
-  async (t) => {
-    const origin = await start(t, { discovery: ['exchange'] });
-    const { hash } = await origin.addFile(largeFile());
-    const sinks = await each(count(8),
-      () => start(t, { discovery: ['exchange'] }));
-    await each(sinks, (n) => n.connect(origin.peer));
-    await until('all are connected', async () => (await each(sinks, async (n) =>
-      (await n.node()).peers.connected === 8)).every(Boolean));
-    await each([origin, ...sinks],
-      (n) => limit(n, { up: 100 * MBIT, down: 100 * MBIT }));
-    const ended = await each(sinks, (n) =>
-      n.fetch({ hash, peers: [origin.peer] }, LONG_MS));
-    const last = Math.max(...ended.map((e) => Date.parse(e.ended))) -
-      Math.min(...ended.map((e) => Date.parse(e.started)));
-    const single = FAN_OUT / (100 * MBIT);
-    const sent = ended.flatMap((e) => e.sources)
-      .filter((s) => s.peer === origin.id)
-      .reduce((sum, s) => sum + s.bytes, 0);
-    t.diagnostic(`last after ${last} ms, single copy ${single} s, ` +
-      `origin sent ${(sent / FAN_OUT).toFixed(2)} copies`);
-    record('eight receivers / time of one copy', last / 1000 / single);
-    record('copies that the origin sends', sent / FAN_OUT);
-    assert.ok(sent < sinks.length * FAN_OUT, 'no receiver fetched from another one');
-  });
+test('a node of 0.4.0 and a guest with a ticket download beside a swarm', { skip: released.skip }, async (t) => {
+  const [old, guest] = await Promise.all([startNode(t, { ...OPTIONS, program: released.firnd }), startNode(t)]);
+  await admit(origin, old);
+  const { bytes, hash } = await addImage(4, [...fleet, old]);
+  const ticket = await origin.ticket(hash);
+  const [visit] = await Promise.all([guest.fetch({ ticket }), ...[...fleet, old].map((node) => node.fetch({ hash }))]);
+  for (const node of [...fleet, old, guest]) assert.ok(bytes.equals(await node.getBytes(hash)));
+  assert.deepEqual(visit.sources.map(({ peer }) => peer), [origin.id]);
+});

@@ -79,6 +79,7 @@ const TYPES = {
     'iroh-gossip': ALLOWED,
     'iroh-sync': ALLOWED,
     'firn/sync': ALLOWED,
+    'firn/progress': ALLOWED,
     'firn/join': ALLOWED,
     'firn/relay': ALLOWED,
     'firn/node': ALLOWED,

@@ -3,6 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { lines } from '../lib/cli.mjs';
@@ -11,6 +13,7 @@ import { configHelpers } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const SIZE = 6 * MIB;
@@ -72,6 +75,17 @@ test('a site fetches an image from outside about once', async (t) => {
       assert.ok(bytes.equals(await read({})));
     })));
     assert.ok(copies >= 1 && copies < 2, `${copies} copies`);
+  });
+
+  await t.test('a folder that a neighbour has', async (sub) => {
+    const folder = join(tempDir(sub), 'pages');
+    mkdirSync(folder);
+    for (let i = 0; i < 48; i++) writeFileSync(join(folder, `${i}`), randomBytes(SIZE / 48));
+    await origin.quiet('add', folder);
+    const get = (node) => node.quiet('get', 'pages', '-o', join(tempDir(sub), 'pages'));
+    await get(a);
+    const copies = await copiesDuring([b], () => get(b));
+    assert.ok(copies < 0.2, `${copies} copies`);
   });
 
   const old = releasedPrograms('0.3.0');

@@ -9,6 +9,8 @@
  *
  * Nodes of one site are SITE_DELAY_US apart, and report their pending units to each other.
  *
+ * A node that has the blob from the start rations it with the real rules (blobs/ration.h).
+ *
  * Everything is drawn from the seed: every run is the same run, and has the
  * same `trace`, a hash of all actions and when they were. */
 #pragma once
@@ -17,11 +19,13 @@
 #include <stdlib.h>
 
 #include "blobs/blobs_limits.h"
+#include "blobs/ration.h"
 #include "test.h"
 #include "transfers/scheduler.h"
 
-#define MAX_NODES 64
-#define HOLDS_US 250000
+#define MAX_NODES 301
+#define HOLDS_US (OBSERVE_TICK_MS * 1000)
+#define READ_UNITS 128
 #define SITE_DELAY_US 500
 #define NEVER UINT64_MAX
 #define SECOND 1000000 /* in microseconds, in which the network counts */
@@ -44,6 +48,11 @@ enum happening {
     TELLS,     /* node says what it has */
     REPORTS,   /* the same, to its site alone */
     LOSES,     /* node loses the connection to its source x */
+    DEMANDS,   /* message x arrives at its holder */
+    GRANTS,    /* the response to message x arrives */
+    RATIONS,   /* node's timer for its grants */
+    INFORMS,   /* node says what it has, because a request has ended */
+    FINDS,     /* the search of node finds node x */
     DIES,
     WAKES /* node's timer */
 };
@@ -65,6 +74,13 @@ struct answer {
     bool is_stopped;    /* for the one who sends */
 };
 
+/* A demand, and the response to it. */
+struct message {
+    size_t node, source; /* of the getter */
+    struct demand demand;
+    struct grant grant;
+};
+
 struct node {
     uint64_t up, down; /* bytes per second */
     enum manner manner;
@@ -83,6 +99,13 @@ struct node {
     } watcher[MAX_NODES];    /* whose source this node is */
     size_t watchers;
     size_t *asked, asked_len, asked_cap; /* answers: of request 1, 2... */
+    struct message
+        *open[FETCH_MAX_SOURCES]; /* the latest demand to each source */
+    bool is_holder;
+    struct ration ration; /* of a holder */
+    uint64_t ration_us;   /* of its timer */
+    bool is_reader;       /* reads the blob in order, READ_UNITS at a time */
+    uint64_t read_end, read_us, longest_read_us;
     struct ranges held;
     bool has_news; /* since it last said what it has */
     size_t *serving, serving_len, serving_cap, turn;
@@ -101,6 +124,8 @@ struct world {
     size_t nodes;
     struct answer *answer;
     size_t answers, answers_cap;
+    struct message **message;
+    size_t messages, messages_cap;
     struct happens *heap;
     size_t heap_len, heap_cap;
     size_t fetching; /* that are not done */
@@ -302,6 +327,25 @@ static size_t find_answer(const struct world *w, size_t node, uint32_t id)
     return w->node[node].asked[id - 1];
 }
 
+static void send_demand(struct world *w, size_t node,
+                        const struct fetch_action *a)
+{
+    struct message *m = calloc(1, sizeof *m);
+
+    CHECK(m != NULL);
+    *m = (struct message){
+        .node = node, .source = a->source, .demand = *a->demand};
+    for (size_t i = 0; i < DEMAND_SETS; i++) {
+        ranges_init(&m->demand.sets[i]);
+        CHECK_OK(ranges_copy(&m->demand.sets[i], &a->demand->sets[i]));
+    }
+    w->message = grow(w->message, &w->messages_cap, w->messages,
+                      sizeof(struct message *));
+    w->message[w->messages] = w->node[node].open[a->source] = m;
+    happen(w, w->now + w->delay_us, DEMANDS, w->node[node].peer[a->source],
+           w->messages++, 0, 0);
+}
+
 /* A unit is more than a packet: whoever is served gets some bytes of it. */
 static bool is_served(const struct world *w, size_t answer)
 {
@@ -343,7 +387,17 @@ static void carry_out(struct world *w, size_t node,
         happen(w, w->now + delay_of(w, &w->answer[i]), STOPS, w->answer[i].from,
                i, 0, 0);
         break;
+    case FETCH_DEMAND:
+        send_demand(w, node, a);
+        break;
     case FETCH_DONE:
+        for (i = 0; i < n->core.sources; i++) {
+            if (n->open[i] != NULL)
+                ration_cancel(&w->node[n->peer[i]].ration, w->now / 1000 + 1,
+                              n->open[i]);
+            n->open[i] = NULL;
+        }
+        happen(w, w->now + w->delay_us, INFORMS, node, 0, 0, 0);
         n->is_done = true;
         n->result = a->err;
         n->done_us = w->now;
@@ -365,6 +419,8 @@ static void feed(struct world *w, size_t node, struct fetch_event ev)
         carry_out(w, node, &acts.at[i]);
     if (n->site != 0 && (acts.len > 0 || ev.kind == FETCH_ENDED))
         happen(w, w->now + SITE_DELAY_US, REPORTS, node, 0, 0, 0);
+    if (ev.kind == FETCH_ENDED && scheduler_is_in_swarm(&n->core))
+        happen(w, w->now + w->delay_us, INFORMS, node, 0, 0, 0);
     due = scheduler_due_ms(&n->core);
     if (due == UINT64_MAX)
         return;
@@ -376,6 +432,28 @@ static void feed(struct world *w, size_t node, struct fetch_event ev)
 }
 
 /* ---- what happens -------------------------------------------------------*/
+
+static void read_on(struct world *w, size_t node)
+{
+    struct node *n = &w->node[node];
+    struct ranges read = {0};
+    uint64_t begin = n->read_end;
+
+    if (!n->is_reader || begin >= w->units ||
+        !ranges_has_all(&n->held, 0, begin))
+        return;
+    if (begin > 0 && w->now - n->read_us > n->longest_read_us)
+        n->longest_read_us = w->now - n->read_us;
+    while (ranges_has(&n->held, begin))
+        begin++;
+    n->read_end = begin - begin % READ_UNITS + READ_UNITS;
+    n->read_us = w->now;
+    CHECK_OK(ranges_add(&read, begin, n->read_end));
+    feed(w, node,
+         (struct fetch_event){
+             .kind = FETCH_READER, .begin = UINT64_MAX, .units = &read});
+    ranges_clear(&read);
+}
 
 static void on_delivered(struct world *w, const struct happens *h)
 {
@@ -403,6 +481,7 @@ static void on_delivered(struct world *w, const struct happens *h)
                                   .id = w->answer[h->x].id,
                                   .begin = h->y,
                                   .end = end});
+        read_on(w, h->node);
     }
     send_more(w, w->answer[h->x].from);
 }
@@ -471,6 +550,106 @@ static void on_reports(struct world *w, size_t node)
     }
 }
 
+static size_t find_source(const struct node *n, size_t peer)
+{
+    size_t i = 0;
+
+    while (i < n->core.sources && n->peer[i] != peer)
+        i++;
+    return i;
+}
+
+static void add_watcher(struct world *w, size_t node, size_t source,
+                        size_t peer)
+{
+    struct node *other = &w->node[peer];
+
+    w->node[node].peer[source] = peer;
+    other->watcher[other->watchers].node = node;
+    other->watcher[other->watchers++].source = source;
+}
+
+static void invite(struct world *w, size_t node, size_t peer)
+{
+    static const struct ranges none;
+    struct node *n = &w->node[node];
+    size_t source = find_source(n, peer);
+
+    if (n->is_done || n->is_dead || source == FETCH_MAX_SOURCES)
+        return;
+    if (source == n->core.sources) {
+        add_watcher(w, node, source, peer);
+        feed(w, node,
+             (struct fetch_event){.kind = FETCH_SOURCE, .units = &none});
+    }
+    feed(w, node, (struct fetch_event){.kind = FETCH_INVITE, .source = source});
+}
+
+/* The id of a node is its number. */
+static void on_grants(struct world *w, struct message *m)
+{
+    struct node *n = &w->node[m->node];
+
+    if (n->open[m->source] != m || !n->is_connected[m->source])
+        return;
+    n->open[m->source] = NULL;
+    for (size_t i = 0; i < m->grant.peers_len; i++)
+        invite(w, m->node,
+               m->grant.peers[i].b[0] << 8 | m->grant.peers[i].b[1]);
+    feed(w, m->node,
+         (struct fetch_event){.kind = FETCH_GRANT,
+                              .source = m->source,
+                              .err = w->node[n->peer[m->source]].is_holder
+                                         ? ERR_OK
+                                         : ERR_REFUSED,
+                              .begin = m->grant.is_rationed,
+                              .units = &m->grant.units});
+}
+
+static void send_grants(struct world *w, size_t node)
+{
+    struct node *n = &w->node[node];
+    uint64_t now_ms = w->now / 1000 + 1, due_ms;
+    struct message *m;
+    struct grant g;
+
+    while (!n->is_dead && (m = ration_next(&n->ration, now_ms, &g)) != NULL) {
+        size_t i = w->messages;
+
+        while (w->message[--i] != m)
+            continue;
+        m->grant = g;
+        happen(w, w->now + w->delay_us, GRANTS, m->node, i, 0, 0);
+    }
+    due_ms = ration_due_ms(&n->ration, now_ms);
+    if (n->is_dead || due_ms == UINT64_MAX ||
+        (due_ms * 1000 >= n->ration_us && n->ration_us > w->now))
+        return;
+    n->ration_us = due_ms * 1000;
+    happen(w, n->ration_us, RATIONS, node, 0, 0, 0);
+}
+
+static void on_demands(struct world *w, const struct happens *h)
+{
+    struct message *m = w->message[h->x];
+    struct ration_caller from = {
+        .id.b = {(uint8_t)(m->node >> 8), (uint8_t)m->node},
+        .circle = !are_neighbours(w, m->node, h->node),
+        .rtt_ms = 2 * w->delay_us / 1000,
+        .request = m};
+    void *replaced;
+
+    if (w->node[m->node].is_done)
+        return;
+    if (!w->node[h->node].is_holder) {
+        happen(w, w->now + w->delay_us, GRANTS, m->node, h->x, 0, 0);
+        return;
+    }
+    CHECK_OK(ration_add(&w->node[h->node].ration, w->now / 1000 + 1, &from,
+                        &m->demand, &replaced));
+    send_grants(w, h->node);
+}
+
 static void on_answers(struct world *w, const struct happens *h)
 {
     struct node *n = &w->node[h->node];
@@ -486,8 +665,11 @@ static void on_answers(struct world *w, const struct happens *h)
             happen(w, w->now + lives, LOSES, h->node, h->x, 0, 0);
     }
     feed(w, h->node, ev);
-    if (ev.kind == FETCH_CONNECTED)
-        tell(w, h->node, h->x);
+    if (ev.kind != FETCH_CONNECTED)
+        return;
+    tell(w, h->node, h->x);
+    if (scheduler_is_in_swarm(&w->node[n->peer[h->x]].core))
+        invite(w, n->peer[h->x], h->node);
 }
 
 /* Whoever waits long for a unit sees at least that there are bytes. */
@@ -504,20 +686,25 @@ static void trickle(struct world *w, size_t node)
         }
 }
 
-static void on_tells(struct world *w, size_t node)
+static void inform_watchers(struct world *w, size_t node)
 {
     struct node *n = &w->node[node];
 
-    if (n->is_dead || w->fetching == 0)
-        return;
-    trickle(w, node);
-    happen(w, w->now + HOLDS_US, TELLS, node, 0, 0, 0);
-    if (!n->has_news && n->manner != PROMISES)
+    if (n->is_dead || (!n->has_news && n->manner != PROMISES))
         return;
     n->has_news = false;
     for (size_t i = 0; i < n->watchers; i++)
         if (w->node[n->watcher[i].node].is_connected[n->watcher[i].source])
             tell(w, n->watcher[i].node, n->watcher[i].source);
+}
+
+static void on_tells(struct world *w, size_t node)
+{
+    if (w->node[node].is_dead || w->fetching == 0)
+        return;
+    trickle(w, node);
+    happen(w, w->now + HOLDS_US, TELLS, node, 0, 0, 0);
+    inform_watchers(w, node);
 }
 
 static void on_loses(struct world *w, const struct happens *h)
@@ -584,7 +771,26 @@ static void on_happens(struct world *w, const struct happens *h)
     case LOSES:
         on_loses(w, h);
         break;
+    case DEMANDS:
+        on_demands(w, h);
+        break;
+    case GRANTS:
+        on_grants(w, w->message[h->x]);
+        break;
+    case RATIONS:
+        if (w->node[h->node].ration_us == h->at)
+            send_grants(w, h->node);
+        break;
+    case INFORMS:
+        inform_watchers(w, h->node);
+        break;
+    case FINDS:
+        add_watcher(w, h->node, w->node[h->node].core.sources, h->x);
+        feed(w, h->node, (struct fetch_event){.kind = FETCH_SOURCE});
+        break;
     case DIES:
+        w->fetching -=
+            w->node[h->node].is_fetching && !w->node[h->node].is_done;
         w->node[h->node].is_dead = true;
         break;
     case WAKES:
@@ -614,9 +820,11 @@ static size_t world_add(struct world *w, uint64_t up, uint64_t down,
 
     *n = (struct node){.up = up / 8, .down = down / 8, .timer_us = NEVER};
     ranges_init(&n->held);
+    n->is_holder = is_whole;
+    ration_init(&n->ration, w->units, w->seed + w->nodes);
     if (is_whole)
         CHECK_OK(ranges_add(&n->held, 0, w->units));
-    happen(w, w->nodes * 7000, TELLS, w->nodes, 0, 0, 0);
+    happen(w, w->nodes * 7000 % HOLDS_US, TELLS, w->nodes, 0, 0, 0);
     return w->nodes++;
 }
 
@@ -666,6 +874,7 @@ static void world_fetch(struct world *w, size_t node, const size_t *peers,
                                    .want_sources = 8,
                                    .max_dials = 4,
                                    .wait_ms = 5000,
+                                   .may_swarm = !n->is_released,
                                    .starve_ms = 30000};
     struct ranges all;
 
@@ -674,18 +883,14 @@ static void world_fetch(struct world *w, size_t node, const size_t *peers,
     CHECK_OK(ranges_add(&all, 0, UINT64_MAX));
     CHECK_OK(scheduler_init(&n->core, &cfg, &all));
     ranges_clear(&all);
-    for (size_t i = 0; i < len; i++) {
-        struct node *peer = &w->node[peers[i]];
-
-        n->peer[i] = peers[i];
-        peer->watcher[peer->watchers].node = node;
-        peer->watcher[peer->watchers++].source = i;
-    }
+    for (size_t i = 0; i < len; i++)
+        add_watcher(w, node, i, peers[i]);
     n->is_fetching = true;
     w->fetching++;
     if (n->site != 0 && !n->is_released)
         share_fetch(w, node);
     feed(w, node, (struct fetch_event){.kind = FETCH_START});
+    read_on(w, node);
 }
 
 /* Until all are done. */
@@ -710,6 +915,7 @@ static void world_clear(struct world *w)
         struct node *n = &w->node[i];
 
         ranges_clear(&n->held);
+        ration_clear(&n->ration);
         free(n->serving);
         free(n->asked);
         if (n->is_fetching)
@@ -717,6 +923,12 @@ static void world_clear(struct world *w)
     }
     for (size_t i = 0; i < w->answers; i++)
         ranges_clear(&w->answer[i].left);
+    for (size_t i = 0; i < w->messages; i++) {
+        demand_clear(&w->message[i]->demand);
+        ranges_clear(&w->message[i]->grant.units);
+        free(w->message[i]);
+    }
+    free(w->message);
     free(w->answer);
     free(w->heap);
 }

@@ -64,6 +64,7 @@ static void carry_out(struct world *w, const struct fetch_action *a)
     case FETCH_ASK:
         remember(w, a);
         break;
+    case FETCH_DEMAND:
     case FETCH_STALLED:
         break;
     case FETCH_DROP:

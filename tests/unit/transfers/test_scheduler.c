@@ -42,6 +42,9 @@ static void note(uint64_t now, const struct fetch_action *a)
         note_units(units, sizeof units, a->units);
         snprintf(p, left, "%d: ask %zu:%s\n", (int)now, a->source, units);
         break;
+    case FETCH_DEMAND:
+        snprintf(p, left, "%d: demand %zu\n", (int)now, a->source);
+        break;
     case FETCH_STALLED:
         snprintf(p, left, "%d: stalled %u\n", (int)now, a->id);
         break;

@@ -45,6 +45,9 @@ static void note_action(uint64_t now, const struct fetch_action *a)
         if (a->wants_last)
             note(" last");
         break;
+    case FETCH_DEMAND:
+        note("demand %zu", a->source);
+        break;
     case FETCH_STALLED:
         note("stalled %u", a->id);
         break;
@@ -73,8 +76,7 @@ static void event(uint64_t now, enum fetch_event_kind kind)
 }
 
 /* `wait_ms` as given; endless when `units` is UINT64_MAX. */
-static void start_sparing(size_t sources, uint64_t units, uint64_t wait_ms,
-                          uint64_t spare_ms)
+static void start_with(size_t sources, uint64_t units, uint64_t wait_ms)
 {
     struct scheduler_config cfg = {.sources = sources,
                                    .max_requests = FETCH_MAX_REQUESTS,
@@ -91,7 +93,6 @@ static void start_sparing(size_t sources, uint64_t units, uint64_t wait_ms,
                                    .want_sources = 8,
                                    .max_dials = 4,
                                    .wait_ms = wait_ms,
-                                   .spare_ms = spare_ms,
                                    .starve_ms = 30000};
     struct ranges missing;
 
@@ -101,11 +102,6 @@ static void start_sparing(size_t sources, uint64_t units, uint64_t wait_ms,
     ranges_clear(&missing);
     trace[0] = '\0';
     event(0, FETCH_START);
-}
-
-static void start_with(size_t sources, uint64_t units, uint64_t wait_ms)
-{
-    start_sparing(sources, units, wait_ms, 0);
 }
 
 static void start(size_t sources, uint64_t units)
@@ -265,25 +261,6 @@ TEST(scheduler_many, a_reserve_waits_until_the_others_have_failed)
     not_connected(1000, 1, ERR_TIMEOUT);
     check_trace("20: dial 1\n"
                 "1000: dial 0\n");
-}
-
-TEST(scheduler_many, a_spared_source_is_dialled_only_after_its_time)
-{
-    start_sparing(0, UINT64_MAX, 5000, 8000);
-    reserve_found(10);
-    event(300, FETCH_SEARCHED);
-    event(5000, FETCH_TIME);
-    CHECK_EQ_U64(scheduler_due_ms(&core), 8000);
-    event(8000, FETCH_TIME);
-    check_trace("8000: dial 0\n");
-}
-
-TEST(scheduler_many, a_reader_does_not_wait_for_a_spared_source)
-{
-    start_sparing(0, UINT64_MAX, 5000, 8000);
-    reserve_found(10);
-    step(20, (struct fetch_event){.kind = FETCH_READER, .begin = 0});
-    check_trace("20: dial 0\n");
 }
 
 TEST(scheduler_many, others_are_dialled_once_the_blob_is_known_to_be_large)
@@ -781,5 +758,26 @@ TEST(scheduler_many, one_that_has_a_part_may_get_more_and_is_waited_for)
         ended(now, core.requests[0].id, ERR_NOT_FOUND);
     CHECK(core.is_done);
     CHECK_ERR(core.result, ERR_NOT_FOUND);
+    scheduler_clear(&core);
+}
+
+TEST(scheduler_many, a_crowd_waits_for_a_slow_holder_with_small_requests)
+{
+    start(1, 4096);
+    core.cfg.may_swarm = core.cfg.is_large = true;
+    step(0, (struct fetch_event){.kind = FETCH_INVITE, .begin = 1});
+    event(10, FETCH_SOURCE);
+    event(10, FETCH_SOURCE);
+    event(10, FETCH_CROWD);
+    connected(3500, 0);
+    CHECK(core.requests_len > 0);
+    for (size_t i = 0; i < core.requests_len; i++)
+        CHECK_EQ_U64(core.requests[i].asked_units, 1);
+    event(7000, FETCH_TIME);
+    CHECK(strstr(trace, "dial 1") == NULL);
+
+    /* The holder has no other getters after all. */
+    step(7100, (struct fetch_event){.kind = FETCH_GRANT});
+    CHECK(strstr(trace, "dial 1") != NULL);
     scheduler_clear(&core);
 }

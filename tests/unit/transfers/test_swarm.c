@@ -538,30 +538,6 @@ TEST(swarm, a_peer_that_the_first_query_missed_is_asked_again)
     close_good(GOOD);
 }
 
-TEST(swarm, a_transfer_that_spares_nodes_asks_only_the_links_until_it_fails)
-{
-    struct transfer_request rq = {
-        .sources_len = 1, .spared_len = 1, .spare_ms = 100};
-    struct transfer_info *info;
-    uint64_t id;
-
-    open_known();
-    node.transfers->cfg.max_attempts = 100;
-    node_open(&good[GOOD], &world, 20); /* it lacks the blob */
-    knows(&good[1], PEER_HAS_ALL);
-    known[0].is_unlinked = true;
-    rq.hash = hash;
-    rq.sources = &good[GOOD].at;
-    rq.spared = &good[GOOD].at.id;
-    CHECK_OK(transfer_start(node.transfers, &rq, NULL, NULL, &id));
-    RUN_UNTIL(world.loop, answered == 2);
-    CHECK(inquiry.reach == SEARCH_LINKS);
-    info = node_wait(&node, id);
-    check_whole(info);
-    free(info);
-    close_good(GOOD + 1);
-}
-
 TEST(swarm, where_nobody_answers_it_is_a_matter_of_time)
 {
     struct transfer_info *info;

@@ -1,0 +1,30 @@
+/* links: firn_blobs */
+#include <stdlib.h>
+
+#include "blobs/demand.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
+
+/* Whatever is accepted as a grant is the same when written and read again. */
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
+{
+    struct grant g = {0}, again = {0};
+    struct cursor c;
+    struct buf b;
+
+    buf_init(&b, SIZE_MAX);
+    cursor_init(&c, bytes, len);
+    if (grant_read(&c, &g) == ERR_OK) {
+        if (grant_write(&b, &g) != ERR_OK)
+            abort();
+        cursor_init(&c, b.ptr, b.len);
+        if (grant_read(&c, &again) != ERR_OK ||
+            again.peers_len != g.peers_len ||
+            !ranges_equal(&again.units, &g.units))
+            abort();
+    }
+    ranges_clear(&g.units);
+    ranges_clear(&again.units);
+    buf_clear(&b);
+    return 0;
+}
