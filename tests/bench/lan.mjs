@@ -1,10 +1,10 @@
-// Machines at one switch, each with a full-duplex link of 200 Mbit/s.
+// Machines at one switch, each with a full-duplex link.
 
 import { Netns, netnsMissing } from '../node/lib/netns.mjs';
 import { until } from '../node/lib/wait.mjs';
 import { startService } from './client.mjs';
 
-const LIMIT = ['root', 'tbf', 'rate', '200mbit', 'burst', '128k', 'latency', '20ms'];
+const limit = (mbit) => ['root', 'tbf', 'rate', `${mbit}mbit`, 'burst', '128k', 'latency', '20ms'];
 
 async function tc(ns, ...words) {
   const { code, stdout, stderr } = await ns.run('tc', words);
@@ -12,25 +12,22 @@ async function tc(ns, ...words) {
   return stdout;
 }
 
-/** Returns `count` namespaces. The method `carried()` of each returns the bytes that its link has
- * carried in both directions, including the Ethernet, IP and transport headers of every packet. */
-export async function createLan(scope, count) {
+/** Returns `count` namespaces. `mbitOf(i)` is the rate of each link, or undefined for no limit. The method
+ * `carried()` of a limited host returns the bytes that its link has carried in both directions, including
+ * the Ethernet, IP and transport headers of every packet; `sent()` counts one direction. */
+export async function createLan(scope, count, mbitOf = () => 200) {
   const missing = netnsMissing();
   if (missing) throw new Error(missing);
   const hosts = await Netns.lan(scope, count);
   for (const [i, host] of hosts.entries()) {
     const ends = [[host, host.links[0].name], [hosts.bridge, `port${i + 1}`]];
-    for (const [ns, device] of ends) await tc(ns, 'qdisc', 'add', 'dev', device, ...LIMIT);
+    for (const [ns, device] of mbitOf(i) ? ends : []) await tc(ns, 'qdisc', 'add', 'dev', device, ...limit(mbitOf(i)));
     /** Changes the rate at which the host sends, as in "2mbit". */
     host.setRate = (rate) => tc(host, 'qdisc', 'change', 'dev', host.links[0].name,
       'root', 'tbf', 'rate', rate, 'burst', '16k', 'latency', '50ms');
-    host.carried = async () => {
-      let bytes = 0;
-      for (const [ns, device] of ends) {
-        bytes += JSON.parse(await tc(ns, '-s', '-j', 'qdisc', 'show', 'dev', device))[0].bytes;
-      }
-      return bytes;
-    };
+    const bytesOf = async ([ns, device]) => JSON.parse(await tc(ns, '-s', '-j', 'qdisc', 'show', 'dev', device))[0].bytes;
+    host.sent = () => bytesOf(ends[0]);
+    host.carried = async () => await bytesOf(ends[0]) + await bytesOf(ends[1]);
   }
   return hosts;
 }

@@ -15,6 +15,8 @@ import { compareDisks } from './disks.mjs';
 import { compareDocs } from './docs.mjs';
 import { measureEngine } from './engine.mjs';
 import { compareFiles } from './files.mjs';
+import { compareFleets } from './fleet.mjs';
+import { measureFleetRebuild } from './fleet_rebuild.mjs';
 import { compareFolderUpdates } from './folder_again.mjs';
 import { compareGets } from './get.mjs';
 import { compareSmallGets } from './gets.mjs';
@@ -46,6 +48,8 @@ const PARTS = {
   disks: async (o) => `${await compareDisks(o)}\n\n${await compareSwarms(o)}`,
   'disks-bytes': compareDisks,
   'disks-swarm': compareSwarms,
+  fleet: compareFleets,
+  'fleet-rebuild': measureFleetRebuild,
   'large-disk': compareLargeDisk,
   commit: compareCommit,
   nbd: compareNbd,
@@ -76,7 +80,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|commit|configs|paths|buffers|images|sites|sizes|import|files|archives|disks|large-disk|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|commit|configs|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|large-disk|nbd)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 
@@ -127,7 +131,7 @@ async function run() {
       note(`${o.size} random bytes`);
       o.file = writeRandom(join(o.dir, 'content'), o.size);
     }
-    if (o.only.some((name) => /^(commit|import|disks|nbd)/.test(name)) && !existsSync(join(o.images, 'v3.qcow2'))) {
+    if (o.only.some((name) => /^(commit|import|disks|fleet-rebuild|nbd)/.test(name)) && !existsSync(join(o.images, 'v3.qcow2'))) {
       note(`building three Debian images in ${o.images}`);
       await command(fileURLToPath(new URL('make-images', import.meta.url)), o.images);
     }
