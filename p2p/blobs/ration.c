@@ -11,6 +11,7 @@
 /* The next demand of a getter that replaces its request may take so long. */
 #define CANCEL_MS 200
 #define REFERRAL_MS 1000 /* between two referrals for one getter */
+#define REPEAT_SHARE 4
 #define MAX_SENT_RANGES 16384
 #define ALIGN_UNITS 64
 
@@ -161,8 +162,14 @@ static void begin_period(struct ration *r, uint64_t now_ms)
         ranges_clear(&r->newest);
     ranges_init(&r->newest);
     r->period_end_ms = now_ms + RATION_RECENT_MS;
-    for (size_t i = 0; i < r->len; i++)
-        r->getters[i].marked = 0;
+    for (struct ration_getter *g = r->getters; g < r->getters + r->len; g++) {
+        g->marked = 0;
+        /* A piece can take longer than a period. Without memory it is repeated sooner. */
+        if (now_ms < g->active_until_ms) {
+            (void)!ranges_add_all(&r->recent, &g->granted);
+            (void)!ranges_add_all(&r->newest, &g->granted);
+        }
+    }
     if (r->sent.len > MAX_SENT_RANGES)
         ranges_clear(&r->sent);
 }
@@ -262,14 +269,23 @@ static bool exceeds(const struct ranges *set, const struct ranges *excluded)
     return false;
 }
 
+/* Do its other sources have nothing that it needs? */
+static bool is_idle(const struct ration_getter *g)
+{
+    return ranges_equal(&g->demand.sets[DEMAND_RARE],
+                        &g->demand.sets[DEMAND_ANY]);
+}
+
 static struct ration_getter *find_longest_wait(const struct ration *r,
                                                enum demand_set set,
-                                               const struct ranges *excluded)
+                                               const struct ranges *excluded,
+                                               bool is_for_idle)
 {
     struct ration_getter *best = NULL;
 
     for (struct ration_getter *g = r->getters; g < r->getters + r->len; g++)
         if (is_waiting(g) && (best == NULL || g->queued_ms < best->queued_ms) &&
+            (!is_for_idle || is_idle(g)) &&
             exceeds(&g->demand.sets[set], excluded))
             best = g;
     return best;
@@ -310,6 +326,7 @@ static enum err mark_sent(struct ration *r, struct ration_getter *g,
         e = ranges_copy(&g->fresh, units);
     if (e == ERR_OK)
         e = ranges_subtract(&g->fresh, &r->sent);
+    r->repeated += sub_or_zero(ranges_count(units), ranges_count(&g->fresh));
     if (e == ERR_OK)
         e = ranges_add_all(&r->sent, units);
     if (e == ERR_OK)
@@ -317,22 +334,35 @@ static enum err mark_sent(struct ration *r, struct ration_getter *g,
     return e == ERR_OK ? ranges_add_all(&r->newest, units) : e;
 }
 
+/* A second circle needs a copy of its own, and may consist of several sites. */
+static uint64_t repeat_limit(const struct ration *r)
+{
+    uint64_t sent = ranges_count(&r->sent);
+
+    for (size_t i = 1; i < r->len; i++)
+        if (r->getters[i].caller.circle != r->getters[0].caller.circle)
+            return 2 * sent;
+    return sent / REPEAT_SHARE;
+}
+
 /* Without memory the grant is empty or is not recorded, and the getter sends its demand again. */
 static struct ration_getter *grant_piece(struct ration *r, uint64_t now_ms,
                                          struct ranges *out)
 {
+    bool is_spent = r->repeated >= repeat_limit(r);
     const struct {
         enum demand_set set;
         const struct ranges *excluded;
-    } order[] = {{DEMAND_FIRST, &r->sent},
-                 {DEMAND_FIRST, &r->recent},
-                 {DEMAND_RARE, &r->sent},
-                 {DEMAND_RARE, &r->recent},
-                 {DEMAND_ANY, &r->recent}};
+        bool is_for_idle;
+    } order[] = {{DEMAND_FIRST, &r->sent, false},
+                 {DEMAND_FIRST, &r->recent, false},
+                 {DEMAND_RARE, &r->sent, false},
+                 {DEMAND_RARE, &r->recent, is_spent},
+                 {DEMAND_ANY, &r->recent, is_spent}};
 
     for (size_t i = 0; i < sizeof order / sizeof *order; i++) {
-        struct ration_getter *g =
-            find_longest_wait(r, order[i].set, order[i].excluded);
+        struct ration_getter *g = find_longest_wait(
+            r, order[i].set, order[i].excluded, order[i].is_for_idle);
         struct ranges *set;
         uint64_t piece;
 

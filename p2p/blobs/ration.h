@@ -11,7 +11,9 @@
  *   5. any units that it has not sent recently
  *
  * Each unit thus leaves the holder once before any leaves it twice, and a unit that was lost with
- * its getter is sent again to one node instead of to all.
+ * its getter is sent again to one node instead of to all. Once the holder has repeated a quarter of what it
+ * has sent, rules 4 and 5 apply only to getters whose other sources have nothing for them. Getters that
+ * their disks or CPUs limit would otherwise use all of the holder's link.
  *
  * A grant occupies a slot until the getter's next demand, but at most for RATION_GRANT_MS. A grant
  * that ends in time adds a slot, and a late one removes a slot. The link of the holder therefore
@@ -32,7 +34,7 @@
 #define RATION_MIN_GETTERS 3
 #define RATION_MAX_GETTERS 1024
 #define RATION_GRANT_MS 1200 /* plus ten round trips */
-/* A sent unit is recent for one or two such periods. */
+/* A unit is recent while it is being sent, and for up to two such periods afterwards. */
 #define RATION_RECENT_MS 1000
 /* A getter that has finished is still a good referral. */
 #define RATION_FORGET_MS 60000
@@ -70,6 +72,7 @@ struct ration {
     struct ranges sent;   /* or granted at present, as the next two */
     struct ranges recent; /* in this period and the previous one */
     struct ranges newest; /* in this period */
+    uint64_t repeated; /* units that were granted although they had been sent */
     uint64_t period_end_ms;
     uint64_t cursor; /* the unit after the latest grant */
 };

@@ -804,12 +804,14 @@ static void on_happens(struct world *w, const struct happens *h)
 static void world_init(struct world *w, uint64_t seed, uint64_t bytes,
                        uint64_t unit_bytes)
 {
-    *w = (struct world){.seed = seed * UINT64_C(0x9e3779b97f4a7c15) + 1,
-                        .units = bytes / unit_bytes,
-                        .unit_bytes = unit_bytes,
-                        .burst = 1,
-                        .window = 1u << 20,
-                        .delay_us = 10000};
+    /* Without optimization, a compound literal would overflow the stack. */
+    memset(w, 0, sizeof *w);
+    w->seed = seed * UINT64_C(0x9e3779b97f4a7c15) + 1;
+    w->units = bytes / unit_bytes;
+    w->unit_bytes = unit_bytes;
+    w->burst = 1;
+    w->window = 1u << 20;
+    w->delay_us = 10000;
 }
 
 /* A node of so many bits per second, up and down. */

@@ -126,11 +126,38 @@ TEST(ration, a_lost_piece_is_granted_again_to_one_getter)
     for (size_t i = 0; i < 4; i++)
         demand_units(i, 0, PIECE, false);
     CHECK(granted_to(0) == 0 && is_waiting[1]);
-    for (size_t i = 0; i < 2; i++) {
+    while (is_waiting[1] && now < 10000) {
         now += RATION_RECENT_MS;
         respond();
     }
+    CHECK(now > 1000 + 4 * RATION_GRANT_MS);
     CHECK(granted_to(1) == 0 && is_waiting[2] && is_waiting[3]);
+    end();
+}
+
+TEST(ration, getters_with_other_sources_get_few_pieces_again)
+{
+    uint64_t repeated = 0;
+
+    begin();
+    form_crowd(8);
+    for (size_t i = 0; i < UNITS / PIECE; i++)
+        demand_units(i % 8, 0, UNITS, true);
+    for (size_t i = 0; i < 8 * UNITS / PIECE; i++) {
+        struct demand d = {0};
+
+        now += 100;
+        CHECK_OK(ranges_add(&d.sets[DEMAND_ANY], 0, UNITS));
+        CHECK_OK(ranges_copy(&d.sets[DEMAND_TAKEN], &grants[i % 8].units));
+        repeated += i >= 8 ? ranges_count(&grants[i % 8].units) : 0;
+        grants[i % 8].units.len = 0;
+        send_demand(i % 8, 1, d);
+    }
+    CHECK_EQ_U64(repeated, UNITS / 4);
+
+    /* A getter without other sources is still served. */
+    demand_units(0, 0, UNITS, false);
+    CHECK(granted_to(0) < UNITS);
     end();
 }
 
