@@ -404,15 +404,57 @@ enum err inventory_remove(const char *path, const json_t *known,
     return ERR_CONFLICT;
 }
 
+static bool try_chown(int folder, const char *name, uid_t owner, gid_t group)
+{
+    if (fchownat(folder, name, owner, group, AT_SYMLINK_NOFOLLOW) == 0 ||
+        fchownat(folder, name, (uid_t)-1, group, AT_SYMLINK_NOFOLLOW) == 0)
+        return true;
+    /* EINVAL: the id has no mapping in this user namespace. */
+    return errno == EPERM || errno == EINVAL;
+}
+
 static bool chown_entry(struct inventory_walk *w, int folder, const char *name,
                         mode_t mode)
 {
     (void)mode;
-    if (fchownat(folder, name, w->owner, w->group, AT_SYMLINK_NOFOLLOW) == 0 ||
-        fchownat(folder, name, (uid_t)-1, w->group, AT_SYMLINK_NOFOLLOW) == 0)
-        return true;
-    /* EINVAL: the id has no mapping in this user namespace. */
-    return errno == EPERM || errno == EINVAL;
+    return try_chown(folder, name, w->owner, w->group);
+}
+
+/* An entry that `from` lacks, or has with another type, keeps its owner. */
+static enum err copy_owner(const char *from, const char *to, const char *key,
+                           struct errmsg *em)
+{
+    char name[NAME_MAX + 1];
+    struct stat old, new;
+    int folder = inventory_open_parent(from, key, name);
+    bool exists =
+        folder >= 0 && fstatat(folder, name, &old, AT_SYMLINK_NOFOLLOW) == 0;
+    enum err e = ERR_OK;
+
+    if (folder >= 0)
+        close(folder);
+    if (!exists)
+        return ERR_OK;
+    folder = inventory_open_parent(to, key, name);
+    if (folder < 0 || fstatat(folder, name, &new, AT_SYMLINK_NOFOLLOW) != 0 ||
+        ((old.st_mode & S_IFMT) == (new.st_mode &S_IFMT) &&
+         (old.st_uid != new.st_uid || old.st_gid != new.st_gid) &&
+         !try_chown(folder, name, old.st_uid, old.st_gid)))
+        e = follow_fail_errno(to, em);
+    if (folder >= 0)
+        close(folder);
+    return e;
+}
+
+enum err inventory_copy_owners(const char *from, const char *to,
+                               json_t *inventory, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    for (void *it = json_object_iter(inventory); e == ERR_OK && it != NULL;
+         it = json_object_iter_next(inventory, it))
+        e = copy_owner(from, to, json_object_iter_key(it), em);
+    return e;
 }
 
 enum err inventory_chown(const char *path, uid_t owner, gid_t group,

@@ -259,6 +259,8 @@ static enum err set_top(const struct target *t, struct revision *r,
     if (old->st_mode != 0 &&
         (old->st_uid != geteuid() || old->st_gid != getegid()))
         e = inventory_chown(t->content, old->st_uid, old->st_gid, em);
+    if (e == ERR_OK && !r->is_file && S_ISDIR(old->st_mode))
+        e = inventory_copy_owners(t->path, t->content, r->files, em);
     if (e != ERR_OK)
         return e;
     fd = open(t->content, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);

@@ -1,6 +1,6 @@
 // firn follow: a publishing node, and a second node with the followers.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { chmodSync, existsSync, linkSync, lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync,
   renameSync, rmSync, statSync, symlinkSync, watch } from 'node:fs';
@@ -221,6 +221,22 @@ test('the path gets the published mode, and a local mode does not open a closed 
   assert.deepEqual([await modeAfter(0o700), await modeAfter(0o755)], ['700', '755']);
   chmodSync(site.path, 0o775);
   assert.deepEqual([await modeAfter(0o700), await modeAfter(0o755)], ['770', '775']);
+});
+
+test('existing entries keep their owners, and new ones get the owner of the path', async (t) => {
+  for (const args of [[], ['--in-place']]) {
+    const site = new Site(t, `owners${args.length}`);
+    const owners = (...names) => names.map((name) => lstatSync(join(site.path, name))).map(({ uid, gid }) => [uid, gid]);
+    await site.publish({ same: '1', changed: '1', 'sub/a': '1' });
+    await site.once(code.ok, ...args);
+    // Without the privilege, the entries keep our own IDs.
+    for (const [ids, name] of [['0:33', 'same'], ['1:2', 'changed'], ['3:4', 'sub']]) spawnSync('chown', [ids, join(site.path, name)]);
+    const earlier = owners('same', 'changed', 'sub', 'sub/a', '.');
+    await site.publish({ same: '1', changed: '2', 'sub/a': '2', added: '2' });
+    await site.once(code.ok, ...args);
+    assert.deepEqual(owners('same', 'changed', 'sub', 'sub/a', 'added'), earlier);
+    assert.equal(read(join(site.path, 'changed')), '2');
+  }
 });
 
 test('a single file does not replace a folder, even with --force', async (t) => {
