@@ -171,6 +171,48 @@ static enum err fetch_trust(struct cli *c, struct signer *s, struct errmsg *em)
     return e;
 }
 
+/* A failed request counts as no; the change itself then reports the cause. */
+static bool was_signed(struct cli *c, bool is_config, const char *name)
+{
+    json_auto_t *list = NULL;
+    struct errmsg ignored = {0};
+    const json_t *items;
+    struct path p;
+
+    path_start(&p, is_config ? "/api/v1/configs/" : "/api/v1/images");
+    if (is_config) {
+        path_segment(&p, name);
+        path_fixed(&p, "/revisions");
+    } else {
+        path_query(&p, "name", name);
+        path_query(&p, "limit", "1000");
+    }
+    if (api_call(c, "GET", path_text(&p), NULL, &list, &ignored) != ERR_OK)
+        c->problem[0] = '\0';
+    path_clear(&p);
+    items = json_object_get(list, "items");
+    for (size_t i = 0; i < json_array_size(items); i++)
+        if (json_array_size(
+                json_object_get(json_array_get(items, i), "signatures")) > 0)
+            return true;
+    return false;
+}
+
+enum err signer_check_empty_key(struct cli *c, const struct opts *o,
+                                bool is_config, const char *name,
+                                struct errmsg *em)
+{
+    if (getenv(SIGNER_ENV) == NULL || signer_is_requested(o) ||
+        !was_signed(c, is_config, name))
+        return ERR_OK;
+    err_set(em,
+            SIGNER_ENV
+            " is empty, but %s was signed before. Set the variable to "
+            "the key, or unset it to make an unsigned change.",
+            name);
+    return ERR_REFUSED;
+}
+
 enum err signer_open(struct cli *c, const struct opts *o, struct signer **out,
                      struct errmsg *em)
 {

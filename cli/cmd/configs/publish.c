@@ -198,6 +198,8 @@ static enum err publish_path(struct cli *c, const struct opts *o,
     enum err e = publish_tree_read(c, opts_arg(o, 1), o, &list, em);
 
     if (e == ERR_OK)
+        e = signer_check_empty_key(c, o, true, opts_arg(o, 0), em);
+    if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)
         e = upload_changes(c, o, signer, &list, em);
@@ -215,14 +217,16 @@ static enum err format_rollback(struct cli *c, const struct opts *o,
                              revision != 0 ? json_integer((json_int_t)revision)
                                            : json_null(),
                              "message", opts_value(o, "message"));
-    struct signer *signer;
+    struct signer *signer = NULL;
     enum err e;
 
     if (body == NULL) {
         err_set(em, "the message must be UTF-8");
         return ERR_INVALID;
     }
-    e = signer_open(c, o, &signer, em);
+    e = signer_check_empty_key(c, o, true, opts_arg(o, 0), em);
+    if (e == ERR_OK)
+        e = signer_open(c, o, &signer, em);
     if (e == ERR_OK && signer != NULL)
         e = publish_sign_rollback(c, signer, opts_arg(o, 0), revision, body,
                                   em);
@@ -323,6 +327,30 @@ static const struct publish_action {
      publish_path},
 };
 
+static bool is_published(struct cli *c, const char *name)
+{
+    const struct thing t = {
+        .method = "GET", .prefix = CONFIGS_PATH "/", .name = name};
+    struct errmsg ignored = {0};
+    enum err e = thing_call(c, &t, NULL, NULL, &ignored);
+
+    c->problem[0] = '\0';
+    return e == ERR_OK;
+}
+
+/* `firn publish rollback nginx` would publish the folder "nginx" as a new configuration "rollback". */
+static bool lacks_dashes(struct cli *c, const struct opts *o)
+{
+    const struct publish_action *a = actions;
+
+    if (opts_args(o) < 2)
+        return false;
+    while (a->option != NULL && strcmp(a->option, opts_arg(o, 0)) != 0)
+        a++;
+    return a->option != NULL && is_published(c, opts_arg(o, 1)) &&
+           !is_published(c, a->option);
+}
+
 static enum err cmd_publish(struct cli *c, const struct opts *o,
                             struct errmsg *em)
 {
@@ -330,6 +358,14 @@ static enum err cmd_publish(struct cli *c, const struct opts *o,
 
     while (a->option != NULL && !opts_has(o, a->option))
         a++;
+    if (a->option == NULL && lacks_dashes(c, o)) {
+        err_set(em,
+                "%s is a configuration. Did you mean `firn publish --%s %s`?\n"
+                "To publish a path under the name \"%s\", write it as ./%s.",
+                opts_arg(o, 1), opts_arg(o, 0), opts_arg(o, 1), opts_arg(o, 0),
+                opts_arg(o, 1));
+        return ERR_INVALID;
+    }
     for (const struct opt *other = publish_options; other->name != NULL;
          other++) {
         if (opts_has(o, other->name) &&

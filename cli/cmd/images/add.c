@@ -774,6 +774,8 @@ enum err image_add_derived(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = read_copies(o, &w, em);
     if (e == ERR_OK)
+        e = signer_check_empty_key(c, o, false, w.ref.name, em);
+    if (e == ERR_OK)
         e = signer_open(c, o, &w.signer, em);
     if (e == ERR_OK)
         e = check_version(c, &w, em);
@@ -804,6 +806,8 @@ enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
         e = read_args(c, o, &w, em);
     if (e == ERR_OK)
         e = read_copies(o, &w, em);
+    if (e == ERR_OK)
+        e = signer_check_empty_key(c, o, false, w.ref.name, em);
     if (e == ERR_OK)
         e = signer_open(c, o, &w.signer, em);
     if (e == ERR_OK)

@@ -148,6 +148,8 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = image_ref_check(channel, em);
     if (e == ERR_OK)
+        e = signer_check_empty_key(c, o, false, ref.name, em);
+    if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)
         e = image_find(c, &ref, &image, em);
@@ -296,6 +298,8 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
                 ref.name);
         e = ERR_INVALID;
     }
+    if (e == ERR_OK)
+        e = signer_check_empty_key(c, o, false, ref.name, em);
     if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)

@@ -67,6 +67,33 @@ function newSite(t, name) {
   };
 }
 
+test('an empty signing key does not replace signed content', async () => {
+  const options = { env: { FIRN_SIGNING_KEY: '' } };
+  const [dir, sign] = [folderOf({ a: 'unsigned' }), ['--sign', ci.file]];
+  for (const text of ['1', '2']) {
+    await publish(member, 'job', text);
+    await member.succeed(['images', 'add', `job:${text}`, join(folderOf({ a: text }), 'a'), ...sign]);
+    await member.succeed(['images', 'promote', `job:${text}`, 'stable', ...sign]);
+  }
+  for (const args of [['publish', 'job', dir], ['publish', '--rollback', 'job'], ['images', 'add', 'job:3', join(dir, 'a')],
+    ['images', 'promote', 'job:1', 'stable'], ['images', 'rollback', 'job:stable']])
+    await member.fails(args, code.failed, /FIRN_SIGNING_KEY is empty, but job was signed/, options);
+  assert.equal(await readAt(member, 'job'), '2');
+  assert.equal((await member.api('GET', '/images/job/stable')).version, '2');
+
+  await member.succeed(['publish', 'never-signed', dir], options);
+  await member.succeed(['publish', 'job', dir]);
+});
+
+test('an action of publish without its dashes creates no configuration', async () => {
+  const options = { cwd: folderOf({ 'nginx/a': '1' }) };
+  await member.succeed(['publish', 'nginx', 'nginx'], options);
+  await member.fails(['publish', 'rollback', 'nginx'], code.usage, /firn publish --rollback nginx/, options);
+  assert.equal((await member.call('GET', '/api/v1/configs/rollback')).status, 404);
+  await member.succeed(['publish', 'rollback', './nginx'], options);
+  await member.succeed(['publish', 'rollback', 'nginx'], options);
+});
+
 test('a host applies and serves neither an unsigned nor a replayed revision, also after a restart', async (t) => {
   const site = newSite(t, 'app');
   await publish(member, 'app', 'old');
