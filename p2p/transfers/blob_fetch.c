@@ -27,7 +27,7 @@
 #include "transfers/base_copy.h"
 #include "transfers/blob_fetch.h"
 #include "transfers/fetch.h"
-#include "transfers/matcher.h"
+#include "transfers/matching/matcher.h"
 #include "transfers/transfer_int.h"
 
 /* ---- questions to the store ---------------------------------------------*/

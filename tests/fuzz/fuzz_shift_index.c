@@ -5,8 +5,8 @@
 #include "blobs/block_list.h"
 #include "fuzz.h"
 #include "store/blob.h"
-#include "transfers/match_index.h"
-#include "transfers/shift_index.h"
+#include "transfers/matching/match_index.h"
+#include "transfers/matching/shift_index.h"
 
 #define SIZE (40 * TREE_GROUP + 123)
 #define ABSENT_GROUP 20

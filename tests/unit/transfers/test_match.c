@@ -7,8 +7,8 @@
 #include "blobs/tree_wire.h"
 #include "nodes.h"
 #include "store/blob.h"
-#include "transfers/match_index.h"
-#include "transfers/match_search.h"
+#include "transfers/matching/match_index.h"
+#include "transfers/matching/match_search.h"
 
 #define MIB ((size_t)1 << 20)
 #define RUN_BLOCKS                                                             \

@@ -1,4 +1,4 @@
-#include "transfers/match_runs.h"
+#include "transfers/matching/match_runs.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "blobs/block_list.h"
 #include "blobs/omission.h"
 #include "store/blob.h"
-#include "transfers/match_index.h"
+#include "transfers/matching/match_index.h"
 
 void match_runs_clear(struct match_runs *runs)
 {

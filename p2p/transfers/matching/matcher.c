@@ -17,7 +17,7 @@
  *     the link is about as fast as the indexing: see may_bypass_index().
  *   - The lists find nothing. Then only samples are listed until one matches.
  *   - A source does not deliver its lists. It is used without them during a backoff. */
-#include "transfers/matcher.h"
+#include "transfers/matching/matcher.h"
 
 #include <stdlib.h>
 
@@ -32,11 +32,11 @@
 #include "blobs/tree_wire.h"
 #include "quic/conn.h"
 #include "store/blob.h"
-#include "transfers/match_index.h"
-#include "transfers/match_runs.h"
-#include "transfers/match_search.h"
+#include "transfers/matching/match_index.h"
+#include "transfers/matching/match_runs.h"
+#include "transfers/matching/match_search.h"
+#include "transfers/matching/shift_index.h"
 #include "transfers/plan.h"
-#include "transfers/shift_index.h"
 #include "transfers/transfer_int.h"
 #include "transfers/tree_query.h"
 

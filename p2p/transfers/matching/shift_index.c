@@ -1,4 +1,4 @@
-#include "transfers/shift_index.h"
+#include "transfers/matching/shift_index.h"
 
 #include <stdlib.h>
 
@@ -6,7 +6,7 @@
 #include "blobs/anchor.h"
 #include "blobs/block_list.h"
 #include "store/blob.h"
-#include "transfers/match_index.h"
+#include "transfers/matching/match_index.h"
 
 #define STRIP_GROUPS (SPAN_MAX_BLOCKS / GROUP_BLOCKS)
 #define PROBES 16 /* slots per look-up, so that chosen keys cannot slow it */

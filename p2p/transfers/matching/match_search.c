@@ -1,11 +1,11 @@
-#include "transfers/match_search.h"
+#include "transfers/matching/match_search.h"
 
 #include <stdlib.h>
 
 #include "base/minmax.h"
 #include "blobs/block_list.h"
-#include "transfers/match_index.h"
-#include "transfers/shift_index.h"
+#include "transfers/matching/match_index.h"
+#include "transfers/matching/shift_index.h"
 
 /* If all data has shifted, about 16 groups of the sample lie in the indexed share of the base. */
 #define SAMPLE_MIN 16    /* groups */

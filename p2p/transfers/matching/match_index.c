@@ -1,4 +1,4 @@
-#include "transfers/match_index.h"
+#include "transfers/matching/match_index.h"
 
 #include <stdlib.h>
 
