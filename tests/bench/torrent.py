@@ -1,14 +1,16 @@
-"""One libtorrent host of fleet.mjs, with default tuning, over TCP and without encryption.
+"""One libtorrent host of fleet.mjs: default tuning, TCP and no encryption.
 
-torrent.py FOLDER TORRENT                    create TORRENT from FOLDER/disk.raw
-torrent.py FOLDER TORRENT ADDRESS PEER...    print "ready", wait for a line, fetch, print "done", and seed
+torrent.py FOLDER TORRENT
+    Create TORRENT from FOLDER/disk.raw.
+torrent.py FOLDER TORRENT ADDRESS PEER...
+    Print "ready", wait for a line, fetch, print "done", and seed.
 """
 
 import pathlib
 import sys
 import time
 
-import libtorrent as lt
+import libtorrent as lt  # type: ignore
 
 PORT = 6881
 PIECE_BYTES = 256 << 10
@@ -31,7 +33,9 @@ def fetch(folder, torrent, address, *peers):
             **{f"enable_{name}": False for name in off},
         }
     )
-    handle = session.add_torrent({"ti": lt.torrent_info(torrent), "save_path": folder, "flags": 0})
+    handle = session.add_torrent(
+        {"ti": lt.torrent_info(torrent), "save_path": folder, "flags": 0}
+    )
     while str(handle.status().state) not in ("downloading", "seeding"):
         time.sleep(0.1)
     print("ready", flush=True)
@@ -45,4 +49,7 @@ def fetch(folder, torrent, address, *peers):
     input()
 
 
-(create if len(sys.argv) == 3 else fetch)(*sys.argv[1:])
+if len(sys.argv) == 3:
+    create(*sys.argv[1:])
+else:
+    fetch(*sys.argv[1:])
