@@ -85,7 +85,7 @@ static enum err find_getter(struct ration *r, uint64_t now_ms,
     return ERR_OK;
 }
 
-/* What the getter has not taken of its grant counts as not sent. A getter that took far too long is
+/* The unused units of a grant count as not sent. A getter that took far too long is
  * a poor start for a piece, so the others go first for a while. */
 static enum err end_grant(struct ration *r, uint64_t now_ms,
                           struct ration_getter *g, const struct ranges *taken)

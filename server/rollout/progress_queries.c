@@ -24,7 +24,7 @@ struct download_key {
     struct hash hash;
 };
 
-/* What is known about one download of one node. */
+/* The queries and the latest report of one download on one node. */
 struct queried_download {
     struct progress_queries *queries;
     struct download_key key;

@@ -1,4 +1,4 @@
-/* What a holder grants to whom. */
+/* The order and the limits of the grants of a holder. */
 #include "blobs/ration.h"
 #include "test.h"
 
