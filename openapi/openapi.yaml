@@ -45,6 +45,8 @@ tags:
     description: VM disks and other large files, with versions and replicas
   - name: configs
     description: Files and folders that followers keep current on other machines
+  - name: rollouts
+    description: Delivering a channel or a revision to its hosts, and waiting for them.
   - name: docs
     description: Documents, which are sets of keys replicated among nodes
   - name: transfers
@@ -428,6 +430,7 @@ paths:
         | `service` | `{"news","name","node","node_name"}`; `news` is `added` or `removed` |
         | `config` | `{"news","name","revision","node","node_name"}`; `news` is `published` or `deleted`, or `applied` or `failed` for a follower. The event requires `blobs:read` |
         | `refusal` | `{"kind","name","reason","since"}`, and `version` or `channel`: this node ignores the object because of `trust.publishers`. At most 20 are reported in a minute |
+        | `rollout` | `{"news","name","channel","version","preloading","revision","text"}` with `news` `started`, `stage`, `paused`, `resumed`, `completed`, `failed` or `replaced`. `channel` and `version` are null for a configuration, and `revision` for an image |
         | `request_failed` | `{"news","request_id","operation","method","route","status","code","forwarded_by"}` with `news` `failed`; the log has the details under `request_id`. `code` is null if another node sent the error |
         | `reset` | `{"reason"}`: events between the last one received and the next were lost; read the lists again |
 
@@ -3037,6 +3040,7 @@ paths:
         - {name: after, in: query, description: The revision that the client already has., schema: {type: integer, minimum: 0, default: 0}, example: 6}
         - {name: attempt, in: query, description: "The `attempt` of that revision. Unless it is 0, another attempt also ends the wait.", schema: {type: integer, minimum: 0, default: 0}, example: 1}
         - {name: refused, in: query, description: "The refused revision that the client knows, or 0. The wait also ends if the node refuses another one, or none. The default is the one at the start of the request.", schema: {type: integer, minimum: 0}, example: 0}
+        - {name: sequence, in: query, description: "The `sequence` that the client knows. Unless it is 0, any change of the configuration ends the wait.", schema: {type: integer, minimum: 0, default: 0}}
         - {name: wait, in: query, description: Seconds to wait for a later revision., schema: {type: number, minimum: 0, maximum: 600, default: 0}, example: 30}
         - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
@@ -3064,6 +3068,10 @@ paths:
         It is sent once another permanent member has the content, or at once if none is online.
         The `ETag` is the number of the revision. Of several publishers with one `If-Match`, one wins.
 
+        With `stages`, the response describes the new revision, which becomes the current one after the last
+        stage; `getConfigRollout` waits for that. The first revision has no stages. If the request has the
+        content of a staged revision, it continues a halt with `stages`, and ends the stages without.
+
         A signature for the content of the current revision replaces that revision's signature. If it
         has none, the request makes a new revision. For a name in `trust.publishers`, the node responds
         with `signature_rejected` unless it accepts the signature.
@@ -3077,6 +3085,9 @@ paths:
         - {name: expires, in: query, description: "The expiry of the statement: `never`, or UTC in whole seconds.", schema: {type: string, default: never}}
         - {name: statement, in: query, description: "Publish nothing, and respond with the statement to sign. Requires `counter`.", schema: {type: boolean, default: false}}
         - {name: hash, in: query, description: "If the collection has another hash, refuse it with `422`.", schema: {$ref: "#/components/schemas/Hash"}}
+        - {$ref: "#/components/parameters/Stages"}
+        - {$ref: "#/components/parameters/Settle"}
+        - {$ref: "#/components/parameters/StageTimeout"}
         - {$ref: "#/components/parameters/ConfigWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -3135,6 +3146,9 @@ paths:
       description: |
         The content gets a new number, and needs a new signature if it is to be signed. Conditions and responses are those of `publishConfiguration`.
       parameters:
+        - {$ref: "#/components/parameters/Stages"}
+        - {$ref: "#/components/parameters/Settle"}
+        - {$ref: "#/components/parameters/StageTimeout"}
         - {$ref: "#/components/parameters/ConfigWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -3147,7 +3161,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                revision: {type: [integer, "null"], minimum: 1, description: "The default is the latest revision with other content. If the current revision is a rollback, the default precedes the restored revision."}
+                revision: {type: [integer, "null"], minimum: 1, description: "The default is the latest revision with other content that was neither rejected nor abandoned. If the current revision is a rollback, the default precedes the restored revision. During stages, it is the current revision."}
                 message: {type: [string, "null"], maxLength: 200}
                 signature: {type: [string, "null"], description: "A minisign signature file. Requires `revision` and `counter`."}
                 counter: {type: [integer, "null"], minimum: 1}
@@ -3307,7 +3321,7 @@ paths:
                 type: object
                 required: [revision, items, next]
                 properties:
-                  revision: {type: integer, minimum: 1, description: "The newest revision, even if this node refuses it."}
+                  revision: {type: integer, minimum: 1, description: "The current revision, or a newer one that this node refuses. A follower in a stage has its state with regard to the staged revision."}
                   items: {type: array, items: {$ref: "#/components/schemas/Follower"}}
                   next: {$ref: "#/components/schemas/Next"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3335,6 +3349,7 @@ paths:
               properties:
                 path: {type: string, minLength: 1, maxLength: 1024}
                 once: {type: boolean, default: false, description: The follower exits after this run.}
+                stages: {type: boolean, default: false, description: "The follower applies `staged` when it is offered, and reports it only after `settle_s`."}
                 revision: {type: [integer, "null"], minimum: 1, description: The revision that is at the path.}
                 failed_revision: {type: [integer, "null"], minimum: 1}
                 attempt: {type: [integer, "null"], minimum: 1, description: "The `attempt` of the configuration that the follower has seen. If it is given and a later one exists, a failure counts as `pending`."}
@@ -3361,6 +3376,264 @@ paths:
         - {name: path, in: query, description: The default is all paths of the node., schema: {type: string}}
       responses:
         "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/rollouts:
+    get:
+      operationId: listRollouts
+      security: [{token: ["images:read"]}]
+      tags: [rollouts]
+      summary: List the rollouts of images
+      description: |
+        The list comes from this node's copy of the keys. The items have no `targets` and no `remaining_s`.
+        The list of configurations has the field `staged`.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
+      responses:
+        "200":
+          description: The rollouts, by name and channel.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items, next]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/Rollout"}}
+                  next: {$ref: "#/components/schemas/Next"}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/images/{name}/{channel}/rollout:
+    parameters:
+      - {$ref: "#/components/parameters/ImageName"}
+      - {$ref: "#/components/parameters/Channel"}
+    get:
+      operationId: getImageRollout
+      security: [{token: ["images:read"]}]
+      tags: [rollouts]
+      summary: The status of a channel's rollout
+      parameters:
+        - {$ref: "#/components/parameters/RolloutVersion"}
+        - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/RolloutWait"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+      responses:
+        "200": {$ref: "#/components/responses/Rollout"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "424": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    put:
+      operationId: putImageRollout
+      security: [{token: ["images:write"]}]
+      tags: [rollouts]
+      summary: Create or change a channel's rollout
+      description: |
+        Each member with the labels, including consumers, holds the version that the channel points at. The
+        image and the channel need not exist yet. Omitted fields keep their values. A cluster can have 64
+        rollouts. The response is that of `getImageRollout`.
+      parameters:
+        - {$ref: "#/components/parameters/RolloutVersion"}
+        - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/RolloutWait"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [where]
+              properties:
+                where: {type: object, additionalProperties: {type: string}, description: "The labels of the targets; `{}` selects all nodes."}
+                paused: {type: [boolean, "null"], description: Stop or continue the downloads.}
+                preload: {type: [string, "null"], description: "A version that the targets fetch until the channel next moves. `null` ends the preload; with the parameter `version`, only the preload of that version."}
+            example: {where: {role: hv}}
+      responses:
+        "200": {$ref: "#/components/responses/Rollout"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "424": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    patch:
+      operationId: patchImageRollout
+      security: [{token: ["images:write"]}]
+      tags: [rollouts]
+      summary: Pause or resume a rollout, or preload a version
+      description: |
+        To move a channel only when all targets have a version, send `preload` with the parameter `wait`, and
+        move the channel after the status `200`. The response is that of `getImageRollout`.
+      parameters:
+        - {$ref: "#/components/parameters/RolloutVersion"}
+        - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/RolloutWait"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                where: {type: object, additionalProperties: {type: string}, description: "The labels of the targets; `{}` selects all nodes."}
+                paused: {type: [boolean, "null"], description: Stop or continue the downloads.}
+                preload: {type: [string, "null"], description: "A version that the targets fetch until the channel next moves. `null` ends the preload; with the parameter `version`, only the preload of that version."}
+            example: {paused: true}
+      responses:
+        "200": {$ref: "#/components/responses/Rollout"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "424": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: deleteImageRollout
+      security: [{token: ["images:write"]}]
+      tags: [rollouts]
+      summary: Remove a channel's rollout
+      description: |
+        Its downloads stop, and its copies become cached files.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/images/{name}/{channel}/rollout/events:
+    parameters:
+      - {$ref: "#/components/parameters/ImageName"}
+      - {$ref: "#/components/parameters/Channel"}
+    get:
+      operationId: getImageRolloutEvents
+      security: [{token: ["images:read"]}]
+      tags: [rollouts]
+      summary: The progress of a channel's rollout as server-sent events
+      description: |
+        The data of each event is a `Rollout`. The first `progress` is sent at once, and further ones at most
+        twice a second. The stream ends after one `completed`, `failed` or `timeout`, which correspond to the
+        statuses `200`, `424` and `504` of a wait. Without `wait`, the stream has no time limit.
+      parameters:
+        - {$ref: "#/components/parameters/RolloutVersion"}
+        - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/RolloutWait"}
+        - {$ref: "#/components/parameters/LastEventId"}
+      responses:
+        "200": {$ref: "#/components/responses/EventStream"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/configs/{name}/rollout:
+    parameters:
+      - {$ref: "#/components/parameters/ConfigName"}
+    get:
+      operationId: getConfigRollout
+      security: [{token: ["configs:read"]}]
+      tags: [rollouts]
+      summary: The status of a configuration's rollout
+      description: |
+        The targets are the followers that run continuously. The revision need not have stages.
+      parameters:
+        - {$ref: "#/components/parameters/RolloutRevision"}
+        - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/RolloutWait"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+      responses:
+        "200": {$ref: "#/components/responses/Rollout"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "424": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    patch:
+      operationId: patchConfigRollout
+      security: [{token: ["configs:publish"]}]
+      tags: [rollouts]
+      summary: Pause or resume the stages of a configuration
+      description: |
+        A paused rollout finishes its stage, and starts no further one. Resuming also continues a rollout that
+        has halted: the followers that have failed try again. The `ETag` is the number of the newest revision.
+        The response is that of `getConfigRollout`.
+      parameters:
+        - {$ref: "#/components/parameters/RolloutRevision"}
+        - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/RolloutWait"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                paused: {type: [boolean, "null"]}
+            example: {paused: false}
+      responses:
+        "200": {$ref: "#/components/responses/Rollout"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "424": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/configs/{name}/rollout/events:
+    parameters:
+      - {$ref: "#/components/parameters/ConfigName"}
+    get:
+      operationId: getConfigRolloutEvents
+      security: [{token: ["configs:read"]}]
+      tags: [rollouts]
+      summary: The progress of a configuration's rollout as server-sent events
+      description: |
+        The data of each event is a `Rollout`. The first `progress` is sent at once, and further ones at most
+        twice a second. The stream ends after one `completed`, `failed` or `timeout`, which correspond to the
+        statuses `200`, `424` and `504` of a wait. Without `wait`, the stream has no time limit.
+      parameters:
+        - {$ref: "#/components/parameters/RolloutRevision"}
+        - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/RolloutWait"}
+        - {$ref: "#/components/parameters/LastEventId"}
+      responses:
+        "200": {$ref: "#/components/responses/EventStream"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -5310,6 +5583,51 @@ paths:
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/cluster/members/{id}/labels:
+    post:
+      operationId: changeMemberLabels
+      security: [{token: ["admin"]}]
+      tags: [cluster]
+      summary: Change the labels of a member
+      description: |
+        The member applies the change without a restart, or when it returns. A changed label takes precedence
+        over the member's setting `node.labels`. The changes of one member can have 2,048 bytes.
+      parameters:
+        - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                labels: {type: object, additionalProperties: {type: [string, "null"]}, description: "`null` removes a label."}
+                reset: {type: [boolean, "null"], description: Discard the earlier changes first.}
+            example: {labels: {role: hv}}
+      responses:
+        "200":
+          description: The change is stored.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [node, name, online, labels]
+                properties:
+                  node: {$ref: "#/components/schemas/NodeId"}
+                  name: {type: string}
+                  online: {type: boolean}
+                  labels: {type: [object, "null"], additionalProperties: {type: string}, description: "The resulting labels; `null` after a reset."}
+        "400": {$ref: "#/components/responses/Problem"}
+        "403": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/members/{id}/demote:
     post:
       operationId: demoteMember
@@ -6608,6 +6926,14 @@ components:
     Continued: {name: X-Firn-Continued, in: header, description: "`true`: the request is one step of a larger download, and counts as neither a hit nor a miss in `getCache`.", schema: {type: string}, example: "true"}
     ConfigName: {name: name, in: path, required: true, schema: {$ref: "#/components/schemas/ImageWord"}, example: nginx}
     Revision: {name: revision, in: query, description: The default is the current revision., schema: {type: integer, minimum: 0}, example: 7}
+    Channel: {name: channel, in: path, required: true, schema: {$ref: "#/components/schemas/ImageWord"}, example: stable}
+    RolloutVersion: {name: version, in: query, description: "The version to report on. The default is the preloaded version, or else that of the channel.", schema: {$ref: "#/components/schemas/ImageWord"}}
+    RolloutRevision: {name: revision, in: query, description: The revision to report on. The default is the newest one., schema: {type: integer, minimum: 0}}
+    AllowOffline: {name: allow_offline, in: query, description: "Succeed without the offline targets, provided that one target has the content.", schema: {type: boolean, default: false}}
+    RolloutWait: {name: wait, in: query, description: "Seconds to wait until there are targets and all of them have the content. The response is `424` as soon as that is impossible, and `504` when the time is over. Both problems have the member `rollout`.", schema: {type: number, minimum: 0, maximum: 600, default: 0}}
+    Stages: {name: stages, in: query, description: "Deliver the revision in stages. Commas separate their sizes: a number of hosts, a percentage or a label. The last size repeats.", schema: {type: string, maxLength: 255}}
+    Settle: {name: settle, in: query, description: "Seconds for which the followers of a stage must stay healthy. Requires `stages`.", schema: {type: number, minimum: 0, maximum: 86400, default: 10}}
+    StageTimeout: {name: stage_timeout, in: query, description: "Seconds, in addition to `settle`, after which an unfinished stage halts the rollout.", schema: {type: number, minimum: 1, maximum: 86400, default: 300}}
     ConfigWait: {name: wait, in: query, description: "Seconds to wait for a replica on another member, before the request fails with `config_unreplicated`. 0 does not wait.", schema: {type: number, minimum: 0, maximum: 600, default: 30}, example: 30}
     ImageName:
       name: name
@@ -6855,6 +7181,11 @@ components:
         application/octet-stream: {schema: {type: string, format: binary}}
         application/vnd.firn.sparse: {schema: {type: string, format: binary}}
   responses:
+    Rollout:
+      description: The rollout.
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+      content:
+        application/json: {schema: {$ref: "#/components/schemas/Rollout"}}
     Configuration:
       description: The configuration.
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
@@ -8875,6 +9206,17 @@ components:
           readOnly: true
           type: [string, "null"]
           description: Why there are too few replicas; `null` if there are enough.
+        left_out:
+          readOnly: true
+          type: array
+          description: "The members with the labels of `where` that a wait ignores: consumers, which only a rollout reaches, and under `all` the offline nodes."
+          items:
+            type: object
+            required: [node, name, reason]
+            properties:
+              node: {$ref: "#/components/schemas/NodeId"}
+              name: {type: [string, "null"]}
+              reason: {type: string, enum: [consumer, offline]}
         items:
           readOnly: true
           type: array
@@ -8958,7 +9300,7 @@ components:
           used: {type: string, format: date-time, description: A recent time at which the image was in use.}
     HoldKind:
       type: string
-      enum: [file, folder, tag, document, pin, base, image, configuration, overlay, use, cache]
+      enum: [file, folder, tag, document, pin, base, image, configuration, overlay, use, cache, rollout]
       description: |
         | Kind | The node keeps the content because |
         |---|---|
@@ -9220,6 +9562,67 @@ components:
         counter: {type: integer, minimum: 0}
         expires: {type: [string, "null"], format: date-time}
         cluster: {$ref: "#/components/schemas/Hash", description: The id of the cluster in the statement.}
+        outcome:
+          type: [string, "null"]
+          enum: [applied, partial, rejected, staged, abandoned, null]
+          description: "By the reports until the next publication. `partial`: some followers failed. `rejected`: all that reported failed. `abandoned`: it was replaced before its last stage. `null`: nothing is recorded."
+        applied: {type: integer, minimum: 0, description: Followers.}
+        failed: {type: integer, minimum: 0}
+    Rollout:
+      type: object
+      description: The delivery of a channel or a revision. The fields from `channel` to `size` are those of an image, and the next five those of a configuration.
+      required: [kind, name, state, paused, stuck, outcome, summary, message, counts, remaining_s]
+      properties:
+        kind: {type: string, enum: [image, config], readOnly: true}
+        name: {$ref: "#/components/schemas/ImageWord", readOnly: true}
+        state:
+          readOnly: true
+          type: string
+          enum: [idle, running, paused, failed, waiting, completed]
+          description: "`idle`: there is no version or no target. `failed`: the stages have halted, or only failed and offline targets remain. `waiting`: only offline targets remain."
+        paused: {type: boolean}
+        stuck: {type: boolean, readOnly: true, description: "The stages have halted, or the latest attempt of an online target has failed."}
+        outcome: {type: string, enum: [open, success, impossible], readOnly: true, description: The result of a wait with the same parameters.}
+        summary: {type: string, readOnly: true, description: "The count of targets, or the reason why no wait can succeed, as a sentence."}
+        message: {type: string, readOnly: true, description: The summary with the reasons of the first targets.}
+        counts:
+          readOnly: true
+          type: object
+          required: [total, done, pending, offline, failed]
+          properties:
+            total: {type: integer, minimum: 0}
+            done: {type: integer, minimum: 0}
+            pending: {type: integer, minimum: 0}
+            offline: {type: integer, minimum: 0, description: Those that are not known to have the content.}
+            failed: {type: integer, minimum: 0}
+        remaining_s: {type: [integer, "null"], readOnly: true, description: An estimate.}
+        channel: {$ref: "#/components/schemas/ImageWord", readOnly: true}
+        where: {type: object, additionalProperties: {type: string}}
+        version: {type: [string, "null"], readOnly: true}
+        preloading: {type: boolean, readOnly: true, description: "The channel does not point at `version` yet."}
+        size: {$ref: "#/components/schemas/Bytes", readOnly: true}
+        revision: {type: integer, minimum: 1, readOnly: true}
+        staged: {type: boolean, readOnly: true, description: The revision is not the current one yet.}
+        stage: {type: [integer, "null"], readOnly: true, description: "The latest stage that has started, from 1."}
+        stages: {type: [integer, "null"], readOnly: true, description: The expected number of stages.}
+        ignored: {type: integer, minimum: 0, readOnly: true, description: "Followers that run with `--once`, which are not targets."}
+        targets:
+          readOnly: true
+          type: array
+          items:
+            type: object
+            required: [node, name, online, consumer, state, reason, path, stage, bytes_done, sources]
+            properties:
+              node: {$ref: "#/components/schemas/NodeId"}
+              name: {type: [string, "null"]}
+              online: {type: boolean}
+              consumer: {type: boolean}
+              state: {type: string, enum: [done, pending, offline, failed]}
+              reason: {type: [string, "null"], description: Why the target lacks the content. The error of a follower can have several lines.}
+              path: {type: [string, "null"], description: Of a follower.}
+              stage: {type: [integer, "null"], description: The stage that has admitted the node.}
+              bytes_done: {type: [integer, "null"], description: Of an image.}
+              sources: {type: array, maxItems: 3, items: {$ref: "#/components/schemas/NodeId"}, description: The nodes that deliver most of a running download.}
     Configuration:
       type: object
       description: A name with its current revision.
@@ -9244,6 +9647,33 @@ components:
         cluster: {$ref: "#/components/schemas/Hash", description: The id of the cluster in the statement.}
         attempt: {type: integer, minimum: 1, description: "Increases when this content is published again after a follower has failed, or is signed again."}
         epoch: {type: integer, minimum: 0, description: "Only in `getConfiguration`. Increases with each recovery of the cluster, which also ends a wait."}
+        sequence: {type: integer, minimum: 0, description: "Only in `getConfiguration`. Changes with each change of the configuration."}
+        staged:
+          type: [object, "null"]
+          description: The revision whose stages are under way.
+          required: [revision, hash, kind, mode, stages, state, cause, settle_s, offered]
+          properties:
+            revision: {type: integer, minimum: 1}
+            hash: {$ref: "#/components/schemas/Hash"}
+            kind: {type: string, enum: [folder, file]}
+            mode: {$ref: "#/components/schemas/EntryMode", description: Of the folder or the file.}
+            files: {type: integer, minimum: 0}
+            bytes: {$ref: "#/components/schemas/Bytes"}
+            published: {$ref: "#/components/schemas/Time"}
+            by: {type: [string, "null"], description: The user or token of the publisher; null for a local caller.}
+            node: {$ref: "#/components/schemas/NodeId", description: The node of the publisher.}
+            node_name: {type: [string, "null"]}
+            message: {type: [string, "null"]}
+            rollback_of: {type: [integer, "null"], description: The revision whose content was restored.}
+            signatures: {$ref: "#/components/schemas/Signatures", description: "Absent if the revision is not signed, as are the next three."}
+            counter: {type: integer, minimum: 0}
+            expires: {type: [string, "null"], format: date-time}
+            cluster: {$ref: "#/components/schemas/Hash", description: The id of the cluster in the statement.}
+            stages: {type: string, description: Their sizes.}
+            state: {type: string, enum: [running, paused, halted]}
+            cause: {type: [string, "null"], description: Of a halt.}
+            settle_s: {type: integer, minimum: 0}
+            offered: {type: boolean, description: The followers of this node should apply it.}
         refused:
           type: [object, "null"]
           description: The newest revision of the cluster, if this node refuses it because of `trust.publishers`.
@@ -9753,6 +10183,7 @@ components:
         revision: {type: integer, description: "The current revision of `key`, or 0 if it does not exist."}
         transfer: {$ref: "#/components/schemas/Transfer", description: The transfer that the request waited for.}
         placement: {$ref: "#/components/schemas/Placement", description: The placement that the request waited for.}
+        rollout: {$ref: "#/components/schemas/Rollout", description: "For `rollout_failed`, and for `wait_timeout` of a rollout."}
         configuration: {$ref: "#/components/schemas/Configuration", description: "The published revision, for `config_unreplicated`."}
         refused: {type: object, description: "As in `Configuration`, for `config_not_found`.", properties: {revision: {type: integer}, reason: {type: string}, attempt: {type: integer}, counter: {type: integer}}}
         statement: {type: string, description: "The text that the node expected to be signed, for `signature_rejected`."}
@@ -9797,6 +10228,9 @@ components:
         - config_in_use
         - config_unavailable
         - config_unreplicated
+        - rollout_not_found
+        - rollout_refused
+        - rollout_failed
         - kv_not_found
         - kv_no_majority
         - kv_unknown

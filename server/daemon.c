@@ -32,6 +32,7 @@
 #include "server/import/imports.h"
 #include "server/kv/channels.h"
 #include "server/kv/kv.h"
+#include "server/kv/labels.h"
 #include "server/kv/member_expiry.h"
 #include "server/kv/settings.h"
 #include "server/logs/exchange.h"
@@ -47,6 +48,7 @@
 #include "server/published/followers.h"
 #include "server/published/replicas.h"
 #include "server/rollout/progress_queries.h"
+#include "server/rollout/rollouts.h"
 #include "server/services/directory.h"
 #include "server/services/registry.h"
 #include "server/uploads/resumable.h"
@@ -79,8 +81,10 @@ static void on_tick(struct timer *t, void *arg)
     tick_logs(d);
     if (d->holds != NULL)
         holds_tick(d->holds);
-    if (d->progress != NULL)
-        progress_queries_tick(d->progress);
+    if (d->label_keys != NULL)
+        label_keys_tick(d->label_keys);
+    if (d->rollouts != NULL)
+        rollouts_tick(d->rollouts);
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
         history_sample(d);
     if (d->ticks % TICKS_PER_TRIM == 0)
@@ -206,6 +210,8 @@ static void on_images_changed(void *arg)
         copies_reconcile(d->copies);
     if (d->channels != NULL)
         node_channels_reconcile(d->channels);
+    if (d->rollouts != NULL)
+        rollouts_note_images(d->rollouts);
     long_polls_notify(d, LONG_POLL_IMAGES);
 }
 
@@ -409,24 +415,11 @@ static bool offers_tag(const char *tag, void *arg)
 static const struct progress_report *
 find_progress(const struct node_id *node, const struct hash *h, void *arg)
 {
-    const struct progress_queries *q = ((struct daemon *)arg)->progress;
+    const struct rollouts *r = ((struct daemon *)arg)->rollouts;
 
-    return q != NULL ? progress_queries_find(q, node, h) : NULL;
-}
-
-static enum err join_labels(struct daemon *d)
-{
-    const struct config_texts *t = &d->node->config->node_labels;
-    struct buf text;
-    enum err e = ERR_OK;
-
-    buf_init(&text, 65536);
-    for (size_t i = 0; i < t->len && e == ERR_OK; i++)
-        e = buf_printf(&text, "%s\n", t->at[i]);
-    if (e == ERR_OK)
-        e = buf_add_u8(&text, '\0');
-    d->labels = (char *)text.ptr;
-    return e;
+    return r != NULL && r->progress != NULL
+               ? progress_queries_find(r->progress, node, h)
+               : NULL;
 }
 
 /* The modules that keep the disks of VMs readable. */
@@ -491,19 +484,15 @@ static enum err open_images(struct daemon *d)
         .prefetches = d->node->config->images_prefetch,
         .store = d->node->store,
         .transfers = d->node->transfers};
-    enum err e = join_labels(d);
+    enum err e = catalogue_new(&cfg, &d->images);
 
-    if (e == ERR_OK)
-        e = catalogue_new(&cfg, &d->images);
     if (e == ERR_OK)
         d->node->catalogue = (struct node_catalogue){find_holders, list_holders,
                                                      space_needed, d};
     profiles.catalogue = copies.catalogue = d->images;
-    copies.labels = d->labels;
+    copies.labels = d->node->labels.text;
     if (e == ERR_OK)
         e = copies_new(&copies, &d->copies);
-    if (e == ERR_OK)
-        e = progress_queries_new(d->node, d->copies, &d->progress);
     d->node->images = (struct node_images){on_members_changed, d};
     if (d->node->peers != NULL)
         peers_filter_tags(d->node->peers, offers_tag, d);
@@ -518,6 +507,8 @@ static void on_configs_changed(void *arg)
 
     if (d->config_replicas != NULL)
         config_replicas_reconcile(d->config_replicas);
+    if (d->rollouts != NULL)
+        rollouts_note_configs(d->rollouts);
     long_polls_notify(d, LONG_POLL_CONFIGS);
 }
 
@@ -552,6 +543,19 @@ static enum err open_configs(struct daemon *d)
         &d->config_replicas);
 }
 
+static void on_labels_changed(void *arg)
+{
+    struct daemon *d = arg;
+
+    copies_set_labels(d->copies, d->node->labels.text);
+    node_settings_note_labels(d->settings);
+}
+
+static void on_rollout_news(const struct rollout_news *news, void *arg)
+{
+    fleet_events_note_rollout(((struct daemon *)arg)->fleet_events, news);
+}
+
 enum err daemon_open_services(struct daemon *d, struct errmsg *em)
 {
     enum err e = tunnels_new(d->node, &d->tunnels);
@@ -573,10 +577,20 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
                                                              d->profiles},
                               &d->settings);
     if (e == ERR_OK)
+        e = label_keys_new(
+            &(struct label_keys_config){d->node, d->kv, on_labels_changed, d},
+            &d->label_keys);
+    if (e == ERR_OK)
         e = node_channels_new(d->node, d->kv, copies_survey(d->copies),
                               &d->channels);
     if (e == ERR_OK)
         e = open_configs(d);
+    if (e == ERR_OK)
+        e = rollouts_new(&(struct rollouts_config){d->node, d->kv, d->images,
+                                                   d->copies, d->configs,
+                                                   d->label_keys,
+                                                   on_rollout_news, d},
+                         &d->rollouts);
     if (e == ERR_OK)
         e = holds_new(&(struct holds_config){d->node, copies_survey(d->copies),
                                              d->leases, d->overlays,
@@ -742,8 +756,6 @@ void daemon_close(struct daemon *d)
 
 static void close_images(struct daemon *d)
 {
-    progress_queries_free(d->progress);
-    d->progress = NULL;
     leases_free(d->leases);
     d->leases = NULL; /* the catalogue may still report changes */
     overlays_free(d->overlays);
@@ -781,6 +793,8 @@ void daemon_free(struct daemon *d)
     stop_stage_set("NBD connections");
     nbd_free(d->nbd);
     d->nbd = NULL;
+    stop_stage_set("rollouts");
+    rollouts_close(d->rollouts);
     stop_stage_set("configurations and imports");
     config_replicas_close(d->config_replicas);
     config_fetches_close(&d->config_fetches);
@@ -791,12 +805,12 @@ void daemon_free(struct daemon *d)
     member_expiry_free(d->expiry);
     node_channels_free(d->channels);
     d->channels = NULL;
+    label_keys_free(d->label_keys);
     node_settings_free(d->settings);
     stop_stage_set("the Raft process");
     node_kv_free(d->kv);
     stop_stage_set("images");
     close_images(d);
-    free(d->labels);
 
     /* Deliver the last messages that the HTTP threads posted. */
     if (d->node != NULL)
@@ -820,6 +834,7 @@ void daemon_free(struct daemon *d)
     node_close(d->node);
     resumables_free(d->uploads);
     holds_free(d->holds);
+    rollouts_free(d->rollouts);
     config_replicas_free(d->config_replicas);
     config_cleanup_free(d->config_cleanup);
     configs_free(d->configs);

@@ -61,15 +61,14 @@ struct daemon {
     struct tunnels *tunnels;
     struct nat *nat;
     struct catalogue *images;
-    char *labels; /* of this node; see copies.h */
     struct copies *copies;
-    struct progress_queries *progress;
     struct boot_profiles *profiles;
     struct leases *leases;
     struct overlays *overlays;
     struct nbd *nbd; /* NULL unless nbd.listen is set */
     struct node_kv *kv;
     struct node_settings *settings;
+    struct label_keys *label_keys;
     struct node_channels *channels;
     struct imports *imports;
     struct member_expiry *expiry;
@@ -77,6 +76,7 @@ struct daemon {
     struct config_replicas *config_replicas;
     struct config_cleanup *config_cleanup;
     struct config_followers *config_followers;
+    struct rollouts *rollouts;
     struct holds *holds;
     struct list config_fetches; /* see published/fetches.h */
     uint64_t config_failures;   /* that this node's followers have reported */

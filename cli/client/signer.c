@@ -198,13 +198,24 @@ static bool was_signed(struct cli *c, bool is_config, const char *name)
     return false;
 }
 
-enum err signer_check_empty_key(struct cli *c, const struct opts *o,
-                                bool is_config, const char *name,
-                                struct errmsg *em)
+enum err signer_check_unsigned(struct cli *c, const struct opts *o,
+                               bool is_config, const char *name,
+                               struct errmsg *em)
 {
-    if (getenv(SIGNER_ENV) == NULL || signer_is_requested(o) ||
-        !was_signed(c, is_config, name))
+    struct errmsg warning = {0};
+
+    if (signer_is_requested(o) || !was_signed(c, is_config, name))
         return ERR_OK;
+    if (getenv(SIGNER_ENV) == NULL) {
+        err_set(
+            &warning,
+            "warning: %s was signed before, but this change is not. Hosts that "
+            "require a signature will ignore it. Give the key with --sign "
+            "or " SIGNER_ENV ".",
+            name);
+        cli_complain(ERR_OK, &warning);
+        return ERR_OK;
+    }
     err_set(em,
             SIGNER_ENV
             " is empty, but %s was signed before. Set the variable to "

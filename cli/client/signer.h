@@ -40,11 +40,11 @@ ERR_RESULT enum err signer_load_key(const char *source,
 bool signer_is_requested(const struct opts *o);
 
 /* A CI job that lacks its secret gets an empty FIRN_SIGNING_KEY. Call this before a change to the
- * image or configuration `name`.
+ * image or configuration `name`. If the name was signed before, any other unsigned change gets a warning.
  *   ERR_REFUSED  the variable is empty, there is no --sign, and the node has signatures of that name */
-ERR_RESULT enum err signer_check_empty_key(struct cli *c, const struct opts *o,
-                                           bool is_config, const char *name,
-                                           struct errmsg *em);
+ERR_RESULT enum err signer_check_unsigned(struct cli *c, const struct opts *o,
+                                          bool is_config, const char *name,
+                                          struct errmsg *em);
 
 /* Is the open file a key file with this signer's key, and without a password? */
 bool signer_is_key_file(const struct signer *s, int fd);

@@ -919,6 +919,11 @@ static const struct opt remove_options[] = {
     {0},
 };
 
+static const struct opt label_options[] = {
+    {"reset", 0, NULL, OPT_NOTHING, "first return to the setting node.labels"},
+    {0},
+};
+
 static const struct opt confirm_options[] = {
     {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
     {0},
@@ -1051,6 +1056,22 @@ static const struct cmd cluster_subcommands[] = {
      .min_args = 1,
      .max_args = CMD_MANY,
      .exec = cmd_cluster_remove},
+    {.name = "cluster label",
+     .synopsis = "NAME [KEY=VALUE|KEY-]...",
+     .summary = "change the labels of a member",
+     .help =
+         "Set labels of the member NAME, or remove them with KEY-. The member\n"
+         "applies the change without a restart. Labels select the targets of\n"
+         "rollouts, replicas and shared settings; `firn nodes` shows them.\n"
+         "\n"
+         "A changed label takes precedence over the setting node.labels of "
+         "the\n"
+         "member, until --reset.",
+     .options = label_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_NODES,
+     .exec = cmd_cluster_label},
     {.name = "cluster demote",
      .synopsis = "NAME...",
      .summary = "turn members into consumers",

@@ -65,6 +65,7 @@ extern const struct cmd transfers_commands[];
 extern const struct cmd uploads_commands[];
 
 /* These commands are outside the file that has their table. */
+cmd_fn cmd_cluster_label;
 cmd_fn cmd_cluster_prepare;
 cmd_fn cmd_docs_export;
 cmd_fn cmd_docs_import;

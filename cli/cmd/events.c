@@ -431,6 +431,7 @@ events_formatter_fn *events_find_formatter(const char *type)
         [EVENT_MEMBER] = put_member,
         [EVENT_SERVICE] = put_service,
         [EVENT_CONFIG] = put_fields,
+        [EVENT_ROLLOUT] = put_fields,
         [EVENT_REFUSAL] = put_fields,
         [EVENT_REQUEST_FAILED] = put_failed_request,
     };

@@ -22,7 +22,8 @@
     X(SERVICE, "service")                                                      \
     X(CONFIG, "config")                                                        \
     X(REFUSAL, "refusal")                                                      \
-    X(REQUEST_FAILED, "request_failed")
+    X(REQUEST_FAILED, "request_failed")                                        \
+    X(ROLLOUT, "rollout")
 
 enum event_type {
 #define EVENT_ENUM(name, text) EVENT_##name,

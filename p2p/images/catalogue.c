@@ -1069,6 +1069,16 @@ const char *catalogue_node_labels(const struct catalogue *c,
     return r != NULL ? r->labels : "";
 }
 
+enum node_release catalogue_node_release(const struct catalogue *c,
+                                         const struct node_id *node)
+{
+    const struct catalogue_record *r = catalogue_node_entry(c, NODE_KEY, node);
+
+    if (r == NULL)
+        return NODE_UNREPORTED;
+    return r->follows_rollouts ? NODE_WITH_ROLLOUTS : NODE_WITHOUT_ROLLOUTS;
+}
+
 const struct catalogue_record *catalogue_later_policy(const struct catalogue *c,
                                                       const char *name)
 {

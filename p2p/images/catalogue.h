@@ -229,6 +229,16 @@ const struct image *catalogue_find_hash(struct catalogue *c,
 const char *catalogue_node_labels(const struct catalogue *c,
                                   const struct node_id *node);
 
+/* What the entry of a node says about its release. A release with rollouts also applies changed
+ * labels and drives stages. */
+enum node_release {
+    NODE_UNREPORTED,
+    NODE_WITHOUT_ROLLOUTS,
+    NODE_WITH_ROLLOUTS
+};
+enum node_release catalogue_node_release(const struct catalogue *c,
+                                         const struct node_id *node);
+
 /* `base` is borrowed, and NULL if there is none or after an error. `is_local`: the store has at
  * least a part of the content itself. */
 typedef void catalogue_base_fn(enum err e, const struct hash *base,

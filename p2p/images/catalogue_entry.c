@@ -378,6 +378,7 @@ static bool parse_node(struct catalogue_record *r, json_t *metadata)
     r->is_full = json_is_true(json_object_get(metadata, "full"));
     r->follows_auto = json_is_true(json_object_get(metadata, "auto"));
     r->queries_progress = json_is_true(json_object_get(metadata, "queries"));
+    r->follows_rollouts = json_is_true(json_object_get(metadata, "rollouts"));
     r->full_from = full_from > 0 ? (uint64_t)full_from : 0;
     snprintf(r->day, sizeof r->day, "%s", day != NULL ? day : "");
     return take_labels(r, json_object_get(metadata, "labels"));

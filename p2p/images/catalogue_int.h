@@ -103,6 +103,7 @@ struct catalogue_record {
     uint64_t unused_after_ms;       /* AUTO */
     bool follows_auto;              /* NODE: the node applies AUTO entries */
     bool queries_progress;          /* NODE: the node knows /firn/progress/1 */
+    bool follows_rollouts;          /* NODE: see enum node_release */
     bool is_full;                   /* NODE: no space for more replicas */
     uint64_t full_from; /* NODE: `is_full` applies from this size on; bytes */
     uint32_t epoch;     /* DRAIN: the membership that is drained */

@@ -270,6 +270,9 @@ static void reconcile_replica(struct copies *k, struct own_copy *o)
     bool is_needed = own_is_listed(o) ? o->is_wanted || o->has_tag : o->has_tag;
 
     own_note_waiting(o);
+    /* The partial blob stays in the cache, so a later download continues it. */
+    if (o->state == OWN_FETCHING && !is_needed)
+        (void)!transfer_cancel(k->cfg.transfers, o->transfer);
     if ((is_kept || is_idle) && o->has_tag && own_is_deleted(o)) {
         own_release(o);
     } else if (is_kept ? own_is_listed(o) && !own_is_published(o)
@@ -895,6 +898,12 @@ void copies_set_grace(struct copies *k, uint64_t ms)
 {
     k->survey.grace_ms = ms;
     copies_schedule_complete(k, loop_now_ms(k->cfg.loop) + TICK_MS);
+}
+
+void copies_set_labels(struct copies *k, const char *labels)
+{
+    k->cfg.labels = labels;
+    copies_schedule_tick(k, loop_now_ms(k->cfg.loop));
 }
 
 void copies_free(struct copies *k)

@@ -73,6 +73,9 @@ void copies_free(struct copies *k);
 /* Change copies_config.grace_ms. */
 void copies_set_grace(struct copies *k, uint64_t ms);
 
+/* Change copies_config.labels. */
+void copies_set_labels(struct copies *k, const char *labels);
+
 /* Schedule a pass over the versions that the latest changes affect. Call this when the catalogue has
  * changed. */
 void copies_reconcile(struct copies *k);
@@ -131,6 +134,8 @@ struct copies_place {
 /* This node's running or latest download of this content. Returns false if there is none. */
 bool copies_get_progress(const struct copies *k, const struct hash *hash,
                          struct progress_report *out);
+/* Publish these reports in the node's entry, unless it has them. */
+void copies_report_rollouts(struct copies *k, const struct rollout_reports *l);
 /* List the online nodes whose progress with this version must be queried, because the catalogue
  * does not have it. Returns their number, which is at most `max`. */
 size_t copies_list_queried(struct copies *k, const struct image *im,

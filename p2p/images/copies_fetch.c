@@ -277,6 +277,13 @@ bool copies_get_progress(const struct copies *k, const struct hash *hash,
     return r != NULL;
 }
 
+void copies_report_rollouts(struct copies *k, const struct rollout_reports *l)
+{
+    progress_note_rollouts(&k->progress, l, loop_now_ms(k->cfg.loop));
+    if (k->progress.is_changed && !k->is_reporting)
+        copies_schedule_tick(k, k->progress.due_ms);
+}
+
 static void on_progress_published(enum err e, void *arg)
 {
     struct copies *k = arg;
@@ -315,7 +322,8 @@ static void on_fetch_done(struct transfer_watcher *w, enum err e)
 
     assert(o->state == OWN_FETCHING && k->fetching > 0);
     on_fetch_sized(w);
-    note_progress(o);
+    if (e != ERR_CANCELLED || o->is_wanted)
+        note_progress(o);
     k->fetching--;
     own_set_state(o, OWN_NONE);
     o->is_admitted = false;

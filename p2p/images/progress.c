@@ -1,5 +1,7 @@
 #include "images/progress.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,6 +13,8 @@
 #define GAP_MIN_MS 900 /* slightly less than the owner's tick */
 #define GAP_PER_NODE_MS 250
 #define RETRY_MS 30000
+#define ROLLOUT_GAP_MS 200 /* a client may be waiting for such a report */
+#define ID_DIGITS 16
 /* The savings of a smaller image are not worth a write. */
 #define REPORTED_MIN_BYTES (1u << 20)
 /* Sums over many nodes must not overflow. */
@@ -21,14 +25,14 @@ static const char *const state_names[PROGRESS_STATES] = {
     [PROGRESS_PAUSED] = "paused",         [PROGRESS_COMPLETED] = "completed",
     [PROGRESS_NO_SOURCE] = "no_source",   [PROGRESS_BAD_DATA] = "bad_data",
     [PROGRESS_DISK_ERROR] = "disk_error", [PROGRESS_CANCELLED] = "cancelled",
-    [PROGRESS_REFUSED] = "refused"};
+    [PROGRESS_REFUSED] = "refused",       [PROGRESS_NO_SPACE] = "no_space"};
 
 const char *progress_state_name(enum progress_state s)
 {
     return state_names[s];
 }
 
-static enum progress_state state_of_failure(enum err e)
+enum progress_state progress_state_of_failure(enum err e)
 {
     if (e == ERR_MISMATCH)
         return PROGRESS_BAD_DATA;
@@ -42,7 +46,7 @@ static enum progress_state state_of_transfer(const struct transfer_info *t)
 {
     switch (t->state) {
     case TRANSFER_QUEUED:
-        return t->next_attempt_ms != 0 ? state_of_failure(t->err)
+        return t->next_attempt_ms != 0 ? progress_state_of_failure(t->err)
                                        : PROGRESS_QUEUED;
     case TRANSFER_RUNNING:
         return PROGRESS_RUNNING;
@@ -55,7 +59,7 @@ static enum progress_state state_of_transfer(const struct transfer_info *t)
     case TRANSFER_FAILED:
         break;
     }
-    return state_of_failure(t->err);
+    return progress_state_of_failure(t->err);
 }
 
 /* Under a low limit, a source may deliver nothing in the second over which its rate is measured. */
@@ -166,6 +170,34 @@ static void read_sources(const json_t *item, struct progress_report *out)
     }
 }
 
+/* PROGRESS_STATES: the state is unknown. */
+static enum progress_state parse_state(const char *name)
+{
+    enum progress_state state = PROGRESS_QUEUED;
+
+    while (state < PROGRESS_STATES && strcmp(name, state_names[state]) != 0)
+        state++;
+    return state;
+}
+
+static void parse_rollouts(json_t *states, struct rollout_reports *out)
+{
+    const char *id;
+    json_t *name;
+
+    out->len = 0;
+    json_object_foreach(states, id, name)
+    {
+        enum progress_state state = json_is_string(name)
+                                        ? parse_state(json_string_value(name))
+                                        : PROGRESS_STATES;
+
+        if (state < PROGRESS_STATES && out->len < PROGRESS_ROLLOUTS_MAX)
+            out->at[out->len++] =
+                (struct rollout_report){strtoull(id, NULL, 16), state};
+    }
+}
+
 static bool parse_report(const json_t *item, struct progress_report *out)
 {
     const char *hash = json_string_value(json_object_get(item, "hash"));
@@ -173,12 +205,11 @@ static bool parse_report(const json_t *item, struct progress_report *out)
 
     if (hash == NULL || state == NULL || hash_parse(hash, &out->hash) != ERR_OK)
         return false;
-    out->state = PROGRESS_QUEUED;
-    while (out->state < PROGRESS_STATES &&
-           strcmp(state, state_names[out->state]) != 0)
-        out->state++;
+    out->state = parse_state(state);
+    if (!read_figure(item, "remaining", &out->remaining_s))
+        out->remaining_s = 0;
     read_sources(item, out);
-    return out->state < PROGRESS_STATES &&
+    return out->state < PROGRESS_NO_SPACE &&
            read_figure(item, "done", &out->done) &&
            read_figure(item, "wire", &out->wire) &&
            read_figure(item, "copied", &out->copied) &&
@@ -193,6 +224,7 @@ void progress_parse(const json_t *value, struct progress_list *out)
     out->len = 0;
     for (size_t i = 0; i < json_array_size(items) && i < PROGRESS_MAX; i++)
         out->len += parse_report(json_array_get(items, i), &out->at[out->len]);
+    parse_rollouts(json_object_get(value, "rollouts"), &out->rollouts);
 }
 
 static const struct progress_list *find_list(const struct catalogue *c,
@@ -218,6 +250,18 @@ const struct progress_report *progress_find(const struct catalogue *c,
                                             const struct hash *hash)
 {
     return find_report(find_list(c, node), hash);
+}
+
+enum progress_state progress_find_rollout(const struct catalogue *c,
+                                          const struct node_id *node,
+                                          uint64_t id)
+{
+    const struct progress_list *l = find_list(c, node);
+
+    for (size_t i = 0; l != NULL && i < l->rollouts.len; i++)
+        if (l->rollouts.at[i].id == id)
+            return l->rollouts.at[i].state;
+    return PROGRESS_RUNNING;
 }
 
 /* ---- reporting ----------------------------------------------------------*/
@@ -276,6 +320,44 @@ static void put_report(struct progress_list *l, const struct progress_report *r)
     l->at[0] = *r;
 }
 
+/* Returns false if memory runs out. */
+static bool begin_change(struct progress_reporter *p)
+{
+    const struct progress_list *list = own_list(p);
+
+    if (p->pending != NULL)
+        return true;
+    p->pending = calloc(1, sizeof *p->pending);
+    if (p->pending != NULL && list != NULL)
+        *p->pending = *list;
+    return p->pending != NULL;
+}
+
+static bool are_same(const struct rollout_reports *a,
+                     const struct rollout_reports *b)
+{
+    bool is_same = a->len == b->len;
+
+    for (size_t i = 0; is_same && i < a->len; i++)
+        is_same =
+            a->at[i].id == b->at[i].id && a->at[i].state == b->at[i].state;
+    return is_same;
+}
+
+void progress_note_rollouts(struct progress_reporter *p,
+                            const struct rollout_reports *l, uint64_t now_ms)
+{
+    const struct progress_list *list = own_list(p);
+    uint64_t due_ms = max_u64(now_ms, p->taken_ms + ROLLOUT_GAP_MS);
+
+    if ((list != NULL ? are_same(&list->rollouts, l) : l->len == 0) ||
+        !begin_change(p))
+        return;
+    p->pending->rollouts = *l;
+    p->due_ms = p->is_changed ? min_u64(p->due_ms, due_ms) : due_ms;
+    p->is_changed = true;
+}
+
 void progress_note(struct progress_reporter *p, const struct progress_report *r,
                    uint64_t size, size_t fetching, uint64_t now_ms)
 {
@@ -289,15 +371,9 @@ void progress_note(struct progress_reporter *p, const struct progress_report *r,
         r->done == 0 && list->at[PROGRESS_MAX - 1].state != PROGRESS_COMPLETED)
         return;
     if (!needs_write(old, r, size) ||
-        (p->omits_running && is_under_way(r) && !reports_stop(old)))
+        (p->omits_running && is_under_way(r) && !reports_stop(old)) ||
+        !begin_change(p))
         return;
-    if (p->pending == NULL) {
-        p->pending = calloc(1, sizeof *p->pending);
-        if (p->pending == NULL)
-            return;
-        if (list != NULL)
-            *p->pending = *list;
-    }
     put_report(p->pending, r);
     if (p->is_changed)
         return;
@@ -332,12 +408,29 @@ static json_t *json_report(const struct progress_report *r)
     char hash[HASH_TEXT_SIZE];
 
     hash_format(&r->hash, hash);
-    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:o*}", "hash", hash,
-                     "state", state_names[r->state], "done",
-                     (json_int_t)r->done, "wire", (json_int_t)r->wire, "copied",
-                     (json_int_t)r->copied, "zeros", (json_int_t)r->zeros,
-                     "compression", (json_int_t)r->compression, "sources",
-                     json_sources(r));
+    return json_pack(
+        "{s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:o*, s:o*}", "hash", hash,
+        "state", state_names[r->state], "done", (json_int_t)r->done, "wire",
+        (json_int_t)r->wire, "copied", (json_int_t)r->copied, "zeros",
+        (json_int_t)r->zeros, "compression", (json_int_t)r->compression,
+        "sources", json_sources(r), "remaining",
+        r->remaining_s > 0 ? json_integer((json_int_t)r->remaining_s) : NULL);
+}
+
+static json_t *json_rollouts(const struct rollout_reports *l)
+{
+    json_t *states = json_object();
+    char id[ID_DIGITS + 1];
+
+    for (size_t i = 0; i < l->len; i++) {
+        snprintf(id, sizeof id, "%016" PRIx64, l->at[i].id);
+        if (json_object_set_new(
+                states, id, json_string(state_names[l->at[i].state])) != 0) {
+            json_decref(states);
+            return NULL;
+        }
+    }
+    return states;
 }
 
 json_t *progress_format(const struct progress_list *l)
@@ -350,7 +443,10 @@ json_t *progress_format(const struct progress_list *l)
             return NULL;
         }
     }
-    return json_pack("{s:o}", "downloads", items);
+    if (l->rollouts.len == 0)
+        return json_pack("{s:o}", "downloads", items);
+    return json_pack("{s:o, s:o}", "downloads", items, "rollouts",
+                     json_rollouts(&l->rollouts));
 }
 
 json_t *progress_take(struct progress_reporter *p, uint64_t now_ms)

@@ -15,6 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/err.h"
 #include "crypto/hash.h"
 #include "crypto/id.h"
 
@@ -22,8 +23,9 @@ struct catalogue;
 struct transfer_info;
 struct transfer_restored;
 
-#define PROGRESS_MAX 12        /* reports in a node's entry */
-#define PROGRESS_SOURCES_MAX 3 /* sources in a report */
+#define PROGRESS_MAX 12           /* reports in a node's entry */
+#define PROGRESS_SOURCES_MAX 3    /* sources in a report */
+#define PROGRESS_ROLLOUTS_MAX 128 /* struct rollout_report in an entry */
 
 enum progress_state {
     PROGRESS_QUEUED,
@@ -36,6 +38,7 @@ enum progress_state {
     PROGRESS_DISK_ERROR,
     PROGRESS_CANCELLED,
     PROGRESS_REFUSED, /* no attempt is made until the version has a trusted signature */
+    PROGRESS_NO_SPACE, /* only in struct rollout_report */
     PROGRESS_STATES
 };
 
@@ -44,16 +47,29 @@ struct progress_report {
     struct hash hash;
     enum progress_state state;
     uint64_t done, wire, copied, zeros, compression;
+    uint64_t remaining_s; /* only of a rollout's download; 0: unknown */
     /* The peers that deliver most of a running download, the fastest first. A change of sources
      * causes no write. The ids are for display only: they are not checked to be public keys. */
     size_t sources_len;
     struct node_id sources[PROGRESS_SOURCES_MAX];
 };
 
-/* The reports of one node, the latest first. */
+/* A target has a version of a rollout, or cannot get it. A running download has no such report. */
+struct rollout_report {
+    uint64_t id; /* see rollout_report_id() */
+    enum progress_state state;
+};
+
+struct rollout_reports {
+    size_t len;
+    struct rollout_report at[PROGRESS_ROLLOUTS_MAX];
+};
+
+/* The reports of one node, the latest download first. */
 struct progress_list {
     size_t len;
     struct progress_report at[PROGRESS_MAX];
+    struct rollout_reports rollouts;
 };
 
 const char *progress_state_name(enum progress_state s); /* "queued", ... */
@@ -61,6 +77,9 @@ static inline bool progress_has_failed(enum progress_state s)
 {
     return s > PROGRESS_COMPLETED;
 }
+
+/* The state after a transfer has failed with `e`. */
+enum progress_state progress_state_of_failure(enum err e);
 
 /* Describe the transfer of a replica. */
 struct progress_report progress_of_transfer(const struct transfer_info *t);
@@ -92,6 +111,11 @@ const struct progress_report *progress_find(const struct catalogue *c,
                                             const struct node_id *node,
                                             const struct hash *hash);
 
+/* The state that a node reports under this id, or PROGRESS_RUNNING if it has no such report. */
+enum progress_state progress_find_rollout(const struct catalogue *c,
+                                          const struct node_id *node,
+                                          uint64_t id);
+
 /* Parse the value of an entry, which is untrusted. Malformed reports are skipped. */
 void progress_parse(const json_t *value, struct progress_list *out);
 
@@ -116,6 +140,10 @@ progress_find_own(const struct progress_reporter *p, const struct hash *hash);
  * report is dropped if memory runs out. */
 void progress_note(struct progress_reporter *p, const struct progress_report *r,
                    uint64_t size, size_t fetching, uint64_t now_ms);
+
+/* Replace all reports about rollouts. They are dropped if memory runs out. */
+void progress_note_rollouts(struct progress_reporter *p,
+                            const struct rollout_reports *l, uint64_t now_ms);
 
 /* If `is_changed` is set, the owner calls this function at `due_ms` and writes the result to the
  * node's entry. Returns a new reference, or NULL if memory runs out. */

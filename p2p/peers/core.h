@@ -212,6 +212,9 @@ void core_configure(struct core *c, const struct core_config *cfg);
 /* Change only the timeout of dials and greetings. */
 void core_set_dial_ms(struct core *c, uint64_t ms);
 
+/* See peers_set_site(). A change may advance core_next_ms(). */
+void core_set_site(struct core *c, const char *site);
+
 /* See peers_set_services(). Returns true after a change, which may advance core_next_ms(). */
 bool core_set_services(struct core *c, struct slice names);
 

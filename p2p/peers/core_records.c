@@ -818,6 +818,13 @@ bool core_set_services(struct core *c, struct slice names)
     return true;
 }
 
+void core_set_site(struct core *c, const char *site)
+{
+    core_set_name(c->site, site, strlen(site));
+    if (c->is_online)
+        core_links_changed(c);
+}
+
 void core_links_measured(struct core *c)
 {
     struct core_own *own = &c->own[RECORD_LINKS];

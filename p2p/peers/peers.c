@@ -659,6 +659,13 @@ void peers_reach(struct peers *p, const struct node_id *id)
         peers_step(p, &(struct core_event){.kind = CORE_REACH, .id = *id});
 }
 
+void peers_set_site(struct peers *p, const char *site)
+{
+    core_set_site(p->core, site != NULL ? site : "");
+    if (p->is_online)
+        peers_step(p, &(struct core_event){.kind = CORE_TICK});
+}
+
 void peers_set_services(struct peers *p, struct slice names)
 {
     if (core_set_services(p->core, names) && p->is_online)

@@ -277,6 +277,9 @@ bool peers_find(struct peers *p, const struct node_id *id,
 void peers_have(struct peers *p, const struct hash *h, uint64_t size,
                 enum node_have_state state);
 
+/* Replace peers_config.site, which may be NULL, and publish a new link record soon. */
+void peers_set_site(struct peers *p, const char *site);
+
 /* Announce these bytes, at most RECORD_SERVICES_MAX, in our link record. They are copied, and a
  * change publishes a new record soon. Without memory, the previous bytes remain. */
 void peers_set_services(struct peers *p, struct slice names);

@@ -84,6 +84,7 @@ static const struct {
     {"http.key", DATA_COPIED},
     {"key", DATA_COPIED},
     {"key.old.*", DATA_COPIED},
+    {"labels", DATA_COPIED},
     {"limits", DATA_COPIED},
     {"overlays", DATA_COPIED},
     {"remote", DATA_COPIED},

@@ -26,6 +26,8 @@ struct row_put {
 /* A running transfer is queued again after a restart. */
 static const char *kept_state(const struct transfer *t)
 {
+    if (t->is_transient && t->state < TRANSFER_COMPLETED)
+        return transfer_state_name(TRANSFER_CANCELLED);
     return transfer_state_name(t->state == TRANSFER_RUNNING ? TRANSFER_QUEUED
                                                             : t->state);
 }

@@ -125,6 +125,8 @@ struct transfer_request {
     /* If transfers_peers knows the space of the blob, evict for it before `ready` runs, and fail
      * at once with ERR_NO_SPACE if it does not fit. */
     bool checks_space;
+    /* A restart cancels the transfer, because its owner must first decide whether it is needed. */
+    bool is_transient;
     struct transfer_watcher *watch; /* may be NULL; unused if the start fails */
     /* Not NULL: an import (transfer_import.h), which has no hash yet; copied. */
     const struct store_import *import;

@@ -110,6 +110,7 @@ struct transfer {
     char name[STORE_NAME_MAX + 1]; /* of the file; "": not known */
     uint64_t expected_size;        /* of the request; only reported */
     bool is_name_due;      /* of the request; the end waits for its commit */
+    bool is_transient;     /* see transfer_request */
     bool is_restored;      /* from the store, at the start of the node */
     bool is_name_saved;    /* by transfer_save_name() */
     struct naming *naming; /* looks for the name */

@@ -461,6 +461,7 @@ static enum err fill_transfer(struct transfer *t,
     t->has_base = rq->base != NULL && !hash_equal(rq->base, &rq->hash);
     t->is_base_optional = rq->is_base_optional;
     t->checks_space = rq->checks_space;
+    t->is_transient = rq->is_transient;
     if (t->has_base)
         t->base = *rq->base;
     t->keep = rq->keep;

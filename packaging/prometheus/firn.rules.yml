@@ -101,6 +101,14 @@ groups:
         annotations:
           summary: "{{ $value }} follower(s) on {{ $labels.instance }} have not applied the current revision"
           description: "Run `firn publish --list` to find the configuration, and `firn publish --status NAME` to see the follower. Correct a failure, start a follower that has stopped, or remove it with `firn publish --forget NAME NODE`."
+      - alert: FirnRolloutStuck
+        # Every node reports the same rollouts.
+        expr: count by (job, cluster, rollout) (firn_rollout_stuck)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The rollout {{ $labels.rollout }} cannot reach all of its targets"
+          description: "Run `firn images rollout NAME:CHANNEL` for an image, or `firn publish --status NAME` for a configuration. Both name each target with its reason."
       - alert: FirnImportFailed
         expr: count by (job, cluster) (time() - (firn_import_failed_timestamp_seconds > 0) < 3600)
         labels: {severity: critical}

@@ -272,6 +272,23 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
          "deleteImagePlacement", "auto later", BODY_NONE, SCOPE_IMAGES_WRITE,
          handle_placement_delete)
 
+ROUTE("GET", V1 "/rollouts", "listRollouts", "cursor limit", BODY_NONE,
+      SCOPE_IMAGES_READ, handle_rollout_list)
+ROUTE("GET", V1 "/images/{name}/{channel}/rollout", "getImageRollout",
+      "version allow_offline wait", BODY_NONE, SCOPE_IMAGES_READ,
+      handle_image_rollout_get)
+ROUTE_IF("PUT", V1 "/images/{name}/{channel}/rollout", "putImageRollout",
+         "version allow_offline wait", BODY_JSON, SCOPE_IMAGES_WRITE,
+         handle_image_rollout_put)
+ROUTE_IF("PATCH", V1 "/images/{name}/{channel}/rollout", "patchImageRollout",
+         "version allow_offline wait", BODY_JSON, SCOPE_IMAGES_WRITE,
+         handle_image_rollout_patch)
+ROUTE_IF("DELETE", V1 "/images/{name}/{channel}/rollout", "deleteImageRollout",
+         "", BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_rollout_delete)
+ROUTE("GET", V1 "/images/{name}/{channel}/rollout/events",
+      "getImageRolloutEvents", "version allow_offline wait", BODY_NONE,
+      SCOPE_IMAGES_READ, handle_image_rollout_events)
+
 ROUTE("GET", V1 "/trust", "getTrust", "", BODY_NONE, SCOPE_TRUST_READ,
       handle_trust)
 
@@ -285,16 +302,17 @@ ROUTE("DELETE", V1 "/overlays/{id}", "unregisterOverlay", "", BODY_NONE,
 ROUTE("GET", V1 "/configs", "listConfigurations", "allow_stale cursor limit",
       BODY_NONE, SCOPE_CONFIGS_READ, handle_config_list)
 ROUTE("GET", V1 "/configs/{name}", "getConfiguration",
-      "after attempt refused wait", BODY_NONE, SCOPE_CONFIGS_READ,
+      "after attempt refused sequence wait", BODY_NONE, SCOPE_CONFIGS_READ,
       handle_config_get)
 ROUTE_IF("PUT", V1 "/configs/{name}", "publishConfiguration",
          "kind links message wait hash reuse signature_b64 counter expires "
-         "statement",
+         "statement stages settle stage_timeout",
          BODY_STREAM, SCOPE_CONFIGS_PUBLISH, handle_config_put)
 ROUTE_IF("DELETE", V1 "/configs/{name}", "deleteConfiguration", "", BODY_NONE,
          SCOPE_CONFIGS_PUBLISH, handle_config_delete)
-ROUTE_IF("POST", V1 "/configs/{name}/rollback", "rollBackConfiguration", "wait",
-         BODY_JSON_OPTIONAL, SCOPE_CONFIGS_PUBLISH, handle_config_rollback)
+ROUTE_IF("POST", V1 "/configs/{name}/rollback", "rollBackConfiguration",
+         "wait stages settle stage_timeout", BODY_JSON_OPTIONAL,
+         SCOPE_CONFIGS_PUBLISH, handle_config_rollback)
 ROUTE("GET", V1 "/configs/{name}/revisions", "listRevisions", "cursor limit",
       BODY_NONE, SCOPE_CONFIGS_READ, handle_config_revisions)
 ROUTE("GET", V1 "/configs/{name}/content", "getRevisionContent",
@@ -311,6 +329,15 @@ ROUTE("POST", V1 "/configs/{name}/followers", "reportFollower", "", BODY_JSON,
       SCOPE_CONFIGS_FOLLOW, handle_config_report)
 ROUTE("DELETE", V1 "/configs/{name}/followers", "forgetFollower", "node path",
       BODY_NONE, SCOPE_CONFIGS_PUBLISH, handle_config_forget)
+ROUTE("GET", V1 "/configs/{name}/rollout", "getConfigRollout",
+      "revision allow_offline wait", BODY_NONE, SCOPE_CONFIGS_READ,
+      handle_config_rollout_get)
+ROUTE_IF("PATCH", V1 "/configs/{name}/rollout", "patchConfigRollout",
+         "revision allow_offline wait", BODY_JSON, SCOPE_CONFIGS_PUBLISH,
+         handle_config_rollout_patch)
+ROUTE("GET", V1 "/configs/{name}/rollout/events", "getConfigRolloutEvents",
+      "revision allow_offline wait", BODY_NONE, SCOPE_CONFIGS_READ,
+      handle_config_rollout_events)
 
 ROUTE("GET", V1 "/docs", "listDocs", "cursor limit", BODY_NONE, SCOPE_DOCS_READ,
       handle_doc_list)
@@ -391,6 +418,8 @@ ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember",
       "keep_invitations drained", BODY_NONE, SCOPE_ADMIN, handle_member_delete)
 ROUTE("POST", V1 "/cluster/members/{id}/demote", "demoteMember", "", BODY_NONE,
       SCOPE_ADMIN, handle_member_demote)
+ROUTE("POST", V1 "/cluster/members/{id}/labels", "changeMemberLabels", "",
+      BODY_JSON, SCOPE_ADMIN, handle_member_labels)
 ROUTE("GET", V1 "/cluster/members/{id}/drain", "getDrain", "", BODY_NONE,
       SCOPE_IMAGES_READ, handle_drain_get)
 ROUTE_IF("PUT", V1 "/cluster/members/{id}/drain", "startDrain", "", BODY_NONE,

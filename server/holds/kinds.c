@@ -8,6 +8,7 @@
 #include "images/leases.h"
 #include "images/pins.h"
 #include "server/published/replicas.h"
+#include "server/rollout/deliveries.h"
 
 const struct hold_kind_row hold_kinds[HOLD_KIND_COUNT] = {
 #define HOLD_KIND_ROW(name, text, drain, scope, release)                       \
@@ -22,6 +23,8 @@ static enum hold_kind kind_of_tag(const char *tag, struct hold_subject *s)
         return HOLD_IMAGE;
     if (pins_parse_tag(tag, s->name, s->version))
         return HOLD_PIN;
+    if (deliveries_parse_tag(tag, s->name, s->version))
+        return HOLD_ROLLOUT;
     *s = (struct hold_subject){0};
     if (config_parse_replica_tag(tag, s->name))
         return HOLD_CONFIGURATION;

@@ -31,7 +31,8 @@ enum hold_drain {
     X(OVERLAY, "overlay", NEVER, IMAGES_READ,                                  \
       "firn images overlay --unregister")                                      \
     X(USE, "use", NEVER, IMAGES_READ, NULL)                                    \
-    X(CACHE, "cache", NEVER, BLOBS_READ, "firn rm")
+    X(CACHE, "cache", NEVER, BLOBS_READ, "firn rm")                            \
+    X(ROLLOUT, "rollout", NEVER, IMAGES_READ, "firn images rollout --remove")
 
 enum hold_kind {
 #define HOLD_KIND_ENUM(name, text, drain, scope, release) HOLD_##name,

@@ -198,6 +198,16 @@ void json_in_number(struct json_in *in, const char *name, double min,
         *out = number;
 }
 
+void json_in_flag(struct json_in *in, const char *name, bool *out)
+{
+    const json_t *v = json_in_any(in, name);
+
+    if (json_is_boolean(v))
+        *out = json_is_true(v);
+    else if (v != NULL && !json_is_null(v))
+        json_in_refuse(in, name, "the value must be true or false");
+}
+
 void json_in_integer(struct json_in *in, const char *name, uint64_t min,
                      uint64_t max, uint64_t *out)
 {

@@ -59,6 +59,7 @@ json_t *json_in_any(struct json_in *in, const char *name);
 /* These leave `*out` unchanged if the field is absent or null. */
 void json_in_number(struct json_in *in, const char *name, double min,
                     double max, double *out);
+void json_in_flag(struct json_in *in, const char *name, bool *out);
 void json_in_integer(struct json_in *in, const char *name, uint64_t min,
                      uint64_t max, uint64_t *out);
 

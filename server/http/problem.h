@@ -211,6 +211,14 @@
     X(NO_CLUSTER, "no_cluster", 409, false,                                    \
       "This operation requires a cluster with a member list",                  \
       "Run `firn cluster new`. It prints the command that adds other nodes.")  \
+    X(ROLLOUT_NOT_FOUND, "rollout_not_found", 404, false,                      \
+      "The channel has no rollout",                                            \
+      "GET /api/v1/rollouts lists all rollouts of images.")                    \
+    X(ROLLOUT_REFUSED, "rollout_refused", 409, false,                          \
+      "The rollout cannot be changed in this way", "`detail` has the reason.") \
+    X(ROLLOUT_FAILED, "rollout_failed", 424, false,                            \
+      "The rollout cannot reach all targets",                                  \
+      "`rollout.targets` has the reason for each target.")                     \
     X(CONFIG_NOT_FOUND, "config_not_found", 404, false,                        \
       "The configuration, revision or follower does not exist",                \
       "GET /api/v1/configs lists all configurations.")                         \

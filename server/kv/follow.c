@@ -43,7 +43,7 @@ static void end_read(struct kv_walk *w, enum err e)
     if (f->is_closed) {
         kv_walk_clear(w);
         free(f);
-    } else if (e == ERR_CANCELLED) { /* by on_change() */
+    } else if (e == ERR_CANCELLED) { /* by kv_follow_reread() */
         begin_read(f);
     } else if (e == ERR_OK || e == ERR_UNSUPPORTED) {
         f->cfg.end(f->cfg.arg);
@@ -66,10 +66,21 @@ static void on_change(struct kv_watcher *w)
                        f->cfg.is_relevant((struct slice){c->bytes, c->key_len},
                                           f->cfg.arg));
     f->seen = node_kv_revision(f->cfg.kv);
-    if (concerns_us && f->is_reading)
+    if (concerns_us)
+        kv_follow_reread(f);
+}
+
+void kv_follow_reread(struct kv_follow *f)
+{
+    if (f->is_reading)
         kv_walk_cancel(&f->walk);
-    else if (concerns_us)
+    else
         begin_read(f);
+}
+
+bool kv_follow_is_current(const struct kv_follow *f)
+{
+    return node_kv_is_current(f->cfg.kv) && !f->is_reading;
 }
 
 enum err kv_follow_new(const struct kv_follow_config *cfg,

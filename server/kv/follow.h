@@ -33,3 +33,9 @@ ERR_RESULT enum err kv_follow_new(const struct kv_follow_config *cfg,
                                   struct kv_follow **out);
 /* Call this before node_kv_free(). No callback runs afterwards. `f` may be NULL. */
 void kv_follow_free(struct kv_follow *f);
+
+/* Read the keys again, although none has changed. */
+void kv_follow_reread(struct kv_follow *f);
+
+/* Does the latest `end` reflect the local keys, and are those current (node_kv_is_current())? */
+bool kv_follow_is_current(const struct kv_follow *f);

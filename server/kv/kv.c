@@ -15,6 +15,8 @@ struct kv_batch {
     struct kv_change *changes[];
 };
 
+#define QUERY_MS 5000
+
 struct node_kv {
     struct node *node;
     struct consensus *consensus;
@@ -22,6 +24,10 @@ struct node_kv {
     struct replay_record *slots[NODE_KV_COMMANDS];
     struct kv_batch *arriving; /* not complete yet, or NULL */
     uint64_t resets;
+    /* For node_kv_is_current(): the leader's revision at a time after the latest reset. */
+    uint64_t leader_revision;
+    bool has_leader_revision, is_querying;
+    uint64_t queried_resets;
     struct list watchers;
 };
 
@@ -89,6 +95,7 @@ static void on_changed(const struct consensus_change *x, struct slice key,
         drop_arriving(kv);
         replay_reset(&kv->changes, x->revision);
         kv->resets++;
+        kv->has_leader_revision = false;
     } else if (x->revision <= kv->changes.newest) {
         drop_arriving(kv);
         return;
@@ -316,6 +323,47 @@ void node_kv_free(struct node_kv *kv)
 struct consensus *node_kv_consensus(struct node_kv *kv)
 {
     return kv->consensus;
+}
+
+bool node_kv_is_leader(const struct node_kv *kv)
+{
+    struct consensus_info info;
+
+    consensus_get_info(kv->consensus, &info);
+    return info.state == CONSENSUS_READY &&
+           node_id_equal(&info.leader, &kv->node->key.id);
+}
+
+static void on_leader_revision(enum err e, const struct consensus_result *r,
+                               struct slice entries, void *arg)
+{
+    struct node_kv *kv = arg;
+
+    kv->is_querying = false;
+    kv->has_leader_revision = e == ERR_OK && kv->queried_resets == kv->resets;
+    if (kv->has_leader_revision)
+        kv->leader_revision = r->revision;
+}
+
+bool node_kv_is_current(struct node_kv *kv)
+{
+    struct consensus_info info;
+
+    consensus_get_info(kv->consensus, &info);
+    if (info.state == CONSENSUS_NONE) {
+        kv->has_leader_revision = false;
+        return true;
+    }
+    if (!kv->has_leader_revision && !kv->is_querying && info.has_leader) {
+        kv->is_querying = true;
+        kv->queried_resets = kv->resets;
+        consensus_read(kv->consensus,
+                       &(struct consensus_query){.is_strong = true},
+                       slice_of_string(KV_OWN_PREFIX), slice_of_string(""),
+                       QUERY_MS, on_leader_revision, kv);
+    }
+    return kv->has_leader_revision &&
+           node_kv_revision(kv) >= kv->leader_revision;
 }
 
 struct loop *node_kv_loop(const struct node_kv *kv)

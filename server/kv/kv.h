@@ -27,6 +27,13 @@ void node_kv_free(struct node_kv *kv);
 struct consensus *node_kv_consensus(struct node_kv *kv);
 struct loop *node_kv_loop(const struct node_kv *kv);
 
+bool node_kv_is_leader(const struct node_kv *kv);
+
+/* Have the local keys caught up with the leader since the node started or changed its cluster? Until
+ * then they pass through earlier states. The first call queries the leader, so the caller must poll.
+ * The result is true without a cluster. */
+bool node_kv_is_current(struct node_kv *kv);
+
 /* ---- watching -------------------------------------------------------------*/
 
 /* Limits on the commands whose changes are retained. The changes of a transaction are retained

@@ -232,8 +232,8 @@ static void take_key(const struct kv_entry *e, void *arg)
 {
     struct node_settings *s = arg;
 
-    shared_take(&s->next, &s->cfg.node->config->node_labels,
-                &s->cfg.node->key.id, e->key, e->value);
+    shared_take(&s->next, &s->cfg.node->labels.list, &s->cfg.node->key.id,
+                e->key, e->value);
 }
 
 /* Settings that failed a trial are retried by the timer, and not when an unrelated key changes. */
@@ -291,6 +291,11 @@ void node_settings_free(struct node_settings *s)
     kv_follow_free(s->keys);
     timer_free(s->timer);
     free(s);
+}
+
+void node_settings_note_labels(struct node_settings *s)
+{
+    kv_follow_reread(s->keys);
 }
 
 const struct config *node_settings_now(const struct node_settings *s)

@@ -30,6 +30,9 @@ ERR_RESULT enum err node_settings_new(const struct node_settings_config *cfg,
 /* Call this before freeing the objects in the config. The argument may be NULL. */
 void node_settings_free(struct node_settings *s);
 
+/* The labels of this node have changed, so other settings may apply. */
+void node_settings_note_labels(struct node_settings *s);
+
 /* The settings in effect. Borrowed until control returns to the loop. */
 const struct config *node_settings_now(const struct node_settings *s);
 /* The value that the setting at index `at` will have after a restart, or NULL if it will not

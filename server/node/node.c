@@ -174,6 +174,8 @@ enum err node_open(const struct config *config, struct node **out,
     if (e == ERR_OK)
         e = open_key(n, em);
     if (e == ERR_OK)
+        e = node_labels_open(n);
+    if (e == ERR_OK)
         e = open_loop(n, em);
     if (e == ERR_OK)
         e = node_cluster_open(n, em);
@@ -244,6 +246,7 @@ void node_close(struct node *n)
     workers_free(n->workers);
     loop_free(n->loop);
     audit_close(n->audit);
+    node_labels_close(n);
     key_wipe(&n->key);
     free(n);
 }

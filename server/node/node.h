@@ -12,6 +12,7 @@
 #include "peers/peers.h"
 #include "quic/endpoint.h"
 #include "server/config/config.h"
+#include "server/node/labels.h"
 #include "server/node/limits.h"
 #include "server/node/membership.h"
 #include "server/node/p2p.h"
@@ -280,6 +281,7 @@ struct node {
     struct quic *quic;           /* NULL: p2p is off */
     struct node_p2p p2p;
     struct node_peers around;
+    struct node_labels labels;
     struct node_limits limits;
     struct node_cluster cluster;
     struct node_access access;

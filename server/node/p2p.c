@@ -515,18 +515,6 @@ static void on_look(struct timer *t, void *arg)
         tell_addresses(n);
 }
 
-/* Where this machine stands, as its labels say; NULL: they do not. */
-static const char *site_of(const struct config_texts *labels)
-{
-    static const char *const keys[] = {"site=", "rack="};
-
-    for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++)
-        for (size_t i = 0; i < labels->len; i++)
-            if (strncmp(labels->at[i], keys[k], strlen(keys[k])) == 0)
-                return labels->at[i] + strlen(keys[k]);
-    return NULL;
-}
-
 static uint64_t space_needed(const struct hash *h, void *arg)
 {
     const struct node_catalogue *c = &((struct node *)arg)->catalogue;
@@ -574,7 +562,7 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
     cfg.store = n->store;
     cfg.name = n->name;
     cfg.agent = "firn/" FIRN_VERSION;
-    cfg.site = site_of(&n->config->node_labels);
+    cfg.site = node_labels_site(n);
     node_cluster_configure(n, &cfg);
     cfg.member = node_docs_member;
     cfg.member_arg = n;

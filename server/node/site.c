@@ -11,7 +11,7 @@
 static const char *own_site(const struct node *n)
 {
     static const char key[] = "site=";
-    const struct config_texts *labels = &n->config->node_labels;
+    const struct config_texts *labels = &n->labels.list;
 
     for (size_t i = 0; i < labels->len; i++)
         if (strncmp(labels->at[i], key, strlen(key)) == 0 &&

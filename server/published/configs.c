@@ -9,6 +9,7 @@
 #include "server/kv/follow.h"
 #include "server/kv/kv.h"
 #include "server/kv/walk.h"
+#include "server/node/node.h"
 #include "server/published/verify.h"
 
 /* Each round has a winner, so this many publishers can compete. */
@@ -86,17 +87,18 @@ void configs_note_holding(struct configs *k, const char *name,
         *h = (struct config_holder){*node, *holding, k->pass};
 }
 
-/* A protected name has news when the node accepts a revision, not when a member stores one. */
+/* A protected name has news when the node accepts a revision, not when a member stores one. A staged
+ * revision has news when it becomes the current one. */
 static void update_served(struct configs *k, struct configuration *c)
 {
-    uint64_t number = c->record.last;
-    struct hash hash = c->record.at[0].hash;
+    uint64_t number = c->record.at[c->record.current].number;
+    struct hash hash = c->record.at[c->record.current].hash;
     const struct config_revision *now;
 
     config_verify(k->cfg.node, c);
     now = config_record_find(&c->record, 0);
     if (now != NULL && k->is_loaded &&
-        config_is_protected(k->cfg.node, c->name) &&
+        (now->has_stages || config_is_protected(k->cfg.node, c->name)) &&
         (now->number != number || !hash_equal(&now->hash, &hash)))
         k->cfg.news(CONFIG_PUBLISHED, c->name, now->number, &now->node,
                     k->cfg.arg);
@@ -231,15 +233,26 @@ const struct config_revision *configs_find_revision(const struct configs *k,
     return c != NULL ? config_record_find(&c->record, number) : NULL;
 }
 
-struct config_goal configuration_goal(const struct configuration *c)
+const struct config_revision *
+configuration_staged(const struct configuration *c)
 {
+    return c->record.current > 0 && c->record.last == c->stored.last
+               ? &c->record.at[0]
+               : NULL;
+}
+
+struct config_goal configuration_goal(const struct configuration *c,
+                                      const struct node_id *node)
+{
+    bool is_staged = node == NULL || stages_find(&c->stored.stages, node) > 0;
     const struct config_record *r =
         c->refusal.revision >= c->record.last && c->refusal.revision != 0
             ? &c->stored
             : &c->record;
+    const struct config_revision *revision = &r->at[is_staged ? 0 : r->current];
 
-    return (struct config_goal){r->last, c->stored.attempt,
-                                r->at[0].signature.counter, c->epoch};
+    return (struct config_goal){revision->number, c->stored.attempt,
+                                revision->signature.counter, c->epoch};
 }
 
 const struct config_holding *
@@ -265,8 +278,8 @@ static void report_change(const struct configs *k, const struct kv_change *x)
         return;
     if (key.kind == CONFIG_KEY_RECORD &&
         config_record_parse(value, &record) == ERR_OK &&
-        (record.len == 0 ||
-         (record.attempt == 1 && !config_is_protected(k->cfg.node, key.name))))
+        (record.len == 0 || (record.attempt == 1 && !record.at[0].has_stages &&
+                             !config_is_protected(k->cfg.node, key.name))))
         k->cfg.news(record.len > 0 ? CONFIG_PUBLISHED : CONFIG_DELETED,
                     key.name, record.last,
                     record.len > 0 ? &record.at[0].node : NULL, k->cfg.arg);
@@ -374,6 +387,22 @@ static size_t count_configurations(const struct configs *k)
     return len;
 }
 
+/* `*out` stays NULL if the record is unchanged. ERR_NOMEM */
+static enum err format_change(const struct config_record *old,
+                              const struct config_record *now, char **out)
+{
+    char *before = config_record_format(old),
+         *after = config_record_format(now);
+    enum err e = before != NULL && after != NULL ? ERR_OK : ERR_NOMEM;
+
+    if (e == ERR_OK && strcmp(before, after) != 0)
+        *out = after;
+    else
+        free(after);
+    free(before);
+    return e;
+}
+
 static void write_record(enum err e, void *arg)
 {
     static const struct configuration absent;
@@ -389,11 +418,8 @@ static void write_record(enum err e, void *arg)
     if (e == ERR_OK && c->stored.len == 0 &&
         count_configurations(x->configs) >= CONFIGS_MAX)
         e = ERR_REFUSED;
-    if (e == ERR_OK &&
-        (x->record.last != c->stored.last || x->record.len != c->stored.len ||
-         x->record.attempt != c->stored.attempt) &&
-        (value = config_record_format(&x->record)) == NULL)
-        e = ERR_NOMEM;
+    if (e == ERR_OK)
+        e = format_change(&c->stored, &x->record, &value);
     if (value == NULL) {
         x->done(x, e);
         return;
@@ -408,6 +434,31 @@ static void write_record(enum err e, void *arg)
                                          .revision = c->key_revision},
                     CONFIGS_KEY_MS, on_written, x);
     free(value);
+}
+
+/* The stage would otherwise wait again for the nodes that are offline. */
+static void withdraw_offline(struct node *n, struct stages *s)
+{
+    for (size_t i = s->len; i-- > 0;) {
+        const struct cluster_member *m;
+        size_t it = 0;
+
+        while ((m = members_next(n->cluster.now->members, &it)) != NULL)
+            if (stages_node_id(&m->id) == s->admitted[i].id)
+                break;
+        if (m == NULL ||
+            !(node_id_equal(&m->id, &n->key.id) || node_is_online(n, &m->id)))
+            stages_withdraw(s, i);
+    }
+}
+
+void configs_resume_stages(struct node *n, struct config_record *record)
+{
+    if (record->stages.state == STAGES_HALTED && n->cluster.now != NULL) {
+        withdraw_offline(n, &record->stages);
+        record->attempt++;
+    }
+    stages_resume(&record->stages);
 }
 
 void configs_change(struct configs *k, struct config_change *x)

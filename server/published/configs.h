@@ -95,8 +95,14 @@ const struct configuration *configs_next(const struct configs *k, size_t *it);
 const struct config_revision *configs_find_revision(const struct configs *k,
                                                     const char *name,
                                                     uint64_t number);
-/* The newest revision, even if this node refuses it. */
-struct config_goal configuration_goal(const struct configuration *c);
+/* The revision whose stages are under way, or NULL if there is none or this node refuses it. The
+ * stages are in `stored`. */
+const struct config_revision *
+configuration_staged(const struct configuration *c);
+/* The revision that the followers on `node` should have, even if this node refuses it. If `node` is
+ * NULL, the newest revision. */
+struct config_goal configuration_goal(const struct configuration *c,
+                                      const struct node_id *node);
 /* The holding is empty if the node reports none. */
 const struct config_holding *
 configuration_holding(const struct configuration *c,
@@ -136,3 +142,7 @@ struct config_change {
 
 /* `done` may run inside the call. */
 void configs_change(struct configs *k, struct config_change *x);
+
+/* For config_change.edit: continue the stages. After a halt, the followers that have failed try
+ * again, and the nodes that are offline are no longer waited for. */
+void configs_resume_stages(struct node *n, struct config_record *record);

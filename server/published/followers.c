@@ -76,7 +76,8 @@ config_followers_count(const struct config_followers *f)
 
         if (c == NULL || c->stored.len == 0)
             continue;
-        state = config_report_state(&own->report, configuration_goal(c));
+        state =
+            config_report_state(&own->report, configuration_goal(c, &f->self));
         if (state == CONFIG_FOLLOWER_APPLIED)
             counts.applied++;
         else if (state == CONFIG_FOLLOWER_FAILED)

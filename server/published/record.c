@@ -1,5 +1,6 @@
 #include "server/published/record.h"
 
+#include <assert.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
@@ -135,6 +136,11 @@ bool config_revision_same_content(const struct config_revision *a,
              hash_equal(&a->file_hash, &b->file_hash)));
 }
 
+bool config_revision_is_rejected(const struct config_revision *r)
+{
+    return r->is_abandoned || (r->failed > 0 && r->applied == 0);
+}
+
 static void parse_signature(const json_t *v, struct config_signature *out)
 {
     const char *text = get_string(v, "signature");
@@ -155,7 +161,11 @@ static bool parse_revision(const json_t *v, struct config_revision *out)
         .files = get_number(v, "files"),
         .bytes = get_number(v, "bytes"),
         .published_ms = get_number(v, "time"),
-        .rollback_of = get_number(v, "rollback_of")};
+        .rollback_of = get_number(v, "rollback_of"),
+        .applied = get_number(v, "applied"),
+        .failed = get_number(v, "failed"),
+        .has_stages = json_is_true(json_object_get(v, "stages")),
+        .is_abandoned = json_is_true(json_object_get(v, "abandoned"))};
     out->has_file_hash = out->is_file && hash_parse(get_string(v, "file_hash"),
                                                     &out->file_hash) == ERR_OK;
     copy_line(v, "by", out->by, sizeof out->by);
@@ -166,27 +176,83 @@ static bool parse_revision(const json_t *v, struct config_revision *out)
            node_id_reread(get_string(v, "node"), &out->node);
 }
 
+/* The array alternates between the id of a node and its stage. */
+static bool parse_admitted(const json_t *list, struct stages *out)
+{
+    for (size_t i = 0; i < json_array_size(list); i += 2) {
+        json_int_t id = json_integer_value(json_array_get(list, i));
+        json_int_t stage = json_integer_value(json_array_get(list, i + 1));
+
+        if (out->len == STAGES_NODES_MAX || stage < 1 || stage > UINT16_MAX)
+            return false;
+        out->admitted[out->len++] =
+            (struct stages_node){(uint32_t)id, (unsigned)stage};
+    }
+    return true;
+}
+
+static bool parse_stages(const json_t *v, struct stages *out)
+{
+    const uint64_t max_ms = STAGES_TIME_MAX_S * UINT64_C(1000);
+
+    out->settle_ms = min_u64(get_number(v, "settle"), max_ms);
+    out->timeout_ms = min_u64(get_number(v, "timeout"), max_ms);
+    out->stage = (unsigned)min_u64(get_number(v, "stage"), UINT16_MAX);
+    while (out->state < STAGES_HALTED &&
+           strcmp(get_string(v, "state"), stages_state_name(out->state)) != 0)
+        out->state++;
+    copy_line(v, "cause", out->cause, sizeof out->cause);
+    return stages_set_plan(out, get_string(v, "plan"), NULL) == ERR_OK &&
+           parse_admitted(json_object_get(v, "admitted"), out);
+}
+
+/* Append the revisions of `list` that fit. Their numbers must descend from `first` without gaps. */
+static bool parse_revisions(const json_t *list, uint64_t first,
+                            struct config_record *out)
+{
+    bool ok = json_is_array(list);
+
+    for (size_t i = 0;
+         ok && i < json_array_size(list) && out->len < CONFIG_HISTORY; i++) {
+        struct config_revision *r = &out->at[out->len++];
+
+        ok = parse_revision(json_array_get(list, i), r) &&
+             r->number == first - i;
+    }
+    return ok;
+}
+
+/* `current` is the number of the current revision. */
+static bool parse_staged(const json_t *staged, uint64_t current,
+                         struct config_record *out)
+{
+    out->last = get_number(staged, "last");
+    if (!parse_revisions(json_object_get(staged, "revisions"), out->last, out))
+        return false;
+    out->current = out->len;
+    return out->len > 0 && out->len < CONFIG_HISTORY &&
+           out->at[out->len - 1].number > current &&
+           parse_stages(staged, &out->stages);
+}
+
+/* Malformed stages are ignored, as older releases ignore all stages. */
 enum err config_record_parse(struct slice value, struct config_record *out)
 {
-    json_t *root = load(value), *list = json_object_get(root, "revisions");
+    json_auto_t *root = load(value);
+    const json_t *list = json_object_get(root, "revisions");
     uint64_t last = get_number(root, "last");
-    uint64_t attempt = max_u64(get_number(root, "attempt"), 1);
-    bool ok = last > 0 && json_is_array(list);
-    size_t len = 0;
 
     memset(out, 0, sizeof *out);
-    for (; ok && len < json_array_size(list) && len < CONFIG_HISTORY; len++)
-        ok = parse_revision(json_array_get(list, len), &out->at[len]) &&
-             out->at[len].number == last - len;
-    json_decref(root);
-    if (!ok) {
+    if (json_array_size(list) == 0 ||
+        !parse_staged(json_object_get(root, "staged"), last, out)) {
         memset(out, 0, sizeof *out);
-        return ERR_PARSE;
+        out->last = last;
     }
-    out->last = last;
-    out->attempt = attempt;
-    out->len = len;
-    return ERR_OK;
+    out->attempt = max_u64(get_number(root, "attempt"), 1);
+    if (last > 0 && parse_revisions(list, last, out))
+        return ERR_OK;
+    memset(out, 0, sizeof *out);
+    return ERR_PARSE;
 }
 
 static json_t *format_revision(const struct config_revision *r)
@@ -200,13 +266,15 @@ static json_t *format_revision(const struct config_revision *r)
     hash_format(&r->file_hash, file_hash);
     node_id_hex(&r->node, node);
     v = json_pack(
-        "{s:I, s:s, s:b, s:i, s:I, s:I, s:I, s:s, s:I, s:s, s:s, s:s*}",
+        "{s:I, s:s, s:b, s:i, s:I, s:I, s:I, s:s, s:I, s:s, s:s, s:s*, s:I, "
+        "s:I, s:b, s:b}",
         "revision", (json_int_t)r->number, "hash", hash, "file",
         (int)r->is_file, "mode", (int)r->mode, "files", (json_int_t)r->files,
         "bytes", (json_int_t)r->bytes, "time", (json_int_t)r->published_ms,
         "node", node, "rollback_of", (json_int_t)r->rollback_of, "by", r->by,
-        "message", r->message, "file_hash",
-        r->has_file_hash ? file_hash : NULL);
+        "message", r->message, "file_hash", r->has_file_hash ? file_hash : NULL,
+        "applied", (json_int_t)r->applied, "failed", (json_int_t)r->failed,
+        "stages", (int)r->has_stages, "abandoned", (int)r->is_abandoned);
     if (*s->text == '\0' ||
         json_object_update_new(v, json_pack("{s:s, s:I, s:I}", "signature",
                                             s->text, "counter",
@@ -217,19 +285,58 @@ static json_t *format_revision(const struct config_revision *r)
     return NULL;
 }
 
-char *config_record_format(const struct config_record *r)
+static json_t *format_revisions(const struct config_revision *at, size_t len)
 {
     json_t *list = json_array();
 
-    for (size_t i = 0; i < r->len; i++) {
-        if (json_array_append_new(list, format_revision(&r->at[i])) != 0) {
+    for (size_t i = 0; i < len; i++) {
+        if (json_array_append_new(list, format_revision(&at[i])) != 0) {
             json_decref(list);
             return NULL;
         }
     }
-    return dump(json_pack("{s:I, s:I, s:o}", "last", (json_int_t)r->last,
-                          "attempt", (json_int_t)r->attempt, "revisions",
-                          list));
+    return list;
+}
+
+static json_t *format_admitted(const struct stages *s)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < s->len; i++) {
+        if (json_array_append_new(list, json_integer(s->admitted[i].id)) != 0 ||
+            json_array_append_new(list, json_integer(s->admitted[i].stage)) !=
+                0) {
+            json_decref(list);
+            return NULL;
+        }
+    }
+    return list;
+}
+
+static json_t *format_staged(const struct config_record *r)
+{
+    const struct stages *s = &r->stages;
+
+    if (r->current == 0)
+        return json_null();
+    return json_pack("{s:I, s:o, s:s, s:I, s:I, s:s, s:i, s:s, s:o}", "last",
+                     (json_int_t)r->last, "revisions",
+                     format_revisions(r->at, r->current), "plan", s->plan,
+                     "settle", (json_int_t)s->settle_ms, "timeout",
+                     (json_int_t)s->timeout_ms, "state",
+                     stages_state_name(s->state), "stage", (int)s->stage,
+                     "cause", s->cause, "admitted", format_admitted(s));
+}
+
+char *config_record_format(const struct config_record *r)
+{
+    uint64_t last = r->current > 0 ? r->at[r->current].number : r->last;
+
+    return dump(
+        json_pack("{s:I, s:I, s:o, s:o}", "last", (json_int_t)last, "attempt",
+                  (json_int_t)r->attempt, "revisions",
+                  format_revisions(r->at + r->current, r->len - r->current),
+                  "staged", format_staged(r)));
 }
 
 void config_record_push(struct config_record *r,
@@ -242,20 +349,46 @@ void config_record_push(struct config_record *r,
 }
 
 void config_record_add(struct config_record *r,
-                       const struct config_revision *revision)
+                       const struct config_revision *revision,
+                       const struct stages *stages)
 {
     uint64_t number = r->last + 1;
+    bool is_staged = stages != NULL && r->len > 0;
 
+    r->at[0].is_abandoned |= r->current > 0;
+    /* The current revision must stay, so the oldest abandoned one gives way. */
+    if (is_staged && r->current == CONFIG_HISTORY - 1) {
+        r->at[r->current - 1] = r->at[r->current];
+        r->len = r->current--;
+    }
     config_record_push(r, revision);
     r->last = r->at[0].number = number;
+    r->at[0].has_stages = is_staged;
     r->attempt = 1;
+    if (is_staged) {
+        r->current++;
+        r->stages = *stages;
+    } else {
+        config_record_end_stages(r);
+    }
+    assert(r->current < r->len);
+}
+
+void config_record_end_stages(struct config_record *r)
+{
+    r->current = 0;
+    memset(&r->stages, 0, sizeof r->stages);
+    /* The history ends at a gap that an abandoned revision has left. */
+    for (size_t i = 1; i < r->len; i++)
+        if (r->at[i].number != r->last - i)
+            r->len = i;
 }
 
 const struct config_revision *config_record_find(const struct config_record *r,
                                                  uint64_t number)
 {
     for (size_t i = 0; i < r->len; i++)
-        if (number == 0 || r->at[i].number == number)
+        if (number == 0 ? i == r->current : r->at[i].number == number)
             return &r->at[i];
     return NULL;
 }
@@ -324,6 +457,7 @@ enum err config_report_parse(struct slice value, struct config_report *out)
     json_t *root = load(value);
 
     out->is_once = json_is_true(json_object_get(root, "once"));
+    out->knows_stages = json_is_true(json_object_get(root, "stages"));
     out->applied = get_number(root, "applied");
     out->failed = get_number(root, "failed");
     out->attempt = get_number(root, "attempt");
@@ -339,9 +473,10 @@ enum err config_report_parse(struct slice value, struct config_report *out)
 char *config_report_format(const struct config_report *r)
 {
     return dump(json_pack(
-        "{s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:s, s:I}", "path", r->path,
-        "once", (int)r->is_once, "applied", (json_int_t)r->applied, "failed",
-        (json_int_t)r->failed, "attempt", (json_int_t)r->attempt, "counter",
-        (json_int_t)r->counter, "epoch", (json_int_t)r->epoch, "error",
-        r->error, "time", (json_int_t)r->reported_ms));
+        "{s:s, s:b, s:b, s:I, s:I, s:I, s:I, s:I, s:s, s:I}", "path", r->path,
+        "stages", (int)r->knows_stages, "once", (int)r->is_once, "applied",
+        (json_int_t)r->applied, "failed", (json_int_t)r->failed, "attempt",
+        (json_int_t)r->attempt, "counter", (json_int_t)r->counter, "epoch",
+        (json_int_t)r->epoch, "error", r->error, "time",
+        (json_int_t)r->reported_ms));
 }

@@ -20,6 +20,7 @@
 #include "crypto/id.h"
 #include "images/image_name.h"
 #include "raft/kv.h"
+#include "server/published/stages.h"
 #include "trust/publishers.h"
 
 #define CONFIG_KEY_PREFIX KV_OWN_PREFIX "configs/"
@@ -80,7 +81,14 @@ struct config_revision {
     char by[72]; /* the publisher's user or token; "": a local caller */
     char message[CONFIG_MESSAGE_MAX + 1];
     struct config_signature signature;
+    /* The followers that had applied it or failed on it when the next revision was published. */
+    uint64_t applied, failed;
+    bool has_stages;   /* it was published in stages */
+    bool is_abandoned; /* and was replaced before their end */
 };
+
+/* Has it never become the current revision, or has it failed on every follower that reported? */
+bool config_revision_is_rejected(const struct config_revision *r);
 
 /* Would a follower write the same for both? */
 bool config_revision_same_content(const struct config_revision *a,
@@ -94,6 +102,10 @@ struct config_record {
     uint64_t attempt;
     size_t len;                                /* 0: deleted */
     struct config_revision at[CONFIG_HISTORY]; /* newest first */
+    /* The index of the current revision. If it is not 0, `stages` apply to at[0], and the revisions
+     * in between are abandoned. Older releases see none of those. */
+    size_t current;
+    struct stages stages;
 };
 
 /* After an error, `out` is zeroed. */
@@ -101,13 +113,17 @@ ERR_RESULT enum err config_record_parse(struct slice value,
                                         struct config_record *out);
 /* The caller frees the result. NULL: out of memory. */
 char *config_record_format(const struct config_record *r);
-/* Make a revision the current one, and drop the oldest one if necessary. Only a record whose
- * numbers have no gaps can be stored. */
+/* Insert the newest revision, and drop the oldest one if necessary. Only a record whose numbers
+ * have no gaps can be stored. */
 void config_record_push(struct config_record *r,
                         const struct config_revision *revision);
-/* The same under the next number, as the first attempt. */
+/* Add a revision under the next number, as the first attempt. It becomes the current one, unless
+ * `stages` is not NULL and the record has a revision. */
 void config_record_add(struct config_record *r,
-                       const struct config_revision *revision);
+                       const struct config_revision *revision,
+                       const struct stages *stages);
+/* Make the newest revision the current one. */
+void config_record_end_stages(struct config_record *r);
 /* Number 0 selects the current revision. Returns NULL if there is no such revision. */
 const struct config_revision *config_record_find(const struct config_record *r,
                                                  uint64_t number);
@@ -128,7 +144,8 @@ bool config_holding_has(const struct config_holding *h,
 /* The status of one follower. */
 struct config_report {
     char path[CONFIG_PATH_MAX + 1];
-    bool is_once;             /* the follower exits after each run */
+    bool is_once; /* the follower exits after each run */
+    bool knows_stages;
     uint64_t applied, failed; /* revisions; 0: none */
     uint64_t
         attempt; /* of the record that the follower has seen; 0: it does not say */

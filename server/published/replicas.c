@@ -307,7 +307,8 @@ static void fetch(struct replica *r, const struct configuration *c,
         r->retry_at_ms = 0;
     r->sources = sources;
     /* The current revision is worth a search even without a holder, because followers cache it. */
-    if (sources == 0 && revision->number != c->record.last)
+    if (sources == 0 && revision->number != c->record.last &&
+        revision != config_record_find(&c->record, 0))
         return;
 
     if (r->retry_at_ms > now_ms(k)) {
@@ -573,7 +574,8 @@ static void list_revision(const struct config_replicas *k,
         .name = c->name,
         .is_current =
             at == 0 || (c->record.len > 0 &&
-                        hash_equal(&revision->hash, &c->record.at[0].hash)),
+                        hash_equal(&revision->hash,
+                                   &config_record_find(&c->record, 0)->hash)),
         .bytes = revision->bytes,
         .has_source = config_node_is_online(k->cfg.node, id)};
 

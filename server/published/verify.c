@@ -104,7 +104,7 @@ find_highest_counter(const struct config_record *stored)
 {
     const struct config_revision *best = NULL;
 
-    for (size_t i = 0; i < stored->len; i++) {
+    for (size_t i = stored->current; i < stored->len; i++) {
         const struct config_revision *r = &stored->at[i];
 
         if (r->signature.signer != NULL &&
@@ -142,9 +142,9 @@ static void serve_with_history(struct configuration *c,
     c->record.attempt = c->stored.attempt;
 }
 
-static void refuse_newest(struct node *n, struct configuration *c)
+static void refuse_revision(struct node *n, struct configuration *c,
+                            const struct config_revision *r)
 {
-    const struct config_revision *r = &c->stored.at[0];
     struct statement s = config_statement(n, c->name, r);
     struct errmsg em = {0};
 
@@ -158,6 +158,25 @@ static void refuse_newest(struct node *n, struct configuration *c)
     node_trust_refuse(n, STATEMENT_CONFIG, c->name, "", em.text, &r->node);
 }
 
+/* A staged revision does not raise the node's counter, so that the node still serves the current
+ * one. No unsigned field can thus make an older revision current. */
+static void serve_staged(struct node *n, struct configuration *c)
+{
+    for (size_t i = c->stored.current; i-- > 0;) {
+        const struct config_revision *r = &c->stored.at[i];
+        struct statement s = config_statement(n, c->name, r);
+
+        if (r->number > c->record.last &&
+            r->signature.counter > c->record.at[0].signature.counter &&
+            node_trust_check(n, &s, r->signature.text, NULL, NULL) == ERR_OK) {
+            serve_revision(c, r);
+            c->record.current++;
+        } else if (i == 0) {
+            refuse_revision(n, c, r);
+        }
+    }
+}
+
 static void choose_revisions(struct node *n, struct configuration *c)
 {
     const struct config_revision *current = find_highest_counter(&c->stored);
@@ -169,7 +188,8 @@ static void choose_revisions(struct node *n, struct configuration *c)
     saved = config_record_find(&last.record, 0);
     /* After a start, the local keys pass through states that the node has seen before. */
     is_behind = c->key_revision < last.key_revision &&
-                c->stored.last <= last.record.last;
+                (c->stored.len > 0 ? c->stored.at[c->stored.current].number
+                                   : c->stored.last) <= last.record.last;
     if (c->stored.len == 0) {
         if (saved != NULL && c->stored.last > 0 && !is_behind)
             forget_revision(n, c->name, saved);
@@ -182,8 +202,11 @@ static void choose_revisions(struct node *n, struct configuration *c)
                       : NULL;
     if (current != NULL)
         serve_with_history(c, current);
-    if (current != &c->stored.at[0] && (!is_behind || current == NULL))
-        refuse_newest(n, c);
+    if (current != &c->stored.at[c->stored.current] &&
+        (!is_behind || current == NULL))
+        refuse_revision(n, c, &c->stored.at[c->stored.current]);
+    if (c->stored.current > 0 && current != NULL && !is_behind)
+        serve_staged(n, c);
 }
 
 static void note_unverified(struct node *n, const struct configuration *c)

@@ -3,7 +3,8 @@
  * If trust.publishers protects the name, the current revision is the stored one with the highest
  * trusted counter, provided that the node accepts it. Otherwise it is the revision that the node
  * accepted last, which is saved with its counter because a member can overwrite the record. The
- * history consists of the trusted, unexpired revisions before the current one.
+ * history consists of the trusted, unexpired revisions before the current one. A staged revision
+ * needs a higher counter than the current one.
  *
  * Thread: the loop. */
 #pragma once

@@ -7,7 +7,6 @@
 #include "base/loop.h"
 #include "base/map.h"
 #include "base/minmax.h"
-#include "images/copies.h"
 #include "server/node/exchange.h"
 #include "server/node/node.h"
 
@@ -45,7 +44,8 @@ struct progress_wait {
 
 struct progress_queries {
     struct node *node;
-    struct copies *copies;
+    progress_source_fn *source;
+    void *arg;
     struct exchanges *exchanges;
     struct map downloads; /* struct download_key -> struct queried_download */
     struct list waits;    /* struct progress_wait */
@@ -69,7 +69,7 @@ static void serve_query(struct exchange *x, const struct node_id *peer,
         return;
     }
     memcpy(hash.b, request.ptr, sizeof hash.b);
-    list.len = copies_get_progress(q->copies, &hash, &list.at[0]);
+    list.len = q->source(&hash, &list.at[0], q->arg);
     value = progress_format(&list);
     len = json_dumpb(value, text, sizeof text, JSON_COMPACT);
     buf_init(&response, sizeof text);
@@ -214,8 +214,8 @@ void progress_queries_tick(struct progress_queries *q)
             free(map_remove(&q->downloads, &d->key));
 }
 
-enum err progress_queries_new(struct node *n, struct copies *copies,
-                              struct progress_queries **out)
+enum err progress_queries_new(struct node *n, progress_source_fn *source,
+                              void *arg, struct progress_queries **out)
 {
     static const struct exchange_protocol protocol = {
         .alpn = NODE_PROGRESS_ALPN,
@@ -228,7 +228,7 @@ enum err progress_queries_new(struct node *n, struct copies *copies,
 
     if (q == NULL)
         return ERR_NOMEM;
-    *q = (struct progress_queries){.node = n, .copies = copies};
+    *q = (struct progress_queries){.node = n, .source = source, .arg = arg};
     map_init(&q->downloads, sizeof(struct download_key), DOWNLOADS_MAX);
     list_init(&q->waits);
     if (exchanges_new(n, &n->progress, &protocol, q, &q->exchanges) != ERR_OK) {

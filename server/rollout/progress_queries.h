@@ -13,12 +13,16 @@
 #include "crypto/id.h"
 #include "images/progress.h"
 
-struct copies;
 struct node;
 struct progress_queries;
 
+/* Describes this node's running or latest download of the content. Returns false if there is none. */
+typedef bool progress_source_fn(const struct hash *hash,
+                                struct progress_report *out, void *arg);
+
 /* Start to serve queries. The pointers are borrowed. ERR_NOMEM */
-ERR_RESULT enum err progress_queries_new(struct node *n, struct copies *copies,
+ERR_RESULT enum err progress_queries_new(struct node *n,
+                                         progress_source_fn *source, void *arg,
                                          struct progress_queries **out);
 /* Ends all waits, and runs the loop. May be NULL. */
 void progress_queries_free(struct progress_queries *q);

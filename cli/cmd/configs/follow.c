@@ -5,7 +5,9 @@
  *   3. refuse it if it lacks a required signature, or if the path has files that the follower did not write
  *   4. stage it, and swap it in
  *   5. run --check; then delete the previous content and run --exec, or restore that content
- *   6. report the outcome to the node, and continue with 2
+ *   6. with stages or --health, the revision is on trial: run --health until it has settled, and
+ *      return to the previous revision if that or --exec fails
+ *   7. report the outcome to the node, and continue with 2
  *
  * Errors of the node and of the disk, and a failed --exec, are retried with backoff. Any other
  * failure stands until the next publication or the next start. */
@@ -36,6 +38,9 @@ enum {
     RETRY_EXEC_MAX_MS = 300000,
     QUIET_RETRIES =
         2, /* a failure that may be temporary is reported only after these */
+    HEALTH_MS =
+        900, /* between runs of --health; less than the shortest long poll */
+    RETRY_RETURN_MS = 5000,
     NAMED_MAX = 5, /* files that a refusal names */
 };
 
@@ -44,7 +49,7 @@ struct follower {
     const char *name;
     bool is_once, is_forced, is_in_place, allows_links;
     bool has_slash; /* the path was given as that of a folder */
-    struct hook check, exec;
+    struct hook check, exec, health;
     char cwd[PATH_MAX];
     struct target target;
     struct follow_trust trust;
@@ -52,6 +57,16 @@ struct follower {
     struct backoff exec_backoff;
     uint64_t
         exec_due_ms; /* of the next retry while target.needs_exec; clock_mono_ms() */
+
+    uint64_t sequence; /* as in struct revision */
+
+    /* The trial of the content at the path; times are those of clock_mono_ms(). */
+    struct {
+        uint64_t end_ms; /* 0: it has not started */
+        uint64_t
+            due_ms; /* of the next run of --health, or of the next attempt to return */
+        bool has_failed;
+    } trial;
 
     /* The latest attempt. */
     json_int_t revision;       /* 0: none */
@@ -63,6 +78,7 @@ struct follower {
     struct errmsg reason;
     char output[HOOK_OUTPUT_SIZE];
     bool is_reported;
+    bool is_staged;     /* the revision is not the current one yet */
     bool is_unsuitable; /* the path was refused before anything was written */
     bool is_untrusted;  /* follow_trust_check() has failed */
     unsigned retries;   /* of that revision or of its report */
@@ -85,12 +101,22 @@ static json_t *own_record(const struct follower *f)
     return strcmp(api_str(record, "name"), f->name) == 0 ? record : NULL;
 }
 
+static bool has_command(const struct hook *hook)
+{
+    return hook->command != NULL && *hook->command != '\0';
+}
+
+/* NULL: the content at the path is not on trial. */
+static json_t *trial_of(const struct follower *f)
+{
+    return json_object_get(own_record(f), "trial");
+}
+
 /* --check could edit a shared file in place, and then fail. With --in-place, a new link would cause
  * an event for a program that watches an unchanged file. */
 static bool shares_files(const struct follower *f)
 {
-    return (f->check.command == NULL || *f->check.command == '\0') &&
-           !f->is_in_place;
+    return !has_command(&f->check) && !f->is_in_place;
 }
 
 /* ---- the commands ---- */
@@ -125,7 +151,7 @@ static enum err run_hook(struct follower *f, const struct hook *hook,
     e = hook_run(hook, f->output, em);
     if (e != ERR_OK)
         return e;
-    if (!f->c->quiet && !f->c->json)
+    if (!f->c->quiet && !f->c->json && hook != &f->health)
         print_output(f, "");
     f->output[0] = '\0';
     return ERR_OK;
@@ -139,6 +165,7 @@ static enum err check_content(struct follower *f, struct errmsg *em)
 
     if (e == ERR_OK) {
         backoff_reset(&f->exec_backoff);
+        memset(&f->trial, 0, sizeof f->trial);
         return target_accept(&f->target, em);
     }
     restored = target_restore(&f->target, &why);
@@ -167,7 +194,8 @@ static enum err finish_swap(struct follower *f, struct errmsg *em)
     f->exec_due_ms = clock_mono_ms() + backoff_fail(&f->exec_backoff, 0);
     if (e == ERR_OK)
         return target_settle(&f->target, em);
-    err_set(em, "%s; the new content remains.", em->text);
+    if (json_object_get(trial_of(f), "fallback") == NULL)
+        err_set(em, "%s; the new content remains.", em->text);
     return e;
 }
 
@@ -230,8 +258,9 @@ static enum err check_kind(const struct follower *f, const struct revision *r,
     return ERR_CONFLICT;
 }
 
+/* `marks` has further fields of the record. */
 static enum err swap_staged(struct follower *f, const struct revision *r,
-                            struct errmsg *em)
+                            json_t *marks, struct errmsg *em)
 {
     json_t *present = NULL, *record = NULL, *deletable = NULL;
     /* The path may have been edited during the download. */
@@ -250,7 +279,7 @@ static enum err swap_staged(struct follower *f, const struct revision *r,
             (int)(!r->is_file && (is_file || was_file(f))), "files", r->files);
         deletable =
             f->is_forced ? json_true() : json_pack("[O,O]", present, r->files);
-        e = record != NULL && deletable != NULL
+        e = deletable != NULL && json_object_update(record, marks) == 0
                 ? target_swap_in(&f->target, record, deletable,
                                  keeps_folder ? present : NULL, em)
                 : ERR_NOMEM;
@@ -262,7 +291,7 @@ static enum err swap_staged(struct follower *f, const struct revision *r,
 }
 
 static enum err replace_path(struct follower *f, struct revision *r,
-                             size_t *fetched, struct errmsg *em)
+                             json_t *marks, size_t *fetched, struct errmsg *em)
 {
     const struct stage_options options = {.allows_links = f->allows_links,
                                           .shares_files = shares_files(f)};
@@ -280,7 +309,7 @@ static enum err replace_path(struct follower *f, struct revision *r,
     if (e == ERR_OK) {
         e = stage_revision(f->c, &f->target, r, present, options, fetched, em);
         if (e == ERR_OK)
-            e = swap_staged(f, r, em);
+            e = swap_staged(f, r, marks, em);
         if (f->target.unchecked == NULL)
             target_prune(&f->target, f->c);
     }
@@ -332,6 +361,40 @@ static void print_applied(const struct follower *f, size_t fetched)
     json_decref(v);
 }
 
+/* The last revision that was not on trial, or NULL. */
+static json_t *make_fallback(const struct follower *f)
+{
+    json_t *own = own_record(f);
+
+    if (own == NULL || trial_of(f) != NULL)
+        return json_incref(json_object_get(trial_of(f), "fallback"));
+    return json_pack(
+        "{s:I, s:s, s:s, s:O?, s:O?}", "revision", revision_of(own), "hash",
+        api_str(own, "hash"), "kind",
+        inventory_is_folder(json_object_get(own, "files")) ? "folder" : "file",
+        "mode", json_object_get(own, "mode"), "signed",
+        json_object_get(own, "signed"));
+}
+
+/* The marks of a new revision for swap_staged(). The node fetches the fallback now, so that the
+ * return works even if the new revision cuts the host off. */
+static json_t *prepare_trial(struct follower *f, const struct revision *r)
+{
+    struct revision previous = {.origin.config = f->name};
+    struct cli quiet = *f->c;
+    json_t *fallback;
+
+    if (!f->is_staged && !has_command(&f->health))
+        return json_object();
+    fallback = make_fallback(f);
+    if (revision_of_record(fallback, &previous))
+        (void)!revision_list(&quiet, &previous, &(struct errmsg){0});
+    revision_clear(&previous);
+    return json_pack("{s:{s:I, s:o*}}", "trial", "settle_s",
+                     (json_int_t)(f->is_staged ? r->settle_s : 0), "fallback",
+                     fallback);
+}
+
 static enum err apply_revision(struct follower *f, struct revision *r,
                                struct errmsg *em)
 {
@@ -341,7 +404,9 @@ static enum err apply_revision(struct follower *f, struct revision *r,
     if (e != ERR_OK)
         return e;
     if (!has_content(f, r)) {
-        e = replace_path(f, r, &fetched, em);
+        json_auto_t *marks = prepare_trial(f, r);
+
+        e = replace_path(f, r, marks, &fetched, em);
     } else if (revision_of(f->target.record) != r->number ||
                f->target.needs_exec) {
         e = target_renumber(&f->target, r->number, em);
@@ -375,6 +440,8 @@ static void begin_attempt(struct follower *f, json_int_t revision,
         f->retries = 0;
         f->is_reported = false;
     }
+    if (revision == revision_of(own_record(f)))
+        memset(&f->trial, 0, sizeof f->trial);
     f->revision = revision;
     snprintf(f->hash, sizeof f->hash, "%s", hash);
     f->reason.text[0] = f->output[0] = '\0';
@@ -443,23 +510,141 @@ static bool needs_retry(const struct follower *f)
            f->result != ERR_UNSUPPORTED;
 }
 
+/* ---- the trial ---- */
+
+static bool is_own_attempt(const struct follower *f)
+{
+    return is_attempted(f, revision_of(own_record(f)),
+                        api_str(own_record(f), "hash"));
+}
+
+/* The follower decides this itself, and applies only content that it has accepted before. Its
+ * signature counter therefore stays. The mark `returned_from` is for keeps_content(). */
+static enum err return_to_fallback(struct follower *f, struct errmsg *em)
+{
+    json_auto_t *marks =
+        json_pack("{s:I}", "returned_from", revision_of(own_record(f)));
+    struct revision r = {.origin.config = f->name};
+    char output[HOOK_OUTPUT_SIZE];
+    enum err e = ERR_CORRUPT;
+
+    memcpy(output, f->output, sizeof output);
+    if (revision_of_record(json_object_get(trial_of(f), "fallback"), &r))
+        e = replace_path(f, &r, marks, &(size_t){0}, em);
+    memcpy(f->output, output, sizeof output);
+    revision_clear(&r);
+    if (e == ERR_OK)
+        cli_note(f->c,
+                 "Returned %s to revision %" JSON_INTEGER_FORMAT " of %s.",
+                 f->target.path, r.number, f->name);
+    return e;
+}
+
+/* `cause` is NULL if the failure has been recorded already. */
+static void fail_trial(struct follower *f, const struct errmsg *cause)
+{
+    json_int_t fallback = revision_of(json_object_get(trial_of(f), "fallback"));
+    bool is_outcome = cause != NULL && is_own_attempt(f);
+    struct errmsg why = {0};
+    enum err e;
+
+    if (is_outcome) {
+        f->reason = *cause;
+        end_attempt(f, ERR_CONFLICT);
+    }
+    f->trial.has_failed = true;
+    if (fallback == 0)
+        return;
+    e = return_to_fallback(f, &why);
+    f->trial.due_ms = clock_mono_ms() + RETRY_RETURN_MS;
+    if (e != ERR_OK) {
+        err_wrap(&why, "Returning to revision %" JSON_INTEGER_FORMAT " failed",
+                 fallback);
+        complain_once(f, e, &why);
+    }
+    if (is_outcome && e == ERR_OK)
+        err_set(&f->reason,
+                "%s; the follower returned to revision %" JSON_INTEGER_FORMAT
+                ".",
+                f->reason.text, fallback);
+    else if (is_outcome)
+        err_set(&f->reason, "%s. %s", f->reason.text, why.text);
+    f->is_reported &= !is_outcome && e != ERR_OK;
+}
+
+/* Does the follower have something to do at trial.due_ms? */
+static bool is_trial_running(const struct follower *f)
+{
+    bool can_return = json_object_get(trial_of(f), "fallback") != NULL;
+
+    return trial_of(f) != NULL && f->target.unchecked == NULL &&
+           (can_return || !(f->trial.has_failed || f->target.needs_exec));
+}
+
+/* The first run of --health is delayed, because a reload takes effect after its command has ended. */
+static void continue_trial(struct follower *f)
+{
+    uint64_t now = clock_mono_ms();
+    char output[HOOK_OUTPUT_SIZE];
+    struct errmsg why = {0};
+    enum err e;
+
+    if (!is_trial_running(f) || interrupt_seen() || now < f->trial.due_ms)
+        return;
+    if (f->trial.has_failed || f->target.needs_exec) {
+        why = f->reason;
+        fail_trial(f, f->trial.has_failed ? NULL : &why);
+        return;
+    }
+    if (f->trial.end_ms == 0) {
+        f->trial.end_ms = now + api_u64(trial_of(f), "settle_s", 0) * 1000;
+        f->trial.due_ms = now + (has_command(&f->health) ? HEALTH_MS : 0);
+        if (now < f->trial.due_ms)
+            return;
+    }
+    memcpy(output, f->output, sizeof output);
+    e = run_hook(f, &f->health, f->target.record, &why);
+    if (!is_own_attempt(f))
+        memcpy(f->output, output, sizeof output);
+    f->trial.due_ms = now + HEALTH_MS;
+    f->retries = 0;
+    if (e == ERR_CONFLICT)
+        fail_trial(f, &why);
+    else if (e == ERR_OK && now >= f->trial.end_ms)
+        e = target_end_trial(&f->target, &why);
+    if (e != ERR_OK && e != ERR_CONFLICT)
+        complain_once(f, e, &why);
+}
+
+/* ---- reports ---- */
+
 static void report_outcome(struct follower *f)
 {
-    struct follow_report report = {.name = f->name,
-                                   .path = f->target.path,
-                                   .is_once = f->is_once,
-                                   .applied = revision_of(own_record(f)),
-                                   .failed =
-                                       f->result != ERR_OK ? f->revision : 0,
-                                   .attempt = f->attempt,
-                                   .counter = f->counter,
-                                   .epoch = f->epoch,
-                                   .reason = f->reason.text,
-                                   .output = f->output};
+    struct follow_report report = {
+        .name = f->name,
+        .path = f->target.path,
+        .is_once = f->is_once,
+        .takes_stages = f->sequence != 0,
+        .applied = revision_of(own_record(f)),
+        .failed = f->result != ERR_OK ? f->revision : 0,
+        .attempt = f->attempt,
+        .counter = f->counter,
+        .epoch = f->epoch,
+        .reason = f->result != ERR_OK ? f->reason.text : "",
+        .output = f->output};
     struct errmsg em = {0};
     enum err e;
 
-    if (f->refusal.revision > 0) {
+    /* A failure would halt the stages. For one that may pass, their timeout decides. */
+    if (f->is_staged && needs_retry(f))
+        report.failed = 0;
+    if (trial_of(f) != NULL && f->result == ERR_OK &&
+        f->refusal.revision < f->revision)
+        return;
+    if (trial_of(f) != NULL && report.failed == 0)
+        report.applied = revision_of(json_object_get(trial_of(f), "fallback"));
+    if (f->refusal.revision > 0 &&
+        (f->refusal.revision >= f->revision || report.failed == 0)) {
         report.failed = f->refusal.revision;
         report.counter = f->refusal.counter;
         report.epoch = 0; /* a refusal may come without a configuration */
@@ -522,7 +707,7 @@ static unsigned choose_wait(const struct follower *f)
     if (is_exec_pending(f))
         wait_s =
             min_u64(wait_s, sub_or_zero(f->exec_due_ms, now_ms) / 1000 + 1);
-    return (unsigned)wait_s;
+    return is_trial_running(f) ? 1 : (unsigned)wait_s;
 }
 
 /* A lower number is valid after a recovery or in another cluster, but only the leader knows that. */
@@ -530,6 +715,19 @@ static bool is_stale(const struct follower *f, const struct revision *r)
 {
     return !r->is_confirmed &&
            (r->number < f->revision || r->number < revision_of(own_record(f)));
+}
+
+/* While stages are under way, the node offers the current revision to the followers outside them. A
+ * follower that has tried a staged revision keeps what it has, because only a new publication may
+ * take it back. A follower with keys may have stored the counter of such a revision. */
+static bool keeps_content(const struct follower *f, const struct revision *r)
+{
+    json_int_t own = revision_of(own_record(f));
+    json_int_t tried = (json_int_t)api_u64(own_record(f), "returned_from", 0);
+
+    return r->number < r->staged && own >= r->number && own <= r->staged &&
+           (own > r->number || tried > r->number || f->revision > r->number ||
+            f->trust.state != NULL);
 }
 
 /* The node does not serve a revision that it refuses, so no attempt announces it. */
@@ -572,10 +770,41 @@ static void attempt_revision(struct follower *f, struct revision *r,
     f->is_untrusted = e != ERR_OK;
 }
 
+/* With --once, nothing continues the trial later. */
+static void finish_step(struct follower *f)
+{
+    continue_trial(f);
+    while (f->is_once && is_trial_running(f) && !f->trial.has_failed &&
+           !interrupt_seen()) {
+        (void)poll(NULL, 0, HEALTH_MS);
+        continue_trial(f);
+    }
+    if (!interrupt_seen())
+        report_outcome(f);
+}
+
+/* The outcome of the latest attempt remains the status. */
+static void keep_content(struct follower *f, const struct revision *r)
+{
+    if (f->revision < revision_of(own_record(f)) || needs_retry(f)) {
+        begin_attempt(f, revision_of(own_record(f)),
+                      api_str(own_record(f), "hash"));
+        end_attempt(f, ERR_OK);
+    }
+    if (f->result == ERR_OK || f->revision == r->number)
+        f->attempt = r->attempt;
+    f->is_reported &= r->epoch == f->epoch;
+    f->epoch = r->epoch;
+    f->is_in_step = true;
+    finish_step(f);
+}
+
 /* Wait for a revision, apply it, and report the outcome. Returns the error of the first step. */
 static enum err follow_step(struct follower *f, struct errmsg *em)
 {
-    struct revision r = {.origin.config = f->name};
+    struct revision r = {.origin.config = f->name,
+                         .takes_stages = !f->is_once,
+                         .sequence = f->sequence};
     unsigned wait_s = choose_wait(f);
     const struct node_refusal before = f->refusal;
     enum err e = revision_read(f->c, &r, f->revision, f->attempt, wait_s,
@@ -590,6 +819,12 @@ static enum err follow_step(struct follower *f, struct errmsg *em)
         f->attempt = f->refusal.attempt;
         f->is_in_step = true;
         report_outcome(f);
+        return ERR_OK;
+    }
+    f->is_reported &= (r.sequence != 0) == (f->sequence != 0);
+    f->sequence = r.sequence;
+    if (e == ERR_OK && keeps_content(f, &r)) {
+        keep_content(f, &r);
         return ERR_OK;
     }
     f->is_in_step = e == ERR_OK && !is_stale(f, &r);
@@ -614,10 +849,10 @@ static enum err follow_step(struct follower *f, struct errmsg *em)
         f->is_reported = false;
         backoff_reset(&f->exec_backoff);
     }
+    f->is_staged = r.number == r.staged;
     attempt_revision(f, &r, is_republished);
     revision_clear(&r);
-    if (!interrupt_seen())
-        report_outcome(f);
+    finish_step(f);
     return ERR_OK;
 }
 
@@ -671,6 +906,8 @@ static enum err follow_until_stopped(struct follower *f, struct errmsg *em)
             complain_once(f, e, &why);
             http_choose_again(f->c->http);
         }
+        if (e != ERR_OK)
+            continue_trial(f);
         retry_exec(f);
         /* The duration of the request counts, so a long poll is repeated at once. */
         took_ms = clock_mono_ms() - began_ms;
@@ -704,7 +941,8 @@ static enum err cmd_follow(struct cli *c, const struct opts *o,
         .is_in_place = opts_has(o, "in-place"),
         .allows_links = opts_has(o, "links"),
         .check = {"--check", opts_value(o, "check"), HOOK_TIMEOUT_S},
-        .exec = {"--exec", opts_value(o, "exec"), 0}};
+        .exec = {"--exec", opts_value(o, "exec"), 0},
+        .health = {"--health", opts_value(o, "health"), 0}};
     enum err e = opts_seconds(o, "timeout", &f.check.timeout_s, em);
 
     if (e != ERR_OK)
@@ -719,7 +957,7 @@ static enum err cmd_follow(struct cli *c, const struct opts *o,
         return ERR_INVALID;
     }
     f.has_slash = strchr(opts_arg(o, 1), '\0')[-1] == '/';
-    f.exec.timeout_s = f.check.timeout_s;
+    f.exec.timeout_s = f.health.timeout_s = f.check.timeout_s;
     backoff_init(&f.exec_backoff, RETRY_EXEC_FIRST_MS, RETRY_EXEC_MAX_MS);
     if (getcwd(f.cwd, sizeof f.cwd) == NULL)
         memcpy(f.cwd, "/", sizeof "/");
@@ -746,6 +984,8 @@ static const struct opt follow_options[] = {
     {"check", 0, "COMMAND", OPT_NOTHING,
      "test the new content; a failure restores the old"},
     {"exec", 0, "COMMAND", OPT_NOTHING, "run this after the check has passed"},
+    {"health", 0, "COMMAND", OPT_NOTHING,
+     "test the service after --exec; a failure undoes both"},
     {"timeout", 0, "SECONDS", OPT_NOTHING,
      "end a command that has run this long (60)"},
     {"once", 0, NULL, OPT_NOTHING, "apply the current revision and exit"},
@@ -779,7 +1019,15 @@ const struct cmd follow_commands[] = {
          "revision\n"
          "fails if PATH has a file that was added or edited locally.\n"
          "\n"
-         "A failed --exec is retried with backoff. Use --in-place if a "
+         "--health runs a second after --exec, and in a stage every second "
+         "until\n"
+         "`firn publish --settle` has passed. If it fails, the follower "
+         "returns to\n"
+         "its previous revision and runs --exec again. With --health or in a "
+         "stage,\n"
+         "a failed --exec has the same effect.\n"
+         "\n"
+         "Any other failed --exec is retried with backoff. Use --in-place if a "
          "program\n"
          "watches the folder with inotify, or if a container mounts it.\n"
          "\n"

@@ -1,4 +1,4 @@
-/* Runs the commands of --check and --exec.
+/* Runs the commands of --check, --exec and --health.
  *
  * Thread: main, while no other thread runs. */
 #pragma once

@@ -1,5 +1,6 @@
 #include "cli/cmd/configs/follow_node.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -69,12 +70,39 @@ static enum err get_configuration(struct cli *c, const char *path, json_t **out,
     return e;
 }
 
+/* `v` has the fields of a revision. */
+static void read_revision(const json_t *v, struct revision *r)
+{
+    const char *mode = api_str(v, "mode");
+
+    r->number = (json_int_t)api_u64(v, "revision", 0);
+    r->is_file = strcmp(api_str(v, "kind"), "file") == 0;
+    r->mode = ((*mode != '\0' ? (unsigned)strtoul(mode, NULL, 8) : ~0u) &
+               MANIFEST_FOLDER_MODE) |
+              S_IRWXU;
+    snprintf(r->hash, sizeof r->hash, "%s", api_str(v, "hash"));
+    snprintf(r->origin.revision, sizeof r->origin.revision,
+             "%" JSON_INTEGER_FORMAT, r->number);
+    r->statement = revision_statement(r->origin.config, v);
+    snprintf(r->signature, sizeof r->signature, "%s",
+             api_str(json_array_get(json_object_get(v, "signatures"), 0),
+                     "signature"));
+}
+
+bool revision_of_record(const json_t *record, struct revision *r)
+{
+    read_revision(record, r);
+    r->mode = (unsigned)api_u64(record, "mode", 0);
+    r->is_signed = json_is_true(json_object_get(record, "signed"));
+    return r->number > 0 && hash_parse(r->hash, &r->statement.hash) == ERR_OK;
+}
+
 enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
                        json_int_t attempt, unsigned wait_s,
                        struct node_refusal *refusal, struct errmsg *em)
 {
     char number[NUMBER_SIZE];
-    const char *mode;
+    const json_t *staged;
     json_t *v = NULL;
     struct path p;
     enum err e;
@@ -91,6 +119,9 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
         snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT,
                  refusal->revision);
         path_query(&p, "refused", refusal->is_supported ? number : NULL);
+        snprintf(number, sizeof number, "%" PRIu64, r->sequence);
+        path_query(&p, "sequence",
+                   r->sequence > 0 && refusal->is_supported ? number : NULL);
     }
     e = get_configuration(c, path_text(&p), &v, refusal, em);
     path_clear(&p);
@@ -101,22 +132,18 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
                 em->text);
     if (e != ERR_OK)
         return translate(explain_old_node(c, e, em));
-    r->number = (json_int_t)api_u64(v, "revision", 0);
+    staged = json_object_get(v, "staged");
     r->attempt = (json_int_t)api_u64(v, "attempt", 0);
     r->epoch = api_u64(v, "epoch", 0);
     r->is_confirmed = json_is_true(json_object_get(v, "confirmed"));
-    r->is_file = strcmp(api_str(v, "kind"), "file") == 0;
-    mode = api_str(v, "mode");
-    r->mode = ((*mode != '\0' ? (unsigned)strtoul(mode, NULL, 8) : ~0u) &
-               MANIFEST_FOLDER_MODE) |
-              S_IRWXU;
-    snprintf(r->hash, sizeof r->hash, "%s", api_str(v, "hash"));
-    snprintf(r->origin.revision, sizeof r->origin.revision,
-             "%" JSON_INTEGER_FORMAT, r->number);
-    r->statement = revision_statement(r->origin.config, v);
-    snprintf(r->signature, sizeof r->signature, "%s",
-             api_str(json_array_get(json_object_get(v, "signatures"), 0),
-                     "signature"));
+    r->sequence = api_u64(v, "sequence", 0);
+    r->staged = (json_int_t)api_u64(staged, "revision", 0);
+    r->settle_s = api_u64(staged, "settle_s", 0);
+    read_revision(r->takes_stages &&
+                          json_is_true(json_object_get(staged, "offered"))
+                      ? staged
+                      : v,
+                  r);
     json_decref(v);
     return r->number > 0 && text_is_hash(r->hash) ? ERR_OK : fail_response(em);
 }
@@ -149,7 +176,8 @@ enum err revision_list(struct cli *c, struct revision *r, struct errmsg *em)
         return e != ERR_OK ? translate(e) : ERR_CANCELLED;
     if (r->is_file && (r->list.len != 1 || r->list.files != 1))
         return fail_response(em);
-    if (*r->signature != '\0' && (e = verify_list(r, em)) != ERR_OK)
+    if ((*r->signature != '\0' || r->is_signed) &&
+        (e = verify_list(r, em)) != ERR_OK)
         return e;
     /* The node has fetched all files before it listed them. */
     for (size_t i = 0; i < r->list.len; i++)
@@ -213,15 +241,19 @@ enum err follow_report_send(struct cli *c, const struct follow_report *report,
     utf8_copy_text(path, sizeof path, report->path, strlen(report->path));
     utf8_copy_text(reason, sizeof reason, report->reason,
                    strlen(report->reason));
-    body = json_pack(
-        "{s:s, s:b, s:o, s:o, s:o}", "path", path, "once", (int)report->is_once,
-        "revision", pack_revision(report->applied), "failed_revision",
-        pack_revision(report->failed), "error",
-        report->failed == 0 ? json_null()
-                            : json_sprintf("%s%s%s", reason,
-                                           *report->output != '\0' ? "\n" : "",
-                                           report->output));
+    body = json_pack("{s:s, s:b, s:o, s:o, s:o}", "path", path, "once",
+                     (int)report->is_once, "revision",
+                     pack_revision(report->applied), "failed_revision",
+                     pack_revision(report->failed), "error",
+                     *report->reason == '\0'
+                         ? json_null()
+                         : json_sprintf("%s%s%s", reason,
+                                        *report->output != '\0' ? "\n" : "",
+                                        report->output));
     e = body != NULL ? ERR_OK : ERR_NOMEM;
+    if (e == ERR_OK && report->takes_stages &&
+        json_object_set_new(body, "stages", json_true()) != 0)
+        e = ERR_NOMEM;
     if (e == ERR_OK && report->attempt > 0 &&
         json_object_set_new(body, "attempt", json_integer(report->attempt)) !=
             0)

@@ -22,7 +22,7 @@ struct tree_writer;
 
 struct revision {
     struct blob_origin
-        origin; /* the caller sets `config` and zeroes all else */
+        origin; /* the caller sets `config`, and zeroes all else unless stated */
     json_int_t number;
     json_int_t
         attempt; /* rises when the publisher asks for a retry; 0: the node predates that */
@@ -37,6 +37,14 @@ struct revision {
     struct statement statement;              /* rebuilt from the same fields */
     char signature[MINISIGN_SIGNATURE_SIZE]; /* "": none */
     bool is_signed;                          /* set by follow_trust_check() */
+
+    bool
+        takes_stages; /* set by the caller: a staged revision may replace the current one */
+    uint64_t
+        sequence; /* of the record; the caller sets the last one; 0: the node predates stages */
+    json_int_t
+        staged; /* the revision whose stages are under way, which may be this one; 0: none */
+    uint64_t settle_s; /* if it is this one */
 };
 
 /* The newest revision of the cluster, if the node does not serve it. */
@@ -50,12 +58,16 @@ struct node_refusal {
 
 /* Read the number, hash, kind and mode of the current revision. Unless `wait_s` is 0, the node first
  * waits that long for a revision above `after` or for another `attempt` (unless that is 0), and
- * reads only its own copy of the keys. A change of `refusal` also ends the wait. `refusal` is updated
+ * reads only its own copy of the keys. A change of `refusal` or `sequence` also ends the wait. `refusal` is updated
  * even if the node serves no revision. */
 ERR_RESULT enum err revision_read(struct cli *c, struct revision *r,
                                   json_int_t after, json_int_t attempt,
                                   unsigned wait_s, struct node_refusal *refusal,
                                   struct errmsg *em);
+
+/* Describe the revision of a record (follow_target.h) without a request. Returns false if the record
+ * is malformed. */
+bool revision_of_record(const json_t *record, struct revision *r);
 
 /* Make the node fetch the revision, and fill `list` and `files`.
  *   ERR_MISMATCH  `r->is_signed`, and the list does not have the signed hash */
@@ -73,11 +85,12 @@ void revision_clear(struct revision *r);
 struct follow_report {
     const char *name, *path;
     bool is_once;
+    bool takes_stages;           /* only for a node that knows stages */
     json_int_t applied, failed;  /* revisions; 0: none */
     json_int_t attempt;          /* as in struct revision */
     uint64_t counter;            /* of the signature; 0: none */
     uint64_t epoch;              /* as in struct revision */
-    const char *reason, *output; /* of the failure */
+    const char *reason, *output; /* of the failure, or of a delay; may be "" */
 };
 
 /* Send the status that `firn publish --status` shows. */

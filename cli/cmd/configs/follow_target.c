@@ -473,3 +473,10 @@ enum err target_renumber(struct target *t, json_int_t revision,
     return target_save(t, t->needs_exec ? "accepted" : "current", t->record,
                        em);
 }
+
+enum err target_end_trial(struct target *t, struct errmsg *em)
+{
+    assert(!t->needs_exec);
+    json_object_del(t->record, "trial");
+    return target_save(t, "current", t->record, em);
+}

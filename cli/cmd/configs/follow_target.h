@@ -12,7 +12,8 @@
  *     trust, counters see follow_trust.h
  *
  * A record is a JSON object with `name`, `revision`, `hash`, `mode`, `local_mode`, `was_file`,
- * `signed`, `shared`, `inode` and the inventory `files`. All files are flushed before the swap, and each later
+ * `signed`, `shared`, `inode` and the inventory `files`. While the content is on trial, the object
+ * `trial` has `settle_s`, and in `fallback` the revision to return to, if there is one. All files are flushed before the swap, and each later
  * step only renames. Thus, a crash leaves one of these states, and a full disk does not prevent a
  * restore:
  *
@@ -88,6 +89,9 @@ ERR_RESULT enum err target_settle(struct target *t, struct errmsg *em);
 /* Record that the content at the path is also that of another revision. */
 ERR_RESULT enum err target_renumber(struct target *t, json_int_t revision,
                                     struct errmsg *em);
+
+/* The content at the path has stayed healthy: remove `trial` from its record. */
+ERR_RESULT enum err target_end_trial(struct target *t, struct errmsg *em);
 
 /* Delete all replaced, rejected and staged content, which a recursive reader of the parent folder
  * would find. Only the state UNCHECKED keeps the previous content. A note names each folder that

@@ -9,6 +9,7 @@
 #include "cli/cmd/configs/publish_status.h"
 #include "cli/cmd/configs/publish_tar.h"
 #include "cli/cmd/configs/publish_tree.h"
+#include "cli/cmd/rollouts.h"
 #include "cli/util/human.h"
 #include "cli/util/stat_cache.h"
 #include "cli/util/tree_read.h"
@@ -70,6 +71,7 @@ static enum err print_revision(const struct cli *c, const json_t *v,
     uint64_t revision = api_u64(v, "revision", 0),
              files = api_u64(v, "files", 0);
     const char *name = api_str(v, "name");
+    const char *stages = api_str(json_object_get(v, "staged"), "stages");
     char size[HUMAN_SIZE];
 
     if (c->json)
@@ -85,15 +87,26 @@ static enum err print_revision(const struct cli *c, const json_t *v,
                "revision %" PRIu64 ".\n",
                revision, name, api_u64(v, "rollback_of", 0));
     else
-        printf("Published revision %" PRIu64 " of %s (%" PRIu64 " %s, %s).\n",
-               revision, name, files, files == 1 ? "file" : "files", size);
+        printf("Published revision %" PRIu64 " of %s (%" PRIu64
+               " %s, %s)%s%s.\n",
+               revision, name, files, files == 1 ? "file" : "files", size,
+               *stages != '\0' ? " in the stages " : "", stages);
     return ERR_OK;
 }
 
-/* Send a request that makes a revision, and print the result. */
+static void add_stages(struct path *p, const struct opts *o)
+{
+    if (!opts_has(o, "stages"))
+        return;
+    path_query(p, "stages", opts_value(o, "stages"));
+    path_query(p, "settle", opts_value(o, "settle"));
+    path_query(p, "stage_timeout", opts_value(o, "timeout"));
+}
+
+/* Send a request that makes a revision, and print the result. `*revision` receives its number. */
 static enum err make_revision(struct cli *c, const struct opts *o,
                               struct path *p, struct http_request rq,
-                              struct errmsg *em)
+                              uint64_t *revision, struct errmsg *em)
 {
     json_t *v = NULL;
     unsigned timeout_s;
@@ -103,6 +116,7 @@ static enum err make_revision(struct cli *c, const struct opts *o,
     snprintf(wait, sizeof wait, "%u",
              timeout_s < NODE_WAIT_MAX_S ? timeout_s : NODE_WAIT_MAX_S);
     path_query(p, "wait", wait);
+    add_stages(p, o);
     rq.path = path_text(p);
     if (e == ERR_OK)
         e = send_change(c, o, rq, &v, em);
@@ -112,19 +126,28 @@ static enum err make_revision(struct cli *c, const struct opts *o,
     if (e == ERR_OK && json_is_false(json_object_get(v, "replicated")))
         cli_note(c, "Warning: no other member has a replica yet. If this node "
                     "is lost, so is the revision.");
+    *revision = api_u64(v, "revision", 0);
+    if (e == ERR_OK && opts_has(o, "stages") &&
+        json_is_true(json_object_get(v, "changed")) &&
+        json_is_null(json_object_get(v, "staged")))
+        cli_note(c, "The first revision has no stages, because no follower has "
+                    "reported yet.");
     json_decref(v);
     return e;
 }
 
 static enum err await_followers(struct cli *c, const struct opts *o,
-                                struct errmsg *em)
+                                uint64_t revision, struct errmsg *em)
 {
-    return opts_has(o, "wait") ? publish_wait(c, o, true, em) : ERR_OK;
+    if (!opts_has(o, "wait"))
+        return ERR_OK;
+    return opts_has(o, "stages") ? publish_wait_stages(c, o, revision, em)
+                                 : publish_wait(c, o, true, em);
 }
 
 static enum err upload_tree(struct cli *c, const struct opts *o,
                             const struct signer *signer, struct tar_source *tar,
-                            struct errmsg *em)
+                            uint64_t *revision, struct errmsg *em)
 {
     struct path p;
     enum err e = ERR_OK;
@@ -144,7 +167,7 @@ static enum err upload_tree(struct cli *c, const struct opts *o,
                                                 .size = HTTP_SIZE_UNKNOWN,
                                                 .type = "application/x-tar",
                                                 .awaits_consent = true},
-                          em);
+                          revision, em);
     path_clear(&p);
     return e;
 }
@@ -167,7 +190,8 @@ static bool is_reuse_refused(const struct cli *c)
  * signature always covers what was read, and never a cached hash. */
 static enum err upload_changes(struct cli *c, const struct opts *o,
                                const struct signer *signer,
-                               const struct tree_list *list, struct errmsg *em)
+                               const struct tree_list *list, uint64_t *revision,
+                               struct errmsg *em)
 {
     struct stat_cache *cache;
     struct tar_source tar;
@@ -177,13 +201,13 @@ static enum err upload_changes(struct cli *c, const struct opts *o,
     snprintf(scope, sizeof scope, "config:%s", opts_arg(o, 0));
     cache = stat_cache_open(list, scope, opts_has(o, "checksum"));
     tar_source_init(&tar, list, cache, true, em);
-    e = upload_tree(c, o, signer, &tar, em);
+    e = upload_tree(c, o, signer, &tar, revision, em);
     if (e != ERR_OK && tar.reuses && is_reuse_refused(c)) {
         *em = (struct errmsg){0};
         c->problem[0] = '\0';
         tar_source_clear(&tar);
         tar_source_init(&tar, list, cache, false, em);
-        e = upload_tree(c, o, signer, &tar, em);
+        e = upload_tree(c, o, signer, &tar, revision, em);
     }
     tar_source_clear(&tar);
     stat_cache_close(cache);
@@ -194,18 +218,19 @@ static enum err publish_path(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
     struct tree_list list = {0};
+    uint64_t revision = 0;
     struct signer *signer = NULL;
     enum err e = publish_tree_read(c, opts_arg(o, 1), o, &list, em);
 
     if (e == ERR_OK)
-        e = signer_check_empty_key(c, o, true, opts_arg(o, 0), em);
+        e = signer_check_unsigned(c, o, true, opts_arg(o, 0), em);
     if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)
-        e = upload_changes(c, o, signer, &list, em);
+        e = upload_changes(c, o, signer, &list, &revision, em);
     signer_close(signer);
     tree_list_clear(&list);
-    return e == ERR_OK ? await_followers(c, o, em) : e;
+    return e == ERR_OK ? await_followers(c, o, revision, em) : e;
 }
 
 /* Revision 0 selects the default. The caller frees `*out`. */
@@ -224,7 +249,7 @@ static enum err format_rollback(struct cli *c, const struct opts *o,
         err_set(em, "the message must be UTF-8");
         return ERR_INVALID;
     }
-    e = signer_check_empty_key(c, o, true, opts_arg(o, 0), em);
+    e = signer_check_unsigned(c, o, true, opts_arg(o, 0), em);
     if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK && signer != NULL)
@@ -258,11 +283,12 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
     if (e != ERR_OK)
         return e;
     start_path(&p, o, "/rollback");
-    e = make_revision(
-        c, o, &p, (struct http_request){.method = "POST", .json = text}, em);
+    e = make_revision(c, o, &p,
+                      (struct http_request){.method = "POST", .json = text},
+                      &revision, em);
     path_clear(&p);
     free(text);
-    return e == ERR_OK ? await_followers(c, o, em) : e;
+    return e == ERR_OK ? await_followers(c, o, revision, em) : e;
 }
 
 static enum err publish_delete(struct cli *c, const struct opts *o,
@@ -296,12 +322,19 @@ static const struct opt publish_options[] = {
     SIGNER_OPT_EXPIRES,
     {"if-revision", 0, "N", OPT_NOTHING,
      "fail unless N is the current revision; 0: a new name"},
+    {"stages", 0, "SIZES", OPT_NOTHING,
+     "deliver in stages, as in 1,25%,100% or site=a,10", .is_list = true},
+    {"settle", 0, "TIME", OPT_NOTHING,
+     "a stage must stay healthy this long (10s)"},
     {"wait", 0, NULL, OPT_NOTHING, "wait until the followers have applied it"},
     {"timeout", 0, "TIME", OPT_NOTHING,
      "wait so long for a replica and for followers (60s)"},
+    ROLLOUT_OPT_ALLOW_OFFLINE,
     {"status", 0, NULL, OPT_NOTHING, "show which follower has which revision"},
     {"history", 0, NULL, OPT_NOTHING, "list the latest ten revisions"},
     {"rollback", 0, NULL, OPT_NOTHING, "publish an earlier revision again"},
+    {"pause", 0, NULL, OPT_NOTHING, "start no further stage"},
+    {"resume", 0, NULL, OPT_NOTHING, "continue after a pause or a halt"},
     {"list", 0, NULL, OPT_NOTHING, "list all configurations"},
     {"delete", 0, NULL, OPT_NOTHING, "delete the configuration"},
     {"forget", 0, NULL, OPT_NOTHING, "remove a follower from the status"},
@@ -315,15 +348,22 @@ static const struct publish_action {
     const char *allows; /* other options */
     cmd_fn *run;
 } actions[] = {
-    {"status", "--status NAME", 1, 1, "wait timeout", publish_status},
+    {"status", "--status NAME", 1, 1, "wait timeout allow-offline",
+     publish_status},
+    {"pause", "--pause NAME", 1, 1, "", publish_pause},
+    {"resume", "--resume NAME", 1, 1, "wait timeout allow-offline",
+     publish_pause},
     {"history", "--history NAME", 1, 1, "", publish_history},
     {"rollback", "--rollback NAME [REVISION]", 1, 2,
-     "message sign expires if-revision wait timeout", publish_rollback},
+     "message sign expires if-revision stages settle wait timeout "
+     "allow-offline",
+     publish_rollback},
     {"list", "--list", 0, 0, "", publish_list},
     {"delete", "--delete NAME", 1, 1, "if-revision", publish_delete},
     {"forget", "--forget NAME NODE [PATH]", 2, 3, "", publish_forget},
     {NULL, "NAME PATH", 2, 2,
-     "message exclude links checksum sign expires if-revision wait timeout",
+     "message exclude links checksum sign expires if-revision stages settle "
+     "wait timeout allow-offline",
      publish_path},
 };
 
@@ -376,6 +416,11 @@ static enum err cmd_publish(struct cli *c, const struct opts *o,
             return ERR_INVALID;
         }
     }
+    if (strstr(a->allows, "stages") != NULL && !opts_has(o, "stages") &&
+        (opts_has(o, "settle") || opts_has(o, "allow-offline"))) {
+        err_set(em, "--settle and --allow-offline need --stages.");
+        return ERR_INVALID;
+    }
     if (opts_args(o) > 0 && *opts_arg(o, 0) == '\0') {
         err_set(em, "The name must not be empty.");
         return ERR_INVALID;
@@ -405,12 +450,27 @@ const struct cmd publish_commands[] = {
          "fails,\n"
          "and with 6 after --timeout.\n"
          "\n"
-         "Instead of PATH, --status, --history and --delete take only NAME.\n"
-         "--rollback takes NAME and a revision, by default the previous one, "
-         "and\n"
-         "publishes that content under a new number. --forget takes NAME, a "
-         "node and\n"
-         "optionally the path of a follower that no longer runs.\n"
+         "With --stages, the cluster offers the revision to a few hosts at a "
+         "time. A\n"
+         "stage is a number of hosts, a percentage or a label, and the last "
+         "size\n"
+         "repeats. The next stage starts when each follower has stayed healthy "
+         "for\n"
+         "--settle; see `firn follow --health`. A failure halts the rollout, "
+         "and so\n"
+         "does a stage that exceeds --timeout (5m). --wait then succeeds only "
+         "if all\n"
+         "running followers have the revision, including the offline ones.\n"
+         "\n"
+         "Instead of PATH, --status, --history, --pause, --resume and --delete "
+         "take\n"
+         "only NAME. --rollback takes NAME and a revision, by default the "
+         "latest one\n"
+         "that followers have not rejected, and publishes that content under a "
+         "new\n"
+         "number. --forget takes NAME, a node and optionally the path of a "
+         "follower\n"
+         "that no longer runs.\n"
          "\n"
          "With --sign, unchanged content gets a new signature, and --rollback\n"
          "accepts only a revision that has a trusted signature.\n"

@@ -171,6 +171,11 @@ static bool is_same_content(const struct statement *a,
            a->mode == b->mode;
 }
 
+static bool has_outcome(const json_t *revision, const char *outcome)
+{
+    return strcmp(api_str(revision, "outcome"), outcome) == 0;
+}
+
 /* As the node's default, but among the recognized revisions. Their counters order them, because a
  * member can replay an old one under a high number. */
 static const json_t *find_previous(const struct signer *signer,
@@ -187,8 +192,12 @@ static const json_t *find_previous(const struct signer *signer,
     {
         struct statement s = revision_statement(name, item);
 
-        if ((restored == 0 || api_u64(item, "revision", 0) < restored) &&
-            !is_same_content(&s, &now) &&
+        if (has_outcome(item, "staged") || has_outcome(item, "abandoned") ||
+            has_outcome(item, "rejected"))
+            continue;
+        if ((has_outcome(newest, "staged") ||
+             ((restored == 0 || api_u64(item, "revision", 0) < restored) &&
+              !is_same_content(&s, &now))) &&
             s.counter > api_u64(best, "counter", 0) &&
             signer_recognizes(signer, &s, item))
             best = item;

@@ -8,11 +8,13 @@
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "cli/client/signer.h"
+#include "cli/cmd/rollouts.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 
 #define DEFAULT_TIMEOUT_S 60
+#define NAMED_MAX 5
 #define POLL_FIRST_MS 50
 #define POLL_MAX_MS 900
 
@@ -155,6 +157,25 @@ static size_t note_refusals(const struct cli *c)
     return count;
 }
 
+static void note_staged(const struct cli *c, const json_t *list)
+{
+    const json_t *item;
+    size_t i;
+
+    fflush(stdout);
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        const json_t *staged = json_object_get(item, "staged");
+
+        if (json_is_object(staged))
+            cli_note(c,
+                     "The rollout of revision %" PRIu64
+                     " of %s is %s. See `firn publish --status %s`.",
+                     api_u64(staged, "revision", 0), api_str(item, "name"),
+                     api_str(staged, "state"), api_str(item, "name"));
+    }
+}
+
 enum err publish_list(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     static const struct table_column columns[] = {
@@ -173,6 +194,8 @@ enum err publish_list(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = print_list(c, list, columns, count_columns(c, list, 9),
                        put_configuration);
+    if (e == ERR_OK)
+        note_staged(c, list);
     if (e == ERR_OK && note_refusals(c) == 0 &&
         json_array_size(json_object_get(list, "items")) == 0)
         cli_note(c, "No configurations. On a member of a cluster, run `firn "
@@ -192,25 +215,29 @@ static void put_revision(struct table *t, const json_t *item)
     put_time(t, api_str(item, "published"));
     table_cellf(t, "%s%s%s", by, *by != '\0' ? "@" : "", node_label(item));
     put_number(t, item, "files");
+    if (t->is_tty)
+        table_cell(t, api_str(item, "outcome"));
     if (restored != 0)
         table_cellf(t, "rollback to %" PRIu64 "%s%s", restored,
                     *message != '\0' ? ": " : "", message);
     else
         table_cell(t, message);
-    if (t->columns_len == 6)
+    if (t->columns_len == (t->is_tty ? 7 : 6))
         put_signers(t, item);
 }
 
 enum err publish_history(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     static const struct table_column columns[] = {
-        {"REVISION", true}, {"PUBLISHED"}, {"BY"},
-        {"FILES", true},    {"MESSAGE"},   {"SIGNED BY"}};
+        {"REVISION", true},      {"PUBLISHED"}, {"BY"},       {"FILES", true},
+        {"OUTCOME", .spare = 1}, {"MESSAGE"},   {"SIGNED BY"}};
+    /* The lines in a pipe have no outcome, because scripts count their fields. */
+    size_t len = term_is_tty(stdout) ? 7 : 6;
     json_t *list = NULL;
     enum err e = get_list(c, opts_arg(o, 0), "/revisions", &list, em);
 
     if (e == ERR_OK)
-        e = print_list(c, list, columns, count_columns(c, list, 6),
+        e = print_list(c, list, columns, count_columns(c, list, len),
                        put_revision);
     json_decref(list);
     return e;
@@ -311,6 +338,30 @@ static enum err print_followers(const struct cli *c, const json_t *list)
         print_error(item);
     }
     return ERR_OK;
+}
+
+/* A wait ignores these followers, so it names them even with --quiet. */
+static void warn_ignored(const json_t *list)
+{
+    struct errmsg names = {0}, em = {0};
+    const json_t *item;
+    size_t i, count = 0;
+
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        bool is_offline = strcmp(api_str(item, "state"), "offline") == 0;
+
+        if ((is_offline || (runs_once(item) &&
+                            strcmp(api_str(item, "state"), "pending") == 0)) &&
+            ++count <= NAMED_MAX)
+            err_set(&names, "%s%s%.40s (%s)", names.text, count > 1 ? ", " : "",
+                    node_label(item), is_offline ? "offline" : "--once");
+    }
+    if (count > NAMED_MAX)
+        err_set(&names, "%s and %zu more", names.text, count - NAMED_MAX);
+    err_set(&em, "warning: the command has not waited for %s.", names.text);
+    if (count > 0)
+        cli_complain(ERR_OK, &em);
 }
 
 static void note_summary(const struct cli *c, const char *name,
@@ -439,25 +490,91 @@ enum err publish_wait(struct cli *c, const struct opts *o, bool is_silent,
         e = print_followers(c, list);
     if (e == ERR_OK) {
         note_summary(c, name, list);
+        warn_ignored(list);
         e = judge(c, name, list, em);
     }
     json_decref(list);
     return e;
 }
 
-enum err publish_status(struct cli *c, const struct opts *o, struct errmsg *em)
+/* ---- stages ---- */
+
+static void start_rollout_path(struct path *p, const struct opts *o)
 {
-    json_t *list = NULL;
+    path_start(p, CONFIGS_PATH "/");
+    path_segment(p, opts_arg(o, 0));
+    path_fixed(p, "/rollout");
+}
+
+enum err publish_wait_stages(struct cli *c, const struct opts *o,
+                             uint64_t revision, struct errmsg *em)
+{
+    struct rollout_wait wait;
+    char number[24];
+    struct path p;
+    enum err e = rollout_wait_start(o, &wait, em);
+
+    snprintf(number, sizeof number, "%" PRIu64, revision);
+    start_rollout_path(&p, o);
+    path_query(&p, "revision", number);
+    if (e == ERR_OK)
+        e = rollout_wait(c, &p, &wait, em);
+    path_clear(&p);
+    return e;
+}
+
+enum err publish_pause(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_auto_t *body = json_pack("{s:b}", "paused", (int)opts_has(o, "pause"));
+    json_auto_t *rollout = NULL;
+    struct path p;
     enum err e;
 
+    start_rollout_path(&p, o);
+    e = body != NULL ? rollout_call(c, "PATCH", &p, body, &rollout, em)
+                     : ERR_NOMEM;
+    path_clear(&p);
+    if (e != ERR_OK)
+        return e;
+    if (opts_has(o, "wait"))
+        return publish_wait_stages(c, o, api_u64(rollout, "revision", 0), em);
+    if (c->json)
+        return cli_print_json(rollout);
+    rollout_note_summary(c, rollout);
+    return ERR_OK;
+}
+
+/* Returns the rollout if its stages are under way, or else NULL. An older node lacks the route. */
+static json_t *find_staged(const struct cli *c, const struct opts *o)
+{
+    struct cli quiet = *c;
+    json_auto_t *rollout = NULL;
+    struct path p;
+
+    start_rollout_path(&p, o);
+    (void)!rollout_call(&quiet, "GET", &p, NULL, &rollout, &(struct errmsg){0});
+    path_clear(&p);
+    return json_is_true(json_object_get(rollout, "staged"))
+               ? json_incref(rollout)
+               : NULL;
+}
+
+enum err publish_status(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_auto_t *list = NULL, *staged = find_staged(c, o);
+    enum err e;
+
+    if (opts_has(o, "wait") && staged != NULL)
+        return publish_wait_stages(c, o, api_u64(staged, "revision", 0), em);
     if (opts_has(o, "wait"))
         return publish_wait(c, o, false, em);
     e = get_list(c, opts_arg(o, 0), "/followers", &list, em);
     if (e == ERR_OK)
         e = print_followers(c, list);
-    if (e == ERR_OK)
+    if (e == ERR_OK && staged != NULL)
+        rollout_note_summary(c, staged);
+    else if (e == ERR_OK)
         note_summary(c, opts_arg(o, 0), list);
-    json_decref(list);
     return e;
 }
 

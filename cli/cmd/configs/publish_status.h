@@ -7,8 +7,13 @@
 
 #define CONFIGS_PATH "/api/v1/configs"
 
-/* --list, --history, --status and --forget. */
-cmd_fn publish_list, publish_history, publish_status, publish_forget;
+/* --list, --history, --status, --forget, and both --pause and --resume. */
+cmd_fn publish_list, publish_history, publish_status, publish_forget,
+    publish_pause;
+
+/* rollout_wait() for this revision of the configuration. */
+ERR_RESULT enum err publish_wait_stages(struct cli *c, const struct opts *o,
+                                        uint64_t revision, struct errmsg *em);
 
 /* Wait until each running follower on an online node has applied or rejected the current revision,
  * and print the followers unless `is_silent` and all is well.

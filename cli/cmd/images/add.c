@@ -642,11 +642,13 @@ static enum err set_copies(struct cli *c, const struct add_request *w,
                            struct errmsg *em)
 {
     json_t *body = json_pack("{s:O}", "replicas", w->replicas);
+    json_auto_t *placement = NULL;
     struct path p;
     enum err e;
 
     image_path(&p, w->ref.name, w->ref.version, "/placement");
-    e = api_call(c, "PUT", path_text(&p), body, NULL, em);
+    e = api_call(c, "PUT", path_text(&p), body, &placement, em);
+    image_warn_left_out(w->ref.name, placement);
     path_clear(&p);
     json_decref(body);
     return e;
@@ -774,7 +776,7 @@ enum err image_add_derived(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = read_copies(o, &w, em);
     if (e == ERR_OK)
-        e = signer_check_empty_key(c, o, false, w.ref.name, em);
+        e = signer_check_unsigned(c, o, false, w.ref.name, em);
     if (e == ERR_OK)
         e = signer_open(c, o, &w.signer, em);
     if (e == ERR_OK)
@@ -807,7 +809,7 @@ enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = read_copies(o, &w, em);
     if (e == ERR_OK)
-        e = signer_check_empty_key(c, o, false, w.ref.name, em);
+        e = signer_check_unsigned(c, o, false, w.ref.name, em);
     if (e == ERR_OK)
         e = signer_open(c, o, &w.signer, em);
     if (e == ERR_OK)

@@ -5,6 +5,7 @@
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
 #include "cli/cmd/import.h"
+#include "cli/cmd/rollouts.h"
 
 static const struct opt add_options[] = {
     {"os", 0, "NAME", OPT_NOTHING, "operating system, such as linux"},
@@ -76,6 +77,26 @@ static const struct opt promote_options[] = {
      "fail unless the channel now points at VERSION"},
     SIGNER_OPT_SIGN,
     SIGNER_OPT_EXPIRES,
+    {"wait", 0, NULL, OPT_NOTHING,
+     "then wait until the rollout's targets have it"},
+    {"preload", 0, NULL, OPT_NOTHING,
+     "move the channel only when all targets have it"},
+    {"timeout", 0, "TIME", OPT_NOTHING, "wait at most this long (30m)"},
+    ROLLOUT_OPT_ALLOW_OFFLINE,
+    {0},
+};
+
+static const struct opt rollout_options[] = {
+    {"where", 0, "KEY=VALUE", OPT_NOTHING,
+     "the targets have this label; can be repeated"},
+    {"all", 0, NULL, OPT_NOTHING, "all nodes are targets"},
+    {"status", 0, NULL, OPT_NOTHING, "show each target; this is the default"},
+    {"pause", 0, NULL, OPT_NOTHING, "stop the downloads on all targets"},
+    {"resume", 0, NULL, OPT_NOTHING, "continue the downloads"},
+    {"remove", 0, NULL, OPT_NOTHING, "end the rollout"},
+    {"wait", 0, NULL, OPT_NOTHING, "wait until all targets have the version"},
+    {"timeout", 0, "TIME", OPT_NOTHING, "wait at most this long (30m)"},
+    ROLLOUT_OPT_ALLOW_OFFLINE,
     {0},
 };
 
@@ -306,18 +327,45 @@ static const struct cmd images_subcommands[] = {
     {.name = "images promote",
      .synopsis = "NAME:VERSION CHANNEL",
      .summary = "point a channel at a version",
-     .help = "Point CHANNEL, a name such as stable, at this version. Commands\n"
-             "that accept a version also accept a channel.\n"
-             "\n"
-             "  firn images promote debian:12.4 stable\n"
-             "  firn images add debian:12.5 disk.qcow2\n"
-             "  firn images promote debian:12.5 stable --from 12.4\n"
-             "  firn images get debian:stable",
+     .help =
+         "Point CHANNEL, a name such as stable, at this version. Commands\n"
+         "that accept a version also accept a channel.\n"
+         "\n"
+         "  firn images promote debian:12.4 stable\n"
+         "  firn images add debian:12.5 disk.qcow2\n"
+         "  firn images promote debian:12.5 stable --from 12.4\n"
+         "  firn images get debian:stable\n"
+         "\n"
+         "--wait and --preload need a rollout; see `firn help images "
+         "rollout`.\n"
+         "The exit code is 1 if a target cannot get the version, and 6 after\n"
+         "--timeout.",
      .options = promote_options,
      .min_args = 2,
      .max_args = 3,
      .complete = OPT_IMAGES,
      .exec = cmd_images_promote},
+    {.name = "images rollout",
+     .synopsis = "[NAME:CHANNEL]",
+     .summary = "deliver a channel to the nodes with a label",
+     .help = "With --where or --all, create or change a standing rule: each "
+             "target\n"
+             "holds the version that CHANNEL points at. Consumers are targets "
+             "too,\n"
+             "and so are nodes that join later. A target keeps the previous "
+             "version\n"
+             "while it has space. The rule may precede the first version.\n"
+             "\n"
+             "Without options, show each target. Without a channel, list the "
+             "rollouts.\n"
+             "\n"
+             "A rollout needs a cluster. Its copies are not replicas; for "
+             "those, see\n"
+             "`firn images copies`. See also docs/release.md.",
+     .options = rollout_options,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_rollout},
     {.name = "images history",
      .synopsis = "NAME[:CHANNEL]",
      .summary = "show who moved the channels of an image, and when",
@@ -371,7 +419,9 @@ static const struct cmd images_subcommands[] = {
          "  firn images copies debian:12.4 3 --where site=berlin --spread "
          "rack\n"
          "\n"
-         "The labels of a node are in its setting node.labels.\n"
+         "The labels of a node are in its setting node.labels. Consumers hold "
+         "no\n"
+         "replicas; `firn images rollout` reaches them.\n"
          "\n"
          "Without a version, the policy applies to the latest version and to\n"
          "each version that is added later.\n"

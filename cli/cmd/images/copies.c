@@ -9,6 +9,7 @@
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
 
+#define NAMED_MAX 5
 #define DAY_S UINT64_C(86400)
 
 static bool is_online(const json_t *place)
@@ -138,9 +139,8 @@ static void warn_about_policy(const json_t *placement, bool is_new)
     }
 }
 
-/* Add the KEY=VALUE of each --where to `where`. */
-static enum err read_where(const struct opts *o, json_t *where,
-                           struct errmsg *em)
+enum err image_read_where(const struct opts *o, json_t *where,
+                          struct errmsg *em)
 {
     const char *text;
 
@@ -168,6 +168,32 @@ static enum err read_where(const struct opts *o, json_t *where,
         }
     }
     return ERR_OK;
+}
+
+void image_warn_left_out(const char *name, const json_t *placement)
+{
+    struct errmsg names = {0}, em = {0};
+    const json_t *node;
+    size_t i, count = 0;
+
+    json_array_foreach(json_object_get(placement, "left_out"), i, node)
+    {
+        if (strcmp(api_str(node, "reason"), "consumer") == 0 &&
+            ++count <= NAMED_MAX)
+            err_set(&names, "%s%s%.40s", names.text, count > 1 ? ", " : "",
+                    api_str(node, "name"));
+    }
+    if (count == 0)
+        return;
+    if (count > NAMED_MAX)
+        err_set(&names, "%s and %zu more", names.text, count - NAMED_MAX);
+    err_set(
+        &em,
+        "warning: consumers hold no replicas, so the policy leaves out %s.\n"
+        "To deliver a channel to consumers too, use `firn images rollout "
+        "%s:CHANNEL`.",
+        names.text, name);
+    cli_complain(ERR_OK, &em);
 }
 
 static enum err read_number(const char *text, json_t **out, struct errmsg *em)
@@ -248,7 +274,7 @@ static enum err set_copies(struct cli *c, const struct opts *o,
     enum err e = read_number(number, &replicas, em);
 
     if (e == ERR_OK)
-        e = read_where(o, where, em);
+        e = image_read_where(o, where, em);
     body = json_pack("{s:o*, s:o, s:s*}", "replicas", replicas, "where", where,
                      "spread", spread);
     if (e == ERR_OK)
@@ -308,6 +334,22 @@ static void note_automatic(const struct cli *c, const struct image_ref *ref,
                  : "\nThe policy of this version replaces the minimum.");
 }
 
+static void note_channel(const struct cli *c, const struct opts *o,
+                         const struct image_ref *ref)
+{
+    struct image_ref typed;
+
+    if (image_ref_read(opts_arg(o, 0), NULL, &typed, NULL) != ERR_OK ||
+        *typed.version == '\0' || strcmp(typed.version, ref->version) == 0)
+        return;
+    cli_note(c,
+             "%s:%s is %s:%s now, and a policy applies only to that version.",
+             ref->name, typed.version, ref->name, ref->version);
+    if (strcmp(typed.version, IMAGE_LATEST) != 0)
+        cli_note(c, "To follow the channel, use `firn images rollout %s:%s`.",
+                 ref->name, typed.version);
+}
+
 static void note_later(const struct cli *c, const struct opts *o,
                        const struct image_ref *ref, const json_t *placement)
 {
@@ -360,6 +402,8 @@ enum err cmd_images_copies(struct cli *c, const struct opts *o,
         e = print_places(c, placement);
     if (e == ERR_OK) {
         warn_about_policy(placement, number != NULL);
+        image_warn_left_out(ref.name, placement);
+        note_channel(c, o, &ref);
         note_automatic(c, &ref, placement);
         note_later(c, o, &ref, placement);
     }

@@ -130,6 +130,12 @@ void image_channels(const json_t *image, char *out, size_t size);
 /* Does an online node have a replica? `placement` is a response of .../placement. */
 bool image_has_source(const json_t *placement);
 
+/* Warn of the consumers that have the labels of the policy, but do not get the image `name`. */
+void image_warn_left_out(const char *name, const json_t *placement);
+/* Add the KEY=VALUE of each --where to the object `where`. ERR_INVALID */
+ERR_RESULT enum err image_read_where(const struct opts *o, json_t *where,
+                                     struct errmsg *em);
+
 /* Print one line of `firn images show`, unless `text` is "". */
 void image_print_field(const char *title, const char *text);
 /* Is a node fetching each version that has too few replicas? The dashboard applies the same rule.
@@ -243,6 +249,7 @@ cmd_fn cmd_images_prefetch;
 cmd_fn cmd_images_promote;
 cmd_fn cmd_images_rm;
 cmd_fn cmd_images_rollback;
+cmd_fn cmd_images_rollout;
 cmd_fn cmd_images_show;
 cmd_fn cmd_images_sign;
 cmd_fn cmd_images_unpin;

@@ -3,8 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
+#include "base/minmax.h"
 #include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
+#include "cli/cmd/rollouts.h"
+
+#define NOTICE_MS 10000
 
 /* Get the ETag of a channel, provided that it points to the version `from`. */
 static enum err check_channel(struct cli *c, const char *name,
@@ -128,6 +133,83 @@ static enum err set_channel(struct cli *c, const struct signer *signer,
     return e;
 }
 
+/* ---- --wait and --preload ---- */
+
+/* Send {"preload": version}. With NULL, `path` names the version whose preload ends. */
+static enum err set_preload(struct cli *c, struct path *path,
+                            const char *version, struct errmsg *em)
+{
+    json_auto_t *body = json_pack("{s:s?}", "preload", version);
+
+    return body != NULL ? rollout_call(c, "PATCH", path, body, NULL, em)
+                        : ERR_NOMEM;
+}
+
+/* A move ends the preload by itself. This call is for a channel that has not moved. */
+static void end_preload(const struct cli *c, struct path *path)
+{
+    struct cli quiet = *c;
+    json_auto_t *rollout = NULL;
+    struct errmsg em = {0};
+
+    interrupt_clear();
+    if (rollout_call(&quiet, "GET", path, NULL, &rollout, &em) == ERR_OK &&
+        json_is_true(json_object_get(rollout, "preloading")))
+        (void)!set_preload(&quiet, path, NULL, &em);
+}
+
+static enum err check_wait_options(const struct opts *o, struct errmsg *em)
+{
+    if (opts_has(o, "wait") || opts_has(o, "preload") ||
+        !(opts_has(o, "timeout") || opts_has(o, "allow-offline")))
+        return ERR_OK;
+    err_set(em, "--timeout and --allow-offline need --wait or --preload.");
+    return ERR_INVALID;
+}
+
+/* set_channel(), with the waits that the options ask for. A channel without a rollout does not move. */
+static enum err move_channel(struct cli *c, const struct opts *o,
+                             const struct signer *signer,
+                             const struct image_ref *ref, const json_t *image,
+                             const char *channel, const char *etag,
+                             struct errmsg *em)
+{
+    const char *version = api_str(image, "version");
+    bool preloads = opts_has(o, "preload");
+    struct rollout_wait wait = {0};
+    struct path p;
+    enum err e = check_wait_options(o, em);
+
+    if (e != ERR_OK || !(preloads || opts_has(o, "wait")))
+        return e != ERR_OK
+                   ? e
+                   : set_channel(c, signer, ref, image, channel, etag, em);
+    image_path(&p, ref->name, channel, "/rollout");
+    path_query(&p, "version", version);
+    e = rollout_wait_start(o, &wait, em);
+    if (e == ERR_OK && signer != NULL)
+        e = check_source(ref, image, em);
+    if (e == ERR_OK)
+        e = preloads ? set_preload(c, &p, version, em)
+                     : rollout_call(c, "GET", &p, NULL, NULL, em);
+    if (e == ERR_OK && preloads)
+        e = rollout_wait(c, &p, &wait, em);
+    if (e != ERR_OK && e != ERR_INVALID)
+        err_set(em, "%s%sThe channel was not moved.", em->text,
+                *em->text != '\0' ? "\n" : "");
+    if (e == ERR_OK)
+        e = set_channel(c, signer, ref, image, channel, etag, em);
+    if (preloads) {
+        end_preload(c, &p);
+        /* The targets only have to notice the move, which the timeout must not cut short. */
+        wait.end_ms = max_u64(wait.end_ms, clock_mono_ms() + NOTICE_MS);
+    }
+    if (e == ERR_OK)
+        e = rollout_wait(c, &p, &wait, em);
+    path_clear(&p);
+    return e;
+}
+
 enum err cmd_images_promote(struct cli *c, const struct opts *o,
                             struct errmsg *em)
 {
@@ -148,7 +230,7 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = image_ref_check(channel, em);
     if (e == ERR_OK)
-        e = signer_check_empty_key(c, o, false, ref.name, em);
+        e = signer_check_unsigned(c, o, false, ref.name, em);
     if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)
@@ -168,7 +250,7 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
     if (e == ERR_OK && from != NULL)
         e = check_channel(c, ref.name, channel, from, etag, em);
     if (e == ERR_OK)
-        e = set_channel(c, signer, &ref, image, channel, etag, em);
+        e = move_channel(c, o, signer, &ref, image, channel, etag, em);
     signer_close(signer);
     json_decref(image);
     return cli_result(e, em, "images promote %s", opts_arg(o, 0));
@@ -257,7 +339,8 @@ static enum err check_signing(const struct signer *signer,
     return ERR_REFUSED;
 }
 
-static enum err roll_back(struct cli *c, const struct signer *signer,
+static enum err roll_back(struct cli *c, const struct opts *o,
+                          const struct signer *signer,
                           const struct image_ref *ref, const json_t *current,
                           const char *from, struct errmsg *em)
 {
@@ -278,7 +361,7 @@ static enum err roll_back(struct cli *c, const struct signer *signer,
     if (e == ERR_OK)
         e = check_signing(signer, ref, current, previous, image, em);
     if (e == ERR_OK)
-        e = set_channel(c, signer, &target, image, ref->version, etag, em);
+        e = move_channel(c, o, signer, &target, image, ref->version, etag, em);
     json_decref(image);
     json_decref(history);
     return e;
@@ -299,13 +382,13 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
         e = ERR_INVALID;
     }
     if (e == ERR_OK)
-        e = signer_check_empty_key(c, o, false, ref.name, em);
+        e = signer_check_unsigned(c, o, false, ref.name, em);
     if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)
         e = image_find(c, &ref, &current, em);
     if (e == ERR_OK)
-        e = roll_back(c, signer, &ref, current,
+        e = roll_back(c, o, signer, &ref, current,
                       from != NULL ? from : api_str(current, "version"), em);
     signer_close(signer);
     json_decref(current);

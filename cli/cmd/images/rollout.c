@@ -1,151 +1,190 @@
-/* The replicas of a version and their downloads, for `firn images show` and the health. */
+/* firn images rollout. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "cli/cmd/images/images.h"
-#include "cli/util/human.h"
+#include "cli/cmd/rollouts.h"
 #include "cli/util/table.h"
 
-static void print_count(const json_t *placement)
+/* ---- the list ---- */
+
+/* Write labels such as "role=hv, site=berlin". */
+static void describe_where(const json_t *rollout, struct errmsg *out)
 {
-    const json_t *policy = json_object_get(placement, "replicas");
-    uint64_t online = api_u64(placement, "online", 0);
-    char text[80];
+    json_t *where = json_object_get(rollout, "where"), *value;
+    const char *key;
 
-    if (json_is_null(policy))
-        snprintf(text, sizeof text, "%" PRIu64 ", without a policy", online);
-    else
-        snprintf(text, sizeof text, "%" PRIu64 " of %s%" PRIu64, online,
-                 strcmp(api_str(placement, "replicas"), "auto") == 0
-                     ? "at least "
-                     : "",
-                 api_u64(placement, "wanted", 0));
-    image_print_field("replicas", text);
-}
-
-/* The name of the node `id`, or the id itself if the placement has no name for it. */
-static const char *name_of(const json_t *places, const char *id)
-{
-    const json_t *place;
-    size_t i;
-
-    json_array_foreach(places, i, place)
+    err_set(out, "%s", json_object_size(where) == 0 ? "all nodes" : "");
+    json_object_foreach(where, key, value)
     {
-        if (strcmp(api_str(place, "node"), id) == 0 &&
-            *api_str(place, "name") != '\0')
-            return api_str(place, "name");
-    }
-    return id;
-}
-
-static void append_sources(const json_t *places, const json_t *progress,
-                           char *text, size_t size)
-{
-    const json_t *id;
-    size_t i;
-
-    json_array_foreach(json_object_get(progress, "sources"), i, id)
-    {
-        size_t len = strlen(text);
-
-        if (json_is_string(id))
-            snprintf(text + len, size - len, ", %s%.64s", i == 0 ? "from " : "",
-                     name_of(places, json_string_value(id)));
+        err_set(out, "%s%s%s=%s", out->text, *out->text != '\0' ? ", " : "",
+                key, json_string_value(value));
     }
 }
 
-/* Describe a node that should have a replica, but does not have it yet. */
-static void print_wanted(const json_t *places, const json_t *place,
-                         uint64_t size, bool has_source)
+static void put_rollout(struct table *t, const json_t *rollout)
 {
-    const json_t *progress = json_object_get(place, "progress");
-    const char *name = name_of(places, api_str(place, "node"));
-    const char *state = api_str(progress, "state");
-    const char *problem = api_str(progress, "error");
-    char text[400];
+    const json_t *counts = json_object_get(rollout, "counts");
+    const char *version = api_str(rollout, "version");
+    bool is_paused = json_is_true(json_object_get(rollout, "paused"));
+    struct errmsg where = {0};
 
-    if (!has_source || !json_is_true(json_object_get(place, "connected")))
-        problem = api_str(place, "reason");
-    if (*problem != '\0')
-        snprintf(text, sizeof text, "%.64s: %s", name, problem);
-    else if (*state == '\0')
-        snprintf(text, sizeof text, "%.64s: no progress reported", name);
-    else
-        snprintf(text, sizeof text, "%.64s: %u %%, %s", name,
-                 human_percent(api_u64(progress, "bytes_done", 0), size),
-                 state);
-    if (*problem == '\0' && term_is_tty(stdout))
-        append_sources(places, progress, text, sizeof text);
-    image_print_field(*problem != '\0' ? "missing" : "fetching", text);
-}
-
-static uint64_t sum_of(const json_t *places, const char *field)
-{
-    const json_t *place;
-    uint64_t sum = 0;
-    size_t i;
-
-    json_array_foreach(places, i, place)
-    {
-        sum += api_u64(json_object_get(place, "progress"), field, 0);
-    }
-    return sum;
-}
-
-static void print_savings(const json_t *places)
-{
-    uint64_t copied = sum_of(places, "bytes_copied");
-    uint64_t zeros = sum_of(places, "saved_zeros");
-    uint64_t compression = sum_of(places, "saved_compression");
-    uint64_t wire = sum_of(places, "bytes_wire");
-    char sizes[4][HUMAN_SIZE], text[200];
-
-    if (wire == 0)
+    table_cellf(t, "%s:%s", api_str(rollout, "name"),
+                api_str(rollout, "channel"));
+    if (t->columns_len == 1)
         return;
-    human_size(wire, sizes[0]);
-    image_print_field("transferred", sizes[0]);
-    human_size(copied + zeros + compression, sizes[0]);
-    human_size(copied, sizes[1]);
-    human_size(zeros, sizes[2]);
-    human_size(compression, sizes[3]);
-    snprintf(text, sizeof text,
-             "%s (%s from other versions, %s of zeros, %s by compression)",
-             sizes[0], sizes[1], sizes[2], sizes[3]);
-    image_print_field("saved", text);
+    table_cell(t, *version != '\0' ? version : "-");
+    table_cell(t, is_paused ? "paused" : api_str(rollout, "state"));
+    table_cellf(t, "%" PRIu64 "/%" PRIu64, api_u64(counts, "done", 0),
+                api_u64(counts, "total", 0));
+    describe_where(rollout, &where);
+    table_cell(t, where.text);
 }
 
-void image_print_rollout(const json_t *image, const json_t *placement)
+static enum err list_rollouts(struct cli *c, struct errmsg *em)
 {
-    const json_t *places = json_object_get(placement, "items"), *place;
-    bool has_source = image_has_source(placement);
+    static const struct table_column columns[] = {
+        {"CHANNEL"}, {"VERSION"}, {"STATE"}, {"DONE", true}, {"TARGETS"}};
+    json_auto_t *list = NULL;
+    const json_t *items, *rollout;
+    struct table t;
+    struct path p;
+    enum err e;
     size_t i;
 
-    /* The oldest nodes do not count replicas. */
-    if (json_object_get(placement, "online") != NULL)
-        print_count(placement);
-    json_array_foreach(places, i, place)
+    path_start(&p, "/api/v1/rollouts");
+    e = rollout_call(c, "GET", &p, NULL, &list, em);
+    path_clear(&p);
+    items = json_object_get(list, "items");
+    if (e != ERR_OK || c->json)
+        return e != ERR_OK ? e : cli_print_items(items);
+    table_init(&t, columns, c->quiet ? 1 : 5, term_is_tty(stdout), stdout);
+    json_array_foreach(items, i, rollout)
     {
-        if (strcmp(api_str(place, "state"), "wanted") == 0)
-            print_wanted(places, place, api_u64(image, "size", 0), has_source);
+        put_rollout(&t, rollout);
     }
-    print_savings(places);
+    e = table_print(&t);
+    table_clear(&t);
+    if (json_array_size(items) == 0)
+        cli_note(c, "No rollouts. `firn images rollout NAME:CHANNEL --where "
+                    "KEY=VALUE` creates one.");
+    return e;
 }
 
-static enum err refuse_stalled(const json_t *image, void *arg)
-{
-    const json_t *replicas = json_object_get(image, "replicas");
-    bool is_stalled = json_is_true(json_object_get(replicas, "unreadable")) ||
-                      (json_is_true(json_object_get(replicas, "short")) &&
-                       api_u64(replicas, "fetching", 0) == 0);
+/* ---- one rollout ---- */
 
-    return !json_is_object(replicas) || is_stalled ? ERR_CONFLICT : ERR_OK;
+static enum err check_options(const struct opts *o, struct errmsg *em)
+{
+    bool changes = opts_has(o, "where") || opts_has(o, "all") ||
+                   opts_has(o, "pause") || opts_has(o, "resume");
+    bool shows = opts_has(o, "status") || opts_has(o, "wait");
+
+    if (opts_has(o, "where") && opts_has(o, "all"))
+        err_set(em, "--where and --all exclude each other.");
+    else if (opts_has(o, "pause") && opts_has(o, "resume"))
+        err_set(em, "--pause and --resume exclude each other.");
+    else if (opts_has(o, "remove") && (changes || shows))
+        err_set(em, "--remove takes no other option.");
+    else if (!opts_has(o, "wait") &&
+             (opts_has(o, "timeout") || opts_has(o, "allow-offline")))
+        err_set(em, "--timeout and --allow-offline need --wait.");
+    else if (opts_args(o) == 0 &&
+             (changes || opts_has(o, "wait") || opts_has(o, "remove")))
+        err_set(em, "The channel is missing: firn images rollout NAME:CHANNEL");
+    else
+        return ERR_OK;
+    return ERR_INVALID;
 }
 
-bool image_is_shortage_rollout(struct cli *c)
+/* Change the rule as the options say, or else only read it. */
+static enum err send_rule(struct cli *c, const struct opts *o, struct path *p,
+                          json_t **out, struct errmsg *em)
 {
-    struct errmsg ignored = {0};
+    bool creates = opts_has(o, "where") || opts_has(o, "all");
+    bool pauses = opts_has(o, "pause") || opts_has(o, "resume");
+    json_auto_t *body =
+        json_pack("{s:o*, s:o*}", "where", creates ? json_object() : NULL,
+                  "paused", pauses ? json_boolean(opts_has(o, "pause")) : NULL);
+    enum err e = body == NULL ? ERR_NOMEM
+                 : creates
+                     ? image_read_where(o, json_object_get(body, "where"), em)
+                     : ERR_OK;
 
-    return pages_walk_all(c, "/api/v1/images", refuse_stalled, NULL,
-                          &ignored) == ERR_OK;
+    if (e != ERR_OK)
+        return e;
+    return rollout_call(c,
+                        creates  ? "PUT"
+                        : pauses ? "PATCH"
+                                 : "GET",
+                        p, creates || pauses ? body : NULL, out, em);
+}
+
+static void note_rule(const struct cli *c, const json_t *rollout)
+{
+    uint64_t total = api_u64(json_object_get(rollout, "counts"), "total", 0);
+    struct errmsg where = {0}, em = {0};
+
+    describe_where(rollout, &where);
+    cli_note(c, "%s:%s rolls out to %s%s (%" PRIu64 " now).",
+             api_str(rollout, "name"), api_str(rollout, "channel"),
+             json_object_size(json_object_get(rollout, "where")) > 0
+                 ? "the nodes with "
+                 : "",
+             where.text, total);
+    err_set(&em,
+            "warning: no node has these labels yet. `firn nodes` shows the "
+            "labels, and `firn cluster label` changes them.");
+    if (total == 0)
+        cli_complain(ERR_OK, &em);
+}
+
+static enum err run_rollout(struct cli *c, const struct opts *o, struct path *p,
+                            struct errmsg *em)
+{
+    json_auto_t *rollout = NULL;
+    struct rollout_wait wait;
+    enum err e = rollout_wait_start(o, &wait, em);
+
+    if (e == ERR_OK)
+        e = send_rule(c, o, p, &rollout, em);
+    if (e != ERR_OK)
+        return e;
+    if (opts_has(o, "where") || opts_has(o, "all"))
+        note_rule(c, rollout);
+    if (!opts_has(o, "wait"))
+        return rollout_print(c, rollout);
+    if (*api_str(rollout, "version") != '\0')
+        path_query(p, "version", api_str(rollout, "version"));
+    return rollout_wait(c, p, &wait, em);
+}
+
+enum err cmd_images_rollout(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
+{
+    struct image_ref ref;
+    struct path p;
+    enum err e = check_options(o, em);
+
+    if (e != ERR_OK || opts_args(o) == 0)
+        return e != ERR_OK ? e : list_rollouts(c, em);
+    e = image_ref_read(opts_arg(o, 0), NULL, &ref, em);
+    if (e != ERR_OK)
+        return e;
+    if (*ref.version == '\0') {
+        err_set(
+            em,
+            "The channel is missing, as in `firn images rollout %s:stable`.",
+            ref.name);
+        return ERR_INVALID;
+    }
+    image_path(&p, ref.name, ref.version, "/rollout");
+    e = opts_has(o, "remove") ? rollout_call(c, "DELETE", &p, NULL, NULL, em)
+                              : run_rollout(c, o, &p, em);
+    path_clear(&p);
+    if (e == ERR_OK && opts_has(o, "remove"))
+        cli_note(c,
+                 "Removed the rollout of %s:%s. Its downloads stop, and its "
+                 "copies become cached files.",
+                 ref.name, ref.version);
+    return e;
 }

@@ -11,6 +11,7 @@
 struct hold {
     struct hold_request rq;
     struct node_addr source;
+    struct hash base;
     enum hold_state state;
     bool is_checking; /* a call to the store is running */
     bool is_fetching;
@@ -54,7 +55,7 @@ static enum err resume_or_start(struct hold *h)
     struct transfer_restored restored;
 
     h->watch = (struct transfer_watcher){.done = on_fetched};
-    if (!rq->is_sequence &&
+    if (!rq->is_sequence && !rq->is_transient &&
         transfer_find_restored(rq->transfers, &rq->hash, &restored) &&
         transfer_watch(rq->transfers, restored.id, &h->watch) == ERR_OK) {
         h->transfer = restored.id;
@@ -67,6 +68,9 @@ static enum err resume_or_start(struct hold *h)
                                    .sources = &h->source,
                                    .sources_len = rq->source != NULL,
                                    .expected_size = rq->bytes,
+                                   .base = rq->base,
+                                   .checks_space = rq->checks_space,
+                                   .is_transient = rq->is_transient,
                                    .keep = rq->is_repair ? TRANSFER_KEEP_BLOBS
                                                          : TRANSFER_KEEP_CACHE,
                                    .has_priority = !rq->is_repair,
@@ -154,6 +158,10 @@ enum err hold_want(const struct hold_request *rq, struct hold **out)
         node_addr_init(&h->source, rq->source);
         h->rq.source = &h->source.id;
     }
+    if (rq->base != NULL) {
+        h->base = *rq->base;
+        h->rq.base = &h->base;
+    }
     backoff_init(&h->backoff, rq->retry_first_ms, rq->retry_max_ms);
     timer_start(h->timer, 0);
     *out = h;
@@ -166,13 +174,16 @@ void hold_retry(struct hold *h)
         timer_start(h->timer, 0);
 }
 
+bool hold_get_transfer(const struct hold *h, struct transfer_info *out)
+{
+    return h->is_fetching &&
+           transfer_get(h->rq.transfers, h->transfer, out) == ERR_OK;
+}
+
 uint64_t hold_progress(const struct hold *h)
 {
     struct transfer_info *t = h->is_fetching ? malloc(sizeof *t) : NULL;
-    uint64_t bytes =
-        t != NULL && transfer_get(h->rq.transfers, h->transfer, t) == ERR_OK
-            ? t->bytes_done
-            : 0;
+    uint64_t bytes = t != NULL && hold_get_transfer(h, t) ? t->bytes_done : 0;
 
     free(t);
     return bytes;

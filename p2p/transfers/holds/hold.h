@@ -17,6 +17,7 @@
 struct hold;
 struct loop;
 struct store;
+struct transfer_info;
 struct transfers;
 
 enum hold_state {
@@ -39,6 +40,9 @@ struct hold_request {
     /* Complete a blob that the store has in part, and do not change its owner. Otherwise the
      * blob arrives as a cached file, at a low priority. */
     bool is_repair;
+    /* As in struct transfer_request. `base` is copied, and may be NULL. */
+    const struct hash *base;
+    bool checks_space, is_transient;
     uint64_t retry_first_ms, retry_max_ms;
     uint64_t probe_ms; /* between checks of a complete blob; 0: no checks */
     /* Runs from the loop after each attempt and each change of state. It may call hold_release().
@@ -51,6 +55,8 @@ struct hold_request {
 ERR_RESULT enum err hold_want(const struct hold_request *rq, struct hold **out);
 /* End the backoff, because a new source may have appeared. */
 void hold_retry(struct hold *h);
+/* Describe the running transfer. Returns false if no transfer runs. */
+bool hold_get_transfer(const struct hold *h, struct transfer_info *out);
 /* The bytes that the running transfer has so far; 0 if no transfer runs. */
 uint64_t hold_progress(const struct hold *h);
 

@@ -34,6 +34,9 @@ static const struct {
     {"closeImage", ALLOWED},
     {"putImagePlacement", ALLOWED},
     {"deleteImagePlacement", ALLOWED},
+    {"putImageRollout", ALLOWED},
+    {"patchImageRollout", ALLOWED},
+    {"deleteImageRollout", ALLOWED},
     {"unregisterOverlay", ALLOWED},
 
     /* Blobs are stored by hash. The tags of images and configurations are reserved. */

@@ -11,6 +11,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/published/replicas.h"
+#include "server/rollout/deliveries.h"
 #include "store/store.h"
 
 /* In each job the parameters stand above the line, the results below it. */
@@ -46,9 +47,18 @@ static bool parse_lease_tag(const char *tag, char name[static IMAGE_NAME_SIZE])
     return strncmp(tag, LEASE_TAG, strlen(LEASE_TAG)) == 0;
 }
 
+static bool parse_rollout_tag(const char *tag,
+                              char name[static IMAGE_NAME_SIZE])
+{
+    char channel[IMAGE_NAME_SIZE];
+
+    return deliveries_parse_tag(tag, name, channel);
+}
+
 static const struct tag_family families[] = {
     {parse_replica_tag, TAG_OWNER_IMAGES, ACL_IMAGE, .may_be_orphaned = true},
     {parse_lease_tag, TAG_OWNER_IMAGES, ACL_IMAGE},
+    {parse_rollout_tag, TAG_OWNER_IMAGES, ACL_IMAGE},
     {config_parse_replica_tag, TAG_OWNER_CONFIGS, ACL_CLUSTER},
 };
 

@@ -81,7 +81,7 @@ void member_describe(struct daemon *d, const struct node_id *id,
     if (m != NULL && (*out->known.name == '\0' || m->is_consumer))
         memcpy(out->known.name, m->name, sizeof out->known.name);
     out->labels =
-        out->is_self ? d->labels : catalogue_node_labels(d->images, id);
+        out->is_self ? n->labels.text : catalogue_node_labels(d->images, id);
     if (!out->known.is_online)
         out->state = MEMBER_OFFLINE;
     else if (survey_is_draining(copies_survey(d->copies), id))

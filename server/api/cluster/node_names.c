@@ -26,6 +26,7 @@ static const struct node_param {
 } params[] = {
     {"addPeer", "address", IN_BODY, PEERS},
     {"banPeer", NULL, IN_PATH, PEERS},
+    {"changeMemberLabels", NULL, IN_PATH, MEMBERS},
     {"deletePeer", NULL, IN_PATH, PEERS},
     {"demoteMember", NULL, IN_PATH, MEMBERS},
     {"endDrain", NULL, IN_PATH, MEMBERS},

@@ -120,6 +120,45 @@ void config_job_find_status(struct configuration_job *j, config_found_fn *then)
     config_job_find(j, then);
 }
 
+static bool count_report(struct kv_walk *w, const struct kv_entry *entry)
+{
+    struct configuration_job *j =
+        LIST_ENTRY(w, struct configuration_job, reports);
+    struct config_report r;
+
+    if (!job_is_open(&j->job) || j->tally.revision == 0 ||
+        config_report_parse(entry->value, &r) != ERR_OK)
+        return true;
+    if (r.failed == j->tally.revision) {
+        j->tally.failed++;
+        j->tally.can_retry |= config_report_can_retry(&r);
+    } else {
+        j->tally.applied += r.applied == j->tally.revision;
+    }
+    return true;
+}
+
+static void end_tally(struct kv_walk *w, enum err e)
+{
+    struct configuration_job *j =
+        LIST_ENTRY(w, struct configuration_job, reports);
+
+    j->tallied(job_is_open(&j->job) ? e : ERR_CLOSED, j);
+}
+
+void config_job_tally(struct configuration_job *j, configs_done_fn *then)
+{
+    const struct configuration *c =
+        configs_find(j->job.daemon->configs, j->name);
+
+    j->tally.revision = c != NULL && c->stored.len > 0 ? c->stored.last : 0;
+    j->tallied = then;
+    j->reports = (struct kv_walk){
+        .source = KV_WALK_FRESHEST, .visit = count_report, .done = end_tally};
+    config_report_key(j->name, NULL, NULL, j->reports.prefix);
+    kv_walk_start(&j->reports, node_kv_consensus(j->job.daemon->kv));
+}
+
 static json_t *json_config_refusal(const struct config_refusal *r)
 {
     return r->revision != 0
@@ -220,7 +259,8 @@ const char *config_node_name(const struct node *n, const struct node_id *id)
     return node_id_equal(id, &n->key.id) ? n->name : node_name_of(n, id);
 }
 
-static json_t *json_holders(struct node *n, const struct configuration *c)
+static json_t *json_holders(struct node *n, const struct configuration *c,
+                            const struct hash *hash)
 {
     json_t *list = json_array();
 
@@ -228,7 +268,7 @@ static json_t *json_holders(struct node *n, const struct configuration *c)
         const struct config_holder *h = &c->holders[i];
 
         if (node_is_member(n, &h->node) && !node_is_consumer(n, &h->node) &&
-            config_holding_has(&h->holding, &c->record.at[0].hash))
+            config_holding_has(&h->holding, hash))
             list = json_push(
                 list,
                 json_pack("{s:o, s:b}", "node", json_node_id(&h->node),
@@ -237,19 +277,41 @@ static json_t *json_holders(struct node *n, const struct configuration *c)
     return list;
 }
 
+/* A halted rollout offers the revision to no further follower. */
+static json_t *json_staged(const struct node *n, const struct configuration *c)
+{
+    const struct config_revision *r = configuration_staged(c);
+    const struct stages *s = &c->stored.stages;
+
+    if (r == NULL)
+        return json_null();
+    return json_merge(
+        json_revision(n, r),
+        json_pack("{s:s, s:s, s:o, s:o, s:b}", "stages", s->plan, "state",
+                  stages_state_name(s->state), "cause", json_text(s->cause),
+                  "settle_s", json_u64(s->settle_ms / 1000), "offered",
+                  s->state != STAGES_HALTED && stages_find(s, &n->key.id) > 0));
+}
+
 json_t *json_configuration(struct daemon *d, const struct configuration *c)
 {
-    const struct config_revision *r = &c->record.at[0];
+    return json_configuration_at(d, c, config_record_find(&c->record, 0));
+}
+
+json_t *json_configuration_at(struct daemon *d, const struct configuration *c,
+                              const struct config_revision *r)
+{
     struct config_replica_count count =
         config_replicas_count(d->config_replicas, c, &r->hash);
 
-    return json_merge(
-        json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "name", c->name, "refused",
-                  json_config_refusal(&c->refusal), "attempt",
-                  json_u64(c->record.attempt), "replicas",
-                  json_u64(count.online), "replicas_wanted",
-                  json_u64(count.wanted), "holders", json_holders(d->node, c)),
-        json_revision(d->node, r));
+    return json_merge(json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "name",
+                                c->name, "staged", json_staged(d->node, c),
+                                "refused", json_config_refusal(&c->refusal),
+                                "attempt", json_u64(c->record.attempt),
+                                "replicas", json_u64(count.online),
+                                "replicas_wanted", json_u64(count.wanted),
+                                "holders", json_holders(d->node, c, &r->hash)),
+                      json_revision(d->node, r));
 }
 
 /* ---- GET /configs/{name} --------------------------------------------------*/
@@ -263,6 +325,7 @@ struct current_job {
     /* The refused revision that the client knows; by default, the one at the start of the poll. */
     uint64_t refused;
     bool knows_refused;
+    uint64_t sequence; /* of the record, as the client knows it; 0: any */
     /* The latest revision that the poll has seen; number 0: none. */
     uint64_t seen_number;
     struct hash seen_hash;
@@ -291,6 +354,8 @@ static bool has_news(struct long_poll *p)
         return true;
     if (r == NULL)
         return config_copy_fault(get->config.job.daemon) == ERR_UNSUPPORTED;
+    if (get->sequence != 0 && get->sequence != c->key_revision)
+        return true;
     if (r->number > get->after || r->number < get->seen_number ||
         (r->number == get->seen_number &&
          !hash_equal(&r->hash, &get->seen_hash)))
@@ -326,8 +391,9 @@ static void take_current(struct long_poll *p)
     get->current = c->record.last;
     get->config.result = json_put(json_configuration(d, c), "confirmed",
                                   json_boolean(get->is_confirmed));
-    get->config.result =
-        json_put(get->config.result, "epoch", json_u64(c->epoch));
+    get->config.result = json_merge(
+        get->config.result, json_pack("{s:o, s:o}", "epoch", json_u64(c->epoch),
+                                      "sequence", json_u64(c->key_revision)));
 }
 
 static void start_poll(enum err e, void *arg)
@@ -384,6 +450,7 @@ void handle_config_get(struct call *c)
     get->knows_refused = uri_param(&c->uri, "refused") != NULL;
     if (read_line_number(c, "after", &get->after) &&
         read_line_number(c, "refused", &get->refused) &&
+        read_line_number(c, "sequence", &get->sequence) &&
         read_line_number(c, "attempt", &get->attempt) &&
         long_poll_prepare(&get->poll, c))
         call_run_any(c, get_answered);
@@ -391,21 +458,56 @@ void handle_config_get(struct call *c)
 
 /* ---- GET /configs/{name}/revisions ----------------------------------------*/
 
-static void list_revisions(struct configuration_job *j,
-                           const struct config_revision *current)
+/* NULL: no follower has reported on the revision. */
+static const char *name_outcome(const struct config_revision *r)
 {
-    const struct config_record *r =
-        &configs_find(j->job.daemon->configs, j->name)->record;
+    if (r->is_abandoned)
+        return "abandoned";
+    if (r->failed > 0)
+        return r->applied > 0 ? "partial" : "rejected";
+    return r->applied > 0 ? "applied" : NULL;
+}
 
+static void list_revisions(enum err e, void *arg)
+{
+    struct configuration_job *j = arg;
+    const struct config_record *record;
+
+    if (e != ERR_OK) {
+        config_job_finish(j, e);
+        return;
+    }
+    record = &configs_find(j->job.daemon->configs, j->name)->record;
     j->result = json_array();
-    for (size_t i = 0; i < r->len; i++)
-        j->result = json_push(j->result, json_revision(j->job.node, &r->at[i]));
+    for (size_t i = 0; i < record->len; i++) {
+        struct config_revision r = record->at[i];
+
+        if (r.number == j->tally.revision) {
+            r.applied = j->tally.applied;
+            r.failed = j->tally.failed;
+        }
+        j->result = json_push(
+            j->result,
+            json_merge(json_revision(j->job.node, &r),
+                       json_pack("{s:s?, s:o, s:o}", "outcome",
+                                 i < record->current && !r.is_abandoned
+                                     ? "staged"
+                                     : name_outcome(&r),
+                                 "applied", json_u64(r.applied), "failed",
+                                 json_u64(r.failed))));
+    }
     job_finish(&j->job, ERR_OK);
+}
+
+static void tally_newest(struct configuration_job *j,
+                         const struct config_revision *current)
+{
+    config_job_tally(j, list_revisions);
 }
 
 static void revisions_run(void *arg)
 {
-    config_job_find(arg, list_revisions);
+    config_job_find(arg, tally_newest);
 }
 
 static void revisions_answered(struct call *c)

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 
 #include "server/http/call.h"
+#include "server/kv/walk.h"
 #include "server/published/configs.h"
 
 struct configuration_job;
@@ -21,7 +22,14 @@ struct configuration_job {
     /* ---- */
     json_t *result;
     struct config_refusal refusal; /* explains ERR_NOT_FOUND */
-    config_found_fn *found;        /* private, as is the next */
+    /* From config_job_tally(): the followers of the newest revision. */
+    struct {
+        uint64_t revision, applied, failed;
+        bool can_retry; /* one that has failed would try again */
+    } tally;
+    config_found_fn *found; /* private, as are the following */
+    struct kv_walk reports;
+    configs_done_fn *tallied;
     bool accepts_refused;
 };
 
@@ -37,6 +45,10 @@ void config_job_find(struct configuration_job *j, config_found_fn *then);
  * the refused one. It must use only the number. */
 void config_job_find_status(struct configuration_job *j, config_found_fn *then);
 
+/* [loop] Count the reports about the newest revision in this node's copy, and call `then` with the job.
+ * The errors are those of kv/walk.h. */
+void config_job_tally(struct configuration_job *j, configs_done_fn *then);
+
 /* [loop] Why the absence of a name from this node's copy proves nothing, or ERR_OK.
  *   ERR_UNSUPPORTED  the node is in no cluster
  *   ERR_UNREACHABLE  the node has no leader, and may have lost its keys */
@@ -51,6 +63,9 @@ bool config_job_succeeded(struct call *c);
 /* [loop] The schema Configuration of openapi.yaml. `c` must not be deleted. Call
  * config_replicas_survey() first. */
 json_t *json_configuration(struct daemon *d, const struct configuration *c);
+/* [loop] The same, but the fields of the revision are those of `r`. */
+json_t *json_configuration_at(struct daemon *d, const struct configuration *c,
+                              const struct config_revision *r);
 
 /* [any] Take the job's result, for a reply. */
 json_t *config_job_take(struct configuration_job *j);

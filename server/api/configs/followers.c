@@ -30,7 +30,7 @@ struct followers_job {
     struct node_id node;         /* DELETE */
     bool allows_stale;           /* the list of configurations */
     /* ---- */
-    struct config_goal goal;
+    uint64_t current;
     size_t count; /* of the keys that the walk has matched */
     bool is_known, is_repeated;
 };
@@ -92,14 +92,19 @@ static bool add_follower(struct kv_walk *w, const struct kv_entry *entry)
     online = config_node_is_online(n, &key.node);
     j->config.result = json_push(
         j->config.result,
-        json_pack("{s:o, s:o, s:b, s:s, s:b, s:s, s:o, s:o, s:o, s:o}", "node",
-                  json_node_id(&key.node), "node_name",
-                  json_text(config_node_name(n, &key.node)), "online",
-                  (int)online, "path", r.path, "once", (int)r.is_once, "state",
-                  state_of(&r, j->goal, online), "revision",
-                  json_revision_number(r.applied), "failed_revision",
-                  json_revision_number(r.failed), "error", json_text(r.error),
-                  "reported", json_time(r.reported_ms)));
+        json_pack(
+            "{s:o, s:o, s:b, s:s, s:b, s:s, s:o, s:o, s:o, s:o}", "node",
+            json_node_id(&key.node), "node_name",
+            json_text(config_node_name(n, &key.node)), "online", (int)online,
+            "path", r.path, "once", (int)r.is_once, "state",
+            state_of(&r,
+                     configuration_goal(
+                         configs_find(j->config.job.daemon->configs, key.name),
+                         &key.node),
+                     online),
+            "revision", json_revision_number(r.applied), "failed_revision",
+            json_revision_number(r.failed), "error", json_text(r.error),
+            "reported", json_time(r.reported_ms)));
     return true;
 }
 
@@ -107,9 +112,11 @@ static void list_followers(struct configuration_job *job,
                            const struct config_revision *current)
 {
     struct followers_job *j = (struct followers_job *)job;
+    const struct configuration *c =
+        configs_find(job->job.daemon->configs, job->name);
 
-    j->goal =
-        configuration_goal(configs_find(job->job.daemon->configs, job->name));
+    j->current = c->stored.current > 0 ? current->number
+                                       : configuration_goal(c, NULL).revision;
     job->result = json_array();
     j->walk = (struct kv_walk){
         .source = KV_WALK_FRESHEST, .visit = add_follower, .done = finish_walk};
@@ -128,7 +135,7 @@ static void followers_answered(struct call *c)
     if (config_job_succeeded(c))
         reply_items_object(c,
                            json_pack("{s:o, s:o}", "revision",
-                                     json_u64(j->goal.revision), "items",
+                                     json_u64(j->current), "items",
                                      config_job_take(&j->config)),
                            "node path");
 }
@@ -163,7 +170,7 @@ static bool count_follower(struct kv_walk *w, const struct kv_entry *entry)
         return true;
     counts = json_object_get(json_object_get(j->config.result, key.name),
                              "followers");
-    state = state_of(&r, configuration_goal(c),
+    state = state_of(&r, configuration_goal(c, &key.node),
                      config_node_is_online(j->config.job.node, &key.node));
     increment(counts, state);
     if (r.is_once && strcmp(state, "pending") == 0)
@@ -274,8 +281,8 @@ static bool repeats(const struct config_report *r,
     size_t len = strcspn(r->error, "\n");
 
     if (r->applied != old->applied || r->failed != old->failed ||
-        r->is_once != old->is_once || r->counter != old->counter ||
-        r->epoch != old->epoch ||
+        r->is_once != old->is_once || r->knows_stages != old->knows_stages ||
+        r->counter != old->counter || r->epoch != old->epoch ||
         (r->failed != 0 && r->attempt != old->attempt))
         return false;
     return strcmp(r->error, old->error) == 0 ||
@@ -367,7 +374,10 @@ static void check_report(struct configuration_job *job,
                          const struct config_revision *current)
 {
     struct followers_job *j = (struct followers_job *)job;
-    uint64_t last = max_u64(current->number, job->refusal.revision);
+    const struct configuration *c =
+        configs_find(job->job.daemon->configs, job->name);
+    uint64_t last = max_u64(max_u64(current->number, c->record.last),
+                            job->refusal.revision);
 
     if (j->report.applied > last)
         j->report.applied = 0;
@@ -410,7 +420,6 @@ void handle_config_report(struct call *c)
 {
     struct followers_job *j = config_job_new(c, sizeof *j, report_run);
     struct json_in in;
-    const json_t *once;
     const char *error;
 
     if (j == NULL || !json_in_open(&in, c))
@@ -425,10 +434,8 @@ void handle_config_report(struct call *c)
     json_in_integer(&in, "counter", 1, STATEMENT_COUNTER_MAX,
                     &j->report.counter);
     json_in_integer(&in, "epoch", 1, CONFIG_REVISION_MAX, &j->report.epoch);
-    once = json_in_any(&in, "once");
-    if (once != NULL && !json_is_boolean(once))
-        json_in_refuse(&in, "once", "the value must be true or false");
-    j->report.is_once = json_is_true(once);
+    json_in_flag(&in, "once", &j->report.is_once);
+    json_in_flag(&in, "stages", &j->report.knows_stages);
     error = json_in_text(&in, "error");
     config_report_set_error(&j->report, error != NULL ? error : "");
     j->report.reported_ms = clock_wall_ms();

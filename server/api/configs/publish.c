@@ -3,11 +3,12 @@
  *     loop  PUT with `reuse` only: find the current revision, which the http thread opens
  *     http  PUT only: store the tar stream or the plain file as a cached collection
  *     loop  PUT only: keep the collection
- *           -> check the signature if the name is protected, and change the record
- *           -> if the content is unchanged and a follower has failed, request another attempt
+ *           -> count the followers of the newest revision, for its outcome
+ *           -> check the signature if the name is protected, and change the record; if the content is
+ *              unchanged and a follower has failed, request another attempt
  *           -> wait until another member has the content
  *
- * A request can name by hash only the files of the current revision. Otherwise a publisher could read
+ * A request can name by hash only the files of the newest revision. Otherwise a publisher could read
  * any blob of the node by publishing it. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "images/catalogue.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/collection_open.h"
 #include "server/api/configs/configs.h"
@@ -25,29 +27,30 @@
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/kv.h"
-#include "server/kv/walk.h"
 #include "server/published/replicas.h"
 #include "server/published/verify.h"
 
 #define DEFAULT_WAIT_MS 30000
 /* By then, the holders of a new revision have reported it. */
 #define REPORTED_MS 10000
+#define DEFAULT_SETTLE_MS 10000
+#define DEFAULT_STAGE_TIMEOUT_MS 300000
+/* Members with an older release hold no staged revision, so it waits only this long for a replica. */
+#define MIXED_WAIT_MS 5000
 #define MESSAGE_RULE "the message must be one line of at most 200 bytes"
 _Static_assert(CONFIG_MESSAGE_MAX == 200, "see MESSAGE_RULE");
 
 struct revision_job {
     struct configuration_job config;
-    struct config_change change, retry;
+    struct config_change change;
     struct long_poll poll;
     /* Receives the number, and for a rollback the content. */
     struct config_revision revision;
+    struct stages stages; /* its plan is "" without stages */
     bool wants_statement; /* and no change */
     /* ---- */
     struct statement statement;
     struct errmsg rejection; /* of the signature; "": none */
-    struct kv_walk reports;
-    bool has_failed_follower;
     bool is_changed;
     bool is_settled; /* the wait for a replica has not timed out */
 };
@@ -126,6 +129,23 @@ static bool is_renewal(const struct revision_job *j,
            hash_equal(&current->hash, &j->revision.hash);
 }
 
+/* Without stages, the request releases a staged revision to all followers. With stages, it continues
+ * a rollout that has stopped. */
+static void publish_again(struct revision_job *j, struct config_record *record)
+{
+    bool has_failed =
+        j->config.tally.revision == record->last && j->config.tally.can_retry;
+
+    if (record->current > 0 && *j->stages.plan == '\0')
+        config_record_end_stages(record);
+    else if (record->current > 0 && record->stages.state == STAGES_HALTED)
+        configs_resume_stages(j->config.job.node, record);
+    if (is_signed(&j->revision))
+        record->at[0].signature = j->revision.signature;
+    if (is_signed(&j->revision) || has_failed)
+        record->attempt++;
+}
+
 static enum err add_revision(struct config_change *x,
                              struct config_record *record)
 {
@@ -143,27 +163,44 @@ static enum err add_revision(struct config_change *x,
                                  : replaces_lost(j, &record->at[0]));
     j->revision.node = j->config.job.node->key.id;
     j->revision.published_ms = clock_wall_ms();
-    if (j->is_changed) {
-        config_record_add(record, &j->revision);
-    } else if (is_signed(&j->revision)) {
-        record->at[0].signature = j->revision.signature;
-        record->attempt++;
+    if (!j->is_changed) {
+        publish_again(j, record);
+        return ERR_OK;
     }
+    if (j->config.tally.revision == record->last) {
+        record->at[0].applied = j->config.tally.applied;
+        record->at[0].failed = j->config.tally.failed;
+    }
+    config_record_add(record, &j->revision,
+                      *j->stages.plan != '\0' ? &j->stages : NULL);
     return ERR_OK;
 }
 
 /* The default target of a rollback, or 0. After a rollback it precedes the restored revision, so
- * that repeated rollbacks go further back instead of alternating. */
+ * that repeated rollbacks go further back instead of alternating. During stages it is the current
+ * revision. */
 static uint64_t find_previous(const struct config_record *record)
 {
     const struct config_revision *now = &record->at[0];
 
+    if (record->current > 0 &&
+        !config_revision_is_rejected(&record->at[record->current]))
+        return record->at[record->current].number;
     for (size_t i = 1; i < record->len; i++)
         if ((now->rollback_of == 0 ||
              record->at[i].number < now->rollback_of) &&
+            !config_revision_is_rejected(&record->at[i]) &&
             !config_revision_same_content(&record->at[i], now))
             return record->at[i].number;
     return 0;
+}
+
+static bool has_rejected(const struct config_record *record)
+{
+    for (size_t i = 1; i < record->len; i++)
+        if (config_revision_is_rejected(&record->at[i]))
+            return true;
+    return false;
 }
 
 /* This node may not have received the reports about a recent revision yet. */
@@ -196,9 +233,11 @@ static enum err roll_back(struct config_change *x, struct config_record *record)
         j->config.revision = find_previous(served);
     if (j->config.revision == 0) {
         err_set(&j->config.job.em,
-                "The configuration %s has no earlier revision. See `firn "
+                "The configuration %s has no earlier revision%s. See `firn "
                 "publish --history %s`.",
-                x->name, x->name);
+                x->name,
+                has_rejected(served) ? " that followers have not rejected" : "",
+                x->name);
         return ERR_NOT_FOUND;
     }
     old = config_record_find(served, j->config.revision);
@@ -229,11 +268,24 @@ static enum err clear_revisions(struct config_change *x,
 
     if (e == ERR_OK && record->len == 0)
         e = ERR_NOT_FOUND;
-    record->len = 0;
+    record->len = record->current = 0;
     return e;
 }
 
 /* ---- waiting for a replica ------------------------------------------------*/
+
+static bool has_older_member(const struct daemon *d)
+{
+    const struct cluster_member *m;
+    size_t it = 0;
+
+    while (d->node->cluster.now != NULL &&
+           (m = members_next(d->node->cluster.now->members, &it)) != NULL)
+        if (!m->is_consumer &&
+            catalogue_node_release(d->images, &m->id) == NODE_WITHOUT_ROLLOUTS)
+            return true;
+    return false;
+}
 
 /* Is there nothing to wait for? Content that has left the record in the meantime needs no replica. */
 static bool is_settled(struct long_poll *p)
@@ -249,7 +301,9 @@ static bool is_settled(struct long_poll *p)
     config_replicas_survey(d->config_replicas);
     count = config_replicas_count(d->config_replicas, c,
                                   &j->change.record.at[0].hash);
-    return count.is_elsewhere || !count.has_candidate;
+    return count.is_elsewhere || !count.has_candidate ||
+           (c->stored.current > 0 && has_older_member(d) &&
+            clock_wall_ms() > j->revision.published_ms + MIXED_WAIT_MS);
 }
 
 /* The response describes this request's revision, even if a later one exists by now. */
@@ -258,7 +312,8 @@ static void take_result(struct long_poll *p)
     struct revision_job *j = LIST_ENTRY(p, struct revision_job, poll);
     struct daemon *d = j->config.job.daemon;
     const struct configuration *now = configs_find(d->configs, j->config.name);
-    struct configuration own = {.record = j->change.record};
+    struct configuration own = {.stored = j->change.record,
+                                .record = j->change.record};
 
     if (!job_is_open(&j->config.job))
         return;
@@ -269,15 +324,16 @@ static void take_result(struct long_poll *p)
     }
     j->is_settled = is_settled(p);
     config_replicas_survey(d->config_replicas);
-    j->config.result =
-        json_put(json_configuration(d, &own), "replicated",
-                 json_boolean(config_replicas_count(d->config_replicas, &own,
-                                                    &own.record.at[0].hash)
-                                  .is_elsewhere));
+    j->config.result = json_put(
+        json_configuration_at(d, &own, &own.record.at[0]), "replicated",
+        json_boolean(config_replicas_count(d->config_replicas, &own,
+                                           &own.record.at[0].hash)
+                         .is_elsewhere));
 }
 
-static void await_replica(struct revision_job *j, enum err e)
+static void await_replica(struct config_change *x, enum err e)
 {
+    struct revision_job *j = job_of(x);
     bool is_open = job_is_open(&j->config.job);
 
     if (e == ERR_REFUSED && is_open)
@@ -289,79 +345,34 @@ static void await_replica(struct revision_job *j, enum err e)
         long_poll_end(&j->poll, ERR_OK);
 }
 
-/* ---- unchanged content ----------------------------------------------------*/
-
-/* Another publisher may have been faster. Its revision then has new attempts anyway. */
-static enum err add_attempt(struct config_change *x,
-                            struct config_record *record)
-{
-    const struct revision_job *j = LIST_ENTRY(x, struct revision_job, retry);
-
-    if (record->len > 0 && record->last == j->change.record.last)
-        record->attempt++;
-    return ERR_OK;
-}
-
-/* The response describes the revision that the request has found unchanged. */
-static void on_attempt_added(struct config_change *x, enum err e)
-{
-    struct revision_job *j = LIST_ENTRY(x, struct revision_job, retry);
-
-    if (e == ERR_OK && x->record.last == j->change.record.last)
-        j->change.record.attempt = x->record.attempt;
-    await_replica(j, e);
-}
-
-static bool note_failure(struct kv_walk *w, const struct kv_entry *entry)
-{
-    struct revision_job *j = LIST_ENTRY(w, struct revision_job, reports);
-    struct config_report r;
-
-    j->has_failed_follower |= config_report_parse(entry->value, &r) == ERR_OK &&
-                              r.failed == j->change.record.last &&
-                              config_report_can_retry(&r);
-    return true;
-}
-
-static void on_reports_read(struct kv_walk *w, enum err e)
-{
-    struct revision_job *j = LIST_ENTRY(w, struct revision_job, reports);
-
-    if (e != ERR_OK || !j->has_failed_follower ||
-        !job_is_open(&j->config.job)) {
-        await_replica(j, e);
-        return;
-    }
-    j->retry =
-        (struct config_change){.edit = add_attempt, .done = on_attempt_added};
-    memcpy(j->retry.name, j->config.name, sizeof j->retry.name);
-    configs_change(j->config.job.daemon->configs, &j->retry);
-}
-
-/* Without a failed follower, unchanged content causes no write. */
-static void on_changed(struct config_change *x, enum err e)
-{
-    struct revision_job *j = job_of(x);
-
-    if (e != ERR_OK || j->is_changed || is_signed(&j->revision) ||
-        x->record.len == 0 || !job_is_open(&j->config.job)) {
-        await_replica(j, e);
-        return;
-    }
-    j->reports = (struct kv_walk){.source = KV_WALK_FRESHEST,
-                                  .visit = note_failure,
-                                  .done = on_reports_read};
-    config_report_key(x->name, NULL, NULL, j->reports.prefix);
-    kv_walk_start(&j->reports, node_kv_consensus(j->config.job.daemon->kv));
-}
-
 /* ---- starting the change --------------------------------------------------*/
+
+static void on_tallied(enum err e, void *arg)
+{
+    struct revision_job *j = arg;
+
+    if (e == ERR_OK)
+        configs_change(j->config.job.daemon->configs, &j->change);
+    else
+        config_job_finish(&j->config, e);
+}
+
+static void on_refreshed(enum err e, void *arg)
+{
+    struct revision_job *j = arg;
+
+    if (e == ERR_OK && job_is_open(&j->config.job))
+        config_job_tally(&j->config, on_tallied);
+    else
+        config_job_finish(&j->config, e);
+}
 
 static void change_run(void *arg)
 {
     struct revision_job *j = arg;
 
-    configs_change(j->config.job.daemon->configs, &j->change);
+    configs_refresh(j->config.job.daemon->configs, j->config.name, false,
+                    on_refreshed, j);
 }
 
 static void on_kept(enum err e, void *arg)
@@ -440,6 +451,24 @@ static void change_answered(struct call *c)
     }
 }
 
+/* False: replied. */
+static bool read_stages(struct call *c, struct stages *out)
+{
+    const char *plan = uri_param(&c->uri, "stages");
+    struct errmsg em = {0};
+
+    out->settle_ms = DEFAULT_SETTLE_MS;
+    out->timeout_ms = DEFAULT_STAGE_TIMEOUT_MS;
+    if (plan == NULL && uri_param(&c->uri, "settle") != NULL)
+        reply_invalid(c, "?settle", "the parameter needs `stages`");
+    else if (plan != NULL && stages_set_plan(out, plan, &em) != ERR_OK)
+        reply_invalid(c, "?stages", "%s", em.text);
+    return c->response == NULL &&
+           read_seconds(c, "settle", 0, STAGES_TIME_MAX_S, &out->settle_ms) &&
+           read_seconds(c, "stage_timeout", 1, STAGES_TIME_MAX_S,
+                        &out->timeout_ms);
+}
+
 /* NULL: replied. */
 static struct revision_job *make_job(struct call *c, job_fn *run,
                                      enum err (*edit)(struct config_change *,
@@ -451,14 +480,15 @@ static struct revision_job *make_job(struct call *c, job_fn *run,
         return NULL;
     memcpy(j->change.name, j->config.name, sizeof j->change.name);
     j->change.edit = edit;
-    j->change.done = on_changed;
+    j->change.done = await_replica;
     j->poll = (struct long_poll){.wait_ms = DEFAULT_WAIT_MS,
                                  .source = LONG_POLL_CONFIGS,
                                  .is_ready = is_settled,
                                  .detach = take_result};
     utf8_copy_text(j->revision.by, sizeof j->revision.by, c->caller.name,
                    strlen(c->caller.name));
-    return long_poll_prepare(&j->poll, c) ? j : NULL;
+    return read_stages(c, &j->stages) && long_poll_prepare(&j->poll, c) ? j
+                                                                        : NULL;
 }
 
 /* `text` may be NULL. */
@@ -515,6 +545,7 @@ static bool read_put_params(struct call *c, struct config_revision *out)
     else if (read_enum(c, "kind", kinds, 2, &kind) &&
              read_flag(c, "links", &(bool){false}) &&
              read_signing(c, &out->signature) &&
+             read_stages(c, &(struct stages){0}) &&
              long_poll_read_wait(c, &(uint64_t){0}))
         out->is_file = kind == 1;
     return c->response == NULL;
@@ -611,8 +642,10 @@ struct base_job {
 static void find_base(void *arg)
 {
     struct base_job *j = arg;
+    const struct configuration *c =
+        configs_find(j->config.job.daemon->configs, j->config.name);
     const struct config_revision *r =
-        configs_find_revision(j->config.job.daemon->configs, j->config.name, 0);
+        c != NULL && c->record.len > 0 ? &c->record.at[0] : NULL;
 
     if (r != NULL)
         j->hash = r->hash;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "images/copies.h"
 #include "images/labels.h"
 #include "images/usage.h"
@@ -14,6 +15,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/rollout/progress_queries.h"
+#include "server/rollout/rollouts.h"
 
 #define PLACES_MAX 1000
 #define REPLICAS_MAX 1000
@@ -38,7 +40,7 @@ struct placement_job {
     /* ---- */
     enum err wait_err;
     bool has_policy;
-    json_t *items, *automatic, *later;
+    json_t *items, *automatic, *later, *left_out;
     struct copies_count count;
     char warning[COPIES_TEXT_SIZE]; /* "" if there are enough replicas */
 };
@@ -251,6 +253,36 @@ static json_t *json_later(const struct copies *k, const char *name)
                      json_text(policy.spread));
 }
 
+/* The members with the policy's labels that neither the policy nor a wait for it reaches. */
+static json_t *json_left_out(struct daemon *d,
+                             const struct placement_policy *policy,
+                             const struct copies_place *places, size_t len)
+{
+    struct node *n = d->node;
+    json_t *list = json_array();
+    const struct cluster_member *m;
+    size_t it = 0;
+
+    while (n->cluster.now != NULL &&
+           (m = members_next(n->cluster.now->members, &it)) != NULL)
+        if (m->is_consumer &&
+            labels_have(catalogue_node_labels(d->images, &m->id),
+                        policy->where))
+            list = json_push(list, json_pack("{s:o, s:o, s:s}", "node",
+                                             json_node_id(&m->id), "name",
+                                             json_text(m->name), "reason",
+                                             "consumer"));
+    for (const struct copies_place *p = places; p < places + len; p++)
+        if (policy->replicas == PLACEMENT_ALL && !p->is_online &&
+            !p->is_excluded && !is_holder(p))
+            list = json_push(list,
+                             json_pack("{s:o, s:o, s:s}", "node",
+                                       json_node_id(&p->node), "name",
+                                       json_text(image_node_name(n, &p->node)),
+                                       "reason", "offline"));
+    return list;
+}
+
 /* The ETag covers the policies, but not the nodes. It includes the version, because a channel in
  * the path may move. */
 static enum err placement_etag(struct image_job *job, const struct image *im)
@@ -297,6 +329,9 @@ static enum err read_places(struct placement_job *p, const struct image *im)
     p->items = json_array();
     for (size_t i = 0; i < len && i < PLACES_MAX; i++)
         p->items = json_push(p->items, json_place(p, &at[i], has_source));
+    p->left_out = p->has_policy ? json_left_out(p->image.job.daemon, &policy,
+                                                at, min_u64(len, PLACES_MAX))
+                                : json_array();
     free(at);
     return p->items != NULL ? placement_etag(&p->image, im) : ERR_NOMEM;
 }
@@ -310,7 +345,8 @@ static void query_progress(struct placement_job *p, const struct image *im,
                      ? copies_list_queried(d->copies, im, nodes, PLACES_MAX)
                      : 0;
 
-    progress_queries_refresh(d->progress, &im->hash, nodes, len, done, p);
+    progress_queries_refresh(d->rollouts->progress, &im->hash, nodes, len, done,
+                             p);
     free(nodes);
 }
 
@@ -511,6 +547,7 @@ static void release_job(void *arg)
     json_decref(p->items);
     json_decref(p->automatic);
     json_decref(p->later);
+    json_decref(p->left_out);
     image_job_release(p);
 }
 
@@ -549,12 +586,12 @@ static void reply_placement(struct call *c)
     }
     p->items = NULL;
     placement = json_pack(
-        "{s:o, s:O, s:O, s:o, s:o, s:o, s:o, s:b, s:o, s:o}", "replicas",
+        "{s:o, s:O, s:O, s:o, s:o, s:o, s:o, s:b, s:o, s:O, s:o}", "replicas",
         replicas, "auto", p->automatic, "later", p->later, "where", where,
         "spread", json_text(p->spread), "wanted", json_u64(p->count.wanted),
         "online", json_u64(p->count.online), "satisfiable",
         (int)(p->count.possible >= p->count.wanted), "warning",
-        json_text(p->warning), "items", items);
+        json_text(p->warning), "left_out", p->left_out, "items", items);
     if (p->waits && !is_reached(&p->count)) {
         reply_problem_with(
             c, long_poll_problem(c), json_pack("{s:o}", "placement", placement),
@@ -647,7 +684,7 @@ bool image_read_replicas(struct json_in *in, size_t *out)
     return false;
 }
 
-static void read_where(struct json_in *in, struct buf *out)
+void image_read_where(struct json_in *in, struct buf *out)
 {
     json_t *where = json_in_any(in, "where"), *value;
     const char *key;
@@ -688,7 +725,7 @@ void handle_placement_put(struct call *c)
     p->is_delete = json_is_null(json_in_any(&in, "replicas"));
     if (!p->is_delete && image_read_replicas(&in, &p->replicas))
         read_automatic(&in, p);
-    read_where(&in, &p->where);
+    image_read_where(&in, &p->where);
     spread = json_in_text(&in, "spread");
     p->has_spread = spread != NULL;
     if (spread != NULL && strlen(spread) >= sizeof p->spread)

@@ -94,6 +94,9 @@ void image_reply_unresolved(struct call *c, const struct http_job *job);
  * that changes an image. */
 call_fn image_changed;
 
+/* [http] Append the field `where` to `out` as a string of labels, which is "" if the field is absent. */
+void image_read_where(struct json_in *in, struct buf *out);
+
 /* [http] Read the query parameter "format". If it is absent, `*out` is IMAGE_FORMAT_COUNT.
  * Returns false if an error response has already been sent. */
 bool image_read_format(struct call *c, enum image_format *out);

@@ -61,6 +61,7 @@ static json_t *json_event(const struct event_facts *f, const char *tag)
     case EVENT_CHANNEL:
     case EVENT_REPLICAS:
     case EVENT_CONFIG:
+    case EVENT_ROLLOUT:
     case EVENT_MEMBER:
     case EVENT_SERVICE:
     case EVENT_REFUSAL:

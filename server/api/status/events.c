@@ -272,6 +272,10 @@ static enum acl_kind kind_of(const struct event_facts *facts)
     case EVENT_CHANNEL:
     case EVENT_REPLICAS:
         return ACL_IMAGE;
+    case EVENT_ROLLOUT:
+        return json_is_string(json_object_get(facts->data, "channel"))
+                   ? ACL_IMAGE
+                   : ACL_BLOB;
     case EVENT_REFUSAL:
         return json_object_get(facts->data, "version") != NULL ||
                        json_object_get(facts->data, "channel") != NULL

@@ -8,6 +8,7 @@
 #include "server/api/configs/configs.h"
 #include "server/api/status/events.h"
 #include "server/http/json.h"
+#include "server/rollout/rollouts.h"
 
 /* A flood ends after a second with at most this many changes. */
 #define CALM_PER_S 20
@@ -142,6 +143,19 @@ void fleet_events_note_config(struct fleet_events *f, enum config_news news,
                 node != NULL ? json_node_id(node) : json_null(), "node_name",
                 json_text(node != NULL ? config_node_name(f->daemon->node, node)
                                        : "")));
+}
+
+void fleet_events_note_rollout(struct fleet_events *f,
+                               const struct rollout_news *news)
+{
+    if (admit(f, EVENT_ROLLOUT))
+        events_publish_json(
+            f->daemon->events, EVENT_ROLLOUT,
+            json_pack(
+                "{s:s, s:s, s:s?, s:s?, s:b, s:o, s:s}", "news", news->word,
+                "name", news->name, "channel", news->channel, "version",
+                news->version, "preloading", (int)news->is_preload, "revision",
+                json_revision_number(news->revision), "text", news->text));
 }
 
 /* ---- members ------------------------------------------------------------*/

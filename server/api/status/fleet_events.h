@@ -1,4 +1,4 @@
-/* The events `image`, `channel`, `replicas`, `member`, `service` and `config`.
+/* The events `image`, `channel`, `replicas`, `member`, `service`, `config` and `rollout`.
  *
  * One cause can change thousands of images: a join, or a member that goes offline. Each type is
  * therefore limited to FLEET_EVENTS_PER_S. Beyond that rate, one event with the news "many" replaces
@@ -14,6 +14,7 @@
 
 struct daemon;
 struct fleet_events;
+struct rollout_news;
 
 #define FLEET_EVENTS_PER_S 200
 
@@ -35,5 +36,7 @@ void fleet_events_note_service(const struct node_id *node, const char *name,
 void fleet_events_note_config(struct fleet_events *f, enum config_news news,
                               const char *name, uint64_t revision,
                               const struct node_id *node);
+void fleet_events_note_rollout(struct fleet_events *f,
+                               const struct rollout_news *news);
 /* The member list has changed, or a member has connected or disconnected. */
 void fleet_events_note_members(struct fleet_events *f);

@@ -32,12 +32,15 @@
 #include "server/http/server.h"
 #include "server/published/followers.h"
 #include "server/published/replicas.h"
+#include "server/rollout/monitor.h"
+#include "server/rollout/rollouts.h"
 #include "server/services/directory.h"
 #include "server/services/registry.h"
 #include "store/cache_stats.h"
 #include "transfers/transfer_import.h"
 
 #define OFFLINE_MAX 32
+#define STUCK_MAX 32
 #define NAME_SIZE 272                  /* of a name that becomes a label */
 #define LABEL_SIZE (2 * NAME_SIZE - 1) /* of the same name with escapes */
 
@@ -52,6 +55,10 @@ struct metrics_job {
     uint64_t failed_import_ms;
     uint64_t configs, short_configs, config_failures;
     struct config_follower_counts followers;
+    uint64_t rollouts[ROLLOUT_STATES];
+    char stuck[STUCK_MAX]
+              [2 * IMAGE_NAME_SIZE]; /* these names need no escapes */
+    size_t stuck_len;
     uint64_t own_services, online_services, offline_services;
     uint64_t publishers, refused, refusals_total;
     bool has_unsaved_counters;
@@ -1197,8 +1204,8 @@ static void count_configs(struct metrics_job *job)
 
         if (c->record.len == 0)
             continue;
-        count =
-            config_replicas_count(d->config_replicas, c, &c->record.at[0].hash);
+        count = config_replicas_count(d->config_replicas, c,
+                                      &c->record.at[c->record.current].hash);
         job->configs++;
         job->short_configs += count.online < count.wanted;
     }
@@ -1254,12 +1261,42 @@ static void add_configs(struct metrics *m, const struct metrics_job *job)
                 job->followers.pending_once);
 }
 
+static void count_rollouts(struct metrics_job *job)
+{
+    const struct rollouts *r = job->stats.job.daemon->rollouts;
+    const struct rollout_summary *s;
+    size_t it = 0;
+
+    while (r != NULL && (s = rollout_monitor_next(r->monitor, &it)) != NULL) {
+        job->rollouts[s->state]++;
+        if (s->is_stuck && job->stuck_len < STUCK_MAX)
+            snprintf(job->stuck[job->stuck_len++], sizeof *job->stuck, "%s%s%s",
+                     s->name, *s->channel != '\0' ? ":" : "", s->channel);
+    }
+}
+
+static void add_rollouts(struct metrics *m, const struct metrics_job *job)
+{
+    metrics_family(m, "firn_rollouts", "gauge",
+                   "Rollouts of images, and of configurations whose stages "
+                   "have not ended, by state.");
+    for (enum rollout_state s = 0; s < ROLLOUT_STATES; s++)
+        metrics_add(m, "{state=\"%s\"} %" PRIu64, rollout_state_name(s),
+                    job->rollouts[s]);
+    metrics_family(m, "firn_rollout_stuck", "gauge",
+                   "1 for each of up to 32 rollouts that have halted, or that "
+                   "an online target cannot complete.");
+    for (size_t i = 0; i < job->stuck_len; i++)
+        metrics_add(m, "{rollout=\"%s\"} 1", job->stuck[i]);
+}
+
 static void metrics_run(void *arg)
 {
     struct metrics_job *job = arg;
     enum err e = list_offline(job);
 
     count_configs(job);
+    count_rollouts(job);
     count_refusals(job, job->stats.job.node);
     memcpy(job->consumer_refusals,
            job->stats.job.node->cluster.consumers.refusals,
@@ -1304,6 +1341,7 @@ static void answered(struct call *c)
     metrics_keys(&m, s);
     add_services(&m, job);
     add_configs(&m, job);
+    add_rollouts(&m, job);
     add_trust(&m, job);
     add_service_calls(&m, c->daemon);
     metrics_gauge(&m, "firn_http_sse_clients", "Open event streams.",

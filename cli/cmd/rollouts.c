@@ -1,0 +1,286 @@
+#include "cli/cmd/rollouts.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/minmax.h"
+#include "cli/util/human.h"
+#include "cli/util/table.h"
+
+#define DEFAULT_TIMEOUT_S 1800
+#define POLL_STEP_MS 50
+#define POLL_MAX_MS 500
+/* The least and the most time between two lines of progress. */
+#define NOTE_MIN_MS 1000
+#define NOTE_MAX_MS 10000
+
+enum err rollout_call(struct cli *c, const char *method, struct path *path,
+                      const json_t *body, json_t **out, struct errmsg *em)
+{
+    enum err e = api_call(c, method, path_text(path), body, out, em);
+
+    if (e == ERR_OK || strcmp(c->problem, "route_not_found") != 0)
+        return e;
+    err_set(em,
+            "The node runs an older version of Firn, which has no rollouts. "
+            "Upgrade that node.");
+    c->problem[0] = '\0';
+    return ERR_REFUSED;
+}
+
+/* ---- printing ---- */
+
+static bool has(const json_t *v, const char *field, const char *value)
+{
+    return strcmp(api_str(v, field), value) == 0;
+}
+
+static uint64_t count(const json_t *rollout, const char *state)
+{
+    return api_u64(json_object_get(rollout, "counts"), state, 0);
+}
+
+static const char *name_of(const json_t *target)
+{
+    return api_str(target, *api_str(target, "name") != '\0' ? "name" : "node");
+}
+
+static void note_progress(const struct cli *c, const json_t *rollout)
+{
+    struct errmsg line = {0};
+    char left[HUMAN_SIZE];
+
+    if (api_u64(rollout, "stage", 0) > 0)
+        err_set(&line, "Stage %" PRIu64 " of %" PRIu64 ": ",
+                api_u64(rollout, "stage", 0), api_u64(rollout, "stages", 0));
+    else if (json_is_true(json_object_get(rollout, "preloading")))
+        err_set(&line, "Preloading: ");
+    err_set(&line, "%s%s", line.text, api_str(rollout, "summary"));
+    if (count(rollout, "offline") > 0)
+        err_set(&line, "%s %" PRIu64 " %s offline.", line.text,
+                count(rollout, "offline"),
+                count(rollout, "offline") == 1 ? "is" : "are");
+    human_age(api_u64(rollout, "remaining_s", 0), left);
+    if (json_is_true(json_object_get(rollout, "paused")))
+        err_set(&line, "%s The rollout is paused.", line.text);
+    else if (api_u64(rollout, "remaining_s", 0) > 0)
+        err_set(&line, "%s About %s left.", line.text, left);
+    cli_note(c, "%s", line.text);
+}
+
+/* Append the commands that continue or undo a rollout that has stopped. */
+static void add_next_steps(const json_t *rollout, struct errmsg *em)
+{
+    const char *name = api_str(rollout, "name");
+    bool is_paused = json_is_true(json_object_get(rollout, "paused"));
+
+    if (has(rollout, "kind", "image") && is_paused)
+        err_set(em, "%s\nTo continue: firn images rollout %s:%s --resume",
+                em->text, name, api_str(rollout, "channel"));
+    if (!has(rollout, "kind", "config") ||
+        !(is_paused || has(rollout, "state", "failed")))
+        return;
+    if (json_is_true(json_object_get(rollout, "staged")))
+        err_set(em, "%s\nTo continue:  firn publish --resume %s", em->text,
+                name);
+    err_set(em, "%s\nTo roll back: firn publish --rollback %s", em->text, name);
+}
+
+void rollout_note_summary(const struct cli *c, const json_t *rollout)
+{
+    struct errmsg steps = {0};
+    char *rest = steps.text;
+    const char *line;
+
+    fflush(stdout);
+    note_progress(c, rollout);
+    add_next_steps(rollout, &steps);
+    while ((line = strsep(&rest, "\n")) != NULL)
+        if (*line != '\0')
+            cli_note(c, "%s", line);
+}
+
+static void put_target(struct table *t, const json_t *rollout,
+                       const json_t *target)
+{
+    uint64_t done = api_u64(target, "bytes_done", 0);
+
+    table_cell(t, name_of(target));
+    if (t->columns_len == 1)
+        return;
+    table_cell(t, api_str(target, "state"));
+    if (has(target, "state", "pending") && done > 0)
+        table_cellf(t, "%u %%",
+                    human_percent(done, api_u64(rollout, "size", 0)));
+    else
+        table_cell(t, api_str(target, "reason"));
+}
+
+enum err rollout_print(const struct cli *c, const json_t *rollout)
+{
+    static const struct table_column columns[] = {
+        {"NODE"}, {"STATE"}, {"DETAIL"}};
+    const json_t *target;
+    struct table t;
+    enum err e;
+    size_t i;
+
+    if (c->json)
+        return cli_print_json(rollout);
+    table_init(&t, columns, c->quiet ? 1 : 3, term_is_tty(stdout), stdout);
+    json_array_foreach(json_object_get(rollout, "targets"), i, target)
+    {
+        put_target(&t, rollout, target);
+    }
+    e = table_print(&t);
+    table_clear(&t);
+    rollout_note_summary(c, rollout);
+    return e;
+}
+
+/* The reason of a follower can include the output of a command. */
+static void print_missing(const json_t *target)
+{
+    char *copy = strdup(api_str(target, "reason")), *rest = copy;
+    const char *line, *indent = ": ";
+
+    fputs("  ", stderr);
+    term_put(stderr, name_of(target));
+    while ((line = strsep(&rest, "\n")) != NULL) {
+        if (*line == '\0' && line != copy)
+            continue;
+        fputs(indent, stderr);
+        term_line(stderr, line);
+        indent = "      ";
+    }
+    free(copy);
+}
+
+static void list_missing(const json_t *rollout)
+{
+    const json_t *target;
+    size_t i;
+
+    fflush(stdout);
+    json_array_foreach(json_object_get(rollout, "targets"), i, target)
+    {
+        if (!has(target, "state", "done"))
+            print_missing(target);
+    }
+}
+
+/* ---- waiting ---- */
+
+enum err rollout_wait_start(const struct opts *o, struct rollout_wait *out,
+                            struct errmsg *em)
+{
+    enum err e;
+
+    *out =
+        (struct rollout_wait){.timeout_s = DEFAULT_TIMEOUT_S,
+                              .has_timeout = opts_has(o, "timeout"),
+                              .allows_offline = opts_has(o, "allow-offline")};
+    e = opts_seconds(o, "timeout", &out->timeout_s, em);
+    out->end_ms = clock_mono_ms() + out->timeout_s * UINT64_C(1000);
+    return e;
+}
+
+/* A node that is restarting, or that has no leader for a moment, will respond again. */
+static bool is_temporary(const struct cli *c, enum err e)
+{
+    return e == ERR_TIMEOUT || e == ERR_UNREACHABLE || e == ERR_CLOSED ||
+           e == ERR_IO || strcmp(c->problem, "shutting_down") == 0 ||
+           strcmp(c->problem, "too_busy") == 0 ||
+           strcmp(c->problem, "kv_no_majority") == 0;
+}
+
+static bool has_advanced(const json_t *before, const json_t *now)
+{
+    return !json_equal(json_object_get(before, "counts"),
+                       json_object_get(now, "counts")) ||
+           api_u64(before, "stage", 0) != api_u64(now, "stage", 0) ||
+           !has(before, "state", api_str(now, "state"));
+}
+
+/* `*last` receives each response. Returns ERR_OK also at the end of the time. */
+static enum err poll_rollout(struct cli *c, struct path *path,
+                             struct rollout_wait *w, json_t **last,
+                             struct errmsg *em)
+{
+    json_auto_t *noted = NULL;
+    uint64_t noted_ms = clock_mono_ms();
+
+    for (uint64_t ms = POLL_STEP_MS;;
+         ms = min_u64(ms + POLL_STEP_MS, POLL_MAX_MS)) {
+        json_t *rollout = NULL;
+        enum err e = rollout_call(c, "GET", path, NULL, &rollout, em);
+        uint64_t now = clock_mono_ms();
+
+        /* The default timeout leaves time for any number of stages. */
+        if (e == ERR_OK && *last == NULL && !w->has_timeout)
+            w->end_ms += api_u64(rollout, "remaining_s", 0) * 1000;
+        if (e == ERR_OK) {
+            json_decref(*last);
+            *last = rollout;
+        }
+        if (now >= w->end_ms || (e == ERR_OK ? !has(rollout, "outcome", "open")
+                                             : !is_temporary(c, e)))
+            return e;
+        if (e == ERR_OK &&
+            now >= noted_ms + (has_advanced(noted, rollout) ? NOTE_MIN_MS
+                                                            : NOTE_MAX_MS)) {
+            note_progress(c, rollout);
+            json_decref(noted);
+            noted = json_incref(rollout);
+            noted_ms = now;
+        }
+        *em = (struct errmsg){0};
+        (void)poll(NULL, 0, (int)min_u64(ms, w->end_ms - now));
+        if (interrupt_seen())
+            return ERR_CANCELLED;
+    }
+}
+
+static void note_success(const struct cli *c, const json_t *rollout)
+{
+    uint64_t ignored = api_u64(rollout, "ignored", 0);
+
+    note_progress(c, rollout);
+    if (!c->quiet)
+        list_missing(rollout);
+    if (ignored > 0)
+        cli_note(
+            c, "%" PRIu64 " %s with --once, and will catch up at the next run.",
+            ignored, ignored == 1 ? "follower runs" : "followers run");
+}
+
+enum err rollout_wait(struct cli *c, const struct path *path,
+                      struct rollout_wait *w, struct errmsg *em)
+{
+    json_auto_t *rollout = NULL;
+    struct path p;
+    enum err e;
+
+    path_copy(&p, path);
+    path_query(&p, "allow_offline", w->allows_offline ? "true" : NULL);
+    e = poll_rollout(c, &p, w, &rollout, em);
+    path_clear(&p);
+    if (e != ERR_OK)
+        return e;
+    if (has(rollout, "outcome", "success")) {
+        note_success(c, rollout);
+        return ERR_OK;
+    }
+    list_missing(rollout);
+    e = has(rollout, "outcome", "open") ? ERR_TIMEOUT : ERR_CONFLICT;
+    err_set(em, "%s%s", e == ERR_TIMEOUT ? "The wait has timed out. " : "",
+            api_str(rollout, "summary"));
+    if (e == ERR_TIMEOUT && count(rollout, "offline") > 0 && !w->allows_offline)
+        err_set(em, "%s\n--allow-offline does not wait for offline targets.",
+                em->text);
+    add_next_steps(rollout, em);
+    return e;
+}

@@ -1,0 +1,41 @@
+/* Printing a rollout and waiting for it, for images and configurations alike. The node decides the
+ * outcome. `path` is that of a rollout, with its parameters.
+ *
+ * Thread: main. */
+#pragma once
+
+#include <stdint.h>
+
+#include "cli/cmd/cmd.h"
+
+#define ROLLOUT_OPT_ALLOW_OFFLINE                                              \
+    {"allow-offline", 0, NULL, OPT_NOTHING, "do not wait for offline targets"}
+
+/* As api_call(), but explains that a node is too old for rollouts. */
+ERR_RESULT enum err rollout_call(struct cli *c, const char *method,
+                                 struct path *path, const json_t *body,
+                                 json_t **out, struct errmsg *em);
+
+/* Print the targets, and then the summary. */
+ERR_RESULT enum err rollout_print(const struct cli *c, const json_t *rollout);
+/* Print the summary and the next steps as notes. */
+void rollout_note_summary(const struct cli *c, const json_t *rollout);
+
+/* The options --timeout and --allow-offline. Several waits can share one. */
+struct rollout_wait {
+    unsigned timeout_s;
+    uint64_t end_ms; /* clock_mono_ms() */
+    bool has_timeout, allows_offline;
+};
+
+/* Start the time of the wait. ERR_INVALID */
+ERR_RESULT enum err rollout_wait_start(const struct opts *o,
+                                       struct rollout_wait *out,
+                                       struct errmsg *em);
+
+/* Wait until all targets have the content, and name each one that lacks it. The wait survives a
+ * restart of the node. Errors are those of api_call(), and:
+ *   ERR_CONFLICT   the rollout cannot succeed
+ *   ERR_TIMEOUT, ERR_CANCELLED */
+ERR_RESULT enum err rollout_wait(struct cli *c, const struct path *path,
+                                 struct rollout_wait *w, struct errmsg *em);

@@ -1,0 +1,181 @@
+/* POST /cluster/members/{id}/labels: changes the key of kv/labels.h. */
+#include "server/kv/labels.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "images/catalogue.h"
+#include "images/labels.h"
+#include "server/api/cluster/kv.h"
+#include "server/api/cluster/member_status.h"
+#include "server/api/routes.h"
+#include "server/daemon.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/kv/edit.h"
+#include "server/kv/kv.h"
+
+#define LABELS_RULE                                                            \
+    "each label must have a key of 1 to 64 bytes without \"=\", and a value "  \
+    "that is null or one line of at most 230 bytes"
+#define VALUE_MAX 230
+
+struct labels_job {
+    struct http_job job;
+    struct node_id id;
+    struct buf changes; /* a string */
+    bool resets;
+    struct kv_edit edit;
+    /* ---- */
+    json_t *result;
+};
+
+/* ---- on the loop ----------------------------------------------------------*/
+
+static enum err merge_changes(struct kv_edit *x, struct slice old,
+                              struct buf *out)
+{
+    const struct labels_job *j = LIST_ENTRY(x, struct labels_job, edit);
+    char before[LABEL_CHANGES_MAX + 1] = "";
+    enum err e;
+
+    if (!j->resets && old.len > 0 && label_changes_are_valid(old))
+        memcpy(before, old.ptr, old.len);
+    e = label_changes_apply(before, (const char *)j->changes.ptr, true, out);
+    if (e != ERR_OK)
+        return e;
+    out->len--;
+    return out->len <= LABEL_CHANGES_MAX ? ERR_OK : ERR_INVALID;
+}
+
+/* After a reset, only the member knows its labels. */
+static json_t *json_labels(const struct labels_job *j, const char *published)
+{
+    json_t *result = NULL;
+    struct buf labels;
+
+    if (j->resets)
+        return json_null();
+    buf_init(&labels, SIZE_MAX);
+    if (label_changes_apply(published, (const char *)j->changes.ptr, false,
+                            &labels) == ERR_OK)
+        result = labels_to_json((const char *)labels.ptr);
+    buf_clear(&labels);
+    return result;
+}
+
+static void on_changed(struct kv_edit *x, enum err e)
+{
+    struct labels_job *j = LIST_ENTRY(x, struct labels_job, edit);
+    struct member_report m;
+
+    if (e == ERR_OK && job_is_open(&j->job)) {
+        member_describe(j->job.daemon, &j->id, &m);
+        j->result =
+            json_pack("{s:o, s:s, s:b, s:o}", "node", json_node_id(&j->id),
+                      "name", m.known.name, "online", (int)m.known.is_online,
+                      "labels", json_labels(j, m.labels));
+    }
+    kv_describe_err(&j->job, e, true);
+    job_finish(&j->job, e);
+}
+
+static void labels_run(void *arg)
+{
+    struct labels_job *j = arg;
+    struct daemon *d = j->job.daemon;
+
+    j->edit = (struct kv_edit){.edit = merge_changes, .done = on_changed};
+    label_keys_format(&j->id, j->edit.key);
+    if (d->node->cluster.now == NULL)
+        job_finish(&j->job, ERR_UNSUPPORTED);
+    else if (!node_is_member(d->node, &j->id))
+        job_finish(&j->job, ERR_NOT_FOUND);
+    else if (catalogue_node_release(d->images, &j->id) == NODE_WITHOUT_ROLLOUTS)
+        job_finish(&j->job, ERR_REFUSED);
+    else
+        kv_edit_start(&j->edit, node_kv_consensus(d->kv));
+}
+
+static void labels_release(void *arg)
+{
+    struct labels_job *j = arg;
+
+    buf_clear(&j->changes);
+    json_decref(j->result);
+}
+
+/* ---- http -----------------------------------------------------------------*/
+
+static void reply_no_member(struct call *c)
+{
+    reply_problem(c, PROBLEM_CLUSTER_NOT_FOUND,
+                  "no member has the name or id %.100s", c->args[0]);
+}
+
+static void labels_answered(struct call *c)
+{
+    const struct labels_job *j = c->job;
+
+    if (j->job.err == ERR_OK)
+        reply_json(c, 200, json_incref(j->result));
+    else if (j->job.err == ERR_NOT_FOUND)
+        reply_no_member(c);
+    else if (j->job.err == ERR_REFUSED)
+        reply_problem(c, PROBLEM_CLUSTER_REFUSED,
+                      "The node runs an older version of Firn, which takes its "
+                      "labels only from node.labels. Upgrade that node.");
+    else if (j->job.err == ERR_INVALID)
+        reply_invalid(c, "/labels",
+                      "the changed labels of a node must not exceed %d bytes",
+                      LABEL_CHANGES_MAX);
+    else
+        reply_kv_err(c, &j->job);
+}
+
+static bool add_change(struct buf *out, const char *key, const json_t *value)
+{
+    if (strpbrk(key, "=\n") != NULL)
+        return false;
+    if (json_is_null(value))
+        return buf_printf(out, "%s\n", key) == ERR_OK;
+    return json_is_string(value) && json_string_length(value) <= VALUE_MAX &&
+           strchr(json_string_value(value), '\n') == NULL &&
+           labels_add(out, key, json_string_value(value)) == ERR_OK;
+}
+
+static void read_changes(struct json_in *in, struct labels_job *j)
+{
+    json_t *labels = json_in_any(in, "labels"), *value;
+    bool is_valid = labels == NULL || json_is_object(labels);
+    const char *key;
+
+    json_in_flag(in, "reset", &j->resets);
+    json_object_foreach(labels, key, value)
+    {
+        is_valid = is_valid && add_change(&j->changes, key, value);
+    }
+    if (!is_valid ||
+        !label_changes_are_valid(
+            (struct slice){j->changes.ptr, j->changes.len}) ||
+        buf_add_u8(&j->changes, '\0') != ERR_OK)
+        json_in_refuse(in, "labels", LABELS_RULE);
+}
+
+void handle_member_labels(struct call *c)
+{
+    struct labels_job *j = call_job(c, sizeof *j, labels_run, labels_release);
+    struct json_in in;
+
+    if (j == NULL)
+        return;
+    j->job.timeout_ms = 0;
+    buf_init(&j->changes, LABEL_CHANGES_MAX + 1);
+    if (node_id_parse(c->args[0], &j->id, NULL) != ERR_OK) {
+        reply_no_member(c);
+    } else if (json_in_open(&in, c)) {
+        read_changes(&in, j);
+        if (json_in_end(&in))
+            call_run_any(c, labels_answered);
+    }
+}

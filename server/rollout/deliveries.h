@@ -1,0 +1,51 @@
+/* This node as a target: it fetches what the rules for its labels ask for, keeps that content, and
+ * reports on it in its entry of the catalogue (images/progress.h).
+ *
+ * The copies are not replicas. For each rule, up to three tags keep them:
+ *
+ *     image-rollout:NAME:CHANNEL:current    the latest version of the channel that has arrived
+ *     image-rollout:NAME:CHANNEL:previous   the one before, while as much space again is free
+ *     image-rollout:NAME:CHANNEL:preload    the version that is preloaded
+ *
+ * A copy that loses its tag becomes a cached file. So does a download that is cancelled.
+ *
+ * Thread: the loop, unless a function is marked [any]. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/err.h"
+#include "images/image_name.h"
+#include "images/progress.h"
+
+struct catalogue;
+struct copies;
+struct deliveries;
+struct node;
+struct rollout_rules;
+
+struct deliveries_config {
+    struct node *node; /* borrowed, like every pointer here */
+    struct catalogue *catalogue;
+    struct copies *copies;
+    const struct rollout_rules *rules;
+};
+
+/* ERR_NOMEM */
+ERR_RESULT enum err deliveries_new(const struct deliveries_config *cfg,
+                                   struct deliveries **out);
+/* Runs the loop until the calls to the store have ended. `k` may be NULL. */
+void deliveries_free(struct deliveries *k);
+
+/* Schedule a pass. Call this when the rules, the catalogue or the labels have changed, and at least
+ * once a second. */
+void deliveries_reconcile(struct deliveries *k);
+
+/* Returns false unless a rule makes this node download this content now. */
+bool deliveries_get_progress(const struct deliveries *k,
+                             const struct hash *hash,
+                             struct progress_report *out);
+
+/* [any] Is this one of the tags above? Only this module may set or delete them. */
+bool deliveries_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
+                          char channel[static IMAGE_NAME_SIZE]);

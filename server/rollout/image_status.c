@@ -1,0 +1,191 @@
+#include "server/rollout/image_status.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/minmax.h"
+#include "base/text.h"
+#include "images/labels.h"
+#include "server/node/node.h"
+#include "server/published/replicas.h"
+#include "server/rollout/deliveries.h"
+#include "server/rollout/progress_queries.h"
+
+static const struct {
+    bool is_final;
+    const char *reason;
+} failures[PROGRESS_STATES] = {
+    [PROGRESS_NO_SOURCE] = {false, "it cannot get the version from any node"},
+    [PROGRESS_BAD_DATA] = {false, "other nodes have sent it damaged data"},
+    [PROGRESS_CANCELLED] = {false, "its download was cancelled"},
+    [PROGRESS_DISK_ERROR] = {false, "it cannot write to its disk"},
+    [PROGRESS_NO_SPACE] = {true, "it has no space for the version"},
+    [PROGRESS_REFUSED] = {true, "it refuses the version or the move of the "
+                                "channel, which lacks a trusted signature"}};
+
+static struct rollout_goal choose_goal(struct catalogue *c,
+                                       const struct rollout_rule *rule,
+                                       const char *version)
+{
+    struct rollout_goal preload = rollout_rule_goal(rule, c, GOAL_PRELOAD);
+
+    return *preload.version != '\0' &&
+                   (*version == '\0' || strcmp(version, preload.version) == 0)
+               ? preload
+               : rollout_rule_goal(rule, c, GOAL_CHANNEL);
+}
+
+/* The ids under which the targets report on a goal. */
+struct report_ids {
+    uint64_t content, refusal;
+};
+
+static void judge_target(const struct catalogue *c, struct report_ids ids,
+                         const struct rollout_status *s,
+                         struct rollout_target *t)
+{
+    enum progress_state state = progress_find_rollout(c, &t->node, ids.content);
+    enum node_release release = catalogue_node_release(c, &t->node);
+
+    if (progress_find_rollout(c, &t->node, ids.refusal) == PROGRESS_REFUSED)
+        state = PROGRESS_REFUSED;
+    t->state = TARGET_PENDING;
+    if (state == PROGRESS_COMPLETED && release == NODE_WITH_ROLLOUTS) {
+        t->state = TARGET_DONE;
+        t->reason = "";
+    } else if (!t->is_online) {
+        t->state = TARGET_OFFLINE;
+        t->reason = "it is offline";
+    } else if (release == NODE_WITHOUT_ROLLOUTS) {
+        t->state = TARGET_FAILED;
+        t->reason = "it runs an older version of Firn, which ignores rollouts";
+    } else if (release == NODE_UNREPORTED) {
+        t->reason = "it has not reported its labels yet";
+    } else if (*s->version == '\0') {
+        t->reason = "the channel has no version yet";
+    } else if (progress_has_failed(state)) {
+        t->state = failures[state].is_final ? TARGET_FAILED : TARGET_PENDING;
+        t->is_stalled = !failures[state].is_final;
+        t->reason = failures[state].reason;
+    } else {
+        t->reason = s->is_paused ? "the rollout is paused"
+                                 : "it has not finished the download";
+    }
+}
+
+/* A member that has just joined may have the labels, so it counts until its entry has arrived. */
+static enum err is_target(struct rollouts *r, const struct rollout_rule *rule,
+                          const struct rollout_target *t, bool *out)
+{
+    struct buf labels;
+    enum err e;
+
+    buf_init(&labels, SIZE_MAX);
+    e = rollouts_node_labels(r, &t->node, &labels);
+    *out =
+        e == ERR_OK &&
+        (labels_have((const char *)labels.ptr, rule->where) ||
+         (t->is_online && catalogue_node_release(r->cfg.catalogue, &t->node) ==
+                              NODE_UNREPORTED));
+    buf_clear(&labels);
+    return e;
+}
+
+static void find_obstacle(const struct rollout_rule *rule, const char *wanted,
+                          struct rollout_status *s)
+{
+    char where[sizeof s->obstacle / 2];
+
+    utf8_copy_text(where, sizeof where, rule->where,
+                   sub_or_zero(strlen(rule->where), 1));
+    if (*s->version == '\0')
+        snprintf(s->obstacle, sizeof s->obstacle,
+                 "The channel %s:%s has no version.", rule->name,
+                 rule->channel);
+    else if (*wanted != '\0' && strcmp(wanted, s->version) != 0)
+        snprintf(s->obstacle, sizeof s->obstacle,
+                 "The rollout no longer delivers %s:%.100s; the channel points "
+                 "at %s.",
+                 rule->name, wanted, s->version);
+    else if (s->len == 0)
+        snprintf(s->obstacle, sizeof s->obstacle,
+                 "The rollout has no targets, because no node has the labels "
+                 "%s.",
+                 where);
+}
+
+enum err image_status_read(struct rollouts *r, const struct rollout_rule *rule,
+                           const char *version, struct rollout_status *out)
+{
+    struct node *n = r->cfg.node;
+    struct rollout_goal goal = choose_goal(r->cfg.catalogue, rule, version);
+    struct report_ids ids = {
+        rollout_report_id(rule, goal.kind, goal.version,
+                          goal.image != NULL ? &goal.image->hash : NULL),
+        rollout_report_id(rule, goal.kind, goal.version, NULL)};
+    const struct cluster_member *m;
+    enum err e = ERR_OK;
+    size_t it = 0;
+
+    memcpy(out->version, goal.version, sizeof out->version);
+    snprintf(out->title, sizeof out->title, "%s:%s", rule->name, goal.version);
+    out->is_preload = goal.kind == GOAL_PRELOAD;
+    out->is_paused = rule->is_paused;
+    out->bytes = goal.image != NULL ? goal.image->size : 0;
+    while (e == ERR_OK && n->cluster.now != NULL &&
+           (m = members_next(n->cluster.now->members, &it)) != NULL) {
+        struct rollout_target t = {.node = m->id,
+                                   .name = rollouts_node_name(r, &m->id),
+                                   .is_online =
+                                       config_node_is_online(n, &m->id),
+                                   .is_consumer = m->is_consumer};
+        bool is_selected;
+
+        e = is_target(r, rule, &t, &is_selected);
+        if (!is_selected)
+            continue;
+        judge_target(r->cfg.catalogue, ids, out, &t);
+        e = rollout_status_add(out, &t);
+    }
+    find_obstacle(rule, version, out);
+    return e;
+}
+
+static bool find_progress(const struct rollouts *r, const struct hash *hash,
+                          struct rollout_target *t)
+{
+    const struct progress_report *queried;
+
+    if (node_id_equal(&t->node, &r->cfg.node->key.id))
+        return deliveries_get_progress(r->deliveries, hash, &t->progress);
+    queried = progress_queries_find(r->progress, &t->node, hash);
+    if (queried != NULL)
+        t->progress = *queried;
+    /* Any other state is that of an earlier download. */
+    return queried != NULL && queried->state < PROGRESS_PAUSED;
+}
+
+void image_status_add_progress(struct rollouts *r,
+                               const struct rollout_rule *rule,
+                               struct rollout_status *s)
+{
+    const struct image *im =
+        choose_goal(r->cfg.catalogue, rule, s->version).image;
+    struct node_id *nodes =
+        im != NULL && !s->is_paused ? calloc(s->len + 1, sizeof *nodes) : NULL;
+    size_t len = 0;
+
+    if (nodes == NULL)
+        return;
+    for (struct rollout_target *t = s->targets; t < s->targets + s->len; t++) {
+        if (t->state != TARGET_PENDING)
+            continue;
+        nodes[len++] = t->node;
+        t->has_progress = find_progress(r, &im->hash, t);
+        if (t->has_progress)
+            s->remaining_s = max_u64(s->remaining_s, t->progress.remaining_s);
+    }
+    progress_queries_refresh(r->progress, &im->hash, nodes, len, NULL, NULL);
+    free(nodes);
+}

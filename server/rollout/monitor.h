@@ -1,0 +1,35 @@
+/* Turns the changes of rollouts into news, log lines and figures for the metrics. Each node derives
+ * them from its own copy of the keys and the catalogue, and sends nothing.
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/err.h"
+#include "server/rollout/status.h"
+
+struct rollout_monitor;
+struct rollouts;
+
+/* `r` is borrowed. ERR_NOMEM */
+ERR_RESULT enum err rollout_monitor_new(struct rollouts *r,
+                                        struct rollout_monitor **out);
+void rollout_monitor_free(struct rollout_monitor *m); /* may be NULL */
+
+/* Call the first function periodically, and the second when a configuration has changed. */
+void rollout_monitor_check_images(struct rollout_monitor *m);
+void rollout_monitor_check_configs(struct rollout_monitor *m);
+
+/* The rule of an image, or the stages of a configuration, at the latest check. */
+struct rollout_summary {
+    char name[IMAGE_NAME_SIZE];
+    char channel[IMAGE_NAME_SIZE]; /* "" for a configuration */
+    enum rollout_state state;
+    bool is_stuck;
+};
+
+/* Start with *it = 0. The result is valid until the next check, and NULL at the end. */
+const struct rollout_summary *
+rollout_monitor_next(const struct rollout_monitor *m, size_t *it);

@@ -1,0 +1,124 @@
+#include "server/rollout/rollouts.h"
+
+#include <stdlib.h>
+
+#include "images/catalogue.h"
+#include "images/copies.h"
+#include "server/kv/labels.h"
+#include "server/node/node.h"
+#include "server/rollout/deliveries.h"
+#include "server/rollout/monitor.h"
+#include "server/rollout/progress_queries.h"
+#include "server/rollout/rules.h"
+#include "server/rollout/stage_driver.h"
+
+const char *rollouts_node_name(const struct rollouts *r,
+                               const struct node_id *node)
+{
+    const struct node *n = r->cfg.node;
+    const struct cluster_member *m =
+        n->cluster.now != NULL ? members_get(n->cluster.now->members, node)
+                               : NULL;
+
+    if (node_id_equal(node, &n->key.id))
+        return n->name;
+    /* The link record of a consumer may claim any name. */
+    return m != NULL && m->is_consumer ? m->name : node_name_of(n, node);
+}
+
+enum err rollouts_node_labels(const struct rollouts *r,
+                              const struct node_id *node, struct buf *out)
+{
+    const struct node *n = r->cfg.node;
+
+    return label_changes_apply(
+        node_id_equal(node, &n->key.id)
+            ? n->labels.text
+            : catalogue_node_labels(r->cfg.catalogue, node),
+        label_keys_find(r->cfg.labels, node), false, out);
+}
+
+void rollouts_note_images(struct rollouts *r)
+{
+    if (r->deliveries != NULL)
+        deliveries_reconcile(r->deliveries);
+}
+
+void rollouts_note_configs(struct rollouts *r)
+{
+    if (r->driver != NULL)
+        stage_driver_reconcile(r->driver);
+    if (r->monitor != NULL)
+        rollout_monitor_check_configs(r->monitor);
+}
+
+void rollouts_tick(struct rollouts *r)
+{
+    progress_queries_tick(r->progress);
+    deliveries_reconcile(r->deliveries);
+    stage_driver_reconcile(r->driver);
+    rollout_monitor_check_images(r->monitor);
+}
+
+static void on_rules_changed(void *arg)
+{
+    rollouts_note_images(arg);
+}
+
+static bool get_progress(const struct hash *hash, struct progress_report *out,
+                         void *arg)
+{
+    const struct rollouts *r = arg;
+
+    return (r->deliveries != NULL &&
+            deliveries_get_progress(r->deliveries, hash, out)) ||
+           copies_get_progress(r->cfg.copies, hash, out);
+}
+
+enum err rollouts_new(const struct rollouts_config *cfg, struct rollouts **out)
+{
+    struct rollouts *r = calloc(1, sizeof *r);
+    enum err e;
+
+    *out = r;
+    if (r == NULL)
+        return ERR_NOMEM;
+    r->cfg = *cfg;
+    e = progress_queries_new(cfg->node, get_progress, r, &r->progress);
+    if (e == ERR_OK)
+        e = rollout_rules_new(cfg->kv, on_rules_changed, r, &r->rules);
+    if (e == ERR_OK)
+        e = deliveries_new(&(struct deliveries_config){cfg->node,
+                                                       cfg->catalogue,
+                                                       cfg->copies, r->rules},
+                           &r->deliveries);
+    if (e == ERR_OK)
+        e = stage_driver_new(r, &r->driver);
+    return e == ERR_OK ? rollout_monitor_new(r, &r->monitor) : e;
+}
+
+/* The loop runs meanwhile, so each pointer is cleared before its module is freed. */
+void rollouts_close(struct rollouts *r)
+{
+    struct deliveries *deliveries;
+
+    if (r == NULL)
+        return;
+    rollout_monitor_free(r->monitor);
+    r->monitor = NULL;
+    stage_driver_close(r->driver);
+    deliveries = r->deliveries;
+    r->deliveries = NULL;
+    deliveries_free(deliveries);
+    rollout_rules_free(r->rules);
+    r->rules = NULL;
+    progress_queries_free(r->progress);
+    r->progress = NULL;
+}
+
+void rollouts_free(struct rollouts *r)
+{
+    if (r != NULL)
+        stage_driver_free(r->driver);
+    free(r);
+}

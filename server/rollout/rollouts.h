@@ -1,0 +1,77 @@
+/* The owner of everything in this folder. It also reports the start, end and failure of each rollout,
+ * as this node sees them.
+ *
+ *     rollouts_new -> rollouts_close, before node_kv_free() -> rollouts_free, after it
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/buf.h"
+#include "base/err.h"
+#include "server/rollout/status.h"
+
+struct catalogue;
+struct configs;
+struct copies;
+struct label_keys;
+struct node;
+struct node_kv;
+
+/* The pointers are borrowed for the call. */
+struct rollout_news {
+    /* "started", "stage", "paused", "resumed", "completed", "failed" or "replaced" */
+    const char *word;
+    const char *name;
+    const char *channel; /* NULL for a configuration */
+    const char *version; /* likewise */
+    bool is_preload;
+    uint64_t revision; /* 0 for an image */
+    const char *text;  /* sentences */
+};
+
+struct rollouts_config {
+    struct node *node; /* borrowed, like every pointer here */
+    struct node_kv *kv;
+    struct catalogue *catalogue;
+    struct copies *copies;
+    struct configs *configs;
+    struct label_keys *labels;
+    void (*news)(const struct rollout_news *news, void *arg);
+    void *arg;
+};
+
+/* Other files of the daemon may read the members. */
+struct rollouts {
+    struct rollouts_config cfg;
+    struct rollout_rules *rules;
+    struct deliveries *deliveries;
+    struct progress_queries *progress;
+    struct stage_driver *driver;
+    struct rollout_monitor *monitor;
+};
+
+/* The caller closes and frees `*out` also after an error. ERR_NOMEM */
+ERR_RESULT enum err rollouts_new(const struct rollouts_config *cfg,
+                                 struct rollouts **out);
+/* Both functions accept NULL. The first runs the loop. */
+void rollouts_close(struct rollouts *r);
+void rollouts_free(struct rollouts *r);
+
+/* Call this twice a second. */
+void rollouts_tick(struct rollouts *r);
+/* The catalogue or the labels of this node have changed. */
+void rollouts_note_images(struct rollouts *r);
+/* A configuration has changed. */
+void rollouts_note_configs(struct rollouts *r);
+
+/* The name of this node or of a member, or "". */
+const char *rollouts_node_name(const struct rollouts *r,
+                               const struct node_id *node);
+/* Write the labels of a member as a string, including the changes that it has not applied yet. The
+ * errors are those of buf_add(). */
+ERR_RESULT enum err rollouts_node_labels(const struct rollouts *r,
+                                         const struct node_id *node,
+                                         struct buf *out);

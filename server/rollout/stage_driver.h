@@ -1,0 +1,25 @@
+/* Advances the stages of configurations (published/stages.h).
+ *
+ * The Raft leader drives. If the leader has an older release, the first online full member with this
+ * one does. Each step is a conditional write, so two drivers do no harm. The time of a stage is measured
+ * by the driver's own clock, and starts again with a new driver.
+ *
+ *     stage_driver_new -> stage_driver_close, before node_kv_free() -> stage_driver_free, after it
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include "base/err.h"
+
+struct rollouts;
+struct stage_driver;
+
+/* `r` is borrowed. ERR_NOMEM */
+ERR_RESULT enum err stage_driver_new(struct rollouts *r,
+                                     struct stage_driver **out);
+/* Both functions accept NULL. */
+void stage_driver_close(struct stage_driver *k);
+void stage_driver_free(struct stage_driver *k);
+
+/* Schedule a pass. Call this when a configuration has changed, and at least once a second. */
+void stage_driver_reconcile(struct stage_driver *k);

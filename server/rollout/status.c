@@ -1,0 +1,144 @@
+#include "server/rollout/status.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/text.h"
+
+#define NAMED_MAX 3
+#define REASON_SIZE 200
+
+const char *target_state_name(enum target_state s)
+{
+    static const char *const names[] = {[TARGET_DONE] = "done",
+                                        [TARGET_PENDING] = "pending",
+                                        [TARGET_OFFLINE] = "offline",
+                                        [TARGET_FAILED] = "failed"};
+
+    return names[s];
+}
+
+const char *rollout_state_name(enum rollout_state s)
+{
+    static const char *const names[] = {
+        [ROLLOUT_IDLE] = "idle",       [ROLLOUT_RUNNING] = "running",
+        [ROLLOUT_PAUSED] = "paused",   [ROLLOUT_FAILED] = "failed",
+        [ROLLOUT_WAITING] = "waiting", [ROLLOUT_COMPLETED] = "completed"};
+
+    return names[s];
+}
+
+void rollout_status_clear(struct rollout_status *s)
+{
+    free(s->targets);
+    memset(s, 0, sizeof *s);
+}
+
+enum err rollout_status_add(struct rollout_status *s,
+                            const struct rollout_target *t)
+{
+    enum err e = ARRAY_GROW(s->targets, s->len, s->cap);
+
+    if (e != ERR_OK)
+        return e;
+    s->targets[s->len++] = *t;
+    s->counts[t->state]++;
+    s->stalled += t->is_stalled;
+    return ERR_OK;
+}
+
+enum rollout_state rollout_status_state(const struct rollout_status *s)
+{
+    if (s->is_halted)
+        return ROLLOUT_FAILED;
+    if (s->is_staged)
+        return s->is_paused ? ROLLOUT_PAUSED : ROLLOUT_RUNNING;
+    if (s->len == 0 || (*s->version == '\0' && s->revision == 0))
+        return ROLLOUT_IDLE;
+    if (s->counts[TARGET_PENDING] > 0)
+        return s->is_paused ? ROLLOUT_PAUSED : ROLLOUT_RUNNING;
+    if (s->counts[TARGET_FAILED] > 0)
+        return ROLLOUT_FAILED;
+    return s->counts[TARGET_OFFLINE] > 0 ? ROLLOUT_WAITING : ROLLOUT_COMPLETED;
+}
+
+bool rollout_is_stuck(const struct rollout_status *s)
+{
+    return s->is_halted ||
+           (!s->is_paused && s->counts[TARGET_FAILED] + s->stalled > 0);
+}
+
+static enum rollout_outcome find_outcome(const struct rollout_status *s,
+                                         bool allows_offline)
+{
+    if (*s->obstacle != '\0' || s->counts[TARGET_FAILED] > 0)
+        return OUTCOME_IMPOSSIBLE;
+    if (s->is_staged || s->is_early || s->counts[TARGET_PENDING] > 0 ||
+        s->counts[TARGET_DONE] == 0 ||
+        (s->counts[TARGET_OFFLINE] > 0 && !allows_offline))
+        return OUTCOME_OPEN;
+    return OUTCOME_SUCCESS;
+}
+
+static void append(char message[static ROLLOUT_MESSAGE_SIZE], const char *text)
+{
+    size_t len = strlen(message);
+
+    utf8_copy_text(message + len, ROLLOUT_MESSAGE_SIZE - len, text,
+                   strlen(text));
+}
+
+static bool ends_sentence(const char *text)
+{
+    return *text != '\0' && text[strlen(text) - 1] == '.';
+}
+
+static void name_targets(const struct rollout_status *s,
+                         char message[static ROLLOUT_MESSAGE_SIZE])
+{
+    char reason[REASON_SIZE], text[2 * REASON_SIZE + 8];
+    size_t named = 0, missing = s->len - s->counts[TARGET_DONE];
+
+    for (enum target_state state = TARGET_FAILED; state > TARGET_DONE;
+         state--) {
+        for (size_t i = 0; i < s->len && named < NAMED_MAX; i++) {
+            const struct rollout_target *t = &s->targets[i];
+
+            if (t->state != state)
+                continue;
+            utf8_copy_text(reason, sizeof reason, t->reason,
+                           strcspn(t->reason, "\n"));
+            snprintf(text, sizeof text, " %.*s: %s%s", REASON_SIZE, t->name,
+                     reason, ends_sentence(reason) ? "" : ".");
+            append(message, text);
+            named++;
+        }
+    }
+    snprintf(text, sizeof text, " %zu more %s not have it.", missing - named,
+             missing - named == 1 ? "target does" : "targets do");
+    if (missing > named)
+        append(message, text);
+}
+
+void rollout_summarize(const struct rollout_status *s,
+                       char out[static ROLLOUT_MESSAGE_SIZE])
+{
+    if (*s->obstacle != '\0')
+        snprintf(out, ROLLOUT_MESSAGE_SIZE, "%s", s->obstacle);
+    else
+        snprintf(out, ROLLOUT_MESSAGE_SIZE, "%zu of %zu %s %s.",
+                 s->counts[TARGET_DONE], s->len,
+                 s->len == 1 ? "target has" : "targets have", s->title);
+}
+
+enum rollout_outcome rollout_judge(const struct rollout_status *s,
+                                   bool allows_offline,
+                                   char message[static ROLLOUT_MESSAGE_SIZE])
+{
+    rollout_summarize(s, message);
+    if (*s->obstacle == '\0')
+        name_targets(s, message);
+    return find_outcome(s, allows_offline);
+}

@@ -1,0 +1,96 @@
+/* The status of one rollout, of an image or of a configuration, and the one meaning of "finished":
+ * a wait succeeds only if there are targets and all of them have the content.
+ *
+ * Thread: any; no state. The strings of a status are borrowed from the modules that fill it, and
+ * are valid until the next event of the loop. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/err.h"
+#include "crypto/id.h"
+#include "images/image_name.h"
+#include "images/progress.h"
+
+enum target_state {
+    TARGET_DONE,
+    TARGET_PENDING,
+    TARGET_OFFLINE, /* and not known to have the content */
+    TARGET_FAILED,  /* it will not get the content without an intervention */
+    TARGET_STATES
+};
+const char *target_state_name(enum target_state s); /* "done", ... */
+
+/* A node, or one follower on a node. */
+struct rollout_target {
+    struct node_id node;
+    const char *name; /* of the node */
+    bool is_online, is_consumer;
+    enum target_state state;
+    bool is_stalled;    /* PENDING: its latest attempt has failed */
+    const char *reason; /* a clause, or the error of a follower; "" if DONE */
+    const char *path;   /* of a follower; otherwise NULL */
+    unsigned stage;     /* that has admitted it; 0: none */
+    bool has_progress;
+    struct progress_report progress;
+};
+
+enum rollout_state {
+    ROLLOUT_IDLE, /* there is no version, or no target */
+    ROLLOUT_RUNNING,
+    ROLLOUT_PAUSED,
+    ROLLOUT_FAILED, /* it has halted, or only failed and offline targets remain */
+    ROLLOUT_WAITING, /* only offline targets remain */
+    ROLLOUT_COMPLETED,
+    ROLLOUT_STATES
+};
+const char *rollout_state_name(enum rollout_state s); /* "idle", ... */
+
+#define ROLLOUT_TITLE_SIZE (2 * IMAGE_NAME_SIZE + 48)
+#define ROLLOUT_MESSAGE_SIZE 1024
+
+/* Starts zeroed. */
+struct rollout_status {
+    /* What is delivered, as in "web:42" or "revision 7 of nginx". */
+    char title[ROLLOUT_TITLE_SIZE];
+    char version[IMAGE_NAME_SIZE]; /* of an image; "": there is none */
+    bool is_preload;
+    uint64_t bytes;    /* of that version */
+    uint64_t revision; /* of a configuration */
+    bool is_staged;    /* the revision is not the current one yet */
+    unsigned stage, stages;
+    bool is_paused, is_halted;
+    bool is_early; /* the first targets may still be about to report */
+    /* A sentence that says why no wait can succeed, apart from the targets; or "". */
+    char obstacle[ROLLOUT_MESSAGE_SIZE / 2];
+    uint64_t remaining_s; /* an estimate; 0: unknown */
+    size_t ignored;       /* followers that run with --once */
+
+    struct rollout_target *targets;
+    size_t len, cap;
+    size_t counts[TARGET_STATES];
+    size_t stalled;
+};
+
+void rollout_status_clear(struct rollout_status *s);
+/* ERR_NOMEM */
+ERR_RESULT enum err rollout_status_add(struct rollout_status *s,
+                                       const struct rollout_target *t);
+
+enum rollout_state rollout_status_state(const struct rollout_status *s);
+/* Does the rollout need an operator, unless its cause passes soon? */
+bool rollout_is_stuck(const struct rollout_status *s);
+
+/* The obstacle, or else a sentence such as "4 of 6 targets have web:42.". */
+void rollout_summarize(const struct rollout_status *s,
+                       char out[static ROLLOUT_MESSAGE_SIZE]);
+
+enum rollout_outcome { OUTCOME_OPEN, OUTCOME_SUCCESS, OUTCOME_IMPOSSIBLE };
+
+/* The result of a wait. With `allows_offline`, offline targets do not count, but one target must have
+ * the content. `message` gets the summary, and the reasons of the first targets without the content. */
+enum rollout_outcome rollout_judge(const struct rollout_status *s,
+                                   bool allows_offline,
+                                   char message[static ROLLOUT_MESSAGE_SIZE]);
