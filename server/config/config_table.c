@@ -69,7 +69,8 @@ const struct setting config_settings[] = {
     TEXT("node.name", node_name, "",
          "display name of the node; if empty, the host name is used"),
     LABELS("node.labels", node_labels,
-           "labels that control the placement of image replicas, such as "
+           "labels that select this node for replicas, rollouts and shared "
+           "settings, such as "
            "site=berlin,rack=a"),
 
     LISTEN(

@@ -73,7 +73,8 @@ bool rollout_is_stuck(const struct rollout_status *s)
 static enum rollout_outcome find_outcome(const struct rollout_status *s,
                                          bool allows_offline)
 {
-    if (*s->obstacle != '\0' || s->counts[TARGET_FAILED] > 0)
+    /* During stages, a failure first becomes a halt, whose cause is the obstacle. */
+    if (*s->obstacle != '\0' || (s->counts[TARGET_FAILED] > 0 && !s->is_staged))
         return OUTCOME_IMPOSSIBLE;
     if (s->is_staged || s->is_early || s->counts[TARGET_PENDING] > 0 ||
         s->counts[TARGET_DONE] == 0 ||

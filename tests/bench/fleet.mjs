@@ -1,4 +1,4 @@
-// 30 MiB of random data from one host to all others: Firn in four ways, and libtorrent. The time ends
+// 30 MiB of random data from one host to all others: Firn in five ways, and libtorrent. The time ends
 // when the last unimpaired host has the data.
 
 import { randomInt } from 'node:crypto';
@@ -21,14 +21,15 @@ const FILE_SIZE = 128 * 1024; // in the folder
 const TORRENT_PEERS = 12;
 const LIMIT_MS = 300_000;
 const PYTHON = ['/usr/bin/python3', fileURLToPath(new URL('torrent.py', import.meta.url))];
-const WAYS = ['policy', 'get', 'vm', 'folder'];
+/** A rollout is last, because its hosts are a fleet of their own, which consists of consumers. */
+const WAYS = ['policy', 'get', 'vm', 'folder', 'rollout'];
 
 /** `impaired`: a fifth of the hosts have a tenth of the rate, or are killed halfway. */
 const CASES = [
   { hosts: 32, mbit: 20, ways: [...WAYS, 'libtorrent'] },
   { hosts: 32, mbit: 20, impaired: 'slow', ways: ['policy'] },
   { hosts: 32, mbit: 20, impaired: 'killed', ways: ['policy'] },
-  ...[8, 32, 64, 100].map((hosts) => ({ hosts, ways: ['policy', 'get', 'libtorrent'] })),
+  ...[8, 32, 64, 100].map((hosts) => ({ hosts, ways: ['policy', 'get', ...hosts === 32 ? ['rollout'] : [], 'libtorrent'] })),
 ];
 
 const titleOf = (c) => `${c.hosts} hosts, ${c.mbit ? `${c.mbit} Mbit/s` : 'no limit'}${c.impaired ? `, ${c.impaired}` : ''}`;
@@ -98,10 +99,12 @@ async function prepare(scope, [origin, ...others], way, number) {
   const file = writeRandom(join(dir, 'disk.raw'), SIZE);
   await origin.quiet('images', 'add', image, file);
   const { hash } = await origin.api('GET', `/images/${way}/${number}`);
+  if (way === 'rollout') await origin.quiet('images', 'rollout', `${way}:stable`, '--all');
   if (way === 'get') return onAll((node) => node.succeed(['images', 'get', '--keep', '-q', image]));
   if (way === 'vm') return onAll((node) => command('qemu-img', 'compare', '-f', 'raw', '-F', 'raw', file, node.nbd(image)));
   return async () => {
-    await origin.quiet('images', 'copies', image, 'all');
+    if (way === 'rollout') await origin.quiet('images', 'promote', image, 'stable', '--wait');
+    else await origin.quiet('images', 'copies', image, 'all');
     // One node at a time, so that the polling costs little.
     for (const node of others) {
       while ((await node.call('GET', `/api/v1/blobs/${hash}/status`)).body.state !== 'complete') await sleep(100);
@@ -125,10 +128,11 @@ async function withFirn(scope, c, hosts, nodes, way, number) {
 }
 
 /** Each node joins as soon as it runs. A hundred nodes without a cluster would keep dialling each other. */
-async function startFleet(scope, hosts) {
+async function startFleet(scope, hosts, ...flags) {
   const start = (ns) => startWithNbd(scope, { ns, cluster: '', discovery: ['lan', 'exchange'] });
   const nodes = [await start(hosts[0])];
-  const invitation = await formCluster(nodes);
+  await formCluster(nodes);
+  const invitation = await nodes[0].quiet('cluster', 'invite', '--reusable', ...flags);
   for (const ns of hosts.slice(1)) {
     nodes.push(await start(ns));
     await joinAll(nodes.slice(-1), invitation);
@@ -146,10 +150,14 @@ async function runCase(scope, c, ways, runs) {
   };
   // Idle nodes would take CPU time from libtorrent, so it runs before they start.
   for (let i = 0; i < runs && results.libtorrent; i++) record('libtorrent', await withLibtorrent(scope, c, hosts));
-  const nodes = ways.some((way) => way !== 'libtorrent') ? await startFleet(scope, hosts) : [];
-  for (let i = 1; i <= runs; i++) {
-    for (const way of ways.filter((name) => name !== 'libtorrent'))
-      record(way, await withFirn(scope, c, hosts, nodes, way, i));
+  for (const flags of [[], ['--consumer']]) {
+    const own = ways.filter((way) => way !== 'libtorrent' && (way === 'rollout') === (flags.length > 0));
+    if (own.length === 0) continue;
+    await scoped(async (fleet) => {
+      const nodes = await startFleet(fleet, hosts, ...flags);
+      for (let i = 1; i <= runs; i++)
+        for (const way of own) record(way, await withFirn(scope, c, hosts, nodes, way, i));
+    });
   }
   return results;
 }

@@ -43,7 +43,15 @@ static void try_record(struct slice input)
     text = config_record_format(&record);
     REQUIRE(text != NULL && strlen(text) <= KV_VALUE_MAX);
     REQUIRE(config_record_parse(slice_of(text), &again) == ERR_OK);
-    REQUIRE(again.last == record.last && again.len == record.len);
+    REQUIRE(again.last == record.last && again.len == record.len &&
+            again.current == record.current &&
+            again.stages.len == record.stages.len);
+    if (record.current > 0)
+        (void)stages_step(
+            &again.stages,
+            &(struct stages_follower){
+                .name = "", .labels = "", .error = "", .is_online = true},
+            1, 0, 0);
     for (size_t i = 0; i < record.len; i++)
         REQUIRE(strcmp(again.at[i].signature.text,
                        record.at[i].signature.text) == 0);

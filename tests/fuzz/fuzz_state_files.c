@@ -236,6 +236,18 @@ static void check_presence(const char *path)
     presence_free(r);
 }
 
+static void check_labels(const char *path)
+{
+    static struct node n;
+
+    n = (struct node){.config = &real.config};
+    snprintf(n.data_dir, sizeof n.data_dir, "%s", fuzz_dir());
+    REQUIRE_OK(node_labels_open(&n));
+    for (size_t i = 0; i < n.labels.list.len; i++)
+        REQUIRE(strchr(n.labels.list.at[i], '=') != NULL);
+    node_labels_close(&n);
+}
+
 static void check_services(const char *path)
 {
     uint8_t list[SERVICES_MAX * SERVICE_NAME_SIZE];
@@ -268,7 +280,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         {"disk-leases", check_leases}, {"member", check_member},
         {"audit", check_audit},        {"key", check_key},
         {"presence", check_presence},  {"services", check_services},
-        {"overlays", check_overlays},
+        {"overlays", check_overlays},  {"labels", check_labels},
     };
     const struct slice in = {data, len};
     char path[PATH_MAX + 16];

@@ -152,6 +152,19 @@ tests:
         exp_samples: [{labels: '{alertname="FirnFollowerBehind", instance="a"}', value: 1}]
       - {expr: 'ALERTS', eval_time: 65m}
 
+  - name: one alert for a rollout that all nodes report as stuck
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x20}
+      - {series: 'firn_rollout_stuck{job="firn", instance="a", rollout="web:stable"}', values: 1x15 stale}
+      - {series: 'firn_rollout_stuck{job="firn", instance="b", rollout="web:stable"}', values: 1x15 stale}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 9m}
+      - expr: count by (alertname, rollout) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{alertname="FirnRolloutStuck", rollout="web:stable"}', value: 1}]
+      - {expr: 'ALERTS', eval_time: 18m}
+
   - name: a node that is the only one
     interval: 1m
     input_series:

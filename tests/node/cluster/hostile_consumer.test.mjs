@@ -312,6 +312,7 @@ async function orderRejoin(from, to, code) {
 
 test('a consumer cannot change keys', () => assertNoEffect(async ({ revision }) => {
   const others = ['firn/settings/log.level', 'firn/configs/web', `firn/configs/web/${consumer.id}`,
+    'firn/rollouts/web/stable', `firn/labels/${consumer.id}`, `firn/labels/${follower.id}`,
     reportKey(follower), reportKey(consumer, 'a/b'), `${reportKey(consumer)}0`];
   const commands = [
     ...forbidden(TYPES.commands).map(([, make]) => make(revision)),

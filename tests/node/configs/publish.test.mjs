@@ -299,6 +299,7 @@ test('repeated rollbacks go further back, and a failure names only a revision th
   };
   await put(node, 'back', { a: '1' });
   assert.equal(await advice(null, 1), undefined);
+  await report(node, 'back', { path: '/a', revision: 1 });
   for (const a of ['2', '3']) await put(node, 'back', { a });
   assert.equal(await advice(1, 3), '--rollback back 1');
   assert.equal(await advice(3, 3), undefined);
@@ -310,6 +311,18 @@ test('repeated rollbacks go further back, and a failure names only a revision th
   await put(node, 'back', { a: '6' });
   assert.equal(await advice(1, 6), undefined);
   await node.api('DELETE', '/configs/back');
+});
+
+test('a rollback skips the revisions that every follower has rejected', async () => {
+  for (const [a, reports] of [['1', [{ revision: 1 }, { revision: 1 }]], ['2', [{ revision: 2 }, { failed_revision: 2 }]],
+    ['3', [{ failed_revision: 3 }, { revision: 3, failed_revision: 3 }]], ['4', [{ revision: 4 }]]]) {
+    await put(node, 'skip', { a });
+    for (const [i, fields] of reports.entries()) await report(node, 'skip', { path: `/${i}`, ...fields });
+  }
+  assert.deepEqual((await node.api('GET', '/configs/skip/revisions')).items.map(({ outcome }) => outcome),
+    ['applied', 'rejected', 'partial', 'applied']);
+  assert.match((await node.succeed(['publish', '--rollback', 'skip'])).out, /content of revision 2/);
+  await node.api('DELETE', '/configs/skip');
 });
 
 test('times, order and the umask of a machine make no revision', async () => {

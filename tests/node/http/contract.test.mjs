@@ -935,6 +935,8 @@ test('clusters and access', async () => {
   await bad(400, 'invalid_request', 'listInvitations', `${codes}?x`);
   await good(204, 'deleteInvitation', `${codes}/${id}`);
   await bad(404, 'cluster_not_found', 'deleteInvitation', `${codes}/${id}`);
+  await bad(400, 'invalid_request', 'changeMemberLabels', `${path}/members/${second.id}/labels`, { json: { labels: { 'a=b': 'c' } } });
+  await good(200, 'changeMemberLabels', `${path}/members/${second.id}/labels`, { json: { labels: { role: 'hv', rack: null } } });
   await bad(403, 'cluster_refused', 'demoteMember', `${path}/members/${first.id}/demote`);
   await good(200, 'demoteMember', `${path}/members/${second.id}/demote`);
   const out = await good(200, 'removeMember', `${path}/members/${second.id}`);
@@ -996,7 +998,7 @@ test('imports', async () => {
 test('every operation was called with good and with bad input', () => {
   // Others are called by contract_docs, contract_images and blobs/collections.test.mjs.
   assert.deepEqual(contract.missing((tags) =>
-    !['docs', 'images', 'collections', 'configs', 'services', 'uploads'].some((tag) => tags.includes(tag))),
+    !['docs', 'images', 'collections', 'configs', 'rollouts', 'services', 'uploads'].some((tag) => tags.includes(tag))),
   { good: [], bad: [] });
 });
 

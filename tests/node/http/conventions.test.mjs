@@ -29,6 +29,7 @@ const exceptions = [
   ['problem documents', CALLS, 'The query belongs to the service.'],
   ['one request id', CALLS, 'The query belongs to the service.'],
   ['conditional writes', ['postToNode'], 'No POST with a body takes a condition.'],
+  ['a write changes the ETag', ['patchConfigRollout'], 'The ETag identifies the revision whose stages are meant.'],
   ['a write changes the ETag', ['renewKey'], 'A renewal keeps the revision, which identifies a lock.'],
   ['slashes', ['getAsset', 'getDoc', 'deleteDoc', 'getUser', 'putUser', 'deleteUser'],
     'These names cannot contain a slash.'],

@@ -179,6 +179,15 @@ async function addConfiguration(world) {
   return { params: { name, hash } };
 }
 
+/** A cluster has a limited number of rollouts, so each one is removed after its test. */
+async function addRollout(world) {
+  const { params: { name } } = await addImage(world);
+  await world.node.api('PUT', `/images/${name}/stable`, { json: { version: '1' } });
+  await world.node.api('PUT', `/images/${name}/stable/rollout`, { json: { where: { role: name } } });
+  world.scope.after(() => world.node.call('DELETE', `${API}/images/${name}/stable/rollout`));
+  return { params: { name, channel: 'stable' } };
+}
+
 const listOf = (make) => async (world) => ({ node: (await twice(() => make(world)))[0]?.node });
 
 /** By the beginning of a path; the longest one applies. */
@@ -234,6 +243,7 @@ export const resources = {
     return { params: { node: peer.id, path: `api/v1/tags/${name}` } };
   },
   '/p2p': async ({ scope }) => ({ node: await Firnd.start(scope) }),
+  '/images/{name}/{channel}/rollout': addRollout,
   '/configs/{name}': addConfiguration,
   '/services/{name}': addService,
   '/services/{name}/call/{path}': startService,
@@ -327,6 +337,12 @@ export const requests = {
   importImage: ({ url }) => ({ json: { url, max_bps: rate() } }),
   importFile: ({ single, url }) => ({ node: single, json: { url, max_bps: rate() } }),
   putImagePlacement: () => ({ json: { replicas: 2 } }),
+
+  listRollouts: listOf(addRollout),
+  putImageRollout: () => ({ json: { where: { role: unique() } } }),
+  patchImageRollout: () => ({ json: { where: { role: unique() } } }),
+  patchConfigRollout: () => ({ json: { paused: false } }),
+  changeMemberLabels: () => ({ json: { labels: { test: unique() } } }),
 
   listOverlays: listOf(addOverlay),
   registerOverlay: async (world) => ({ json: await overlayOf(world) }),

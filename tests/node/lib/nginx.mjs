@@ -1,8 +1,8 @@
-// Debian's nginx, in one process that ends with the scope.
+// Debian's nginx, which ends with the scope.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { guard } from './scope.mjs';
@@ -10,14 +10,14 @@ import { accepts } from './server.mjs';
 import { until } from './wait.mjs';
 
 /** Run nginx in the folder `home` with `http` in its http block, and wait until it listens at
- * `host` and `port`. Returns a function that stops it. */
-export async function runNginx(scope, { home, host, port }, http) {
+ * `host` and `port`, or at `socket`. With `reloads`, nginx has a worker process. Returns a function that stops it. */
+export async function runNginx(scope, { home, host, port, socket, reloads = false }, http) {
   const temp = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
     .map((name) => `${name}_temp_path ${home}/${name};`).join('\n');
   writeFileSync(join(home, 'conf'), `
     ${process.getuid() === 0 ? 'user root;' : ''}
     daemon off;
-    master_process off;
+    master_process ${reloads ? 'on' : 'off'};
     pid ${home}/pid;
     events {}
     http { ${temp} ${http} }`);
@@ -29,6 +29,6 @@ export async function runNginx(scope, { home, host, port }, http) {
     await ended;
   };
   scope.after(stop);
-  await until('nginx listens', () => accepts(port, host));
+  await until('nginx listens', () => socket ? existsSync(socket) && existsSync(join(home, 'pid')) : accepts(port, host));
   return stop;
 }

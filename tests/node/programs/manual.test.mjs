@@ -28,8 +28,9 @@ const NOT_RUN_IN_HELP = {
 };
 
 // The only programs that a command finds, beside firn. None of them installs or manages anything.
-const PROGRAMS = ['base64', 'bash', 'cat', 'curl', 'dot', 'env', 'grep', 'gzip', 'head', 'jq', 'mkdir',
-  'openssl', 'qemu-img', 'qemu-system-x86_64', 'sha256sum', 'sleep', 'tail', 'tar', 'wc'];
+const PROGRAMS = ['b3sum', 'base64', 'basenc', 'bash', 'cat', 'curl', 'date', 'dot', 'env', 'grep', 'gzip', 'head',
+  'jq', 'minisign', 'mkdir', 'openssl', 'qemu-img', 'qemu-system-x86_64', 'sha256sum', 'sleep', 'stat', 'tail',
+  'tar', 'tr', 'wc'];
 
 // Runs before each command. The variables of a command reach the next one through descriptor 3.
 // A VM opens its disks and ends.

@@ -33,7 +33,7 @@ static const char closed[] =
     "getTransferStats getTransfer patchTransfer cancelTransfer "
     "getTransferEvents listTokens addToken deleteToken getCluster newCluster "
     "leaveCluster joinCluster removeMember getDrain startDrain endDrain "
-    "demoteMember "
+    "demoteMember changeMemberLabels "
     "listInvitations addInvitation deleteInvitation getAccess setAccess "
     "withdrawTicket getAudit listNodes getFromNode postToNode putToNode "
     "patchAtNode deleteFromNode listServices getService putService "

@@ -15,6 +15,11 @@ static char next_key;
 static char seen[32]; /* "(" for begin, the keys, ")" for end */
 
 /* These definitions replace those of server/kv/kv.c and p2p/raft. */
+bool node_kv_is_current(struct node_kv *kv)
+{
+    return true;
+}
+
 void consensus_read(struct consensus *c, const struct consensus_query *r,
                     struct slice key, struct slice after, uint64_t timeout_ms,
                     consensus_done_fn *done, void *arg)

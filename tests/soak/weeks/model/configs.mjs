@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 
 import { writeFiles } from '../../../node/lib/content.mjs';
+import { until } from '../../../node/lib/wait.mjs';
 import { digests, digestsIn } from '../content.mjs';
 import { Content } from './content.mjs';
 import { Register } from './register.mjs';
@@ -18,12 +19,17 @@ export class Configs {
   commands = {
     publish: [8, (draw) => this.#publish(draw)],
     'publish --rollback': [2, (draw) => this.#rollBack(draw)],
+    'publish --stages': [2, (draw) => this.#publishInStages(draw)],
+    'publish --pause': [0.5, (draw) => this.#steer(draw, '--pause')],
+    'publish --resume': [1, (draw) => this.#steer(draw, '--resume')],
     'publish --delete': [0.3, (draw) => this.#delete(draw)],
     follow: [3, (draw) => this.#follow(draw)],
   };
   #current = new Register();
   /** The acknowledged revisions that the cluster must still have, by number. */
   #history = new Map();
+  /** The contents whose stages may be under way. */
+  #staged = [];
 
   constructor(cluster) {
     this.cluster = cluster;
@@ -33,8 +39,10 @@ export class Configs {
     return [...new Set([...this.#history.values(), ...this.#current.possible])].filter(Boolean);
   }
 
-  #record(content, done) {
-    this.#current.write(content, done.isOk);
+  #record(content, done, isStaged = false) {
+    this.#current.write(content, done.isOk && !isStaged);
+    if (isStaged) this.#staged.push(content);
+    else if (done.isOk) this.#staged = [];
     if (!done.isOk) {
       // The command may have published a revision, which displaces the oldest one.
       this.#history.delete(Math.min(...this.#history.keys()));
@@ -46,17 +54,53 @@ export class Configs {
     for (const number of this.#history.keys()) if (number <= revision - HISTORY) this.#history.delete(number);
   }
 
-  async #publish(draw) {
+  /** Returns the content, and the path of its files. */
+  #change(draw) {
     const { cluster } = this;
-    const node = cluster.pick(draw, cluster.members);
-    if (!node) return false;
     const files = { ...this.contents().at(-1)?.data, [`f${draw.between(1, 2)}`]: draw.bytes(FILE_SIZE) };
     const content = new Content(NAME, files, (copy) => !copy.node.isConsumer &&
       copy.tags.some((tag) => tag.startsWith('config:')));
     const path = cluster.newPath('conf');
     writeFiles(cluster.resolve(path), files);
+    return [content, path];
+  }
+
+  async #publish(draw) {
+    const { cluster } = this;
+    const node = cluster.pick(draw, cluster.members);
+    if (!node) return false;
+    const [content, path] = this.#change(draw);
     this.#record(content, await cluster.run(node, ['publish', NAME, path, '--timeout', 3, '--json']));
     return true;
+  }
+
+  /** A follower runs for the duration of the command. Its --exec may reject the new content. */
+  async #publishInStages(draw) {
+    const { cluster } = this;
+    const [node, host] = [cluster.pick(draw, cluster.members), cluster.pick(draw)];
+    if (!node || this.#history.size === 0) return false;
+    const [[content, path], applied] = [this.#change(draw), cluster.newPath('staged')];
+    const isRejected = draw.chance(0.4);
+    const follower = host.spawn(['follow', NAME, applied, ...isRejected ? ['--exec', `! diff -r ${path} ${applied}`] : []]);
+    const hasReported = () => host.api('GET', `/configs/${NAME}/followers`)
+      .then(({ items }) => items.some((item) => item.path.endsWith(applied) && item.state === 'applied'), () => false);
+    const isTarget = await until('the follower has reported', hasReported, 2000).catch(() => false);
+    const done = await cluster.run(node,
+      ['publish', NAME, path, '--stages', '1,100%', '--settle', 0, '--wait', '--timeout', 3, '--json']);
+    follower.kill('SIGKILL');
+    await follower.done;
+    this.#record(content, { ...done, isOk: done.out !== '' }, !done.isOk);
+    if (done.isOk && isTarget && isRejected) throw new Violation(2, 'stages succeed although a follower failed', done.summary);
+    if (done.isOk && isTarget) this.#verify(applied, [content], done);
+    await cluster.run(node, ['publish', '--forget', NAME, host.name]);
+    return true;
+  }
+
+  async #steer(draw, option) {
+    const node = this.cluster.pick(draw, this.cluster.members);
+    if (!node || this.#staged.length === 0) return false;
+    for (const content of this.#staged) this.#current.write(content, false);
+    return this.cluster.run(node, ['publish', option, NAME]);
   }
 
   async #rollBack(draw) {
@@ -105,6 +149,7 @@ export class Configs {
     const hash = await cluster.eventually(1, 'the nodes do not agree', () => cluster.agreed(async (node) => {
       const { status, body } = await node.call('GET', `/api/v1/configs/${NAME}`);
       assert.ok(status === 200 || status === 404, `${NAME} on ${node.name}: status ${status}`);
+      assert.notEqual(body.staged?.state, 'running', `the stages of ${NAME} on ${node.name}`);
       return status === 200 ? body.hash : null;
     }));
     const { possible } = this.#current;

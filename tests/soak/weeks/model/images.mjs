@@ -61,6 +61,7 @@ export class Images {
   versions = [];
   /** Set by the owner of this object. */
   overlays;
+  rollouts;
   #channels = new Map(); // a Register of contents for each NAME:CHANNEL
   #pins = []; // { node, version }
 
@@ -177,8 +178,15 @@ export class Images {
     const [node, version] = [cluster.pick(draw, cluster.members), draw.recent(this.required.slice(-3))];
     if (!node || !version) return false;
     const channel = draw.pick(CHANNELS);
-    this.#recordMove(this.#channel(`${version.name}:${channel}`), version.contents,
-      await cluster.run(node, ['images', 'promote', version.ref, channel, '--json', ...this.signing(version.name)]));
+    const waits = channel === 'stable' && this.rollouts.names.has(version.name) && draw.chance(0.3)
+      ? [draw.pick(['--wait', '--preload']), '--timeout', 2] : [];
+    const done = await cluster.run(node,
+      ['images', 'promote', version.ref, channel, '--json', ...waits, ...this.signing(version.name)]);
+    // A wait can fail after the move, which the output then shows.
+    if (!/was not moved/.test(done.err)) {
+      this.#recordMove(this.#channel(`${version.name}:${channel}`), version.contents,
+        { ...done, isOk: done.isOk || (waits.length > 0 && done.out !== '') });
+    }
     return true;
   }
 

@@ -14,6 +14,7 @@ import { Machines } from './machines.mjs';
 import { Names } from './names.mjs';
 import { Outages } from './outages.mjs';
 import { Overlays } from './overlays.mjs';
+import { Rollouts } from './rollouts.mjs';
 import { Space } from './space.mjs';
 import { allOf } from './violation.mjs';
 
@@ -59,12 +60,13 @@ class Round {
     const images = this.#images = new Images(cluster, draw.pick([['os'], ['os'], ['signed'], ['os', 'signed']]),
       () => this.outages.restartAll());
     images.overlays = new Overlays(cluster, images);
+    images.rollouts = new Rollouts(cluster, images);
     const loads = [[0.8, images], [0.5, images.overlays], [0.4, new Names(cluster)], [0.3, new Configs(cluster)],
-      [0.3, new Keys(cluster)], [0.3, new Documents(cluster)]];
+      [0.3, new Keys(cluster)], [0.3, new Documents(cluster)], [0.4, images.rollouts]];
     // Most faults need a few particular commands in a row. A round therefore omits some subjects and
     // commands, and favours others. The first command of a load creates its content.
     const drawn = loads.filter(([chance]) => draw.chance(chance)).map(([, load]) => load);
-    const used = [...drawn.some((load) => load !== images.overlays) ? [] : [images], ...drawn];
+    const used = [...drawn.some((load) => load !== images.overlays && load !== images.rollouts) ? [] : [images], ...drawn];
     this.subjects = [...loads.map(([, load]) => load), this.space, this.machines];
     this.commands = [...used, this.space, this.outages, this.machines].flatMap((subject) =>
       Object.entries(subject.commands).map(([name, [weight, action]], i) => ({ name, action,

@@ -1,0 +1,176 @@
+// Configurations in stages: the order, the halt, the return of a follower, and the waits.
+
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+
+import { code } from '../lib/cli.mjs';
+import { addMember, admit, keysOf, startCluster, startNode } from '../lib/cluster.mjs';
+import { configHelpers, readAt } from '../lib/configs.mjs';
+import { runNginx } from '../lib/nginx.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
+import { newPublisher } from '../lib/signing.mjs';
+import { sseEvents } from '../lib/sse.mjs';
+import { until } from '../lib/wait.mjs';
+
+const { folderOf } = configHelpers(fileScope());
+const released = releasedPrograms('0.4.0');
+
+const addConsumer = async (t, member, name, ...args) =>
+  admit(member, await startNode(t, { name, discovery: ['exchange'], args }), '--consumer');
+const rolloutOf = (node, query = '') => node.api('GET', `/configs/app/rollout${query}`);
+const untilTargets = (node, count) => until(`${count} followers have reported`, async () =>
+  (await rolloutOf(node)).counts.done === count);
+const outcomes = async (node) => (await node.api('GET', '/configs/app/revisions')).items.map(({ outcome }) => outcome);
+
+function startFollower(t, node, cwd, args, options) {
+  const child = node.spawn(['follow', 'app', 'conf', ...args], { cwd, env: { HOME: cwd }, ...options });
+  t.after(() => child.kill('SIGKILL'));
+  return child;
+}
+
+/** A follower whose service is unhealthy with the content "bad", unless the file `tolerant` exists. */
+function follow(t, node, args = ['--health', '! grep -q bad conf/a || test -e tolerant'], options = {}) {
+  const cwd = tempDir(t);
+  const start = () => startFollower(t, node, cwd, ['--exec', 'cat conf/a >>runs; echo >>runs', ...args], options);
+  const runs = () => existsSync(join(cwd, 'runs')) ? readFileSync(join(cwd, 'runs'), 'utf8').trim().split('\n') : [];
+  return { cwd, node, start, runs, child: start() };
+}
+
+describe('stages', { concurrency: 3 }, () => {
+  test('a revision reaches the hosts in stages, and a bad one stops at the first', async (t) => {
+    const [hub] = await startCluster(t, 1);
+    const publish = (a, ...args) => ['publish', 'app', folderOf({ a }), ...args];
+    const hosts = await Promise.all(['canary', 'web', 'web'].map((role, i) =>
+      addConsumer(t, hub, `h${i}`, `--node.labels=role=${role}`)));
+    const followers = hosts.map((host) => follow(t, host));
+    const [canary, ...others] = followers;
+    const staged = ['--stages', 'role=canary,1', '--settle', '0'];
+
+    assert.match((await hub.succeed(publish('one', ...staged))).err, /first revision has no stages/);
+    await untilTargets(hub, 3);
+    const { err } = await hub.fails(publish('bad', ...staged, '--wait'), code.failed,
+      /has halted\. h0: .*--health.*returned to revision 1/);
+    assert.match(err, /h1: its stage has not started[^]*--resume app[^]*--rollback app/);
+    assert.deepEqual(followers.map(({ runs }) => runs()), [['one', 'bad', 'one'], ['one'], ['one']]);
+    assert.equal(await readAt(hub, 'app'), 'one', 'late followers get the completed revision');
+    assert.match((await hub.succeed(['publish', '--status', 'app'])).err, /has halted[^]*--resume/);
+    assert.match((await hub.succeed(['publish', '--list'])).err, /revision 2 of app is halted/);
+    assert.equal((await hub.call('GET', '/api/v1/configs/app/rollout?wait=40')).status, 424);
+    await hub.untilLogged(/rollout app: failed/);
+    assert.equal(await hub.metric('firn_rollout_stuck{rollout="app"}'), 1);
+
+    // The canary passes at the second attempt, and the next host halts the rollout again.
+    mkdirSync(join(canary.cwd, 'tolerant'));
+    await hub.fails(['publish', '--resume', 'app', '--wait'], code.failed, /has halted\. h[12]/);
+    assert.deepEqual(others.map(({ runs }) => runs().length).sort(), [1, 3]);
+    assert.equal(canary.runs().at(-1), 'bad');
+
+    await hub.succeed(publish('two', '--stages', '1', '--settle', '1s'));
+    await hub.succeed(['publish', '--pause', 'app']);
+    assert.equal((await rolloutOf(hub)).state, 'paused');
+    await hub.succeed(['publish', '--resume', 'app']);
+    const stages = new Set();
+    for await (const { type, data } of sseEvents((await fetch(hub.url('/api/v1/configs/app/rollout/events'))).body))
+      stages.add(type === 'progress' ? data.stage : type);
+    assert.ok(stages.has(3) && stages.has('completed'), [...stages].join());
+    assert.deepEqual(followers.map(({ runs }) => runs().at(-1)), ['two', 'two', 'two']);
+    assert.deepEqual(await outcomes(hub), ['applied', 'abandoned', 'applied']);
+    assert.match((await hub.succeed(['publish', '--rollback', 'app', '--wait'])).out, /content of revision 1/);
+
+    // The cluster completes without an offline host, but the wait does not.
+    await hosts[2].stop();
+    await until('the host is offline', async () => (await rolloutOf(hub)).targets.some(({ online }) => !online));
+    await hub.succeed(publish('three', '--stages', '100%', '--settle', '0', '--wait', '--allow-offline'));
+    await hub.fails(publish('three', '--stages', '100%', '--wait', '--timeout', '1s'), code.timeout, /h2: it is offline/);
+    assert.match((await hub.succeed(['publish', '--status', 'app', '--wait'])).err, /not waited for h2 \(offline\)/);
+
+    canary.child.kill('SIGKILL');
+    await hub.succeed(publish('four', ...staged, '--timeout', '1s'));
+    await hub.fails(['publish', '--status', 'app', '--wait'], code.failed, /h0 has not applied the revision within 1 s/);
+    await hub.fails(publish('five', '--stages', 'role=typo', '--wait'), code.failed, /No online follower has the label role=typo/);
+    await hub.fails(publish('six', '--stages', '1,0'), code.usage, /the stage "0" must be/);
+  });
+
+  test('nginx on eight hosts: a signed revision that serves errors reaches one, although the leader dies', async (t) => {
+    const ci = newPublisher(t);
+    const members = await startCluster(t, 3);
+    const leaderId = (await keysOf(members[0])).leader;
+    const leader = members.find(({ id }) => id === leaderId);
+    const survivor = members.find((node) => node !== leader);
+    const publish = (status, ...args) =>
+      ['publish', 'app', folderOf({ 'site.conf': `return ${status};\n` }), '--sign', ci.file, ...args];
+    await leader.succeed(publish(204));
+
+    const sites = await Promise.all([1, 2, 3, 4, 5, 6, 7, 8].map(async (i) => {
+      const node = await addConsumer(t, survivor, `web${i}`, `--trust.publishers=${ci.entry()}`);
+      const home = tempDir(t);
+      const cwd = join(home, 'site');
+      const socket = join(home, 'socket');
+      const nginx = `/usr/sbin/nginx -p ${home} -c ${home}/conf -e ${home}/error.log`;
+      mkdirSync(cwd);
+      await runNginx(t, { home, socket, reloads: true }, `access_log off; server { listen unix:${socket}; include ${cwd}/conf/*.conf; }`);
+      startFollower(t, node, cwd, ['--publisher', ci.key, '--check', `${nginx} -t`,
+        '--exec', `cat conf/site.conf >>runs; ${nginx} -s reload`,
+        '--health', `curl -fsS --unix-socket ${socket} http://localhost/`]);
+      return { node, runs: () => readFileSync(join(cwd, 'runs'), 'utf8').match(/\d+/g).join() };
+    }));
+    await untilTargets(survivor, 8);
+
+    const client = leader.spawn(publish(500, '--stages', '1,25%,100%', '--settle', '30s', '--wait'));
+    await until('the first stage has started', async () => (await rolloutOf(survivor)).stage === 1 &&
+      (await survivor.api('GET', '/configs/app/revisions')).items.length === 2 &&
+      sites.some(({ runs }) => runs() !== '204'));
+    client.kill('SIGKILL');
+    await leader.kill9();
+    const { body } = await survivor.call('GET', '/api/v1/configs/app/rollout?wait=40');
+    assert.match(body.detail, /has halted/);
+    assert.match(body.rollout.targets.find(({ state }) => state === 'failed').reason, /error: 500/);
+    assert.deepEqual(sites.map(({ runs }) => runs()).sort(), [...Array(7).fill('204'), '204,500,204']);
+
+    // A new leader drives the next release to its end, beginning with the host that has failed.
+    await survivor.succeed(publish(200, '--stages', '1,100%', '--settle', '0', '--wait'));
+    assert.ok(sites.every(({ runs }) => runs().endsWith('204,200')));
+    await survivor.succeed(['publish', '--rollback', 'app', '--sign', ci.file, '--wait']);
+    assert.ok(sites.every(({ runs }) => runs().endsWith('200,204')));
+  });
+
+  test('a follower that is killed on trial still returns, and an unsigned change takes none back', async (t) => {
+    const ci = newPublisher(t);
+    const [hub] = await startCluster(t, 1);
+    const publish = (a, ...args) => hub.succeed(['publish', 'app', folderOf({ a }), '--sign', ci.file, ...args]);
+    await publish('one');
+    const site = follow(t, hub, ['--publisher', ci.key, '--health', 'test ! -e broken']);
+    await untilTargets(hub, 1);
+
+    await publish('two', '--stages', '1', '--settle', '1h');
+    await until('the revision is applied', () => site.runs().length === 2);
+    site.child.kill('SIGKILL');
+    await site.child.done;
+    site.start();
+    const [, { signatures: [{ signature }], counter }] = (await hub.api('GET', '/configs/app/revisions')).items;
+    await hub.api('POST', '/configs/app/rollback', { json: { revision: 1, signature, counter } });
+    assert.match((await hub.call('GET', '/api/v1/configs/app/rollout?wait=40')).body.detail, /refuses/);
+    assert.equal(site.runs().at(-1), 'two');
+
+    mkdirSync(join(site.cwd, 'broken'));
+    await until('the follower has returned', () => site.runs().at(-1) === 'one');
+  });
+
+  test('followers of 0.4.0 get a revision after its stages, also under a leader of 0.4.0', { skip: released.skip }, async (t) => {
+    const [old] = await startCluster(t, 1, { options: { program: released.firnd } });
+    const node = await addMember(t, old, { name: 'new' });
+    const publish = (a, ...args) => ['publish', 'app', folderOf({ a }), ...args];
+    await node.succeed(publish('one'));
+    const canary = follow(t, node);
+    const late = [follow(t, old), follow(t, node, [], { client: released.firn })];
+    await untilTargets(node, 3);
+
+    await node.fails(publish('bad', '--stages', '100%', '--settle', '0', '--wait'), code.failed, /has halted/);
+    await node.succeed(publish('two', '--stages', '100%', '--settle', '0', '--wait'));
+    assert.deepEqual(canary.runs(), ['one', 'bad', 'one', 'two']);
+    assert.deepEqual(late.map(({ runs }) => runs()), [['one', 'two'], ['one', 'two']]);
+  });
+});

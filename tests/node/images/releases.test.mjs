@@ -1,0 +1,251 @@
+// Rollouts of channels: standing rules, preloads, waits, and the labels that select the targets.
+
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, describe, test } from 'node:test';
+
+import { code } from '../lib/cli.mjs';
+import { addMember, admit, startCluster, startNode } from '../lib/cluster.mjs';
+import { configHelpers } from '../lib/configs.mjs';
+import { Contract } from '../lib/contract.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
+import { newPublisher } from '../lib/signing.mjs';
+import { sseEvents } from '../lib/sse.mjs';
+import { until } from '../lib/wait.mjs';
+
+const scope = fileScope();
+const released = releasedPrograms('0.4.0');
+const MIB = 1 << 20;
+let hub;
+
+before(async () => {
+  [hub] = await startCluster(scope, 1);
+});
+
+/** A consumer with the label role=ROLE. */
+async function addHost(t, name, role, ...args) {
+  const host = await startNode(t, { name, discovery: ['exchange'], args: [`--node.labels=role=${role}`, ...args] });
+  await admit(hub, host, '--consumer');
+  await until('the labels arrive', async () => (await labelsOf(host)).role === role);
+  return host;
+}
+
+const labelsOf = async (node) => (await hub.api('GET', '/nodes')).items.find(({ id }) => id === node.id)?.labels ?? {};
+const images = (...args) => hub.succeed(['images', ...args]);
+const status = (name, query = '') => hub.api('GET', `/images/${name}/stable/rollout${query}`);
+const channelOf = async (name) => (await hub.api('GET', `/images/${name}/stable`)).version;
+const has = async (host, { hash }) => (await host.call('GET', `/api/v1/blobs/${hash}/status`)).body.state === 'complete';
+const downloads = async (host) => (await host.api('GET', '/transfers')).items
+  .filter(({ state }) => ['running', 'queued'].includes(state));
+const tagsOf = async (host) => Object.fromEntries((await host.api('GET', '/tags')).items
+  .filter(({ name }) => name.startsWith('image-rollout:')).map(({ name, hash }) => [name.split(':')[3], hash]));
+
+describe('rollouts', { concurrency: 3 }, () => {
+  test('the routes keep their contract', async (t) => {
+    const [node] = await startCluster(t, 1);
+    const { expect, refused } = new Contract().calls(() => node);
+    const [image, config] = ['/api/v1/images/os/stable/rollout', '/api/v1/configs/app/rollout'];
+    await node.addImage('os:1');
+    await refused(404, 'rollout_not_found', 'getImageRollout', image);
+    await refused(404, 'rollout_not_found', 'getImageRolloutEvents', `${image}/events`);
+    await refused(404, 'rollout_not_found', 'patchImageRollout', image, { json: { paused: true } });
+    await refused(400, 'invalid_request', 'putImageRollout', image, { json: {} });
+    for (const word of ['1', 'latest'])
+      await refused(409, 'rollout_refused', 'putImageRollout', `/api/v1/images/os/${word}/rollout`, { json: { where: {} } });
+    assert.equal((await expect(200, 'putImageRollout', image, { json: { where: {} } })).body.state, 'idle');
+    await refused(424, 'rollout_failed', 'getImageRollout', `${image}?wait=40`);
+    await refused(404, 'image_not_found', 'patchImageRollout', image, { json: { preload: '2' } });
+    await expect(200, 'patchImageRollout', `${image}?wait=40`, { json: { preload: '1' } });
+    assert.equal((await expect(200, 'listRollouts', '/api/v1/rollouts')).body.items[0].preloading, true);
+    await expect(204, 'deleteImageRollout', image);
+    await refused(404, 'rollout_not_found', 'deleteImageRollout', image);
+
+    const { tarOf } = configHelpers(t);
+    await refused(404, 'config_not_found', 'getConfigRollout', config);
+    await expect(201, 'publishConfiguration', '/api/v1/configs/app', tarOf({ a: '1' }));
+    await refused(409, 'rollout_refused', 'patchConfigRollout', config, { json: { paused: true } });
+    await node.api('POST', '/configs/app/followers', { json: { path: '/a', revision: 1, stages: true } });
+    await expect(201, 'publishConfiguration', '/api/v1/configs/app?stages=1', tarOf({ a: '2' }));
+    await refused(504, 'wait_timeout', 'getConfigRollout', `${config}?wait=0.1`);
+    assert.equal((await expect(200, 'patchConfigRollout', config, { json: { paused: true } })).body.state, 'paused');
+    assert.equal((await expect(200, 'getConfiguration', '/api/v1/configs/app')).body.staged.revision, 2);
+    await expect(200, 'listRevisions', '/api/v1/configs/app/revisions');
+    assert.match(await (await fetch(node.url(`${config}/events?wait=0.1`))).text(), /^event: timeout$/m);
+  });
+
+  test('a signed release reaches consumers before its channel moves, with the token of a job', async (t) => {
+    const ci = newPublisher(t);
+    const trust = `--trust.publishers=${ci.entry('web')}`;
+    const hosts = await Promise.all(['web1', 'web2'].map((name) => addHost(t, name, 'web', trust)));
+    const token = await hub.newToken('ci', 'images:read', 'images:write', 'configs:publish');
+    const env = { FIRN_TOKEN: token, FIRN_SIGNING_KEY: ci.text };
+    const job = (...args) => hub.succeed(['images', ...args], { env });
+    const add = async (version) => {
+      const file = join(tempDir(t), 'disk.raw');
+      writeFileSync(file, randomBytes(200_000));
+      await job('add', `web:${version}`, file);
+      return hub.api('GET', `/images/web/${version}`);
+    };
+
+    assert.match((await job('rollout', 'web:stable', '--where', 'role=web')).err, /role=web \(2 now\)/);
+    const first = await add(1);
+    assert.match((await job('promote', 'web:1', 'stable', '--preload')).err, /2 of 2 targets have web:1/);
+    const second = await add(2);
+    await job('promote', 'web:2', 'stable', '--wait', '--timeout', '40s');
+    for (const host of hosts) assert.deepEqual(await tagsOf(host), { current: second.hash, previous: first.hash });
+    assert.equal((await hub.api('GET', '/images/web/2/placement')).online, 1, 'a copy is no replica');
+    assert.match(await hosts[0].output(['ls', '--why', second.hash]), /firn images rollout --remove web:stable/);
+
+    // A rollback needs no download, so it works during a pause.
+    await job('rollout', 'web:stable', '--pause');
+    await job('rollback', 'web:stable', '--preload', '--allow-offline', '--timeout', '40s');
+    assert.deepEqual(await tagsOf(hosts[0]), { current: first.hash, previous: second.hash });
+    await job('rollout', 'web:stable', '--resume');
+    await job('rollback', 'web:stable', '--wait');
+    await job('rollback', 'web:stable', '--wait');
+    assert.match((await job('rollout')).out, /^web:stable\t1\tcompleted\t2\/2\trole=web$/m);
+    await hub.untilLogged(/rollout web:stable: started: Delivering web:2 to 2 targets/);
+
+    // The hosts have the version, but not the right to use it.
+    const { err } = await hub.fails(['images', 'promote', 'web:2', 'stable', '--wait'], code.failed, /web[12]: it refuses/);
+    assert.match(err, /warning: web was signed before/);
+    await hub.untilLogged(/rollout web:stable: failed/);
+    assert.equal(await hub.metric('firn_rollout_stuck{rollout="web:stable"}'), 1);
+    await hosts[0].fails(['images', 'rollout', 'web:stable', '--remove'], code.failed, /consumer/);
+
+    await job('rollout', 'web:stable', '--remove');
+    await until('the copies are released', async () => Object.keys(await tagsOf(hosts[0])).length === 0);
+    await hub.fails(['images', 'promote', 'web:1', 'stable', '--wait'], code.notFound, /has no rollout[^]*not moved/);
+  });
+
+  test('thirty releases reach hosts with space for three, while hosts join, restart and go offline', async (t) => {
+    const quota = `--store.quota=${3.4 * MIB | 0}`;
+    const [a, b] = await Promise.all(['small1', 'small2'].map((name) => addHost(t, name, 'small', quota)));
+    const hosts = [a, b];
+    await images('rollout', 'app:stable', '--where', 'role=small');
+    let previous, current;
+    for (let version = 1; version <= 30; version++) {
+      [previous, current] = [current, await hub.addImage(`app:${version}`, MIB)];
+      if (version === 8) await a.killAndRestart({ samePort: true });
+      if (version === 12) await b.stop();
+      if (version === 16) hosts.push(await addHost(t, 'small3', 'small', quota));
+      if (version === 20) await b.restart({ samePort: true });
+      const offline = version >= 12 && version < 20 ? ['--allow-offline'] : [];
+      await images('promote', current.ref, 'stable', version % 3 ? '--wait' : '--preload', ...offline);
+      for (const host of hosts.filter(({ isRunning }) => isRunning))
+        assert.ok(await has(host, current), `${current.ref} is on each host`);
+    }
+    for (const host of hosts) assert.ok(await has(host, previous), 'a rollback needs no download');
+  });
+
+  test('a wait names each host that lacks the version, and a preload then leaves the channel', async (t) => {
+    const [good, gone] = await Promise.all(['good', 'gone'].map((name) => addHost(t, name, 'db')));
+    await hub.addImage('db:1');
+    await hub.addImage('db:2');
+    await hub.addImage('db:3', 2 * MIB);
+    assert.match((await images('rollout', 'db:stable', '--where', 'role=nobody')).err, /no node has these labels/);
+    await hub.fails(['images', 'promote', 'db:1', 'stable', '--wait'], code.failed, /no targets/);
+    await images('rollout', 'db:stable', '--where', 'role=db', '--wait', '--timeout', '40s');
+
+    await gone.stop();
+    await until('the host is offline', async () => (await status('db')).targets.some(({ online }) => !online));
+    await hub.fails(['images', 'promote', 'db:2', 'stable', '--preload', '--timeout', '1s'], code.timeout,
+      /gone: it is offline[^]*--allow-offline[^]*not moved/);
+    assert.equal(await channelOf('db'), '1');
+    assert.equal((await status('db')).preloading, false);
+
+    // The same over REST.
+    const path = '/api/v1/images/db/stable/rollout';
+    const late = await hub.call('PATCH', `${path}?wait=0.2`, { json: { preload: '2' } });
+    assert.equal(late.status, 504);
+    assert.equal(late.body.rollout.counts.offline, 1);
+    const types = [];
+    for await (const { type } of sseEvents((await fetch(hub.url(`${path}/events?allow_offline=true`))).body)) types.push(type);
+    assert.equal(types.at(-1), 'completed');
+    await hub.api('PUT', '/images/db/stable', { json: { version: '2' } });
+    assert.equal((await status('db', '?wait=40&allow_offline=true')).state, 'waiting');
+    assert.equal((await hub.call('GET', `${path}?wait=40&version=1`)).status, 424);
+
+    await hub.api('PATCH', '/cluster/settings', { json: { label: 'role=db', values: { 'store.quota': '1MiB' } } });
+    await good.untilLogged(/shared setting store.quota/);
+    await hub.fails(['images', 'promote', 'db:3', 'stable', '--preload', '--allow-offline'], code.failed, /good: it has no space/);
+  });
+
+  test('a download stops when its rollout is paused, or no longer wants it', async (t) => {
+    const host = await addHost(t, 'slow', 'slow');
+    const untilDownloads = (count) => until(`${count} downloads run`, async () => (await downloads(host)).length === count);
+    await host.succeed(['limits', '--download', '100kB/s']);
+    await hub.addImage('big:1', 8 * MIB);
+    await images('rollout', 'big:stable', '--where', 'role=slow');
+    await images('promote', 'big:1', 'stable');
+    await until('the status has the progress', async () => {
+      const { targets, remaining_s: left } = await status('big');
+      return left > 0 && targets.some(({ bytes_done: done }) => done > 0);
+    });
+    assert.match((await images('rollout', 'big:stable', '--status')).out, /^slow\tpending\t\d+ %$/m);
+    assert.match((await images('rollout', 'big:stable', '--pause')).err, /paused[^]*--resume/);
+    await untilDownloads(0);
+    await images('rollout', 'big:stable', '--resume');
+    await untilDownloads(1);
+
+    // The download must not outlive a crash either.
+    await host.kill9();
+    await images('rollout', 'big:stable', '--pause');
+    await host.restart({ samePort: true });
+    assert.deepEqual(await downloads(host), []);
+    await images('rollout', 'big:stable', '--resume');
+    await untilDownloads(1);
+    await images('rm', 'big:1', '--force');
+    await untilDownloads(0);
+  });
+
+  test('the download of a replica stops when the policy changes', async (t) => {
+    const member = await addMember(t, hub, { name: 'member', args: ['--node.labels=role=store'] });
+    await addHost(t, 'edge', 'store');
+    await member.succeed(['limits', '--download', '100kB/s']);
+    await hub.addImage('iso:1', 8 * MIB);
+    await images('promote', 'iso:1', 'stable');
+    const { err } = await images('copies', 'iso:stable', 'all', '--where', 'role=store');
+    assert.match(err, /leaves out edge\.[^]*images rollout iso:CHANNEL[^]*iso:stable is iso:1 now/);
+    await until('the download runs', async () => (await downloads(member)).length === 1);
+    await images('copies', 'iso:1', 'none');
+    await until('the download has stopped', async () => (await downloads(member)).length === 0);
+    await hub.api('DELETE', `/cluster/members/${member.id}`);
+  });
+
+  test('changed labels apply without a restart, and survive one', async (t) => {
+    const host = await addHost(t, 'moved', 'spare');
+    const image = await hub.addImage('gpu:1');
+    await images('rollout', 'gpu:stable', '--where', 'role=gpu', '--where', 'site=lab');
+    await images('promote', 'gpu:1', 'stable');
+    await hub.api('PATCH', '/cluster/settings', { json: { label: 'role=gpu', values: { 'images.grace': '7m' } } });
+
+    assert.match((await hub.succeed(['cluster', 'label', 'moved', 'role = gpu', 'site=lab'])).err, /role=gpu, site=lab/);
+    await images('rollout', 'gpu:stable', '--wait', '--allow-offline');
+    assert.ok(await has(host, image));
+    await host.untilLogged(/shared setting images.grace is 7m/);
+    await until('the topology has the site', async () => (await hub.topology()).nodes.some(({ site }) => site === 'lab'));
+    await host.killAndRestart({ samePort: true });
+    assert.deepEqual((await host.api('GET', '/nodes')).items[0].labels, { role: 'gpu', site: 'lab' });
+
+    await hub.succeed(['cluster', 'label', 'moved', 'site-']);
+    await until('the copy is released', async () => Object.keys(await tagsOf(host)).length === 0);
+    await hub.succeed(['cluster', 'label', 'moved', '--reset']);
+    await until('the setting applies', async () => (await labelsOf(host)).role === 'spare');
+    await hub.fails(['cluster', 'label', 'moved', 'role'], code.usage, /must be KEY=VALUE/);
+    await host.fails(['cluster', 'label', 'moved', 'a=b'], code.failed, /consumer/);
+  });
+});
+
+test('a host of 0.4.0 ends a wait with its reason', { skip: released.skip }, async (t) => {
+  const [founder] = await startCluster(t, 1);
+  const old = await addMember(t, founder, { name: 'old', program: released.firnd });
+  await founder.addImage('web:1');
+  await founder.succeed(['images', 'rollout', 'web:stable', '--all']);
+  await founder.fails(['images', 'promote', 'web:1', 'stable', '--wait'], code.failed, /old: it runs an older version/);
+  await founder.fails(['cluster', 'label', 'old', 'a=b'], code.failed, /older version/);
+  await old.fails(['images', 'rollout', 'web:stable'], code.failed, /older version/);
+});
