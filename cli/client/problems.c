@@ -104,6 +104,14 @@ static const struct advice {
     {"user_not_found", HIDE, "`firn user ls` lists the users."},
     {"scope_missing", SHOW, "`firn help token` lists the scopes."},
     {"service_not_found", SHOW, "`firn services ls` lists the services."},
+    {"rollout_not_found", SHOW,
+     "`firn images rollout --status` lists the rollouts."},
+    {"rollout_refused", SHOW,
+     "`firn images rollout --status` and `firn publish --status NAME` show the "
+     "state of a rollout."},
+    {"rollout_failed", SHOW,
+     "`firn images rollout --status` and `firn publish --status NAME` give the "
+     "reason for each target."},
     {"config_not_found", SHOW,
      "`firn publish --list` lists the configurations."},
     {"config_limit", SHOW,

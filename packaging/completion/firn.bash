@@ -46,9 +46,10 @@ _firn()
         images\ url) kind=images; options=" --nbd --url --node --json --quiet --verbose --help " ;;
         images\ overlay) kind=images; options=" --nbd --http --token --token-file --register --unregister --url --node --json --quiet --verbose --help " ;;
         images\ commit) kind=files; options=" --os --arch --description --label --copies --sign --url --node --json --quiet --verbose --help " ;;
-        images\ promote) kind=images; options=" --from --sign --expires --url --node --json --quiet --verbose --help " ;;
+        images\ promote) kind=images; options=" --from --sign --expires --wait --preload --timeout --allow-offline --url --node --json --quiet --verbose --help " ;;
+        images\ rollout) kind=images; options=" --where --all --status --pause --resume --remove --wait --timeout --allow-offline --url --node --json --quiet --verbose --help " ;;
         images\ history) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
-        images\ rollback) kind=images; options=" --from --sign --expires --url --node --json --quiet --verbose --help " ;;
+        images\ rollback) kind=images; options=" --from --sign --expires --wait --preload --timeout --allow-offline --url --node --json --quiet --verbose --help " ;;
         images\ sign) kind=images; options=" --sign --hash --url --node --json --quiet --verbose --help " ;;
         images\ copies) kind=images; options=" --where --spread --min --unused-after --url --node --json --quiet --verbose --help " ;;
         images\ prefetch) kind=images; options=" --on --all --priority --deadline --url --node --json --quiet --verbose --help " ;;
@@ -103,8 +104,8 @@ _firn()
         kv\ ls) kind=nothing; options=" --local --url --node --json --quiet --verbose --help " ;;
         kv\ watch) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         kv\ lock) kind=nothing; options=" --ttl --timeout --url --node --json --quiet --verbose --help " ;;
-        publish) kind=files; options=" --message --exclude --links --checksum --sign --expires --if-revision --wait --timeout --status --history --rollback --list --delete --forget --url --node --json --quiet --verbose --help " ;;
-        follow) kind=files; options=" --check --exec --timeout --once --in-place --links --publisher --force --url --node --json --quiet --verbose --help " ;;
+        publish) kind=files; options=" --message --exclude --links --checksum --sign --expires --if-revision --stages --settle --wait --timeout --allow-offline --status --history --rollback --pause --resume --list --delete --forget --url --node --json --quiet --verbose --help " ;;
+        follow) kind=files; options=" --check --exec --health --timeout --once --in-place --links --publisher --force --url --node --json --quiet --verbose --help " ;;
         config) kind=config-commands; options=" --url --node --json --quiet --verbose --help " ;;
         config\ ls) kind=nothing; options=" --defaults --shared --url --node --json --quiet --verbose --help " ;;
         config\ set) kind=nothing; options=" --all --label --url --node --json --quiet --verbose --help " ;;
@@ -117,6 +118,7 @@ _firn()
         cluster\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ drain) kind=nothing; options=" --no-wait --status --undo --url --node --json --quiet --verbose --help " ;;
         cluster\ remove) kind=nothing; options=" --drain --keep-invitations --yes --url --node --json --quiet --verbose --help " ;;
+        cluster\ label) kind=nodes; options=" --reset --url --node --json --quiet --verbose --help " ;;
         cluster\ demote) kind=nothing; options=" --yes --url --node --json --quiet --verbose --help " ;;
         cluster\ codes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ withdraw) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -232,9 +234,13 @@ _firn()
         images\ promote:--from) kind=nothing ;;
         images\ promote:--sign) kind=files ;;
         images\ promote:--expires) kind=nothing ;;
+        images\ promote:--timeout) kind=nothing ;;
+        images\ rollout:--where) kind=nothing ;;
+        images\ rollout:--timeout) kind=nothing ;;
         images\ rollback:--from) kind=nothing ;;
         images\ rollback:--sign) kind=files ;;
         images\ rollback:--expires) kind=nothing ;;
+        images\ rollback:--timeout) kind=nothing ;;
         images\ sign:--sign) kind=files ;;
         images\ sign:--hash) kind=nothing ;;
         images\ copies:--where) kind=nothing ;;
@@ -300,9 +306,12 @@ _firn()
         publish:--sign) kind=files ;;
         publish:--expires) kind=nothing ;;
         publish:--if-revision) kind=nothing ;;
+        publish:--stages) kind=nothing ;;
+        publish:--settle) kind=nothing ;;
         publish:--timeout) kind=nothing ;;
         follow:--check) kind=nothing ;;
         follow:--exec) kind=nothing ;;
+        follow:--health) kind=nothing ;;
         follow:--timeout) kind=nothing ;;
         follow:--publisher) kind=nothing ;;
         config\ set:--label) kind=nothing ;;

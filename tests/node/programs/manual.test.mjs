@@ -166,7 +166,7 @@ class Reader {
 
     const ticket = /\b(blob|doc)[a-z2-7]{60,}/.exec(got.output)?.[0];
     if (ticket) this.sent.TICKET = ticket;
-    if (text.startsWith('firn token new')) this.placeholders.TOKEN = got.output.split('\n')[0];
+    if (text.includes('firn token new')) this.placeholders.TOKEN = got.output.split('\n')[0];
     if (isClusterNew({ text }))
       await this.completeCluster(/\bjoin[a-z2-7]{20,}/.exec(got.output)[0]);
   }
