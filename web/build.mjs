@@ -6,26 +6,19 @@ import { readFile, writeFile, mkdir, readdir, rm } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import { fileURLToPath } from 'node:url';
 import path from 'node:path';
+import { compileTemplates } from './templates.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const dist = path.join(here, 'dist');
 const budget = 150_000; // bytes, gzipped, all files together
 
-/**
- * Removes what htm ignores in templates: the indentation, which is a twelfth of the bundle, line
- * breaks between tags and values, the names in closing tags, and the space before "/>". Line breaks
- * between attributes become spaces, which compress better. No other string in src/ spans several
- * lines or contains a tag.
- * @type {import('esbuild').Plugin}
- */
-const flat = {
-  name: 'flat',
+/** @type {import('esbuild').Plugin} */
+const templates = {
+  name: 'templates',
   setup(of) {
     const src = path.join(here, 'src') + path.sep;
     of.onLoad({ filter: /\.js$/ }, async ({ path: file }) => (file.startsWith(src)
-      ? { contents: (await readFile(file, 'utf8')).replace(/^ +/gm, '')
-        .replace(/<\/(\w+|\$\{\w+\})>/g, '</>').replace(/([>`}])\n(?=<|\$\{)/g, '$1')
-        .replace(/(?<=["}]) \/>/g, '/>').replace(/(?<=["}])\n(?=[a-zA-Z-]+=["$])/g, ' ') } : undefined));
+      ? { contents: compileTemplates(await readFile(file, 'utf8')) } : undefined));
   },
 };
 
@@ -57,12 +50,12 @@ async function bundle() {
     target: ['es2022'],
     charset: 'utf8',
     legalComments: 'none',
-    plugins: [flat, onlyLoad],
+    plugins: [templates, onlyLoad],
     write: false,
   });
   const files = new Map();
   // After gzip, terser's output is 3 % smaller than esbuild's.
-  const options = { module: true, format: { preamble: await notices() } };
+  const options = { module: true, compress: { passes: 2 }, format: { preamble: await notices() } };
   for (const { path: file, text } of result.outputFiles)
     files.set(path.relative(dist, file),
       Buffer.from(file.endsWith('.js') ? (await minify(text, options)).code ?? '' : text));
@@ -78,7 +71,7 @@ async function bundle() {
 async function notices() {
   const lines = [];
   for (const name of [
-    'preact', '@preact/signals', '@preact/signals-core', 'htm', 'lean-qr', 'js-yaml',
+    'preact', '@preact/signals', '@preact/signals-core', 'lean-qr', 'js-yaml',
   ]) {
     const from = path.join(here, 'node_modules', name, 'package.json');
     const { version, license } = JSON.parse(await readFile(from, 'utf8'));

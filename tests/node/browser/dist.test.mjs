@@ -37,7 +37,7 @@ test('nothing inline, nothing evaluated, nothing from elsewhere', () => {
 test('the build gives the committed files, byte for byte', async (t) => {
   const dir = tempDir(t);
   const run = promisify(execFile);
-  for (const part of ['package.json', 'package-lock.json', 'build.mjs', 'src', 'dist'])
+  for (const part of ['package.json', 'package-lock.json', 'build.mjs', 'templates.mjs', 'src', 'dist'])
     cpSync(join(web, part), join(dir, part), { recursive: true });
   await run('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund'],
     { cwd: dir });
