@@ -28,7 +28,7 @@ function compileTemplate({ quasis }, expressions) {
   // htm copies the fields of a spread value, so its placeholder is the name of a field.
   const placeholders = expressions.map((_, i) =>
     (/\s\.\.\.$/.test(strings[i]) ? { [mark + i + mark]: true } : mark + i + mark));
-  return codeOf(Reflect.apply(htm, element, [strings, ...placeholders]));
+  return codeOf(htm.bind(element)(Object.assign(strings, { raw: strings }), ...placeholders));
 }
 
 /** @param {string} source a module */

@@ -509,13 +509,13 @@ test('a problem becomes a sentence with advice for the dashboard, never the REST
     { message: 'It is invalid: a cause.', hint: '', details: '(invalid_request, request r-1)' });
 });
 
-test('what happened is told once, the latest first', () => {
+test('what happened is told once, the latest first, and without small reads', () => {
   const hash = (n) => String(n).repeat(64);
   const told = happenings({
     transfers: [{ id: 't', hash: hash(1), name: 'a.iso', state: 'completed', size: 2048,
       bytes_fetched: 2048, ended: '2026-12-24T10:00:03Z' }],
-    uploads: ['01', '02'].map((s, i) => ({ id: `u${i}`, hash: hash(2), name: 'b.iso', peer: 'p',
-      state: 'completed', bytes: 1024, ended: `2026-12-24T10:00:${s}Z` })),
+    uploads: ['01', '02', '05'].map((s, i) => ({ id: `u${i}`, hash: hash(2), name: 'b.iso', peer: 'p',
+      state: 'completed', bytes: i < 2 ? 2 ** 20 : 96, ended: `2026-12-24T10:00:${s}Z` })),
     peers: [{ id: 'q', name: 'barn', version: '1', state: 'failed', since: '2026-12-24T11:00:00Z',
       last_heard: '2026-12-24T10:00:04Z', addresses: [{ last_ok: '2026-12-24T09:00:00Z' }] }],
     blobs: [1, 3].map((n) => ({ hash: hash(n), names: [`${n}.bin`], tags: [], state: 'complete',
@@ -524,7 +524,7 @@ test('what happened is told once, the latest first', () => {
   }, 9).map((it) => `${it.who} ${it.text}`);
   assert.deepEqual(told,
     ['barn went offline', 'a.iso was fetched, 2.00 KiB',
-      'garage read 1.00 KiB of b.iso from this node (content size, including holes)', '3.bin was added']);
+      'garage read 1.00 MiB of b.iso from this node (content size, including holes)', '3.bin was added']);
 });
 
 test('recent events include the publications and rollbacks of configurations', () => {

@@ -161,7 +161,7 @@ test('the network on the page', { skip: missing }, async (t) => {
     for (let i = 0; i < 50; i++) it.tell(3);
     await until('it is read', () => it.count('GET /api/v1/topology') > before);
     assert.ok(it.count('GET /api/v1/topology') <= before + 2);
-    await press(page, 'Pause');
+    await press(page, 'Freeze map');
     await page.waitForSelector('.map.paused');
     it.topology = mesh(6);
     await it.listening();
@@ -170,7 +170,7 @@ test('the network on the page', { skip: missing }, async (t) => {
     it.send('transfer', { id: 'abcdef-1', hash: nodeId(9), state: 'running', sources: [] });
     await until('the title tells of it', async () => /↓/.test(await page.title()));
     await page.getByRole('link', { name: 'Links 10' }).waitFor();
-    await press(page, 'Resume');
+    await press(page, 'Unfreeze map');
     await page.getByRole('link', { name: 'Links 15' }).waitFor();
   });
 

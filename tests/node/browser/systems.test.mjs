@@ -93,7 +93,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await button('Roll back to revision 1').click();
     await dialog.getByLabel('Message').fill('undo');
     await confirm('Roll back');
-    await row('Revisions', /3 current Rollback to 1: undo .* admin on atlas/).waitFor();
+    await row('Revisions', /3 current \S+ Rollback to 1: undo .* admin on atlas/).waitFor();
     await row('Followers', /atlas .* 2 pending --once/).waitFor();
     assertCalm(page);
   });

@@ -78,9 +78,9 @@ test('the map', { skip: missing }, async (t) => {
     await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
     await shows(tile(page, members[6]), /complete/);
     await shows(tile(page, members[2]), /offline, has a copy/);
-    // The full, draining, refusing and failing nodes and the consumer have no replica, and two nodes are offline.
+    const { online, wanted } = fake.cluster.placement();
     assert.equal(await textOf(page.locator('.map-summary')),
-      'debian:13 is complete on 5 of 12 nodes. Cached copies are not counted.');
+      `debian:13 · ${online} of ${wanted} replicas. Cached copies are not counted.`);
     assert.deepEqual(await positions(page), before);
     assertCalm(page);
   });

@@ -130,7 +130,7 @@ export async function fakeNode(scope, routes = {}) {
       return answer(response, { json: { items: [] } });
     if (request.method === 'GET' && ['/api/v1/transfers', '/api/v1/peers', '/api/v1/docs',
       '/api/v1/blobs', '/api/v1/files', '/api/v1/uploads', '/api/v1/image-uploads',
-      '/api/v1/images'].includes(url.pathname))
+      '/api/v1/images', '/api/v1/rollouts'].includes(url.pathname))
       return answer(response, { json: { items: [], next: null } });
     if (/^\/api\/v1\/(limits|transfers\/stats)$/.test(url.pathname))
       return answer(response, { json: quiet[url.pathname.split('/').at(-1)] });

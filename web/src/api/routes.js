@@ -39,11 +39,12 @@ import { machinePath } from '../lib/machine.js';
  * @property {(id: string) => Path<never, null>} peerUnban
  * @property {() => Path<{ sources: Rest.DiscoverySource[] }>} discovery
  * @property {() => Path<Rest.Topology>} topology
- * @property {(options?: Query) => Path<Rest.Cluster, null>} ownCluster of the serving node, as the next four
+ * @property {(options?: Query) => Path<Rest.Cluster, null>} ownCluster of the serving node, as the next five
  * @property {() => Path<never, null>} clusterJoin
  * @property {(id: string, options?: Query) =>
  *   Path<never, { revoked_invitations: Rest.Invitation[] }>} member
  * @property {(id: string) => Path<Rest.Drain>} memberDrain
+ * @property {(id: string) => string} memberLabels
  * @property {(id: string) => Path<never, { revoked_invitations: Rest.Invitation[] }>} memberDemote
  * @property {(filter?: Query) => Path<Rest.EventPoll>} events
  * @property {(filter?: Query) => Path<Page<Rest.Blob>>} blobs
@@ -93,7 +94,10 @@ import { machinePath } from '../lib/machine.js';
  * @property {(options?: Query) => Path<{ items: Rest.ResumableUpload[] }>} resumableImages
  * @property {(name: string, options: Query) => Path<{ items: { version: string, deleted: boolean }[],
  *   unreported: { node: string, name: string }[] }>} oldImages
- * @property {(name: string, version: string) => Path<Rest.Placement, Rest.Placement | null>} placement
+ * @property {(name: string, version: string, options?: Query) => Path<Rest.Placement, Rest.Placement | null>} placement
+ * @property {(filter: Query) => Path<Page<Rest.Rollout>>} rollouts of images
+ * @property {(of: { name: string, channel?: string }, options?: Query) => Path<Rest.Rollout>} rollout
+ *   without a channel, of a configuration
  * @property {(filter?: Query) => Path<Page<Rest.Configuration>>} configurations
  * @property {(filter?: Query) => Path<Page<Rest.Configuration>>} knownConfigurations  also without a majority
  * @property {(name: string) => string} configuration
@@ -187,6 +191,7 @@ export const routes = /** @type {Routes} */ ({
   clusterJoin: () => 'api/v1/cluster/join',
   member: (id, options = {}) => `api/v1/cluster/members/${part(id)}${query(options)}`,
   memberDrain: (id) => `api/v1/cluster/members/${part(id)}/drain`,
+  memberLabels: (id) => `api/v1/cluster/members/${part(id)}/labels`,
   memberDemote: (id) => `api/v1/cluster/members/${part(id)}/demote`,
   topology: () => `${base}/topology`,
   events: (filter = {}) => `${base}/events${query(filter)}`,
@@ -235,7 +240,10 @@ export const routes = /** @type {Routes} */ ({
   imageImport: (name, version) => `${base}/images/${part(name)}/${part(version)}/import`,
   resumableImages: (options = {}) => `${base}/image-uploads${query(options)}`,
   oldImages: (name, options) => `${base}/images/${part(name)}${query(options)}`,
-  placement: (name, version) => `${base}/images/${part(name)}/${part(version)}/placement`,
+  placement: (name, version, options = {}) => `${base}/images/${part(name)}/${part(version)}/placement${query(options)}`,
+  rollouts: (filter) => `${base}/rollouts${query(filter)}`,
+  rollout: ({ name, channel }, options = {}) =>
+    `${channel ? routes.image(name, channel) : routes.configuration(name)}/rollout${query(options)}`,
   configurations: (filter = {}) => `${base}/configs${query(filter)}`,
   knownConfigurations: (filter = {}) => routes.configurations({ ...filter, allow_stale: 'true' }),
   configuration: (name) => `${base}/configs/${part(name)}`,

@@ -1,25 +1,28 @@
 // The page of one configuration: its followers and its revisions, or the difference between two revisions.
 import { html } from 'htm/preact';
-import { byUrgency, countsOf, followerTones, progressOf } from '../lib/configs.js';
+import { byUrgency, countsOf, followerTones, progressOf, withStages } from '../lib/configs.js';
 import { count, signersText, size, visible } from '../lib/format.js';
 import { changedElsewhere } from '../lib/problems.js';
+import { pollMs } from '../lib/rollouts.js';
 import { call, callAll } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { edit } from '../state/lists.js';
 import { useLoad } from '../state/loading.js';
 import { go, hrefOf, route, say } from '../state/page.js';
+import { withTargets } from '../state/rollouts.js';
 import { ConfigDiff } from './config_diff.js';
 import { ask, Badge, Button, Command, confirmLoss, Field } from './controls.js';
 import { NodeLink, nodeNameOf, useFew, When } from './lists.js';
 import { Card, Empty, Page, Pending, Table, Tabs, useFocusAfterLink } from './page.js';
+import { RolloutCard } from './rollouts.js';
 /** @import { Columns } from './lists.js' */
-/** @import { Counts } from '../lib/configs.js' */
+/** @import { Counts, Follower } from '../lib/configs.js' */
 
 const scope = 'configs:publish';
 const mostFollowers = 12; // shown at first, so that the revisions stay within reach
 
 /** The events after which the list or the page of a configuration may be out of date. */
-export const configEvents = ['config', 'member', 'edited'];
+export const configEvents = ['config', 'rollout', 'member', 'edited'];
 
 /** @param {Counts} counts */
 export function progressBadge(counts) {
@@ -36,8 +39,22 @@ export const signerLine = (it) => it.signatures && html`<span class="sub muted">
 /** @type {(a: Rest.Revision, b: Rest.Revision) => boolean} */
 const isSame = (a, b) => a.hash === b.hash && a.kind === b.kind && a.mode === b.mode;
 
-/** @param {Rest.Revision[]} revisions */
-const needsKey = (...revisions) => (revisions.some((it) => it.signatures) ? 'Run firn publish --rollback with --sign.' : '');
+/** @type {(name: string, ...revisions: Rest.Revision[]) => string} */
+const needsKey = (name, ...revisions) =>
+  (revisions.some((it) => it.signatures) ? `Run “firn publish --rollback ${name}” with --sign.` : '');
+
+/** @type {Record<string, string>} by the outcome of a revision */
+const outcomeTones = { applied: 'good', partial: 'warn', rejected: 'bad', staged: 'busy' };
+
+/** @param {string} name */
+const readRevisions = (name) => callAll((filter) => routes.configRevisions(name, filter));
+
+/** The revision that followers outside the stages have. @param {Rest.Revision[]} revisions */
+const currentOf = (revisions) => revisions.find((it) => !/staged|abandoned/.test(it.outcome ?? ''));
+
+/** The default target of a rollback. During stages, it is the current revision. @param {Rest.Revision[]} revisions */
+const previousOf = ([newest, ...older]) => older.find((it) =>
+  !/abandoned|rejected/.test(it.outcome ?? '') && (newest.outcome === 'staged' || !isSame(it, newest)));
 
 // ---- actions ----------------------------------------------------------------
 
@@ -66,6 +83,16 @@ const rollBack = (name, { revision }, current) => ask({
   },
 });
 
+/** @param {{ name: string }} rollout */
+export async function rollBackConfig({ name }) {
+  const revisions = await readRevisions(name);
+  const previous = previousOf(revisions);
+  if (!previous) throw new Error('No earlier revision was applied.');
+  const why = needsKey(name, previous, revisions[0]);
+  if (why) throw new Error(why);
+  return rollBack(name, previous, revisions[0]);
+}
+
 /** @type {(name: string, current: Rest.Revision) => unknown} */
 const deleteConfig = (name, current) => confirmLoss({
   title: `Delete the configuration ${name}?`, confirm: 'Delete',
@@ -85,27 +112,29 @@ const forget = (name, follower) => ask({
 
 // ---- cards ------------------------------------------------------------------
 
-/** @param {Rest.Follower} it */
+/** @param {Follower} it */
 const stateOf = (it) => html`
   <${Badge} tone=${followerTones[it.state]}>${it.state}<//>
   ${!it.online && it.state !== 'offline' && html` <${Badge} tone="warn">node offline<//>`}
   ${it.once && html` <span class="tag" title="This follower applies a revision only when it is run again.">--once</span>`}
-  ${it.error && html`<pre class="follower-error" tabindex="0">Revision ${it.failed_revision}: ${
+  ${it.state === 'pending' && html` <span class="muted">${visible(it.reason)}</span>`}
+  ${it.error && (it.failed_revision || !it.reason) && html`<pre class="follower-error" tabindex="0">Revision ${it.failed_revision}: ${
     it.error.trim().split('\n').map((line) => visible(line.replaceAll('\t', ' '))).join('\n')}</pre>`}`;
 
 /** `view` is a part of the address. If it names a state, only the followers in that state are listed.
- * @param {{ name: string, followers: Rest.Follower[], view: string }} props */
+ * @param {{ name: string, followers: Follower[], view: string }} props */
 function Followers({ name, followers, view }) {
   const counts = Object.entries(countsOf(followers));
   const chosen = counts.some(([state]) => state === view) ? view : '';
   const { few, toggle } = useFew(followers.filter((it) => !chosen || it.state === chosen).sort(byUrgency), mostFollowers);
   const tabs = [{ title: 'All', href: hrefOf('configurations', name), count: followers.length }, ...counts.map(([state, number]) =>
     ({ title: state[0].toUpperCase() + state.slice(1), href: hrefOf('configurations', name, state), count: number }))];
-  /** @type {Columns<Rest.Follower>} */
+  /** @type {Columns<Follower>} */
   const columns = [
     { title: 'Node', className: 'cell-roomy', cell: (it) => html`<${NodeLink} ...${it} />` },
     { title: 'Path', className: 'cell-roomy', cell: (it) => html`<code class="wrap">${visible(it.path)}</code>` },
     { title: 'Revision', cell: (it) => it.revision ?? 'none' },
+    ...followers[0]?.stage === undefined ? [] : [{ title: 'Stage', cell: (/** @type {Follower} */ it) => it.stage ?? 'later' }],
     { title: 'State', cell: stateOf },
     { title: 'Reported', className: 'extra', cell: (it) => html`<${When} time=${it.reported} />` },
     { cell: (it) => html`<${Button} kind="small" scope=${scope} onClick=${() => forget(name, it)}
@@ -125,19 +154,21 @@ function Followers({ name, followers, view }) {
 
 /** @param {{ name: string, revisions: Rest.Revision[] }} props */
 function Revisions({ name, revisions }) {
-  const [current] = revisions;
+  const [newest] = revisions;
+  const current = currentOf(revisions);
   /** @type {Columns<Rest.Revision>} */
   const columns = [
     { title: 'Revision', cell: (it) => html`${it.revision}${it === current && html` <span class="tag">current</span>`}` },
+    { title: 'Outcome', cell: (it) => (it.outcome ? html`<${Badge} tone=${outcomeTones[it.outcome]}>${it.outcome}<//>` : '–') },
     { title: 'Message', className: 'wrap', cell: (it) => [it.rollback_of && `Rollback to ${it.rollback_of}`,
       visible(it.message)].filter(Boolean).join(': ') || '–' },
     { title: 'Content', cell: (it) => html`<a download=${`${name}-${it.revision}.tar`} title="Download as a tar archive"
       href=${routes.configContent(name, { revision: it.revision, format: 'tar' })}>${contentText(it)}</a>` },
     { title: 'Publisher', cell: (it) => html`${it.by && `${visible(it.by)} on `}${nodeNameOf(it)}${signerLine(it)}` },
     { title: 'Published', cell: (it) => html`<${When} time=${it.published} />` },
-    { cell: (it) => html`${it !== current && html`<${Button} kind="small" scope=${scope}
-      why=${isSame(it, current) ? 'The current revision has the same content.' : needsKey(it, current)}
-      aria-label=${`Roll back to revision ${it.revision}`} onClick=${() => rollBack(name, it, current)}>Roll back<//>`}
+    { cell: (it) => html`${it !== newest && html`<${Button} kind="small" scope=${scope}
+      why=${newest === current && isSame(it, current) ? 'The current revision has the same content.' : needsKey(name, it, newest)}
+      aria-label=${`Roll back to revision ${it.revision}`} onClick=${() => rollBack(name, it, newest)}>Roll back<//>`}
       <${Button} kind="small" href=${hrefOf('configurations', name, 'diff', `${it.revision}`)}
         aria-label=${`Changes in revision ${it.revision}`}>Changes<//>` },
   ];
@@ -149,14 +180,15 @@ function Revisions({ name, revisions }) {
 
 /** @param {{ name: string }} props */
 export function ConfigPage({ name }) {
-  const loaded = useLoad(() => Promise.all([
-    callAll((filter) => routes.configRevisions(name, filter)),
-    callAll((filter) => routes.configFollowers(name, filter)),
-  ]), { on: configEvents });
+  const loaded = useLoad(async () => {
+    const [revisions, followers] = await Promise.all([readRevisions(name), callAll((filter) => routes.configFollowers(name, filter))]);
+    return { revisions, followers, rollouts: await withTargets(revisions[0].outcome === 'staged' ? [{ name }] : []) };
+  }, { on: configEvents, everyMs: (it) => pollMs(it?.rollouts) });
   const isAbsent = loaded.problem?.code === 'config_not_found';
-  const [revisions = [], followers = []] = (!isAbsent && loaded.data) || [];
-  const [current] = revisions;
-  const previous = revisions.find((it) => !isSame(it, current));
+  const { revisions = [], followers = [], rollouts: [rollout] = [] } = (!isAbsent && loaded.data) || {};
+  const [newest] = revisions;
+  const current = currentOf(revisions) ?? newest;
+  const previous = previousOf(revisions);
   const [, view, ...numbers] = route.value.parts;
   const isDiff = view === 'diff';
   useFocusAfterLink(`${isDiff}`);
@@ -165,13 +197,15 @@ export function ConfigPage({ name }) {
       back=${{ href: hrefOf('configurations', isDiff ? name : ''), title: isDiff ? visible(name) : 'Configurations' }}
       about=${current && `Revision ${current.revision} is current: ${contentText(current)}.`}
       actions=${current && !isDiff && html`
-        <${Button} icon="trash" scope=${scope} onClick=${() => deleteConfig(name, current)}>Delete<//>
-        ${previous && html`<${Button} scope=${scope} why=${needsKey(previous, current)}
-          onClick=${() => rollBack(name, previous, current)}>Roll back<//>`}`}>
+        <${Button} icon="trash" scope=${scope} onClick=${() => deleteConfig(name, newest)}>Delete<//>
+        ${previous && !rollout && html`<${Button} scope=${scope} why=${needsKey(name, previous, newest)}
+          onClick=${() => rollBack(name, previous, newest)}>Roll back<//>`}`}>
       ${isAbsent ? html`<${Card}><${Empty} icon="configurations" title="No configuration has this name.">
           It may have been deleted.<//><//>`
         : (!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the configuration" />`}
       ${current && (isDiff ? html`<${ConfigDiff} name=${name} revisions=${revisions} numbers=${numbers} />`
-        : html`<${Followers} name=${name} followers=${followers} view=${view} /><${Revisions} name=${name} revisions=${revisions} />`)}
+        : html`${rollout && html`<${RolloutCard} of=${rollout} onRollBack=${rollBackConfig} />`}
+          <${Followers} name=${name} followers=${withStages(followers, rollout)} view=${view} />
+          <${Revisions} name=${name} revisions=${revisions} />`)}
     <//>`;
 }

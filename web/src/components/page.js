@@ -41,7 +41,7 @@ export const Tabs = ({ label, tabs, current }) => html`
       ${title}${count != null && html`${' '}<span class="state num">${count}</span>`}</a>`)}
   </nav>`;
 
-/** @param {{ title?: string, actions?: unknown, className?: string, children?: ComponentChildren }} props */
+/** @param {{ title?: unknown, actions?: unknown, className?: string, children?: ComponentChildren }} props */
 export function Card({ title, actions, className = '', children }) {
   const id = useId();
   return html`

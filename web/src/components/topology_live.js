@@ -3,16 +3,15 @@ import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { callAll } from '../api/client.js';
 import { routes } from '../api/routes.js';
-import { count, visible } from '../lib/format.js';
-import { isOffline } from '../lib/graph.js';
-import { statusTones } from '../lib/node_status.js';
+import { visible } from '../lib/format.js';
+import { progressText } from '../lib/rollouts.js';
 import { useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
 import { isOlderNode, node } from '../state/node.js';
 import { drainPoll } from '../state/node_rows.js';
 import { hrefOf, route } from '../state/page.js';
 import { loadSubject, nodesHref, shown, subject, titleOf, watchSubject } from '../state/subject.js';
-import { isPaused, loadTopology, nodes, setPaused, topologyProblem, watchTopology } from '../state/topology.js';
+import { isFrozen, loadTopology, nodes, setFrozen, topologyProblem, watchTopology } from '../state/topology.js';
 import { Button, withText } from './controls.js';
 import { Pending } from './page.js';
 import { Legend } from './topology_legend.js';
@@ -35,9 +34,8 @@ export function MapTools() {
   const { data } = useLoad(readSubjects, { on: ['image', 'config'], everyMs: 60_000, keys: [!node.value] });
   const path = subject.value;
   const paths = [...new Set([...data ?? [], path])];
-  const { statusOf, problem } = shown.value;
+  const { summary, rollouts, problem } = shown.value;
   const [kind, ...names] = path.split('/');
-  const found = statusOf ? nodes.value.map((it) => statusOf(it.id, isOffline(it))) : [];
   const { part } = route.value;
   return html`
     <div class="nodes-tools">
@@ -49,12 +47,9 @@ export function MapTools() {
           <optgroup label=${label}>${paths.map((it) => it.startsWith(start) && html`
             <option value=${it}>${visible(titleOf(it))}</option>`)}</optgroup>`)}
       </select>
-      <p class="map-summary">${statusOf && html`<a href=${hrefOf(`${kind}s`, ...names)}>${visible(titleOf(path))}</a>${
-        ` is ${kind === 'image' ? 'complete' : 'applied'} on ${found.filter((it) => statusTones[it.kind] === 'good').length} of ${
-          count(found.length, 'node')}.`}${
-        kind === 'image' && found.some((it) => it.kind === 'none') && ' Cached copies are not counted.'}`}</p>
-      <${Button} kind="small" icon=${isPaused.value ? 'play' : 'pause'}
-        onClick=${() => setPaused(!isPaused.value)}>${isPaused.value ? 'Resume' : 'Pause'}</${Button}>
+      <p class="map-summary">${summary && html`<a href=${hrefOf(`${kind}s`, ...names)}>${visible(titleOf(path))}</a> · ${
+        rollouts?.map(progressText).join(' ') || summary}`}</p>
+      <${Button} kind="small" onClick=${() => setFrozen(!isFrozen.value)}>${isFrozen.value ? 'Unfreeze' : 'Freeze'} map</${Button}>
     </div>
     ${problem && html`<${Pending} of=${{ problem, reload: loadSubject }} what=${visible(titleOf(path))} />`}`;
 }

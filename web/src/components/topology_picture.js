@@ -11,7 +11,7 @@ import { marks } from '../lib/node_status.js';
 import { rowOf, states } from '../state/node_rows.js';
 import { idOn, units } from '../state/page.js';
 import { nodesHref, shown } from '../state/subject.js';
-import { graph, isPaused, links, matches, nodes } from '../state/topology.js';
+import { graph, isFrozen, links, matches, nodes } from '../state/topology.js';
 import { Badge, Icon } from './controls.js';
 
 /** @import { Bundle } from '../lib/bundles.js' */
@@ -19,7 +19,7 @@ import { Badge, Icon } from './controls.js';
 /** @import { Box, Group, Place } from '../lib/graph_layout.js' */
 
 /** @type {Record<string, import('./controls.js').IconName>} by the kind of a node's state */
-const icons = { offline: 'close', failed: 'warn', refused: 'lock', missing: 'warn', none: 'minus', arriving: 'download', used: 'play', complete: 'check' };
+const icons = { offline: 'close', failed: 'warn', refused: 'lock', missing: 'warn', none: 'minus', arriving: 'download', waiting: 'pause', used: 'play', complete: 'check' };
 
 const restMs = 150; // a pointer that only crosses the map must not make it flicker
 
@@ -144,7 +144,7 @@ export function TopologyPicture({ search = '' }) {
   const planned = useMemo(() => plan(width), [all, width]);
   const { groups, placeOf, hasSites, isNarrow, height, channel, bundles, drawn } = planned;
   return html`
-    <figure class=${`map ${all.every((node) => placeOf(node).isTile) ? 'only-tiles' : ''} ${isPaused.value ? 'paused' : ''}`}
+    <figure class=${`map ${all.every((node) => placeOf(node).isTile) ? 'only-tiles' : ''} ${isFrozen.value ? 'paused' : ''}`}
       ref=${box} style=${{ height: `${height}px` }}
       aria-label=${`${count(all.length, 'node')}, ${count(graph.links.size, 'link')}; ${all.filter(isOffline).length} offline`}>
       ${width > 0 && html`

@@ -24,6 +24,9 @@ const phrases = Object.fromEntries(Object.entries({
   'delete the image $': 'deleteImage',
   'delete old versions of $': 'deleteOldImages',
   'change the replicas of $': 'putImagePlacement deleteImagePlacement',
+  'set the rollout of $': 'putImageRollout',
+  'change the rollout of $': 'patchImageRollout patchConfigRollout',
+  'remove the rollout of $': 'deleteImageRollout',
   'publish the configuration $': 'publishConfiguration',
   'roll back the configuration $': 'rollBackConfiguration',
   'delete the configuration $': 'deleteConfiguration',
@@ -54,6 +57,7 @@ const phrases = Object.fromEntries(Object.entries({
   'join the cluster': 'joinCluster',
   'leave the cluster': 'leaveCluster',
   'remove the node $': 'removeMember expireMember',
+  'change the labels of $': 'changeMemberLabels',
   'demote $': 'demoteMember',
   'drain $': 'startDrain',
   'stop draining $': 'endDrain',
@@ -97,6 +101,8 @@ function phraseOf({ action, method, target = '', change = '' }) {
   if (path) return forwarded[`${method} ${resource}`] ?? `send $ the request ${method} ${path}`;
   const set = new URLSearchParams(change.replaceAll('+', '%2B').replaceAll(' ', '&'));
   if (set.has('version')) return `point the channel $ to version ${set.get('version')}`;
+  if (set.has('preload')) return `preload version ${set.get('preload')} for $`;
+  if (set.has('paused') && /^patch\w+Rollout/.test(action)) return `${set.get('paused') === 'true' ? 'pause' : 'resume'} the rollout of $`;
   if (set.has('new')) return `add the user $ as ${set.get('role')}`;
   if (set.has('role')) return `${set.has('password') ? 'set the password of $ and the role' : 'change the role of $'} to ${set.get('role')}`;
   if (set.has('password')) return 'set the password of $';

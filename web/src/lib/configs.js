@@ -1,6 +1,7 @@
 // The followers of a configuration, in words.
 
 /** @typedef {{ applied: number, failed: number, pending: number, offline: number }} Counts */
+/** @typedef {Rest.Follower & { stage?: number | null, reason?: string | null }} Follower */
 
 /** By the state of a follower, the most urgent first. */
 export const followerTones = /** @type {const} */ ({ failed: 'bad', pending: 'busy', offline: 'warn', applied: 'good' });
@@ -25,6 +26,22 @@ export function progressOf(counts) {
   };
 }
 
+/**
+ * Gives each follower the state of its target, so that all counts refer to the staged revision.
+ * @type {(followers: Rest.Follower[], rollout?: Rest.Rollout) => Follower[]}
+ */
+export function withStages(followers, rollout) {
+  if (!rollout) return followers;
+  const targets = new Map(rollout.targets?.map((it) => [it.node + it.path, it]));
+  return followers.map((it) => {
+    const { state = 'pending', stage = null, reason } = targets.get(it.node + it.path) ?? {};
+    return { ...it, state: state === 'done' ? 'applied' : state, stage, reason };
+  });
+}
+
+/** The most urgent state has the lowest number. @param {string} state */
+export const urgencyOf = (state) => states.findIndex((it) => it === state);
+
 /** @type {(a: Rest.Follower, b: Rest.Follower) => number} */
-export const byUrgency = (a, b) => states.indexOf(a.state) - states.indexOf(b.state) ||
+export const byUrgency = (a, b) => urgencyOf(a.state) - urgencyOf(b.state) ||
   `${a.node_name} ${a.path}`.localeCompare(`${b.node_name} ${b.path}`, 'en', { numeric: true });

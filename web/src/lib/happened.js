@@ -1,8 +1,9 @@
 // Recent activity: downloads, uploads, publications and connections. It is derived from the node's
-// lists, so it is the same in every tab and after a reload. Channel moves are the exception: only the
-// Raft leader can confirm their history, so they come from the events that this tab has received.
+// lists, so it is the same in every tab and after a reload. Channel moves and rollouts are the
+// exception: the node has no local history of them, so they come from the events that this tab has received.
 import { shortHash, size, visible } from './format.js';
-import { titleOf } from './names.js';
+import { configOf, titleOf } from './names.js';
+import { rolloutName } from './rollouts.js';
 import { reasonOf } from './verdict.js';
 
 /**
@@ -85,6 +86,16 @@ function ofChannel({ n, at, data: { name, channel, version, previous } }, images
   };
 }
 
+/** @type {(event: ChannelEvent) => Happening} */
+const ofRollout = ({ n, at, data }) => ({
+  key: `${n}`, at, tone: data.news === 'failed' ? 'bad' : '', who: rolloutName(data),
+  text: `${data.preloading ? 'preload' : 'rollout'} of ${data.version ? `version ${data.version}` : `revision ${data.revision}`} ${data.news}`,
+  href: `#/${data.channel ? 'images' : 'configurations'}/${data.name}`,
+});
+
+/** Smaller reads, such as those of a folder's index, would displace all other activity. */
+const leastReadBytes = 2 ** 20;
+
 /** Texts for activities that occur in bursts: for one, two, and more items. */
 const together = [
   ['was added', 'and another were added', 'and others were added'],
@@ -120,13 +131,14 @@ export function happenings(
   const listedOtherwise = new Set([...transfers, ...images, ...configs].map((it) => it.hash));
   const all = [
     ...ended.filter((t) => t.state === 'failed' || t.bytes_fetched > 0).map(ofTransfer),
-    ...uploads.filter((u) => u.state === 'completed' && u.name).map((u) => ofUpload(u, nameOf)),
+    ...uploads.filter((u) => u.state === 'completed' && u.name && u.bytes >= leastReadBytes).map((u) => ofUpload(u, nameOf)),
     ...peers.filter((p) => p.version && (p.state !== 'connecting' || p.last_error))
       .map((p) => ofPeer(p, byId.get(p.id))),
-    ...blobs.filter((b) => b.state === 'complete' && !listedOtherwise.has(b.hash)).map(ofBlob),
+    ...blobs.filter((b) => b.state === 'complete' && !listedOtherwise.has(b.hash) && !configOf(b)).map(ofBlob),
     ...images.map(ofImage),
     ...configs.map(ofConfig),
     ...events.filter((e) => e.type === 'channel' && e.data.channel).map((e) => ofChannel(e, images)),
+    ...events.filter((e) => e.type === 'rollout' && e.data.news !== 'stage').map(ofRollout),
   ].filter((it) => it.at > 0).sort((a, b) => b.at - a.at);
   const told = new Set();
   return all.filter(({ who, text }) => {

@@ -1,4 +1,4 @@
-// Reads what people paste or type into the forms for transfers and peers.
+// Reads what people paste or type into the forms for transfers, peers and labels.
 
 const hex = /^[0-9a-f]{64}$/i;
 const base32 = /^[a-z2-7]{52}$/i;
@@ -105,3 +105,10 @@ export function parseParts(text) {
   }
   return parts;
 }
+
+/** "site=berlin, disk=ssd" as an object. @type {(text: string) => Record<string, string>} */
+export const parseLabels = (text) => Object.fromEntries(text.split(',').filter((it) => it.trim()).map((it) => {
+  const pair = /^\s*([^=]*[^=\s])\s*=\s*(.*?)\s*$/.exec(it);
+  if (!pair) throw new Error('A label must have the form KEY=VALUE, such as site=berlin.');
+  return pair.slice(1);
+}));

@@ -1,12 +1,14 @@
 // The words of the map and the table for one node: its marks, and its state with regard to an image
 // version or a configuration.
 import { byUrgency } from './configs.js';
-import { byName, visible } from './format.js';
+import { byName, percent, visible } from './format.js';
 import { cellsOf, isHolder, someOf } from './images.js';
+/** @import { Follower } from './configs.js' */
 
 /** The tone of each kind of state, in the order of the legend. */
 export const statusTones = /** @type {const} */ ({
-  offline: 'bad', failed: 'bad', refused: 'warn', missing: 'warn', arriving: 'busy', used: 'good', complete: 'good', none: '',
+  offline: 'bad', failed: 'bad', refused: 'warn', missing: 'warn', arriving: 'busy', waiting: '', used: 'good',
+  complete: 'good', none: '',
 });
 
 /**
@@ -21,49 +23,62 @@ export const statusTones = /** @type {const} */ ({
 /** @type {(kind: Status['kind'], word: string, more?: string, reason?: string) => Status} */
 const statusOf = (kind, word, more, reason) => ({ kind, word, text: more ? `${word}, ${more}` : word, reason });
 
+/** @type {(done: number, sources: string[], word: string, remark: string) => Status} */
+const arriving = (done, sources, word, remark) => ({
+  kind: 'arriving', word: 'arriving', done, text: `${done} %${sources.length ? ` from ${sources[0]}` : `, ${word}`}`,
+  reason: [sources.length > 1 && `also from ${someOf(sources.slice(1))}`, remark].filter(Boolean).join(', '),
+});
+
 /**
  * Returns the function that gives the state of an image version on a node.
- * @type {(im: Rest.Image, placement: Rest.Placement, nameOf: (id: string) => string) =>
+ * The targets of `rollouts` have their state in the rollout, and the other nodes that of their replica.
+ * @type {(im: Rest.Image, placement: Rest.Placement, nameOf: (id: string) => string, rollouts?: Rest.Rollout[]) =>
  *   (id: string, isOffline: boolean) => Status}
  */
-export function imageStatus(im, placement, nameOf) {
+export function imageStatus(im, placement, nameOf, rollouts = []) {
+  const targets = new Map(rollouts.flatMap(({ targets: all = [], paused }) => all.map((it) => [it.node, { ...it, paused }])));
   const cells = new Map(cellsOf(placement, im.size).map((it) => [it.node, it]));
   const users = new Set([...im.in_use ?? [], ...im.overlays ?? []].map((it) => it.node));
   return (id, isOffline) => {
     const it = cells.get(id);
-    const reason = visible(it?.reason);
-    const hasCopy = it && (isHolder(it) || it.pinned);
+    const target = targets.get(id);
+    const reason = visible((target ?? it)?.reason);
+    const hasCopy = target ? target.state === 'done' : it && (isHolder(it) || it.pinned);
     const use = users.has(id) ? 'in use' : '';
     if (isOffline) return statusOf('offline', 'offline', hasCopy ? 'has a copy' : 'no replica', reason);
+    // Only targets count as complete, so that the legend agrees with the rollout.
+    if (targets.size && !target && (hasCopy || it?.state !== 'wanted')) return statusOf('none', 'not a target', hasCopy ? 'has a copy' : use);
     if (hasCopy) return statusOf(use ? 'used' : 'complete', use ? 'complete, in use' : 'complete', '', reason);
+    if (target?.state === 'failed') return statusOf('failed', 'failed', '', reason);
+    if (target?.paused) return statusOf('waiting', 'paused');
+    if (target) return arriving(percent(target.bytes_done ?? 0, im.size) ?? 0, target.sources.map(nameOf), 'arriving', reason);
     if (it?.refused) return statusOf('refused', 'refused', 'untrusted image', reason);
     if (it?.words === 'failed') return statusOf('failed', 'failed', 'will retry', reason);
     if (it?.tone === 'bad') return statusOf('missing', 'missing', use || (it.full ? 'no space' : 'no source'), reason);
     // The placement omits consumers and nodes without the required labels. They may have a cached copy.
     if (it?.state !== 'wanted') return statusOf('none', 'no replica', use, reason || 'this node is not eligible for a replica');
-    const sources = it.progress?.sources?.map(nameOf) ?? [];
-    return { kind: 'arriving', word: 'arriving', done: it.done,
-      reason: [sources.length > 1 && `also from ${someOf(sources.slice(1))}`, use].filter(Boolean).join(', '),
-      text: `${it.done} %${sources.length ? ` from ${sources[0]}` : `, ${/^[pq]/.test(it.words) ? it.words : 'arriving'}`}` };
+    return arriving(it.done, it.progress?.sources?.map(nameOf) ?? [], /^[pq]/.test(it.words) ? it.words : 'arriving', use);
   };
 }
 
 /**
  * As imageStatus(), for a configuration. The most urgent follower of a node decides.
- * @type {(followers: Rest.Follower[]) => (id: string, isOffline: boolean) => Status}
+ * @type {(followers: Follower[]) => (id: string, isOffline: boolean) => Status}
  */
 export function configStatus(followers) {
   const worst = new Map([...followers].sort(byUrgency).reverse().map((it) => [it.node, it]));
   return (id, isOffline) => {
     const it = worst.get(id);
     const has = it && (it.revision ? `revision ${it.revision}` : 'no revision');
-    const reason = visible([it?.path, it?.error].filter(Boolean).join(': ').replaceAll('\n', ' '));
+    const reason = visible([it?.path, it?.reason ?? it?.error].filter(Boolean).join(': ').replaceAll('\n', ' '));
     if (isOffline) return statusOf('offline', 'offline', has, reason);
     if (!it) return statusOf('none', 'no follower');
-    if (it.state === 'applied') return statusOf('complete', 'applied', has, reason);
+    const stage = it.stage && `stage ${it.stage}`;
+    if (it.state === 'applied') return statusOf('complete', 'applied', stage || has, reason);
+    if (it.state === 'pending' && it.stage === null) return statusOf('waiting', 'in a later stage', '', reason);
     // A follower reports a refusal as a failure; only its message differs.
     const kind = it.state !== 'failed' ? 'arriving' : /^The (node|follower) refuses /.test(it.error ?? '') ? 'refused' : 'failed';
-    return statusOf(kind, kind === 'arriving' ? 'pending' : kind, has && `at ${has}`, reason);
+    return statusOf(kind, kind === 'arriving' ? 'pending' : kind, stage || (has && `at ${has}`), reason);
   };
 }
 

@@ -38,6 +38,8 @@ const advice = {
   peer_denied: 'Change the access rule of the node that has the file.',
   peer_timeout: checkNode,
   peer_unreachable: checkNode,
+  rollout_failed: 'Read the reason of each target.',
+  rollout_not_found: 'It may have been removed.',
   route_not_found: 'The node may run an older version.',
   scope_missing: 'Ask an admin.',
   storage_failed: checkDisk,
@@ -46,7 +48,7 @@ const advice = {
 };
 
 /** Codes whose title alone is too general: the user needs `detail` to correct the input. */
-const needsDetail = /^(invalid_request|too_large|(image|cluster)_refused|p2p_cannot_start)$/;
+const needsDetail = /^(invalid_request|too_large|(image|cluster|rollout)_refused|p2p_cannot_start)$/;
 
 /**
  * `message` states what failed, `hint` what to do, and `details` is the technical cause.

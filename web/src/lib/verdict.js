@@ -3,6 +3,7 @@ import { count, size, visible } from './format.js';
 import { isOffline } from './graph.js';
 import { nodeName, refOf } from './images.js';
 import { titleOf } from './names.js';
+import { rolloutName } from './rollouts.js';
 /** @import { Part } from './health.js' */
 
 /**
@@ -24,6 +25,7 @@ import { titleOf } from './names.js';
  * @property {Member[] | null} machines
  * @property {Rest.Image[] | null} [images]
  * @property {Rollout[] | null} [rollouts]
+ * @property {Rest.Rollout[]} [underWay] the rollouts of channels and of staged revisions
  * @property {{ id: string, name: string }[]} [blocked] the members whose drain cannot finish
  * @property {string[]} [full] the ids of the nodes that the map marks as full
  * @property {Rest.Configuration[] | null} [configs]
@@ -208,6 +210,12 @@ const ofRollouts = ({ rollouts }) => [false, true].flatMap((isRefused) => {
     isRefused ? 'Sign the version with a key that each node trusts.' : 'Read the reason. The nodes try again automatically.');
 });
 
+/** @type {(known: Known) => Issue[]} */
+const ofStuck = ({ underWay }) => ['images', 'configurations'].flatMap((page) =>
+  about(page, rolloutName, (/** @type {Rest.Rollout} */ it) => it.name)(
+    underWay?.filter((it) => it.stuck && page.startsWith(it.kind)),
+    (names) => `The rollout of ${names} is stuck.`, 'Read the reason of each target, and then fix the target or roll back.'));
+
 /** The list has both contents of a conflict. @type {(known: Known) => Issue[]} */
 const ofConflicts = ({ images }) => aboutImages(
   [...new Map(images?.filter((it) => it.conflict).map((it) => [refOf(it), it])).values()],
@@ -215,17 +223,17 @@ const ofConflicts = ({ images }) => aboutImages(
 
 const followerLateMs = 60_000; // as in `firn doctor`
 
-/** @type {(known: Known) => Issue[]} */
+/** ofStuck() reports the followers of a staged revision. @type {(known: Known) => Issue[]} */
 const ofConfigs = ({ configs, now }) => [
   ...aboutConfigs(configs?.filter((it) => it.refused), (names) => `This node refuses a revision of ${names}.`,
     'Sign it with a key in the setting trust.publishers.'),
-  ...aboutConfigs(configs?.filter((it) => it.followers?.failed),
+  ...aboutConfigs(configs?.filter((it) => !it.staged && it.followers?.failed),
     (names, [{ revision, refused, followers }, other]) => (other ? `Some followers could not apply ${names}.`
       : `${count(followers?.failed ?? 0, 'follower')} could not apply revision ${refused?.revision ?? revision} of ${names}.`),
     'Read the reason, and then publish a corrected revision or roll back.'),
   // A follower with --once is pending until its next run.
-  ...aboutConfigs(configs?.filter(({ followers: it, published }) =>
-    it && it.pending > (it.pending_once ?? it.pending) && now - Date.parse(published) > followerLateMs),
+  ...aboutConfigs(configs?.filter(({ followers: it, published, staged }) =>
+    it && !staged && it.pending > (it.pending_once ?? it.pending) && now - Date.parse(published) > followerLateMs),
   (names) => `Some followers have not applied ${names}.`, 'Start each pending follower, or forget it.'),
 ];
 
@@ -294,7 +302,7 @@ function ofTransfers(known) {
 /** Errors first. Within a tone, a cause precedes its effects. @type {(known: Known) => Issue[]} */
 export const issuesOf = (known) => [
   ofP2p, ofAccess, ofCluster, ofParts, ofStorage, ofOffline, ofFullNodes, ofImages, ofRollouts,
-  ofConfigs, ofConflicts, ofDrains, ofTransfers, ofOlderNodes,
+  ofStuck, ofConfigs, ofConflicts, ofDrains, ofTransfers, ofOlderNodes,
 ].flatMap((find) => find(known)).sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
 
 /**

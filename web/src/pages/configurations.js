@@ -18,7 +18,9 @@ const columns = [
     <span class="sub muted">${visible(it.message)}</span>` },
   { title: 'Revision', cell: (it) => html`${it.revision}${it.refused && html`
     ${' '}<${Badge} tone="bad">${it.refused.revision} refused<//>`}${signerLine(it)}` },
-  { title: 'Followers', cell: (it) => it.followers && progressBadge(it.followers) },
+  { title: 'Followers', cell: ({ staged, followers }) => (staged
+    ? html`<${Badge} tone=${staged.state === 'halted' ? 'bad' : 'busy'}>Stages of revision ${staged.revision}: ${staged.state}<//>`
+    : followers && progressBadge(followers)) },
   { title: 'Content', cell: contentText },
   { title: 'Replicas', cell: ({ replicas, replicas_wanted: wanted }) => html`
     <${Badge} tone=${replicas >= wanted ? 'good' : replicas ? 'warn' : 'bad'}>${

@@ -10,8 +10,9 @@ import { hrefOf, route } from '../state/page.js';
 import { Button, Command, CopyButton, withText } from '../components/controls.js';
 import { addImage, Additions, useAdditions } from '../components/images/image_add.js';
 import { ImagePage, replicaBadge, useImages, usersText } from '../components/images/image_page.js';
-import { Rollout } from '../components/images/image_rollout.js';
+import { Replicas } from '../components/images/image_replicas.js';
 import { Card, Empty, Page, Pending, Table, useFocusAfterLink } from '../components/page.js';
+import { Rules } from '../components/rollouts.js';
 
 /** @typedef {{ latest: Rest.Image, versions: Rest.Image[] }} Row */
 
@@ -66,7 +67,8 @@ function ImageList() {
               Choose “Add image” to upload a disk or to import one from a URL. A VM on any node can then boot from it.<//>`)}
         ${loaded.data?.next && html`<p class="muted">More images exist. Filter by name to find them.</p>`}
       <//>
-      ${loaded.data?.of && html`<${Rollout} im=${loaded.data.im} of=${loaded.data.of} />`}
+      <${Rules} />
+      ${loaded.data?.of && html`<${Replicas} im=${loaded.data.im} of=${loaded.data.of} />`}
     <//>`;
 }
 

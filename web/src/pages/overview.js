@@ -6,6 +6,7 @@ import { routes } from '../api/routes.js';
 import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
 import { refOf } from '../lib/images.js';
+import { isUnderWay, pollMs, rolloutName } from '../lib/rollouts.js';
 import { summaryOf, issuesOf } from '../lib/verdict.js';
 import { eventLog, lostAt } from '../state/events.js';
 import { useLoad } from '../state/loading.js';
@@ -18,11 +19,15 @@ import {
 import { drainPoll, rows } from '../state/node_rows.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf, peers, watchPeers } from '../state/peers.js';
+import { readRules, rolloutEvents, withTargets } from '../state/rollouts.js';
 import { storage, watchStorage } from '../state/storage.js';
 import { nodes } from '../state/topology.js';
 import { dismiss, dismissed, inState, transfers, uploadsTo, watchUploadsTo } from '../state/transfers.js';
+import { rollBackConfig } from '../components/config_page.js';
 import { Advice, Badge, Bar, Button, Command, Icon, ProblemBox } from '../components/controls.js';
+import { useFew } from '../components/lists.js';
 import { Card, Denied, Empty, Page } from '../components/page.js';
+import { rollBackImage, RolloutCard } from '../components/rollouts.js';
 import { Tiles } from '../components/tiles.js';
 import { LiveTopology } from '../components/topology_live.js';
 import { TransferForm } from '../components/transfer_form.js';
@@ -110,9 +115,9 @@ function Happened({ files, images, configs }) {
 }
 
 /** Other nodes fetch these replicas, so this node's transfers omit them. @param {{ images: Rest.Image[] }} props */
-const Rollouts = ({ images }) => images.flatMap(({ name, version, replicas }) => (replicas?.fetching ? html`
+const Replications = ({ images }) => images.flatMap(({ name, version, replicas }) => (replicas?.fetching ? html`
   <p class="rollout-line" key=${`${name}:${version}`}>
-    <a href=${hrefOf('images', name, version)}>Rollout of ${name}:${version}</a>
+    <a href=${hrefOf('images', name, version)}>Replicas of ${name}:${version}</a>
     <${Bar} percent=${percent(replicas.online, replicas.wanted)} label=${`Replicas of ${name}:${version}`} />
     <span class="muted">${replicas.online} of ${count(replicas.wanted ?? 1, 'replica')}, ${
       replicas.fetching} in progress ·${' '}
@@ -142,6 +147,9 @@ const mostRollouts = 10; // each costs a request, which this node answers alone
 const readRollouts = (images) => Promise.all(images.map(async (it) =>
   ({ ...it, items: (await call('GET', routes.placement(it.name, it.version))).items })));
 
+/** @param {Rest.Configuration[]} staged */
+const readUnderWay = async (staged) => withTargets([...staged, ...(await readRules()).filter(isUnderWay)]);
+
 const mostOpen = 2; // of more problems, only the first shows its remedy at once
 const mostBeside = 60; // the topology of more nodes needs the full width
 
@@ -151,7 +159,11 @@ export function Overview() {
   const { data: images } = useLoad(readImages, { on: ['peer', 'tag', 'image', 'replicas'] });
   const running = images?.filter((it) => it.replicas?.fetching || it.replicas?.refused).slice(0, mostRollouts) ?? [];
   const { data: rollouts } = useLoad(() => readRollouts(running), { keys: [running.map(refOf).join()] });
-  const { data: configs } = useLoad(readConfigs, { on: ['config'], keys: [!node.value] });
+  const { data: configs } = useLoad(readConfigs, { on: ['config', 'rollout'], keys: [!node.value] });
+  const staged = configs?.filter((it) => it.staged) ?? [];
+  const underWay = useLoad(() => readUnderWay(staged),
+    { on: rolloutEvents, everyMs: pollMs, keys: [staged.map(rolloutName).join()] }).data ?? [];
+  const { few, toggle } = useFew(underWay, 3);
   const { data: files } = useLoad(readNewestFiles,
     { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], keys: [!node.value] });
   const failedHashes = isOlderNode() ? ''
@@ -161,7 +173,7 @@ export function Overview() {
   const known = node.value && {
     node: node.value, parts: parts.value, storage: storage.value, machines: expected.value, images, configs,
     transfers: transfers.value, files: failedFiles, dismissed: dismissed.value, now: now.value,
-    host: location.hostname, rollouts, blocked: rows.value.filter((row) => row.state === 'blocked'),
+    host: location.hostname, rollouts, underWay, blocked: rows.value.filter((row) => row.state === 'blocked'),
     full: rows.value.filter((row) => row.marks.includes('disk full')).map((row) => row.id),
   };
   const issues = known && !lostAt.value ? issuesOf(known) : [];
@@ -171,6 +183,9 @@ export function Overview() {
       about=${html`<${Verdict} known=${known} issues=${issues} />`}>
       ${!known && nodeProblem.value && html`
         <${ProblemBox} problem=${nodeProblem.value} doing="Loading the node" onRetry=${loadNode} />`}
+      ${few.map((it) => html`
+        <${RolloutCard} key=${rolloutName(it)} of=${it} onRollBack=${it.channel ? rollBackImage : rollBackConfig} />`)}
+      ${toggle}
       <${UploadList} />
       ${issues.length > 0 && html`<ul class="card troubles" aria-label="Problems">
         ${issues.map((issue, i) => html`
@@ -183,7 +198,7 @@ export function Overview() {
         <${Happened} files=${files?.items ?? []} images=${images ?? []} configs=${configs ?? []} />
         <${Card} title="Active transfers" className="transfers-card"
           actions=${html`<${PauseAll} /><a href=${hrefOf('transfers')}>All transfers</a>`}>
-          <${Rollouts} images=${images ?? []} />
+          <${Replications} images=${images ?? []} />
           ${whyNot('blobs:read') ? html`<${Denied} what="transfers" why=${whyNot('blobs:read')} />`
             : html`<${TransferList} /><${TransferForm} isBare />`}
         </${Card}>

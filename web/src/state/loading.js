@@ -98,7 +98,7 @@ export function poll(load, everyMs) {
  * again when one of `keys` changes. After a failure, `data` keeps its value and `problem` is set.
  * @template Data
  * @param {() => Promise<Data>} read
- * @param {{ on?: string[], everyMs?: number, keys?: unknown[] }} [options]
+ * @param {{ on?: string[], everyMs?: number | ((data: Data | null) => number), keys?: unknown[] }} [options]
  */
 export function useLoad(read, { on = [], everyMs = 10_000, keys = [] } = {}) {
   const { result, polled } = useMemo(() => {
@@ -112,7 +112,7 @@ export function useLoad(read, { on = [], everyMs = 10_000, keys = [] } = {}) {
         state.value = { data: state.value.data, problem: asProblem(error) };
       }
     };
-    return { result: state, polled: poll(load, everyMs) };
+    return { result: state, polled: poll(load, typeof everyMs === 'number' ? everyMs : () => everyMs(state.value.data)) };
   }, keys);
   useEffect(polled.watch, [polled]);
   useEffect(() => onEvents(on, polled.changed), [polled]);

@@ -5,11 +5,15 @@
 import { computed, effect, signal } from '@preact/signals';
 import { asProblem, call, callAll } from '../api/client.js';
 import { routes } from '../api/routes.js';
+import { countsOf, progressOf, withStages } from '../lib/configs.js';
+import { count } from '../lib/format.js';
 import { configStatus, imageStatus } from '../lib/node_status.js';
+import { pollMs } from '../lib/rollouts.js';
 import { onEvents, poll } from './loading.js';
 import { rowOf } from './node_rows.js';
 import { hrefOf, route } from './page.js';
-import { isPaused } from './topology.js';
+import { readRules, withTargets } from './rollouts.js';
+import { isFrozen } from './topology.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 /** @import { Status } from '../lib/node_status.js' */
@@ -27,37 +31,57 @@ export const nodesHref = (part, path = subject.value) => hrefOf('nodes', part, .
 /** @param {{ id: string }} node */
 export const selectNode = ({ id }) => { location.hash = nodesHref(id); };
 
-/** @type {Signal<{ path?: string, statusOf?: (id: string, isOffline: boolean) => Status, problem?: Problem }>} */
+/**
+ * `summary` has the count that the subject's own page shows.
+ * @type {Signal<{ path?: string, statusOf?: (id: string, isOffline: boolean) => Status, summary?: string,
+ *   rollouts?: Rest.Rollout[], problem?: Problem }>}
+ */
 const loaded = signal({});
 
 /** Empty until the subject of the address has been read. */
 export const shown = computed(() => (loaded.value.path === subject.value ? loaded.value : {}));
 
-/** @param {string} path */
-async function read(path) {
-  const [kind, name, version] = path.split('/');
-  if (kind !== 'image') return configStatus(await callAll((filter) => routes.configFollowers(name, filter)));
-  const im = await call('GET', routes.image(name, version));
+/** @param {string} name */
+async function readConfig(name) {
+  const [followers, configs] = await Promise.all([
+    callAll((filter) => routes.configFollowers(name, filter)), callAll(routes.knownConfigurations)]);
+  const rollouts = await withTargets(configs.filter((it) => it.name === name && it.staged));
+  return { rollouts, statusOf: configStatus(withStages(followers, rollouts[0])), summary: `${progressOf(countsOf(followers)).text}.` };
+}
+
+/** A channel stands for the version that its rollout delivers. @type {(name: string, word: string) => Promise<typeof loaded.value>} */
+async function readImage(name, word) {
+  const rules = (await readRules()).filter((it) => it.name === name);
+  const own = rules.find((it) => it.channel === word);
+  const im = await call('GET', routes.image(name, own?.version ?? word));
   // The address may name a channel, which can move between two requests.
-  return imageStatus(im, await call('GET', routes.placement(name, im.version)), (id) => rowOf(id)?.name ?? id.slice(0, 10));
+  const [placement, rollouts] = await Promise.all([call('GET', routes.placement(name, im.version)), withTargets(
+    own ? [own] : rules.filter((it) => it.version === im.version || im.channels.includes(it.channel ?? '')), im.version)]);
+  const { replicas, online = 0, wanted = 1 } = placement;
+  return {
+    rollouts, statusOf: imageStatus(im, placement, (id) => rowOf(id)?.name ?? id.slice(0, 10), rollouts),
+    summary: `${replicas && online <= wanted ? `${online} of ${count(wanted, 'replica')}` : count(online, 'replica')}. Cached copies are not counted.`,
+  };
 }
 
 /** The serving node knows the state of an image, but reads followers through the Raft leader. */
-const everyMs = () => (subject.value.startsWith('image') ? 4000 : 10_000);
+const everyMs = () => pollMs(shown.value.rollouts, subject.value.startsWith('image') ? 4000 : 10_000);
 
 const polled = poll(async () => {
   const path = subject.value;
-  if (!path || (isPaused.value && shown.value.statusOf)) return;
+  if (!path || (isFrozen.value && shown.value.statusOf)) return;
+  const [, name, word] = path.split('/');
   // Old states would look current, so a failure removes them.
-  loaded.value = await read(path).then((statusOf) => ({ path, statusOf }), (error) => ({ path, problem: asProblem(error) }));
+  loaded.value = await (word ? readImage(name, word) : readConfig(name))
+    .then((it) => ({ ...it, path }), (error) => ({ path, problem: asProblem(error) }));
 }, everyMs);
 
 export const loadSubject = polled.now;
 export const watchSubject = polled.watch;
-onEvents(['replicas', 'image', 'channel', 'refusal', 'config'], (_, type) => {
-  if (type === 'reset' || (type === 'config') !== subject.value.startsWith('image')) polled.changed();
+onEvents(['replicas', 'image', 'channel', 'refusal', 'config', 'rollout'], (_, type) => {
+  if (type === 'reset' || type === 'rollout' || (type === 'config') !== subject.value.startsWith('image')) polled.changed();
 });
 effect(() => {
-  void isPaused.value; // resuming reads at once
+  void isFrozen.value; // unfreezing reads at once
   if (subject.value) polled.changed();
 });

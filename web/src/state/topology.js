@@ -16,7 +16,7 @@ export const graph = newGraph();
 export const picture = signal(0);
 /** @type {Signal<Problem | null>} */
 export const topologyProblem = signal(null);
-export const isPaused = signal(false);
+export const isFrozen = signal(false);
 export const search = signal('');
 
 let sweeper = 0;
@@ -24,7 +24,7 @@ function sweepGhosts() {
   clearTimeout(sweeper);
   if (!hasGhosts(graph)) return;
   sweeper = setTimeout(() => {
-    if (!isPaused.value && expireGraph(graph, Date.now())) picture.value++;
+    if (!isFrozen.value && expireGraph(graph, Date.now())) picture.value++;
     sweepGhosts();
   }, 500);
 }
@@ -51,13 +51,13 @@ function show(topology) {
 
 // Other polls read the members too, and the map must agree with what they show.
 machines.subscribe(() => {
-  if (shown && !isPaused.value) show(shown);
+  if (shown && !isFrozen.value) show(shown);
 });
 
 async function load() {
   try {
-    const [topology] = await Promise.all([!isPaused.value && call('GET', routes.topology()), readMachines()]);
-    if (topology && !isPaused.value) show(topology);
+    const [topology] = await Promise.all([!isFrozen.value && call('GET', routes.topology()), readMachines()]);
+    if (topology && !isFrozen.value) show(topology);
     topologyProblem.value = null;
   } catch (error) {
     topologyProblem.value = asProblem(error);
@@ -71,8 +71,8 @@ export const topologyChanged = polled.changed;
 export const watchTopology = polled.watch;
 
 /** @param {boolean} value */
-export function setPaused(value) {
-  isPaused.value = value;
+export function setFrozen(value) {
+  isFrozen.value = value;
   if (!value) topologyChanged();
 }
 

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, visible } from '../../lib/format.js';
 import { fewerReplicas, nodeName, overlaysOf, refOf, rollbackTargets, someOf, whyNotMove } from '../../lib/images.js';
+import { parseLabels } from '../../lib/input.js';
 import { asProblem, call, callVersion } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { changeImages, inTurn } from '../../state/images.js';
@@ -11,13 +12,14 @@ import { go, say } from '../../state/page.js';
 import { ask, confirmLoss, Field, withText } from '../controls.js';
 import { readVersions, word } from './image_add.js';
 import { Freed } from './image_freed.js';
+import { Choices } from '../lists.js';
 import { Pending } from '../page.js';
 
 // ---- placement --------------------------------------------------------------
 
 const day = 86_400; // seconds
 
-/** @type {(labels: Record<string, string> | null) => string[]} */
+/** @type {(labels?: Record<string, string> | null) => string[]} */
 export const pairsOf = (labels) => Object.entries(labels ?? {}).map((pair) => visible(pair.join('=')));
 
 /** @type {Record<string, [string, string]>} the title and the effect of each kind of policy */
@@ -28,8 +30,8 @@ const policies = {
   none: ['No policy', 'Existing replicas stay, but lost ones are not replaced. Placement by usage ends for all versions.'],
 };
 
-/** @param {{ of: Rest.Placement }} props */
-function PlacementForm({ of }) {
+/** @param {{ of: Rest.Placement, isForLater?: boolean }} props */
+function PlacementForm({ of, isForLater }) {
   const first = typeof of.replicas === 'string' ? of.replicas : 'count';
   const [kind, setKind] = useState(first);
   const labels = [...new Set(of.items.flatMap((it) => pairsOf(it.labels)))].sort();
@@ -50,23 +52,20 @@ function PlacementForm({ of }) {
         defaultValue=${pairsOf(of.where).join(', ')} hint=${labels.length > 0 && `The nodes have ${someOf(labels, 6)}.`} />`}
     ${(kind === 'count' || kind === 'auto') && html`
       <${Field} label="Spread across the values of a label (optional)" name="spread" placeholder="rack"
-        defaultValue=${of.spread ?? ''} />`}`;
+        defaultValue=${of.spread ?? ''} />`}
+    ${kind !== 'auto' && of.later !== undefined && html`<${Choices} legend="Later versions" name="later"
+      choices=${[{ value: 'true', text: 'Also apply this to versions that are added later', isOn: isForLater }]} />`}`;
 }
 
-/** @type {(im: Rest.Image, of: Rest.Placement) => Promise<unknown>} */
-export const changePlacement = (im, of) => ask({
-  title: `Placement of ${refOf(im)}`, confirm: 'Save', body: html`<${PlacementForm} of=${of} />`,
-  run({ kind, count: number, days, where, spread }) {
-    const path = routes.placement(im.name, im.version);
-    if (kind === 'none') return changeImages(call('DELETE', of.auto ? `${path}?auto=true` : path));
-    const pairs = where.split(',').filter((it) => it.trim()).map((it) => {
-      const pair = /^\s*([^=]*[^=\s])\s*=\s*(.*?)\s*$/.exec(it);
-      if (!pair) throw new Error('A label must have the form KEY=VALUE, such as site=berlin.');
-      return pair.slice(1);
-    });
+/** @type {(im: Rest.Image, of: Rest.Placement, isForLater?: boolean) => Promise<unknown>} */
+export const changePlacement = (im, of, isForLater) => ask({
+  title: `Placement of ${refOf(im)}`, confirm: 'Save', body: html`<${PlacementForm} of=${of} isForLater=${isForLater} />`,
+  run({ kind, count: number, days, where, spread, later }) {
+    const path = routes.placement(im.name, im.version, { later, auto: kind === 'none' && of.auto ? 'true' : '' });
+    if (kind === 'none') return changeImages(call('DELETE', path));
     return changeImages(call('PUT', path, {
       replicas: kind === 'count' ? Number(number) : kind,
-      where: Object.fromEntries(pairs), spread: spread?.trim() || null,
+      where: parseLabels(where), spread: spread?.trim() || null,
       ...kind === 'auto' && { minimum: Number(number), unused_after_s: Math.round(Number(days) * day) },
     }));
   },

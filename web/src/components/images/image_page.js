@@ -4,6 +4,7 @@ import { html } from 'htm/preact';
 import { ago, onDisk, signersText, size, visible } from '../../lib/format.js';
 import { descriptionOf, latestOf, missingOf, nodeName, parentsOf, refOf, rollbackTargets, someOf, usersOf, whyNotMove }
   from '../../lib/images.js';
+import { pollMs } from '../../lib/rollouts.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { imageChanges, inTurn } from '../../state/images.js';
@@ -11,14 +12,16 @@ import { useLoad } from '../../state/loading.js';
 import { session, whyNotForward } from '../../state/login.js';
 import { now } from '../../state/node.js';
 import { complain, hrefOf, route } from '../../state/page.js';
+import { readRules, rolloutEvents, withTargets } from '../../state/rollouts.js';
 import { Badge, Button, Command, Copied, copy, Fact, Menu } from '../controls.js';
 import { addImage, Additions, readVersions, useAdditions } from './image_add.js';
 import { deleteChannel, deleteVersions, keepVersions, pairsOf, prefetch, promote, readHistory, rollBack } from './image_actions.js';
 import { Freed } from './image_freed.js';
 import { History } from './image_history.js';
-import { Rollout } from './image_rollout.js';
+import { Replicas } from './image_replicas.js';
 import { useFew } from '../lists.js';
 import { Card, Empty, Page, Pending, Table } from '../page.js';
+import { AddRollout, rollBackImage, RolloutCard, Targets } from '../rollouts.js';
 
 /** @typedef {{ title?: string, className?: string, cell: (im: Rest.Image) => unknown }} Column */
 
@@ -41,7 +44,7 @@ export const usersText = (versions) =>
   someOf([...new Set(versions.flatMap(usersOf).map(nodeName))], 2) ||
   (versions[0].in_use ? '–' : 'unknown');
 
-/** useLoad() that also reloads after events and this browser's changes, and every second during a rollout.
+/** useLoad() that also reloads after events and this browser's changes, and every second while replicas are fetched.
  * @type {<Data extends { versions: Rest.Image[] }>(read: () => Promise<Data>, key: string) => ReturnType<typeof useLoad<Data>>} */
 export function useImages(read, key) {
   const loaded = useLoad(() => inTurn(read), { on: ['image', 'channel', 'replicas', 'member', 'refusal'] });
@@ -83,7 +86,7 @@ function Versions({ versions, shown }) {
         { label: 'Delete…', scope, danger: true, run: () => attempt(deleteVersions([im], versions)) },
       ]} />` },
   ];
-  // A long list is shortened, so that the rollout below it stays in view.
+  // A long list is shortened, so that the replicas below it stay in view.
   const all = [...versions].reverse();
   const few = all.filter((im, i) => all.length < 7 || i < 4 || im === shown || im.channels.length || im.conflict);
   return html`
@@ -105,7 +108,7 @@ function Versions({ versions, shown }) {
 function Channels({ versions, history }) {
   const channels = new Map(versions.flatMap((im) => im.channels.map((name) => [name, im])));
   return html`
-    <${Card} title="Channels">
+    <${Card} title="Channels" actions=${html`<${AddRollout} name=${versions[0].name} />`}>
       ${[...channels.keys()].sort().map((channel) => {
         const im = /** @type {Rest.Image} */ (channels.get(channel));
         const { choices } = rollbackTargets(channel, im.version, versions, history);
@@ -180,6 +183,8 @@ export function ImagePage({ name, word = '' }) {
   }, word);
   const { versions = [], im, absent, placement, refusals, history = [] } = loaded.data ?? {};
   const additions = useAdditions(versions, name);
+  const { data: rollouts } = useLoad(async () => withTargets((await readRules()).filter((it) => it.name === name)),
+    { on: rolloutEvents, everyMs: pollMs });
   return html`
     <${Page} title=${visible(name)} back=${{ href: hrefOf('images'), title: 'Images' }} about=${descriptionOf(im, versions)} actions=${html`
       <${Button} kind="primary" icon="plus" scope=${scope} onClick=${() => addImage(name)}>Add version<//>`}>
@@ -189,14 +194,16 @@ export function ImagePage({ name, word = '' }) {
         `${it.channel ? `a move of ${it.channel}` : `version ${it.version}`}, because ${it.reason}.${
           it.claimed_writer ? ` Claimed writer: ${it.claimed_writer}.` : ''}`)}</p>`)}
       ${im && absent === word && !additions.length && html`<p>${name} has no version “${visible(word)}”. The latest one is shown.</p>`}
+      ${rollouts?.map((it) => html`
+        <${RolloutCard} key=${it.channel} of=${it} onRollBack=${rollBackImage}><${Targets} of=${it} /><//>`)}
       ${im && placement ? html`
         <div class="image-cards">
           <${Versions} versions=${versions} shown=${im} /><${Channels} versions=${versions} history=${history} />
-          <${Rollout} im=${im} of=${placement} />
+          <${Replicas} im=${im} of=${placement} />
           <${Boot} im=${im} /><${Users} im=${im} />
           <${Details} im=${im} versions=${versions} />
           <${History} channels=${history} reload=${loaded.reload} />
-        </div>` : loaded.data && !additions.length && !refusals?.length && html`
+        </div>` : loaded.data && !additions.length && !refusals?.length && !rollouts?.length && html`
         <${Card}><${Empty} icon="images" title="No image has this name.">It may have been deleted.<//><//>`}
     <//>`;
 }

@@ -3,17 +3,18 @@ import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { duration, milliseconds, rate, size, visible } from '../../lib/format.js';
 import { advice } from '../../lib/health.js';
+import { parseLabels } from '../../lib/input.js';
 import { addressOf, machine } from '../../lib/machine.js';
 import { asProblem, call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
-import { whyNotForward } from '../../state/login.js';
-import { machines } from '../../state/nodes.js';
+import { whyNotForward, whyNotOnConsumer } from '../../state/login.js';
+import { hasMemberList, machines, machinesChanged } from '../../state/nodes.js';
 import { drainPoll, rowOf } from '../../state/node_rows.js';
 import { hrefOf, units } from '../../state/page.js';
 import { peers, shownPeer, watchPeer, withNames } from '../../state/peers.js';
 import { nodesHref, selectNode, shown, subject, titleOf } from '../../state/subject.js';
 import { graph, picture } from '../../state/topology.js';
-import { Advice, Button, Copied, Fact, FormErrorText } from '../controls.js';
+import { Advice, ask, Button, Copied, Fact, Field, FormErrorText } from '../controls.js';
 import { Drawer } from '../drawer.js';
 import { NodeLinks } from '../links_table.js';
 import { DrainProgress, memberActions } from './nodes_drain.js';
@@ -80,6 +81,22 @@ function Diagnostics({ row }) {
 
 // ---- the drawer -------------------------------------------------------------
 
+/** Sends only the labels that have changed. @param {NodeRow} row */
+function changeLabels({ id, name }) {
+  const old = machines.value?.find((it) => it.id === id)?.labels ?? {};
+  return ask({
+    title: `Labels of ${name}`, confirm: 'Save',
+    body: html`<${Field} label="Labels" name="text" placeholder="site=berlin, role=hv"
+      defaultValue=${Object.entries(old).map((pair) => pair.join('=')).join(', ')} hint="Labels select the nodes of rollouts and policies." />`,
+    run({ text }) {
+      const wanted = parseLabels(text);
+      const changed = Object.keys({ ...old, ...wanted }).filter((key) => old[key] !== wanted[key]);
+      return changed.length && call('POST', routes.memberLabels(id),
+        { labels: Object.fromEntries(changed.map((key) => [key, wanted[key] ?? null])) }).then(machinesChanged);
+    },
+  });
+}
+
 /** The keys keep the focus on a button whose label changes. @param {MenuItem[]} items */
 const buttons = (items) => items.map(({ label, run, scope, why }, i) => html`
   <${Button} key=${i} kind="small" scope=${scope} why=${why} onClick=${run}>${label}</${Button}>`);
@@ -104,6 +121,8 @@ function Details({ row }) {
       ${isOwn ? html`<${Button} kind="small" href=${hrefOf('node')}>More about this node</${Button}>`
         : isMember && html`<${Button} kind="small" href=${addressOf(isServing ? '' : id, '#/')}
           why=${whyNotMember(row) || whyNotForward()}>Open its dashboard</${Button}>`}
+      ${isMember && hasMemberList.value && html`<${Button} kind="small" scope="admin" why=${whyNotOnConsumer()}
+        onClick=${() => changeLabels(row)}>Labels…</${Button}>`}
       ${buttons(isMember ? memberActions(row) : row.peer ? peerActions(row.peer) : [])}
     </div>
     <dl class="facts node-facts">

@@ -1,7 +1,7 @@
 // The replicas of one version: a grid of nodes that fill up, the missing ones, and the saved bytes.
 import { html } from 'htm/preact';
 import { count, size, visible } from '../../lib/format.js';
-import { cellsOf, refOf, someOf } from '../../lib/images.js';
+import { cellsOf, nodeName, refOf, someOf } from '../../lib/images.js';
 import { isOlderNode } from '../../state/node.js';
 import { hrefOf } from '../../state/page.js';
 import { Badge, Button, Fact } from '../controls.js';
@@ -13,11 +13,10 @@ import { Card, Table } from '../page.js';
 /** Above this number of nodes, the cells are smaller, and nodes without a replica are omitted. */
 const fewNodes = 24;
 
-/** @param {Rest.Placement} of */
+/** @param {Pick<Rest.Placement, 'replicas' | 'wanted' | 'where' | 'spread'>} of */
 function policyText({ replicas, wanted, where, spread }) {
-  if (replicas == null) return 'No policy is set, so a lost replica is not replaced.';
   const labels = pairsOf(where).join(', ');
-  return `Wanted: ${replicas === 'all' ? 'a replica on all nodes'
+  return `${replicas === 'all' ? 'a replica on all nodes'
     : replicas === 'auto' ? `by usage, at least ${count(wanted ?? 1, 'replica')}` : count(Number(replicas), 'replica')}${
     labels && ` with ${labels}`}${spread ? `, spread by ${visible(spread)}` : ''}.`;
 }
@@ -53,20 +52,26 @@ function Missing({ of, cells }) {
 }
 
 /** @param {{ im: Rest.Image, of: Rest.Placement }} props */
-export function Rollout({ im, of }) {
+export function Replicas({ im, of }) {
   const cells = cellsOf(of, im.size);
   const chosen = cells.filter((it) => it.tone);
   const shown = cells.length > fewNodes ? chosen : cells;
   const [complete, fetching] = ['good', 'busy'].map((tone) => cells.filter((it) => it.tone === tone).length);
   // A policy does not count a replica on a node without its labels, and "all" omits draining nodes.
   const uncounted = Math.max(0, complete - (of.online ?? complete));
+  const consumers = (of.left_out ?? []).filter((it) => it.reason === 'consumer').map(nodeName);
   const nameLength = Math.min(24, Math.max(8, ...shown.map((it) => it.name.length)));
   return html`
-    <${Card} title=${`${fetching ? 'Rollout' : 'Replicas'} of ${refOf(im)}`} className="image-wide" actions=${html`
+    <${Card} title=${`Replicas of ${refOf(im)}`} className="image-wide" actions=${html`
       <${Button} scope="images:write" onClick=${() => changePlacement(im, of)}>Change placement<//>`}>
       <p><strong>${count(complete - uncounted, 'replica')} present${uncounted > 0 && `, plus ${uncounted} surplus`}${
         fetching > 0 && `, ${fetching} being fetched`}.</strong>
-        ${' '}<span class="muted">${policyText(of)}</span></p>
+        ${' '}<span class="muted">${of.replicas == null ? 'No policy is set, so a lost replica is not replaced.'
+          : `Wanted: ${policyText(of)}`}${of.replicas != null && consumers.length > 0 &&
+          ` Only a rollout reaches consumers, so the policy leaves out ${someOf(consumers)}.`}</span></p>
+      ${of.later && html`<p>Later versions get ${policyText(of.later)}${' '}
+        <${Button} kind="small" scope="images:write" aria-label="Change the policy for later versions"
+          onClick=${() => changePlacement(im, { ...of, ...of.later }, true)}>Change<//></p>`}
       ${im.replicas?.unreadable && html`<p class="problem">This version is unreadable, because no replica is online.</p>`}
       <${Missing} of=${of} cells=${cells} />
       <ul class=${`image-grid ${shown.length > fewNodes ? 'dense' : ''}`} aria-label="Replica on each node"

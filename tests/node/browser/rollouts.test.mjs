@@ -1,0 +1,190 @@
+// Rollouts of an image and of a configuration in the dashboard, with a member and two consumers.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { assertAccessible, assertCalm, choose, missing, openBrowser, openContext, openPage, overflow, press }
+  from '../lib/browser.mjs';
+import { admit, formCluster, startNodes } from '../lib/cluster.mjs';
+import { configHelpers } from '../lib/configs.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const shows = (locator, pattern) => until(`the page shows ${pattern}`, async () =>
+  pattern.test((await locator.allInnerTexts()).join(' ').replace(/\s+/g, ' ')));
+
+test('rollouts', { skip: missing }, async (t) => {
+  const [atlas, fast, slow] = await startNodes(t, ['atlas', 'fast', 'slow']);
+  await formCluster([atlas]);
+  for (const node of [fast, slow]) await admit(atlas, node, '--consumer');
+  const dir = tempDir(t);
+  for (const version of ['1', '2', '3']) {
+    writeFileSync(join(dir, version), randomBytes(version === '1' ? 1000 : 4_000_000));
+    await atlas.quiet('images', 'add', `web:${version}`, join(dir, version));
+  }
+  await atlas.quiet('images', 'promote', 'web:1', 'stable');
+  await atlas.quiet('cluster', 'label', 'fast', 'role=hv');
+
+  const context = await openContext(t, await openBrowser(t), { viewport: { width: 1280, height: 900 } });
+  const page = await openPage(context, atlas.url(`/#/nodes/${slow.id}`));
+  const open = (address) => page.goto(atlas.url(`/#/${address}`));
+  const card = page.getByRole('region', { name: /^Rollout of/ });
+  const dialog = page.getByRole('dialog').and(page.locator('dialog'));
+  const tile = ({ id }) => page.locator(`.map [data-id="${id}"]`);
+  const confirm = async (name) => {
+    await press(dialog, name);
+    await dialog.waitFor({ state: 'detached' });
+  };
+  const assertFits = async (name) => {
+    for (const width of [360, 1280]) {
+      await page.setViewportSize({ width, height: 900 });
+      await until(`the page fits into ${width} pixels`, async () => await overflow(page) <= 0);
+      if (process.env.SCREENSHOTS)
+        await page.screenshot({ path: join(process.env.SCREENSHOTS, `rollouts-${name}-${width}.png`), fullPage: true });
+    }
+  };
+
+  await t.test('a new label and a new rule deliver a channel to consumers', async () => {
+    await press(page, 'Labels…');
+    await dialog.getByLabel('Labels').fill('role=hv');
+    await confirm('Save');
+    await open('images');
+    await press(page, 'Add rollout');
+    await dialog.getByLabel('Image').fill('web');
+    await dialog.getByLabel('Labels of the targets').fill('role=hv');
+    await confirm('Add');
+    await shows(page.getByRole('table', { name: 'Rollouts' }), /web:stable role=hv completed 2 of 2 targets have web:1\./);
+    await assertFits('list');
+
+    await press(page, 'Add rollout');
+    await dialog.getByLabel('Image').fill('web');
+    await press(dialog, 'Add');
+    await shows(dialog, /This channel already has a rollout/);
+    await press(dialog, 'Cancel');
+    assert.match(page.complaints.pop(), /412/);
+  });
+
+  await t.test('the overview, the map and the image have one count, and the time left', async () => {
+    const progress = /1 of 2 targets have web:2\. About .* left\./;
+    await slow.quiet('limits', '--download', '50kB/s');
+    await open('');
+    await atlas.quiet('images', 'promote', 'web:2', 'stable');
+    await shows(page.locator('main > .card').first(), progress);
+    await shows(page.locator('.happened'), /web:stable rollout of version 2 started/);
+    await assertFits('overview');
+
+    await card.getByRole('link', { name: 'Watch' }).click();
+    await shows(page.locator('.map-summary'), progress);
+    await shows(tile(fast), /complete/);
+    await shows(tile(slow), /\d+ % from/);
+    await shows(tile(atlas), /not a target, has a copy/);
+    await shows(page.locator('.legend'), /1 complete/);
+    await assertFits('map');
+
+    await open('images/web');
+    await shows(card, progress);
+    await shows(card, /slow \d+ % it has not finished the download/);
+    await assertAccessible(page);
+    await assertFits('image');
+  });
+
+  await t.test('a consumer shows the rollout, but cannot change it', async () => {
+    const own = await openPage(context, slow.url('/'));
+    await shows(own.getByRole('region', { name: 'Rollout of web:stable' }), /1 of 2 targets have web:2/);
+    await own.locator('.rollout [aria-description*="is a consumer"]', { hasText: 'Pause' }).waitFor();
+    assertCalm(own);
+    await own.close();
+  });
+
+  await t.test('the overview pauses, resumes and rolls back', async () => {
+    await open('');
+    await page.getByRole('heading', { name: 'Overview' }).waitFor();
+    await press(card, 'Pause');
+    await shows(card, /paused 1 of 2/);
+    await press(card, 'Resume');
+    await shows(card, /running 1 of 2/);
+    await press(card, 'Roll back');
+    await confirm('Roll back');
+    await card.waitFor({ state: 'detached' });
+    assert.equal((await atlas.api('GET', '/images/web/stable')).version, '1');
+  });
+
+  await t.test('the rollback of a preload leaves the channel alone', async () => {
+    await atlas.api('PATCH', '/images/web/stable/rollout', { json: { preload: '3' } });
+    await shows(card, /web:3\. The channel has not moved yet/);
+    await press(card, 'Roll back');
+    await confirm('End preload');
+    await card.waitFor({ state: 'detached' });
+    const { version, preloading } = await atlas.api('GET', '/images/web/stable/rollout');
+    assert.deepEqual([version, preloading], ['1', false]);
+  });
+
+  await t.test('standing rules are changed and removed', async () => {
+    await open('images/web');
+    await choose(card, 'Change labels…');
+    await dialog.getByLabel('Labels of the targets').fill('');
+    await confirm('Save');
+    await shows(card, /3 of 3 targets have web:1\. Targets: all nodes/);
+    await choose(card, 'Remove…');
+    await confirm('Remove');
+    await card.waitFor({ state: 'detached' });
+
+    const replicas = page.getByRole('region', { name: /^Replicas of/ });
+    await press(replicas, 'Change placement');
+    await dialog.getByLabel('Placement').selectOption('all');
+    await dialog.getByLabel('Also apply this to versions that are added later').check();
+    await confirm('Save');
+    await shows(replicas, /leaves out (fast, slow|slow, fast)\. Later versions get a replica on all nodes/);
+    await assertFits('later');
+    await press(replicas, 'Change the policy for later versions');
+    await dialog.getByLabel('Placement').selectOption('none');
+    await confirm('Save');
+    assert.equal((await atlas.api('GET', '/images/web/3/placement')).later, null);
+  });
+
+  await t.test('a halted configuration shows its stage and cause, and is rolled back', async () => {
+    const { folderOf } = configHelpers(t);
+    await slow.quiet('limits', '--download', '0');
+    await atlas.quiet('publish', 'nginx', folderOf({ a: 'good' }));
+    for (const node of [fast, slow]) {
+      const path = join(tempDir(t), 'conf');
+      const follower = node.spawn(['follow', 'nginx', path, '--health', `grep good ${path}/a`]);
+      t.after(() => follower.kill());
+    }
+    await open('configurations/nginx');
+    await shows(page.getByRole('navigation', { name: 'Followers by state' }), /Applied 2/);
+    await atlas.quiet('publish', 'nginx', folderOf({ a: 'bad' }), '--stages', '1,100%', '--settle', '1s');
+    await shows(card, /failed The rollout of revision 2 has halted\. .*(fast|slow).* Stage 1 of 2\./);
+    await card.getByRole('button', { name: 'Resume' }).waitFor();
+    await shows(page.locator('.page-title'), /Revision 1 is current/);
+    await shows(page.getByRole('table', { name: 'Followers' }), / 1 failed .* later pending its stage has not started/);
+    await assertFits('configuration');
+
+    await card.getByRole('link', { name: 'Watch' }).click();
+    await shows(page.locator('.map'), /failed, stage 1/);
+    await shows(page.locator('.legend'), /1 in a later stage/);
+    await assertFits('stages');
+
+    await open('');
+    await shows(page.locator('.verdict'), /The rollout of nginx is stuck\./);
+    await shows(page.locator('.tiles'), /Files 5/);
+    assert.doesNotMatch(await page.locator('.happened').innerText(), /was added|read \d+ B/);
+    await assertFits('halt');
+    await press(card, 'Roll back');
+    await shows(dialog, /Roll back nginx to revision 1\?/);
+    await confirm('Roll back');
+    await card.waitFor({ state: 'detached' });
+    await open('configurations/nginx');
+    await shows(page.getByRole('table', { name: 'Revisions' }), /3 current applied Rollback to 1 .* 2 abandoned .* 1 applied/);
+  });
+
+  await t.test('the audit log names the changes', async () => {
+    await open('access/audit');
+    for (const text of [/changed the labels of slow/, /paused the rollout of web:stable/, /preloaded version 3 for web:stable/,
+      /removed the rollout of web:stable/]) await shows(page.locator('main'), text);
+  });
+
+  assertCalm(page);
+});
