@@ -73,6 +73,20 @@ static void report(const struct rollout_monitor *m,
 
 /* ---- images ---------------------------------------------------------------*/
 
+/* The rule no longer asks for the version that was reported last. */
+static void report_replacement(const struct rollout_monitor *m,
+                               const struct known_rollout *k)
+{
+    char text[ROLLOUT_MESSAGE_SIZE];
+
+    if (*k->version == '\0' || k->has_ended)
+        return;
+    snprintf(
+        text, sizeof text, "The %s of %s:%s ended before all targets had it.",
+        k->is_preload ? "preload" : "delivery", k->summary.name, k->version);
+    report(m, k, "replaced", text);
+}
+
 static void compare_image(const struct rollout_monitor *m,
                           struct known_rollout *k,
                           const struct rollout_status *s)
@@ -85,6 +99,8 @@ static void compare_image(const struct rollout_monitor *m,
     if (state == ROLLOUT_IDLE)
         return;
     if (strcmp(k->version, s->version) != 0 || k->is_preload != s->is_preload) {
+        if (strcmp(k->version, s->version) != 0)
+            report_replacement(m, k);
         memcpy(k->version, s->version, sizeof k->version);
         k->is_preload = s->is_preload;
         k->has_failed = k->has_ended = false;
@@ -119,9 +135,11 @@ void rollout_monitor_check_images(struct rollout_monitor *m)
     for (size_t i = m->len; i-- > 0;) {
         const struct rollout_summary *s = &m->at[i].summary;
 
-        if (*s->channel != '\0' &&
-            rollout_rules_find(r->rules, s->name, s->channel) == NULL)
-            m->at[i] = m->at[--m->len];
+        if (*s->channel == '\0' ||
+            rollout_rules_find(r->rules, s->name, s->channel) != NULL)
+            continue;
+        report_replacement(m, &m->at[i]);
+        m->at[i] = m->at[--m->len];
     }
     for (size_t it = 0; (rule = rollout_rules_next(r->rules, &it)) != NULL;) {
         struct known_rollout *k = find_or_add(m, rule->name, rule->channel);

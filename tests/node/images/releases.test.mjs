@@ -200,6 +200,8 @@ describe('rollouts', { concurrency: 3 }, () => {
     await untilDownloads(1);
     await images('rm', 'big:1', '--force');
     await untilDownloads(0);
+    await images('rollout', 'big:stable', '--remove');
+    await hub.untilLogged(/rollout big:stable: replaced: The delivery of big:1 ended before/);
   });
 
   test('the download of a replica stops when the policy changes', async (t) => {
