@@ -52,8 +52,8 @@ static bool has_space_for_rule(const struct rollout_rules *rules)
 }
 
 /* A client that names a version ends only the preload of that version. */
-static void change_preload(const struct rollout_change_job *j, uint64_t revision,
-                           struct rollout_rule *rule)
+static void change_preload(const struct rollout_change_job *j,
+                           uint64_t revision, struct rollout_rule *rule)
 {
     const struct rollout_view *v = &j->view;
 
@@ -68,7 +68,8 @@ static void change_preload(const struct rollout_change_job *j, uint64_t revision
 
 static enum err edit_rule(struct kv_edit *x, struct slice old, struct buf *out)
 {
-    struct rollout_change_job *j = LIST_ENTRY(x, struct rollout_change_job, edit);
+    struct rollout_change_job *j =
+        LIST_ENTRY(x, struct rollout_change_job, edit);
     struct rollout_rule rule = {0};
     bool exists = rollout_rule_parse_value(old, &rule) == ERR_OK;
     char etag[ETAG_MAX];
@@ -159,7 +160,8 @@ static void rule_run(void *arg)
 
 /* ---- configurations -------------------------------------------------------*/
 
-static enum err edit_stages(struct config_change *x, struct config_record *record)
+static enum err edit_stages(struct config_change *x,
+                            struct config_record *record)
 {
     struct rollout_change_job *j =
         LIST_ENTRY(x, struct rollout_change_job, stages);

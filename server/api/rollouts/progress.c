@@ -35,7 +35,8 @@ struct status_job {
     struct kv_walk walk;
     struct long_poll poll;
     bool waits, is_stream;
-    bool is_stale; /* ignored: the status of a node without a majority is the best that it has */
+    bool
+        is_stale; /* ignored: the status of a node without a majority is the best that it has */
     /* ---- */
     enum err err; /* of the latest reading */
     struct rollout_reading reading;
@@ -94,9 +95,10 @@ static void on_record(enum err e, void *arg)
     if ((e == ERR_OK || e == ERR_AGAIN) && job_is_open(&j->job)) {
         c = configs_find(j->job.daemon->configs, j->view.rule.name);
         j->view.revision = c != NULL ? c->key_revision : 0;
-        e = c != NULL && c->stored.len > 0 ? ERR_OK
-            : e == ERR_OK ? ERR_NOT_FOUND
-            : j->job.node->cluster.now != NULL ? ERR_UNREACHABLE : ERR_UNSUPPORTED;
+        e = c != NULL && c->stored.len > 0     ? ERR_OK
+            : e == ERR_OK                      ? ERR_NOT_FOUND
+            : j->job.node->cluster.now != NULL ? ERR_UNREACHABLE
+                                               : ERR_UNSUPPORTED;
     }
     start_poll(e, j);
 }
@@ -179,8 +181,9 @@ static bool job_succeeded(struct call *c)
     else if (j->job.err != ERR_OK)
         reply_rollout_err(c, &j->job);
     else if (j->err == ERR_AGAIN)
-        reply_problem(c, PROBLEM_TOO_BUSY,
-                      "This node has not read the reports of the followers yet.");
+        reply_problem(
+            c, PROBLEM_TOO_BUSY,
+            "This node has not read the reports of the followers yet.");
     return c->response == NULL;
 }
 
@@ -197,11 +200,11 @@ static void status_answered(struct call *c)
         return;
     }
     reply_problem_with(c,
-                           j->reading.outcome == OUTCOME_OPEN
-                               ? long_poll_problem(c)
-                               : PROBLEM_ROLLOUT_FAILED,
-                           json_pack("{s:O}", "rollout", json), "%s",
-                           json_string_value(json_object_get(json, "message")));
+                       j->reading.outcome == OUTCOME_OPEN
+                           ? long_poll_problem(c)
+                           : PROBLEM_ROLLOUT_FAILED,
+                       json_pack("{s:O}", "rollout", json), "%s",
+                       json_string_value(json_object_get(json, "message")));
 }
 
 /* NULL: replied. */
@@ -302,7 +305,8 @@ static enum err check_stream(const struct event_sink *sink)
     return ERR_OK;
 }
 
-static void join_stream(struct event_sink *sink, const struct event_since *since)
+static void join_stream(struct event_sink *sink,
+                        const struct event_since *since)
 {
     struct rollout_stream *s = sink->source_arg;
     struct loop *loop = s->daemon->node->loop;
@@ -333,8 +337,9 @@ static uint64_t count_events(const struct event_sink *sink)
 
 static void start_stream(struct call *c)
 {
-    static const struct event_source source = {
-        check_stream, reply_kv_err, join_stream, leave_stream, free, count_events};
+    static const struct event_source source = {check_stream, reply_kv_err,
+                                               join_stream,  leave_stream,
+                                               free,         count_events};
     const struct status_job *j = c->job;
     struct rollout_stream *s;
 

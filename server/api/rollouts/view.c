@@ -37,9 +37,11 @@ static json_t *json_target(const struct rollout_status *s,
         (int)t->is_online, "consumer", (int)t->is_consumer, "state",
         target_state_name(t->state), "reason", json_text(t->reason), "path",
         t->path, "stage", json_count(t->stage), "bytes_done",
-        t->path == NULL ? json_u64(done < s->bytes ? done : s->bytes) : json_null(),
+        t->path == NULL ? json_u64(done < s->bytes ? done : s->bytes)
+                        : json_null(),
         "sources",
-        json_list(p->sources, t->has_progress ? p->sources_len : 0, json_node_id));
+        json_list(p->sources, t->has_progress ? p->sources_len : 0,
+                  json_node_id));
 }
 
 static json_t *json_summary(const struct rollout_rule *rule,
@@ -55,14 +57,15 @@ static json_t *json_summary(const struct rollout_rule *rule,
     rollout_summarize(s, summary);
     *outcome = rollout_judge(s, allows_offline, message);
     for (enum target_state state = 0; state < TARGET_STATES; state++)
-        counts =
-            json_put(counts, target_state_name(state), json_u64(s->counts[state]));
-    out = json_pack("{s:s, s:s, s:s, s:b, s:b, s:s, s:s, s:s, s:o, s:o}", "kind",
-                    is_image(rule) ? "image" : "config", "name", rule->name,
-                    "state", rollout_state_name(rollout_status_state(s)),
-                    "paused", (int)s->is_paused, "stuck", (int)rollout_is_stuck(s),
-                    "outcome", outcomes[*outcome], "summary", summary, "message", message, "counts",
-                    counts, "remaining_s", json_count(s->remaining_s));
+        counts = json_put(counts, target_state_name(state),
+                          json_u64(s->counts[state]));
+    out = json_pack(
+        "{s:s, s:s, s:s, s:b, s:b, s:s, s:s, s:s, s:o, s:o}", "kind",
+        is_image(rule) ? "image" : "config", "name", rule->name, "state",
+        rollout_state_name(rollout_status_state(s)), "paused",
+        (int)s->is_paused, "stuck", (int)rollout_is_stuck(s), "outcome",
+        outcomes[*outcome], "summary", summary, "message", message, "counts",
+        counts, "remaining_s", json_count(s->remaining_s));
     return json_merge(
         out,
         is_image(rule)
@@ -73,7 +76,8 @@ static json_t *json_summary(const struct rollout_rule *rule,
             : json_pack("{s:o, s:b, s:o, s:o, s:o}", "revision",
                         json_u64(s->revision), "staged", (int)s->is_staged,
                         "stage", json_count(s->stage), "stages",
-                        json_count(s->stages), "ignored", json_u64(s->ignored)));
+                        json_count(s->stages), "ignored",
+                        json_u64(s->ignored)));
 }
 
 json_t *json_rollout_rule(struct daemon *d, const struct rollout_rule *rule)
