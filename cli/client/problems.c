@@ -77,8 +77,8 @@ static const struct advice {
      "again."},
     {"image_changes", SHOW, "Specify the version instead of the channel."},
     {"tag_reserved", SHOW,
-     "The tags image:NAME:VERSION and image-lease:HASH are managed by the "
-     "node. `firn images rm` deletes an image."},
+     "The node manages this tag. `firn ls --why TAG` names the command that "
+     "releases the file."},
     {"last_replica", SHOW, "`firn images rm` deletes the image."},
     {"image_refused", SHOW, "See `firn help images add`."},
     {"transfer_not_found", HIDE, "`firn transfers` lists the transfers."},

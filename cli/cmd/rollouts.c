@@ -77,7 +77,8 @@ static void add_next_steps(const json_t *rollout, struct errmsg *em)
     const char *name = api_str(rollout, "name");
     bool is_paused = json_is_true(json_object_get(rollout, "paused"));
 
-    if (has(rollout, "kind", "image") && is_paused)
+    if (has(rollout, "kind", "image") && is_paused &&
+        !has(rollout, "outcome", "impossible"))
         err_set(em, "%s\nTo continue: firn images rollout %s:%s --resume",
                 em->text, name, api_str(rollout, "channel"));
     if (!has(rollout, "kind", "config") ||
@@ -107,6 +108,7 @@ static void put_target(struct table *t, const json_t *rollout,
                        const json_t *target)
 {
     uint64_t done = api_u64(target, "bytes_done", 0);
+    const char *reason = api_str(target, "reason");
 
     table_cell(t, name_of(target));
     if (t->columns_len == 1)
@@ -116,7 +118,7 @@ static void put_target(struct table *t, const json_t *rollout,
         table_cellf(t, "%u %%",
                     human_percent(done, api_u64(rollout, "size", 0)));
     else
-        table_cell(t, api_str(target, "reason"));
+        table_cellf(t, "%.*s", (int)strcspn(reason, "\n"), reason);
 }
 
 enum err rollout_print(const struct cli *c, const json_t *rollout)

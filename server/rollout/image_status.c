@@ -70,7 +70,7 @@ static void judge_target(const struct catalogue *c, struct report_ids ids,
         t->reason = failures[state].reason;
     } else {
         t->reason = s->is_paused ? "the rollout is paused"
-                                 : "it has not finished the download";
+                                 : "it has not reported the version yet";
     }
 }
 

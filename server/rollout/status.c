@@ -40,10 +40,14 @@ enum err rollout_status_add(struct rollout_status *s,
                             const struct rollout_target *t)
 {
     enum err e = ARRAY_GROW(s->targets, s->len, s->cap);
+    size_t at = s->len;
 
     if (e != ERR_OK)
         return e;
-    s->targets[s->len++] = *t;
+    for (; at > 0 && strverscmp(s->targets[at - 1].name, t->name) > 0; at--)
+        s->targets[at] = s->targets[at - 1];
+    s->targets[at] = *t;
+    s->len++;
     s->counts[t->state]++;
     s->stalled += t->is_stalled;
     return ERR_OK;

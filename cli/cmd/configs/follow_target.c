@@ -127,7 +127,8 @@ static enum err fail_rename(const struct target *t, struct errmsg *em)
         err_set(
             em,
             "%s cannot be replaced atomically, because it is a mount point or "
-            "part of a container's image. Use a path that does not exist yet.",
+            "part of a container's image. Delete it or use another path, and "
+            "start the follower again.",
             t->path);
     else
         return follow_fail_errno(t->path, em);

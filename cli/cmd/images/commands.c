@@ -384,6 +384,9 @@ static const struct cmd images_subcommands[] = {
          "A rollback is itself a move, so a second rollback undoes the\n"
          "first. To go further back, use `firn images promote`.\n"
          "\n"
+         "While a version is being preloaded, the command ends that preload\n"
+         "instead, unless --from is given.\n"
+         "\n"
          "  firn images rollback debian:stable --from 12.5",
      .options = promote_options,
      .min_args = 1,

@@ -367,11 +367,44 @@ static enum err roll_back(struct cli *c, const struct opts *o,
     return e;
 }
 
+/* During a preload the channel has not moved, so a move back would undo the release before it.
+ * `*has_ended` stays false if no other version than `current` is being preloaded. */
+static enum err cancel_preload(struct cli *c, const struct image_ref *ref,
+                               const char *current, bool *has_ended,
+                               struct errmsg *em)
+{
+    json_auto_t *rollout = NULL;
+    struct cli quiet = *c;
+    struct errmsg ignored = {0};
+    const char *version;
+    struct path p;
+    enum err e = ERR_OK;
+
+    image_path(&p, ref->name, ref->version, "/rollout");
+    (void)!rollout_call(&quiet, "GET", &p, NULL, &rollout, &ignored);
+    version = api_str(rollout, "version");
+    if (json_is_true(json_object_get(rollout, "preloading")) &&
+        strcmp(version, current) != 0) {
+        path_query(&p, "version", version);
+        e = set_preload(c, &p, NULL, em);
+        *has_ended = e == ERR_OK;
+    }
+    path_clear(&p);
+    if (*has_ended)
+        fprintf(stderr,
+                "Ended the preload of %s:%s. %s:%s still points at %s:%s; a "
+                "second rollback moves it.\n",
+                ref->name, version, ref->name, ref->version, ref->name,
+                current);
+    return e;
+}
+
 enum err cmd_images_rollback(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
     const char *from = opts_value(o, "from");
     struct signer *signer = NULL;
+    bool has_ended_preload = false;
     json_t *current = NULL;
     struct image_ref ref;
     enum err e = image_ref_read(opts_arg(o, 0), NULL, &ref, em);
@@ -387,7 +420,10 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)
         e = image_find(c, &ref, &current, em);
-    if (e == ERR_OK)
+    if (e == ERR_OK && from == NULL)
+        e = cancel_preload(c, &ref, api_str(current, "version"),
+                           &has_ended_preload, em);
+    if (e == ERR_OK && !has_ended_preload)
         e = roll_back(c, o, signer, &ref, current,
                       from != NULL ? from : api_str(current, "version"), em);
     signer_close(signer);

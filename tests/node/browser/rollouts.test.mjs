@@ -85,7 +85,7 @@ test('rollouts', { skip: missing }, async (t) => {
 
     await open('images/web');
     await shows(card, progress);
-    await shows(card, /slow \d+ % it has not finished the download/);
+    await shows(card, /slow \d+ % it has not reported the version yet/);
     await assertAccessible(page);
     await assertFits('image');
   });

@@ -165,6 +165,8 @@ describe('rollouts', { concurrency: 3 }, () => {
     const types = [];
     for await (const { type } of sseEvents((await fetch(hub.url(`${path}/events?allow_offline=true`))).body)) types.push(type);
     assert.equal(types.at(-1), 'completed');
+    assert.match((await images('rollback', 'db:stable')).err, /Ended the preload of db:2\. db:stable still points at db:1/);
+    assert.deepEqual([await channelOf('db'), (await status('db')).preloading], ['1', false]);
     await hub.api('PUT', '/images/db/stable', { json: { version: '2' } });
     assert.equal((await status('db', '?wait=40&allow_offline=true')).state, 'waiting');
     assert.equal((await hub.call('GET', `${path}?wait=40&version=1`)).status, 424);

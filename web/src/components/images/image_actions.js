@@ -9,7 +9,7 @@ import { routes } from '../../api/routes.js';
 import { changeImages, inTurn } from '../../state/images.js';
 import { useLoad } from '../../state/loading.js';
 import { go, say } from '../../state/page.js';
-import { ask, confirmLoss, Field, withText } from '../controls.js';
+import { ask, Command, confirmLoss, Field, withText } from '../controls.js';
 import { readVersions, word } from './image_add.js';
 import { Freed } from './image_freed.js';
 import { Choices } from '../lists.js';
@@ -154,10 +154,11 @@ export async function rollBack(name, channel) {
   const im = /** @type {Rest.Image} */ (json);
   const [versions, history] = await Promise.all([readVersions(name), readHistory(name)]);
   const targets = rollbackTargets(channel, im.version, versions, history);
-  const why = targets.choices.length ? whyNotMove(channel, versions, history) : 'No earlier version exists.';
-  if (why) throw new Error(why);
-  return ask({
-    title: `Roll back ${name}:${channel}`, confirm: 'Roll back',
+  if (!targets.choices.length) throw new Error('No earlier version exists.');
+  const title = `Roll back ${name}:${channel}`;
+  const why = whyNotMove(channel, versions, history);
+  return ask(why ? { title, body: html`<p>${why}</p><${Command} text=${`firn images rollback ${name}:${channel} --sign KEYFILE`} />` } : {
+    title, confirm: 'Roll back',
     body: html`<${RollBackForm} im=${im} versions=${versions} ...${targets} />`,
     run: ({ version }) => setChannel(name, channel, version, etag).catch((error) => {
       throw error.status === 412
