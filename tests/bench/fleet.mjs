@@ -103,7 +103,7 @@ async function prepare(scope, [origin, ...others], way, number) {
   if (way === 'get') return onAll((node) => node.succeed(['images', 'get', '--keep', '-q', image]));
   if (way === 'vm') return onAll((node) => command('qemu-img', 'compare', '-f', 'raw', '-F', 'raw', file, node.nbd(image)));
   return async () => {
-    if (way === 'rollout') await origin.quiet('images', 'promote', image, 'stable', '--wait');
+    if (way === 'rollout') await origin.quiet('images', 'promote', image, 'stable');
     else await origin.quiet('images', 'copies', image, 'all');
     // One node at a time, so that the polling costs little.
     for (const node of others) {
