@@ -161,13 +161,14 @@ static enum err copy_cached(struct bulk_writer *w, int from, uint64_t offset,
 enum err bulk_copy(struct bulk_writer *w, int from, uint64_t begin,
                    uint64_t end)
 {
-    struct range data;
+    struct range data = {0};
     struct stat st;
     enum err e = ERR_OK;
 
     if (begin == end || clone_range(w, from, begin, end))
         return ERR_OK;
-    while (e == ERR_OK && holes_next_data(from, begin, end, &data)) {
+    while (e == ERR_OK && (data.begin < data.end ||
+                           holes_next_data(from, begin, end, &data))) {
         size_t len = data.end - data.begin < RUN_SIZE
                          ? (size_t)(data.end - data.begin)
                          : RUN_SIZE;
@@ -176,7 +177,8 @@ enum err bulk_copy(struct bulk_writer *w, int from, uint64_t begin,
                           : 0;
 
         e = copy_cached(w, from, data.begin + done, len - done);
-        begin = data.begin + len;
+        data.begin += len;
+        begin = data.begin;
     }
     /* The lost end of a truncated file looks like a hole. */
     if (e == ERR_OK && (fstat(from, &st) != 0 || (uint64_t)st.st_size < end))

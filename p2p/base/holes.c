@@ -3,15 +3,21 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/io.h"
+#include "base/minmax.h"
 
 #define CLEAR_RUN 65536 /* bytes written at a time where holes are impossible */
 #define ZFS_MAGIC 0x2fc12fc1
+#define ZFS_COMMIT_S 60 /* a pool commits every 5 s, and later under load */
+/* Reading this many bytes costs less than a commit of the pool. */
+#define ZFS_READ_MAX (UINT64_C(64) << 20)
 
 bool holes_is_zero(const void *bytes, size_t len)
 {
@@ -75,6 +81,41 @@ enum err holes_write_at(int fd, const void *bytes, size_t len, uint64_t offset)
     return e;
 }
 
+bool holes_is_on_zfs(int fd)
+{
+    struct statfs fs;
+
+    return fstatfs(fd, &fs) == 0 && fs.f_type == ZFS_MAGIC;
+}
+
+/* Before OpenZFS searches a file with uncommitted writes, it commits a transaction group of the
+ * entire pool. Returns whether `fd` may be such a file, and then limits `*end` to its length. */
+static bool may_be_uncommitted(int fd, uint64_t *end)
+{
+    struct stat st;
+
+    if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) ||
+        st.st_ctime < time(NULL) - ZFS_COMMIT_S || !holes_is_on_zfs(fd))
+        return false;
+    if (*end > (uint64_t)st.st_size)
+        *end = (uint64_t)st.st_size;
+    return true;
+}
+
+/* Before 2.1.14 and 2.2.2, OpenZFS can report uncommitted data as a hole (CVE-2023-49298). */
+static bool may_report_false_holes(void)
+{
+    FILE *file = fopen("/sys/module/zfs/version", "re");
+    char version[64] = "";
+
+    if (file != NULL) {
+        (void)!fgets(version, sizeof version, file);
+        (void)fclose(file);
+    }
+    return strverscmp(version, strncmp(version, "2.1.", 4) == 0 ? "2.1.14"
+                                                                : "2.2.2") < 0;
+}
+
 /* Returns the first offset at or after `from` that may hold data, or UINT64_MAX. */
 static uint64_t seek_data(int fd, uint64_t from)
 {
@@ -85,7 +126,7 @@ static uint64_t seek_data(int fd, uint64_t from)
     return at > (off_t)from ? (uint64_t)at : from;
 }
 
-bool holes_next_data(int fd, uint64_t from, uint64_t end, struct range *out)
+static bool seek_range(int fd, uint64_t from, uint64_t end, struct range *out)
 {
     uint64_t begin = from < end ? seek_data(fd, from) : end;
     off_t hole;
@@ -99,12 +140,43 @@ bool holes_next_data(int fd, uint64_t from, uint64_t end, struct range *out)
     return true;
 }
 
+bool holes_next_data(int fd, uint64_t from, uint64_t end, struct range *out)
+{
+    if (from >= end || !may_be_uncommitted(fd, &end) ||
+        (sub_or_zero(end, from) > ZFS_READ_MAX && !may_report_false_holes()))
+        return seek_range(fd, from, end, out);
+    if (from < end)
+        *out = (struct range){from, end};
+    return from < end;
+}
+
+/* Bytes that cannot be read count as data. */
+static uint64_t count_by_reading(int fd, uint64_t from, uint64_t end)
+{
+    uint8_t run[8 * HOLES_BLOCK];
+    uint64_t sum = 0;
+
+    while (from < end) {
+        size_t len =
+            end - from < sizeof run ? (size_t)(end - from) : sizeof run;
+        ssize_t n = pread(fd, run, len, (off_t)from);
+
+        if (n <= 0)
+            return sum + end - from;
+        sum += holes_count_data(run, (size_t)n, from);
+        from += (uint64_t)n;
+    }
+    return sum;
+}
+
 uint64_t holes_data_bytes(int fd, uint64_t from, uint64_t end)
 {
     struct range data = {.end = from};
     uint64_t sum = 0;
 
-    while (holes_next_data(fd, data.end, end, &data))
+    if (may_be_uncommitted(fd, &end) && sub_or_zero(end, from) <= ZFS_READ_MAX)
+        return count_by_reading(fd, from, end);
+    while (seek_range(fd, data.end, end, &data))
         sum += data.end - data.begin;
     return sum;
 }
@@ -115,18 +187,10 @@ bool holes_punch(int fd, uint64_t from, uint64_t end)
                      (off_t)from, (off_t)(end - from)) == 0;
 }
 
-static bool is_on_zfs(int fd)
-{
-    struct statfs fs;
-
-    return fstatfs(fd, &fs) == 0 && fs.f_type == ZFS_MAGIC;
-}
-
 bool holes_ensure(int fd, uint64_t from, uint64_t end)
 {
-    /* Seeking is usually the cheaper call. In a file with recent writes, however, OpenZFS first
-     * commits a transaction group of the entire pool. */
-    return (!is_on_zfs(fd) && seek_data(fd, from) >= end) ||
+    /* Seeking is usually the cheaper call, but see may_be_uncommitted(). */
+    return (!holes_is_on_zfs(fd) && seek_data(fd, from) >= end) ||
            holes_punch(fd, from, end);
 }
 
@@ -158,7 +222,7 @@ uint64_t holes_allocated(int fd)
 uint64_t holes_stored_bytes(int fd, uint64_t size)
 {
     /* Searching takes two calls for each hole, so the block count is used where it is reliable. */
-    if (is_on_zfs(fd))
+    if (holes_is_on_zfs(fd))
         return holes_data_bytes(fd, 0, size);
     return lseek(fd, 0, SEEK_HOLE) == (off_t)size ? size : holes_allocated(fd);
 }

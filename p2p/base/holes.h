@@ -34,12 +34,17 @@ size_t holes_count_data(const void *bytes, size_t len, uint64_t offset);
 ERR_RESULT enum err holes_write_at(int fd, const void *bytes, size_t len,
                                    uint64_t offset);
 
+/* Is the open file or folder on OpenZFS? */
+bool holes_is_on_zfs(int fd);
+
 /* Find the first range of bytes in [from, end) that is not a hole. Returns false
- * if there is none. Bytes beyond the end of the file count as a hole. */
+ * if there is none. Bytes beyond the end of the file count as a hole. On OpenZFS, the holes of a
+ * file that was just written may count as data, because a search there is slow and can be wrong. */
 bool holes_next_data(int fd, uint64_t from, uint64_t end, struct range *out);
 
 /* Returns the number of bytes in [from, end) that are not holes. Unlike holes_allocated(),
- * it is not affected by compression or preallocation. */
+ * it is not affected by compression or preallocation. The result is for accounting: it does not prove
+ * that any byte is zero. */
 uint64_t holes_data_bytes(int fd, uint64_t from, uint64_t end);
 
 /* Free the blocks of [from, end). Returns false if the file system cannot do

@@ -21,6 +21,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "base/holes.h"
 #include "formats/file_tree.h"
 
 #define PART_END ".firn-part"
@@ -1141,6 +1142,8 @@ enum err tree_writer_open(struct tree_writer *w,
         e = check_entries(w);
     if (e == ERR_OK && !config->is_dry_run)
         w->has_old_top = has_old_top(w);
+    /* When OpenZFS links a file without a name, it waits for a commit of the entire pool. */
+    atomic_store(&w->needs_parts, e == ERR_OK && holes_is_on_zfs(w->root));
     if (e == ERR_OK)
         e = for_each(w, MANIFEST_FOLDER, find_folder, em);
     if (e == ERR_OK && !config->is_dry_run)

@@ -112,7 +112,7 @@ struct tree_writer {
     bool *replaces;          /* for each entry: may modify what exists */
     bool has_old_top;        /* files go into a folder that existed */
     bool flushes_each;       /* see tree_config.flush_each_bytes */
-    atomic_bool needs_parts; /* a file without a name has failed */
+    atomic_bool needs_parts; /* files without a name fail or are slow */
     pthread_rwlock_t turn;   /* shared by threads that write a file */
 };
 

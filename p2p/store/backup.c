@@ -32,6 +32,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/holes.h"
 #include "base/io.h"
 #include "base/text.h"
 #include "crypto/id.h"
@@ -194,25 +195,14 @@ static enum err copy_range(struct cloner *c, int in, int out, off_t at,
 
 static enum err copy_bytes(struct cloner *c, int in, int out, off_t size)
 {
+    struct range data = {0};
     enum err e = ERR_OK;
-    off_t at = 0;
 
     /* XFS preallocates blocks for a file that grows, which would fill its holes. */
     if (ftruncate(out, size) != 0)
         return err_from_errno(errno);
-    while (e == ERR_OK && at < size) {
-        off_t begin = lseek(in, at, SEEK_DATA), end;
-
-        if (begin < 0 && errno == ENXIO) /* nothing but a hole is left */
-            break;
-        if (begin < 0)
-            begin = at;
-        end = lseek(in, begin, SEEK_HOLE);
-        if (end <= begin || end > size)
-            end = size;
-        e = copy_range(c, in, out, begin, end);
-        at = end;
-    }
+    while (e == ERR_OK && holes_next_data(in, data.end, (uint64_t)size, &data))
+        e = copy_range(c, in, out, (off_t)data.begin, (off_t)data.end);
     return e;
 }
 

@@ -108,6 +108,24 @@ TEST(file_systems,
     fixture_close(&f);
 }
 
+/* A search would commit the pool, and could miss data. */
+TEST(file_systems, a_fresh_file_on_zfs_is_not_searched_for_holes)
+{
+    FILE *file = tmpfile();
+    int fd = fileno(file);
+    struct range data;
+
+    behavior = ZFS;
+    CHECK(pwrite(fd, "x", 1, 1 << 20) == 1);
+    CHECK(holes_next_data(fd, 0, INT64_MAX, &data));
+    CHECK_EQ_U64(data.begin, 0);
+    CHECK_EQ_U64(data.end, (1 << 20) + 1);
+    CHECK(!holes_next_data(fd, data.end, INT64_MAX, &data));
+    CHECK_EQ_U64(holes_data_bytes(fd, 0, INT64_MAX), 1);
+    CHECK(lseek(fd, 0, SEEK_CUR) == 0);
+    fclose(file);
+}
+
 TEST(file_systems, data_without_blocks_counts_towards_the_quota)
 {
     uint8_t *bytes = make_bytes(2 * LEN, 1);
