@@ -51,7 +51,7 @@ if(FIRN_PROGRAMS)
   firn_folder(p2p/images firn_documents firn_trust PkgConfig::jansson)
   firn_folder(p2p/unpack firn_images PkgConfig::zlib PkgConfig::lzma PkgConfig::zstd BZip2::BZip2
     PkgConfig::archive)
-  firn_folder(server/origin firn_unpack firn_store firn_limits PkgConfig::curl PkgConfig::gnutls
+  firn_folder(server/origin firn_formats firn_unpack firn_store firn_limits PkgConfig::curl PkgConfig::gnutls
     PkgConfig::jansson)
   firn_folder(server/kv firn_server_node firn_raft firn_images)
   firn_folder(server/nat firn_server_node PkgConfig::curl PkgConfig::gnutls PkgConfig::ldns

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "formats/openpgp.h"
 
 #define FILE_MAX (256 << 10)
 #define ARMOR_BEGIN "-----BEGIN PGP PUBLIC KEY BLOCK-----"
@@ -36,18 +37,29 @@ static size_t join_lines(char **rest)
     return len;
 }
 
-/* Decode all blocks of the string in place. Returns 0 if one is damaged. */
-static size_t remove_armor(char *text)
+/* Decode all blocks in place, and keep the binary keys between them: either form may have been
+ * appended to the other. `*end` is a NUL. Returns 0 if a block is damaged. */
+static size_t remove_armor(char *text, const char *end)
 {
     char *rest = text;
     size_t len = 0;
 
-    while (rest != NULL && (rest = strstr(rest, ARMOR_BEGIN)) != NULL) {
-        char *data = rest += strlen(ARMOR_BEGIN);
-        size_t n = join_lines(&rest);
+    while (rest != NULL && rest < end) {
+        char *data = rest;
+        size_t n = openpgp_keys_len(
+            (struct slice){(uint8_t *)rest, (size_t)(end - rest)});
 
-        if (base64_parse(data, n, (uint8_t *)data, &n) != ERR_OK)
-            return 0;
+        if (n > 0) {
+            rest += n;
+        } else if (strncmp(rest, ARMOR_BEGIN, strlen(ARMOR_BEGIN)) == 0) {
+            data = rest += strlen(ARMOR_BEGIN);
+            n = join_lines(&rest);
+            if (base64_parse(data, n, (uint8_t *)data, &n) != ERR_OK)
+                return 0;
+        } else {
+            rest += strcspn(rest, "\n-");
+            rest += rest == data || *rest != '-';
+        }
         memmove(text + len, data, n);
         len += n;
     }
@@ -70,8 +82,7 @@ static enum err read_keys(const char *path, char out[static FILE_MAX + 1],
         return ERR_INVALID;
     }
     out[*len] = '\0';
-    if (!is_public_key((uint8_t)*out))
-        *len = remove_armor(out);
+    *len = remove_armor(out, out + *len);
     if (*len > 0 && is_public_key((uint8_t)*out))
         return ERR_OK;
     err_set(em,

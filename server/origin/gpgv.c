@@ -13,9 +13,11 @@
 #include "base/clock.h"
 #include "base/io.h"
 #include "base/subprocess.h"
+#include "formats/openpgp.h"
 
 #define TIMEOUT_MS 60000
 #define STATUS_MAX 65536
+#define KEYRING_MAX (32u << 20) /* with the copies of its revocations */
 #define HEX "%64[0-9A-F]"
 
 /* The descriptors of gpgv. */
@@ -141,17 +143,20 @@ static enum err check_wait(void *arg)
 static enum err run_gpgv(struct subprocess *p, const struct gpgv_config *cfg,
                          struct slice text)
 {
-    const struct slice contents[FILE_COUNT] = {[FILE_TEXT] = text,
-                                               [FILE_KEYRING] = cfg->keyring,
-                                               [FILE_SIGNATURE] =
-                                                   cfg->signature};
-    enum err e = ERR_OK;
+    struct slice contents[FILE_COUNT] = {
+        [FILE_TEXT] = text, [FILE_SIGNATURE] = cfg->signature};
+    struct buf keyring;
+    enum err e;
 
+    buf_init(&keyring, KEYRING_MAX);
+    e = openpgp_attach_revocations(cfg->keyring, &keyring);
+    contents[FILE_KEYRING] = (struct slice){keyring.ptr, keyring.len};
     for (int i = 0; i < FILE_COUNT; i++) {
         p->fds[i] = -1;
         if (e == ERR_OK && i != FILE_ERRORS)
             e = open_file(contents[i], &p->fds[i]);
     }
+    buf_clear(&keyring);
     return e == ERR_OK ? subprocess_run(p) : e;
 }
 

@@ -7,6 +7,7 @@
 #include "base/base64.h"
 #include "base/io.h"
 #include "cli/util/keyring.h"
+#include "formats/openpgp.h"
 #include "fuzz.h"
 
 static void check_keys(const json_t *keys, size_t file_len)
@@ -26,8 +27,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     int fd = memfd_create("keyring", MFD_CLOEXEC);
     struct errmsg em = {0};
     json_t *keys = NULL;
+    struct buf attached;
     char path[32];
 
+    buf_init(&attached, 1 << 20);
+    if (openpgp_attach_revocations((struct slice){data, len}, &attached) ==
+        ERR_OK)
+        REQUIRE(attached.len >= len);
+    buf_clear(&attached);
     REQUIRE_OK(io_write(fd, data, len));
     snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
     if (keyring_read(path, &keys, &em) == ERR_OK)

@@ -43,7 +43,7 @@ ARROWS: dict[str, set[str]] = {
     "server/config": P2P,
     "server/auth": LOW,
     "server/node": {*P2P, "server/config", "server/auth"},
-    "server/origin": {*LOW, "limits", "store", "unpack"},
+    "server/origin": {*LOW, "formats", "limits", "store", "unpack"},
     "server/nat": NODE,
     "server/logs": NODE,
     "server/kv": {*NODE, "images", "raft"},

@@ -116,6 +116,33 @@ test('a sums file without a valid signature publishes nothing', { skip }, async 
   assert.equal((await node.call('GET', '/api/v1/images/bad/1')).status, 404);
 });
 
+test('a revocation counts wherever it was appended to the keyring', { skip }, async () => {
+  const { line, serveSums, args, downloads } = release('appended');
+  for (const name of ['primary', 'parent']) {
+    const status = gpg([PAST, '--status-fd=1', '--quick-generate-key', name, 'ed25519', 'sign', 'never']);
+    keys[name] = /KEY_CREATED \w (\w+)/.exec(status)[1];
+  }
+  gpg([PAST, '--quick-add-key', keys.parent, 'ed25519', 'sign', 'never']);
+  const [byPrimary, bySubkey] = [clearsign('primary', line), clearsign('parent', line)];
+  const names = [keys.primary, keys.parent, keys.vendor];
+  const [binary, armored] = [gpg(['--export', ...names]), gpg(['--armor', '--export', ...names])];
+  const certificate = readFileSync(join(home, 'openpgp-revocs.d', `${keys.primary}.rev`));
+  gpg(['--import'], `${certificate}`.replace(':-----', '-----'));
+  gpg(['--command-fd=0', '--edit-key', keys.parent], 'key 1\nrevkey\ny\n0\n\ny\nsave\n');
+  const revoked = gpg(['--export', keys.primary, keys.parent]);
+  const withKeys = (...parts) => [...args, '--keyring', save('appended', Buffer.concat(parts))];
+  for (const [sums, ...parts] of [
+    [byPrimary, armored, certificate], [byPrimary, binary, certificate],
+    [byPrimary, armored, revoked], [bySubkey, binary, revoked],
+  ]) {
+    serveSums(sums);
+    await node.fails(withKeys(...parts), code.mismatch, /the key is revoked/);
+  }
+  assert.equal(downloads(), 0);
+  serveSums(clearsign('vendor', line));
+  await node.succeed(withKeys(binary, certificate, revoked));
+});
+
 test('an unverified import of the same file is no substitute', { skip }, async () => {
   const { line, serveSums, args, downloads } = release('shared');
   serveSums(line);
