@@ -24,6 +24,7 @@
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "cli/client/download.h"
+#include "cli/client/get_bases.h"
 #include "cli/client/get_copy.h"
 #include "cli/client/get_hashes.h"
 #include "cli/client/get_list.h"
@@ -649,6 +650,34 @@ static enum err fetch_entry(void *arg, struct cli *c, size_t entry,
                       atomic_exchange(&g->is_counted, true), em);
 }
 
+/* A bases_fetch_fn. */
+static enum err fetch_from_base(void *arg, struct cli *c, size_t entry,
+                                const char *base, struct errmsg *em)
+{
+    struct get_job *g = arg;
+
+    return fetch_part(g, c, g->list.blobs[entry].hash, base,
+                      atomic_exchange(&g->is_counted, true), em);
+}
+
+/* A non-member could learn from the requests which files the target has. */
+static enum err use_local_files(struct get_job *g, const char *label,
+                                struct errmsg *em)
+{
+    const struct bases_config config = {.list = &g->list,
+                                        .writer = &g->writer,
+                                        .hashes = &g->hashes,
+                                        .space = &g->space,
+                                        .total_bytes = g->src->bytes,
+                                        .label = label,
+                                        .fetch = fetch_from_base,
+                                        .arg = g};
+
+    if (g->src->is_foreign || g->src->base[0] != '\0')
+        return ERR_OK;
+    return bases_use(g->c, &config, em);
+}
+
 static enum err find_wanted(struct get_job *g)
 {
     g->wanted = calloc(g->list.len + 1, sizeof *g->wanted);
@@ -674,6 +703,7 @@ static void drop_slashes(const char *what, char *out)
 static enum err write_files(struct get_job *g, const char *label,
                             struct errmsg *em)
 {
+    enum err e = use_local_files(g, label, em);
     struct copy_config config = {.list = &g->list,
                                  .writer = &g->writer,
                                  .wanted = g->wanted,
@@ -686,6 +716,8 @@ static enum err write_files(struct get_job *g, const char *label,
                                  .may_write = &g->may_write,
                                  .arg = g};
 
+    if (e != ERR_OK)
+        return e;
     g->label = label;
     /* The node cannot evict a base while it copies from it. */
     g->may_use_bases = config.transfer == NULL &&

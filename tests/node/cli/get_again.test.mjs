@@ -234,6 +234,33 @@ test('--delete makes the folder equal to that of the sender', async (t) => {
   });
 });
 
+test('files in the target save the download of moved, grown and renumbered files', async (t) => {
+  const [moved, grown, kept, gone, linked, secret] = Array.from({ length: 6 }, () => randomBytes(MiB));
+  const longer = (bytes) => Buffer.concat([bytes, Buffer.from('more')]);
+  const to = writeFiles(tempDir(t), { 'site/incoming/a.deb': moved, 'site/log': grown, 'site/build-1.iso': kept,
+    'site/v9/disk.img': gone, 'site/dump-1.sql': secret, 'outside/b.deb': linked });
+  symlinkSync('../outside', join(to, 'site/link'));
+  chmodSync(join(to, 'site/dump-1.sql'), 0o600);
+  const files = { 'site/build-1.iso': kept };
+  async function download(more) {
+    const from = writeFiles(tempDir(t), Object.assign(files, more));
+    const ticket = await a.output(['send', '-q', 'site'], { cwd: from });
+    const received = async () => (await b.api('GET', '/transfers?limit=1000')).items
+      .reduce((sum, transfer) => sum + transfer.bytes_fetched, 0);
+    const before = await received();
+    await b.succeed(['get', '--force', ticket], { cwd: to });
+    for (const [path, bytes] of Object.entries(files)) assert.ok(readFileSync(join(to, path)).equals(bytes), path);
+    return await received() - before;
+  }
+
+  const saved = await download({ 'site/pool/a.deb': moved, 'site/log': longer(grown),
+    'site/build-2.iso': longer(kept), 'site/v10/disk.img': longer(gone) });
+  assert.ok(saved < MiB / 4, `${saved}`);
+  // A link is not followed, and a private file does not reach the node.
+  const whole = await download({ 'site/b.deb': linked, 'site/dump-2.sql': longer(secret) });
+  assert.ok(whole >= 2 * MiB, `${whole}`);
+});
+
 test('--delete does not enter a mount point', (t) => scoped(async (inner) => {
   const { to, options, ticket } = await copied(inner, { 'site/listed/file': '1' });
   const other = writeFiles(tempDir(inner), { file: '1', precious: 'mine' });
