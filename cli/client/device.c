@@ -232,6 +232,71 @@ enum err device_claim(const char *path, int *fd, struct errmsg *em)
     return e;
 }
 
+/* ---- partitions ---- */
+
+static bool has_partitions(int fd)
+{
+    char pattern[64];
+    glob_t found = {0};
+    struct stat st;
+    bool has_any;
+
+    if (fstat(fd, &st) != 0)
+        return false;
+    snprintf(pattern, sizeof pattern, "/sys/dev/block/%u:%u/*/start",
+             major(st.st_rdev), minor(st.st_rdev));
+    has_any = glob(pattern, GLOB_NOSORT, NULL, &found) == 0;
+    globfree(&found);
+    return has_any;
+}
+
+/* The call also fails for devices that cannot have partitions, such as logical volumes. */
+bool device_reread_partitions(int fd)
+{
+    bool had_partitions = has_partitions(fd);
+
+    return ioctl(fd, BLKRRPART) == 0 || !had_partitions;
+}
+
+static bool has_gpt(int fd, uint64_t bytes, unsigned sector)
+{
+    char magic[8];
+
+    return bytes > sector &&
+           pread(fd, magic, sizeof magic, sector) == sizeof magic &&
+           memcmp(magic, "EFI PART", sizeof magic) == 0;
+}
+
+/* The boot sector of a file system has the signature too, but no valid entries. */
+static bool has_mbr(int fd, uint64_t bytes)
+{
+    uint8_t mbr[512];
+    bool has_entry = false;
+
+    if (bytes < sizeof mbr || pread(fd, mbr, sizeof mbr, 0) != sizeof mbr ||
+        mbr[510] != 0x55 || mbr[511] != 0xaa)
+        return false;
+    for (size_t at = 446; at < 510; at += 16) {
+        if ((mbr[at] & 0x7f) != 0)
+            return false;
+        has_entry |= mbr[at + 4] != 0;
+    }
+    return has_entry;
+}
+
+unsigned device_find_foreign_table(int fd, uint64_t bytes,
+                                   unsigned *device_sector)
+{
+    if (ioctl(fd, BLKSSZGET, device_sector) != 0 ||
+        has_gpt(fd, bytes, *device_sector))
+        return 0;
+    for (unsigned sector = 512; sector <= 4096; sector *= 2) {
+        if (has_gpt(fd, bytes, sector))
+            return sector;
+    }
+    return *device_sector != 512 && has_mbr(fd, bytes) ? 512 : 0;
+}
+
 /* ---- signatures ---- */
 
 static enum err check_interrupt(void *arg)

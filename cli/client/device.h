@@ -1,4 +1,4 @@
-/* Block devices: their size, their other users, and the signatures on them.
+/* Block devices: their size, their other users, their partitions, and the signatures on them.
  *
  * Thread: main. */
 #pragma once
@@ -40,6 +40,16 @@ bool device_may_change(int fd, const char *path,
  *   ERR_CANCELLED */
 ERR_RESULT enum err device_check_blank(int fd, const char *path,
                                        struct errmsg *em);
+
+/* Have the kernel read the partition table again. Returns false if the kernel keeps partitions of
+ * the previous content; errno is then set. */
+bool device_reread_partitions(int fd);
+
+/* Returns the sector size in bytes that the partition table in the first `bytes` of the device
+ * assumes, or 0 if there is no table or it suits the device. `*device_sector` receives the sector
+ * size of the device. An MBR does not state a size, and is assumed to use 512 bytes. */
+unsigned device_find_foreign_table(int fd, uint64_t bytes,
+                                   unsigned *device_sector);
 
 /* Would a regular file at `path` be on the file system of /dev, which is in memory? */
 bool device_is_in_dev(const char *path);

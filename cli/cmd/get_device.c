@@ -16,6 +16,7 @@
 #include "cli/util/device_write.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
+#include "cli/util/table.h"
 #include "images/image_format.h"
 #include "unpack/convert.h"
 
@@ -243,6 +244,30 @@ static void note_remainder(const struct device_job *j)
                  j->path, text);
 }
 
+/* -q does not hide these warnings, because the device is not usable as the caller expects. */
+static void update_partitions(const struct device_job *j)
+{
+    unsigned actual,
+        assumed = device_find_foreign_table(j->writer.fd, j->size, &actual);
+    struct errmsg warning = {0};
+
+    if (!device_reread_partitions(j->writer.fd)) {
+        err_set(&warning,
+                "Warning: the kernel still uses the previous partitions of %s "
+                "(%s). Run `partx --update` on the device as root.",
+                j->path, strerror(errno));
+        term_line(stderr, warning.text);
+    }
+    if (assumed != 0) {
+        err_set(&warning,
+                "Warning: the partition table of the image assumes sectors of "
+                "%u bytes, but %s has sectors of %u bytes. Only a VM with "
+                "sectors of %u bytes can use the partitions.",
+                assumed, j->path, actual, assumed);
+        term_line(stderr, warning.text);
+    }
+}
+
 /* -q would hide a note, and callers may replace the message of the command. */
 static void report_partial(const char *path, enum err e)
 {
@@ -270,8 +295,10 @@ enum err get_device(struct cli *c, const struct opts *o,
         e = fetch_image(&j, o, em);
     if (e == ERR_OK)
         e = write_image(&j, em);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         note_remainder(&j);
+        update_partitions(&j);
+    }
     if (e != ERR_OK && j.writer.has_written)
         report_partial(to, e);
     device_writer_clear(&j.writer);

@@ -119,6 +119,20 @@ describe('block devices', { skip }, () => {
     }
   });
 
+  withDevices('the kernel forgets the old partitions, and another sector size is reported', async (s) => {
+    const gpt = Buffer.alloc(MIB);
+    gpt.write('EFI PART', 512);
+    writeFileSync(join(dir, 'gpt'), gpt);
+    await add('gpt:1', join(dir, 'gpt'));
+    const write = async (path) => (await atlas.succeed(get('gpt:1', path, '--force', '-q'))).err;
+    const { path } = newDevice(s, undefined, '--partscan');
+    run('addpart', path, '1', '4096', '2048');
+    assert.equal(await write(path), '');
+    assert.ok(!existsSync(`/sys/class/block/${basename(path)}p1`));
+    assert.match(await write(newDevice(s, undefined, '--sector-size', '4096').path),
+      /^Warning: .* assumes sectors of 512 bytes, but .* has sectors of 4096 bytes/);
+  });
+
   withDevices('holes are zeroed on a device that cannot unmap blocks', async (s) => {
     const ram = tempDir(s);
     run('mount', '-t', 'ramfs', 'ramfs', ram);
