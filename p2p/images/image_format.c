@@ -742,6 +742,7 @@ static const struct image_magic archives[] = {
     MAGIC(0, "070701", "cpio"),
     MAGIC(0, "070702", "cpio"),
     MAGIC(0, "070707", "cpio"),
+    MAGIC(0, "070727", "cpio"), /* of afio, for large files */
     MAGIC(0, "Rar!\x1a\x07", "rar"),
     MAGIC(0, "\x1f\x8b\x08", "gzip"),
     MAGIC(4, "1AY&SY", "bzip2"),
@@ -785,6 +786,20 @@ static bool has_tar_checksum(const char *head)
     return strtoul(head + at, NULL, 8) == sum;
 }
 
+/* The magic of binary cpio has only two bytes, in either order. The length of the first name must
+ * therefore match too. */
+static bool is_binary_cpio(const char *head)
+{
+    const size_t size_at = 20, name_at = 26;
+    const uint8_t *bytes = (const uint8_t *)head;
+    size_t low = bytes[0] == 0x71, high = 1 - low;
+    size_t name_size =
+        (size_t)bytes[size_at + high] << 8 | bytes[size_at + low];
+
+    return bytes[high] == 0x71 && bytes[low] == 0xc7 && name_size > 1 &&
+           strlen(head + name_at) + 1 == name_size;
+}
+
 /* An OVA is a tar file whose first entry is an OVF descriptor. */
 const char *image_archive_type(const void *head, size_t len)
 {
@@ -795,6 +810,8 @@ const char *image_archive_type(const void *head, size_t len)
     name = match_magic(archives, padded);
     if (name == NULL && has_tar_checksum(padded))
         name = "tar";
+    if (name == NULL && is_binary_cpio(padded))
+        name = "cpio";
     len = strlen(padded);
     if (name != NULL && strcmp(name, "tar") == 0 && len > 4 &&
         strcasecmp(padded + len - 4, ".ovf") == 0)

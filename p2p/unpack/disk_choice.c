@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/minmax.h"
 #include "base/text.h"
 #include "images/image_format.h"
 
@@ -48,6 +49,31 @@ static bool is_appliance(const char *name)
     return has_extension(name, (const char *const[]){"ova", "box", NULL});
 }
 
+static bool is_file_system(const char *name)
+{
+    static const char *const types[] = {"ext2", "ext3",  "ext4",
+                                        "xfs",  "btrfs", NULL};
+
+    return has_extension(name, types);
+}
+
+/* Kernels and initial RAM disks often have the extension "img". */
+static bool is_boot_file(const char *name)
+{
+    return strncmp(name, "initr", 5) == 0 || strncmp(name, "vmlinu", 6) == 0 ||
+           strcasestr(name, "initrd.") != NULL ||
+           strcasestr(name, "initramfs.") != NULL;
+}
+
+static bool is_seed(const char *name)
+{
+    static const char *const stems[] = {"seed",      "cidata",    "cloud-init",
+                                        "cloudinit", "user-data", NULL};
+
+    return is_one_of(name, strcspn(name, "."), stems) &&
+           has_extension(name, (const char *const[]){"img", "raw", NULL});
+}
+
 static const char *skip_root(const char *path)
 {
     while (*path == '/' || strncmp(path, "./", 2) == 0)
@@ -78,18 +104,21 @@ static bool has_bytes(struct slice head, size_t at, const char *bytes)
            memcmp(head.ptr + at, bytes, strlen(bytes)) == 0;
 }
 
-static enum disk_rank rank_file(const struct archive_file *f)
+static enum disk_rank rank_file(const struct archive_file *f, bool is_artifact)
 {
     const char *name = path_last_part(f->path);
     bool has_disk_size = f->size >= DISK_MIN_BYTES && f->size % SECTOR == 0;
 
     /* macOS adds a file "._NAME" for the attributes of NAME. */
-    if (f->head.len == 0 || strncmp(name, "._", 2) == 0 ||
-        strncmp(name, "initr", 5) == 0 ||
-        has_bytes(f->head, 0, "# Disk DescriptorFile"))
+    if ((f->head.len == 0 && !is_artifact) || strncmp(name, "._", 2) == 0 ||
+        is_boot_file(name) || has_bytes(f->head, 0, "# Disk DescriptorFile"))
         return RANK_NONE;
-    if (has_extension(name, (const char *const[]){"iso", NULL}))
+    if (has_extension(name, (const char *const[]){"iso", NULL}) ||
+        is_seed(name))
         return RANK_ISO;
+    /* An artifact may offer one disk both bare and as an appliance. */
+    if (is_artifact && is_appliance(name))
+        return RANK_FILE_SYSTEM;
     if (disk_choice_is_disk_name(name) || is_appliance(name) ||
         image_has_disk_magic(f->head.ptr, f->head.len))
         return RANK_DISK;
@@ -97,10 +126,12 @@ static enum disk_rank rank_file(const struct archive_file *f)
     if (has_disk_size && has_bytes(f->head, 510, "\x55\xaa") &&
         !has_bytes(f->head, 0, "MZ"))
         return RANK_DISK;
+    if (is_file_system(name))
+        return RANK_FILE_SYSTEM;
     return has_disk_size ? RANK_POSSIBLE : RANK_NONE;
 }
 
-static void path_list_add(struct path_list *l, const char *path)
+void path_list_add(struct path_list *l, const char *path)
 {
     size_t len = strlen(l->text);
     char text[sizeof l->text / 2];
@@ -116,17 +147,34 @@ static void path_list_add(struct path_list *l, const char *path)
         snprintf(l->text + len, sizeof l->text - len, ", ...");
 }
 
-static void choose_file(struct disk_choice *c, size_t index, const char *path)
+static void choose_file(struct disk_choice *c, const struct archive_file *file,
+                        const char *path)
 {
     const char *name = path_last_part(path);
 
     if (c->has_choice)
         path_list_add(&c->dropped, c->path);
     c->has_choice = true;
-    c->index = index;
+    c->index = file->index;
+    c->chosen_bytes = file->size;
     c->is_appliance = is_appliance(name);
     utf8_copy_text(c->name, sizeof c->name, name, strlen(name));
     utf8_copy_text(c->path, sizeof c->path, path, strlen(path));
+}
+
+/* Does the file `path` of a layer replace or delete `member`, or a folder above it? */
+static bool hides_member(const char *path, const char *member)
+{
+    const char *name = path_last_part(path);
+    size_t folder_len = (size_t)(name - path), len;
+
+    if (strncmp(path, member, folder_len) != 0)
+        return false;
+    if (strcmp(name, ".wh..wh..opq") == 0)
+        return true;
+    name += strncmp(name, ".wh.", 4) == 0 ? 4 : 0;
+    len = strcspn(member + folder_len, "/");
+    return strlen(name) == len && strncmp(name, member + folder_len, len) == 0;
 }
 
 /* A layer deletes NAME from the layers below it with an empty file ".wh.NAME", and all their files
@@ -138,6 +186,10 @@ static bool is_layer_candidate(struct disk_choice *c, const char *path)
     const char *name = path_last_part(path);
     bool is_inside = strncmp(path, c->folder, len) == 0 && path[len] == '/';
 
+    if (c->member != NULL && hides_member(path, skip_root(c->member))) {
+        c->hides_files = true;
+        is_inside |= strcmp(path, skip_root(c->member)) == 0;
+    }
     /* A file or a link with the name of the folder replaces the folder. */
     c->hides_files |= strcmp(path, c->folder) == 0;
     if (strncmp(name, mark, strlen(mark)) != 0)
@@ -151,7 +203,7 @@ static bool is_layer_candidate(struct disk_choice *c, const char *path)
 bool disk_choice_add(struct disk_choice *c, const struct archive_file *file)
 {
     const char *path = skip_root(file->path);
-    enum disk_rank rank = rank_file(file);
+    enum disk_rank rank = rank_file(file, c->is_artifact);
     bool is_chosen;
 
     if (c->folder != NULL && !is_layer_candidate(c, path))
@@ -159,7 +211,14 @@ bool disk_choice_add(struct disk_choice *c, const struct archive_file *file)
     /* As in tar, the last of several files with one path counts. */
     is_chosen = c->member != NULL && strcmp(path, skip_root(c->member)) == 0;
     c->has_member |= is_chosen;
-    c->is_tree |= ++c->files > TREE_FILES || is_in_system_folder(path);
+    c->files++;
+    c->is_tree |=
+        !c->is_artifact && (c->files > TREE_FILES || is_in_system_folder(path));
+    if (file->size >= DISK_MIN_BYTES && !is_boot_file(path_last_part(path)))
+        c->largest_bytes = max_u64(c->largest_bytes, file->size);
+    if (rank == RANK_FILE_SYSTEM && is_file_system(path))
+        c->largest_file_system_bytes =
+            max_u64(c->largest_file_system_bytes, file->size);
     if (rank > c->rank && !c->has_member) {
         c->rank = rank;
         c->disks = (struct path_list){0};
@@ -168,7 +227,7 @@ bool disk_choice_add(struct disk_choice *c, const struct archive_file *file)
     if (rank == c->rank && rank != RANK_NONE)
         path_list_add(&c->disks, path);
     if (is_chosen)
-        choose_file(c, file->index, path);
+        choose_file(c, file, path);
     else
         path_list_add(&c->dropped, path);
     return c->member != NULL || c->folder != NULL || !c->is_tree;
@@ -180,14 +239,31 @@ void disk_choice_add_link(struct disk_choice *c, const char *path)
         c->hides_files = true;
 }
 
+/* Is the only candidate probably a seed or a boot partition, which accompanies a larger file? */
+static bool is_accessory(const struct disk_choice *c)
+{
+    if (c->disks.len != 1)
+        return false;
+    if (c->rank == RANK_ISO)
+        return c->chosen_bytes < c->largest_bytes;
+    return has_extension(c->name, (const char *const[]){"img", NULL}) &&
+           c->chosen_bytes < c->largest_file_system_bytes;
+}
+
 enum err disk_choice_finish(const struct disk_choice *c, struct errmsg *em)
 {
-    bool is_doubtful = c->is_tree || (c->rank == RANK_POSSIBLE && c->files > 1);
+    bool is_doubtful = c->is_tree || is_accessory(c) ||
+                       (c->rank == RANK_POSSIBLE && c->files > 1);
     size_t disks = is_doubtful && c->folder == NULL ? 0 : c->disks.len;
 
     if (c->has_member || (disks == 1 && (c->member == NULL || c->is_appliance)))
         return ERR_OK;
-    if (c->hides_files && (disks == 0 || c->member != NULL))
+    if (c->hides_files && c->member != NULL)
+        err_set(em,
+                "a layer of the image deletes or links files in /%s or in the "
+                "path \"%.100s\"",
+                c->folder, c->member);
+    else if (c->hides_files && disks == 0)
         err_set(em,
                 "a layer of the image deletes or links files in /%s, and has "
                 "no disk of its own",

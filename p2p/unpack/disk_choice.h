@@ -1,8 +1,9 @@
-/* Chooses the disk among the files of an archive, by their names and first bytes.
+/* Chooses the disk among the files of an archive or of an OCI artifact, by their names, sizes and
+ * first bytes.
  *
  * A root file system also contains files such as boot.img. An archive that looks like a tree
- * of files therefore has no disk. An ISO file counts only if there is no other disk, because
- * appliances include one for their configuration.
+ * of files therefore has no disk. An ISO file or a cloud-init seed counts only if there is no
+ * other disk and no larger file, because appliances include one for their configuration.
  *
  * Thread: any; no state. */
 #pragma once
@@ -21,22 +22,34 @@ struct archive_file {
     size_t index;     /* among all entries of the archive */
     const char *path; /* untrusted bytes */
     uint64_t size;    /* 0 if the archive does not state it */
-    struct slice
-        head; /* the first IMAGE_MAGIC_BYTES, or all of a shorter file */
+    /* The first IMAGE_MAGIC_BYTES, or all of a shorter file; empty in an artifact. */
+    struct slice head;
 };
 
-enum disk_rank { RANK_NONE, RANK_POSSIBLE, RANK_ISO, RANK_DISK };
+enum disk_rank {
+    RANK_NONE,
+    RANK_POSSIBLE,
+    RANK_ISO,
+    RANK_FILE_SYSTEM,
+    RANK_DISK
+};
 
 struct path_list {
     size_t len;
     char text[300]; /* the first paths, quoted, for a message */
 };
 
-/* Begin with zeros, and set `member` and `folder`. `dropped` may continue an outer archive's list. */
+/* `path` is untrusted. */
+void path_list_add(struct path_list *l, const char *path);
+
+/* Begin with zeros, and set the first three fields. `dropped` may continue an outer archive's list. */
 struct disk_choice {
     const char *member; /* the path that the user has named, or NULL */
-    /* Not NULL: the archive is a layer of a container image, and only this top-level folder counts. */
+    /* Not NULL: the archive is a layer of a container image, and only this top-level folder and
+     * `member` count. */
     const char *folder;
+    bool
+        is_artifact; /* the files are those of an OCI artifact, which is never a tree */
 
     /* The result: */
     bool has_member;          /* `member` was found */
@@ -47,6 +60,7 @@ struct disk_choice {
 
     /* Private: */
     size_t files;
+    uint64_t chosen_bytes, largest_bytes, largest_file_system_bytes;
     bool is_tree, is_appliance, hides_files;
     enum disk_rank rank; /* the highest so far */
     bool has_choice;

@@ -275,8 +275,9 @@ static enum err choose_disk(struct extraction *x, struct disk_choice *choice)
         e = next_entry(x, &entry);
         if (e != ERR_OK || entry == NULL)
             break;
+        /* cpio may store the content of a file with the last of its hard links. */
         if (archive_entry_filetype(entry) == AE_IFREG &&
-            archive_entry_hardlink(entry) == NULL)
+            (archive_entry_hardlink(entry) == NULL || size_of_entry(entry) > 0))
             e = consider_file(x, entry, index, choice, &wants_more);
         else if (archive_entry_filetype(entry) != AE_IFDIR &&
                  archive_entry_pathname(entry) != NULL)

@@ -65,10 +65,15 @@ test('the only disk is extracted, whatever the archive and the compression', asy
     tar cf v7.tar --format=v7 README disk.raw; tar cf nameless.tar dense; lz4 -q pax.tar pax.tar.lz4
     lz4 -q disk.raw disk.lz4; xz -0k --format=lzma v7.tar; gzip <disk.raw | xz -0 >twice.xz
     cp twice.xz dïsk.img.xz; zip -q inner.zip dïsk.img.xz; zip -q - disk.raw | cat >streamed.zip
-    echo disk.raw | cpio -o -H newc >disk.cpio`);
+    for format in newc crc odc bin; do echo disk.raw | cpio -o -H $format >$format.cpio; done
+    ln disk.raw link.raw; printf 'link.raw\\ndisk.raw\\n' | cpio -o -H newc >linked.cpio; rm link.raw`);
+  const swapped = read('bin.cpio');
+  for (const at of [0, swapped.lastIndexOf('TRAILER!!!') - 26]) swapped.subarray(at, at + 26).swap16();
+  writeFileSync(join(cwd, 'big-endian.cpio'), swapped);
   writeFileSync(join(cwd, 'v7.tar.lz'), lzip(read('v7.tar')));
   for (const name of ['gce.tar.gz', 'nameless.tar', 'pax.tar.lz4', 'disk.lz4', 'v7.tar.lzma', 'v7.tar.lz', 'twice.xz',
-    'disk.zip', 'inner.zip', 'streamed.zip', 'disk.cpio']) {
+    'disk.zip', 'inner.zip', 'streamed.zip',
+    ...['newc', 'crc', 'odc', 'bin', 'big-endian', 'linked'].map((it) => `${it}.cpio`)]) {
     const { image, err } = await assertAdds(disk, urlOf(name));
     assert.doesNotMatch(err, /Warning/, name);
     assert.ok(image.allocated_size < MIB / 2, name);
@@ -125,6 +130,14 @@ test('the files that an extraction drops are named', async () => {
   assert.match((await assertAdds(disk, urlOf('many.tar'))).err, /dropped 90 other files: "many.*", \.\.\./);
   sh('tar cf only.tar disk.raw');
   assert.equal((await assertAdds(disk, urlOf('only.tar'))).image.origin.note, undefined);
+});
+
+test('a seed, a kernel or a boot partition is not taken for the disk', async () => {
+  sh(`cp disk.raw rootfs.ext4; cp disk.raw rootfs; for name in initrd.img vmlinuz seed.img boot.img; do cp data.img $name; done
+    tar cf fs.tar vmlinuz initrd.img seed.iso seed.img rootfs.ext4
+    tar cf seeded.tar seed.iso rootfs; tar cf parts.tar boot.img rootfs.ext4`);
+  assert.match((await assertAdds(disk, urlOf('fs.tar'))).err, /Extracted "rootfs.ext4", and dropped 4/);
+  for (const name of ['seeded.tar', 'parts.tar']) assert.match((await assertAdds(read(name), urlOf(name))).err, /Warning/);
 });
 
 test('--member chooses among several disks', async () => {
