@@ -6,12 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/transfers.h"
+#include "cli/util/authfile.h"
 #include "cli/util/keyring.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
@@ -29,8 +31,8 @@ bool import_is_url(const char *arg)
 
 enum err import_refuse_options(const struct opts *o, struct errmsg *em)
 {
-    static const char *const names[] = {"keyring", "header", "detach",
-                                        "priority", "max-rate"};
+    static const char *const names[] = {"keyring", "header",   "authfile",
+                                        "detach",  "priority", "max-rate"};
 
     if (opts_value(o, "checksum") != NULL) {
         err_set(em, "--checksum applies only to a URL if it has a value");
@@ -87,7 +89,30 @@ static enum err add_header_file(json_t *headers, const char *path,
     return e;
 }
 
-static enum err add_headers(const struct opts *o, json_t *body,
+static enum err add_login(json_t *headers, const char *path, const char *url,
+                          struct errmsg *em)
+{
+    const char *name;
+    json_t *value;
+    enum err e;
+
+    json_object_foreach(headers, name, value)
+    {
+        if (strcasecmp(name, "Authorization") == 0) {
+            err_set(
+                em,
+                "--authfile cannot be combined with an Authorization header");
+            return ERR_INVALID;
+        }
+    }
+    e = authfile_read(path, url, &value, em);
+    if (e == ERR_OK &&
+        json_object_set_new(headers, "Authorization", value) != 0)
+        e = ERR_NOMEM;
+    return e;
+}
+
+static enum err add_headers(const struct opts *o, const char *url, json_t *body,
                             struct errmsg *em)
 {
     const char *text;
@@ -95,7 +120,7 @@ static enum err add_headers(const struct opts *o, json_t *body,
     enum err e = ERR_OK;
 
     /* Version 0.3.0 refuses the field. */
-    if (!opts_has(o, "header"))
+    if (!opts_has(o, "header") && !opts_has(o, "authfile"))
         return ERR_OK;
     headers = json_object();
     if (json_object_set_new(body, "headers", headers) != 0)
@@ -104,6 +129,8 @@ static enum err add_headers(const struct opts *o, json_t *body,
          i++)
         e = *text == '@' ? add_header_file(headers, text + 1, em)
                          : add_header(headers, text, em);
+    if (e == ERR_OK && opts_has(o, "authfile"))
+        e = add_login(headers, opts_value(o, "authfile"), url, em);
     return e;
 }
 
@@ -152,7 +179,7 @@ static enum err start(struct cli *c, const struct opts *o, const char *path,
         err_set(em, "an argument is not UTF-8 text");
         return ERR_INVALID;
     }
-    e = add_headers(o, body, em);
+    e = add_headers(o, url, body, em);
     if (e == ERR_OK)
         e = add_keyring(o, body, em);
     if (e == ERR_OK)

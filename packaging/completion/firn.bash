@@ -38,8 +38,8 @@ _firn()
         uploads\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         uploads\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         images) kind=images-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        images\ add) kind=files; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --no-unpack --if-changed --owner --url --node --json --quiet --verbose --help " ;;
-        images\ import) kind=nothing; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --no-unpack --if-changed --owner --url --node --json --quiet --verbose --help " ;;
+        images\ add) kind=files; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --authfile --no-unpack --if-changed --owner --url --node --json --quiet --verbose --help " ;;
+        images\ import) kind=nothing; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --authfile --no-unpack --if-changed --owner --url --node --json --quiet --verbose --help " ;;
         images\ ls) kind=images; options=" --os --arch --label --format --in-use --overlays --refused --url --node --json --quiet --verbose --help " ;;
         images\ show) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
@@ -199,6 +199,7 @@ _firn()
         images\ add:--convert) kind=nothing ;;
         images\ add:--priority) kind=nothing ;;
         images\ add:--max-rate) kind=nothing ;;
+        images\ add:--authfile) kind=files ;;
         images\ add:--owner) kind=nodes ;;
         images\ import:--os) kind=nothing ;;
         images\ import:--arch) kind=nothing ;;
@@ -213,6 +214,7 @@ _firn()
         images\ import:--convert) kind=nothing ;;
         images\ import:--priority) kind=nothing ;;
         images\ import:--max-rate) kind=nothing ;;
+        images\ import:--authfile) kind=files ;;
         images\ import:--owner) kind=nodes ;;
         images\ ls:--os) kind=nothing ;;
         images\ ls:--arch) kind=nothing ;;

@@ -181,10 +181,13 @@ static void on_added(enum err e, const struct store_added *added, void *arg)
     transfer_import_found(&im->importer, &im->hash, NULL, NULL);
 }
 
+static void download(struct import *im);
+
 static void on_downloaded(enum err e, const struct origin_result *r,
                           const char *message, void *arg)
 {
     struct import *im = arg;
+    bool has_expired = origin_has_expired(im->origin);
 
     /* Count the last bytes while the read still exists. */
     if (!im->is_stale)
@@ -198,18 +201,35 @@ static void on_downloaded(enum err e, const struct origin_result *r,
         use_earlier(im, FROM_ORIGIN);
         return;
     }
+    /* The file may have changed since the predecessor received its bytes. */
+    if ((has_expired && im->is_renewed) ||
+        (im->predecessor != 0 && (e == ERR_CONFLICT || e == ERR_MISMATCH))) {
+        im->predecessor = has_expired ? im->predecessor : 0;
+        download(im);
+        return;
+    }
     if (e != ERR_OK) {
+        struct errmsg em = {0};
+
+        im->keeps_spool = has_expired;
+        err_set(&em, "%s%s", message,
+                has_expired ? "; repeat the import with a new URL within an "
+                              "hour to resume it"
+                            : "");
+        if (e == ERR_INVALID && *im->index_note != '\0')
+            err_set(&em, "%s. %s", message, im->index_note);
         /* The next attempt continues the download, so other nodes must not begin one. */
         if (e == ERR_UNREACHABLE && im->importer.shown->unpacked_bytes > 0) {
             import_lock_suspend(im->lock);
             im->lock = NULL;
         }
-        fail(im, e, message);
+        fail(im, e, em.text);
         return;
     }
     checksum_format(&r->checksum, known(im)->checksum);
     snprintf(known(im)->etag, sizeof known(im)->etag, "%s", r->etag);
     set_note(im, r->note);
+    origin_add_note(im->importer.shown->note, im->index_note);
     if (is_image(im))
         store_add_keep(r->add, STORE_KEEP_CACHE);
     im->is_busy = true;
@@ -244,7 +264,7 @@ static void download(struct import *im)
         return;
     }
     im->is_busy = true;
-    im->is_resolving = false;
+    im->is_resolving = im->is_renewed = false;
     im->received_bytes = 0;
     transfer_import_set_phase(&im->importer, IMPORT_DOWNLOADING);
 }
@@ -425,6 +445,7 @@ static void on_resolved(enum err e, const struct origin_result *r,
         return;
     }
     memcpy(im->signer, r->signer, sizeof im->signer);
+    memcpy(im->index_note, r->note, sizeof im->index_note);
     checksum_format(&r->checksum, known(im)->checksum);
     /* After a crash, the download continues even if the tag has moved. */
     if (im->request.is_registry)

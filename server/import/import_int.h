@@ -70,6 +70,17 @@ struct import {
     /* The key that has signed the checksum. It is not saved, so a restart verifies again. */
     char signer[GPGV_FINGERPRINT_SIZE];
 
+    char index_note[ERRMSG_MAX]; /* from the resolution of an OCI reference */
+
+    /* Of signed URLs: */
+    bool is_renewed; /* the request has a newer URL than `origin` */
+    bool
+        keeps_spool; /* the URL has expired, so the spool waits for a successor */
+    bool has_successor;
+    uint64_t
+        predecessor; /* the id of the import whose spool this one continues; 0: none */
+    struct timer *expiry; /* of a kept spool; may be NULL */
+
     /* Of starting and ending: */
     struct work work;
     bool is_amending; /* `work` saves a changed request, beside any step */

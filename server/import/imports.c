@@ -14,9 +14,11 @@
 #include "server/import/import_int.h"
 #include "server/import/import_lock.h"
 #include "server/origin/origin.h"
+#include "server/origin/url.h"
 #include "transfers/transfers.h"
 
 #define REQUEST_MAX (1u << 20) /* bytes of the file */
+#define KEEP_SPOOL_MS 3600000  /* after a signed URL has expired */
 
 static struct import *import_of(struct transfer_importer *i)
 {
@@ -27,6 +29,7 @@ static void import_free(struct import *im)
 {
     list_remove(&im->node);
     loop_defer_cancel(&im->wake);
+    timer_free(im->expiry);
     json_decref(im->request.root);
     free(im->text);
     free(im->path);
@@ -59,7 +62,18 @@ static void remove_files(struct work *w)
     import_path(im, "request", path);
     (void)unlink(path);
     import_path(im, "spool", path);
-    origin_remove_spool(path);
+    if (!im->keeps_spool)
+        origin_remove_spool(path);
+}
+
+static void wake(struct import *im);
+
+static void on_spool_expired(struct timer *t, void *arg)
+{
+    struct import *im = arg;
+
+    im->keeps_spool = false;
+    wake(im);
 }
 
 static void on_removed(struct work *w)
@@ -67,7 +81,16 @@ static void on_removed(struct work *w)
     struct import *im = LIST_ENTRY(w, struct import, work);
 
     im->all->works--;
-    import_free(im);
+    if (!im->keeps_spool) {
+        import_free(im);
+        return;
+    }
+    im->is_busy = false;
+    if (timer_new(im->all->cfg.node->loop, on_spool_expired, im, &im->expiry) ==
+        ERR_OK)
+        timer_start(im->expiry, KEEP_SPOOL_MS);
+    else
+        on_spool_expired(NULL, im);
 }
 
 static enum err do_nothing(struct db *db, void *arg)
@@ -237,6 +260,20 @@ static void save_request(struct work *w)
     buf_clear(&text);
 }
 
+static void save_first_request(struct work *w)
+{
+    const struct import *im = LIST_ENTRY(w, struct import, work);
+    char from[IMPORT_PATH_SIZE], to[IMPORT_PATH_SIZE];
+
+    save_request(w);
+    if (im->predecessor == 0)
+        return;
+    snprintf(from, sizeof from, "%s/%" PRIu64 ".spool", im->path,
+             im->predecessor);
+    import_path(im, "spool", to);
+    origin_move_spool(from, to);
+}
+
 /* ---- starting -----------------------------------------------------------*/
 
 static void on_request_saved(struct work *w)
@@ -260,7 +297,7 @@ static void on_row_saved(uint64_t id, void *arg)
     struct import *im = arg;
 
     if (im->all != NULL) {
-        submit(im, save_request, on_request_saved);
+        submit(im, save_first_request, on_request_saved);
         return;
     }
     im->started(ERR_CLOSED, id, im->started_arg);
@@ -288,25 +325,70 @@ static enum err describe(const struct import_request *rq,
     return e;
 }
 
+/* Replace a URL with a value that a new signature does not change. */
+static void remove_signature(json_t *request, const char *name)
+{
+    const char *text = json_string_value(json_object_get(request, name));
+    struct url *url = malloc(sizeof *url);
+
+    if (text != NULL && url != NULL &&
+        url_parse(text, NULL, url, NULL) == ERR_OK && !url->has_login)
+        (void)json_object_set_new(request, name,
+                                  json_pack("[s, I]", url->redacted,
+                                            (json_int_t)url_resource_id(url)));
+    free(url);
+}
+
 /* The request without the members that matter only when the version is published. */
-static json_t *download_of(const char *request)
+static json_t *download_of(const char *request, bool ignores_signatures)
 {
     json_t *root = json_loads(request, 0, NULL);
 
     json_object_del(root, "replicas");
     json_object_del(root, "metadata");
+    if (ignores_signatures) {
+        remove_signature(root, "url");
+        remove_signature(root, "checksum");
+    }
     return root;
 }
 
+static bool is_same_download(const struct import *im, const char *request,
+                             bool ignores_signatures)
+{
+    json_auto_t *old = download_of(im->text, ignores_signatures);
+    json_auto_t *new = download_of(request, ignores_signatures);
+
+    return json_equal(old, new);
+}
+
+/* A parameter such as "token" may also select the file, so a version or a checksum must show that
+ * both URLs mean the same content. The origin may never see the new URL, so the caller must be
+ * allowed to read the result anyway. */
 static bool may_amend(const struct import *im, const char *request)
 {
-    json_t *old = download_of(im->text), *new = download_of(request);
-    bool may =
-        !im->is_amending && im->publish.done == NULL && json_equal(old, new);
+    const struct import_request *rq = &im->request;
+    bool may_renew =
+        rq->may_read_blobs && (*rq->image != '\0' || *rq->checksum != '\0');
 
-    json_decref(old);
-    json_decref(new);
-    return may;
+    return !im->is_amending && im->publish.done == NULL &&
+           is_same_download(im, request, may_renew);
+}
+
+/* Returns the id of an import that has kept a spool for this request, or 0. That spool is
+ * incomplete, so the origin must accept the new URL. */
+static uint64_t claim_spool(const struct imports *all, const char *request)
+{
+    LIST_FOREACH (it, tmp, &all->imports) {
+        struct import *im = LIST_ENTRY(it, struct import, node);
+
+        if (im->keeps_spool && !im->has_successor &&
+            is_same_download(im, request, true)) {
+            im->has_successor = true;
+            return im->id;
+        }
+    }
+    return 0;
 }
 
 static struct import *find_same(const struct imports *all, const char *request)
@@ -353,6 +435,7 @@ static void amend(struct import *im, const char *request,
     json_decref(im->request.root);
     free(im->text);
     im->request = rq;
+    im->is_renewed = true;
     im->text = text;
     im->started = done;
     im->started_arg = arg;
@@ -398,6 +481,7 @@ void import_start(struct imports *all, const char *request,
         rq.keep =
             *shown.image != '\0' ? TRANSFER_KEEP_CACHE : TRANSFER_KEEP_BLOBS;
         rq.import = &shown;
+        im->predecessor = claim_spool(all, request);
         im->started = done;
         im->started_arg = arg;
         im->is_busy = true;
@@ -521,6 +605,8 @@ static void close_import(struct import *im)
     im->all = NULL;
     list_remove(&im->node);
     loop_defer_cancel(&im->wake);
+    timer_free(im->expiry);
+    im->expiry = NULL;
     /* Unlike other steps, a download ends without its callback. */
     origin_close(im->origin);
     if (!im->is_busy || im->origin != NULL)

@@ -405,7 +405,8 @@ static enum err request_rest(struct origin_download *d,
     return e;
 }
 
-static enum err complete_spool(struct origin_download *d)
+static enum err complete_spool(struct origin_download *d,
+                               struct download_result *result)
 {
     struct spool *s = d->spool;
     struct origin_request r = {.url = d->cfg->url,
@@ -432,8 +433,10 @@ static enum err complete_spool(struct origin_download *d)
             break;
         e = ERR_OK;
     }
+    result->has_expired = e != ERR_OK && r.may_have_expired && s->len > 0;
     if (e != ERR_OK || s->total == s->len)
         return e;
+    result->is_unconfirmed = !has_checksum(d);
     s->total = s->len;
     return spool_save(s);
 }
@@ -607,7 +610,7 @@ enum err download_run(const struct download_config *cfg,
     parse_known_etag(d);
     e = hash_known(d);
     if (e == ERR_OK)
-        e = complete_spool(d);
+        e = complete_spool(d, &result);
     gnutls_hash_deinit(d->hash, result.checksum.digest);
     if (e == ERR_OK)
         e = judge_coding(d, &result);
@@ -616,6 +619,7 @@ enum err download_run(const struct download_config *cfg,
     format_etag(d, result.etag);
     if (e == ERR_OK)
         *out = result;
+    out->has_expired = result.has_expired;
     free(d);
     return e;
 }
@@ -730,22 +734,34 @@ static enum err read_signature(const struct download_config *cfg,
     return ERR_MISMATCH;
 }
 
+static bool is_clear_signed(const struct buf *text)
+{
+    static const char header[] = "-----BEGIN PGP SIGNED MESSAGE-----";
+
+    return text->len > 0 &&
+           memmem(text->ptr, text->len, header, strlen(header)) != NULL;
+}
+
 /* Replace `text` with its signed part. */
 static enum err verify_sums(const struct download_config *cfg,
                             const struct url *sums, struct buf *text,
                             char signer[static GPGV_FINGERPRINT_SIZE],
                             struct errmsg *em)
 {
-    static const char header[] = "-----BEGIN PGP SIGNED MESSAGE-----";
     struct gpgv_config gpgv = {.keyring = cfg->keyring,
                                .must_stop = cfg->must_stop};
     struct buf signature;
     enum err e = ERR_OK;
 
     buf_init(&signature, SUMS_MAX);
-    if (text->len == 0 ||
-        memmem(text->ptr, text->len, header, strlen(header)) == NULL)
+    if (!is_clear_signed(text))
         e = read_signature(cfg, sums, &signature, em);
+    /* Some vendors publish a clear-signed copy instead of a detached signature. */
+    if (e == ERR_OK && is_clear_signed(&signature)) {
+        buf_clear(text);
+        *text = signature;
+        buf_init(&signature, SUMS_MAX);
+    }
     gpgv.signature = (struct slice){signature.ptr, signature.len};
     if (e == ERR_OK)
         e = gpgv_verify(&gpgv, text, signer, em);

@@ -53,6 +53,10 @@ struct download_result {
     struct checksum checksum; /* of the file */
     /* The spool has one layer of compression that is not part of the file. */
     bool is_coded;
+    bool
+        is_unconfirmed; /* neither a length nor a checksum shows that the file is complete */
+    /* Also set after an error: the URL has worked, and its signature has probably expired. */
+    bool has_expired;
     char etag[SPOOL_HEADER_SIZE]; /* as in struct origin_result */
 };
 

@@ -10,6 +10,8 @@
 
 #define LOWER_DIGITS "abcdefghijklmnopqrstuvwxyz0123456789"
 #define LETTERS_DIGITS LOWER_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define ENTRIES_MAX                                                            \
+    16 /* of an index that are considered for one architecture */
 #define CHOICES_SIZE 200 /* bytes of a list in a message */
 
 static const char secure_scheme[] = "oci://", plain_scheme[] = "oci+http://";
@@ -248,28 +250,62 @@ static const char *normalize_arch(const char *arch)
     return arch;
 }
 
-/* The first match counts, as in the specification. An entry without a platform suits any. */
+static const char *get_arch(const json_t *entry)
+{
+    return get_string(json_object_get(entry, "platform"), "architecture");
+}
+
+/* Only the first match must be valid, because it is the default. */
+static enum err add_platform(const json_t *entries, const char *arch,
+                             struct oci_manifest *out, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0;
+         i < json_array_size(entries) && e == ERR_OK && out->len < ENTRIES_MAX;
+         i++) {
+        const json_t *entry = json_array_get(entries, i);
+
+        if (strcasecmp(normalize_arch(get_arch(entry)), arch) != 0)
+            continue;
+        if (out->len == 0)
+            e = add_digest(out, entry, em);
+        else if (parse_digest(get_string(entry, "digest"),
+                              &out->digests[out->len]))
+            out->len++;
+    }
+    return e;
+}
+
+static const json_t *find_digest(const json_t *descriptors, const char *digest)
+{
+    for (size_t i = 0; digest != NULL && i < json_array_size(descriptors);
+         i++) {
+        if (strcmp(get_string(json_array_get(descriptors, i), "digest"),
+                   digest) == 0)
+            return json_array_get(descriptors, i);
+    }
+    return NULL;
+}
+
+/* An entry without a platform suits any. */
 static enum err choose_platform(const json_t *entries, const char *arch,
                                 struct oci_manifest *out, struct errmsg *em)
 {
-    const json_t *neutral = NULL;
     char list[CHOICES_SIZE] = "";
+    enum err e = add_platform(entries, normalize_arch(arch), out, em);
 
+    if (e == ERR_OK && out->len == 0)
+        e = add_platform(entries, "", out, em);
+    if (e != ERR_OK || out->len > 0)
+        return e;
     for (size_t i = 0; i < json_array_size(entries); i++) {
-        const json_t *entry = json_array_get(entries, i);
-        const char *offered =
-            get_string(json_object_get(entry, "platform"), "architecture");
+        const char *offered = get_arch(json_array_get(entries, i));
 
-        if (strcasecmp(normalize_arch(offered), normalize_arch(arch)) == 0)
-            return add_digest(out, entry, em);
-        if (*offered == '\0' && neutral == NULL)
-            neutral = entry;
         /* BuildKit gives its attestations this architecture. */
         if (strcmp(offered, "unknown") != 0)
             list_choice(list, offered);
     }
-    if (neutral != NULL)
-        return add_digest(out, neutral, em);
     err_set(em,
             "the image does not exist for the architecture %.40s; choose one "
             "with --arch: %s",
@@ -283,28 +319,93 @@ static const char *get_title(const json_t *layer)
                       "org.opencontainers.image.title");
 }
 
-/* A `member` that is not a title may be a path within the chosen file. */
+static const char *get_name(const json_t *layer)
+{
+    return *get_title(layer) != '\0' ? get_title(layer)
+                                     : get_string(layer, "digest");
+}
+
+/* Find the file that `member` names, or the archive in a `member` such as "vm.tar/disk.raw". */
+static const json_t *find_member(const json_t *layers, const char *member,
+                                 const char **inner)
+{
+    const json_t *found = find_digest(layers, member);
+    const char *rest = NULL;
+
+    for (size_t i = 0; member != NULL && i < json_array_size(layers); i++) {
+        const json_t *layer = json_array_get(layers, i);
+        size_t len = strlen(get_title(layer));
+        /* The archive of a folder includes the name of that folder. */
+        bool is_folder = *get_string(json_object_get(layer, "annotations"),
+                                     "io.deis.oras.content.unpack") != '\0';
+
+        if (len == 0 || strncmp(member, get_title(layer), len) != 0)
+            continue;
+        if (member[len] == '\0') {
+            *inner = NULL;
+            return layer;
+        }
+        if (member[len] == '/' && found == NULL) {
+            found = layer;
+            rest = is_folder || strchr(get_title(layer), '.') == NULL
+                       ? member
+                       : member + len + 1;
+        }
+    }
+    *inner = found != NULL ? rest : member;
+    return found;
+}
+
+static void note_choice(const json_t *layers, const json_t *chosen,
+                        struct oci_manifest *out)
+{
+    struct path_list others = {0};
+
+    utf8_copy_text(out->name, sizeof out->name, get_name(chosen),
+                   strlen(get_name(chosen)));
+    for (size_t i = 0; i < json_array_size(layers); i++) {
+        const json_t *layer = json_array_get(layers, i);
+
+        if (layer != chosen)
+            path_list_add(&others, get_name(layer));
+    }
+    if (others.len > 0)
+        snprintf(out->note, sizeof out->note,
+                 "Took \"%s\", and dropped %zu other file%s: %s.", out->name,
+                 others.len, others.len > 1 ? "s" : "", others.text);
+}
+
+/* A `member` that names no file may be a path within the disk, such as an OVA. */
 static enum err choose_file(const json_t *layers, const char *member,
                             struct oci_manifest *out, struct errmsg *em)
 {
-    size_t len = json_array_size(layers), disks = 0, chosen = 0;
-    char list[CHOICES_SIZE] = "";
+    const json_t *chosen = find_member(layers, member, &out->inner_member);
+    struct disk_choice choice = {.is_artifact = true};
+    struct path_list files = {0};
+    size_t len = json_array_size(layers);
 
-    for (size_t i = 0; i < len && !out->is_member; i++) {
-        const char *title = get_title(json_array_get(layers, i));
+    out->has_member = chosen != NULL;
+    for (size_t i = 0; i < len; i++) {
+        const json_t *layer = json_array_get(layers, i);
+        json_int_t size = json_integer_value(json_object_get(layer, "size"));
 
-        out->is_member = member != NULL && strcmp(title, member) == 0;
-        if (out->is_member || disk_choice_is_disk_name(title)) {
-            chosen = i;
-            disks++;
-        }
-        list_choice(list, title);
+        path_list_add(&files, get_name(layer));
+        (void)disk_choice_add(
+            &choice,
+            &(struct archive_file){.index = i,
+                                   .path = get_name(layer),
+                                   .size = size > 0 ? (uint64_t)size : 0});
     }
-    if (out->is_member || len == 1 || disks == 1)
-        return add_digest(out, json_array_get(layers, chosen), em);
-    err_set(em, "the artifact has %zu files; choose one with --member: %s", len,
-            list);
-    return ERR_INVALID;
+    if (chosen == NULL &&
+        (len == 1 || disk_choice_finish(&choice, NULL) == ERR_OK))
+        chosen = json_array_get(layers, choice.index);
+    if (chosen == NULL) {
+        err_set(em, "the artifact has %zu files; choose one with --member: %s",
+                len, files.text);
+        return ERR_INVALID;
+    }
+    note_choice(layers, chosen, out);
+    return add_digest(out, chosen, em);
 }
 
 /* The media type of a layer proves nothing: by default, ORAS declares every file as tar. */
@@ -327,15 +428,18 @@ enum err oci_parse_manifest(struct slice json, const char *arch,
     const json_t *layers = json_object_get(root, "layers");
     enum err e = ERR_OK;
 
-    *out = (struct oci_manifest){0};
+    *out = (struct oci_manifest){.inner_member = member};
     /* Other programs could read a document with both lists as the other kind. */
     if (json_integer_value(json_object_get(root, "schemaVersion")) != 2 ||
         (json_array_size(entries) > 0) == (json_array_size(layers) > 0)) {
         err_set(em, "the manifest is invalid, empty, or not of version 2");
         e = ERR_PARSE;
     } else if (json_array_size(entries) > 0) {
+        const json_t *named = find_digest(entries, member);
+
         out->kind = OCI_INDEX;
-        e = choose_platform(entries, arch, out, em);
+        e = named != NULL ? add_digest(out, named, em)
+                          : choose_platform(entries, arch, out, em);
     } else if (is_container_image(root, layers)) {
         out->kind = OCI_IMAGE;
         for (size_t i = json_array_size(layers); i > 0 && e == ERR_OK; i--)

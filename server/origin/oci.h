@@ -49,15 +49,19 @@ ERR_RESULT enum err oci_parse_token(struct slice json,
                                     char out[static OCI_TOKEN_SIZE]);
 
 enum oci_kind {
-    OCI_INDEX,    /* one digest: the manifest for the architecture */
+    OCI_INDEX, /* the manifests for the architecture, or that with the digest `member` */
     OCI_ARTIFACT, /* one digest: the file */
     OCI_IMAGE     /* the digests of all layers, from the top to the bottom */
 };
 
 struct oci_manifest {
     enum oci_kind kind;
-    bool is_member; /* the file of an artifact has the title `member` */
-    size_t len;     /* at least 1 */
+    bool has_member; /* `member` names a file of the artifact */
+    /* The end of `member` that remains to be extracted from a layer; may be NULL. */
+    const char *inner_member;
+    char name[128]; /* of the chosen file of an artifact, as valid text */
+    char note[ERRMSG_MAX]; /* names the chosen file and the others; may be "" */
+    size_t len;            /* at least 1 */
     struct checksum digests[OCI_LAYERS_MAX];
 };
 

@@ -8,7 +8,9 @@
 #include <strings.h>
 #include <sys/utsname.h>
 
+#include "server/origin/manifest_cache.h"
 #include "server/origin/request.h"
+#include "unpack/disk_choice.h"
 
 #define INDEXES_MAX 4            /* that lead to one manifest */
 #define HEADERS_MAX (64u << 10)  /* bytes of a request */
@@ -31,7 +33,8 @@ struct oci_session {
     size_t
         common_len; /* of `headers` without its last line, the Authorization */
     char content_digest[CHECKSUM_TEXT_SIZE]; /* of the latest response */
-    struct url target, realm;                /* of the current requests */
+    struct path_list alternatives; /* of the latest oci_session_resolve() */
+    struct url target, realm;      /* of the current requests */
 };
 
 /* ---- headers ------------------------------------------------------------------*/
@@ -303,23 +306,135 @@ static enum err verify_manifest(const struct oci_session *s, struct slice text,
     return ERR_MISMATCH;
 }
 
+static enum err ignore_body(void *arg, const void *bytes, size_t len)
+{
+    return ERR_OK;
+}
+
+/* HEAD resolves a tag, and shows that the credentials permit reading the manifest.
+ *   ERR_NOT_FOUND  a GET is needed, also because some registries do not support HEAD */
+static enum err find_cached(struct oci_session *s,
+                            const struct download_config *cfg,
+                            struct checksum *digest, struct buf *text,
+                            struct errmsg *em)
+{
+    struct origin_request r = {.url = &s->target,
+                               .policy = cfg->policy,
+                               .must_stop = cfg->must_stop,
+                               .is_head = true,
+                               .on_body = ignore_body};
+    struct checksum current = *digest;
+    enum err e = locate(s, "manifests", digest, &s->target, em);
+
+    if (e == ERR_OK)
+        e = oci_session_send(s, &r, em);
+    /* A second failed login could lock the account. */
+    if (e == ERR_CANCELLED || (e == ERR_REFUSED && r.status == 401))
+        return e;
+    if (e == ERR_OK && current.type == CHECKSUM_NONE)
+        e = checksum_parse(r.content_digest, &current, NULL);
+    if (e == ERR_OK)
+        e = locate(s, "manifests", &current, &s->target, em);
+    if (e != ERR_OK || !manifest_cache_get(s->target.text, text))
+        return ERR_NOT_FOUND;
+    *digest = current;
+    return ERR_OK;
+}
+
 static enum err read_manifest(struct oci_session *s,
                               const struct download_config *cfg,
                               struct checksum *digest, struct buf *text,
                               struct errmsg *em)
 {
-    enum err e = locate(s, "manifests", digest, &s->target, em);
+    enum err e = find_cached(s, cfg, digest, text, em);
 
     if (e == ERR_OK)
-        e = download_text(cfg, &s->target, text, em);
+        return e;
+    if (e == ERR_NOT_FOUND)
+        e = locate(s, "manifests", digest, &s->target, em);
     if (e == ERR_OK)
-        return verify_manifest(s, (struct slice){text->ptr, text->len}, digest,
-                               em);
+        e = download_text(cfg, &s->target, text, em);
+    if (e == ERR_OK) {
+        e = verify_manifest(s, (struct slice){text->ptr, text->len}, digest,
+                            em);
+        if (e == ERR_OK)
+            e = locate(s, "manifests", digest, &s->target, em);
+        if (e == ERR_OK)
+            manifest_cache_put(s->target.text,
+                               (struct slice){text->ptr, text->len});
+        return e;
+    }
     if (e == ERR_TOO_LARGE && *em->text == '\0')
         err_set(em, "it is larger than %u MiB", OCI_MANIFEST_MAX >> 20);
     if (e != ERR_CANCELLED && e != ERR_NOMEM)
         err_wrap(em, "the manifest cannot be read");
     return e;
+}
+
+/* A `member` with the digest of the manifest has served its purpose. */
+static enum err load_manifest(struct oci_session *s,
+                              const struct download_config *cfg,
+                              const char *arch, const char *member,
+                              struct checksum *digest, struct oci_manifest *out,
+                              struct errmsg *em)
+{
+    char name[CHECKSUM_TEXT_SIZE];
+    struct buf text;
+    enum err e;
+
+    *out = (struct oci_manifest){0};
+    buf_init(&text, OCI_MANIFEST_MAX);
+    e = read_manifest(s, cfg, digest, &text, em);
+    checksum_format(digest, name);
+    if (member != NULL && strcmp(member, name) == 0)
+        member = NULL;
+    if (e == ERR_OK)
+        e = oci_parse_manifest((struct slice){text.ptr, text.len}, arch, member,
+                               out, em);
+    buf_clear(&text);
+    return e;
+}
+
+/* An index may offer a disk in several formats. The first entry counts, as in the specification,
+ * unless another entry has the file `member`. A faulty alternative does not fail the import. */
+static enum err choose_entry(struct oci_session *s,
+                             const struct download_config *cfg,
+                             const char *arch, const char *member,
+                             const struct oci_manifest *index,
+                             struct checksum *out)
+{
+    *out = index->digests[0];
+    for (size_t i = member != NULL ? 0 : 1; i < index->len && index->len > 1;
+         i++) {
+        struct checksum digest = index->digests[i];
+        char name[CHECKSUM_TEXT_SIZE];
+        struct oci_manifest m;
+        struct errmsg em = {0};
+        enum err e = load_manifest(s, cfg, arch, member, &digest, &m, &em);
+
+        if (e == ERR_CANCELLED || e == ERR_NOMEM)
+            return e;
+        if (e == ERR_OK && m.has_member) {
+            *out = digest;
+            s->alternatives = (struct path_list){0};
+            break;
+        }
+        checksum_format(&digest, name);
+        if (i > 0)
+            path_list_add(&s->alternatives,
+                          e == ERR_OK && *m.name != '\0' ? m.name : name);
+    }
+    return ERR_OK;
+}
+
+void oci_session_note(const struct oci_session *s, char out[static ERRMSG_MAX])
+{
+    *out = '\0';
+    if (s->alternatives.len > 0)
+        snprintf(out, ERRMSG_MAX,
+                 "The index has other entries for this architecture; choose "
+                 "one with --member: %s.",
+                 s->alternatives.text);
 }
 
 enum err oci_session_resolve(struct oci_session *s,
@@ -331,22 +446,18 @@ enum err oci_session_resolve(struct oci_session *s,
     struct utsname own = {0};
 
     (void)uname(&own);
+    arch = arch != NULL ? arch : own.machine;
+    s->alternatives = (struct path_list){0};
     if (digest->type == CHECKSUM_NONE)
         *digest = s->ref.digest;
     for (int i = 0; i <= INDEXES_MAX; i++) {
-        struct buf text;
-        enum err e;
+        enum err e = load_manifest(s, cfg, arch, member, digest, out, em);
 
-        buf_init(&text, OCI_MANIFEST_MAX);
-        e = read_manifest(s, cfg, digest, &text, em);
-        if (e == ERR_OK)
-            e = oci_parse_manifest((struct slice){text.ptr, text.len},
-                                   arch != NULL ? arch : own.machine, member,
-                                   out, em);
-        buf_clear(&text);
         if (e != ERR_OK || out->kind != OCI_INDEX)
             return e;
-        *digest = out->digests[0];
+        e = choose_entry(s, cfg, arch, member, out, digest);
+        if (e != ERR_OK)
+            return e;
     }
     err_set(em, "the image has more than %d nested indexes", INDEXES_MAX);
     return ERR_PARSE;

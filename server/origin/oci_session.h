@@ -35,6 +35,9 @@ ERR_RESULT enum err oci_session_resolve(struct oci_session *s,
                                         struct oci_manifest *out,
                                         struct errmsg *em);
 
+/* A sentence about the entries of an index that oci_session_resolve() has not chosen, or "". */
+void oci_session_note(const struct oci_session *s, char out[static ERRMSG_MAX]);
+
 /* The URL of a layer. ERR_INVALID, ERR_NOMEM */
 ERR_RESULT enum err oci_session_locate(const struct oci_session *s,
                                        const struct checksum *layer,

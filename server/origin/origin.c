@@ -266,6 +266,10 @@ static enum err unpack_download(struct origin *o)
         o->em = o->download_em;
         return o->download_err;
     }
+    if (o->downloaded.is_unconfirmed)
+        origin_add_note(o->result.note,
+                        "Warning: the server stated no length, and the import "
+                        "had no checksum, so the file may be incomplete.");
     o->result.checksum = o->downloaded.checksum;
     memcpy(o->result.etag, o->downloaded.etag, sizeof o->result.etag);
     o->result.compression = unpacked.compression;
@@ -281,7 +285,7 @@ static enum err extract_image(struct origin *o)
     if (ftruncate(o->image_fd, (off_t)o->result.size) != 0)
         return err_from_errno(errno);
     e = extract_run(&o->extract, o->image_fd, &result, &o->em);
-    memcpy(o->result.note, result.note, sizeof o->result.note);
+    origin_add_note(o->result.note, result.note);
     if (e == ERR_OK && result.fd >= 0) {
         close(o->image_fd);
         o->image_fd = result.fd;
@@ -415,8 +419,9 @@ static enum err read_container_disk(struct origin *o,
         close(o->image_fd);
         o->image_fd = -1;
     }
-    err_set(&o->em, "no layer of the image has %s in /" OCI_DISK_FOLDER,
-            o->member != NULL ? "that member" : "a disk");
+    err_set(&o->em, "no layer of the image has %s",
+            m->inner_member != NULL ? "that member"
+                                    : "a disk in /" OCI_DISK_FOLDER);
     return ERR_INVALID;
 }
 
@@ -430,10 +435,11 @@ static enum err read_registry(struct origin *o)
 
     if (e != ERR_OK)
         return e;
+    o->extract.member = m.inner_member;
+    origin_add_note(o->result.note, m.note);
     if (m.kind == OCI_IMAGE) {
         e = read_container_disk(o, &manifest, &m);
     } else {
-        o->extract.member = m.is_member ? NULL : o->member;
         e = select_layer(o, &manifest, &m, 0);
         if (e == ERR_OK)
             e = read_url(o);
@@ -485,7 +491,8 @@ static void *run_read(void *arg)
         store_add_abort(o->result.add);
         o->result.add = NULL;
     }
-    if (o->err == ERR_CANCELLED || o->err == ERR_UNREACHABLE) {
+    if (o->err == ERR_CANCELLED || o->err == ERR_UNREACHABLE ||
+        origin_has_expired(o)) {
         /* After a failure, the previous state remains valid. */
         (void)!spool_save(&o->spool);
     } else if (o->err != ERR_OK) {
@@ -507,6 +514,8 @@ static void *run_resolve(void *arg)
                                        &o->result.checksum, &manifest, &o->em)
                  : download_checksum(&cfg, &o->sums, &o->result.checksum,
                                      o->result.signer, &o->em);
+    if (o->registry != NULL)
+        oci_session_note(o->registry, o->result.note);
     mailbox_post(o->mailbox, &o->end_mail);
     return NULL;
 }
@@ -746,6 +755,25 @@ void origin_close(struct origin *o)
     (void)mailbox_drain(o->mailbox);
     store_add_abort(o->result.add);
     free_origin(o);
+}
+
+bool origin_has_expired(const struct origin *o)
+{
+    return o->downloaded.has_expired;
+}
+
+void origin_add_note(char note[static ERRMSG_MAX], const char *sentences)
+{
+    char text[2 * ERRMSG_MAX];
+
+    snprintf(text, sizeof text, "%s%s%s", note,
+             *note != '\0' && *sentences != '\0' ? " " : "", sentences);
+    utf8_copy_text(note, ERRMSG_MAX, text, strlen(text));
+}
+
+void origin_move_spool(const char *from, const char *to)
+{
+    spool_move(from, to);
 }
 
 void origin_remove_spool(const char *spool)

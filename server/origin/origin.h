@@ -73,7 +73,7 @@ struct origin_result {
     char signer[GPGV_FINGERPRINT_SIZE];
     /* The ETag, followed after a redirect by an id of the final URL. Printable ASCII; "": none */
     char etag[ORIGIN_ETAG_SIZE];
-    char note[ERRMSG_MAX];      /* as of extract_run() */
+    char note[ERRMSG_MAX];      /* sentences for the user, as valid text */
     const char *compression;    /* as of unpack_run() */
     const char *converted_from; /* as of convert_to_raw() */
     uint64_t downloaded_bytes;  /* the size of the file at the origin */
@@ -85,7 +85,7 @@ struct origin_result {
  * read is freed when the callback returns.
  *   ERR_CANCELLED    origin_stop() was called; the spool stays
  *   ERR_UNREACHABLE  the origin does not respond, or fails with 5xx; the spool stays
- * All other errors remove the spool:
+ * All other errors remove the spool, unless origin_has_expired():
  *   ERR_EXISTS       the origin confirms `if_none_match`
  *   ERR_ACCESS       the policy refuses a host or a redirect
  *   ERR_NOT_FOUND    404 or 410, or the sums file does not list the file
@@ -141,7 +141,7 @@ ERR_RESULT enum err origin_start(const struct origin_config *cfg,
 
 /* Only look up the checksum of `cfg->url` in the sums file at `sums_url`. For an OCI
  * reference, `sums_url` is NULL, and the checksum comes from the registry. The result has
- * nothing but `checksum` and `signer`. Errors as of origin_start(), and those of
+ * nothing but `checksum`, `signer` and `note`. Errors as of origin_start(), and those of
  * origin_check_keyring(). */
 ERR_RESULT enum err origin_resolve(const struct origin_config *cfg,
                                    const char *sums_url, struct origin **out,
@@ -174,6 +174,16 @@ void origin_stop(struct origin *o);
 /* For shutdown: stop, wait for the threads, and free the read. `done` does not run, and the
  * spool stays. Not from within `done`. May be NULL. */
 void origin_close(struct origin *o);
+
+/* From within `done`: has the origin denied a signed URL after a part of the file? A read of the
+ * same URL with a new signature can then continue the spool. */
+bool origin_has_expired(const struct origin *o);
+
+/* [any] Append to a note, as far as the sentences fit. */
+void origin_add_note(char note[static ERRMSG_MAX], const char *sentences);
+
+/* [any that may block] Rename a spool that no read uses. After a failure, `to` counts as empty. */
+void origin_move_spool(const char *from, const char *to);
 
 /* [any that may block] Remove a spool that no read uses. A successful read leaves its
  * spool, so that a crash before the result is recorded costs no download. */

@@ -252,6 +252,7 @@ static enum err refuse_status(const struct request_hop *h, long status)
     if (status == 401 && h->is_trusted)
         copy_challenges(h);
     h->request->status = status;
+    h->request->may_have_expired = *hint != '\0' && h->url == h->request->url;
     h->request->retry_after_ms = get_retry_after_ms(h);
     h->request->is_target_denied = is_denied && h->url != h->request->url;
     if (status == 304 && h->condition.if_none_match != NULL) {
@@ -330,6 +331,7 @@ static void set_options(struct request_hop *h)
     CURL *curl = h->curl;
 
     curl_easy_setopt(curl, CURLOPT_URL, h->url->text);
+    curl_easy_setopt(curl, CURLOPT_NOBODY, (long)h->request->is_head);
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(curl, CURLOPT_PROXY,
                      h->proxy != NULL ? getenv(h->proxy) : "");
@@ -549,7 +551,7 @@ enum err request_run(struct origin_request *r, struct errmsg *em)
     r->status = 0;
     *r->challenge = *r->content_digest = '\0';
     r->retry_after_ms = 0;
-    r->is_target_denied = false;
+    r->is_target_denied = r->may_have_expired = false;
     e = targets != NULL ? follow_redirects(r, targets, em) : ERR_NOMEM;
     free(targets);
     return e;

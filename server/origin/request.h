@@ -1,4 +1,4 @@
-/* One GET request with its redirects, under the rule for hosts.
+/* One GET or HEAD request with its redirects, under the rule for hosts.
  *
  * The rule is applied to each URL, and to each address before a socket is opened for it. If
  * the environment names a proxy, the rule is applied to all addresses that the host has on
@@ -45,6 +45,7 @@ struct origin_request {
     const atomic_bool *must_stop;
     /* Lines "NAME: VALUE\n", which go only where the credentials of `url` may go; or NULL. */
     const char *headers;
+    bool is_head;
     bool may_leave_https; /* follow a redirect from https to http */
     /* Runs before each exchange, with the url_resource_id() of its URL. May be NULL. */
     struct request_condition (*get_condition)(void *arg, uint64_t resource);
@@ -63,6 +64,7 @@ struct origin_request {
     uint64_t retry_after_ms; /* that the origin requests; 0: none */
     /* The target of a redirect denies access, so its signature may have expired. */
     bool is_target_denied;
+    bool may_have_expired; /* `url` itself has a query, and is denied */
 };
 
 /* Another attempt may succeed after the first two errors.

@@ -140,6 +140,16 @@ enum err spool_save(const struct spool *s)
     return e;
 }
 
+void spool_move(const char *from, const char *to)
+{
+    char old_state[PATH_MAX], new_state[PATH_MAX];
+
+    snprintf(old_state, sizeof old_state, "%s.state", from);
+    snprintf(new_state, sizeof new_state, "%s.state", to);
+    if (rename(from, to) == 0)
+        (void)rename(old_state, new_state);
+}
+
 void spool_remove(const char *path)
 {
     static const char *const endings[] = {".state", ".state.new", ""};

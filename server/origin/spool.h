@@ -48,5 +48,8 @@ ERR_RESULT enum err spool_read(const struct spool *s, uint64_t at, void *out,
 /* Flush the bytes and the state to disk. */
 ERR_RESULT enum err spool_save(const struct spool *s);
 
+/* Rename the files, if they exist. */
+void spool_move(const char *from, const char *to);
+
 /* Remove the files, if they exist. */
 void spool_remove(const char *path);

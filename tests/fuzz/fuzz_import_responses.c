@@ -85,6 +85,7 @@ MOCK(curl_multi_poll);
 CURLMcode __wrap_curl_multi_poll(CURLM *multi, struct curl_waitfd fds[],
                                  unsigned len, int timeout_ms, int *ready)
 {
+    static const char no_head[] = "HTTP/1.1 405 Method Not Allowed\r\n\r\n";
     char request[4 * INPUT_MAX];
     ssize_t got;
 
@@ -94,7 +95,11 @@ CURLMcode __wrap_curl_multi_poll(CURLM *multi, struct curl_waitfd fds[],
     if (got > 0) {
         request[got] = '\0';
         check_request(request);
-        send_response();
+        /* The responses of an input are meant for GET. */
+        if (strncmp(request, "HEAD ", 5) == 0)
+            (void)!send(origin.client, no_head, strlen(no_head), MSG_NOSIGNAL);
+        else
+            send_response();
     }
     if (got >= 0) {
         close(origin.client);

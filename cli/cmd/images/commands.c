@@ -18,6 +18,8 @@ static const struct opt add_options[] = {
     {"checksum", 0, "SUM", OPT_NOTHING,
      "SHA-256 or SHA-512 of a URL, or its sums file"},
     IMPORT_OPTIONS,
+    {"authfile", 0, "FILE", OPT_FILES,
+     "for a registry: the config.json of docker login"},
     {"no-unpack", 0, NULL, OPT_NOTHING,
      "keep a compressed file or an archive as it is"},
     {"if-changed", 0, NULL, OPT_NOTHING,

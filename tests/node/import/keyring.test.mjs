@@ -86,6 +86,16 @@ test('a detached signature is found beside the sums file', { skip }, async () =>
   }
 });
 
+test('only the signed text of a clear-signed copy beside the sums file counts', { skip }, async () => {
+  const { line, serveSums, args } = release('copy');
+  serveSums(line);
+  serveSums(line + clearsign('vendor', `${digest('other')}  disk.raw\n`), '.asc');
+  await node.fails([...args, '--keyring', keyring], code.mismatch, /checksum does not match/);
+  serveSums(clearsign('vendor', line), '.asc');
+  await node.succeed([...args, '--keyring', keyring]);
+  assert.equal(await signerOf(node, 'copy'), keys.vendor);
+});
+
 test('a sums file without a valid signature publishes nothing', { skip }, async () => {
   const { line, serveSums, args, downloads } = release('bad');
   const unrelated = `${digest('a')}  a.raw\n${digest('b')}  b.raw\n`;

@@ -7,8 +7,10 @@ import { before, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 
 import { code } from '../lib/cli.mjs';
-import { untilClean } from '../lib/imports.mjs';
-import { digest, failure, file, imported, inOrder, redirect, startImporter, startOrigin } from '../lib/origin.mjs';
+import { untilClean, untilEnded, untilTransfer } from '../lib/imports.mjs';
+import {
+  contentOf, digest, failure, file, imported, inOrder, redirect, startImport, startImporter, startOrigin,
+} from '../lib/origin.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 
 const SIZE = 300_000;
@@ -53,8 +55,30 @@ test('a download resumes with a new signature after the old one has expired', as
 
   await assertImports(bytes, { url });
   assert.equal(requestsOf('/bucket').at(-1).range, `bytes=${CUT}-`);
-  const signed = origin.serve('/signed', inOrder(file(bytes, { upTo: CUT }), status(403)));
-  assert.match(await failure(node, { url: `${signed}?sig=1` }), /HTTP 403.*may have expired/);
+});
+
+test('a failed import resumes when it is repeated with a renewed URL, unless the file has changed', async () => {
+  const bytes = randomBytes(SIZE);
+  for (const [path, later, requests] of [['/signed', bytes, 3], ['/replaced', randomBytes(SIZE), 4]]) {
+    const url = origin.serve(path, inOrder(file(bytes, { upTo: CUT }), status(403), file(later)));
+    assert.match(await failure(node, { url: `${url}?sig=1` }), /HTTP 403.*may have expired; repeat the import/);
+    await assertImports(later, { url: `${url}?sig=2` });
+    assert.deepEqual([requestsOf(path)[2].range, requestsOf(path).length], [`bytes=${CUT}-`, requests]);
+  }
+});
+
+test('a running import takes over a renewed URL', async () => {
+  const bytes = randomBytes(SIZE);
+  const checksum = digest(bytes);
+  let socket;
+  const url = origin.serve('/renewed', inOrder(file(bytes, { upTo: CUT, then: (it) => (socket = it) }),
+    (req, res) => (req.url.endsWith('2') ? file(bytes) : status(403))(req, res)));
+  const first = await startImport(node, { url: `${url}?sig=1`, checksum });
+  await untilTransfer(node, first.id, 'bytes arrive', (it) => it.bytes_done === CUT);
+  assert.equal((await startImport(node, { url: `${url}?sig=2`, checksum })).id, first.id);
+  socket.end();
+  assert.ok(bytes.equals(await contentOf(node, first)));
+  assert.equal(requestsOf('/renewed').at(-1).range, `bytes=${CUT}-`);
 });
 
 test('Retry-After is obeyed, as a number and as a date of another clock', async () => {
@@ -108,7 +132,10 @@ test('a body that ends with its connection must be confirmed', async () => {
     ['/complete', [unframed(SIZE, etag), status(416, { 'content-range': `bytes */${SIZE}` })], 2],
     ['/chunked', [(req, res) => res.write(bytes, () => res.end())], 1],
   ].map(async ([path, handlers, requests, checksum]) => {
-    await assertImports(bytes, { url: origin.serve(path, inOrder(...handlers)), checksum });
+    const transfer = await startImport(node, { url: origin.serve(path, inOrder(...handlers)), checksum });
+    assert.ok(bytes.equals(await contentOf(node, transfer)), path);
+    const { note } = (await untilEnded(node, transfer)).import;
+    assert.equal(/stated no length/.test(note), ['/cut', '/complete', '/chunked'].includes(path), path);
     assert.equal(requestsOf(path).length, requests, path);
   }));
   assert.match(await failure(node, { url: origin.serve('/once', inOrder(unframed(CUT), status(404))) }),

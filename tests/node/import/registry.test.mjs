@@ -184,8 +184,9 @@ test('a registry of the test', async (t) => {
     const [real, forged] = ['real', 'forged'].map((name) => layer({ 'disk/a.img': disk(name) }));
     const [top, other] = [image(real), image(forged)];
     const list = index({ [OWN]: top });
-    for (const [path, substitute] of [[`blobs/${real.digest}`, forged], [`manifests/${top.digest}`, other],
-      ['manifests/1', other]]) {
+    // The node caches each manifest that it has verified, so the index comes first.
+    for (const [path, substitute] of [['manifests/1', other], [`manifests/${top.digest}`, other],
+      [`blobs/${real.digest}`, forged]]) {
       const url = publish(plain, list);
       plain.serve(`/v2/vm/${path}`,
         file(blobs.get(substitute.digest), { headers: { 'docker-content-digest': list.digest } }));
@@ -211,6 +212,71 @@ test('a registry of the test', async (t) => {
     assert.match(await refusal(artifact({ 'a.img': a, 'b.img': b })), /--member: "a.img", "b.img"/);
     assert.deepEqual(await member('member/1', image(two, layer({ x: 'x' })), 'disk/b.img'), b);
     assert.deepEqual(await member('member/2', artifact({ 'a.img': a, 'b.img': b }), 'a.img'), a);
+  });
+
+  await t.test('the disk is chosen as in an archive, and --member reaches every file', async () => {
+    const [root, other, raw] = ['root', 'other', 'raw'].map(disk);
+    let versions = 0;
+    async function assertTakes(expected, top, ...options) {
+      const name = `chosen:${++versions}`;
+      const { err } = await node.succeed(['images', 'import', name, publish(plain, top), ...options]);
+      const { hash } = await node.api('GET', `/images/chosen/${versions}`);
+      assert.ok(expected.equals(await node.getBytes(hash)), `${name} ${options}`);
+      return err;
+    }
+    const packed = layer({ 'in.raw': raw });
+    const files = artifact({ 'vmlinuz': other, 'initrd.img': other, 'rootfs.ext4': root, 'seed.iso': other,
+      'more.tar.gz': blobs.get(packed.digest) });
+    assert.match(await assertTakes(root, files), /Took "rootfs.ext4", and dropped 4 other files: "vmlinuz", "initrd/);
+    await assertTakes(other, files, '--member', 'vmlinuz');
+    await assertTakes(raw, files, '--member', 'more.tar.gz/in.raw');
+    await assertTakes(raw, files, '--member', packed.digest);
+
+    const container = image(layer({ 'disk/a.img': root, 'boot/vmlinuz': other }), layer({ x: 'x' }));
+    await assertTakes(other, container, '--member', 'boot/vmlinuz');
+    assert.match(await failure(node, { member: 'boot/vmlinuz',
+      url: publish(plain, image(layer({ 'boot/vmlinuz': other }), layer({ '.wh.boot': '' }))) }), /deletes or links/);
+
+    const listOf = (...entries) => describe('image.index.v1+json',
+      { schemaVersion: 2, manifests: entries.map((it) => ({ ...it, platform: { architecture: OWN } })) });
+    const formats = [artifact({ 'os.img': other }), artifact({ 'os.raw': raw }), container];
+    assert.match(await assertTakes(other, listOf(...formats)), /other entries.*--member: "os.raw", "sha256:/);
+    await assertTakes(raw, listOf(...formats), '--member', 'os.raw');
+    await assertTakes(root, listOf(...formats), '--member', container.digest);
+    assert.match(await failure(node, { url: publish(plain, listOf(image(layer({ x: 'x' })), formats[1])) }),
+      /no layer.*--member: "os.raw"/);
+  });
+
+  await t.test('an unchanged tag costs no GET, and a registry need not support HEAD', async () => {
+    const bytes = disk('pulled');
+    const url = publish(plain, index({ [OWN]: artifact({ 'a.img': bytes }) }));
+    const pulls = async (name) => {
+      plain.requests.length = 0;
+      assert.deepEqual(await contentOf(node, await startImport(node, name, { url })), bytes);
+      return plain.requests.filter((it) => it.method === 'GET' && it.url.includes('/manifests/')).length;
+    };
+    assert.deepEqual([await pulls('pulled/1'), await pulls('pulled/2')], [2, 0]);
+    publish(plain, index({ [OWN]: artifact({ 'b.img': bytes }) }),
+      (handler) => (req, res) => (req.method === 'HEAD' ? res.writeHead(405).end() : handler(req, res)));
+    assert.equal(await pulls('pulled/3'), 3);
+  });
+
+  await t.test('--authfile takes the login for the repository from the file of docker login', async () => {
+    const url = publish(secure, artifact({ 'a.img': disk('login') }), (handler) => (req, res) =>
+      (req.headers.authorization === BASIC ? handler(req, res)
+        : res.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end()));
+    const [right, wrong] = ['me:s3cret', 'me:wrong'].map((it) => ({ auth: btoa(it) }));
+    const host = secure.address;
+    const args = (config, prefix = '') => {
+      writeFileSync(join(dir, 'config.json'), prefix + JSON.stringify(config));
+      return ['images', 'import', 'login:1', url, '--authfile', join(dir, 'config.json')];
+    };
+    await node.succeed(args({ auths: { [`https://${host}/v1/`]: right } }, '\ufeff'));
+    await node.succeed(args({ auths: { [host]: wrong, [`${host}/vm`]: right, [`${host}/v`]: wrong } }));
+    await node.fails(args({ auths: { [host.slice(0, -1)]: right } }), code.usage, /has no login for/);
+    await node.fails(args({ auths: { [host]: {} }, credsStore: 'pass' }), code.usage, /credential helper/);
+    await node.fails(args({}, 'x'), code.usage, /must be JSON/);
+    assert.match(await failure(node, { url }), /needs valid credentials/, 'a cached manifest needs the login too');
   });
 
   await t.test('a version outlives its tag, but does not stand for another platform', async () => {

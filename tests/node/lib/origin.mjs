@@ -52,13 +52,13 @@ export function certificate(dir, name) {
   return { tls: { key: readFileSync(key), cert: readFileSync(cert) } };
 }
 
-/** `serve(path, handler)` returns the URL. `requests` has the URL and headers of each request,
+/** `serve(path, handler)` returns the URL. `requests` has the method, URL and headers of each request,
  * and `connections` counts the accepted sockets. */
 export async function startOrigin(scope, { host = '127.0.0.1', tls } = {}) {
   const handlers = new Map();
   const origin = { requests: [], connections: 0 };
   const server = (tls ? https : http).createServer(tls ?? {}, (req, res) => {
-    origin.requests.push({ url: req.url, ...req.headers });
+    origin.requests.push({ method: req.method, url: req.url, ...req.headers });
     const handler = handlers.get(new URL(req.url, 'http://origin').pathname);
     if (handler) handler(req, res);
     else res.writeHead(404, { 'content-type': 'text/html' }).end('<html>Not found</html>');
