@@ -1015,6 +1015,28 @@ enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
     return get_blob(c, o, src, to, em);
 }
 
+/* The node receives only the addresses of a collection's ticket, so it cannot name the relay. The
+ * note comes first, because --timeout may end the command before the node gives up. */
+static enum err get_by_ticket(struct cli *c, const struct opts *o,
+                              struct get_source *src, struct errmsg *em)
+{
+    struct ticket t;
+    bool has_relay =
+        ticket_parse(src->ticket, TICKET_BLOB, &t, NULL) == ERR_OK &&
+        *t.node.relay != '\0';
+    enum err e;
+
+    if (has_relay && t.node.len == 0)
+        cli_note(c, "The ticket names only an iroh relay, which Firn does not "
+                    "use. Unless this node finds the sender or the content by "
+                    "itself, the download fails.");
+    e = get_run(c, o, src, em);
+    if (e != ERR_OK && has_relay && transfer_blames_offline_source(em) &&
+        node_addr_explain_relay(&t.node, ERR_UNREACHABLE, em))
+        err_wrap(em, "the sender cannot be reached");
+    return e;
+}
+
 static enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     const char *word = opts_arg(o, 0);
@@ -1027,7 +1049,8 @@ static enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = find_source(c, o, word, skip_command(pasted), &src, em);
     if (e == ERR_OK)
-        e = get_run(c, o, &src, em);
+        e = src.ticket != NULL ? get_by_ticket(c, o, &src, em)
+                               : get_run(c, o, &src, em);
     json_decref(src.peers);
     free(pasted);
     if (e == ERR_CANCELLED && interrupt_seen())

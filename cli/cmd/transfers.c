@@ -162,13 +162,21 @@ static enum err err_from_code(const char *code)
     return ERR_REFUSED;
 }
 
+static const char offline_text[] =
+    "is offline, and no other node has this file.";
+
+bool transfer_blames_offline_source(const struct errmsg *em)
+{
+    return strstr(em->text, offline_text) != NULL;
+}
+
 /* Each text continues a sentence that begins with the name of the source. */
 static const struct source_failure {
     enum err code;
     const char *text;
 } source_failures[] = {
-    {ERR_UNREACHABLE, "is offline, and no other node has this file."},
-    {ERR_TIMEOUT, "is offline, and no other node has this file."},
+    {ERR_UNREACHABLE, offline_text},
+    {ERR_TIMEOUT, offline_text},
     {ERR_NOT_FOUND,
      "does not have this file, or does not share it with this node.\n"
      "A ticket stops working when its share expires or is revoked. Ask the "

@@ -59,6 +59,9 @@ void transfer_bottleneck_text(const struct transfer_view *t,
 /* Returns whether the transfer is completed, failed or cancelled. */
 bool transfer_is_over(const struct transfer_view *t);
 
+/* Is this the message of transfer_result() for a first source that cannot be reached? */
+bool transfer_blames_offline_source(const struct errmsg *em);
+
 /* Returns ERR_OK for a completed transfer. Otherwise returns ERR_CANCELLED,
  * ERR_NOT_FOUND, ERR_MISMATCH, ERR_TIMEOUT or, for any other cause,
  * ERR_REFUSED. `c` is used only to look up the name of a failed source. */

@@ -83,9 +83,9 @@ test('a node names the proxy that refuses its HTTPS connection', async (t) => {
 });
 
 /** A blob ticket of iroh 0.35 with a relay and without a direct address. */
-function relayTicket(id, relay) {
+function relayTicket(id, relay, format) {
   const bytes = Buffer.concat([Buffer.of(0), Buffer.from(id, 'hex'), Buffer.of(1, relay.length),
-    relay, Buffer.of(0, 0), Buffer.alloc(32, 7)]);
+    relay, Buffer.of(0, format), Buffer.alloc(32, 7)]);
   const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('');
   return `blob${bits.match(/.{1,5}/g).map((five) =>
     'abcdefghijklmnopqrstuvwxyz234567'[parseInt(five.padEnd(5, '0'), 2)]).join('')}`;
@@ -94,10 +94,12 @@ function relayTicket(id, relay) {
 test('a ticket that needs an iroh relay says so', async (t) => {
   const [node, other] = await Promise.all(
     [Firnd.start(t, { args: ['--transfers.max_attempts=1'] }), Firnd.start(t)]);
-  const get = (relay) => node.cli(
-    ['get', relayTicket(other.id, Buffer.from(relay, 'latin1')), '-o', '-']);
+  const get = (relay, format = 0) => node.cli(
+    ['get', relayTicket(other.id, Buffer.from(relay, 'latin1'), format), '-o', '-']);
   const done = await get('https://relay.test./');
   assert.notEqual(done.code, code.ok);
   assert.match(done.err, /needs the iroh relay https:\/\/relay\.test\.\/, and Firn does not use/);
+  assert.match((await get('https://relay.test./', 1)).err,
+    /names only an iroh relay.*\n.*needs the iroh relay https:/, 'a collection, as sendme shares it');
   assert.match((await get('https://\x1b\xff/')).err, /iroh relay https:\/\/\?\?\//);
 });
