@@ -9066,7 +9066,11 @@ components:
             component has 1 to 255 bytes and is neither `.` nor `..`; control characters are
             refused. Files, folders and links have different paths.
         path_b64: {type: string, format: byte, description: "Alternative to `path` for bytes that are not UTF-8, in base64 or base64url."}
-        kind: {$ref: "#/components/schemas/EntryKind"}
+        kind:
+          type: string
+          enum: [file, folder, link, skipped]
+          default: file
+          description: "`skipped` records a path that could not be sent, so that `firn get --delete` keeps it. Listings and archives omit it."
         hash: {$ref: "#/components/schemas/Hash", description: Hash of a file.}
         mode: {$ref: "#/components/schemas/EntryMode", description: Mode of a file or folder; the defaults are `0644` and `0755`.}
         mtime: {$ref: "#/components/schemas/Moment", description: "Modification time, with at most nine digits of fraction: `2019-07-01T12:00:00Z`. It is part of the collection's hash."}

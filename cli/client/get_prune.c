@@ -1,32 +1,45 @@
 /* Every name is resolved relative to the descriptor of its folder, so a folder that is replaced by a
  * link during the walk cannot lead it outside.
  *
- * The deletions precede the download. On a case-insensitive file system, a later walk would find
- * "Readme" for the entry "README", and delete the file that was just accepted. */
+ * The walk precedes the download, and the deletions follow its list. On a case-insensitive file
+ * system, a later walk would find "Readme" for the entry "README", and delete the file that was just
+ * accepted. */
 #include "cli/client/get_prune.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/io.h"
 #include "cli/util/cli.h"
 #include "formats/file_tree.h"
 
 static const char MOUNT_POINT[] = "it is a mount point";
 
+struct prune_item {
+    char *path; /* NULL once it has been handled */
+    uint64_t bytes;
+    bool is_folder, is_part, is_blocking;
+    bool
+        unlocks_parent; /* the parent is deleted too, or the writer restores its mode */
+};
+
 struct pruner {
-    const struct prune_config *config;
+    struct prune_plan *plan;
+    enum err e;
     const struct manifest_entry **sorted; /* those without a fault, by path */
     size_t len;
-    bool *absent;
+    /* Per element of `sorted`: the length of the longest local path that is a prefix of its path. */
+    uint16_t *found_len;
     dev_t device; /* of the current top-level folder */
-    /* The current local entry. There is space for one more name, a slash and a NUL. */
+    /* The current local entry, with a NUL. There is space for one more name. */
     char path[MANIFEST_PATH_MAX + NAME_MAX + 3];
     size_t path_len;
 };
@@ -83,11 +96,13 @@ static bool lists_folder(const struct pruner *p, size_t at)
 
 /* ---- local entries ---- */
 
-static void report_path(struct pruner *p, bool is_folder, const char *why_not)
+static void report_path(const struct prune_plan *plan, const char *path,
+                        bool is_folder, const char *why_not)
 {
-    p->path[p->path_len] = is_folder ? '/' : '\0';
-    p->path[p->path_len + 1] = '\0';
-    p->config->report(p->config->arg, p->path, why_not);
+    char shown[MANIFEST_PATH_MAX + NAME_MAX + 3];
+
+    snprintf(shown, sizeof shown, "%s%s", path, is_folder ? "/" : "");
+    plan->config.report(plan->config.arg, shown, why_not);
 }
 
 /* Returns the S_IFMT bits, or 0 if the entry has vanished or cannot be examined. */
@@ -103,148 +118,230 @@ static unsigned find_type(int folder, const struct dirent *de)
 }
 
 /* A bind mount can have the device of its parent. Linux reports it since 5.8. */
-static bool is_mount_point(const struct pruner *p, int fd)
+static bool is_mount_point(int fd, dev_t device)
 {
     struct statx st;
 
     return statx(fd, "", AT_EMPTY_PATH, 0, &st) != 0 ||
-           makedev(st.stx_dev_major, st.stx_dev_minor) != p->device ||
+           makedev(st.stx_dev_major, st.stx_dev_minor) != device ||
            (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
-/* The sender may have made the folder read-only. If it remains, the writer restores its mode. */
-static void allow_deletions(const struct pruner *p, int fd)
+/* Give the owner these permissions. Returns the earlier mode, or -1 if it has not changed. */
+static int unlock_folder(const struct prune_plan *plan, int fd, unsigned bits)
 {
     struct stat st;
 
-    if (!p->config->is_dry_run && fstat(fd, &st) == 0 &&
-        (st.st_mode & S_IRWXU) != S_IRWXU)
-        (void)!fchmod(fd, (st.st_mode & 07777) | S_IRWXU);
+    return !plan->config.is_dry_run && fstat(fd, &st) == 0 &&
+                   (st.st_mode & bits) != bits &&
+                   fchmod(fd, (st.st_mode & 07777) | bits) == 0
+               ? (int)(st.st_mode & 07777)
+               : -1;
 }
 
-static bool unlink_entry(struct pruner *p, int folder, const char *name,
-                         bool is_folder)
+static int open_below(int folder, const char *name)
 {
-    bool is_deleted =
-        p->config->is_dry_run ||
-        unlinkat(folder, name, is_folder ? AT_REMOVEDIR : 0) == 0 ||
-        errno == ENOENT;
-
-    report_path(p, is_folder,
-                is_deleted       ? NULL
-                : errno == EBUSY ? MOUNT_POINT
-                                 : strerror(errno));
-    return is_deleted;
+    return openat(folder, name,
+                  O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 }
 
-/* ---- the walk: each function returns whether it has deleted everything that it was given ---- */
+/* ---- the walk: each function returns whether everything that it was given will be deleted ---- */
 
-static bool prune_content(struct pruner *p, int fd, bool is_top);
+struct local_folder {
+    int fd;
+    bool is_top;
+    bool may_unlock;
+};
 
-static bool prune_folder(struct pruner *p, int parent, const char *name,
-                         size_t at)
+static bool add_item(struct pruner *p, const struct local_folder *parent,
+                     const char *name, struct prune_item item)
+{
+    struct prune_plan *plan = p->plan;
+    struct stat st;
+
+    item.unlocks_parent = parent->may_unlock;
+    if (!item.is_folder &&
+        fstatat(parent->fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+        st.st_nlink == 1)
+        item.bytes = (uint64_t)st.st_blocks * 512;
+    if (ARRAY_GROW(plan->items, plan->len, plan->cap) == ERR_OK)
+        item.path = strdup(p->path);
+    if (item.path == NULL) {
+        p->e = ERR_NOMEM;
+        return false;
+    }
+    plan->items[plan->len++] = item;
+    return true;
+}
+
+static void mark_blocking(struct prune_plan *plan, size_t first)
+{
+    for (size_t i = first; i < plan->len; i++)
+        plan->items[i].is_blocking = true;
+}
+
+static bool plan_content(struct pruner *p, const struct local_folder *folder);
+
+static bool plan_folder(struct pruner *p, const struct local_folder *parent,
+                        const char *name, size_t at)
 {
     bool is_listed = lists_folder(p, at);
-    int fd =
-        openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    struct local_folder folder = {.fd = open_below(parent->fd, name),
+                                  .may_unlock = !is_listed || is_at(p, at)};
 
-    if (fd < 0) {
-        report_path(p, true, strerror(errno));
+    if (folder.fd < 0) {
+        report_path(p->plan, p->path, true, strerror(errno));
         return false;
     }
-    if (is_mount_point(p, fd)) {
-        close(fd);
+    if (is_mount_point(folder.fd, p->device)) {
+        close(folder.fd);
         if (!is_listed)
-            report_path(p, true, MOUNT_POINT);
+            report_path(p->plan, p->path, true, MOUNT_POINT);
         return false;
     }
-    if (!is_listed || is_at(p, at))
-        allow_deletions(p, fd);
-    return prune_content(p, fd, false) && !is_listed &&
-           unlink_entry(p, parent, name, true);
+    return plan_content(p, &folder) && !is_listed &&
+           add_item(p, parent, name, (struct prune_item){.is_folder = true});
 }
 
-static bool prune_entry(struct pruner *p, int folder, const char *name,
-                        unsigned type)
+static bool plan_entry(struct pruner *p, const struct local_folder *parent,
+                       const char *name, unsigned type)
 {
-    size_t at = find_position(p);
-    bool is_deleted;
+    const struct prune_config *config = &p->plan->config;
+    size_t at = find_position(p), first = p->plan->len;
+    bool is_listed = is_at(p, at) || is_inside(p, at), is_deleted;
+    bool is_same_kind = is_listed && lists_folder(p, at) == S_ISDIR(type) &&
+                        (S_ISDIR(type) || S_ISREG(type) || S_ISLNK(type));
 
+    if (is_listed)
+        p->found_len[at] = (uint16_t)p->path_len;
+    /* The writer compares a file or link, and replaces it atomically. */
+    if (is_same_kind && !S_ISDIR(type))
+        return false;
+    if (!S_ISDIR(type) && tree_is_part(name, strlen(name)))
+        return add_item(
+            p, parent, name,
+            (struct prune_item){.is_part = true, .is_blocking = true});
+    if (config->protects(config->arg, p->path, S_ISDIR(type)))
+        return false;
     if (p->path_len > MANIFEST_PATH_MAX) {
-        report_path(p, S_ISDIR(type), "the path is too long");
+        report_path(p->plan, p->path, S_ISDIR(type), "the path is too long");
         return false;
     }
-    if (S_ISDIR(type)) {
-        is_deleted = prune_folder(p, folder, name, at);
-    } else if (is_at(p, at) && !lists_folder(p, at) &&
-               (S_ISREG(type) || S_ISLNK(type))) {
-        return false; /* the writer compares it, and replaces it atomically */
-    } else if (tree_is_part(name, strlen(name))) {
-        return p->config->is_dry_run || tree_remove_part(folder, name);
-    } else {
-        is_deleted = unlink_entry(p, folder, name, false);
-    }
+    is_deleted = S_ISDIR(type)
+                     ? plan_folder(p, parent, name, at)
+                     : add_item(p, parent, name, (struct prune_item){0});
+    if (is_deleted && is_listed)
+        mark_blocking(p->plan, first);
     for (; is_deleted && (is_at(p, at) || is_inside(p, at)); at++)
-        p->absent[p->sorted[at] - p->config->entries] = true;
+        p->plan->absent[p->sorted[at] - config->entries] = true;
     return is_deleted;
 }
 
-/* Closes `fd`. A top-level folder may be the root of a file system, which needs its lost+found. */
-static bool prune_content(struct pruner *p, int fd, bool is_top)
+/* Does a listed name in the current folder exist, although the folder was read without finding it?
+ * The file system then takes another name for it. */
+static bool has_alias(const struct pruner *p, int fd)
 {
-    DIR *dir = fdopendir(fd);
+    size_t at = find_position(p);
+    struct slice last = {0};
+
+    for (at += is_at(p, at); is_inside(p, at); at++) {
+        struct slice path = p->sorted[at]->path;
+        struct slice rest = {path.ptr + p->path_len + 1,
+                             path.len - p->path_len - 1};
+        struct slice child = manifest_top(&rest);
+        char name[MANIFEST_PART_MAX + 1];
+
+        if (slice_equal(child, last))
+            continue;
+        last = child;
+        snprintf(name, sizeof name, "%.*s", (int)child.len,
+                 (const char *)child.ptr);
+        if (p->found_len[at] <= p->path_len &&
+            faccessat(fd, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* A top-level folder may be the root of a file system, which needs its lost+found. */
+static bool plan_names(struct pruner *p, const struct local_folder *folder,
+                       DIR *dir)
+{
     size_t len = p->path_len;
     const struct dirent *de;
     bool is_empty = true;
     enum err e = ERR_OK;
 
-    if (dir == NULL) {
-        report_path(p, true, strerror(errno));
-        close(fd);
-        return false;
-    }
-    while (!interrupt_seen() && (de = io_read_folder(dir, &e)) != NULL) {
+    while (p->e == ERR_OK && (de = io_read_folder(dir, &e)) != NULL) {
         size_t name_len = strlen(de->d_name);
-        unsigned type = find_type(fd, de);
+        unsigned type = find_type(folder->fd, de);
 
+        if (interrupt_seen())
+            p->e = ERR_CANCELLED;
         if (strcmp(de->d_name, ".") == 0 || strcmp(de->d_name, "..") == 0)
             continue;
         if (type == 0 || name_len > NAME_MAX ||
-            (is_top && strcmp(de->d_name, "lost+found") == 0)) {
+            (folder->is_top && strcmp(de->d_name, "lost+found") == 0)) {
             is_empty = false;
             continue;
         }
         p->path[len] = '/';
-        memcpy(p->path + len + 1, de->d_name, name_len);
+        memcpy(p->path + len + 1, de->d_name, name_len + 1);
         p->path_len = len + 1 + name_len;
-        is_empty &= prune_entry(p, fd, de->d_name, type);
+        is_empty &= plan_entry(p, folder, de->d_name, type);
     }
-    closedir(dir);
+    p->path[len] = '\0';
     p->path_len = len;
     if (e != ERR_OK)
-        report_path(p, true, err_text(e));
-    return is_empty && e == ERR_OK && !interrupt_seen();
+        report_path(p->plan, p->path, true, err_text(e));
+    return is_empty && e == ERR_OK;
+}
+
+/* Closes the folder. */
+static bool plan_content(struct pruner *p, const struct local_folder *folder)
+{
+    DIR *dir = fdopendir(folder->fd);
+    size_t first = p->plan->len;
+    bool is_empty;
+    int mode;
+
+    if (dir == NULL) {
+        report_path(p->plan, p->path, true, strerror(errno));
+        close(folder->fd);
+        return false;
+    }
+    mode =
+        folder->may_unlock ? unlock_folder(p->plan, folder->fd, S_IXUSR) : -1;
+    is_empty = plan_names(p, folder, dir);
+    if (p->plan->len > first && has_alias(p, folder->fd))
+        mark_blocking(p->plan, first);
+    if (mode >= 0)
+        (void)!fchmod(folder->fd, (mode_t)mode);
+    closedir(dir);
+    return is_empty;
 }
 
 /* `at` is the first entry with the current top-level name. If that name is not a folder here, the
  * writer creates the folder or reports the conflict. */
-static void prune_top(struct pruner *p, int root, size_t at)
+static void plan_top(struct pruner *p, int root, size_t at)
 {
+    const struct prune_config *config = &p->plan->config;
     struct slice top = current_path(p);
-    int fd = lists_folder(p, at) ? tree_open_top(root, &top) : -1;
+    struct local_folder folder = {.is_top = true, .may_unlock = is_at(p, at)};
     struct stat st;
 
-    if (fd < 0)
+    if (!lists_folder(p, at) || config->protects(config->arg, p->path, true))
         return;
-    p->device = fstat(fd, &st) == 0 ? st.st_dev : 0;
-    if (is_at(p, at))
-        allow_deletions(p, fd);
-    (void)prune_content(p, fd, true);
+    folder.fd = tree_open_top(root, &top);
+    if (folder.fd < 0)
+        return;
+    p->device = fstat(folder.fd, &st) == 0 ? st.st_dev : 0;
+    (void)plan_content(p, &folder);
 }
 
-static void prune_tops(struct pruner *p)
+static void plan_tops(struct pruner *p)
 {
-    int root = open(p->config->target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int root = open(p->plan->config.target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (root < 0)
         return;
@@ -254,30 +351,168 @@ static void prune_tops(struct pruner *p)
         if (slice_equal(top, current_path(p)))
             continue;
         memcpy(p->path, top.ptr, top.len);
+        p->path[top.len] = '\0';
         p->path_len = top.len;
-        prune_top(p, root, at);
+        plan_top(p, root, at);
     }
     close(root);
 }
 
-enum err prune_target(const struct prune_config *config, bool **absent)
+static void count_items(struct prune_plan *plan)
+{
+    plan->pending = 0;
+    plan->bytes = 0;
+    plan->has_blocking = false;
+    for (size_t i = 0; i < plan->len; i++) {
+        const struct prune_item *item = &plan->items[i];
+
+        if (item->path == NULL)
+            continue;
+        plan->pending += !item->is_part;
+        plan->bytes += item->bytes;
+        plan->has_blocking |= item->is_blocking && !item->is_part;
+    }
+}
+
+enum err prune_plan(struct prune_plan *plan, const struct prune_config *config)
 {
     const size_t size = sizeof(const struct manifest_entry *);
-    struct pruner p = {.config = config,
+    struct pruner p = {.plan = plan,
                        .sorted = calloc(config->len + 1, size),
-                       .absent = calloc(config->len + 1, sizeof *p.absent)};
-    enum err e = p.sorted != NULL && p.absent != NULL
-                     ? manifest_check(config->entries, config->len)
-                     : ERR_NOMEM;
+                       .found_len = calloc(config->len + 1, sizeof(uint16_t))};
 
-    *absent = p.absent;
-    if (e == ERR_OK) {
+    *plan = (struct prune_plan){
+        .config = *config, .absent = calloc(config->len + 1, sizeof(bool))};
+    p.e = p.sorted != NULL && p.found_len != NULL && plan->absent != NULL
+              ? manifest_check(config->entries, config->len)
+              : ERR_NOMEM;
+    if (p.e == ERR_OK) {
         for (size_t i = 0; i < config->len; i++)
             if (config->entries[i].fault == NULL)
                 p.sorted[p.len++] = &config->entries[i];
         qsort(p.sorted, p.len, size, compare_entries);
-        prune_tops(&p);
+        plan_tops(&p);
+        count_items(plan);
     }
     free(p.sorted);
-    return e == ERR_OK && interrupt_seen() ? ERR_CANCELLED : e;
+    free(p.found_len);
+    return p.e;
+}
+
+/* ---- the deletions ---- */
+
+/* The folder of the latest deletion. */
+struct parent_folder {
+    char path[MANIFEST_PATH_MAX + NAME_MAX + 2];
+    int fd;
+    int errnum; /* why `fd` is -1 */
+};
+
+/* Returns -1 and sets errno on failure. Changes `path`. */
+static int open_path(const struct prune_plan *plan, char *path)
+{
+    struct slice top = slice_of_string(strsep(&path, "/"));
+    int root = open(plan->config.target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = root >= 0 ? tree_open_top(root, &top) : -1, errnum = errno;
+    struct stat st = {0};
+
+    if (root >= 0)
+        close(root);
+    if (fd >= 0)
+        (void)!fstat(fd, &st);
+    while (fd >= 0 && path != NULL) {
+        int next = open_below(fd, strsep(&path, "/"));
+
+        errnum = errno;
+        close(fd);
+        fd = next;
+        if (fd >= 0 && is_mount_point(fd, st.st_dev)) {
+            close(fd);
+            fd = -1;
+            errnum = EBUSY;
+        }
+    }
+    errno = errnum;
+    return fd;
+}
+
+static void close_parent(const struct prune_plan *plan,
+                         struct parent_folder *parent)
+{
+    if (parent->fd < 0)
+        return;
+    if (plan->flushes)
+        (void)!fsync(parent->fd);
+    close(parent->fd);
+    parent->fd = -1;
+}
+
+/* Returns 0, or the errno of the failure. */
+static int delete_item(const struct prune_plan *plan,
+                       const struct prune_item *item,
+                       struct parent_folder *parent)
+{
+    const char *name = strrchr(item->path, '/') + 1;
+    char path[sizeof parent->path];
+
+    snprintf(path, sizeof path, "%.*s", (int)(name - 1 - item->path),
+             item->path);
+    if (strcmp(path, parent->path) != 0) {
+        close_parent(plan, parent);
+        memcpy(parent->path, path, strlen(path) + 1);
+        parent->fd = open_path(plan, path);
+        parent->errnum = errno;
+        /* The sender may have made the folder read-only. */
+        if (parent->fd >= 0 && item->unlocks_parent)
+            (void)unlock_folder(plan, parent->fd, S_IRWXU);
+    }
+    if (parent->fd < 0)
+        return parent->errnum;
+    if (item->is_part)
+        return tree_remove_part(parent->fd, name) ? 0 : errno;
+    return unlinkat(parent->fd, name, item->is_folder ? AT_REMOVEDIR : 0) == 0
+               ? 0
+               : errno;
+}
+
+/* A folder is not empty if one of its entries has been reported, or is new. */
+static void report_item(const struct prune_plan *plan,
+                        const struct prune_item *item, int errnum)
+{
+    if (item->is_part || errnum == ENOTEMPTY)
+        return;
+    report_path(plan, item->path, item->is_folder,
+                errnum == 0 || errnum == ENOENT ? NULL
+                : errnum == EBUSY               ? MOUNT_POINT
+                                                : strerror(errnum));
+}
+
+enum err prune_delete(struct prune_plan *plan, enum prune_part part)
+{
+    struct parent_folder parent = {.fd = -1};
+
+    for (size_t i = 0; i < plan->len && !interrupt_seen(); i++) {
+        struct prune_item *item = &plan->items[i];
+
+        if (item->path == NULL ||
+            (part == PRUNE_BLOCKING && !item->is_blocking))
+            continue;
+        report_item(plan, item,
+                    plan->config.is_dry_run ? 0
+                                            : delete_item(plan, item, &parent));
+        free(item->path);
+        item->path = NULL;
+    }
+    close_parent(plan, &parent);
+    count_items(plan);
+    return interrupt_seen() ? ERR_CANCELLED : ERR_OK;
+}
+
+void prune_clear(struct prune_plan *plan)
+{
+    for (size_t i = 0; i < plan->len; i++)
+        free(plan->items[i].path);
+    free(plan->items);
+    free(plan->absent);
+    *plan = (struct prune_plan){0};
 }

@@ -83,6 +83,7 @@ static void query_node(struct space *s)
         ERR_OK) {
         s->node_free = api_u64(storage, "free", UINT64_MAX);
         s->node_min_free = api_u64(storage, "min_free", 0);
+        s->has_quota = api_u64(storage, "quota", 0) > 0;
         s->is_shared = shares_disk(s, &own, api_u64(storage, "disk", 0));
     }
     json_decref(storage);
@@ -135,6 +136,14 @@ static enum err refuse_need(const struct space *s,
                   "store.quota."
                 : "Free some space, or write to another disk with -o.");
     return ERR_NO_SPACE;
+}
+
+void space_add_free(struct space *s, uint64_t bytes)
+{
+    if (s->free != UINT64_MAX)
+        s->free += bytes;
+    if (s->is_shared && !s->has_quota && s->node_free != UINT64_MAX)
+        s->node_free += bytes;
 }
 
 bool space_node_has(struct space *s, uint64_t bytes)

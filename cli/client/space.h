@@ -37,6 +37,7 @@ struct space {
     /* The node is queried only if the result depends on it. */
     bool has_queried;
     bool is_shared; /* the store is on the target's file system */
+    bool has_quota;
     uint64_t node_free, node_min_free;
 };
 
@@ -49,6 +50,9 @@ void space_open(struct space *s, struct cli *c, const char *target);
  * free space. */
 ERR_RESULT enum err space_check(struct space *s, const struct space_need *need,
                                 struct errmsg *em);
+
+/* Account for `bytes` that are deleted in the target. */
+void space_add_free(struct space *s, uint64_t bytes);
 
 /* Returns false if the node certainly has fewer than `bytes` free, including cached files. */
 bool space_node_has(struct space *s, uint64_t bytes);

@@ -21,6 +21,7 @@
 #include "cli/util/stat_cache.h"
 #include "cli/util/table.h"
 #include "cli/util/tree_read.h"
+#include "cli/util/uncarried.h"
 #include "crypto/ticket.h"
 
 enum { TRIES = 4 }; /* files may be evicted before the collection exists */
@@ -56,6 +57,8 @@ static json_t *entry_json(const struct manifest_entry *entry, const char *hash)
     if (ok && entry->kind == MANIFEST_LINK)
         ok = json_object_set_new(v, "kind", json_string("link")) == 0 &&
              set_bytes(v, "target", &entry->target);
+    else if (ok && entry->kind == MANIFEST_SKIPPED)
+        ok = json_object_set_new(v, "kind", json_string("skipped")) == 0;
     else if (ok)
         ok = json_object_set_new(v, "mode", json_string(mode)) == 0;
     if (ok && entry->kind == MANIFEST_FOLDER)
@@ -78,30 +81,52 @@ static int append_text(const char *text, size_t len, void *arg)
 }
 
 /* The entries are converted one at a time, because a JSON document takes ten times
- * the memory of its text. The result ends with a NUL. */
-static enum err write_entries(const struct sent_files *s, struct buf *out)
+ * the memory of its text. */
+static enum err write_entry(const struct manifest_entry *entry,
+                            const char *hash, struct buf *out)
 {
-    const char *separator = "";
+    json_auto_t *v = entry_json(entry, hash);
+    enum err e = out->ptr[out->len - 1] == '[' ? ERR_OK : buf_add_u8(out, ',');
+
+    return v != NULL &&
+                   json_dump_callback(v, append_text, out, JSON_COMPACT) == 0
+               ? e
+               : ERR_NOMEM;
+}
+
+static enum err write_skipped(struct slice path, struct buf *out)
+{
+    return write_entry(
+        &(struct manifest_entry){.kind = MANIFEST_SKIPPED, .path = path}, NULL,
+        out);
+}
+
+/* The result ends with a NUL. */
+static enum err write_entries(const struct sent_files *s, bool lists_skipped,
+                              struct buf *out)
+{
+    const struct tree_list *l = s->list;
     enum err e = buf_printf(out, "{\"entries\":[");
 
-    for (size_t i = 0; e == ERR_OK && i < s->list->len; i++) {
-        json_t *v;
+    for (size_t i = 0; e == ERR_OK && i < l->len; i++) {
+        if (s->failures[i] == ERR_OK)
+            e = write_entry(&l->entries[i], s->hashes[i], out);
+        else if (s->failures[i] != ERR_NOT_FOUND && lists_skipped)
+            e = write_skipped(l->entries[i].path, out);
+    }
+    for (size_t at = 0; e == ERR_OK && lists_skipped && at < l->skipped.len;) {
+        struct slice path = slice_of_string((const char *)l->skipped.ptr + at);
 
-        if (s->failures[i] != ERR_OK)
-            continue;
-        v = entry_json(&s->list->entries[i], s->hashes[i]);
-        e = buf_printf(out, "%s", separator);
-        if (v == NULL ||
-            json_dump_callback(v, append_text, out, JSON_COMPACT) != 0)
-            e = ERR_NOMEM;
-        json_decref(v);
-        separator = ",";
+        at += path.len + 1;
+        if (memchr(path.ptr, '/', path.len) != NULL)
+            e = write_skipped(path, out);
     }
     return e == ERR_OK ? buf_add(out, "]}", sizeof "]}") : e;
 }
 
-static enum err make_collection(struct cli *c, const struct sent_files *s,
-                                const char *name, const char *tag, json_t **out,
+static enum err post_collection(struct cli *c, const struct sent_files *s,
+                                const char *name, const char *tag,
+                                bool lists_skipped, json_t **out,
                                 struct errmsg *em)
 {
     struct http_request rq = {.method = "POST"};
@@ -111,7 +136,7 @@ static enum err make_collection(struct cli *c, const struct sent_files *s,
     enum err e;
 
     buf_init(&body, SIZE_MAX / 2);
-    e = write_entries(s, &body);
+    e = write_entries(s, lists_skipped, &body);
     path_start(&p, "/api/v1/collections");
     path_file_name(&p, name);
     path_query(&p, "tag", tag);
@@ -126,6 +151,23 @@ static enum err make_collection(struct cli *c, const struct sent_files *s,
     http_reply_clear(&reply);
     buf_clear(&body);
     path_clear(&p);
+    return e;
+}
+
+/* An older node refuses the kind "skipped". */
+static enum err make_collection(struct cli *c, const struct sent_files *s,
+                                const char *name, const char *tag, json_t **out,
+                                struct errmsg *em)
+{
+    enum err e = post_collection(c, s, name, tag, true, out, em);
+
+    if (e == ERR_OK || strcmp(c->problem, "invalid_request") != 0)
+        return e;
+    *em = (struct errmsg){0};
+    e = post_collection(c, s, name, tag, false, out, em);
+    if (e == ERR_OK)
+        cli_note(c, "The node is too old to record the skipped paths, so `firn "
+                    "get --delete` will delete them.");
     return e;
 }
 
@@ -171,6 +213,41 @@ static void note_unsafe_links(const struct cli *c, const struct tree_list *l)
     }
 }
 
+/* The mount point of a missing disk looks like this. */
+static void warn_empty_folders(const struct tree_list *l)
+{
+    for (size_t i = 0; i < l->len && l->skipped.len == 0; i++) {
+        const struct slice *path = &l->entries[i].path;
+        struct errmsg warning = {0};
+
+        if (l->entries[i].kind != MANIFEST_FOLDER ||
+            manifest_top(path).len < path->len ||
+            (i + 1 < l->len &&
+             manifest_is_below(&l->entries[i + 1].path, path)))
+            continue;
+        err_set(&warning,
+                "warning: %s is empty, so `firn get --delete` will empty each "
+                "earlier copy.",
+                l->sources[i]);
+        cli_complain(ERR_OK, &warning);
+    }
+}
+
+/* A change of the attributes changes the ctime, so an earlier run has counted the known files. */
+static void note_uncarried(const struct cli *c, const struct sent_files *s,
+                           struct uncarried *u)
+{
+    struct hash known;
+
+    if (c->quiet || c->json)
+        return;
+    for (size_t i = 0; i < s->list->len; i++)
+        if (s->list->entries[i].kind == MANIFEST_FILE &&
+            !stat_cache_get(s->cache, i, &known))
+            uncarried_add_attributes(u, s->list->sources[i]);
+    uncarried_note(u, c);
+}
+
 /* Report the files whose reading failed, for example on a damaged disk. */
 static enum err note_failures(struct cli *c, const struct sent_files *s,
                               struct errmsg *em)
@@ -203,8 +280,8 @@ static struct stat_cache *open_cache(const struct cli *c, const struct opts *o,
 }
 
 static enum err add_list(struct cli *c, const struct opts *o,
-                         const struct tree_list *l, json_t **out,
-                         struct errmsg *em)
+                         const struct tree_list *l, struct uncarried *u,
+                         json_t **out, struct errmsg *em)
 {
     struct sent_files s = {.list = l,
                            .skips_unreadable = opts_has(o, "skip-unreadable")};
@@ -217,6 +294,7 @@ static enum err add_list(struct cli *c, const struct opts *o,
         goto done;
     choose_name(l, name, sizeof name);
     s.cache = open_cache(c, o, l);
+    note_uncarried(c, &s, u);
     for (int i = 0; i < TRIES; i++) {
         s.checks_known = i > 0;
         err_set(em, "%s", "");
@@ -238,21 +316,38 @@ done:
     return e;
 }
 
+/* `local_prefixes` is as in struct tree_read_config. */
+static enum err add_paths(struct cli *c, const struct opts *o,
+                          const char *const *paths, size_t len,
+                          size_t *local_prefixes, json_t **out,
+                          struct errmsg *em)
+{
+    struct uncarried uncarried = {0};
+    struct tree_read_config config = {.opts = o,
+                                      .cli = c,
+                                      .uncarried = &uncarried,
+                                      .note = note_path,
+                                      .arg = c};
+    struct tree_list l = {0};
+    enum err e;
+
+    config.local_prefixes = local_prefixes;
+    e = tree_read(paths, len, &config, &l, em);
+    if (e == ERR_OK) {
+        note_unsafe_links(c, &l);
+        warn_empty_folders(&l);
+        e = add_list(c, o, &l, &uncarried, out, em);
+    }
+    tree_list_clear(&l);
+    uncarried_clear(&uncarried);
+    return e;
+}
+
 enum err collection_add(struct cli *c, const struct opts *o,
                         const char *const *paths, size_t len, json_t **out,
                         struct errmsg *em)
 {
-    struct tree_read_config config = {
-        .opts = o, .cli = c, .note = note_path, .arg = c};
-    struct tree_list l = {0};
-    enum err e = tree_read(paths, len, &config, &l, em);
-
-    if (e == ERR_OK) {
-        note_unsafe_links(c, &l);
-        e = add_list(c, o, &l, out, em);
-    }
-    tree_list_clear(&l);
-    return e;
+    return add_paths(c, o, paths, len, NULL, out, em);
 }
 
 /* ---- firn send ---- */
@@ -294,6 +389,32 @@ static enum err query_ticket(struct cli *c, const char *hash,
     return thing_call(c, &t, NULL, out, em);
 }
 
+/* Without the same patterns, a mirror would delete its own files at the excluded paths. */
+static void note_mirror_command(const struct cli *c, const struct opts *o,
+                                const size_t *local_prefixes,
+                                const char *ticket)
+{
+    const char *pattern;
+
+    if (c->quiet || c->json || !opts_has(o, "exclude"))
+        return;
+    fputs(
+        "To update a mirror and keep its excluded paths:\n  firn get --delete",
+        stderr);
+    for (size_t i = 0; (pattern = opts_nth(o, "exclude", i)) != NULL; i++) {
+        char shown[MANIFEST_PATH_MAX + 1];
+
+        term_clean(pattern + (i < TREE_PATTERNS_MAX ? local_prefixes[i] : 0),
+                   shown, sizeof shown);
+        fputs(" --exclude='", stderr);
+        for (const char *at = shown; *at != '\0'; at++)
+            fputs(*at == '\'' ? "'\\''" : (char[]){*at, '\0'}, stderr);
+        fputc('\'', stderr);
+    }
+    fputc(' ', stderr);
+    term_line(stderr, ticket);
+}
+
 /* Standard output has only the command to paste on the other node. */
 static enum err print_sent(struct cli *c, json_t *collection, json_t *ticket)
 {
@@ -330,12 +451,14 @@ static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
     json_t *collection = NULL, *ticket = NULL;
     const char **paths = calloc(opts_args(o), sizeof *paths);
     bool has_targets = opts_has(o, "to");
+    size_t local_prefixes[TREE_PATTERNS_MAX] = {0};
     enum err e = paths != NULL ? send_to_check(c, o, em) : ERR_NOMEM;
 
     for (size_t i = 0; paths != NULL && i < opts_args(o); i++)
         paths[i] = opts_arg(o, i);
     if (e == ERR_OK)
-        e = collection_add(c, o, paths, opts_args(o), &collection, em);
+        e = add_paths(c, o, paths, opts_args(o), local_prefixes, &collection,
+                      em);
     if (e == ERR_OK)
         e = query_ticket(c, api_str(collection, "hash"), has_targets, &ticket,
                          em);
@@ -343,6 +466,8 @@ static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
         label_ticket(ticket, api_str(collection, "name"),
                      api_u64(collection, "allocated_bytes",
                              api_u64(collection, "bytes", 0)));
+    if (e == ERR_OK)
+        note_mirror_command(c, o, local_prefixes, api_str(ticket, "ticket"));
     if (e == ERR_OK && !has_targets)
         e = print_sent(c, collection, ticket);
     e = cli_result(e, em, "send");

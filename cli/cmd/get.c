@@ -1086,6 +1086,10 @@ static const struct opt get_options[] = {
     {"force", 'f', NULL, OPT_NOTHING, "replace files that differ"},
     {"delete", 0, NULL, OPT_NOTHING,
      "delete what the folder lacks; implies --force"},
+    {"max-delete", 0, "N", OPT_NOTHING,
+     "change nothing if more would be deleted"},
+    {"exclude", 0, "PATTERN", OPT_FILES,
+     "neither write nor delete these; can be repeated"},
     {"dry-run", 'n', NULL, OPT_NOTHING,
      "list what would change, and change nothing"},
     {"checksum", 0, NULL, OPT_NOTHING,
@@ -1116,7 +1120,8 @@ const struct cmd get_commands[] = {
          "\n"
          "With --delete, a received folder becomes equal to the sender's.\n"
          "Everything else inside it is deleted, including files that you have\n"
-         "added. Nothing beside that folder is deleted.\n"
+         "added, but not the paths of --exclude. The deletions follow the\n"
+         "download. Nothing beside that folder is deleted.\n"
          "\n"
          "If this node is not in a cluster, any node on the local network can\n"
          "offer a file under the requested name. The command then reports\n"

@@ -1,8 +1,8 @@
-/* A collection is written in five steps:
+/* A collection is written in six steps:
  *
  *   1. load_list() reads the file names. The node first fetches the two
  *      small blobs that contain them.
- *   2. With --delete, prune_target() deletes what the list lacks. Then
+ *   2. With --delete, prune_plan() finds what the list lacks. Then
  *      tree_writer_open() finds the local files that are identical.
  *   3. check_space() checks the known sizes. The check is repeated as more
  *      sizes become known.
@@ -10,10 +10,13 @@
  *      that is identical here, each wanted file gets its own transfer instead.
  *   5. Meanwhile, copy_files() writes the files as they arrive on the node.
  *      It starts once the total size is known to fit.
+ *   6. finish_deletions() deletes what step 2 has found. Only an entry that is
+ *      in the way, or a lack of space, makes a deletion precede the writing.
  *
  * The node keeps the fetched blobs as cached files. */
 #include "cli/cmd/get_files.h"
 
+#include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,6 +31,7 @@
 #include "cli/client/get_copy.h"
 #include "cli/client/get_hashes.h"
 #include "cli/client/get_list.h"
+#include "cli/client/get_protect.h"
 #include "cli/client/get_prune.h"
 #include "cli/client/resolve.h"
 #include "cli/client/space.h"
@@ -53,6 +57,8 @@ struct get_job {
     bool lacks_presence; /* `list` treats all files as missing on the node */
     struct tree_writer writer;
     struct target_hashes hashes;
+    struct protection protection;
+    struct prune_plan prune;
     bool is_dry_run;
     bool may_use_bases;        /* see fetch_entry() */
     size_t deleted, undeleted; /* by --delete; folders count too */
@@ -112,8 +118,7 @@ static enum err keep_bytes(void *arg, const void *bytes, size_t len)
     return buf_add(arg, bytes, len);
 }
 
-/* Make the node fetch a blob of the list, and read it unless `out` is NULL. */
-static enum err load_part(struct get_job *g, const char *hash, struct buf *out,
+static enum err read_part(struct get_job *g, const char *hash, struct buf *out,
                           struct errmsg *em)
 {
     struct http_reply reply;
@@ -124,10 +129,8 @@ static enum err load_part(struct get_job *g, const char *hash, struct buf *out,
                               .stall_s = API_STALL_S,
                               .is_continued = true};
     struct path p;
-    enum err e = fetch_part(g, g->c, hash, NULL, true, em);
+    enum err e;
 
-    if (e != ERR_OK || out == NULL)
-        return e;
     path_start(&p, "/api/v1/blobs/");
     path_segment(&p, hash);
     rq.path = path_text(&p);
@@ -137,6 +140,15 @@ static enum err load_part(struct get_job *g, const char *hash, struct buf *out,
     http_reply_clear(&reply);
     path_clear(&p);
     return e;
+}
+
+/* Make the node fetch a blob of the list, and read it unless `out` is NULL. */
+static enum err load_part(struct get_job *g, const char *hash, struct buf *out,
+                          struct errmsg *em)
+{
+    enum err e = fetch_part(g, g->c, hash, NULL, true, em);
+
+    return e == ERR_OK && out != NULL ? read_part(g, hash, out, em) : e;
 }
 
 /* The node's JSON listing of a long list delays the transfer. A first copy does not need its sizes
@@ -185,6 +197,26 @@ static enum err load_list(struct get_job *g, struct errmsg *em)
         e = load_names(g, &sequence, em);
     buf_clear(&sequence);
     return e;
+}
+
+/* The node's listing omits the skipped paths, so they come from the metadata itself. */
+static enum err load_skipped(struct get_job *g, struct errmsg *em)
+{
+    char hash[HASH_TEXT_SIZE];
+    struct buf sequence;
+    enum err e;
+
+    buf_init(&sequence, PART_MAX_BYTES);
+    e = read_part(g, g->src->hash, &sequence, em);
+    if (e == ERR_OK && sequence.len < HASH_SIZE)
+        e = ERR_PARSE;
+    if (e == ERR_OK) {
+        hash_format((const struct hash *)sequence.ptr, hash);
+        e = read_part(g, hash, &g->protection.metadata, em);
+    }
+    buf_clear(&sequence);
+    return e == ERR_OK ? protection_read_skipped(&g->protection, g->list.files)
+                       : e;
 }
 
 struct presence_walk {
@@ -339,6 +371,76 @@ static void note_deletion(void *arg, const char *path, const char *why_not)
     fprintf(stderr, ": %s\n", why_not);
 }
 
+static bool protects_path(void *arg, const char *path, bool is_folder)
+{
+    struct get_job *g = arg;
+
+    return protection_covers(&g->protection, path, is_folder);
+}
+
+static enum err read_max_delete(const struct opts *o, unsigned *out,
+                                struct errmsg *em)
+{
+    const char *text = opts_value(o, "max-delete");
+
+    *out = text != NULL ? 0 : UINT_MAX;
+    if (text != NULL && !opts_has(o, "delete")) {
+        err_set(em, "--max-delete needs --delete");
+        return ERR_INVALID;
+    }
+    return text == NULL || strcmp(text, "0") == 0
+               ? ERR_OK
+               : opts_number(o, "max-delete", out, em);
+}
+
+/* A dry run lists the deletions that exceed the limit too. */
+static enum err plan_deletions(struct get_job *g, const char *target,
+                               struct errmsg *em)
+{
+    struct prune_config config = {.target = target,
+                                  .entries = g->list.entries,
+                                  .len = g->list.len,
+                                  .is_dry_run = g->is_dry_run,
+                                  .protects = protects_path,
+                                  .report = note_deletion,
+                                  .arg = g};
+    unsigned max;
+    enum err e = read_max_delete(g->o, &max, em);
+    size_t planned;
+
+    if (e != ERR_OK || !opts_has(g->o, "delete") || !g->src->is_collection)
+        return e;
+    e = load_skipped(g, em);
+    if (e == ERR_OK)
+        e = prune_plan(&g->prune, &config);
+    if (e == ERR_OK && g->protection.kept > 0)
+        cli_note(g->c,
+                 "The sender has skipped %zu path%s, which --delete keeps.",
+                 g->protection.kept, g->protection.kept == 1 ? "" : "s");
+    planned = g->prune.pending;
+    if (e == ERR_OK && g->is_dry_run)
+        e = prune_delete(&g->prune, PRUNE_ALL);
+    if (e != ERR_OK || planned <= max)
+        return e;
+    fflush(stdout);
+    err_set(em,
+            "the update would delete %zu entr%s, and --max-delete allows %u, "
+            "so nothing was changed\n"
+            "Check the sender's folder. --dry-run lists the entries.",
+            planned, planned == 1 ? "y" : "ies", max);
+    return ERR_CONFLICT;
+}
+
+/* The new files reach the disk first, so that a power failure leaves the old ones or the new ones. */
+static enum err finish_deletions(struct get_job *g, struct errmsg *em)
+{
+    enum err e =
+        g->prune.pending > 0 ? tree_writer_settle(&g->writer, em) : ERR_OK;
+
+    g->prune.flushes = g->writer.flushes_each;
+    return e == ERR_OK ? prune_delete(&g->prune, PRUNE_ALL) : e;
+}
+
 /* Returns NULL if the entry does not change. */
 static const char *name_action(const struct tree_writer *w, size_t i)
 {
@@ -423,6 +525,32 @@ static struct space_need sum_need(const struct get_job *g)
     return need;
 }
 
+/* If only the pending deletions make the update fit, they happen as soon as its size is certain. */
+static enum err make_room(struct get_job *g, const struct space_need *need,
+                          struct errmsg *em)
+{
+    enum err e = space_check(&g->space, need, em);
+    struct space emptied = g->space;
+    char size[HUMAN_SIZE];
+
+    if (e != ERR_NO_SPACE || g->prune.bytes == 0)
+        return e;
+    space_add_free(&emptied, g->prune.bytes);
+    if (space_check(&emptied, need, &(struct errmsg){0}) != ERR_OK)
+        return e;
+    *em = (struct errmsg){0};
+    if (g->writer.config.is_dry_run ||
+        (need->is_partial && !atomic_load(&g->may_write)))
+        return ERR_OK;
+    human_size(g->prune.bytes, size);
+    cli_note(g->c,
+             "Deleting first, because the update fits only with the %s that "
+             "this frees.",
+             size);
+    g->space = emptied;
+    return prune_delete(&g->prune, PRUNE_ALL);
+}
+
 static enum err check_space(struct get_job *g, struct errmsg *em)
 {
     json_t *seen = json_object();
@@ -445,7 +573,7 @@ static enum err check_space(struct get_job *g, struct errmsg *em)
     g->is_sized = !need.is_partial;
     atomic_store(&g->may_write,
                  g->is_sized || (g->src->bytes > 0 && g->left_out == 0));
-    return space_check(&g->space, &need, em);
+    return make_room(g, &need, em);
 }
 
 struct size_walk {
@@ -508,7 +636,10 @@ static enum err recheck_space(void *arg, const json_t *transfer,
     need = sum_need(g);
     g->is_sized = !need.is_partial;
     need.unstarted = space_stopped(transfer) ? need.copy : 0;
-    return space_check(&g->space, &need, em);
+    return transfer_is_over(&t) &&
+                   strcmp(api_str(transfer, "state"), "completed") != 0
+               ? space_check(&g->space, &need, em)
+               : make_room(g, &need, em);
 }
 
 /* ---- fetching ---- */
@@ -570,7 +701,8 @@ static bool needs_transfer(const struct get_job *g)
         if (g->list.entries[i].kind != MANIFEST_FILE ||
             g->list.blobs[i].is_held)
             continue;
-        if (g->writer.states[i] == TREE_SAME)
+        if (g->writer.states[i] == TREE_SAME ||
+            g->writer.states[i] == TREE_EXCLUDED)
             return false;
         is_missing |= g->writer.states[i] == TREE_WANTED;
         is_held = false;
@@ -687,7 +819,8 @@ static enum err find_wanted(struct get_job *g)
     for (size_t i = 0; i < g->list.len; i++)
         if (tree_writer_wants(&g->writer, i))
             g->wanted[g->wanted_len++] = i;
-    g->left_out = g->writer.count[TREE_LEFT_OUT];
+    g->left_out =
+        g->writer.count[TREE_LEFT_OUT] + g->writer.count[TREE_EXCLUDED];
     return ERR_OK;
 }
 
@@ -990,22 +1123,29 @@ static void confine_foreign(const struct get_job *g, const char *to,
              name);
 }
 
-static enum err write_wanted(struct get_job *g, struct errmsg *em)
+static enum err check_wanted(struct get_job *g, struct errmsg *em)
 {
-    char what[DESCRIPTION_SIZE], label[sizeof what];
     enum err e = find_wanted(g);
 
-    describe(&g->list, false, what, sizeof what);
-    drop_slashes(what, label);
     /* needs_transfer() depends on whether the node has the identical files. */
     if (e == ERR_OK && g->lacks_presence &&
         (g->writer.count[TREE_SAME] > 0 || g->left_out > 0 ||
-         check_space(g, em) != ERR_OK))
+         g->prune.bytes > 0 || check_space(g, em) != ERR_OK))
         e = query_presence(g, em);
-    if (e == ERR_OK && !g->lacks_presence)
-        e = check_space(g, em);
+    return e == ERR_OK && !g->lacks_presence ? check_space(g, em) : e;
+}
+
+static enum err write_wanted(struct get_job *g, struct errmsg *em)
+{
+    char what[DESCRIPTION_SIZE], label[sizeof what];
+    enum err e = check_wanted(g, em);
+
+    describe(&g->list, false, what, sizeof what);
+    drop_slashes(what, label);
     if (e == ERR_OK)
         e = write_files(g, label, em);
+    if (e == ERR_OK)
+        e = finish_deletions(g, em);
     if (e == ERR_OK)
         e = tree_writer_finish(&g->writer, em);
     if (e == ERR_OK)
@@ -1013,22 +1153,48 @@ static enum err write_wanted(struct get_job *g, struct errmsg *em)
     return e;
 }
 
+static void ignore_path(void *arg, const char *path, const char *why)
+{
+}
+
+/* The writer needs the blocking entries deleted, so a dry run of it finds the space beforehand. */
+static enum err rehearse_update(struct get_job *g, struct tree_config config,
+                                struct errmsg *em)
+{
+    enum err e;
+
+    config.is_dry_run = true;
+    config.note = ignore_path;
+    e = tree_writer_open(&g->writer, &config, em);
+    if (e != ERR_OK)
+        return e;
+    e = check_wanted(g, em);
+    tree_writer_close(&g->writer);
+    free(g->wanted);
+    free(g->sizes);
+    g->wanted = NULL;
+    g->sizes = NULL;
+    g->wanted_len = g->hashes.same_bytes = 0;
+    return e;
+}
+
 static enum err update_target(struct get_job *g, struct tree_config *config,
                               struct errmsg *em)
 {
-    struct prune_config prune = {.target = config->target,
-                                 .entries = g->list.entries,
-                                 .len = g->list.len,
-                                 .is_dry_run = g->is_dry_run,
-                                 .report = note_deletion,
-                                 .arg = g};
-    bool *absent = NULL;
-    enum err e = target_hashes_load(&g->hashes, &g->list, config->target,
-                                    opts_has(g->o, "checksum"));
+    enum err e =
+        protection_init(&g->protection, g->o, config->target, &g->list, em);
 
-    if (e == ERR_OK && opts_has(g->o, "delete"))
-        e = prune_target(&prune, &absent);
-    config->absent = absent;
+    if (e == ERR_OK)
+        e = target_hashes_load(&g->hashes, &g->list, config->target,
+                               opts_has(g->o, "checksum"));
+    if (e == ERR_OK)
+        e = plan_deletions(g, config->target, em);
+    config->excluded = g->protection.excluded;
+    config->absent = g->prune.absent;
+    if (e == ERR_OK && g->prune.has_blocking)
+        e = rehearse_update(g, *config, em);
+    if (e == ERR_OK)
+        e = prune_delete(&g->prune, PRUNE_BLOCKING);
     if (e == ERR_OK)
         e = tree_writer_open(&g->writer, config, em);
     if (e == ERR_OK) {
@@ -1039,7 +1205,8 @@ static enum err update_target(struct get_job *g, struct tree_config *config,
         tree_writer_close(&g->writer);
     }
     target_hashes_clear(&g->hashes);
-    free(absent);
+    prune_clear(&g->prune);
+    protection_clear(&g->protection);
     return e;
 }
 
@@ -1101,10 +1268,15 @@ static bool is_file_output(const struct file_list *l, const char *to)
 
 enum err get_refuse_folder_options(const struct opts *o, struct errmsg *em)
 {
-    if (!opts_has(o, "delete") && !opts_has(o, "dry-run"))
+    bool is_mirror = opts_has(o, "delete") || opts_has(o, "dry-run");
+
+    if (!is_mirror && !opts_has(o, "exclude") && !opts_has(o, "max-delete"))
         return ERR_OK;
-    err_set(em, "--delete and --dry-run apply only when files are written into "
-                "a folder under their own names");
+    err_set(em,
+            "%s apply only when files are written into a folder under their "
+            "own names",
+            is_mirror ? "--delete and --dry-run"
+                      : "--exclude and --max-delete");
     return ERR_INVALID;
 }
 

@@ -7,7 +7,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,8 +17,11 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/util/cli.h"
+#include "cli/util/exclude.h"
 #include "cli/util/opts.h"
+#include "cli/util/table.h"
 #include "cli/util/tree_read.h"
+#include "cli/util/uncarried.h"
 
 struct tree_item {
     struct manifest_entry entry; /* its path is a suffix of `source` */
@@ -36,6 +38,8 @@ struct tree_scan {
     uid_t user;             /* the effective user */
     uint64_t used_patterns; /* of --exclude; see pattern_bit() */
     size_t unreadable;
+    struct buf skipped; /* as in struct tree_list */
+    bool lacks_memory;
     struct errmsg first; /* the first unreadable path and its error */
     const struct tree_read_config *config;
 };
@@ -59,71 +63,6 @@ static void clear_items(struct tree_scan *w)
 
 /* ---- exclusions ---- */
 
-/* The first two adjacent asterisks that are not escaped, or NULL. */
-static const char *find_double_star(const char *pattern)
-{
-    for (const char *at = pattern; *at != '\0'; at++) {
-        if (at[0] == '*' && at[1] == '*')
-            return at;
-        if (at[0] == '\\' && at[1] != '\0')
-            at++;
-    }
-    return NULL;
-}
-
-/* As fnmatch() for a path, but a double asterisk also matches slashes. If it is a whole part of
- * the pattern, it can also match no folder. */
-static bool glob_matches(const char *pattern, const char *path)
-{
-    const char *stars = find_double_star(pattern), *tail, *slash;
-    char part[MANIFEST_PATH_MAX + 1];
-    int head_len;
-
-    if (stars == NULL)
-        return fnmatch(pattern, path, FNM_PATHNAME) == 0;
-    head_len = (int)(stars - pattern);
-    tail = stars + strspn(stars, "*") - 1; /* begins with one asterisk */
-
-    snprintf(part, sizeof part, "%.*s%s", head_len, pattern, tail);
-    if (glob_matches(part, path))
-        return true;
-    if ((head_len == 0 || stars[-1] == '/') && tail[1] == '/') {
-        snprintf(part, sizeof part, "%.*s%s", head_len, pattern, tail + 2);
-        if (glob_matches(part, path))
-            return true;
-    }
-    /* The head ends in one folder, and the tail begins in that folder or in a deeper one. */
-    snprintf(part, sizeof part, "%.*s*", head_len, pattern);
-    if (fnmatch(part, path, FNM_PATHNAME | FNM_LEADING_DIR) != 0)
-        return false;
-    slash = strchr(path, '/');
-    for (int i = 0; i < head_len && slash != NULL; i++)
-        if (pattern[i] == '/')
-            slash = strchr(slash + 1, '/');
-    for (; slash != NULL; slash = strchr(slash + 1, '/'))
-        if (glob_matches(tail, slash + 1))
-            return true;
-    return false;
-}
-
-/* `inner` is the suffix of `source` that starts at the "/" after the folder
- * that the user named, or NULL. */
-static bool pattern_matches(const char *pattern, const char *source,
-                            const char *inner)
-{
-    if (glob_matches(pattern, source))
-        return true;
-    if (strncmp(pattern, "./", 2) == 0)
-        pattern++;
-    if (*pattern == '/')
-        return inner != NULL && glob_matches(pattern, inner);
-    for (const char *at = strchr(source, '/'); at != NULL;
-         at = strchr(at + 1, '/'))
-        if (glob_matches(pattern, at + 1))
-            return true;
-    return false;
-}
-
 /* The bit of a pattern in a set. All patterns from the 64th on share one. */
 static uint64_t pattern_bit(size_t index)
 {
@@ -137,16 +76,9 @@ static uint64_t find_exclusions(const struct opts *o, const char *source,
     uint64_t found = 0;
     const char *given;
 
-    for (size_t i = 0; (given = opts_nth(o, "exclude", i)) != NULL; i++) {
-        char pattern[MANIFEST_PATH_MAX + 1];
-        size_t len = strlen(given);
-
-        while (is_folder && len > 1 && given[len - 1] == '/')
-            len--;
-        snprintf(pattern, sizeof pattern, "%.*s", (int)len, given);
-        if (pattern_matches(pattern, source, strchr(source + name_at, '/')))
+    for (size_t i = 0; (given = opts_nth(o, "exclude", i)) != NULL; i++)
+        if (exclude_matches(given, source, name_at, is_folder))
             found |= pattern_bit(i);
-    }
     return found;
 }
 
@@ -156,25 +88,64 @@ bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
     return find_exclusions(o, source, name_at, is_folder) != 0;
 }
 
-/* Users mistake such a pattern for a local path, and then share what it should protect. */
+static void note_matches(struct tree_scan *w, uint64_t patterns,
+                         const char *path, bool is_folder)
+{
+    size_t *prefixes = w->config->local_prefixes;
+    const char *given;
+
+    for (size_t i = 0;
+         prefixes != NULL && (patterns & ~w->used_patterns) != 0 &&
+         (given = opts_nth(w->config->opts, "exclude", i)) != NULL;
+         i++)
+        if (i < TREE_PATTERNS_MAX &&
+            (patterns & ~w->used_patterns & pattern_bit(i)) != 0)
+            prefixes[i] = exclude_local_prefix(given, path, is_folder);
+    w->used_patterns |= patterns;
+}
+
+/* Users mistake such a pattern for a local path, or paste it with white space, and then share what
+ * it should protect. */
 static void note_unused_patterns(const struct tree_scan *w)
 {
     const char *given;
 
     for (size_t i = 0;
-         (given = opts_nth(w->config->opts, "exclude", i)) != NULL; i++)
-        if ((w->used_patterns & pattern_bit(i)) == 0 &&
-            (*given == '/' || strncmp(given, "./", 2) == 0))
+         (given = opts_nth(w->config->opts, "exclude", i)) != NULL; i++) {
+        struct errmsg warning = {0};
+        char shown[ERRMSG_MAX / 2];
+
+        if ((w->used_patterns & pattern_bit(i)) != 0)
+            continue;
+        term_clean(given, shown, sizeof shown);
+        err_set(&warning,
+                "warning: --exclude \"%s\" has stray white space, and matches "
+                "nothing.",
+                shown);
+        if (exclude_has_stray_space(given))
+            cli_complain(ERR_OK, &warning);
+        else if (*given == '/' || strncmp(given, "./", 2) == 0)
             cli_note(
                 w->config->cli,
                 "Warning: --exclude %s matches nothing. Such a pattern starts "
                 "inside a folder that the command names.",
                 given);
+    }
 }
 
 /* ---- one file, folder or link ---- */
 
-static void note_unreadable(struct tree_scan *w, const char *source)
+static void add_skipped(struct tree_scan *w, const char *path)
+{
+    struct slice s = slice_of_string(path);
+
+    if (manifest_path_fault(&s) == NULL &&
+        buf_add(&w->skipped, path, s.len + 1) != ERR_OK)
+        w->lacks_memory = true;
+}
+
+static void note_unreadable(struct tree_scan *w, const char *source,
+                            size_t name_at)
 {
     bool has_vanished = errno == ENOENT;
     const char *why = has_vanished ? TREE_VANISHED : strerror(errno);
@@ -182,6 +153,8 @@ static void note_unreadable(struct tree_scan *w, const char *source)
     if (!has_vanished && w->unreadable++ == 0)
         err_set(&w->first, "%.200s (%s)", source, why);
     w->config->note(w->config->arg, source, why);
+    if (!has_vanished)
+        add_skipped(w, source + name_at);
 }
 
 /* Takes ownership of `source` and `target`. */
@@ -251,7 +224,7 @@ static enum err read_item(struct tree_scan *w, char *source, size_t name_at,
     char target[MANIFEST_PATH_MAX + 1];
     char *copy = NULL;
 
-    w->used_patterns |= patterns;
+    note_matches(w, patterns, source + name_at, S_ISDIR(st->st_mode));
     if (patterns != 0 || (S_ISDIR(st->st_mode) && slash != NULL &&
                           w->config->skips_folder != NULL &&
                           w->config->skips_folder(slash + 1))) {
@@ -260,6 +233,7 @@ static enum err read_item(struct tree_scan *w, char *source, size_t name_at,
     }
     if (reason != NULL) {
         w->config->note(w->config->arg, source, reason);
+
         free(source);
         return ERR_OK;
     }
@@ -269,16 +243,18 @@ static enum err read_item(struct tree_scan *w, char *source, size_t name_at,
         if (len >= 0)
             copy = strndup(target, (size_t)len);
         else
-            note_unreadable(w, source);
+            note_unreadable(w, source, name_at);
         if (copy == NULL) {
             free(source);
             return len >= 0 ? ERR_NOMEM : ERR_OK;
         }
     } else if (S_ISREG(st->st_mode) && !is_readable(w, source, st)) {
-        note_unreadable(w, source);
+        note_unreadable(w, source, name_at);
         free(source);
         return ERR_OK;
     }
+    if (w->config->uncarried != NULL)
+        uncarried_add(w->config->uncarried, source, st);
     return add_item(w, source, name_at, st, copy);
 }
 
@@ -295,7 +271,7 @@ static enum err read_folder(struct tree_scan *w, size_t i)
     struct dirent *de;
 
     if (dir == NULL) {
-        note_unreadable(w, folder);
+        note_unreadable(w, folder, name_at);
         w->items[i].is_unreadable = true;
         return ERR_OK;
     }
@@ -313,12 +289,12 @@ static enum err read_folder(struct tree_scan *w, size_t i)
         } else {
             if (!tree_is_excluded(w->config->opts, source, name_at,
                                   de->d_type == DT_DIR))
-                note_unreadable(w, source);
+                note_unreadable(w, source, name_at);
             free(source);
         }
     }
     if (e == ERR_OK && errno != 0)
-        note_unreadable(w, folder);
+        note_unreadable(w, folder, name_at);
     closedir(dir);
     return e;
 }
@@ -476,8 +452,10 @@ enum err tree_read(const char *const *paths, size_t len,
                    struct errmsg *em)
 {
     struct tree_scan w = {.user = geteuid(), .config = config};
-    enum err e = read_roots(&w, paths, len, em);
+    enum err e;
 
+    buf_init(&w.skipped, SIZE_MAX / 2);
+    e = read_roots(&w, paths, len, em);
     for (size_t i = 0; e == ERR_OK && i < w.len; i++) {
         if (interrupt_seen())
             e = ERR_CANCELLED;
@@ -499,7 +477,11 @@ enum err tree_read(const char *const *paths, size_t len,
         e = ERR_NOT_FOUND;
     }
     if (e == ERR_OK)
-        e = take_items(&w, out);
+        e = w.lacks_memory ? ERR_NOMEM : take_items(&w, out);
+    if (e == ERR_OK)
+        out->skipped = w.skipped;
+    else
+        buf_clear(&w.skipped);
     clear_items(&w);
     return e;
 }
@@ -514,5 +496,6 @@ void tree_list_clear(struct tree_list *l)
     free(l->entries);
     free(l->sources);
     free(l->stamps);
+    buf_clear(&l->skipped);
     *l = (struct tree_list){0};
 }

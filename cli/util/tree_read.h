@@ -25,22 +25,28 @@ struct tree_list {
     size_t len;
     size_t files;   /* entries that are files */
     uint64_t bytes; /* total size of the files */
+    /* The paths, as in the list, of the unreadable entries. Each ends with a NUL. */
+    struct buf skipped;
 };
 
 struct cli;
+struct uncarried;
+
+#define TREE_PATTERNS_MAX 63
 
 struct tree_read_config {
     const struct opts *opts; /* --exclude, --skip-unreadable and --times */
     /* Excludes folders below `paths` by their own name. May be NULL. */
     bool (*skips_folder)(const char *name);
     const struct cli *cli; /* for a warning about --exclude; may be NULL */
+    /* NULL, or TREE_PATTERNS_MAX zeros. Each pattern that matches gets its exclude_local_prefix(). */
+    size_t *local_prefixes;
+    struct uncarried *uncarried; /* gets each entry; may be NULL */
     tree_note_fn *note;
     void *arg; /* passed to `note` */
 };
 
-/* Returns whether a pattern of --exclude matches. `source` is the local path,
- * and its suffix from `name_at` is the path in the list. docs/files.md has the
- * rules. */
+/* Returns whether exclude_matches() is true for a pattern of --exclude. */
 bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
                       bool is_folder);
 

@@ -17,7 +17,8 @@ enum record {
     RECORD_PATH,
     RECORD_FOLDER,
     RECORD_LINK,
-    RECORD_TIME
+    RECORD_TIME,
+    RECORD_SKIPPED
 };
 
 /* Control characters are fine here: the name is what iroh made it. */
@@ -78,17 +79,18 @@ static bool read_record(struct cursor *c, uint64_t *kind, struct cursor *rest)
     return true;
 }
 
-/* Folders and links in the records of `c`, a copy of the caller's cursor. */
-static bool count_records(struct cursor c, size_t *out)
+/* Folders and links, and skipped paths, in the records of `c`, a copy of the caller's cursor. */
+static bool count_records(struct cursor c, size_t *out, size_t *skipped)
 {
     struct cursor rest;
     uint64_t kind;
 
-    *out = 0;
+    *out = *skipped = 0;
     while (cursor_left(&c) > 0) {
         if (!read_record(&c, &kind, &rest))
             return false;
         *out += kind == RECORD_FOLDER || kind == RECORD_LINK;
+        *skipped += kind == RECORD_SKIPPED;
     }
     return true;
 }
@@ -136,6 +138,9 @@ static bool read_records(struct cursor *c, struct collection *out)
             ok = read_about_file(&rest, kind, out);
         } else if (ok && kind == RECORD_TIME) {
             ok = read_time(&rest, out);
+        } else if (ok && kind == RECORD_SKIPPED) {
+            assert(out->skipped != NULL);
+            take_rest(&rest, &out->skipped[out->skipped_len++]);
         } else if (ok && kind == RECORD_FOLDER) {
             entry.kind = MANIFEST_FOLDER;
             ok = read_mode(&rest, &entry.mode);
@@ -158,13 +163,18 @@ static bool read_records(struct cursor *c, struct collection *out)
 /* `c` stands behind the names; whatever is not ours there is passed over. */
 static enum err read_tail(struct cursor *c, struct collection *out)
 {
-    size_t more;
+    size_t more, skipped;
     void *grown;
 
     if (!read_head(c, TAIL, TAIL_LEN))
         return ERR_OK;
-    if (!count_records(*c, &more))
+    if (!count_records(*c, &more, &skipped))
         return ERR_PARSE;
+    if (skipped > 0) {
+        out->skipped = calloc(skipped, sizeof *out->skipped);
+        if (out->skipped == NULL)
+            return ERR_NOMEM;
+    }
     if (more > 0) {
         grown =
             reallocarray(out->entries, out->len + more, sizeof *out->entries);
@@ -211,6 +221,7 @@ void collection_clear(struct collection *c)
 {
     free(c->names);
     free(c->entries);
+    free(c->skipped);
     *c = (struct collection){0};
 }
 
@@ -369,6 +380,13 @@ static enum err write_time(struct buf *b, const struct manifest_time *t,
     return e == ERR_OK ? write_record(b, RECORD_TIME, rest) : e;
 }
 
+static enum err write_skipped(struct buf *b, const struct slice *path)
+{
+    enum err e = buf_add_varint(b, RECORD_SKIPPED);
+
+    return e == ERR_OK ? buf_add_sized(b, path->ptr, path->len) : e;
+}
+
 /* `files` of the entries are files. */
 static enum err write_records(struct buf *b,
                               const struct manifest_entry *entries, size_t len,
@@ -381,9 +399,13 @@ static enum err write_records(struct buf *b,
     buf_init(&rest, SIZE_MAX);
     for (size_t i = 0; e == ERR_OK && i < len; i++) {
         const struct manifest_entry *entry = &entries[i];
-        size_t index =
-            entry->kind == MANIFEST_FILE ? next_file++ : next_other++;
+        size_t index;
 
+        if (entry->kind == MANIFEST_SKIPPED) {
+            e = write_skipped(b, &entry->path);
+            continue;
+        }
+        index = entry->kind == MANIFEST_FILE ? next_file++ : next_other++;
         if (entry->kind == MANIFEST_FOLDER) {
             e = write_folder(b, entry, &rest);
         } else if (entry->kind == MANIFEST_LINK) {

@@ -15,6 +15,7 @@
  *       5  modification time: varint index of the entry, zigzag varint seconds
  *          since 1970, varint nanoseconds. Folders and links are counted after the
  *          files, and their own record comes first
+ *       6  skipped by the sender: path. A mirror keeps what it has there
  *
  * Other kinds are skipped. A file without a mode has 0644; a folder is listed
  * when it is empty, has a time, or its bits are not 0755.
@@ -38,6 +39,9 @@ struct collection {
      * faults are set: names are kept as they are, whatever they say. */
     struct manifest_entry *entries;
     size_t len;
+
+    struct slice *skipped; /* unchecked paths */
+    size_t skipped_len;
 };
 
 /* `children` is the number of hashes in the sequence, the metadata's included;

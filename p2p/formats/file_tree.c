@@ -1060,7 +1060,9 @@ static enum err check_entries(struct tree_writer *w)
     for (size_t i = 0; e == ERR_OK && i < w->config.len; i++) {
         if (entries[i].fault == NULL && has_part_name(&entries[i].path))
             entries[i].fault = "the name is reserved for incomplete downloads";
-        if (entries[i].fault != NULL)
+        if (w->config.excluded != NULL && w->config.excluded[i])
+            set_state(w, i, TREE_EXCLUDED);
+        else if (entries[i].fault != NULL)
             leave_out(w, i, entries[i].fault);
     }
     return e;
@@ -1244,6 +1246,15 @@ static enum err flush_mounts(const struct tree_writer *w, struct errmsg *em)
     }
     tree_cursor_clear(&cursor);
     return e;
+}
+
+enum err tree_writer_settle(struct tree_writer *w, struct errmsg *em)
+{
+    enum err e = for_each(w, MANIFEST_LINK, make_link, em);
+
+    return e == ERR_OK && !w->flushes_each && w->count[TREE_WRITTEN] > 0
+               ? tree_writer_flush(w, em)
+               : e;
 }
 
 enum err tree_writer_finish(struct tree_writer *w, struct errmsg *em)

@@ -60,7 +60,8 @@ struct tree_config {
      * separately, so that it does not wait for what other programs write meanwhile.
      * tree_writer_link() must then not be used. */
     uint64_t flush_each_bytes;
-    const bool *absent; /* NULL, or per entry: treat its path as free */
+    const bool *absent;   /* NULL, or per entry: treat its path as free */
+    const bool *excluded; /* NULL, or per entry: leave its path as it is */
     tree_fetch_fn *fetch;
     tree_compare_fn *compare;
     tree_note_fn *note;
@@ -69,7 +70,14 @@ struct tree_config {
     void *arg;                /* of all functions but `fetch` */
 };
 
-enum tree_state { TREE_WANTED, TREE_SAME, TREE_WRITTEN, TREE_LEFT_OUT };
+enum tree_state {
+    TREE_WANTED,
+    TREE_SAME,
+    TREE_WRITTEN,
+    TREE_LEFT_OUT,
+    TREE_EXCLUDED,
+    TREE_STATES
+};
 
 /* Changes that the states do not show. */
 enum tree_change { TREE_NO_CHANGE, TREE_NEW_FOLDER, TREE_NEW_METADATA };
@@ -98,9 +106,10 @@ enum tree_change { TREE_NO_CHANGE, TREE_NEW_FOLDER, TREE_NEW_METADATA };
 struct tree_writer {
     struct tree_config config;
     enum tree_state *states; /* of each entry */
-    size_t count[4];  /* entries in each state; folders count only if skipped */
-    uint64_t wanted;  /* bytes of the files in state TREE_WANTED */
-    size_t different; /* left out, but `force` would replace them */
+    size_t count
+        [TREE_STATES]; /* entries in each state; folders count only if skipped */
+    uint64_t wanted;   /* bytes of the files in state TREE_WANTED */
+    size_t different;  /* left out, but `force` would replace them */
     enum tree_change *changes; /* of each entry */
     size_t new_folders;        /* folders of the list that did not exist */
     size_t
@@ -166,6 +175,10 @@ ERR_RESULT enum err tree_writer_flush(const struct tree_writer *w,
  * After a failure, the file remains wanted. */
 bool tree_writer_link(struct tree_writer *w, struct tree_cursor *cursor,
                       size_t i, int fd);
+
+/* Create the links ahead of tree_writer_finish(), and ensure that all files and links are on disk. */
+ERR_RESULT enum err tree_writer_settle(struct tree_writer *w,
+                                       struct errmsg *em);
 
 /* Create the links, set the modes and times of the folders, flush everything to
  * disk, and give new folders their final names. */

@@ -202,7 +202,7 @@ enum err manifest_check(struct manifest_entry *entries, size_t len)
         return ERR_NOMEM;
     for (size_t i = 0; i < len; i++) {
         entries[i].fault = manifest_path_fault(&entries[i].path);
-        if (entries[i].fault == NULL)
+        if (entries[i].fault == NULL && entries[i].kind != MANIFEST_SKIPPED)
             sorted[n++] = &entries[i];
     }
     if (!is_sorted(sorted, n))

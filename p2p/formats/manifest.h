@@ -21,7 +21,14 @@
 #define MANIFEST_FILE_MODE 0644u   /* default for a file */
 #define MANIFEST_FOLDER_MODE 0755u /* default for a folder */
 
-enum manifest_kind { MANIFEST_FILE, MANIFEST_FOLDER, MANIFEST_LINK };
+enum manifest_kind {
+    MANIFEST_FILE,
+    MANIFEST_FOLDER,
+    MANIFEST_LINK,
+    /* The sender has this path, but could not send it. Only a list that is written as a collection
+     * has such entries, and they conflict with no other. */
+    MANIFEST_SKIPPED
+};
 
 /* A modification time, in the years 1000 to 9999. All zero: none is known. */
 struct manifest_time {

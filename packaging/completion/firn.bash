@@ -22,7 +22,7 @@ _firn()
     done
     case $cmd in
         send) kind=files; options=" --to --tag --exclude --skip-unreadable --times --checksum --url --node --json --quiet --verbose --help " ;;
-        get) kind=sources; options=" --output --peer --owner --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --delete --dry-run --checksum --keep --url --node --json --quiet --verbose --help " ;;
+        get) kind=sources; options=" --output --peer --owner --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --delete --max-delete --exclude --dry-run --checksum --keep --url --node --json --quiet --verbose --help " ;;
         add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
         ls) kind=things; options=" --state --tag --long --why --url --node --json --quiet --verbose --help " ;;
         rm) kind=things; options=" --force --url --node --json --quiet --verbose --help " ;;
@@ -171,6 +171,8 @@ _firn()
         get:--priority) kind=nothing ;;
         get:--max-rate) kind=nothing ;;
         get:--deadline) kind=nothing ;;
+        get:--max-delete) kind=nothing ;;
+        get:--exclude) kind=files ;;
         add:--tag|add:-t) kind=tags ;;
         add:--exclude) kind=files ;;
         add:--checksum) kind=files ;;

@@ -61,6 +61,8 @@ complete -c firn -n '__firn_in get' -l deadline -x -d 'make the node stop the tr
 complete -c firn -n '__firn_in get' -l detach -s d -d 'start the transfer, print its id and exit'
 complete -c firn -n '__firn_in get' -l force -s f -d 'replace files that differ'
 complete -c firn -n '__firn_in get' -l delete -d 'delete what the folder lacks; implies --force'
+complete -c firn -n '__firn_in get' -l max-delete -x -d 'change nothing if more would be deleted'
+complete -c firn -n '__firn_in get' -l exclude -r -F -d 'neither write nor delete these; can be repeated'
 complete -c firn -n '__firn_in get' -l dry-run -s n -d 'list what would change, and change nothing'
 complete -c firn -n '__firn_in get' -l checksum -d 'read all existing files to compare them'
 complete -c firn -n '__firn_in get' -l keep -s k -d 'keep on the node; write a file only with -o'

@@ -356,8 +356,12 @@ static bool read_kind(struct body_reader *r, const struct entry_fields *f,
         out->kind = MANIFEST_FOLDER;
     else if (strcmp(f->kind, "link") == 0)
         out->kind = MANIFEST_LINK;
+    else if (strcmp(f->kind, "skipped") == 0)
+        out->kind = MANIFEST_SKIPPED;
     else
-        return refuse_entry(r, "kind", "the type must be file, folder or link");
+        return refuse_entry(
+            r, "kind",
+            "the type must be file, folder or link, or else skipped");
     return true;
 }
 

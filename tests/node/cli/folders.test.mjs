@@ -246,8 +246,13 @@ test('a failing entry does not prevent the others from being written', async (t)
       /not written: p\/12:30.txt: the file system does not allow the name/, { cwd: stick });
     assert.match(got.err, /not written: p\/link: the file system does not support links/);
     assert.match(got.err, /not written: p\/[Cc]ase: another file already has that name/);
-    return assert.deepEqual(listed(stick).map((path) => path.toLowerCase()).sort(),
+    assert.deepEqual(listed(stick).map((path) => path.toLowerCase()).sort(),
       ['p', 'p/case', 'p/z', 'p/z/good']);
+
+    // The old spelling names the same files, so a late deletion would remove the new ones.
+    const renamed = await node.output(['send', '-q', 'p'], { cwd: writeFiles(tempDir(scope), { 'p/CASE': 'c', 'p/Z/good': 'e' }) });
+    await node.succeed(['get', '--delete', renamed], { cwd: stick });
+    return assert.deepEqual(listed(stick).sort(), ['p', 'p/CASE', 'p/Z', 'p/Z/good']);
   }));
 });
 

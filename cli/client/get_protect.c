@@ -1,0 +1,132 @@
+#include "cli/client/get_protect.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "blobs/blobs_limits.h"
+#include "cli/client/get_list.h"
+#include "cli/util/exclude.h"
+#include "cli/util/opts.h"
+
+/* A pattern may begin with the target, as a shell completes it. No other pattern is compared with
+ * the target, whose folders have no meaning to the sender. */
+static bool is_excluded(const struct protection *p, const char *path,
+                        bool is_folder)
+{
+    size_t len = strlen(p->target);
+    const char *pattern;
+
+    while (len > 0 && p->target[len - 1] == '/')
+        len--;
+    for (size_t i = 0; (pattern = opts_nth(p->opts, "exclude", i)) != NULL; i++)
+        if (exclude_matches(pattern, path, 0, is_folder) ||
+            (strncmp(pattern, p->target, len) == 0 && pattern[len] == '/' &&
+             strncmp(pattern + len + 1, path, strcspn(path, "/")) == 0 &&
+             exclude_matches(pattern + len + 1, path, 0, is_folder)))
+            return true;
+    return false;
+}
+
+/* The list omits most folders, so the folders above an entry are judged with it. */
+static bool is_in_excluded(const struct protection *p, char *folder)
+{
+    for (char *slash = strchr(folder, '/'); slash != NULL;
+         slash = strchr(slash + 1, '/')) {
+        bool is_match;
+
+        *slash = '\0';
+        is_match = is_excluded(p, folder, true);
+        *slash = '/';
+        if (is_match)
+            return true;
+    }
+    return false;
+}
+
+static void mark_excluded(struct protection *p, const struct file_list *list)
+{
+    char path[MANIFEST_PATH_MAX + 1];
+    struct slice last_parent = {0};
+    bool is_parent_excluded = false;
+
+    for (size_t i = 0; i < list->len; i++) {
+        const struct manifest_entry *entry = &list->entries[i];
+        struct slice parent = entry->path;
+
+        while (parent.len > 0 && parent.ptr[parent.len - 1] != '/')
+            parent.len--;
+        snprintf(path, sizeof path, "%.*s", (int)entry->path.len,
+                 (const char *)entry->path.ptr);
+        if (!slice_equal(parent, last_parent))
+            is_parent_excluded = is_in_excluded(p, path);
+        last_parent = parent;
+        p->excluded[i] = is_parent_excluded ||
+                         is_excluded(p, path, entry->kind == MANIFEST_FOLDER);
+    }
+}
+
+enum err protection_init(struct protection *p, const struct opts *o,
+                         const char *target, const struct file_list *list,
+                         struct errmsg *em)
+{
+    const char *pattern;
+
+    *p = (struct protection){.opts = o, .target = target};
+    buf_init(&p->metadata, COLLECTION_MAX_BYTES);
+    for (size_t i = 0; (pattern = opts_nth(o, "exclude", i)) != NULL; i++) {
+        if (!exclude_has_stray_space(pattern))
+            continue;
+        err_set(em,
+                "--exclude \"%s\" has stray white space. To match a space at "
+                "either end, write [ ].",
+                pattern);
+        return ERR_INVALID;
+    }
+    if (!opts_has(o, "exclude"))
+        return ERR_OK;
+    p->excluded = calloc(list->len + 1, sizeof *p->excluded);
+    if (p->excluded == NULL)
+        return ERR_NOMEM;
+    mark_excluded(p, list);
+    return ERR_OK;
+}
+
+static int compare_paths(const void *a, const void *b)
+{
+    return manifest_compare(a, b);
+}
+
+enum err protection_read_skipped(struct protection *p, size_t files)
+{
+    struct collection *sent = &p->sent;
+    enum err e =
+        collection_parse(p->metadata.ptr, p->metadata.len, files + 1, sent);
+
+    if (e == ERR_OK && sent->skipped_len > 0)
+        qsort(sent->skipped, sent->skipped_len, sizeof *sent->skipped,
+              compare_paths);
+    return e;
+}
+
+bool protection_covers(struct protection *p, const char *path, bool is_folder)
+{
+    struct slice key = slice_of_string(path);
+
+    if (is_excluded(p, path, is_folder))
+        return true;
+    if (p->sent.skipped_len == 0 ||
+        bsearch(&key, p->sent.skipped, p->sent.skipped_len, sizeof key,
+                compare_paths) == NULL)
+        return false;
+    p->kept++;
+    return true;
+}
+
+void protection_clear(struct protection *p)
+{
+    free(p->excluded);
+    collection_clear(&p->sent);
+    buf_clear(&p->metadata);
+    p->excluded = NULL;
+}

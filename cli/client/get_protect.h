@@ -1,0 +1,39 @@
+/* The paths that `firn get` leaves as they are: those of --exclude, and those that the sender skipped.
+ *
+ * Thread: main. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/buf.h"
+#include "base/err.h"
+#include "formats/collection.h"
+
+struct file_list;
+struct opts;
+
+struct protection {
+    const struct opts *opts; /* borrowed */
+    const char *target;      /* borrowed */
+    bool *excluded;          /* per entry of the list; NULL without --exclude */
+    struct buf metadata;     /* of the collection */
+    struct collection sent;  /* parsed from `metadata` */
+    size_t kept; /* local entries that remain because the sender skipped them */
+};
+
+/* The caller always clears `p`.
+ *   ERR_INVALID  a pattern has stray white space, and would protect nothing
+ *   ERR_NOMEM */
+ERR_RESULT enum err protection_init(struct protection *p, const struct opts *o,
+                                    const char *target,
+                                    const struct file_list *list,
+                                    struct errmsg *em);
+
+/* Read the skipped paths after the caller has filled `metadata`. ERR_PARSE, ERR_NOMEM */
+ERR_RESULT enum err protection_read_skipped(struct protection *p, size_t files);
+
+/* As prune_protects_fn. */
+bool protection_covers(struct protection *p, const char *path, bool is_folder);
+
+void protection_clear(struct protection *p);
