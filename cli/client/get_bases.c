@@ -20,6 +20,7 @@
 #include "cli/client/download.h"
 #include "cli/client/get_hashes.h"
 #include "cli/client/get_list.h"
+#include "cli/client/get_protect.h"
 #include "cli/client/pool.h"
 #include "cli/client/space.h"
 #include "cli/client/upload.h"
@@ -193,6 +194,7 @@ static void consider_file(struct local_search *s, int folder, const char *path)
         return;
     if (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
         !S_ISREG(st.st_mode) || st.st_size < IDENTICAL_MIN_BYTES ||
+        protection_covers(s->config->protection, path, false) ||
         (f = append_file(s, path, &st)) == NULL)
         return;
     if (listed != NO_INDEX) {
@@ -221,7 +223,8 @@ static void walk_folder(struct local_search *s, int parent, const char *name,
 
     if (fd < 0)
         return;
-    if (fstat(fd, &st) == 0 && (device == 0 || st.st_dev == device))
+    if (fstat(fd, &st) == 0 && (device == 0 || st.st_dev == device) &&
+        !protection_covers(s->config->protection, path, true))
         dir = fdopendir(fd);
     if (dir == NULL) {
         close(fd);

@@ -14,6 +14,7 @@
 #include "cli/client/api.h"
 
 struct file_list;
+struct protection;
 struct space;
 struct target_hashes;
 struct tree_writer;
@@ -27,9 +28,10 @@ struct bases_config {
         *list; /* `is_held` is set for the files that the node gains */
     const struct tree_writer *writer; /* open; nothing has been written */
     const struct target_hashes *hashes;
-    struct space *space;  /* open */
-    uint64_t total_bytes; /* of all files of the list; 0: unknown */
-    const char *label;    /* of the progress bar */
+    struct protection *protection; /* the node never gets these files */
+    struct space *space;           /* open */
+    uint64_t total_bytes;          /* of all files of the list; 0: unknown */
+    const char *label;             /* of the progress bar */
     bases_fetch_fn *fetch;
     void *arg;
 };

@@ -26,7 +26,9 @@ static const char MOUNT_POINT[] = "it is a mount point";
 struct prune_item {
     char *path; /* NULL once it has been handled */
     uint64_t bytes;
-    bool is_folder, is_part, is_blocking;
+    bool is_folder, is_blocking;
+    bool
+        is_silent; /* not counted; if it is a file, it is an incomplete download */
     bool
         unlocks_parent; /* the parent is deleted too, or the writer restores its mode */
 };
@@ -220,7 +222,7 @@ static bool plan_entry(struct pruner *p, const struct local_folder *parent,
     if (!S_ISDIR(type) && tree_is_part(name, strlen(name)))
         return add_item(
             p, parent, name,
-            (struct prune_item){.is_part = true, .is_blocking = true});
+            (struct prune_item){.is_silent = true, .is_blocking = true});
     if (config->protects(config->arg, p->path, S_ISDIR(type)))
         return false;
     if (p->path_len > MANIFEST_PATH_MAX) {
@@ -237,30 +239,48 @@ static bool plan_entry(struct pruner *p, const struct local_folder *parent,
     return is_deleted;
 }
 
-/* Does a listed name in the current folder exist, although the folder was read without finding it?
- * The file system then takes another name for it. */
-static bool has_alias(const struct pruner *p, int fd)
+/* Append a name of at most NAME_MAX bytes to the first `len` bytes of the path. */
+static const char *set_name(struct pruner *p, size_t len, struct slice name)
 {
-    size_t at = find_position(p);
+    p->path[len] = '/';
+    memcpy(p->path + len + 1, name.ptr, name.len);
+    p->path_len = len + 1 + name.len;
+    p->path[p->path_len] = '\0';
+    return p->path + len + 1;
+}
+
+static void cut_path(struct pruner *p, size_t len)
+{
+    p->path[len] = '\0';
+    p->path_len = len;
+}
+
+/* A listed name may exist although the folder was read without finding it. The file system then takes
+ * another name for it, so the folder's items from `first` on are in the way. */
+static void find_aliases(struct pruner *p, const struct local_folder *folder,
+                         size_t first)
+{
+    size_t at = find_position(p), len = p->path_len;
     struct slice last = {0};
 
     for (at += is_at(p, at); is_inside(p, at); at++) {
         struct slice path = p->sorted[at]->path;
-        struct slice rest = {path.ptr + p->path_len + 1,
-                             path.len - p->path_len - 1};
-        struct slice child = manifest_top(&rest);
-        char name[MANIFEST_PART_MAX + 1];
+        struct slice rest = {path.ptr + len + 1, path.len - len - 1};
+        const char *name;
 
-        if (slice_equal(child, last))
+        if (slice_equal(manifest_top(&rest), last))
             continue;
-        last = child;
-        snprintf(name, sizeof name, "%.*s", (int)child.len,
-                 (const char *)child.ptr);
-        if (p->found_len[at] <= p->path_len &&
-            faccessat(fd, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
-            return true;
+        last = manifest_top(&rest);
+        if (p->found_len[at] > len)
+            continue;
+        name = set_name(p, len, last);
+        /* FUSE would remember a folder under the listed name, unless it is deleted under that too. */
+        if (faccessat(folder->fd, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0 &&
+            add_item(p, folder, name,
+                     (struct prune_item){.is_folder = true, .is_silent = true}))
+            mark_blocking(p->plan, first);
+        cut_path(p, len);
     }
-    return false;
 }
 
 /* A top-level folder may be the root of a file system, which needs its lost+found. */
@@ -285,13 +305,10 @@ static bool plan_names(struct pruner *p, const struct local_folder *folder,
             is_empty = false;
             continue;
         }
-        p->path[len] = '/';
-        memcpy(p->path + len + 1, de->d_name, name_len + 1);
-        p->path_len = len + 1 + name_len;
+        set_name(p, len, slice_of_string(de->d_name));
         is_empty &= plan_entry(p, folder, de->d_name, type);
     }
-    p->path[len] = '\0';
-    p->path_len = len;
+    cut_path(p, len);
     if (e != ERR_OK)
         report_path(p->plan, p->path, true, err_text(e));
     return is_empty && e == ERR_OK;
@@ -313,8 +330,8 @@ static bool plan_content(struct pruner *p, const struct local_folder *folder)
     mode =
         folder->may_unlock ? unlock_folder(p->plan, folder->fd, S_IXUSR) : -1;
     is_empty = plan_names(p, folder, dir);
-    if (p->plan->len > first && has_alias(p, folder->fd))
-        mark_blocking(p->plan, first);
+    if (p->plan->len > first)
+        find_aliases(p, folder, first);
     if (mode >= 0)
         (void)!fchmod(folder->fd, (mode_t)mode);
     closedir(dir);
@@ -368,9 +385,9 @@ static void count_items(struct prune_plan *plan)
 
         if (item->path == NULL)
             continue;
-        plan->pending += !item->is_part;
+        plan->pending += !item->is_silent;
         plan->bytes += item->bytes;
-        plan->has_blocking |= item->is_blocking && !item->is_part;
+        plan->has_blocking |= item->is_blocking && !item->is_silent;
     }
 }
 
@@ -468,7 +485,7 @@ static int delete_item(const struct prune_plan *plan,
     }
     if (parent->fd < 0)
         return parent->errnum;
-    if (item->is_part)
+    if (item->is_silent && !item->is_folder)
         return tree_remove_part(parent->fd, name) ? 0 : errno;
     return unlinkat(parent->fd, name, item->is_folder ? AT_REMOVEDIR : 0) == 0
                ? 0
@@ -479,7 +496,7 @@ static int delete_item(const struct prune_plan *plan,
 static void report_item(const struct prune_plan *plan,
                         const struct prune_item *item, int errnum)
 {
-    if (item->is_part || errnum == ENOTEMPTY)
+    if (item->is_silent || errnum == ENOTEMPTY)
         return;
     report_path(plan, item->path, item->is_folder,
                 errnum == 0 || errnum == ENOENT ? NULL

@@ -60,6 +60,7 @@ struct get_job {
     struct protection protection;
     struct prune_plan prune;
     bool is_dry_run;
+    bool has_run_out;          /* of space, while sizes were unknown */
     bool may_use_bases;        /* see fetch_entry() */
     size_t deleted, undeleted; /* by --delete; folders count too */
     size_t *wanted;            /* indexes of the entries to write */
@@ -540,7 +541,7 @@ static enum err make_room(struct get_job *g, const struct space_need *need,
         return e;
     *em = (struct errmsg){0};
     if (g->writer.config.is_dry_run ||
-        (need->is_partial && !atomic_load(&g->may_write)))
+        (need->is_partial && !atomic_load(&g->may_write) && !g->has_run_out))
         return ERR_OK;
     human_size(g->prune.bytes, size);
     cli_note(g->c,
@@ -799,6 +800,7 @@ static enum err use_local_files(struct get_job *g, const char *label,
     const struct bases_config config = {.list = &g->list,
                                         .writer = &g->writer,
                                         .hashes = &g->hashes,
+                                        .protection = &g->protection,
                                         .space = &g->space,
                                         .total_bytes = g->src->bytes,
                                         .label = label,
@@ -812,6 +814,9 @@ static enum err use_local_files(struct get_job *g, const char *label,
 
 static enum err find_wanted(struct get_job *g)
 {
+    free(g->wanted);
+    free(g->sizes);
+    g->wanted_len = 0;
     g->wanted = calloc(g->list.len + 1, sizeof *g->wanted);
     g->sizes = calloc(g->list.len + 1, sizeof *g->sizes);
     if (g->wanted == NULL || g->sizes == NULL)
@@ -1135,15 +1140,35 @@ static enum err check_wanted(struct get_job *g, struct errmsg *em)
     return e == ERR_OK && !g->lacks_presence ? check_space(g, em) : e;
 }
 
+/* Without a ticket, the node learns a size only by fetching the file. If the sizes that it knows by
+ * now fit only after the deletions, the update continues after them. */
+static enum err retry_with_room(struct get_job *g, const char *label,
+                                struct errmsg *em)
+{
+    g->has_run_out = true;
+    if (query_presence(g, &(struct errmsg){0}) != ERR_OK ||
+        check_wanted(g, &(struct errmsg){0}) != ERR_OK || g->prune.bytes > 0)
+        return ERR_NO_SPACE;
+    *em = (struct errmsg){0};
+    json_decref(g->transfer);
+    g->transfer = NULL;
+    return write_files(g, label, em);
+}
+
 static enum err write_wanted(struct get_job *g, struct errmsg *em)
 {
     char what[DESCRIPTION_SIZE], label[sizeof what];
     enum err e = check_wanted(g, em);
+    bool has_sizes;
 
     describe(&g->list, false, what, sizeof what);
     drop_slashes(what, label);
-    if (e == ERR_OK)
-        e = write_files(g, label, em);
+    if (e != ERR_OK)
+        return e;
+    has_sizes = atomic_load(&g->may_write);
+    e = write_files(g, label, em);
+    if (e == ERR_NO_SPACE && !has_sizes && g->prune.bytes > 0)
+        e = retry_with_room(g, label, em);
     if (e == ERR_OK)
         e = finish_deletions(g, em);
     if (e == ERR_OK)
@@ -1170,11 +1195,7 @@ static enum err rehearse_update(struct get_job *g, struct tree_config config,
         return e;
     e = check_wanted(g, em);
     tree_writer_close(&g->writer);
-    free(g->wanted);
-    free(g->sizes);
-    g->wanted = NULL;
-    g->sizes = NULL;
-    g->wanted_len = g->hashes.same_bytes = 0;
+    g->hashes.same_bytes = 0;
     return e;
 }
 

@@ -9,13 +9,13 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { cacheEnv, code, program } from '../lib/cli.mjs';
+import { startCluster } from '../lib/cluster.mjs';
 import { random, writeFiles } from '../lib/content.mjs';
-import { Firnd } from '../lib/firnd.mjs';
 import { fileScope, scoped, tempDir } from '../lib/scope.mjs';
 
 const MiB = 1 << 20;
 const scope = fileScope();
-const [a, b] = await Promise.all([Firnd.start(scope), Firnd.start(scope)]);
+const [a, b] = await startCluster(scope, 2);
 
 /** Each path below `dir`, with its kind, mode, and time and content or target. */
 function describe(dir, prefix = '', found = new Map()) {
@@ -53,7 +53,20 @@ test('deletions come first only if that makes the update fit', (t) => scoped(asy
 
   const { err } = await b.succeed(['get', '--delete', await release(t, { 'site/new': randomBytes(3 * MiB) })], { cwd });
   assert.match(err, /Deleting first/);
-  return assert.deepEqual(names(cwd), ['site', 'site/new']);
+  assert.deepEqual(names(cwd), ['site', 'site/new']);
+
+  // A name has no size, and the node lacks the identical file, so it fetches the others one by one.
+  const getByName = async (large) => {
+    const same = randomBytes(10);
+    writeFiles(cwd, { 'site/same': same });
+    const tag = `site-${large}`;
+    await a.output(['send', '-q', 'site', '--tag', tag], { cwd: writeFiles(tempDir(t), { 'site/same': same, 'site/last': randomBytes(large) }) });
+    return b.cli(['get', '--delete', tag, '-o', cwd]);
+  };
+  assert.equal((await getByName(5 * MiB)).code, code.failed);
+  assert.deepEqual(names(cwd), ['site', 'site/new', 'site/same']);
+  assert.match((await getByName(3 * MiB)).err, /Deleting first/);
+  return assert.deepEqual(names(cwd), ['site', 'site/last', 'site/same']);
 }));
 
 test('--max-delete refuses before any change, and send warns about an empty folder', async (t) => {
@@ -87,6 +100,13 @@ test('the command that send prints protects the excluded paths', async (t) => {
   await b.succeed(['get', '--delete', whole, '-o', cwd, '--exclude', '.env', '--exclude', join(cwd, 'site/up')]);
   assert.equal(readFileSync(join(cwd, 'site/.env'), 'utf8'), 'mine');
   assert.deepEqual(['up', "bob's"].map((name) => readdirSync(join(cwd, 'site', name))), [['mine'], ['x']]);
+});
+
+test('an excluded file does not become a base', async (t) => {
+  const mine = randomBytes(MiB);
+  const cwd = writeFiles(tempDir(t), { 'site/private/dump-1.sql': mine });
+  await b.succeed(['get', await release(t, { 'site/dump-2.sql': randomBytes(MiB) }), '--exclude', 'private/'], { cwd });
+  assert.equal((await b.call('GET', `/api/v1/blobs/${(await a.addBytes(mine)).hash}/status`)).status, 404);
 });
 
 test('a path that the sender skipped is not deleted', async (t) => {
