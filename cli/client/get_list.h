@@ -11,6 +11,9 @@
 #include "crypto/hash.h"
 #include "formats/manifest.h"
 
+/* No node accepts a larger hash sequence or metadata. */
+#define FILE_LIST_PART_MAX_BYTES ((size_t)64 << 20)
+
 struct listed_blob {
     char hash[HASH_TEXT_SIZE]; /* "" if the entry is not a file */
     uint64_t space; /* bytes on disk, as a lower bound; or TREE_SIZE_UNKNOWN */

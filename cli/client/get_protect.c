@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "blobs/blobs_limits.h"
 #include "cli/client/get_list.h"
 #include "cli/util/exclude.h"
 #include "cli/util/opts.h"
@@ -73,7 +72,7 @@ enum err protection_init(struct protection *p, const struct opts *o,
     const char *pattern;
 
     *p = (struct protection){.opts = o, .target = target};
-    buf_init(&p->metadata, COLLECTION_MAX_BYTES);
+    buf_init(&p->metadata, FILE_LIST_PART_MAX_BYTES);
     for (size_t i = 0; (pattern = opts_nth(o, "exclude", i)) != NULL; i++) {
         if (!exclude_has_stray_space(pattern))
             continue;

@@ -155,7 +155,6 @@ static enum err load_part(struct get_job *g, const char *hash, struct buf *out,
 /* The node's JSON listing of a long list delays the transfer. A first copy does not need its sizes
  * if the ticket has the total. */
 #define PARSED_FILES_MIN 500
-#define PART_MAX_BYTES ((size_t)64 << 20) /* no node accepts a larger list */
 
 /* The first hash in a collection identifies its list of names. */
 static enum err load_names(struct get_job *g, const struct buf *sequence,
@@ -172,7 +171,7 @@ static enum err load_names(struct get_job *g, const struct buf *sequence,
         return ERR_INVALID;
     }
     hash_format((const struct hash *)sequence->ptr, hash);
-    buf_init(&names, PART_MAX_BYTES);
+    buf_init(&names, FILE_LIST_PART_MAX_BYTES);
     e = load_part(g, hash, parses ? &names : NULL, em);
     g->lacks_presence =
         e == ERR_OK && parses &&
@@ -192,7 +191,7 @@ static enum err load_list(struct get_job *g, struct errmsg *em)
     err_set(em, "%s", "");
     g->is_list_new = true;
     file_list_clear(&g->list);
-    buf_init(&sequence, PART_MAX_BYTES);
+    buf_init(&sequence, FILE_LIST_PART_MAX_BYTES);
     e = load_part(g, g->src->hash, &sequence, em);
     if (e == ERR_OK)
         e = load_names(g, &sequence, em);
@@ -207,7 +206,7 @@ static enum err load_skipped(struct get_job *g, struct errmsg *em)
     struct buf sequence;
     enum err e;
 
-    buf_init(&sequence, PART_MAX_BYTES);
+    buf_init(&sequence, FILE_LIST_PART_MAX_BYTES);
     e = read_part(g, g->src->hash, &sequence, em);
     if (e == ERR_OK && sequence.len < HASH_SIZE)
         e = ERR_PARSE;
