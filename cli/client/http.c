@@ -732,6 +732,7 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
                 ? "install the package ca-certificates: this machine has no CA "
                   "certificates"
                 : "set SSL_CERT_FILE to the certificate of its authority");
+        login_mention_empty(em);
         return ERR_AUTH;
     case CURLE_WEIRD_SERVER_REPLY:
     case CURLE_UNSUPPORTED_PROTOCOL:

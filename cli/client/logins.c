@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/addr.h"
+#include "base/text.h"
 #include "cli/client/api.h"
 #include "cli/util/secret.h"
 #include "crypto/hash.h"
@@ -328,6 +329,26 @@ enum err login_find_owner(const struct addr *here, struct http_login *login,
     return e;
 }
 
+static bool is_blank(const char *value)
+{
+    char nothing[1];
+
+    return value != NULL &&
+           pasted_clean(value, nothing, sizeof nothing) == ERR_OK;
+}
+
+void login_mention_empty(struct errmsg *em)
+{
+    const char *token = getenv("FIRN_TOKEN"), *file = getenv("FIRN_TOKEN_FILE");
+
+    if (em != NULL && (token != NULL || file != NULL) &&
+        (token == NULL || is_blank(token)) && (file == NULL || is_blank(file)))
+        err_append(
+            em, "\n%s is set, but empty. Set it to %s from `firn token new`.",
+            token != NULL ? "FIRN_TOKEN" : "FIRN_TOKEN_FILE",
+            token != NULL ? "a token" : "a file with a token");
+}
+
 enum err login_find(const char *base, const struct addr *here,
                     struct http_login *out, struct errmsg *em)
 {
@@ -339,8 +360,14 @@ enum err login_find(const char *base, const struct addr *here,
     char text[LOGIN_LINE_SIZE] = "";
     enum err e = ERR_OK;
 
-    if (given != NULL && *given != '\0')
-        return login_read(given, is_private, out, em);
+    if (given != NULL && !is_blank(given)) {
+        /* login_read() reports a token that is too long. */
+        e = login_read(pasted_clean(given, text, sizeof text) == ERR_OK ? text
+                                                                        : given,
+                       is_private, out, em);
+        explicit_bzero(text, sizeof text);
+        return e;
+    }
     if (file != NULL && *file != '\0') {
         if (*from_file == '\0')
             e = secret_from_file(file, "token", from_file, em);

@@ -38,3 +38,7 @@ bool default_node_find(char out[static LOGIN_LINE_SIZE]);
 
 /* Replace that URL; NULL removes it. Errors as for logins_store(). */
 ERR_RESULT enum err default_node_store(const char *base, struct errmsg *em);
+
+/* Add a line to a failed authentication if the variable for the token is set, but empty, as in a
+ * CI job that lacks its secret. A token also identifies the node's certificate. `em` may be NULL. */
+void login_mention_empty(struct errmsg *em);

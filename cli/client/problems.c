@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "cli/client/api.h"
+#include "cli/client/logins.h"
 #include "cli/util/table.h"
 
 #define DETAILS "\nDetails: "
@@ -515,6 +516,8 @@ enum err api_problem(const struct http_reply *r, struct errmsg *em)
     e = err_from_problem(r->status, api_str(doc, "code"));
     if (em != NULL)
         write_message(r, doc, em);
+    if (r->status == 401)
+        login_mention_empty(em);
     json_decref(doc);
     return e;
 }

@@ -1,6 +1,5 @@
 #include "cli/client/signer.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +8,7 @@
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/minmax.h"
+#include "base/secret_file.h"
 #include "base/text.h"
 #include "base/units.h"
 #include "cli/util/secret.h"
@@ -53,19 +53,13 @@ static bool looks_like_key(const char *source)
 static enum err read_key_file(const char *path, char out[static KEY_FILE_SIZE],
                               struct errmsg *em)
 {
-    FILE *f = fopen(path, "re");
-    int failure = errno;
+    struct errmsg why = {0};
 
-    if (f != NULL) {
-        out[fread(out, 1, KEY_FILE_SIZE - 1, f)] = '\0';
-        failure = ferror(f) ? errno : 0;
-        fclose(f);
-    }
-    if (failure == 0)
+    if (secret_file_load(path, 0, out, KEY_FILE_SIZE, &why) == ERR_OK)
         return ERR_OK;
     /* An unrecognized secret may have been given in place of a path. */
-    err_set(em, "Cannot read the publisher key %s: %s.",
-            strlen(path) < KEY_LINE_LEN / 2 ? path : "file", strerror(failure));
+    err_set(em, "The publisher key %s %s",
+            strlen(path) < KEY_LINE_LEN / 2 ? path : "file", why.text);
     return ERR_INVALID;
 }
 
@@ -79,35 +73,49 @@ static const char *key_line(char *text)
     text[end] = '\0';
     while (end > 0 && strchr(" \t\r\n", text[end - 1]) == NULL)
         end--;
-    return text + end;
+    text += end;
+    return pasted_clean(text, text, strlen(text) + 1) == ERR_OK ? text : "";
 }
 
-static enum err decrypt_key(const char *line, struct minisign_secret *out,
-                            struct errmsg *em)
+/* minisign also encrypts a key whose password is empty. If content follows on standard input, an
+ * empty line could be the first byte of that content, and so is not accepted. */
+static enum err decrypt_key(const char *line, bool has_piped_content,
+                            struct minisign_secret *out, struct errmsg *em)
 {
     char password[PASSWORD_SIZE];
     enum err e =
-        secret_read_password("Password of the publisher key: ", password, em);
+        secret_read_line("Password of the publisher key: ", password, em);
+    bool is_empty = e == ERR_OK && *password == '\0';
 
+    if (e == ERR_OK)
+        e = is_empty && has_piped_content
+                ? ERR_AUTH
+                : minisign_secret_parse(line, password, out);
+    explicit_bzero(password, sizeof password);
+    if (e == ERR_AUTH && is_empty && has_piped_content) {
+        err_set(em,
+                "Its password must precede the content on standard input, and "
+                "cannot be empty there.");
+        e = ERR_INVALID;
+    } else if (e == ERR_AUTH && is_empty) {
+        e = secret_refuse_empty(em);
+    }
     if (e == ERR_INVALID)
         err_wrap(em, "The publisher key is encrypted");
-    if (e == ERR_OK)
-        e = minisign_secret_parse(line, password, out);
-    explicit_bzero(password, sizeof password);
     if (e != ERR_AUTH)
         return e;
     err_set(em, "Wrong password for the publisher key.");
     return ERR_INVALID;
 }
 
-static enum err parse_key(char *text, const char *where,
+static enum err parse_key(char *text, const char *where, bool has_piped_content,
                           struct minisign_secret *out, struct errmsg *em)
 {
     const char *line = key_line(text);
     enum err e = minisign_secret_parse(line, NULL, out);
 
     if (e == ERR_ACCESS)
-        return decrypt_key(line, out, em);
+        return decrypt_key(line, has_piped_content, out, em);
     if (e != ERR_PARSE)
         return e;
     if (minisign_public_parse(line, &out->public) == ERR_OK)
@@ -121,8 +129,9 @@ static enum err parse_key(char *text, const char *where,
     return ERR_INVALID;
 }
 
-enum err signer_load_key(const char *source, struct minisign_secret *out,
-                         struct errmsg *em)
+/* `source` is a path or the text of a key. No message quotes the key. */
+static enum err load_key(const char *source, bool has_piped_content,
+                         struct minisign_secret *out, struct errmsg *em)
 {
     char text[KEY_FILE_SIZE];
     bool is_text = looks_like_key(source);
@@ -133,7 +142,30 @@ enum err signer_load_key(const char *source, struct minisign_secret *out,
     else
         e = read_key_file(source, text, em);
     if (e == ERR_OK)
-        e = parse_key(text, is_text ? "The given text" : source, out, em);
+        e = parse_key(text, is_text ? "The given text" : source,
+                      has_piped_content, out, em);
+    explicit_bzero(text, sizeof text);
+    return e;
+}
+
+static bool names_stdin(const struct opts *o)
+{
+    for (size_t i = 0; i < opts_args(o); i++)
+        if (strcmp(opts_arg(o, i), "-") == 0 ||
+            strcmp(opts_arg(o, i), "/dev/stdin") == 0)
+            return true;
+    return false;
+}
+
+enum err signer_load_public(const char *source, struct minisign_public *out)
+{
+    char text[KEY_FILE_SIZE];
+    enum err e;
+
+    snprintf(text, sizeof text, "%s", source);
+    e = minisign_public_parse(key_line(text), out);
+    if (e != ERR_OK && read_key_file(source, text, NULL) == ERR_OK)
+        e = minisign_public_parse(key_line(text), out);
     explicit_bzero(text, sizeof text);
     return e;
 }
@@ -243,7 +275,7 @@ enum err signer_open(struct cli *c, const struct opts *o, struct signer **out,
         return ERR_NOMEM;
     e = read_lifetime(o, &s->lifetime_s, em);
     if (e == ERR_OK)
-        e = signer_load_key(source, &s->key, em);
+        e = load_key(source, names_stdin(o), &s->key, em);
     if (e == ERR_OK)
         e = fetch_trust(c, s, em);
     if (e == ERR_OK)

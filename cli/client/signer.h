@@ -30,11 +30,9 @@ ERR_RESULT enum err signer_open(struct cli *c, const struct opts *o,
                                 struct signer **out, struct errmsg *em);
 void signer_close(struct signer *s); /* wipes the key; may be NULL */
 
-/* Load a key from `source`, a path or the text of a key. No message quotes the key.
- * ERR_INVALID, ERR_CANCELLED, ERR_NOMEM */
-ERR_RESULT enum err signer_load_key(const char *source,
-                                    struct minisign_secret *out,
-                                    struct errmsg *em);
+/* Load a public key from `source`: the key, the text of a .pub file, or its path. ERR_PARSE */
+ERR_RESULT enum err signer_load_public(const char *source,
+                                       struct minisign_public *out);
 
 /* Was a key given? For commands that must refuse an option in combination with signing. */
 bool signer_is_requested(const struct opts *o);

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/secret_file.h"
 #include "base/text.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/transfers.h"
@@ -67,25 +68,23 @@ static enum err add_header(json_t *headers, const char *line, struct errmsg *em)
     return ERR_INVALID;
 }
 
+#define HEADER_FILE_SIZE 65536
+
 static enum err add_header_file(json_t *headers, const char *path,
                                 struct errmsg *em)
 {
-    FILE *file = fopen(path, "re");
-    char *line = NULL;
-    size_t size = 0;
+    char text[HEADER_FILE_SIZE], *rest = text, *line;
+    struct errmsg why = {0};
     enum err e = ERR_OK;
 
-    while (file != NULL && e == ERR_OK && getline(&line, &size, file) > 0) {
-        if (line[strspn(line, " \t\r\n")] != '\0')
-            e = add_header(headers, line, em);
-    }
-    if (file == NULL || ferror(file)) {
-        err_set(em, "--header @%s: %s", path, strerror(errno));
+    if (secret_file_load(path, 0, text, sizeof text, &why) != ERR_OK) {
+        err_set(em, "--header @%s: the file %s", path, why.text);
         e = ERR_INVALID;
     }
-    if (file != NULL)
-        fclose(file);
-    free(line);
+    while (e == ERR_OK && (line = strsep(&rest, "\n")) != NULL)
+        if (line[strspn(line, " \t\r")] != '\0')
+            e = add_header(headers, line, em);
+    explicit_bzero(text, sizeof text);
     return e;
 }
 

@@ -7,50 +7,36 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "base/secret_file.h"
 #include "base/text.h"
 #include "cli/util/cli.h"
-
-/* Returns 0, or the errno of the failure. A terminal has no end of file to wait for. */
-static int read_text(FILE *f, char out[static SECRET_SIZE], size_t *len)
-{
-    bool is_terminal = isatty(fileno(f));
-    int c;
-
-    *len = 0;
-    while (*len < SECRET_SIZE - 1 && (c = getc(f)) != EOF &&
-           (c != '\n' || !is_terminal))
-        out[(*len)++] = (char)c;
-    out[*len] = '\0';
-    return ferror(f) ? errno : 0;
-}
 
 enum err secret_from_file(const char *path, const char *what,
                           char out[static SECRET_SIZE], struct errmsg *em)
 {
     bool is_stdin = strcmp(path, "-") == 0;
+    bool is_typed =
+        (is_stdin || strcmp(path, "/dev/stdin") == 0) && isatty(STDIN_FILENO);
     const char *source = is_stdin ? "standard input" : path;
-    FILE *f = is_stdin ? stdin : fopen(path, "re");
-    int failure = errno;
-    size_t len = 0;
+    struct errmsg why = {0};
+    enum err e;
 
-    if (is_stdin && isatty(STDIN_FILENO)) {
+    if (is_typed) {
         fprintf(stderr, "Paste the %s: ", what);
         fflush(stderr);
     }
-    if (f != NULL)
-        failure = read_text(f, out, &len);
-    if (f != NULL && !is_stdin)
-        fclose(f);
+    /* A terminal has no end of file to wait for. */
+    e = is_stdin || is_typed
+            ? secret_file_read(STDIN_FILENO, is_typed, out, SECRET_SIZE, &why)
+            : secret_file_load(path, 0, out, SECRET_SIZE, &why);
     if (interrupt_seen())
         return ERR_CANCELLED;
-    if (f == NULL || failure != 0)
+    if (e == ERR_PARSE || e == ERR_TOO_LARGE)
+        err_set(em, "The %s in %s %s", what, source, why.text);
+    else if (e != ERR_OK)
         err_set(em, "Cannot read the %s from %s: %s.", what, source,
-                strerror(failure));
-    else if (text_is_utf16(out, len))
-        err_set(em, "The %s in %s is encoded in UTF-16. Save it as UTF-8.",
-                what, source);
-    else if (len == SECRET_SIZE - 1 || strlen(out) != len ||
-             pasted_clean(out, out, SECRET_SIZE) != ERR_OK || *out == '\0')
+                strerror(errno));
+    else if (pasted_clean(out, out, SECRET_SIZE) != ERR_OK || *out == '\0')
         err_set(em, "There is no %s in %s.", what, source);
     else
         return ERR_OK;
@@ -62,18 +48,19 @@ enum err secret_from_arg(const char *arg, const char *what,
 {
     if (strcmp(arg, "-") == 0)
         return secret_from_file(arg, what, out, em);
-    if (snprintf(out, SECRET_SIZE, "%s", arg) < SECRET_SIZE)
+    if (pasted_clean(arg, out, SECRET_SIZE) == ERR_OK)
         return ERR_OK;
     err_set(em, "The argument is too long to be a %s.", what);
     return ERR_INVALID;
 }
 
-enum err secret_read_password(const char *prompt,
-                              char out[static PASSWORD_SIZE], struct errmsg *em)
+enum err secret_read_line(const char *prompt, char out[static PASSWORD_SIZE],
+                          struct errmsg *em)
 {
     struct termios before, silent;
     bool is_tty = tcgetattr(STDIN_FILENO, &before) == 0;
-    const char *got;
+    struct errmsg why = {0};
+    enum err e;
 
     if (is_tty) {
         silent = before;
@@ -82,21 +69,33 @@ enum err secret_read_password(const char *prompt,
         fputs(prompt, stderr);
         fflush(stderr);
     }
-    got = fgets(out, PASSWORD_SIZE, stdin);
+    e = secret_file_read(STDIN_FILENO, true, out, PASSWORD_SIZE, &why);
     if (is_tty) {
         tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
         fputc('\n', stderr);
     }
     if (interrupt_seen())
         return ERR_CANCELLED;
-    if (got == NULL || *out == '\n' || strchr(out, '\n') == NULL) {
-        err_set(
-            em,
-            got == NULL || *out == '\n'
-                ? "no password was given"
-                : "the password is too long, or does not end with a newline");
-        return ERR_INVALID;
-    }
-    out[strcspn(out, "\r\n")] = '\0';
-    return ERR_OK;
+    if (e == ERR_OK)
+        return ERR_OK;
+    err_set(em, "The password on standard input %s", why.text);
+    return ERR_INVALID;
+}
+
+enum err secret_refuse_empty(struct errmsg *em)
+{
+    err_set(em, "No password was given.%s",
+            isatty(STDIN_FILENO)
+                ? ""
+                : " Without a terminal, the password is the first line "
+                  "of standard input: add `<FILE` to the command.");
+    return ERR_INVALID;
+}
+
+enum err secret_read_password(const char *prompt,
+                              char out[static PASSWORD_SIZE], struct errmsg *em)
+{
+    enum err e = secret_read_line(prompt, out, em);
+
+    return e == ERR_OK && *out == '\0' ? secret_refuse_empty(em) : e;
 }

@@ -16,15 +16,24 @@ ERR_RESULT enum err secret_from_file(const char *path, const char *what,
                                      char out[static SECRET_SIZE],
                                      struct errmsg *em);
 
-/* Copies `arg`; "-" reads standard input as above. */
+/* Copies `arg` without white space; "-" reads standard input as above. */
 ERR_RESULT enum err secret_from_arg(const char *arg, const char *what,
                                     char out[static SECRET_SIZE],
                                     struct errmsg *em);
 
-#define PASSWORD_SIZE 258 /* a password of 256 bytes, its line end, the NUL */
+#define PASSWORD_SIZE                                                          \
+    1028 /* 1023 bytes, as in minisign; a byte order mark, CR and NUL */
 
 /* Reads a line of standard input. A terminal shows `prompt`, and does not echo. The errors are
  * those of secret_from_file(). */
 ERR_RESULT enum err secret_read_password(const char *prompt,
                                          char out[static PASSWORD_SIZE],
                                          struct errmsg *em);
+
+/* The same, but the password may be empty. */
+ERR_RESULT enum err secret_read_line(const char *prompt,
+                                     char out[static PASSWORD_SIZE],
+                                     struct errmsg *em);
+
+/* Explain in `em` that a password is missing. Returns ERR_INVALID. */
+ERR_RESULT enum err secret_refuse_empty(struct errmsg *em);

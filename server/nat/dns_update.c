@@ -8,7 +8,9 @@
 
 #define TTL_S 120
 #define TIMEOUT_S 3
-#define KEY_FILE_MAX 4096
+#include "base/secret_file.h"
+
+#define KEY_FILE_MAX 65536
 
 /* From RFC 8945: the allowed clock difference, and the index of the error field in a TSIG
  * record. */
@@ -39,16 +41,14 @@ static bool read_word(const char *text, const char *word, char *out, size_t cap)
 enum err dns_key_read(const char *path, struct dns_key *out, struct errmsg *em)
 {
     char text[KEY_FILE_MAX];
-    FILE *f = fopen(path, "re");
-    size_t len;
+    struct errmsg why = {0};
+    enum err e = secret_file_load(path, 0, text, sizeof text, &why);
 
-    if (f == NULL) {
-        err_set(em, "discovery.dns.update_key: %s cannot be read", path);
-        return ERR_NOT_FOUND;
+    if (e != ERR_OK) {
+        err_set(em, "discovery.dns.update_key: %s %s", path, why.text);
+        return e == ERR_PARSE || e == ERR_TOO_LARGE ? ERR_INVALID
+                                                    : ERR_NOT_FOUND;
     }
-    len = fread(text, 1, sizeof text - 1, f);
-    fclose(f);
-    text[len] = '\0';
     if (read_word(text, "key", out->name, sizeof out->name) &&
         read_word(text, "algorithm", out->algorithm, sizeof out->algorithm) &&
         read_word(text, "secret", out->secret, sizeof out->secret))

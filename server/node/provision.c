@@ -11,6 +11,7 @@
 #include "base/loop.h"
 #include "base/minmax.h"
 #include "base/rng.h"
+#include "base/secret_file.h"
 #include "base/text.h"
 #include "server/node/join_targets.h"
 #include "server/node/node.h"
@@ -101,19 +102,11 @@ static void set_status(struct provision *p, enum provision_state state,
 static enum err read_secret_file(const char *path, char out[static FILE_SIZE],
                                  struct errmsg *em)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    ssize_t len = fd >= 0 ? read(fd, out, FILE_SIZE - 1) : -1;
-    enum err e = len < 0 ? err_from_errno(errno) : ERR_OK;
+    struct errmsg why = {0};
+    enum err e = secret_file_load(path, O_NONBLOCK, out, FILE_SIZE, &why);
 
-    if (len < 0) {
-        err_set(em, "%s.", strerror(errno));
-    } else if (text_is_utf16(out, (size_t)len)) {
-        err_set(em, "The file is encoded in UTF-16. Save it as UTF-8.");
-        e = ERR_PARSE;
-    }
-    out[len > 0 ? len : 0] = '\0';
-    if (fd >= 0)
-        close(fd);
+    if (e != ERR_OK)
+        err_set(em, "The file %s", why.text);
     return e;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "cli/client/api.h"
+#include "cli/client/signer.h"
 #include "cli/cmd/configs/follow_inventory.h"
 #include "cli/cmd/configs/follow_node.h"
 #include "cli/cmd/configs/follow_settings.h"
@@ -81,8 +82,9 @@ static enum err take_options(struct follow_trust *trust, const struct opts *o,
 
         if (strcmp(key, "none") == 0) {
             forgets = true;
-        } else if (minisign_public_parse(key, &parsed) != ERR_OK) {
-            err_set(em, "--publisher must be none, or a public key, which has "
+        } else if (signer_load_public(key, &parsed) != ERR_OK) {
+            err_set(em, "--publisher must be none, a readable .pub file in "
+                        "UTF-8, or a public key, which has "
                         "56 characters and begins with RW.");
             e = ERR_INVALID;
         } else {

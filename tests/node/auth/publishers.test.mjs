@@ -146,4 +146,10 @@ test('an image can follow the password of its key on standard input', { skip }, 
   await node.succeed(['images', 'add', 'os:1', '-', '--sign', join(dir, 'locked')],
     { input: Buffer.concat([Buffer.from('sesame\n'), disk]) });
   assert.ok((await node.api('GET', '/images/os/1/content')).equals(disk));
+
+  execFileSync('minisign', ['-G', '-s', 'blank', '-p', 'blank.pub'], { cwd: dir, input: '\n\n', stdio: 'pipe' });
+  const sign = ['--sign', join(dir, 'blank')];
+  for (const first of ['\n', '\0'])
+    await node.fails(['images', 'add', 'os:2', '-', ...sign], code.usage, /is encrypted/, { input: `${first}disk` });
+  await node.succeed(['images', 'promote', 'os:1', 'stable', ...sign], { input: '' });
 });

@@ -128,6 +128,22 @@ test('credentials in URLs are masked in reports, logs and errors', async (t) => 
   assert.ok(!all.includes('hunter2') && !all.includes(token.split('.')[0]));
 });
 
+test('a password or token may have a byte order mark and any line end', async (t) => {
+  const node = await Firnd.start(t);
+  const owner = asOwner(node);
+  const password = 'correct horse battery';
+  for (const [input, message] of [
+    ['', /first line of standard input/], [Buffer.from(`\ufeff${password}\n`, 'utf16le'), /UTF-16/], ['x'.repeat(5000), /too long/],
+  ])
+    assert.match((await firn(['passwd'], { ...owner, input })).err, message);
+  await succeed(['passwd'], { ...owner, input: `\ufeff${password}\r\n\r\n` });
+  const guest = (env) => ({ url: node.url(''), env: { HOME: tempDir(t), ...env } });
+  await succeed(['login'], { ...guest(), input: password });
+  const token = `${(await succeed(['token', 'new', 'job', '--scope', 'admin', '-q'], owner)).out}`;
+  await succeed(['user', 'ls'], guest({ FIRN_TOKEN: `\ufeff${token}\r\n` }));
+  assert.match((await firn(['user', 'ls'], guest({ FIRN_TOKEN: '' }))).err, /FIRN_TOKEN is set, but empty/);
+});
+
 test('an unexpanded variable in a setting gets a warning without the value', (t) => {
   const dir = tempDir(t);
   const file = join(dir, 'firn.yaml');
