@@ -226,6 +226,7 @@ static enum err read_settings(struct config *c, struct options *o, int argc,
         e = read_shared(c, dir, warnings);
     }
     if (e == ERR_OK) {
+        config_warn_slips(c, warnings);
         config_warn_unexpanded(c, warnings);
         node_provision_warn(c, warnings);
         e = config_check(c, em);

@@ -184,6 +184,13 @@ const char *text_trim(const char *text, size_t *len)
     return text;
 }
 
+bool label_is_joined(const char *label)
+{
+    const char *separator = strpbrk(label + strcspn(label, "="), " ,;\t\n");
+
+    return separator != NULL && strchr(separator, '=') != NULL;
+}
+
 void label_trim(char *label)
 {
     const char *equals = strchr(label, '=');

@@ -49,6 +49,8 @@ bool text_is_utf16(const char *bytes, size_t len);
  *
  * Thread: any; no state. */
 void label_trim(char *label);
+/* Does the value of the KEY=VALUE in `label` seem to contain another label, as in "a=1 b=2"? */
+bool label_is_joined(const char *label);
 /* Returns the first of `*len` bytes that is not a space, and reduces `*len` so that it
  * excludes the spaces at both ends. */
 const char *text_trim(const char *text, size_t *len);

@@ -489,12 +489,8 @@ static enum err add_default_nbd(struct config *c)
     return ERR_OK;
 }
 
-enum err config_init(struct config *c)
+enum err config_set_defaults(struct config *c)
 {
-    memset(c, 0, sizeof *c);
-    quic_config_defaults(&c->quic);
-    peers_config_defaults(&c->peers);
-    transfers_config_defaults(&c->transfers);
     for (size_t i = 0; i < config_settings_len; i++) {
         const struct setting *s = &config_settings[i];
         enum err e = value_parse(s, initial_of(s), field_of(c, i), NULL);
@@ -562,6 +558,19 @@ static void refuse_value(const struct setting *s, const char *text,
             shown, allowed, why->text[0] != '\0' ? ": " : "", why->text);
 }
 
+static bool has_value(const struct config *c, const struct setting *s)
+{
+    const void *field = (const char *)c + s->offset;
+    const struct config_addrs *addrs = field;
+
+    if (s->type == SETTING_TEXTS)
+        return ((const struct config_texts *)field)->len > 0;
+    if (s->type == SETTING_ADDRS)
+        return addrs->len > 0;
+    return s->type == SETTING_TEXT && *(char *const *)field != NULL &&
+           **(char *const *)field != '\0';
+}
+
 enum err config_set(struct config *c, const char *name, const char *text,
                     enum config_source source, const char *where,
                     struct errmsg *em)
@@ -569,10 +578,14 @@ enum err config_set(struct config *c, const char *name, const char *text,
     size_t at = config_find(name);
     struct errmsg why = {0};
     char *copy = NULL;
+    bool is_voided;
     enum err e;
 
     if (at == config_settings_len)
         return refuse_name(name, em);
+    is_voided = *text == '\0' &&
+                (config_settings[at].flags & SETTING_PROTECTS) &&
+                has_value(c, &config_settings[at]);
     if (where != NULL && (copy = strdup(where)) == NULL)
         return ERR_NOMEM;
     e = value_parse(&config_settings[at], text, field_of(c, at), &why);
@@ -583,7 +596,7 @@ enum err config_set(struct config *c, const char *name, const char *text,
         return e;
     }
     free(c->origin[at].where);
-    c->origin[at] = (struct config_origin){source, copy};
+    c->origin[at] = (struct config_origin){source, copy, is_voided};
     return ERR_OK;
 }
 
@@ -667,12 +680,20 @@ static void warn_of_variable(struct config_warnings *w, const char *var,
 
 static enum err read_variable(struct config *c, const struct setting *s,
                               const char *var, const char *value,
-                              struct errmsg *em)
+                              struct config_warnings *w, struct errmsg *em)
 {
+    const struct config_origin *from = &c->origin[s - config_settings];
+    bool protects = (s->flags & SETTING_PROTECTS) != 0;
     enum err e;
 
+    if (*value == '\0' && takes_empty(s) && from->source == CONFIG_FILE &&
+        has_value(c, s) && w->len + 1 < CONFIG_MAX_WARNINGS)
+        err_set(&w->at[w->len++],
+                "environment variable %s is empty, %s the value of %s in %s",
+                var, protects ? "so the node keeps" : "and overrides", s->name,
+                from->where);
     /* Compose files and unit files hand on variables that nobody has set. */
-    if (*value == '\0' && !takes_empty(s))
+    if (*value == '\0' && (protects || !takes_empty(s)))
         return ERR_OK;
     e = config_set(c, s->name, value, CONFIG_ENV, var, em);
     if (e != ERR_OK)
@@ -699,7 +720,8 @@ enum err config_read_env(struct config *c, const char *const *env,
         snprintf(var, sizeof var, "%.*s", (int)len, *env);
         at = find_env(*env, len);
         if (at < config_settings_len)
-            e = read_variable(c, &config_settings[at], var, *env + len + 1, em);
+            e = read_variable(c, &config_settings[at], var, *env + len + 1,
+                              warnings, em);
         else
             warn_of_variable(warnings, var, &unknown);
     }
@@ -787,6 +809,49 @@ void config_warn_unexpanded(const struct config *c, struct config_warnings *w)
                     "the value literally",
                     where != NULL ? where : "settings", s->name);
     }
+}
+
+static void warn_of_labels(const struct config_texts *t,
+                           struct config_warnings *w)
+{
+    for (size_t i = 0; i < t->len; i++) {
+        const char *label = t->at[i];
+        size_t key = strcspn(label, "=");
+
+        if (label_is_joined(label) && w->len < CONFIG_MAX_WARNINGS)
+            err_set(&w->at[w->len++],
+                    "node.labels: '%.80s' is one label with the value '%.80s'; "
+                    "separate labels with commas",
+                    label, label + key + 1);
+        for (size_t k = 0; k < i && w->len < CONFIG_MAX_WARNINGS; k++)
+            if (strncasecmp(label, t->at[k], key + 1) == 0 &&
+                strncmp(label, t->at[k], key + 1) != 0)
+                err_set(&w->at[w->len++],
+                        "node.labels: the keys of '%.80s' and '%.80s' differ "
+                        "only in case, so they are two labels",
+                        t->at[k], label);
+    }
+}
+
+void config_warn_slips(const struct config *c, struct config_warnings *w)
+{
+    const char *secret = c->cluster_secret;
+    size_t len = strlen(secret);
+
+    for (size_t i = 0; i < config_settings_len; i++)
+        if (c->origin[i].is_voided && w->len < CONFIG_MAX_WARNINGS)
+            err_set(&w->at[w->len++],
+                    "%s is given without a value, so the node runs as if it "
+                    "were not set",
+                    config_settings[i].name);
+    /* Removing the characters would change the secret of a running cluster. */
+    if (len > 0 && w->len < CONFIG_MAX_WARNINGS &&
+        (!utf8_is_text(secret, len) || *secret == ' ' ||
+         secret[len - 1] == ' '))
+        err_set(&w->at[w->len++],
+                "cluster.secret contains an invisible character, such as a "
+                "line end; that character is part of the secret");
+    warn_of_labels(&c->node_labels, w);
 }
 
 static enum err check_order(const char *low_name, uint64_t low,

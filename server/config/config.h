@@ -60,6 +60,8 @@ struct config_origin {
     char *
         where; /* "firn.yaml:12", "FIRN_LOG_LEVEL", "--log.level", "rack=a"; NULL
                     for a default */
+    bool
+        is_voided; /* a protective setting is null in the file, or a flag has emptied it */
 };
 
 #define CONFIG_MAX_SETTINGS 144
@@ -185,7 +187,9 @@ enum setting_flag {
     /* The cluster may set it on every member. Never for a setting that differs on each node,
      * controls access to the node, or owns memory. */
     SETTING_SHARED = 1,
-    SETTING_LIVE = 2 /* a shared value takes effect without a restart */
+    SETTING_LIVE = 2, /* a shared value takes effect without a restart */
+    /* An empty value turns a protection off, so an empty variable is ignored. */
+    SETTING_PROTECTS = 4
 };
 
 /* One line of the table. */
@@ -217,6 +221,8 @@ size_t config_find(const char *name);
 
 /* All defaults. */
 ERR_RESULT enum err config_init(struct config *c);
+/* The part of config_init() that the table defines. */
+ERR_RESULT enum err config_set_defaults(struct config *c);
 void config_clear(struct config *c);
 
 /* Set one value from its text; `where` may be NULL.
@@ -244,7 +250,7 @@ struct config_warnings {
 
 /* All FIRN_* variables of an environment ("NAME=value" strings). FIRN_URL and
  * FIRN_TOKEN and FIRN_SIGNING_KEY are the client's and skipped. An empty value counts as not set where the setting
- * takes no empty one. Unknown variables are added to `warnings`. */
+ * takes no empty one, or has SETTING_PROTECTS. Unknown variables are added to `warnings`. */
 ERR_RESULT enum err config_read_env(struct config *c, const char *const *env,
                                     struct config_warnings *warnings,
                                     struct errmsg *em);
@@ -255,6 +261,10 @@ ERR_RESULT enum err config_read_flag(struct config *c, const char *flag,
 
 /* Add a warning for each value that contains "${NAME}" or "$(NAME)". */
 void config_warn_unexpanded(const struct config *c, struct config_warnings *w);
+
+/* Add a warning for each voided protection, for a secret with invisible characters, and for labels
+ * that ran together or differ only in case. */
+void config_warn_slips(const struct config *c, struct config_warnings *w);
 
 /* Check the constraints between settings, after all sources are read. */
 ERR_RESULT enum err config_check(const struct config *c, struct errmsg *em);

@@ -20,6 +20,7 @@
 /* A row ends with its help and, optionally, these flags; see struct setting. */
 #define SHARED SETTING_SHARED
 #define LIVE SETTING_LIVE
+#define PROTECTS SETTING_PROTECTS
 #define HELP_AND_FLAGS(help_, flags_, ...) .help = help_, .flags = flags_
 
 /* The fields common to all types. */
@@ -307,7 +308,8 @@ const struct setting config_settings[] = {
            "any network. Nodes without a secret share these documents on the "
            "local network only. Set the secret in the settings file or in an "
            "environment variable, because other users of the machine can see "
-           "command-line flags"),
+           "command-line flags",
+           PROTECTS),
     SECRET("cluster.join", cluster_join, "",
            "invitation with which the node joins a cluster; the node retries "
            "until it is admitted. A member ignores this setting"),
@@ -351,7 +353,8 @@ const struct setting config_settings[] = {
         "a list of node ids. A share also gives access to anyone with its "
         "ticket. If this setting is empty, a cluster created with `firn "
         "cluster new` uses members, and any other node uses anyone. A value "
-        "set at run time with `firn access` takes precedence"),
+        "set at run time with `firn access` takes precedence",
+        PROTECTS),
     CHOICE("access.calls", access_calls, "operator", "none|viewer|operator",
            "highest role that this node grants to a request forwarded by "
            "another member. Members forward requests when a user manages this "
@@ -402,7 +405,8 @@ const struct setting config_settings[] = {
           "keys that must sign images, channels and configurations. Each "
           "entry is LABEL KEY PATTERN..., such as ci RW... debian* config:web. "
           "If a pattern matches a name, this node ignores what no matching "
-          "key has signed"),
+          "key has signed",
+          PROTECTS),
 
     TEXTS("import.allowed_hosts", import_allowed_hosts, "",
           "hosts from which operators and forwarded calls may import: names, "
@@ -615,7 +619,10 @@ static const char page_top[] =
     "service named\n"
     "`firn`. If a variable is empty and its setting does not accept an empty "
     "value, the\n"
-    "variable is ignored.\n"
+    "variable is ignored. An empty variable never overrides "
+    "`trust.publishers`, "
+    "`access.peers` or\n"
+    "`cluster.secret`; use an empty flag for that.\n"
     "\n"
     "In YAML, `null`, `~` and a missing value leave the setting unset. The "
     "exceptions are\n"

@@ -156,8 +156,11 @@ static enum err read_null(struct yaml_reader *r, const char *name,
 
     if (at == config_settings_len) /* set() reports an unknown name */
         return is_group(name) ? ERR_OK : set(r, name, "", line);
-    if (!config_settings[at].is_secret)
+    if (!config_settings[at].is_secret) {
+        r->config->origin[at].is_voided =
+            (config_settings[at].flags & SETTING_PROTECTS) != 0;
         return ERR_OK;
+    }
     err_set(r->em,
             "%s:%zu: %s is null; give it a value, or write \"\" to run without "
             "a secret",

@@ -72,7 +72,7 @@ ARROWS: dict[str, set[str]] = {
     "lib": NODE,
     "cli/util": CLI,
     "cli/client": {*CLI, "cli/util"},
-    "cli/cmd": {*CLI, "images", "cli/util", "cli/client"},
+    "cli/cmd": {*CLI, "images", "server/config", "cli/util", "cli/client"},
     "cli": {*CLI, "cli/util", "cli/client", "cli/cmd"},
 }
 # The codec of the node protocol is a module without a folder of its own.
@@ -98,7 +98,7 @@ FOREIGN = [
     ("xxhash.h", r"p2p/blobs/"),
     ("avahi-", r"p2p/discovery/"),
     ("ares", r"p2p/discovery/"),
-    ("yaml.h", r"server/config|cli/cmd/configs/follow_settings"),
+    ("yaml.h", r"server/config"),
     ("systemd/", r"server/[^/]*$"),
     ("microhttpd.h", r"server/(http|forward|api)/"),
     ("archive", r"server/api/|p2p/unpack/"),

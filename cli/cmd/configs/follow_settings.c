@@ -6,124 +6,86 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <yaml.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "server/config/config.h"
 
 #define FILE_MAX (1u << 20) /* as for firnd */
+#define VARIABLE_PREFIX "FIRN_TRUST"
 
-/* Entries are separated by commas, also within an item of a YAML list. */
-static bool add_entries(json_t *entries, const char *text)
+/* Clears `c`. */
+static enum err take_entries(json_t *entries, struct config *c, enum err e,
+                             struct errmsg *em)
 {
-    while (*text != '\0') {
-        size_t len = strcspn(text, ",");
-
-        if (json_array_append_new(entries, json_stringn(text, len)) != 0)
-            return false;
-        text += len + (text[len] == ',');
+    for (size_t i = 0; e == ERR_OK && i < c->trust_publishers.len; i++) {
+        if (json_array_append_new(
+                entries, json_string(c->trust_publishers.at[i])) != 0) {
+            err_set(em, "trust.publishers is not UTF-8");
+            e = ERR_PARSE;
+        }
     }
-    return true;
+    config_clear(c);
+    return e == ERR_OK || e == ERR_NOMEM ? e : ERR_PARSE;
 }
 
-/* ---- YAML ---- */
-
-static const char *scalar_text(const yaml_node_t *node)
+/* Every public key begins with "RW". A fault in a file without keys concerns only firnd. */
+static bool may_name_key(const char *text, size_t len)
 {
-    return node != NULL && node->type == YAML_SCALAR_NODE
-               ? (const char *)node->data.scalar.value
-               : NULL;
+    return text_is_utf16(text, len) || memmem(text, len, "RW", 2) != NULL ||
+           memmem(text, len, "publisher", strlen("publisher")) != NULL;
 }
-
-static bool add_scalar(json_t *entries, const yaml_node_t *node)
-{
-    static const char *const nulls[] = {"~", "null", "Null", "NULL"};
-    const char *text = scalar_text(node);
-
-    for (size_t i = 0; text != NULL && i < sizeof nulls / sizeof *nulls; i++)
-        if (strcmp(text, nulls[i]) == 0)
-            return true;
-    return text != NULL && add_entries(entries, text);
-}
-
-static bool add_value(json_t *entries, yaml_document_t *doc,
-                      const yaml_node_t *node)
-{
-    bool ok = true;
-
-    if (node->type != YAML_SEQUENCE_NODE)
-        return add_scalar(entries, node);
-    for (const yaml_node_item_t *item = node->data.sequence.items.start;
-         ok && item < node->data.sequence.items.top; item++)
-        ok = add_scalar(entries, yaml_document_get_node(doc, *item));
-    return ok;
-}
-
-/* Add the value of the dotted `name` below `map`, where it can be nested or dotted. */
-static bool add_setting(json_t *entries, yaml_document_t *doc,
-                        const yaml_node_t *map, const char *name)
-{
-    bool ok = true;
-
-    if (map == NULL || map->type != YAML_MAPPING_NODE)
-        return true;
-    for (const yaml_node_pair_t *pair = map->data.mapping.pairs.start;
-         ok && pair < map->data.mapping.pairs.top; pair++) {
-        const char *key = scalar_text(yaml_document_get_node(doc, pair->key));
-        const yaml_node_t *value = yaml_document_get_node(doc, pair->value);
-        size_t len = key != NULL ? strlen(key) : 0;
-
-        if (len == 0 || strncmp(name, key, len) != 0)
-            continue;
-        if (name[len] == '\0')
-            ok = add_value(entries, doc, value);
-        else if (name[len] == '.')
-            ok = add_setting(entries, doc, value, name + len + 1);
-    }
-    return ok;
-}
-
-static bool parse_settings(json_t *entries, const char *text, size_t len)
-{
-    yaml_parser_t parser;
-    yaml_document_t doc;
-    bool ok;
-
-    if (!yaml_parser_initialize(&parser))
-        return false;
-    yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
-    ok = yaml_parser_load(&parser, &doc);
-    if (ok) {
-        ok = add_setting(entries, &doc, yaml_document_get_root_node(&doc),
-                         "trust.publishers");
-        yaml_document_delete(&doc);
-    }
-    yaml_parser_delete(&parser);
-    return ok;
-}
-
-/* ---- files ---- */
 
 /* ERR_NOT_FOUND if the file does not exist, and ERR_IO if it cannot be read. */
 static enum err read_file(json_t *entries, const char *path, struct errmsg *em)
 {
     FILE *f = fopen(path, "re");
+    struct config c = {0};
     enum err e = ERR_OK;
     char *text;
     size_t len;
 
     if (f == NULL)
         return errno == ENOENT || errno == ENOTDIR ? ERR_NOT_FOUND : ERR_IO;
-    text = malloc(FILE_MAX);
-    len = text != NULL ? fread(text, 1, FILE_MAX, f) : 0;
+    text = malloc(FILE_MAX + 1);
+    len = text != NULL ? fread(text, 1, FILE_MAX + 1, f) : 0;
     if (text == NULL) {
         e = ERR_NOMEM;
     } else if (ferror(f)) {
         e = ERR_IO;
-    } else if (memmem(text, len, "publishers", strlen("publishers")) != NULL &&
-               !parse_settings(entries, text, len)) {
-        err_set(em, "%s is malformed; see `firnd --check-config`", path);
+    } else if (len > FILE_MAX) {
+        err_set(em, "the settings file %s is too large", path);
         e = ERR_PARSE;
+    } else if (may_name_key(text, len)) {
+        e = take_entries(entries, &c, config_read_yaml(&c, path, text, len, em),
+                         em);
+        if (e == ERR_PARSE)
+            err_wrap(em, "the settings file is malformed");
     }
     free(text);
     fclose(f);
+    return e;
+}
+
+/* A misspelt variable is an error here, because firnd's warning would leave the follower open. */
+static enum err read_variables(json_t *entries, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    for (char **var = environ; e == ERR_OK && *var != NULL; var++) {
+        const char *const one[] = {*var, NULL};
+        struct config_warnings w = {0};
+        struct config c = {0};
+
+        if (strncmp(*var, VARIABLE_PREFIX, strlen(VARIABLE_PREFIX)) != 0)
+            continue;
+        e = take_entries(entries, &c, config_read_env(&c, one, &w, em), em);
+        if (e == ERR_OK && w.len > 0 && strstr(*var, " RW") != NULL) {
+            err_set(em, "%.*s is not a setting; use FIRN_TRUST_PUBLISHERS",
+                    (int)strcspn(*var, "="), *var);
+            e = ERR_PARSE;
+        }
+    }
     return e;
 }
 
@@ -145,17 +107,11 @@ static enum err read_files(json_t *entries, struct errmsg *em)
 
 enum err settings_read_publishers(json_t **out, struct errmsg *em)
 {
-    const char *variable = getenv("FIRN_TRUST_PUBLISHERS");
     json_t *entries = json_array();
-    enum err e = ERR_NOMEM;
+    enum err e = entries != NULL ? read_variables(entries, em) : ERR_NOMEM;
 
-    if (entries != NULL && (variable == NULL || *variable == '\0')) {
+    if (e == ERR_OK && json_array_size(entries) == 0)
         e = read_files(entries, em);
-    } else if (entries != NULL) {
-        e = add_entries(entries, variable) ? ERR_OK : ERR_PARSE;
-        if (e != ERR_OK)
-            err_set(em, "FIRN_TRUST_PUBLISHERS is not UTF-8");
-    }
     *out = e == ERR_OK ? json_incref(entries) : NULL;
     json_decref(entries);
     return e == ERR_NOT_FOUND || e == ERR_IO ? ERR_OK : e;

@@ -251,6 +251,27 @@ test('a follower learns, rotates and revokes the keys of the settings file', asy
   await untilReported('learnt', { revision: 3, state: 'applied' });
 });
 
+test('a slip in the settings of a follower lets no unsigned revision pass', async (t) => {
+  await putUnsigned('slip', 'unsigned');
+  const list = JSON.stringify([ci.entry()]);
+  const utf16 = Buffer.from(`\ufefftrust.publishers: ${list}`, 'utf16le');
+  for (const text of [`trust:\npublishers: ${list}`, `trust.publsihers: ${list}`, `trust.publishers=${list}`, utf16]) {
+    const site = newSite(t, 'slip');
+    writeFiles(site.cwd, { '.config/firn/firn.yaml': text });
+    await site.refuses(member, text === utf16 ? /not signed/ : /malformed: .*firn.yaml:\d/);
+  }
+  const site = newSite(t, 'slip');
+  site.options.env.FIRN_TRUST_PUBLISHER = ci.entry();
+  await site.refuses(member, /FIRN_TRUST_PUBLISHER is not a setting/);
+  delete site.options.env.FIRN_TRUST_PUBLISHER;
+  writeFiles(site.cwd, { '.config/firn/firn.yaml': 'log.levle: warn', 'ci.pub': `\ufeffuntrusted comment: x\r\n${ci.key}\r\n` });
+  await site.applies(member);
+  await putUnsigned('slip', 'again');
+  await site.refuses(member, /not signed/, '--publisher', 'ci.pub');
+  await publish(member, 'slip', 'signed');
+  await site.applies(member);
+});
+
 test('a rollback is a new signature, and only of a revision that was signed', async () => {
   await publish(member, 'app-back', '1');
   await publish(member, 'app-back', '2');

@@ -305,19 +305,53 @@ TEST(config, an_empty_variable_counts_as_not_set_where_empty_is_no_value)
     }
 }
 
-TEST(config, an_empty_variable_empties_what_may_be_empty)
+TEST(config, an_empty_variable_empties_a_value_but_no_protection)
 {
-    static const char yaml[] = "cluster.secret: s\nhttp.allowed_hosts: [a]\n";
+    static const char yaml[] = "cluster.secret: s\nhttp.allowed_hosts: [a]\n"
+                               "access.peers: members\ntrust.publishers: k\n";
     static const char *const env[] = {
-        "FIRN_CLUSTER_SECRET=", "FIRN_HTTP_ALLOWED_HOSTS=", NULL};
+        "FIRN_CLUSTER_SECRET=", "FIRN_HTTP_ALLOWED_HOSTS=",
+        "FIRN_ACCESS_PEERS=", "FIRN_TRUST_PUBLISHERS=", NULL};
     struct config_warnings w = {0};
     struct config c;
 
     start(&c);
     CHECK_OK(config_read_yaml(&c, "f.yaml", yaml, strlen(yaml), &em));
     CHECK_OK(config_read_env(&c, env, &w, &em));
-    CHECK_STR(c.cluster_secret, "");
+    CHECK_STR(c.cluster_secret, "s");
+    CHECK_EQ_U64(c.access_peers.len, 1);
+    CHECK_EQ_U64(c.trust_publishers.len, 1);
     CHECK_EQ_U64(c.http_allowed_hosts.len, 0);
+    CHECK_EQ_U64(w.len, 4);
+    CHECK_STR(
+        w.at[0].text,
+        "environment variable FIRN_CLUSTER_SECRET is empty, so the node keeps "
+        "the value of cluster.secret in f.yaml:1");
+    CHECK(strstr(w.at[1].text, "overrides") != NULL);
+    CHECK_OK(config_read_flag(&c, "--trust.publishers=", &em));
+    CHECK_EQ_U64(c.trust_publishers.len, 0);
+    config_warn_slips(&c, &w);
+    CHECK_EQ_U64(w.len, 5);
+    config_clear(&c);
+}
+
+TEST(config, slips_get_a_warning)
+{
+    static const char yaml[] =
+        "trust.publishers:\ncluster.secret: \"s\\r\"\n"
+        "node.labels: [a=1 b=2, site=x, Site=y, url=h?q=1, room=big hall]\n";
+    static const char *const expected[] = {
+        "trust.publishers is given without", "invisible",
+        "'a=1 b=2' is one label", "differ only in case"};
+    struct config_warnings w = {0};
+    struct config c;
+
+    start(&c);
+    CHECK_OK(config_read_yaml(&c, "f.yaml", yaml, strlen(yaml), &em));
+    config_warn_slips(&c, &w);
+    CHECK_EQ_U64(w.len, 4);
+    for (size_t i = 0; i < 4; i++)
+        CHECK(strstr(w.at[i].text, expected[i]) != NULL);
     config_clear(&c);
 }
 
