@@ -4,12 +4,14 @@
  *   2. the command does its work through the REST interface
  *   3. its result becomes the exit code, its message one line of text */
 #include <fcntl.h>
+#include <inttypes.h>
 #include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/units.h"
 #include "cli/client/logins.h"
 #include "cli/client/summary.h"
 #include "cli/commands.h"
@@ -109,6 +111,35 @@ static enum err check_args(const struct cmd *cmd, const struct opts *o,
     return ERR_INVALID;
 }
 
+/* A script commonly gives the limit of a wait in seconds, so only a terminal gets that note.
+ * --since is a moment, and --unused-after refuses a number without a unit. */
+static bool needs_unit_note(const struct opt *opt)
+{
+    if (strcmp(opt->name, "timeout") == 0 || strcmp(opt->name, "deadline") == 0)
+        return term_is_tty(stderr);
+    return opt->value != NULL && strcmp(opt->name, "since") != 0 &&
+           strcmp(opt->name, "unused-after") != 0 &&
+           (strcmp(opt->value, "DURATION") == 0 ||
+            strcmp(opt->value, "TIME") == 0);
+}
+
+static void note_bare_durations(const struct cli *c, const struct cmd *cmd,
+                                const struct opts *o)
+{
+    for (const struct opt *own = cmd->options; own && own->name; own++) {
+        const char *text = opts_value(o, own->name);
+        uint64_t s;
+
+        if (text != NULL && needs_unit_note(own) &&
+            units_is_bare(text + strspn(text, " +")) &&
+            units_parse_seconds(text, &s))
+            cli_note(c,
+                     "--%s %s means %" PRIu64
+                     " second%s. Other units are m, h and d.",
+                     own->name, text, s, s == 1 ? "" : "s");
+    }
+}
+
 static enum err run_command(const struct cmd *cmd, struct line *l,
                             struct errmsg *em)
 {
@@ -126,6 +157,7 @@ static enum err run_command(const struct cmd *cmd, struct line *l,
     e = check_args(cmd, o, em);
     if (e != ERR_OK)
         return e;
+    note_bare_durations(&c, cmd, o);
     if (!cmd->is_local)
         e = choose_node(l, &c.http, em);
     summary_start();
@@ -253,7 +285,7 @@ int main(int argc, char **argv)
     /* The messages of clients that share a terminal or a log do not mix within a line. A prompt
      * therefore needs fflush(). */
     setvbuf(stderr, NULL, _IOLBF, BUFSIZ);
-    /* Content can follow a password, and is read from the descriptor. */
+    /* A password or content can follow an answer, and is read from the descriptor. */
     setvbuf(stdin, NULL, _IONBF, 0);
     setlocale(LC_ALL, "C");
     interrupt_install();

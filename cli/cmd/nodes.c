@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "cli/cmd/cmd.h"
+#include "cli/cmd/labels.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
@@ -185,6 +186,8 @@ static enum err print_table(const json_t *items)
     free(sorted);
     if (e == ERR_OK && len > 1)
         nodes_print_summary(items);
+    fflush(stdout);
+    labels_warn_case(items);
     return e;
 }
 

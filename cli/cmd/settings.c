@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "cli/cmd/cmd.h"
+#include "cli/cmd/labels.h"
 #include "cli/util/table.h"
 
 #define SHARED_PATH "/api/v1/cluster/settings"
@@ -264,6 +265,41 @@ static void advise_after_refusal(const struct cli *c, const char *label,
                 label);
 }
 
+/* A removal succeeds even if it removes nothing. */
+static void warn_of_absent(struct cli *c, const char *label, json_t *values)
+{
+    json_auto_t *list = NULL;
+    struct errmsg em = {0};
+    const json_t *item;
+    char wanted[256], stored[256];
+    const char *name;
+    json_t *value;
+    size_t i;
+
+    if (api_call(c, "GET", SHARED_PATH, NULL, &list, &em) != ERR_OK)
+        return;
+    snprintf(wanted, sizeof wanted, "%s", label);
+    label_trim(wanted);
+    json_object_foreach(values, name, value)
+    {
+        bool is_stored = false;
+
+        json_array_foreach(json_object_get(list, "items"), i, item)
+        {
+            snprintf(stored, sizeof stored, "%s", api_str(item, "label"));
+            label_trim(stored);
+            is_stored |= strcmp(api_str(item, "name"), name) == 0 &&
+                         strcmp(stored, wanted) == 0;
+        }
+        err_set(&em,
+                "warning: %s has no value for %s. `firn config ls --shared` "
+                "lists the values.",
+                name, wanted);
+        if (!is_stored)
+            cli_complain(ERR_OK, &em);
+    }
+}
+
 static enum err change_settings(struct cli *c, const struct opts *o,
                                 bool is_removed, struct errmsg *em)
 {
@@ -280,6 +316,11 @@ static enum err change_settings(struct cli *c, const struct opts *o,
     label = e == ERR_OK ? read_label(c, o, em) : NULL;
     if (e == ERR_OK && label == NULL)
         e = ERR_INVALID;
+    if (e == ERR_OK && opts_nth(o, "label", 1) != NULL)
+        cli_note(c, "warning: only the last --label applies: %s",
+                 opts_value(o, "label"));
+    if (e == ERR_OK && is_removed && opts_has(o, "label"))
+        warn_of_absent(c, opts_value(o, "label"), values);
     if (e == ERR_OK)
         e = json_is_null(label) ? send_changes(c, NULL, values, &answer, em)
                                 : send_trimmed(c, json_string_value(label),
@@ -289,6 +330,8 @@ static enum err change_settings(struct cli *c, const struct opts *o,
             c, opts_has(o, "label") ? NULL : json_string_value(label), em);
     json_array_foreach(json_object_get(answer, "at_start"), i, name) cli_note(
         c, "%s takes effect when firnd restarts", json_string_value(name));
+    if (e == ERR_OK && !is_removed && opts_has(o, "label"))
+        labels_warn_unmatched_one(c, opts_value(o, "label"));
     if (e == ERR_OK)
         note_trouble(c);
     json_decref(label);

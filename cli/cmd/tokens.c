@@ -117,6 +117,14 @@ enum err login_add_rules(struct cli *c, json_t *body, const char *list,
 {
     if (list == NULL)
         return ERR_OK;
+    /* As after `--rule "$RULES"` with an unset variable. */
+    if (list[strspn(list, " ,")] == '\0') {
+        struct errmsg warning = {0};
+
+        err_set(&warning,
+                "warning: --rule is empty, so no rule restricts the access.");
+        cli_complain(ERR_OK, &warning);
+    }
     if (!utf8_is_text(list, strlen(list))) {
         err_set(em, "--rule: a rule must be UTF-8 text");
         return ERR_INVALID;

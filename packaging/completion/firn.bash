@@ -317,7 +317,7 @@ _firn()
         follow:--exec) kind=nothing ;;
         follow:--health) kind=nothing ;;
         follow:--timeout) kind=nothing ;;
-        follow:--publisher) kind=nothing ;;
+        follow:--publisher) kind=files ;;
         config\ set:--label) kind=nothing ;;
         config\ rm:--label) kind=nothing ;;
         cluster\ new:--expires) kind=nothing ;;

@@ -429,7 +429,7 @@ complete -c firn -n '__firn_in follow' -l timeout -x -d 'end a command that has 
 complete -c firn -n '__firn_in follow' -l once -d 'apply the current revision and exit'
 complete -c firn -n '__firn_in follow' -l in-place -d 'keep the folder, and rename each file into it'
 complete -c firn -n '__firn_in follow' -l links -d 'allow symbolic links that leave the folder'
-complete -c firn -n '__firn_in follow' -l publisher -x -d 'require a signature by this key; can be repeated'
+complete -c firn -n '__firn_in follow' -l publisher -r -F -d 'require this key or .pub file; can be repeated'
 complete -c firn -n '__firn_in follow' -l force -s f -d 'also replace files that the follower did not write'
 complete -c firn -n '__firn_in follow' -F
 complete -c firn -n '__firn_at ' -a config -d 'show or change the settings of one node or all nodes'

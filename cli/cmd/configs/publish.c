@@ -9,6 +9,7 @@
 #include "cli/cmd/configs/publish_status.h"
 #include "cli/cmd/configs/publish_tar.h"
 #include "cli/cmd/configs/publish_tree.h"
+#include "cli/cmd/labels.h"
 #include "cli/cmd/rollouts.h"
 #include "cli/util/human.h"
 #include "cli/util/stat_cache.h"
@@ -103,6 +104,15 @@ static void add_stages(struct path *p, const struct opts *o)
     path_query(p, "stage_timeout", opts_value(o, "timeout"));
 }
 
+static void warn_of_stages(struct cli *c, const char *plan)
+{
+    char *copy = strdup(plan), *rest = copy, *stage;
+
+    while ((stage = strsep(&rest, ",")) != NULL)
+        labels_warn_unmatched_one(c, stage);
+    free(copy);
+}
+
 /* Send a request that makes a revision, and print the result. `*revision` receives its number. */
 static enum err make_revision(struct cli *c, const struct opts *o,
                               struct path *p, struct http_request rq,
@@ -127,6 +137,8 @@ static enum err make_revision(struct cli *c, const struct opts *o,
         cli_note(c, "Warning: no other member has a replica yet. If this node "
                     "is lost, so is the revision.");
     *revision = api_u64(v, "revision", 0);
+    if (e == ERR_OK && opts_has(o, "stages"))
+        warn_of_stages(c, opts_value(o, "stages"));
     if (e == ERR_OK && opts_has(o, "stages") &&
         json_is_true(json_object_get(v, "changed")) &&
         json_is_null(json_object_get(v, "staged")))

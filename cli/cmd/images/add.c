@@ -25,6 +25,7 @@
 #include "cli/cmd/get.h"
 #include "cli/cmd/images/images.h"
 #include "cli/cmd/import.h"
+#include "cli/cmd/labels.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 
@@ -83,6 +84,15 @@ static enum err read_labels(const struct opts *o, struct add_request *w,
         }
         label_trim(w->labels + len + (i > 0));
         len += strlen(w->labels + len);
+    }
+    for (const char *at = w->labels; *at != '\0'; at += *at == ',') {
+        char one[256];
+
+        len = strcspn(at, ",");
+        snprintf(one, sizeof one, "%.*s", (int)len, at);
+        label_trim(one);
+        labels_warn_joined(one);
+        at += len;
     }
     return ERR_OK;
 }

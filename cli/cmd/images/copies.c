@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "cli/cmd/images/images.h"
+#include "cli/cmd/labels.h"
 #include "cli/util/table.h"
 
 #define NAMED_MAX 5
@@ -162,6 +163,15 @@ enum err image_read_where(const struct opts *o, json_t *where,
         label_trim(key);
         len = strlen(equals + 1);
         value = text_trim(equals + 1, &len);
+        if (json_object_get(where, key) != NULL) {
+            struct errmsg warning = {0};
+
+            err_set(
+                &warning,
+                "warning: --where repeats the key %s, so %s replaces %s=%s.",
+                key, text, key, api_str(where, key));
+            cli_complain(ERR_OK, &warning);
+        }
         if (json_object_set_new(where, key, json_stringn(value, len)) != 0) {
             err_set(em, "--where %s: the value is not UTF-8 text", text);
             return ERR_INVALID;
@@ -284,6 +294,8 @@ static enum err set_copies(struct cli *c, const struct opts *o,
         e = add_later(c, o, &with_query, em);
     if (e == ERR_OK)
         e = api_call(c, "PUT", path_text(&with_query), body, out, em);
+    if (e == ERR_OK)
+        labels_warn_unmatched(c, where);
     path_clear(&with_query);
     json_decref(body);
     return e;

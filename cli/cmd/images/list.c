@@ -6,6 +6,7 @@
 
 #include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
+#include "cli/cmd/labels.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
@@ -243,6 +244,8 @@ static enum err list_images(struct image_listing *l, const struct opts *o,
         e = table_print(&l->table);
     if (e == ERR_OK)
         print_list_notes(l, has_filter);
+    if (e == ERR_OK && l->len == 0 && opts_has(o, "label"))
+        labels_warn_joined(opts_value(o, "label"));
     table_clear(&l->table);
     path_clear(&p);
     return e;

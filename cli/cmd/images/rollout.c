@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli/cmd/images/images.h"
+#include "cli/cmd/labels.h"
 #include "cli/cmd/rollouts.h"
 #include "cli/util/table.h"
 
@@ -119,10 +120,10 @@ static enum err send_rule(struct cli *c, const struct opts *o, struct path *p,
                         p, creates || pauses ? body : NULL, out, em);
 }
 
-static void note_rule(const struct cli *c, const json_t *rollout)
+static void note_rule(struct cli *c, const json_t *rollout)
 {
     uint64_t total = api_u64(json_object_get(rollout, "counts"), "total", 0);
-    struct errmsg where = {0}, em = {0};
+    struct errmsg where = {0};
 
     describe_where(rollout, &where);
     cli_note(c, "%s:%s rolls out to %s%s (%" PRIu64 " now).",
@@ -131,11 +132,8 @@ static void note_rule(const struct cli *c, const json_t *rollout)
                  ? "the nodes with "
                  : "",
              where.text, total);
-    err_set(&em,
-            "warning: no node has these labels yet. `firn nodes` shows the "
-            "labels, and `firn cluster label` changes them.");
     if (total == 0)
-        cli_complain(ERR_OK, &em);
+        labels_warn_unmatched(c, json_object_get(rollout, "where"));
 }
 
 static enum err run_rollout(struct cli *c, const struct opts *o, struct path *p,

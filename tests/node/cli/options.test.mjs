@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 
 import { Client, code, firn, lines } from '../lib/cli.mjs';
-import { joinAll, keysOf, untilVoters } from '../lib/cluster.mjs';
+import { joinAll, keysOf, startCluster, untilVoters } from '../lib/cluster.mjs';
 import { docId, docsRoutes, FakeDoc } from '../lib/fake_docs.mjs';
 import { fakeNode } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -410,4 +410,28 @@ describe('in a cluster', () => {
     assert.equal(await atlas.output(['kv', 'get', 'local/k', '--local']), 'v');
     assert.equal(await atlas.output(['kv', 'ls', 'local/', '--local']), 'local/k\tv');
   });
+});
+
+test('selectors, labels and durations say what was understood', async (t) => {
+  const [node] = await startCluster(t, 1, { options: { args: ['--node.labels=site=berlin,rack=a'] } });
+  const { name } = await node.api('GET', '/node');
+  const said = async (...args) => (await node.succeed(args)).err;
+  const set = (...labels) => said('config', 'set', ...labels.map((label) => `--label=${label}`), 'limits.upload=1MiB');
+  assert.equal(await set('site = berlin'), '');
+  assert.match(await set('site=Berlin'), /no node has this label yet: site=Berlin[^]*did you mean site=berlin\?/);
+  assert.match(await set('site=berlin,rack=a'), /one label with the value "berlin,rack=a"/);
+  assert.match(await set('site=berlin', 'rack=a'), /only the last --label applies: rack=a/);
+  assert.match(await said('config', 'rm', '--label=site=bonn', 'limits.upload'), /has no value for site=bonn/);
+  assert.equal(await said('config', 'rm', '--label=site=Berlin', 'limits.upload'), '');
+
+  assert.match(await said('images', 'add', 'os:1', join(cwd, file('os')), '--label', 'a=1 b=2'), /one label/);
+  assert.match(await said('images', 'copies', 'os:1', '1', '--where', 'site=bonn', '--where', 'site=Berlin'),
+    /site=Berlin replaces site=bonn[^]*did you mean site=berlin/);
+  assert.match(await said('publish', 'web', join(cwd, 'os'), '--stages', 'Rack=a,100%'), /did you mean rack=a/);
+  assert.match(await said('cluster', 'label', name, 'Site=berlin', 'a=1;b=2'), /one label[^]*differ only in case/);
+
+  assert.match(await said('cluster', 'invite', '--expires', '30'), /--expires 30 means 30 seconds/);
+  assert.match(await said('kv', 'set', 'k', 'v', '--ttl', '5'), /--ttl 5 means 5 seconds/);
+  assert.doesNotMatch(await said('kv', 'set', 'k', 'v', '--ttl', '5s'), /means/);
+  assert.match(await said('token', 'new', 'all', '--scope', 'admin', '--rule', ''), /--rule is empty/);
 });

@@ -146,7 +146,7 @@ describe('rollouts', { concurrency: 3 }, () => {
     await hub.addImage('db:1');
     await hub.addImage('db:2');
     await hub.addImage('db:3', 2 * MIB);
-    assert.match((await images('rollout', 'db:stable', '--where', 'role=nobody')).err, /no node has these labels/);
+    assert.match((await images('rollout', 'db:stable', '--where', 'role=nobody')).err, /no node has this label yet: role=nobody/);
     await hub.fails(['images', 'promote', 'db:1', 'stable', '--wait'], code.failed, /no targets/);
     await images('rollout', 'db:stable', '--where', 'role=db', '--wait', '--timeout', '40s');
 
