@@ -78,8 +78,8 @@ static const struct advice {
      "again."},
     {"image_changes", SHOW, "Specify the version instead of the channel."},
     {"tag_reserved", SHOW,
-     "The node manages this tag. `firn ls --why TAG` names the command that "
-     "releases the file."},
+     "The node manages this tag. `firn images rm` deletes an image, and `firn "
+     "ls --why TAG` shows what keeps the file."},
     {"last_replica", SHOW, "`firn images rm` deletes the image."},
     {"image_refused", SHOW, "See `firn help images add`."},
     {"transfer_not_found", HIDE, "`firn transfers` lists the transfers."},

@@ -1,7 +1,9 @@
 #include "server/api/routes.h"
 
+#include <assert.h>
 #include <stdio.h>
 
+#include "server/http/server.h"
 #include "server/http/static_files.h"
 
 #define V1 "/api/v1"
@@ -15,6 +17,9 @@ static const struct route table[] = {
 #undef ROUTE
 #undef ROUTE_IF
 };
+
+static_assert(sizeof table / sizeof *table < HTTP_STATS_ROUTES,
+              "the metrics need a row for each route");
 
 const struct route_table routes = {table, sizeof table / sizeof *table};
 

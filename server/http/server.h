@@ -14,7 +14,7 @@
 /* Counts and durations of HTTP calls, by route and status.
  *
  * Thread: any. */
-#define HTTP_STATS_ROUTES 208 /* all routes, plus one for "no route" */
+#define HTTP_STATS_ROUTES 224 /* more than all routes, for "no route" */
 
 /* Upper bounds in seconds. The last bucket is unbounded. */
 #define HTTP_STATS_BOUNDS {0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60}
