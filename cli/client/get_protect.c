@@ -5,30 +5,46 @@
 #include <string.h>
 
 #include "cli/client/get_list.h"
+#include "cli/util/cli.h"
 #include "cli/util/exclude.h"
 #include "cli/util/opts.h"
+#include "cli/util/table.h"
 
-/* A pattern may begin with the target, as a shell completes it. No other pattern is compared with
+/* Does the pattern match `path` with the folder `base` before it? No other pattern is compared with
  * the target, whose folders have no meaning to the sender. */
-static bool is_excluded(const struct protection *p, const char *path,
-                        bool is_folder)
+static bool matches_below(const char *base, const char *pattern,
+                          const char *path, bool is_folder)
 {
-    size_t len = strlen(p->target);
+    size_t len = strlen(base), top_len = strcspn(path, "/");
+
+    while (len > 0 && base[len - 1] == '/')
+        len--;
+    return strncmp(pattern, base, len) == 0 && pattern[len] == '/' &&
+           strncmp(pattern + len + 1, path, top_len + 1) == 0 &&
+           exclude_matches(pattern + len + 1, path, 0, is_folder);
+}
+
+/* A pattern may also begin with the target, as a shell completes it, or with a slash and the received
+ * folder, as for rsync. */
+static bool is_excluded(struct protection *p, const char *path, bool is_folder)
+{
+    bool is_match = false;
     const char *pattern;
 
-    while (len > 0 && p->target[len - 1] == '/')
-        len--;
-    for (size_t i = 0; (pattern = opts_nth(p->opts, "exclude", i)) != NULL; i++)
-        if (exclude_matches(pattern, path, 0, is_folder) ||
-            (strncmp(pattern, p->target, len) == 0 && pattern[len] == '/' &&
-             strncmp(pattern + len + 1, path, strcspn(path, "/")) == 0 &&
-             exclude_matches(pattern + len + 1, path, 0, is_folder)))
-            return true;
-    return false;
+    for (size_t i = 0; (pattern = opts_nth(p->opts, "exclude", i)) != NULL;
+         i++) {
+        if (!exclude_matches(pattern, path, 0, is_folder) &&
+            !matches_below("", pattern, path, is_folder) &&
+            !matches_below(p->target, pattern, path, is_folder) &&
+            !matches_below(p->real_target, pattern, path, is_folder))
+            continue;
+        is_match = p->is_used[i] = true;
+    }
+    return is_match;
 }
 
 /* The list omits most folders, so the folders above an entry are judged with it. */
-static bool is_in_excluded(const struct protection *p, char *folder)
+static bool is_in_excluded(struct protection *p, char *folder)
 {
     for (char *slash = strchr(folder, '/'); slash != NULL;
          slash = strchr(slash + 1, '/')) {
@@ -66,29 +82,38 @@ static void mark_excluded(struct protection *p, const struct file_list *list)
 }
 
 enum err protection_init(struct protection *p, const struct opts *o,
-                         const char *target, const struct file_list *list,
-                         struct errmsg *em)
+                         const char *target, const struct file_list *list)
 {
-    const char *pattern;
+    size_t patterns = 0;
 
     *p = (struct protection){.opts = o, .target = target};
     buf_init(&p->metadata, FILE_LIST_PART_MAX_BYTES);
-    for (size_t i = 0; (pattern = opts_nth(o, "exclude", i)) != NULL; i++) {
-        if (!exclude_has_stray_space(pattern))
-            continue;
-        err_set(em,
-                "--exclude \"%s\" has stray white space. To match a space at "
-                "either end, write [ ].",
-                pattern);
-        return ERR_INVALID;
-    }
-    if (!opts_has(o, "exclude"))
+    while (opts_nth(o, "exclude", patterns) != NULL)
+        patterns++;
+    if (patterns == 0)
         return ERR_OK;
+    if (realpath(target, p->real_target) == NULL)
+        p->real_target[0] = '\0';
     p->excluded = calloc(list->len + 1, sizeof *p->excluded);
-    if (p->excluded == NULL)
+    p->is_used = calloc(patterns, sizeof *p->is_used);
+    if (p->excluded == NULL || p->is_used == NULL)
         return ERR_NOMEM;
     mark_excluded(p, list);
     return ERR_OK;
+}
+
+void protection_note_unused(const struct protection *p, const struct cli *c)
+{
+    const char *pattern;
+
+    for (size_t i = 0; (pattern = opts_nth(p->opts, "exclude", i)) != NULL;
+         i++) {
+        char shown[ERRMSG_MAX / 2];
+
+        term_clean(pattern, shown, sizeof shown);
+        if (!p->is_used[i])
+            cli_note(c, "--exclude \"%s\" protects nothing here.", shown);
+    }
 }
 
 static int compare_paths(const void *a, const void *b)
@@ -127,5 +152,6 @@ void protection_clear(struct protection *p)
     free(p->excluded);
     collection_clear(&p->sent);
     buf_clear(&p->metadata);
-    p->excluded = NULL;
+    free(p->is_used);
+    p->excluded = p->is_used = NULL;
 }

@@ -3,6 +3,7 @@
  * Thread: main. */
 #pragma once
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -10,6 +11,7 @@
 #include "base/err.h"
 #include "formats/collection.h"
 
+struct cli;
 struct file_list;
 struct opts;
 
@@ -17,18 +19,20 @@ struct protection {
     const struct opts *opts; /* borrowed */
     const char *target;      /* borrowed */
     bool *excluded;          /* per entry of the list; NULL without --exclude */
-    struct buf metadata;     /* of the collection */
-    struct collection sent;  /* parsed from `metadata` */
+    bool *is_used;           /* per pattern */
+    char real_target[PATH_MAX]; /* "" if it does not exist */
+    struct buf metadata;        /* of the collection */
+    struct collection sent;     /* parsed from `metadata` */
     size_t kept; /* local entries that remain because the sender skipped them */
 };
 
-/* The caller always clears `p`.
- *   ERR_INVALID  a pattern has stray white space, and would protect nothing
- *   ERR_NOMEM */
+/* The caller always clears `p`. ERR_NOMEM */
 ERR_RESULT enum err protection_init(struct protection *p, const struct opts *o,
                                     const char *target,
-                                    const struct file_list *list,
-                                    struct errmsg *em);
+                                    const struct file_list *list);
+
+/* Name each pattern that has matched neither an entry of the list nor a local one so far. */
+void protection_note_unused(const struct protection *p, const struct cli *c);
 
 /* Read the skipped paths after the caller has filled `metadata`. ERR_PARSE, ERR_NOMEM */
 ERR_RESULT enum err protection_read_skipped(struct protection *p, size_t files);

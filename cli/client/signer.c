@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/base64.h"
@@ -26,6 +27,12 @@ struct signer {
 };
 
 /* ---- the key ---- */
+
+enum stdin_use {
+    STDIN_FREE,
+    STDIN_CONTENT, /* the content follows the password */
+    STDIN_REOPENED /* an argument names the same file, which would be read from its start */
+};
 
 /* A path, or the text of a key. NULL if there is neither. */
 static const char *key_source(const struct opts *o)
@@ -53,11 +60,14 @@ static bool looks_like_key(const char *source)
 static enum err read_key_file(const char *path, char out[static KEY_FILE_SIZE],
                               struct errmsg *em)
 {
+    const char *env = getenv(SIGNER_ENV);
     struct errmsg why = {0};
 
     if (secret_file_load(path, 0, out, KEY_FILE_SIZE, &why) == ERR_OK)
         return ERR_OK;
     /* An unrecognized secret may have been given in place of a path. */
+    if (env != NULL && strcmp(path, env) == 0)
+        path = "file that " SIGNER_ENV " names";
     err_set(em, "The publisher key %s %s",
             strlen(path) < KEY_LINE_LEN / 2 ? path : "file", why.text);
     return ERR_INVALID;
@@ -79,7 +89,7 @@ static const char *key_line(char *text)
 
 /* minisign also encrypts a key whose password is empty. If content follows on standard input, an
  * empty line could be the first byte of that content, and so is not accepted. */
-static enum err decrypt_key(const char *line, bool has_piped_content,
+static enum err decrypt_key(const char *line, enum stdin_use input,
                             struct minisign_secret *out, struct errmsg *em)
 {
     char password[PASSWORD_SIZE];
@@ -88,11 +98,11 @@ static enum err decrypt_key(const char *line, bool has_piped_content,
     bool is_empty = e == ERR_OK && *password == '\0';
 
     if (e == ERR_OK)
-        e = is_empty && has_piped_content
+        e = is_empty && input == STDIN_CONTENT
                 ? ERR_AUTH
                 : minisign_secret_parse(line, password, out);
     explicit_bzero(password, sizeof password);
-    if (e == ERR_AUTH && is_empty && has_piped_content) {
+    if (e == ERR_AUTH && is_empty && input == STDIN_CONTENT) {
         err_set(em,
                 "Its password must precede the content on standard input, and "
                 "cannot be empty there.");
@@ -108,14 +118,20 @@ static enum err decrypt_key(const char *line, bool has_piped_content,
     return ERR_INVALID;
 }
 
-static enum err parse_key(char *text, const char *where, bool has_piped_content,
+static enum err parse_key(char *text, const char *where, enum stdin_use input,
                           struct minisign_secret *out, struct errmsg *em)
 {
     const char *line = key_line(text);
     enum err e = minisign_secret_parse(line, NULL, out);
 
+    if (e == ERR_ACCESS && input == STDIN_REOPENED) {
+        err_set(em, "The publisher key is encrypted, and standard input is the "
+                    "file to sign, so its password would become part of the "
+                    "content. Write - for that file.");
+        return ERR_INVALID;
+    }
     if (e == ERR_ACCESS)
-        return decrypt_key(line, has_piped_content, out, em);
+        return decrypt_key(line, input, out, em);
     if (e != ERR_PARSE)
         return e;
     if (minisign_public_parse(line, &out->public) == ERR_OK)
@@ -130,7 +146,7 @@ static enum err parse_key(char *text, const char *where, bool has_piped_content,
 }
 
 /* `source` is a path or the text of a key. No message quotes the key. */
-static enum err load_key(const char *source, bool has_piped_content,
+static enum err load_key(const char *source, enum stdin_use input,
                          struct minisign_secret *out, struct errmsg *em)
 {
     char text[KEY_FILE_SIZE];
@@ -142,19 +158,24 @@ static enum err load_key(const char *source, bool has_piped_content,
     else
         e = read_key_file(source, text, em);
     if (e == ERR_OK)
-        e = parse_key(text, is_text ? "The given text" : source,
-                      has_piped_content, out, em);
+        e = parse_key(text, is_text ? "The given text" : source, input, out,
+                      em);
     explicit_bzero(text, sizeof text);
     return e;
 }
 
-static bool names_stdin(const struct opts *o)
+static enum stdin_use find_stdin_use(const struct opts *o)
 {
-    for (size_t i = 0; i < opts_args(o); i++)
-        if (strcmp(opts_arg(o, i), "-") == 0 ||
-            strcmp(opts_arg(o, i), "/dev/stdin") == 0)
-            return true;
-    return false;
+    struct stat in, st;
+
+    for (size_t i = 0; i < opts_args(o); i++) {
+        if (strcmp(opts_arg(o, i), "-") == 0)
+            return STDIN_CONTENT;
+        if (fstat(STDIN_FILENO, &in) == 0 && stat(opts_arg(o, i), &st) == 0 &&
+            in.st_dev == st.st_dev && in.st_ino == st.st_ino)
+            return S_ISREG(st.st_mode) ? STDIN_REOPENED : STDIN_CONTENT;
+    }
+    return STDIN_FREE;
 }
 
 enum err signer_load_public(const char *source, struct minisign_public *out)
@@ -275,7 +296,7 @@ enum err signer_open(struct cli *c, const struct opts *o, struct signer **out,
         return ERR_NOMEM;
     e = read_lifetime(o, &s->lifetime_s, em);
     if (e == ERR_OK)
-        e = load_key(source, names_stdin(o), &s->key, em);
+        e = load_key(source, find_stdin_use(o), &s->key, em);
     if (e == ERR_OK)
         e = fetch_trust(c, s, em);
     if (e == ERR_OK)

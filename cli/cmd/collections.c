@@ -17,6 +17,7 @@
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/collections.h"
 #include "cli/cmd/files/files.h"
+#include "cli/util/exclude.h"
 #include "cli/util/human.h"
 #include "cli/util/stat_cache.h"
 #include "cli/util/table.h"
@@ -213,22 +214,24 @@ static void note_unsafe_links(const struct cli *c, const struct tree_list *l)
     }
 }
 
-/* The mount point of a missing disk looks like this. */
+/* The mount point of a missing disk has no files. The content of a folder follows it in the list. */
 static void warn_empty_folders(const struct tree_list *l)
 {
-    for (size_t i = 0; i < l->len && l->skipped.len == 0; i++) {
-        const struct slice *path = &l->entries[i].path;
+    for (size_t i = 0, end; i < l->len && l->skipped.len == 0; i = end) {
+        struct slice top = manifest_top(&l->entries[i].path);
         struct errmsg warning = {0};
+        bool is_empty = true;
 
-        if (l->entries[i].kind != MANIFEST_FOLDER ||
-            manifest_top(path).len < path->len ||
-            (i + 1 < l->len &&
-             manifest_is_below(&l->entries[i + 1].path, path)))
+        for (end = i; end < l->len &&
+                      slice_equal(manifest_top(&l->entries[end].path), top);
+             end++)
+            is_empty &= l->entries[end].kind == MANIFEST_FOLDER;
+        if (!is_empty)
             continue;
         err_set(&warning,
-                "warning: %s is empty, so `firn get --delete` will empty each "
-                "earlier copy.",
-                l->sources[i]);
+                "warning: %.*s has no files, so `firn get --delete` will empty "
+                "each earlier copy.",
+                (int)top.len, (const char *)top.ptr);
         cli_complain(ERR_OK, &warning);
     }
 }
@@ -389,6 +392,17 @@ static enum err query_ticket(struct cli *c, const char *hash,
     return thing_call(c, &t, NULL, out, em);
 }
 
+static void print_exclude_option(const char *pattern)
+{
+    char shown[EXCLUDE_SIZE];
+
+    term_clean(pattern, shown, sizeof shown);
+    fputs(" --exclude='", stderr);
+    for (const char *at = shown; *at != '\0'; at++)
+        fputs(*at == '\'' ? "'\\''" : (char[]){*at, '\0'}, stderr);
+    fputc('\'', stderr);
+}
+
 /* Without the same patterns, a mirror would delete its own files at the excluded paths. */
 static void note_mirror_command(const struct cli *c, const struct opts *o,
                                 const size_t *local_prefixes,
@@ -402,14 +416,11 @@ static void note_mirror_command(const struct cli *c, const struct opts *o,
         "To update a mirror and keep its excluded paths:\n  firn get --delete",
         stderr);
     for (size_t i = 0; (pattern = opts_nth(o, "exclude", i)) != NULL; i++) {
-        char shown[MANIFEST_PATH_MAX + 1];
+        char line[EXCLUDE_SIZE];
 
-        term_clean(pattern + (i < TREE_PATTERNS_MAX ? local_prefixes[i] : 0),
-                   shown, sizeof shown);
-        fputs(" --exclude='", stderr);
-        for (const char *at = shown; *at != '\0'; at++)
-            fputs(*at == '\'' ? "'\\''" : (char[]){*at, '\0'}, stderr);
-        fputc('\'', stderr);
+        pattern += i < TREE_PATTERNS_MAX ? local_prefixes[i] : 0;
+        while (exclude_next_line(&pattern, line))
+            print_exclude_option(line);
     }
     fputc(' ', stderr);
     term_line(stderr, ticket);

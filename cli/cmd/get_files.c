@@ -60,6 +60,8 @@ struct get_job {
     struct protection protection;
     struct prune_plan prune;
     bool is_dry_run;
+    bool
+        awaits_room; /* delete_first() is due when the node has all wanted files */
     bool has_run_out;          /* of space, while sizes were unknown */
     bool may_use_bases;        /* see fetch_entry() */
     size_t deleted, undeleted; /* by --delete; folders count too */
@@ -418,6 +420,13 @@ static enum err plan_deletions(struct get_job *g, const char *target,
                  "The sender has skipped %zu path%s, which --delete keeps.",
                  g->protection.kept, g->protection.kept == 1 ? "" : "s");
     planned = g->prune.pending;
+    if (e == ERR_OK && planned > 0)
+        protection_note_unused(&g->protection, g->c);
+    if (e == ERR_OK && planned > 0 && planned <= max && g->list.files == 0)
+        cli_complain(ERR_OK,
+                     &(struct errmsg){
+                         .text = "warning: the sender's folder has no files. "
+                                 "--max-delete can refuse such an update."});
     if (e == ERR_OK && g->is_dry_run)
         e = prune_delete(&g->prune, PRUNE_ALL);
     if (e != ERR_OK || planned <= max)
@@ -525,15 +534,28 @@ static struct space_need sum_need(const struct get_job *g)
     return need;
 }
 
-/* If only the pending deletions make the update fit, they happen as soon as its size is certain. */
+static enum err delete_first(struct get_job *g)
+{
+    char size[HUMAN_SIZE];
+
+    human_size(g->prune.bytes, size);
+    cli_note(g->c,
+             "Deleting first, because the update fits only with the %s that "
+             "this frees.",
+             size);
+    g->awaits_room = false;
+    return prune_delete(&g->prune, PRUNE_ALL);
+}
+
+/* If only the pending deletions make the update fit, they precede the writing, once its size is certain.
+ * They still follow the download if the node has space for that. */
 static enum err make_room(struct get_job *g, const struct space_need *need,
                           struct errmsg *em)
 {
     enum err e = space_check(&g->space, need, em);
     struct space emptied = g->space;
-    char size[HUMAN_SIZE];
 
-    if (e != ERR_NO_SPACE || g->prune.bytes == 0)
+    if (e != ERR_NO_SPACE || g->prune.bytes == 0 || g->awaits_room)
         return e;
     space_add_free(&emptied, g->prune.bytes);
     if (space_check(&emptied, need, &(struct errmsg){0}) != ERR_OK)
@@ -542,13 +564,12 @@ static enum err make_room(struct get_job *g, const struct space_need *need,
     if (g->writer.config.is_dry_run ||
         (need->is_partial && !atomic_load(&g->may_write) && !g->has_run_out))
         return ERR_OK;
-    human_size(g->prune.bytes, size);
-    cli_note(g->c,
-             "Deleting first, because the update fits only with the %s that "
-             "this frees.",
-             size);
     g->space = emptied;
-    return prune_delete(&g->prune, PRUNE_ALL);
+    if (g->space.is_shared || !space_node_has(&g->space, need->copy))
+        return delete_first(g);
+    g->awaits_room = true;
+    atomic_store(&g->may_write, false);
+    return ERR_OK;
 }
 
 static enum err check_space(struct get_job *g, struct errmsg *em)
@@ -720,7 +741,7 @@ static enum err check_transfer(void *arg, const json_t *transfer,
                         ? g->is_sized
                         : json_is_integer(json_object_get(transfer, "size"));
 
-    if (e == ERR_OK && is_sized)
+    if (e == ERR_OK && is_sized && !g->awaits_room)
         atomic_store(&g->may_write, true);
     return e == ERR_OK && atomic_load(g->stop) && !interrupt_seen() ? ERR_CLOSED
                                                                     : e;
@@ -755,6 +776,8 @@ static enum err fetch_files(void *arg, const atomic_bool *stop,
         e = fetch_run(g->c, g->o, &f, &g->transfer, em);
     if (e == ERR_OK)
         e = recheck_space(g, g->transfer, em);
+    if (e == ERR_OK && g->awaits_room)
+        e = delete_first(g);
     if (e == ERR_OK && of_file != NULL) {
         json_decref(g->transfer);
         g->transfer = json_incref(of_file);
@@ -837,6 +860,16 @@ static void drop_slashes(const char *what, char *out)
     *out = '\0';
 }
 
+static enum err fetch_and_delete(struct get_job *g, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; e == ERR_OK && i < g->wanted_len; i++)
+        if (!g->list.blobs[g->wanted[i]].is_held)
+            e = fetch_entry(g, g->c, g->wanted[i], em);
+    return e == ERR_OK ? delete_first(g) : e;
+}
+
 static enum err write_files(struct get_job *g, const char *label,
                             struct errmsg *em)
 {
@@ -864,7 +897,9 @@ static enum err write_files(struct get_job *g, const char *label,
     for (size_t i = 0; i < g->wanted_len; i++)
         if (g->list.entries[g->wanted[i]].size == TREE_SIZE_UNKNOWN)
             g->total = PROGRESS_UNKNOWN;
-    return copy_files(g->c, &config, em);
+    if (g->awaits_room && config.transfer == NULL)
+        e = fetch_and_delete(g, em);
+    return e == ERR_OK ? copy_files(g->c, &config, em) : e;
 }
 
 /* ---- the result ---- */
@@ -1146,7 +1181,8 @@ static enum err retry_with_room(struct get_job *g, const char *label,
 {
     g->has_run_out = true;
     if (query_presence(g, &(struct errmsg){0}) != ERR_OK ||
-        check_wanted(g, &(struct errmsg){0}) != ERR_OK || g->prune.bytes > 0)
+        check_wanted(g, &(struct errmsg){0}) != ERR_OK ||
+        (g->prune.bytes > 0 && !g->awaits_room))
         return ERR_NO_SPACE;
     *em = (struct errmsg){0};
     json_decref(g->transfer);
@@ -1164,7 +1200,7 @@ static enum err write_wanted(struct get_job *g, struct errmsg *em)
     drop_slashes(what, label);
     if (e != ERR_OK)
         return e;
-    has_sizes = atomic_load(&g->may_write);
+    has_sizes = atomic_load(&g->may_write) || g->awaits_room;
     e = write_files(g, label, em);
     if (e == ERR_NO_SPACE && !has_sizes && g->prune.bytes > 0)
         e = retry_with_room(g, label, em);
@@ -1202,7 +1238,7 @@ static enum err update_target(struct get_job *g, struct tree_config *config,
                               struct errmsg *em)
 {
     enum err e =
-        protection_init(&g->protection, g->o, config->target, &g->list, em);
+        protection_init(&g->protection, g->o, config->target, &g->list);
 
     if (e == ERR_OK)
         e = target_hashes_load(&g->hashes, &g->list, config->target,

@@ -7,6 +7,8 @@
 
 #include "formats/manifest.h"
 
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+
 /* The first two adjacent asterisks that are not escaped, or NULL. */
 static const char *find_double_star(const char *pattern)
 {
@@ -72,8 +74,8 @@ static bool pattern_matches(const char *pattern, const char *source,
     return false;
 }
 
-bool exclude_matches(const char *given, const char *source, size_t name_at,
-                     bool is_folder)
+static bool line_matches(const char *given, const char *source, size_t name_at,
+                         bool is_folder)
 {
     char pattern[MANIFEST_PATH_MAX + 1];
     size_t len = strlen(given);
@@ -84,11 +86,47 @@ bool exclude_matches(const char *given, const char *source, size_t name_at,
     return pattern_matches(pattern, source, strchr(source + name_at, '/'));
 }
 
+bool exclude_next_line(const char **rest, char out[static EXCLUDE_SIZE])
+{
+    *out = '\0';
+    while (*out == '\0' && **rest != '\0') {
+        const char *line = *rest;
+        size_t len;
+
+        if (strncmp(line, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
+            line += strlen(BYTE_ORDER_MARK);
+        line += strspn(line, " \t\r\n");
+        len = strcspn(line, "\r\n");
+        *rest = line + len;
+        while (len > 0 && isspace((unsigned char)line[len - 1]))
+            len--;
+        snprintf(out, EXCLUDE_SIZE, "%.*s", (int)len, line);
+    }
+    return *out != '\0';
+}
+
+bool exclude_matches(const char *pattern, const char *source, size_t name_at,
+                     bool is_folder)
+{
+    char line[EXCLUDE_SIZE];
+
+    if (line_matches(pattern, source, name_at, is_folder))
+        return true;
+    if (!exclude_has_stray_space(pattern))
+        return false;
+    while (exclude_next_line(&pattern, line))
+        if (line_matches(line, source, name_at, is_folder))
+            return true;
+    return false;
+}
+
 size_t exclude_local_prefix(const char *pattern, const char *path,
                             bool is_folder)
 {
     const char *rest = pattern, *slash;
 
+    if (exclude_has_stray_space(pattern))
+        return 0;
     while (!exclude_matches(rest, path, 0, is_folder) &&
            (slash = strchr(rest, '/')) != NULL && slash[1] != '\0')
         rest = slash + 1;
@@ -99,8 +137,9 @@ bool exclude_has_stray_space(const char *pattern)
 {
     size_t len = strlen(pattern);
 
-    return len > 0 && (isspace((unsigned char)pattern[0]) ||
-                       isspace((unsigned char)pattern[len - 1]) ||
-                       strchr(pattern, '\n') != NULL ||
-                       strncmp(pattern, "\xef\xbb\xbf", 3) == 0);
+    return len > 0 &&
+           (isspace((unsigned char)pattern[0]) ||
+            isspace((unsigned char)pattern[len - 1]) ||
+            strchr(pattern, '\n') != NULL ||
+            strncmp(pattern, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0);
 }

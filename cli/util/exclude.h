@@ -6,7 +6,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* `source` is the local path, and its suffix from `name_at` is the path in the list. */
+#define EXCLUDE_SIZE 4096
+
+/* Copy the next line of `*rest` that is not empty, without white space at its ends and without a byte
+ * order mark. Returns false if there is none. */
+bool exclude_next_line(const char **rest, char out[static EXCLUDE_SIZE]);
+
+/* `source` is the local path, and its suffix from `name_at` is the path in the list. A pattern matches
+ * as it is, and so does each of its exclude_next_line(). */
 bool exclude_matches(const char *pattern, const char *source, size_t name_at,
                      bool is_folder);
 

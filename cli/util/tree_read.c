@@ -115,16 +115,15 @@ static void note_unused_patterns(const struct tree_scan *w)
         struct errmsg warning = {0};
         char shown[ERRMSG_MAX / 2];
 
-        if ((w->used_patterns & pattern_bit(i)) != 0)
-            continue;
         term_clean(given, shown, sizeof shown);
         err_set(&warning,
-                "warning: --exclude \"%s\" has stray white space, and matches "
-                "nothing.",
+                "warning: --exclude \"%s\" has stray white space. Each of its "
+                "lines also counts as a pattern without that space.",
                 shown);
         if (exclude_has_stray_space(given))
             cli_complain(ERR_OK, &warning);
-        else if (*given == '/' || strncmp(given, "./", 2) == 0)
+        else if ((w->used_patterns & pattern_bit(i)) == 0 &&
+                 (*given == '/' || strncmp(given, "./", 2) == 0))
             cli_note(
                 w->config->cli,
                 "Warning: --exclude %s matches nothing. Such a pattern starts "

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } 
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
-import { code, fails, lines, succeed } from '../lib/cli.mjs';
+import { code, fails, lines, program, succeed } from '../lib/cli.mjs';
 import { addMember, startCluster, startNode } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
@@ -146,6 +146,13 @@ test('an image can follow the password of its key on standard input', { skip }, 
   await node.succeed(['images', 'add', 'os:1', '-', '--sign', join(dir, 'locked')],
     { input: Buffer.concat([Buffer.from('sesame\n'), disk]) });
   assert.ok((await node.api('GET', '/images/os/1/content')).equals(disk));
+
+  // A regular file would be opened again, and read with the password.
+  writeFileSync(join(dir, 'both'), 'sesame\ndisk');
+  const reopened = spawnSync('sh', ['-c', '"$0" --url "$1" images add os:2 /dev/stdin --sign locked <both', program, node.cliUrl], { cwd: dir });
+  assert.match(String(reopened.stderr), /would become part of the content/);
+  const swapped = await node.fails(['images', 'sign', 'os:1'], code.usage, /FIRN_SIGNING_KEY names/, { env: { FIRN_SIGNING_KEY: 'sesame' } });
+  assert.doesNotMatch(swapped.err, /sesame/);
 
   execFileSync('minisign', ['-G', '-s', 'blank', '-p', 'blank.pub'], { cwd: dir, input: '\n\n', stdio: 'pipe' });
   const sign = ['--sign', join(dir, 'blank')];

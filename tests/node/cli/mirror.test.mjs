@@ -51,7 +51,11 @@ test('deletions come first only if that makes the update fit', (t) => scoped(asy
   await b.fails(['get', '--delete', await release(t, { 'site/kind': randomBytes(5 * MiB) })], code.failed, /not enough free space/, { cwd });
   assert.deepEqual(describe(cwd), before);
 
-  const { err } = await b.succeed(['get', '--delete', await release(t, { 'site/new': randomBytes(3 * MiB) })], { cwd });
+  // The node has another disk, so the download still precedes the deletions.
+  const next = await release(t, { 'site/new': randomBytes(3 * MiB) });
+  await b.fails(['get', '--delete', '--max-rate', '30kB/s', '--timeout', '1', next], code.timeout, /./, { cwd });
+  assert.deepEqual(describe(cwd), before);
+  const { err } = await b.succeed(['get', '--delete', next], { cwd });
   assert.match(err, /Deleting first/);
   assert.deepEqual(names(cwd), ['site', 'site/new']);
 
@@ -73,7 +77,7 @@ test('--max-delete refuses before any change, and send warns about an empty fold
   const [from, cwd] = [tempDir(t), writeFiles(tempDir(t), { 'site/a': '1', 'site/d/b': '2' })];
   mkdirSync(join(from, 'site'), 0o700);
   const { out, err } = await a.succeed(['send', '-q', 'site'], { cwd: from });
-  assert.match(err, /warning: site is empty/);
+  assert.match(err, /warning: site has no files/);
   const before = describe(cwd);
   for (const limit of ['0', '2'])
     await b.fails(['get', '--delete', '--max-delete', limit, out.trim()], code.failed, /would delete 3 entries/, { cwd });
@@ -86,17 +90,18 @@ test('--max-delete refuses before any change, and send warns about an empty fold
 test('the command that send prints protects the excluded paths', async (t) => {
   const from = writeFiles(tempDir(t), { 'src/site/index': 'new', 'src/site/.env': 'test', "src/site/bob's/x": '', 'src/site/up/test': '' });
   const cwd = writeFiles(tempDir(t), { 'site/stale': '', 'site/.env': 'mine', "site/bob's/y": '', 'site/up/mine': '' });
-  const patterns = ['.env', "bob's/", join(from, 'src/site/up'), ' *.key'].flatMap((pattern) => ['--exclude', pattern]);
-  assert.match((await a.succeed(['send', '-q', 'src/site', ...patterns], { cwd: from })).err, /" \*\.key" has stray white space/);
-
-  const { err } = await a.succeed(['send', join(from, 'src/site'), ...patterns.slice(0, -2)]);
+  const savedOnWindows = "\ufeff.env\r\nbob's/ \r";
+  const { err } = await a.succeed(['send', join(from, 'src/site'), '--exclude', savedOnWindows, '--exclude', join(from, 'src/site/up')]);
+  assert.match(err, /\.env.*" has stray white space/);
   const [, words] = /^ {2}firn (get --delete .*)$/m.exec(err);
   execFileSync('sh', ['-c', `"$0" --url "$1" -q ${words}`, program, b.cliUrl], { cwd, env: { ...process.env, ...cacheEnv } });
   assert.deepEqual(names(cwd), ['site', 'site/.env', "site/bob's", "site/bob's/y", 'site/index', 'site/up', 'site/up/mine']);
 
   // An excluded path is not written either, and a pattern may begin with the target.
   const whole = await a.output(['send', '-q', 'src/site'], { cwd: from });
-  await b.fails(['get', '--delete', whole, '--exclude', '.env\r'], code.usage, /stray white space/, { cwd });
+  const plan = await b.succeed(['get', '--delete', '-n', whole, ...['/site/up', '.env', 'up\\'].flatMap((it) => ['--exclude', it])], { cwd });
+  assert.equal(plan.out, "delete\tsite/bob's/y\ncreate\tsite/bob's/x\n");
+  assert.match(plan.err, /^--exclude "up\\+" protects nothing here\.\nDry run/);
   await b.succeed(['get', '--delete', whole, '-o', cwd, '--exclude', '.env', '--exclude', join(cwd, 'site/up')]);
   assert.equal(readFileSync(join(cwd, 'site/.env'), 'utf8'), 'mine');
   assert.deepEqual(['up', "bob's"].map((name) => readdirSync(join(cwd, 'site', name))), [['mine'], ['x']]);
