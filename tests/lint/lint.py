@@ -440,7 +440,7 @@ def check_cited_tests(tree, page, number, cell):
 def check_security_page(tree):
     """Each statement has a row that quotes its first words and names tests
     that exist."""
-    page, index = "docs/security.md", "docs/security-tests.md"
+    page, index = "docs/security.md", "tests/security-tests.md"
     statements = security_statements(tree.texts.get(page, ""))
     untested = set(statements)
     for number, line in enumerate(tree.texts.get(index, "").split("\n"), 1):

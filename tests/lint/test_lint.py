@@ -227,7 +227,7 @@ class Lint(unittest.TestCase):
     def test_the_security_page_names_tests_that_exist(self):
         def page(cell):
             return {"docs/security.md": "- It is safe.\n",
-                    "docs/security-tests.md":
+                    "tests/security-tests.md":
                         "| Statement | Test |\n|---|---|\n"
                         f"| It is … | {cell} |\n",
                     "tests/node/a.test.mjs": "test('it\\'s one', f);\n"
@@ -247,7 +247,7 @@ class Lint(unittest.TestCase):
             return {"docs/security.md":
                         "- A [key](a.md)\n  is secret.\n- A key is long.\n\n"
                         "| Secret | Use |\n|---|---|\n| token | all |\n",
-                    "docs/security-tests.md": "".join(
+                    "tests/security-tests.md": "".join(
                         f'| {q} | `unit/base/b` "two" |\n' for q in quotes),
                     "tests/unit/base/test_b.c": "TEST(b, two)\n"}
         rows = ("A key is secret", "A key is long", "token")

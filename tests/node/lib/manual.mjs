@@ -2,6 +2,7 @@
 // tests describes the rules for writers.
 
 import { spawnSync } from 'node:child_process';
+import { stripVTControlCharacters } from 'node:util';
 
 const MARK = /^ *<!-- not run( below)?: \S.* -->$/;
 const FENCE = /^ *```(\w*)$/;
@@ -16,9 +17,38 @@ function isComplete(text) {
   return status === 0 && stderr === '';
 }
 
-/** The lines of a block, the first of which has the number `line`, as [{ line, text }]. */
+/** A block in which "$ " begins each command, and the other lines are output. */
+function splitTranscript(lines, line) {
+  const commands = [];
+  for (const [i, text] of lines.entries()) {
+    const last = commands.at(-1);
+    if (text.startsWith('$ ')) commands.push({ line: line + i, text: text.slice(2), shown: [] });
+    else if (!isComplete(last.text)) last.text += `\n${text}`;
+    else if (text.trim() !== '') last.shown.push(text);
+  }
+  return commands;
+}
+
+/** The first of the `shown` lines that `screen` lacks, or has out of order. A word with a digit, with
+ * its unit, stands for any such word, and an ellipsis for any text. */
+export function findUnprinted(shown, screen) {
+  const normalize = (text) => text.trim().replace(/\s+/g, ' ')
+    .replace(/[^\s…]*\d[^\s…]*( (([KMGT]i|[kMGT])?B(\/s)?|ms|s|min|h|d)\b[,.;:)]*)?/g, '0');
+  const printed = stripVTControlCharacters(screen).split(/[\r\n]+/).map(normalize);
+  let at = 0;
+  return shown.find((text) => {
+    const parts = normalize(text.replace(/\S*…\S*/g, '…')).split('…').map((part) => part.trim().replace(/[^\w\s]/g, '\\$&'));
+    const pattern = new RegExp(`^${parts.join('.*')}$`);
+    at = printed.findIndex((candidate, i) => i >= at && pattern.test(candidate)) + 1;
+    return at === 0;
+  });
+}
+
+/** The lines of a block, the first of which has the number `line`, as [{ line, text }]. A command of a
+ * transcript also has `shown`, its output. */
 function splitCommands(lines, line) {
   const indent = lines[0].search(/\S/);
+  if (lines[0].startsWith('$ ', indent)) return splitTranscript(lines.map((l) => l.slice(indent)), line);
   const commands = [];
   for (let begin = 0, end = 1; end <= lines.length; end++) {
     const text = lines.slice(begin, end).map((l) => l.slice(indent)).join('\n');

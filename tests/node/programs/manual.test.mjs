@@ -13,7 +13,7 @@ import { describe, test } from 'node:test';
 import { code } from '../lib/cli.mjs';
 import { admit, keysOf } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { commandsOfHelp, commandsOfPage, mentionedCommands } from '../lib/manual.mjs';
+import { commandsOfHelp, commandsOfPage, findUnprinted, mentionedCommands } from '../lib/manual.mjs';
 import { helpTexts, listedOptions } from '../lib/options.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
 import { STEP_MS, until } from '../lib/wait.mjs';
@@ -128,14 +128,17 @@ class Reader {
   }
 
   /** Gives { status, output }; the status is null if the command still ran after `ms`. */
-  async #execute(text, name, ms) {
-    const shell = guard(spawn(locate('bash'), ['--norc', '-c', PRELUDE + text], {
+  async #execute(text, name, ms, hasTerminal) {
+    const [program, ...args] = hasTerminal
+      ? [locate('script'), '-qec', 'eval "$LINES_TO_RUN"', '/dev/null'] : [locate('bash'), '--norc', '-c', PRELUDE + text];
+    const shell = guard(spawn(program, args, {
       cwd: join(this.root, name),
-      env: { ...this.variables, FIRN_URL: this[name].url(''), FIRN_DATA_DIR: this[name].dir },
+      env: { ...this.variables, FIRN_URL: this[name].url(''), FIRN_DATA_DIR: this[name].dir,
+        SHELL: locate('bash'), LINES_TO_RUN: `${locate('stty')} cols 120\n${PRELUDE}${text}` },
       stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
       detached: true,
     }));
-    shell.stdin.on('error', () => {}).end('a password for the manual\n');
+    shell.stdin.on('error', () => {}).end(hasTerminal ? '' : 'a password for the manual\n');
     const streams = Promise.all(shell.stdio.slice(1).map((stream) => stream.toArray()));
     const timer = setTimeout(() => process.kill(-shell.pid, 'SIGKILL'), ms);
     const [status] = await once(shell, 'close');
@@ -146,8 +149,9 @@ class Reader {
     return { status, output: out + err };
   }
 
-  /** Run one command, and fail if it does. `place` names it in the message. */
-  async run(text, place) {
+  /** Run one command, and fail if it does. `place` names it in the message. With `shown`, it runs on a
+   * terminal, and must print these lines. */
+  async run(text, place, shown) {
     assert.doesNotMatch(text, OTHER_HOST, `${place} names another host, so it needs a mark`);
     const name = ON_OTHER_NODE.test(text) ? 'cedar' : 'birch';
     const isEndless = ENDLESS.test(text);
@@ -157,16 +161,18 @@ class Reader {
     const deadline = performance.now() + STEP_MS;
     let got;
     // Another node receives a change a moment later.
-    do got = await this.#execute(script, name, isEndless ? ENDLESS_MS : STEP_MS);
+    do got = await this.#execute(script, name, isEndless ? ENDLESS_MS : STEP_MS, shown?.length > 0);
     while (isRemote && got.status === code.notFound && performance.now() < deadline);
     assert.ok(got.status === (isEndless ? null : code.ok),
       `${place}: ${text}\n${got.status === null ? 'did not end' : `exit code ${got.status}`}\n` +
       got.output.slice(-2000));
+    const unprinted = findUnprinted(shown ?? [], got.output);
+    assert.equal(unprinted, undefined, `${place}: ${text}\ndid not print "${unprinted}", but\n${got.output.slice(-2000)}`);
     if (process.env.SHOW) console.log(`${place}$ ${text}\n${got.output.slice(0, 2000)}`);
 
     const ticket = /\b(blob|doc)[a-z2-7]{60,}/.exec(got.output)?.[0];
     if (ticket) this.sent.TICKET = ticket;
-    if (text.includes('firn token new')) this.placeholders.TOKEN = got.output.split('\n')[0];
+    if (text.includes('firn token new')) this.placeholders.TOKEN = /\bfirn_\S+/.exec(got.output)?.[0];
     if (isClusterNew({ text }))
       await this.completeCluster(/\bjoin[a-z2-7]{20,}/.exec(got.output)[0]);
   }
@@ -202,7 +208,7 @@ describe('the commands of the manual work', { concurrency: 3 }, () => {
     test(page, { skip: obstacle(own) }, async (t) => {
       const reader = await Reader.start(t);
       if (!own.some(isClusterNew)) await reader.run('firn cluster new', page);
-      for (const { text, place } of own) await reader.run(text, place);
+      for (const { text, place, shown } of own) await reader.run(text, place, shown);
     });
   }
 });
@@ -238,6 +244,15 @@ test('a block runs unless it has a mark or another language', () => {
   assert.deepEqual(commandsOfPage(page), [
     { line: 3, text: 'one \\\n  two' }, { line: 6, text: 'cat <<END\nEND' },
     { line: 18, text: 'for i in 1; do\n  three\ndone' }, { line: 25, text: 'firn ls' }]);
+});
+
+test('a transcript shows output, in which figures and ellipses stand for other text', () => {
+  const [first, second] = commandsOfPage('\n    $ one \\\n      two\n    Sent 3 files, 1.5 GiB.\n    firn get blobac…\n\n    $ three\n');
+  assert.deepEqual([first.text, second.text, second.shown], ['one \\\n  two', 'three', []]);
+  const screen = '50 %\r\x1b[KSent  20 files, 7 B.\r\nA note.\r\nfirn get blobab7c\r\n';
+  assert.equal(findUnprinted(first.shown, screen), undefined);
+  assert.equal(findUnprinted(first.shown, screen.replace('Sent', 'Got')), first.shown[0]);
+  assert.equal(findUnprinted(first.shown.toReversed(), screen), first.shown[0]);
 });
 
 test('a page fails at an error, an unknown program or another host',
