@@ -462,7 +462,9 @@ def check_page_paths(tree):
     without the ending of a source file counts if its first folder exists."""
     folders = {os.path.dirname(path) for path in tree.texts}
     folders |= {f[:i] for f in folders for i, c in enumerate(f) if c == "/"}
-    pages = [path for path in tree.texts if path.endswith(".md")]
+    # check_security_page() checks the names of the tests on the index.
+    pages = [path for path in tree.texts
+             if path.endswith(".md") and path != "tests/security-tests.md"]
     for path in pages:
         here = os.path.dirname(path)
         for match in QUOTED_PATH.finditer(tree.texts[path]):
