@@ -88,19 +88,51 @@ enum { CMD_TABLES = sizeof cmd_tables / sizeof *cmd_tables };
 
 /* ---- finding commands ---- */
 
-/* The names that other programs use for our commands. */
+/* The names that other programs use for our commands. The first row that applies counts: a single
+ * word applies in each group that has the command. */
 static const struct synonym {
     const char *word, *command;
 } synonyms[] = {
-    {"list", "ls"},      {"dir", "ls"},     {"find", "ls"},
-    {"share", "send"},   {"push", "send"},  {"copy", "send"},
-    {"download", "get"}, {"fetch", "get"},  {"receive", "get"},
-    {"pull", "get"},     {"upload", "add"}, {"put", "add"},
-    {"store", "add"},    {"import", "add"}, {"delete", "rm"},
-    {"remove", "rm"},    {"del", "rm"},     {"info", "status"},
-    {"check", "doctor"}, {"gc", "prune"},   {"clean", "prune"},
-    {"stop", "cancel"},  {"name", "tag"},   {"log", "logs"},
-    {"report", "diag"},  {"speed", "ping"},
+    {"images push", "images add"},
+    {"images prune", "images keep"},
+    {"images gc", "images keep"},
+    {"cluster add", "cluster invite"},
+    {"config publish", "publish"},
+    {"join", "cluster join"},
+    {"leave", "cluster leave"},
+    {"list", "ls"},
+    {"dir", "ls"},
+    {"find", "ls"},
+    {"share", "send"},
+    {"push", "send"},
+    {"copy", "send"},
+    {"download", "get"},
+    {"fetch", "get"},
+    {"receive", "get"},
+    {"pull", "get"},
+    {"upload", "add"},
+    {"put", "add"},
+    {"store", "add"},
+    {"import", "add"},
+    {"delete", "rm"},
+    {"remove", "rm"},
+    {"del", "rm"},
+    {"info", "status"},
+    {"check", "doctor"},
+    {"gc", "prune"},
+    {"clean", "prune"},
+    {"stop", "cancel"},
+    {"name", "tag"},
+    {"log", "logs"},
+    {"report", "diag"},
+    {"speed", "ping"},
+    {"configs", "publish"},
+    {"create", "new"},
+    {"init", "new"},
+    {"put", "set"},
+    {"revoke", "rm"},
+    {"sync", "send"},
+    {"mirror", "send"},
 };
 
 const char *cmd_word(const struct cmd *c)
@@ -134,16 +166,36 @@ const struct cmd *cmd_find(const struct cmd *group, const char *word)
     return NULL;
 }
 
+/* The command with this full name, or with `is_word` the first with this last word. */
+static const struct cmd *find_anywhere(const char *name, bool is_word)
+{
+    const struct cmd *c;
+
+    for (size_t i = 0; (c = cmd_nth(i)) != NULL; i++)
+        if (strcmp(is_word ? cmd_word(c) : c->name, name) == 0)
+            break;
+    return c;
+}
+
 const struct cmd *cmd_nearest(const struct cmd *group, const char *word)
 {
     const struct cmd *c, *nearest = NULL;
+    char phrase[64];
     unsigned best = 3;
 
-    for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++)
-        if (strcmp(word, synonyms[i].word) == 0 &&
-            (nearest = cmd_find(group, synonyms[i].command)) != NULL)
-            return nearest;
-
+    snprintf(phrase, sizeof phrase, "%s%s%s", group != NULL ? group->name : "",
+             group != NULL ? " " : "", word);
+    for (size_t i = 0;
+         nearest == NULL && i < sizeof synonyms / sizeof *synonyms; i++) {
+        if (strcmp(phrase, synonyms[i].word) == 0)
+            nearest = find_anywhere(synonyms[i].command, false);
+        else if (strcmp(word, synonyms[i].word) == 0)
+            nearest = cmd_find(group, synonyms[i].command);
+    }
+    if (nearest == NULL && group == NULL)
+        nearest = find_anywhere(word, true);
+    if (nearest != NULL)
+        return nearest;
     for (size_t i = 0; (c = cmd_child(group, i)) != NULL; i++) {
         unsigned d = word_distance(word, cmd_word(c));
 
@@ -221,11 +273,14 @@ static void print_sections(FILE *f)
 static const struct {
     const char *name, *summary;
 } common_commands[] = {
+    {"images", "add, release and boot VM images"},
+    {NULL, NULL},
     {"send", "share files or folders, or send them to a node"},
-    {"get", "download a file or folder"},
+    {"get", "download a file or folder, or update a mirror"},
     {"ls", "list files and folders"},
-    {"images", "add, replicate and boot VM images"},
-    {"kv", "read and write keys"},
+    {NULL, NULL},
+    {"publish", "publish a configuration to the hosts that follow it"},
+    {"follow", "keep a file or folder equal to a configuration"},
     {NULL, NULL},
     {"cluster", "create a cluster, and add or remove nodes"},
     {"nodes", "list the nodes of the cluster"},

@@ -217,6 +217,7 @@ test('bare firn lists the common commands, and help --all lists all', async () =
   const common = listedCommands(bare.err);
   assert.ok(common.length >= 10 && common.length <= 14, bare.err);
   assert.match(bare.err, /firn help --all/);
+  assert.deepEqual(['images', 'send', 'get', 'publish', 'follow'].filter((name) => !common.includes(name)), []);
   const all = ok(await firn(['help', '--all'])).out;
   assert.deepEqual(common.filter((name) => !listedCommands(all).includes(name)), []);
   assert.equal((await firn(['help'])).out, all); // in a pipe, as released

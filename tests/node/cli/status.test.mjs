@@ -82,8 +82,10 @@ test('ls shows names on a terminal', async (t) => {
 
 test('an unknown command gets a suggestion', async () => {
   for (const [word, command] of [['lst', 'ls'], ['list', 'ls'], ['share', 'send'],
-    ['download', 'get'], ['upload', 'add'], ['delete', 'rm'], ['statsu', 'status']]) {
-    const got = await firn([word, 'x']);
+    ['download', 'get'], ['upload', 'add'], ['delete', 'rm'], ['statsu', 'status'],
+    ['images push', 'images add'], ['images prune', 'images keep'], ['configs', 'publish'], ['token create', 'token new'],
+    ['cluster create', 'cluster new'], ['join', 'cluster join'], ['pin', 'images pin'], ['kv put', 'kv set']]) {
+    const got = await firn([...word.split(' '), 'x']);
     assert.equal(got.code, code.usage);
     assert.equal(got.err,
       `firn: there is no command "${word}"; did you mean "${command}"?\n`);
