@@ -98,12 +98,14 @@ static void give_frame(struct link *l, const struct node_frame *f)
         return;
     }
     pings_note_frame(&l->peers->pings, f);
-    /* A member sends no HELLO to a node that it has removed, only the records of the removal. The
+    /* A member sends no HELLO to a node that was removed or has left, only the records of the removal. The
      * core would close the link for that. */
     l->has_heard_hello |= f->type == NODE_MSG_HELLO;
-    if (l->has_heard_hello || f->type != NODE_MSG_MEMBERS ||
-        l->peers->cfg.members == NULL)
+    if (l->has_heard_hello || f->type != NODE_MSG_MEMBERS)
         peers_step(l->peers, &e);
+    else if (l->peers->cfg.members == NULL)
+        fail_link(l, NODE_CLOSE_BYE, ERR_REFUSED,
+                  "this node has left the peer's cluster");
     if (f->type == NODE_MSG_MEMBERS && !l->is_over)
         cluster_hear(l, f);
 }

@@ -152,6 +152,16 @@ test('every member refuses a removed node, even under a new key', async (t) => {
   await until('it is back', () => areTogether([a, b, c]));
 });
 
+test('a node that has left does not blame its former members', async (t) => {
+  const [a, b] = await Promise.all([start(t), start(t)]);
+  await formCluster([a, b]);
+  await b.quiet('cluster', 'leave');
+  await until('the member knows', async () => (await a.api('GET', '/cluster')).members.length === 1);
+  await b.connect(a.peer).catch(() => {});
+  await b.untilLogged(/this node has left the peer's cluster/);
+  assert.doesNotMatch(b.log, /violated/);
+});
+
 test('removals on both sides of a partition both apply after it heals', async (t) => {
   const nodes = await Promise.all([start(t), start(t), start(t), start(t)]);
   const [a, b, c, d] = nodes;
