@@ -9,10 +9,9 @@
 #define V1 "/api/v1"
 
 static const struct route table[] = {
-#define ROUTE(method, path, id, query, body, scope, handle)                    \
-    {method, path, id, query, body, scope, handle, false},
-#define ROUTE_IF(method, path, id, query, body, scope, handle)                 \
-    {method, path, id, query, body, scope, handle, true},
+#define ROUTE(method, path, id, query, body, scope, ...)                       \
+    {method, path, id, query, body, scope, .handle = __VA_ARGS__},
+#define ROUTE_IF(...) ROUTE(__VA_ARGS__, .checks_conditions = true)
 #include "server/api/routes.inc.h"
 #undef ROUTE
 #undef ROUTE_IF

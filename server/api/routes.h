@@ -10,8 +10,11 @@
 extern const struct route_table routes;
 
 /* void handle_...(struct call *c), for each route */
-#define ROUTE(method, path, id, query, body, scope, handle) call_fn handle;
+#define DECLARE(method, path, id, query, body, scope, handle, ...)             \
+    call_fn handle;
+#define ROUTE(...) DECLARE(__VA_ARGS__, 0)
 #define ROUTE_IF ROUTE
 #include "server/api/routes.inc.h"
+#undef DECLARE
 #undef ROUTE
 #undef ROUTE_IF

@@ -19,6 +19,37 @@ enum route_body {
     BODY_UPLOAD /* the same, but nothing takes effect before c->end; see body.h */
 };
 
+/* How a name rule (server/auth/rules.h) can allow a route. A route may admit rules only if it neither
+ * shows nor changes anything but the objects of the checked names. */
+enum rule_use {
+    RULE_NEVER,   /* the route needs its scope without a limit */
+    RULE_BY_PATH, /* the first argument of the path is the name */
+    /* Any rule for the scope admits the call. The handler then checks each name with
+     * call_check_name(), or omits what caller_may_name() denies. */
+    RULE_BY_HANDLER
+};
+
+/* Whether another member may forward a write to a node with trust.publishers.
+ *
+ * Such a node assumes that any member may be compromised, and the forwarding member chooses the
+ * caller's role. No forwarded request may therefore run a program, name a local path, or weaken the
+ * check of signatures. Reads change nothing but the cache, and need no decision. */
+enum forwarded_write {
+    WRITE_UNDECIDED, /* denied; a test fails if acl_check() lets a member forward the route */
+    WRITE_ALLOWED,
+    WRITE_DENIED
+};
+
+/* The parameter that takes the id of a node, and therefore also its name. */
+struct node_param {
+    enum { NODE_NOWHERE, NODE_IN_PATH, NODE_IN_QUERY, NODE_IN_BODY } place;
+    /* Any node chooses its own name. A route that grants or removes rights therefore accepts only
+     * the names of members, and elsewhere a member takes precedence. */
+    enum name_scope { NAMES_OF_MEMBERS, NAMES_OF_PEERS } scope;
+    const char *
+        name; /* NULL in the path; in the body, a string or a list of strings */
+};
+
 struct route {
     const char *method;
     const char *path; /* "/api/v1/blobs/{hash}"; "{+key}" at the end is all
@@ -32,6 +63,15 @@ struct route {
         scope; /* that the caller's token must have, where one is needed */
     call_fn *handle;
     bool checks_conditions; /* a write that evaluates them; see condition.h */
+    enum rule_use rule;
+    unsigned rule_scopes; /* whose rules admit the route; 0: `scope` */
+    enum forwarded_write forwarded;
+    /* Completes "it cannot ..." if a consumer refuses the route; otherwise NULL. The refusal only
+     * provides a clear error: the other members enforce the limits themselves. */
+    const char *consumer_cannot;
+    bool
+        consumer_may_name_self; /* in the first argument of the path, despite `consumer_cannot` */
+    struct node_param node;
 };
 
 struct route_table {

@@ -1,12 +1,10 @@
 #include "server/api/auth/login.h"
-#include "server/api/auth/consumer_routes.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
-#include "server/api/auth/member_writes.h"
 #include "server/api/auth/name_rules.h"
 #include "server/api/routes.h"
 #include "server/auth/throttle.h"
@@ -299,7 +297,7 @@ bool call_check_route(struct call *c)
     if (d.verdict == ACL_ALLOWED && passes_csrf_check(c))
         return true;
     if (d.verdict == ACL_DENIED_SCOPE && rules_any(&c->caller.rules) &&
-        route_rule_use(c->route) == RULE_BY_PATH) {
+        c->route->rule == RULE_BY_PATH) {
         reply_outside_rules(c, d.scope, c->args[0]);
         return false;
     }
@@ -314,6 +312,50 @@ bool call_check_route(struct call *c)
         reply_problem(c, PROBLEM_PAGE_HEADER_MISSING,
                       "the request has a session cookie but no " PAGE_HEADER
                       " header");
+    return false;
+}
+
+static bool call_check_member_write(struct call *c)
+{
+    const struct node *n = c->daemon->node;
+
+    if (!c->is_forwarded || n->trust.publishers.len == 0 ||
+        !route_is_write(c->route) || c->route->forwarded == WRITE_ALLOWED)
+        return true;
+    atomic_fetch_add(&api_stats(c->api)->refused, 1);
+    reply_problem(c, PROBLEM_ONLY_HERE,
+                  "%s has trust.publishers, so it does not accept this "
+                  "request through another node.",
+                  n->name);
+    return false;
+}
+
+static bool names_node(const char *text, const struct node *n)
+{
+    struct node_id id;
+
+    return node_id_parse(text, &id, NULL) == ERR_OK
+               ? node_id_equal(&id, &n->key.id)
+               : strcmp(text, n->name) == 0;
+}
+
+void reply_consumer(struct call *c, const char *action)
+{
+    reply_problem(c, PROBLEM_CLUSTER_CONSUMER,
+                  "The node %s is a consumer, so it cannot %s.",
+                  c->daemon->node->name, action);
+}
+
+bool call_check_consumer(struct call *c)
+{
+    const struct node *n = c->daemon->node;
+    const struct route *r = c->route;
+
+    if (r->consumer_cannot == NULL ||
+        !atomic_load(&n->cluster.consumers.includes_self) ||
+        (r->consumer_may_name_self && names_node(c->args[0], n)))
+        return true;
+    reply_consumer(c, r->consumer_cannot);
     return false;
 }
 

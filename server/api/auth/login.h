@@ -63,6 +63,13 @@ struct decision caller_decide_route(const struct caller *who,
  * returns false. */
 bool call_check_route(struct call *c);
 
+/* Returns false after replying, if this node is a consumer and cannot serve the call's route. */
+bool call_check_consumer(struct call *c);
+
+/* Reply that this node is a consumer. `action` completes "it cannot ...". A handler needs this if
+ * the refusal depends on the object, or if the node learns of its demotion during the call. */
+void reply_consumer(struct call *c, const char *action);
+
 /* Convert a bit mask of enum scope to a JSON array of scope names. */
 json_t *json_scopes(unsigned scopes);
 

@@ -22,95 +22,6 @@ static bool is_for_keys(unsigned scopes)
 
 /* ---- routes ---------------------------------------------------------------*/
 
-/* List a route only if it neither shows nor changes anything but the objects of the checked names.
- * tests/unit/server_api/test_name_rules.c requires a decision for each route. */
-static const struct {
-    const char *operation;
-    enum rule_use use;
-} uses[] = {
-    {"closeImage", RULE_BY_PATH},
-    {"deleteImage", RULE_BY_PATH},
-    {"deleteImagePlacement", RULE_BY_PATH},
-    {"deleteOldImages", RULE_BY_PATH},
-    {"deriveImage", RULE_BY_PATH},
-    {"getImage", RULE_BY_PATH},
-    {"getImageContent", RULE_BY_PATH},
-    {"getImageDisk", RULE_BY_PATH},
-    {"getImageHistory", RULE_BY_PATH},
-    {"getImageImport", RULE_BY_PATH},
-    {"getImagePlacement", RULE_BY_PATH},
-    {"getImageStatement", RULE_BY_PATH},
-    {"getImageZeros", RULE_BY_PATH},
-    {"importImage", RULE_BY_PATH},
-    {"openImage", RULE_BY_PATH},
-    {"patchImage", RULE_BY_PATH},
-    {"putImage", RULE_BY_PATH},
-    {"putImagePlacement", RULE_BY_PATH},
-    {"deleteImageRollout", RULE_BY_PATH},
-    {"getImageRollout", RULE_BY_PATH},
-    {"getImageRolloutEvents", RULE_BY_PATH},
-    {"patchImageRollout", RULE_BY_PATH},
-    {"putImageRollout", RULE_BY_PATH},
-    {"listImages", RULE_BY_HANDLER},
-    {"listRollouts", RULE_BY_HANDLER},
-    {"listOverlays", RULE_BY_HANDLER},
-    {"registerOverlay", RULE_BY_HANDLER},
-    {"unregisterOverlay", RULE_BY_HANDLER},
-    {"createImageUpload", RULE_BY_HANDLER},
-    {"continueImageUpload", RULE_BY_HANDLER},
-    /* These reach only the caller's own uploads, or no object at all. */
-    {"deleteImageUpload", RULE_BY_HANDLER},
-    {"getImageUpload", RULE_BY_HANDLER},
-    {"listImageUploads", RULE_BY_HANDLER},
-    {"getUploadOptions", RULE_BY_HANDLER},
-
-    {"deleteConfiguration", RULE_BY_PATH},
-    {"forgetFollower", RULE_BY_PATH},
-    {"getConfiguration", RULE_BY_PATH},
-    {"getRevisionBatch", RULE_BY_PATH},
-    {"getRevisionBlob", RULE_BY_PATH},
-    {"getRevisionContent", RULE_BY_PATH},
-    {"listFollowers", RULE_BY_PATH},
-    {"listRevisions", RULE_BY_PATH},
-    {"publishConfiguration", RULE_BY_PATH},
-    {"reportFollower", RULE_BY_PATH},
-    {"rollBackConfiguration", RULE_BY_PATH},
-    {"getConfigRollout", RULE_BY_PATH},
-    {"getConfigRolloutEvents", RULE_BY_PATH},
-    {"patchConfigRollout", RULE_BY_PATH},
-    {"listConfigurations", RULE_BY_HANDLER},
-
-    {"deleteKey", RULE_BY_PATH},
-    {"getKey", RULE_BY_PATH},
-    {"putKey", RULE_BY_PATH},
-    {"renewKey", RULE_BY_PATH},
-    {"deleteKeys", RULE_BY_HANDLER},
-    {"getKeyChanges", RULE_BY_HANDLER},
-    {"listKeys", RULE_BY_HANDLER},
-    {"transactKeys", RULE_BY_HANDLER},
-
-    {"getTrust", RULE_BY_HANDLER},
-};
-
-enum rule_use route_rule_use(const struct route *r)
-{
-    for (size_t i = 0; i < sizeof uses / sizeof *uses; i++)
-        if (strcmp(uses[i].operation, r->id) == 0)
-            return uses[i].use;
-    return RULE_NEVER;
-}
-
-/* The scopes whose rules admit the route. A client reads the upload options before it sends a disk,
- * and the cluster's id before it makes or checks a signature. */
-static unsigned admitting_scopes(const struct route *r)
-{
-    if (strcmp(r->id, "getUploadOptions") == 0)
-        return SCOPE_IMAGES_WRITE;
-    if (strcmp(r->id, "getTrust") == 0)
-        return SCOPE_IMAGES_READ | SCOPE_CONFIGS_READ;
-    return r->scope;
-}
-
 /* The handler uses the same decoded string, and neither keys nor names are resolved as paths. */
 static bool allows_path(const struct call *c, enum scope scope)
 {
@@ -124,15 +35,13 @@ static bool allows_path(const struct call *c, enum scope scope)
 
 unsigned call_scope_by_rule(const struct call *c)
 {
-    enum scope scope = c->route->scope;
-    enum rule_use use;
+    const struct route *r = c->route;
+    unsigned admitting = r->rule_scopes != 0 ? r->rule_scopes : r->scope;
 
-    if ((rules_scopes(&c->caller.rules) & admitting_scopes(c->route)) == 0)
+    if (r->rule == RULE_NEVER ||
+        (rules_scopes(&c->caller.rules) & admitting) == 0)
         return 0;
-    use = route_rule_use(c->route);
-    if (use == RULE_NEVER || (use == RULE_BY_PATH && !allows_path(c, scope)))
-        return 0;
-    return scope;
+    return r->rule == RULE_BY_PATH && !allows_path(c, r->scope) ? 0 : r->scope;
 }
 
 /* ---- names ----------------------------------------------------------------*/

@@ -10,17 +10,6 @@
 
 struct json_in;
 
-enum rule_use {
-    RULE_NEVER,   /* the route needs its scope without a limit */
-    RULE_BY_PATH, /* the first argument of the path is the name */
-    /* Any rule for the scope admits the call. The handler then checks each name with
-     * call_check_name(), or omits what caller_may_name() denies. */
-    RULE_BY_HANDLER
-};
-
-/* RULE_NEVER, unless the table in name_rules.c lists the route. */
-enum rule_use route_rule_use(const struct route *r);
-
 /* Returns the scope of the call's route if the caller's rules admit the call; otherwise 0. */
 unsigned call_scope_by_rule(const struct call *c);
 

@@ -13,7 +13,7 @@
 #include "base/loop.h"
 #include "base/text.h"
 #include "raft/kv_txn.h"
-#include "server/api/auth/consumer_routes.h"
+#include "server/api/auth/login.h"
 #include "server/api/auth/name_rules.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"

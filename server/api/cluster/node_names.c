@@ -12,42 +12,6 @@
 
 #define PREFIX_MIN 8 /* digits of an id */
 
-enum param_place { IN_PATH, IN_QUERY, IN_BODY };
-
-/* Any node chooses its own name. A route that grants or removes rights therefore accepts only the
- * names of members, and elsewhere a member takes precedence. */
-enum name_scope { MEMBERS, PEERS };
-
-static const struct node_param {
-    const char *operation;
-    const char *name; /* in the body: a string, or a list of strings */
-    enum param_place place;
-    enum name_scope scope;
-} params[] = {
-    {"addPeer", "address", IN_BODY, PEERS},
-    {"banPeer", NULL, IN_PATH, PEERS},
-    {"changeMemberLabels", NULL, IN_PATH, MEMBERS},
-    {"deletePeer", NULL, IN_PATH, PEERS},
-    {"demoteMember", NULL, IN_PATH, MEMBERS},
-    {"endDrain", NULL, IN_PATH, MEMBERS},
-    {"forgetFollower", "node", IN_QUERY, MEMBERS},
-    {"getDrain", NULL, IN_PATH, MEMBERS},
-    {"getMemberMetrics", NULL, IN_PATH, MEMBERS},
-    {"getPeer", NULL, IN_PATH, PEERS},
-    {"getTagContent", "owner", IN_QUERY, PEERS},
-    {"getTagFile", "owner", IN_QUERY, PEERS},
-    {"listTransfers", "peer", IN_QUERY, PEERS},
-    {"pingPeer", NULL, IN_PATH, PEERS},
-    {"removeMember", NULL, IN_PATH, MEMBERS},
-    {"resolve", "owner", IN_QUERY, PEERS},
-    {"setAccess", "peers", IN_BODY, MEMBERS},
-    {"startDrain", NULL, IN_PATH, MEMBERS},
-    {"startTransfer", "peers", IN_BODY, PEERS},
-    {"syncDoc", "peer", IN_BODY, MEMBERS},
-    {"testConnection", "peer", IN_BODY, PEERS},
-    {"unbanPeer", NULL, IN_PATH, PEERS},
-};
-
 /* How well a string matches a node. Only the best matches count. */
 enum match_rank { NO_MATCH, PEER_NAME, MEMBER_NAME, ID_PREFIX };
 
@@ -62,7 +26,7 @@ struct node_matches {
 struct node_names_job {
     struct http_job job;
     const struct node_param *param;
-    json_t *body;  /* NULL unless IN_BODY */
+    json_t *body;  /* NULL unless NODE_IN_BODY */
     json_t *names; /* a list of strings, which `body` shares; they become ids */
     struct node_matches matches;
 };
@@ -76,7 +40,7 @@ static enum match_rank rank_node(const struct node *n, const struct node_id *id,
     bool is_member = is_self || (node_has_cluster(n) && node_is_member(n, id));
     char hex[NODE_ID_HEX_SIZE];
 
-    if (!is_member && scope == MEMBERS)
+    if (!is_member && scope == NAMES_OF_MEMBERS)
         return NO_MATCH;
     node_id_hex(id, hex);
     if (strlen(text) >= PREFIX_MIN && strncmp(hex, text, strlen(text)) == 0)
@@ -168,9 +132,9 @@ static void replace_param(struct call *c, const struct node_param *p,
                           const struct node_id *id)
 {
     node_id_hex(id, c->node_arg);
-    if (p->place == IN_PATH)
+    if (p->place == NODE_IN_PATH)
         c->args[0] = c->node_arg;
-    for (size_t i = 0; p->place == IN_QUERY && i < c->uri.params_len; i++)
+    for (size_t i = 0; p->place == NODE_IN_QUERY && i < c->uri.params_len; i++)
         if (strcmp(c->uri.params[i].name, p->name) == 0)
             c->uri.params[i].value = c->node_arg;
 }
@@ -210,16 +174,17 @@ static json_t *find_names(const struct call *c, const struct node_param *p,
 {
     json_t *body = NULL, *value;
 
-    if (p->place == IN_BODY) {
+    if (p->place == NODE_IN_BODY) {
         body = json_loadb((const char *)c->body.ptr, c->body.len,
                           JSON_REJECT_DUPLICATES, NULL);
         value = json_incref(json_object_get(body, p->name));
     } else {
-        value = json_string(p->place == IN_PATH ? c->args[0]
-                                                : uri_param(&c->uri, p->name));
+        value =
+            json_string(p->place == NODE_IN_PATH ? c->args[0]
+                                                 : uri_param(&c->uri, p->name));
     }
     /* In place of a list, a string is a keyword, such as "members". */
-    if (p->place != IN_BODY || strcmp(p->name, "peers") != 0)
+    if (p->place != NODE_IN_BODY || strcmp(p->name, "peers") != 0)
         add_name(names, value);
     for (size_t i = 0; i < json_array_size(value); i++)
         add_name(names, json_array_get(value, i));
@@ -227,18 +192,10 @@ static json_t *find_names(const struct call *c, const struct node_param *p,
     return body;
 }
 
-static const struct node_param *find_param(const struct route *r)
-{
-    for (size_t i = 0; i < sizeof params / sizeof *params; i++)
-        if (strcmp(params[i].operation, r->id) == 0)
-            return &params[i];
-    return NULL;
-}
-
 void node_names_handle(struct call *c)
 {
-    const struct node_param *p = find_param(c->route);
-    json_t *names = p != NULL ? json_array() : NULL;
+    const struct node_param *p = &c->route->node;
+    json_t *names = p->place != NODE_NOWHERE ? json_array() : NULL;
     json_t *body = names != NULL ? find_names(c, p, names) : NULL;
     struct node_names_job *j = NULL;
 

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/escape.h"
 #include "base/text.h"
-#include "server/api/auth/consumer_routes.h"
+#include "server/api/auth/login.h"
 #include "server/api/routes.h"
 #include "server/api/share.h"
 #include "server/api/status/event_feed.h"

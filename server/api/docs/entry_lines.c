@@ -12,7 +12,7 @@
  * length. Batches take effect in order, and a line that fails does not stop the
  * others. */
 #include "server/api/docs/entry_lines.h"
-#include "server/api/auth/consumer_routes.h"
+#include "server/api/auth/login.h"
 
 #include <inttypes.h>
 #include <pthread.h>

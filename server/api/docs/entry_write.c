@@ -6,7 +6,7 @@
  * written as it arrives, like a blob; the entry is written when the store has the
  * complete value. Before a large body is accepted, a job checks that the write is
  * allowed. */
-#include "server/api/auth/consumer_routes.h"
+#include "server/api/auth/login.h"
 #include "server/api/docs/documents.h"
 
 #include <inttypes.h>

@@ -12,7 +12,7 @@
 #include "images/progress.h"
 #include "images/usage.h"
 #include "peers/peers.h"
-#include "server/api/auth/consumer_routes.h"
+#include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"

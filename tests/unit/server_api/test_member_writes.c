@@ -1,10 +1,8 @@
-#include "server/api/auth/member_writes.h"
-
 #include "server/api/auth/login.h"
 #include "server/api/routes.h"
 #include "test.h"
 
-/* Add a row to server/api/auth/member_writes.c for each new write that a member can forward. */
+/* Set `.forwarded` in server/api/routes.inc.h for each new write that a member can forward. */
 TEST(member_writes, exactly_the_forwardable_writes_have_a_decision)
 {
     const struct caller member = {.kind = CALLER_MEMBER,
@@ -15,10 +13,12 @@ TEST(member_writes, exactly_the_forwardable_writes_have_a_decision)
 
     for (size_t i = 0; i < routes.len; i++) {
         const struct route *r = &routes.at[i];
-        bool needs_row = route_is_write(r) &&
-                         caller_decide_route(&member, r).verdict == ACL_ALLOWED;
-        bool has_row = member_write_of(r) != MEMBER_WRITE_UNLISTED;
+        bool needs_decision =
+            route_is_write(r) &&
+            caller_decide_route(&member, r).verdict == ACL_ALLOWED;
+        bool has_decision = r->forwarded != WRITE_UNDECIDED;
 
-        CHECK_STR(has_row ? r->id : "no row", needs_row ? r->id : "no row");
+        CHECK_STR(has_decision ? r->id : "none",
+                  needs_decision ? r->id : "none");
     }
 }

@@ -6,7 +6,7 @@
 #include "server/api/routes.h"
 #include "test.h"
 
-/* The routes that no name rule allows. Add a new route here or to the table in name_rules.c. */
+/* The routes that no name rule allows. Add a new route here, or set `.rule` in its row. */
 static const char closed[] =
     " "
     "getDashboard getAsset getOpenapi getLivez getReadyz getVersion "
@@ -51,7 +51,7 @@ TEST(name_rules, each_route_has_a_decision)
 
         snprintf(word, sizeof word, " %s ", r->id);
         is_closed = strstr(closed, word) != NULL;
-        if (is_closed != (route_rule_use(r) == RULE_NEVER))
+        if (is_closed != (r->rule == RULE_NEVER))
             CHECK_STR(r->id, "a route with exactly one decision");
     }
 }
@@ -62,7 +62,7 @@ TEST(name_rules, the_checked_argument_is_a_name_or_a_key)
         const struct route *r = &routes.at[i];
         const char *first = strchr(r->path, '{');
 
-        if (route_rule_use(r) == RULE_BY_PATH)
+        if (r->rule == RULE_BY_PATH)
             CHECK(first != NULL && (strncmp(first, "{name}", 6) == 0 ||
                                     strcmp(first, "{*key}") == 0));
     }
