@@ -206,7 +206,8 @@ test('name rules', async (t) => {
   await t.test('a rule for all names opens no other route', async () => {
     const { call } = await limited(node, 'images:write=*,docs:write=*,configs:publish=*,configs:follow=*');
     assert.equal(await statusOf(call('GET', '/trust')), 200, 'a publisher needs the id of the cluster');
-    const named = /^\/api\/v1\/(images|image-history|image-uploads|upload-options|trust|overlays|configs|cluster\/(kv|txn|changes))\b/;
+    const named =
+      /^\/api\/v1\/(images|image-history|image-uploads|upload-options|trust|overlays|rollouts|configs|cluster\/(kv|txn|changes))\b/;
     for (const { id, method, path } of operations().filter((it) => it.scope && !named.test(it.path) &&
       it.path.startsWith('/api/v1/')))
       assert.equal(await statusOf(call(method, path.slice('/api/v1'.length))), 403, id);
