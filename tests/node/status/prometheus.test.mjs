@@ -49,7 +49,7 @@ test('the manual lists every alert with the severity and the delay of its rule',
   const severities = { 'Critical alert': 'critical', Warning: 'warning' };
   const tables = MANUAL.matchAll(/^\| (.*) \| Condition \| After \|.*\n\|-.*\n((?:\|.*\n)+)/gm);
   const documented = [...tables].flatMap(([, heading, rows]) => rows.trim().split('\n')
-    .map((row) => row.split(/ ?\| /))
+    .map((row) => row.split(/ ?\| ?/))
     .map(([, name, , after]) => `${name}: ${severities[heading]}, ${after}`));
   const shipped = parse(RULES).groups.flatMap(({ rules }) => rules).filter(({ alert }) => alert)
     .map((rule) => `\`${rule.alert}\`: ${rule.labels.severity}, ${
