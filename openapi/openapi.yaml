@@ -1843,7 +1843,7 @@ paths:
       description: |
         The top-level figures are those of this node. The figures of the other members come from
         the link records that they publish regularly, so the request queries no member.
-        `docs/files.md` defines which requests count as a hit or a miss.
+        `docs/files-reference.md` defines which requests count as a hit or a miss.
       responses:
         "200":
           description: The figures of this node, of the cluster and of each member.

@@ -1,4 +1,4 @@
-/* The patterns of --exclude. docs/files.md has the rules.
+/* The patterns of --exclude. docs/files-reference.md has the rules.
  *
  * Thread: any; no state. */
 #pragma once
