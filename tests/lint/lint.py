@@ -159,6 +159,8 @@ NAMED_FILE = re.compile(r"`(\w+(?:\.inc)?)(?:\.[ch]|\.\[ch\])?`")
 
 # Tests on a page: `node/cluster/cluster` "one title", "another title".
 CITED_TESTS = re.compile(r'`((?:node|unit)/[\w/-]+)`((?:,? "[^"]+")*)')
+PAGE_ANCHOR = re.compile(r"\]\(((?:[^)#:]*\.md)?)#([^)]+)\)")
+PRINTED_ANCHOR = re.compile(r"\b(docs/[\w-]+\.md)#([\w-]+)")
 LINK = re.compile(r"\[([^]]*)\]\([^)]*\)")
 
 COMMENT_OR_STRING = re.compile(
@@ -479,6 +481,23 @@ def check_page_paths(tree):
                              f"no file {name}")
 
 
+def check_anchors(tree):
+    """A link to a section of a page, also one that a program prints, has its
+    heading."""
+    for path, text in tree.texts.items():
+        is_page = path.endswith(".md")
+        for match in (PAGE_ANCHOR if is_page else PRINTED_ANCHOR).finditer(text):
+            page, anchor = match.groups()
+            if is_page:
+                page = os.path.normpath(os.path.join(
+                    os.path.dirname(path), page)) if page else path
+            headings = re.findall(r"^#+ (.*)", tree.texts.get(page, ""), re.M)
+            if anchor not in {re.sub(r"[^\w -]", "", h.lower()).replace(" ", "-")
+                              for h in headings}:
+                tree.problem(path, line_of(text, match.start()),
+                             f"no section {page}#{anchor}")
+
+
 def check_places(tree):
     for path, text in tree.texts.items():
         for match in HERE.finditer(text):
@@ -543,7 +562,7 @@ def report_longest(tree):
 
 CHECKS = [check_includes, check_cycles, check_calls, check_prototypes,
           check_headers, check_names, check_readmes, check_folder_sizes,
-          check_security_page, check_page_paths, check_places]
+          check_security_page, check_page_paths, check_anchors, check_places]
 
 
 def main(argv):

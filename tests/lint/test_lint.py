@@ -272,6 +272,14 @@ class Lint(unittest.TestCase):
                      "`api/NOUN.c` `http_*.c` `/etc/x.h` `a/b` `sim/a` "
                      "`text/html` `http://a/b.md` `cp a/b.c d` `.c`"})
 
+    def test_a_link_to_a_section_that_is_gone(self):
+        page = {"docs/a.md": "## NAT, and `more`\n"}
+        self.passes(page | {"docs/b.md": "[x](a.md#nat-and-more)\n"})
+        self.sees(page | {"docs/b.md": "[x](a.md#nat)\n"},
+                  "docs/b.md:1: no section docs/a.md" + "#nat")
+        self.sees(page | {"scripts/x": "See docs/a.md" + "#nat.\n"},
+                  "scripts/x:1: no section docs/a.md" + "#nat")
+
     def test_a_path_of_one_machine(self):
         self.sees({"docs/a.md": "see " + "/" + "home/me/main\n"},
                   "docs/a.md:1: a path of one machine")
