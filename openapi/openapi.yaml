@@ -2240,6 +2240,11 @@ paths:
         pre-releases (`-rc1`, `-beta`) count only if there is no other version. A `404` can have
         the header `X-Firn-Stale` too. A channel gives only the content that was promoted; if its
         version has other content, the response is `404` (`channel_unresolved`).
+      parameters:
+        - name: channel
+          in: query
+          description: Add the `warnings` that an unsigned move of this channel to the version would cause. Nothing is changed.
+          schema: {$ref: "#/components/schemas/ImageWord"}
       responses:
         "200":
           description: The image.
@@ -2261,7 +2266,7 @@ paths:
         * the file (`curl -T disk.qcow2 .../images/debian/12.4`); the metadata is in the query
         * `{"hash"}` and the metadata, for a blob that is complete on this node. This also needs
           `blobs:read`, or `images:read` if the blob is already an image, unless `deriveImage` made it
-        * `{"version"}`: points the channel to that version
+        * `{"version"}`: points the channel to that version; the response has `warnings`
 
         The content of a version never changes: different content is rejected with `409`
         (`image_exists`). Sending the same content again updates only the metadata. If two nodes
@@ -7967,7 +7972,11 @@ components:
       type: string
       minLength: 1
       maxLength: 255
-      description: UTF-8, at most 255 bytes, no control characters.
+      description: |
+        UTF-8, at most 255 bytes, no control characters.
+
+        The tag `pinned:NAME:VERSION` pins that version of an image on the node. To pin a version, start a
+        transfer of its hash with this tag and `keep: cache`. To unpin it, delete the tag.
     TransferId: {type: string, pattern: "^[0-9a-f]{6}-[0-9]{1,20}$"}
     EventId: {type: string, pattern: "^[0-9a-f]{6}-[0-9]{1,20}$"}
     Next:
@@ -9490,6 +9499,21 @@ components:
               signatures: {$ref: "#/components/schemas/Signatures"}
               counter: {type: integer, minimum: 1}
               expires: {type: [string, "null"], format: date-time}
+        warnings:
+          readOnly: true
+          type: array
+          description: The consequences of moving a channel to this version. Present only after a move, and with `channel`.
+          items:
+            type: object
+            required: [code, text]
+            properties:
+              code:
+                type: string
+                description: |
+                  * `unsigned_move`: the move is unsigned, but the channel or a version of the image was signed
+                  * `few_replicas`: the version has fewer replicas than its policy wants, or than the version that the channel leaves
+                  * `replicas_pending`: the same, while other nodes are fetching the version
+              text: {type: string, description: Complete sentences for people.}
         channel_refused: {type: string, readOnly: true, description: "Why this node refuses the latest move of the channel in the path. The response is then the version that the node accepted last."}
         archive:
           readOnly: true

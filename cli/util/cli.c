@@ -129,6 +129,18 @@ void cli_complain(enum err e, const struct errmsg *em)
     }
 }
 
+void cli_warn(const char *fmt, ...)
+{
+    struct errmsg em;
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(em.text, sizeof em.text, fmt, ap);
+    va_end(ap);
+    err_wrap(&em, "warning");
+    cli_complain(ERR_OK, &em);
+}
+
 /* ---- commands with several arguments ---- */
 
 enum err cli_result(enum err e, struct errmsg *em, const char *fmt, ...)

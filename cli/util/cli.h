@@ -52,6 +52,9 @@ void cli_redact_url(const char *url, char *out, size_t size);
  * lines are indented. An empty message is replaced by the text of `e`. */
 void cli_complain(enum err e, const struct errmsg *em);
 
+/* The same as "firn: warning: <message>". Unlike a note, a warning ignores --quiet and --json. */
+__attribute__((format(printf, 1, 2))) void cli_warn(const char *fmt, ...);
+
 /* The same as "firn: <verb> <argument>: <message>". Changes `em`. */
 void cli_complain_about(const char *verb, const char *arg, enum err e,
                         struct errmsg *em);

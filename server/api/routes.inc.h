@@ -269,7 +269,7 @@ ROUTE("GET", V1 "/image-history/{name}", "getImageHistory", "", BODY_NONE,
 ROUTE("DELETE", V1 "/images/{name}", "deleteOldImages", "keep_last dry_run",
       BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_keep, .rule = RULE_BY_PATH,
       .forwarded = WRITE_ALLOWED, .consumer_cannot = "change images")
-ROUTE("GET", V1 "/images/{name}/{version}", "getImage", "", BODY_NONE,
+ROUTE("GET", V1 "/images/{name}/{version}", "getImage", "channel", BODY_NONE,
       SCOPE_IMAGES_READ, handle_image_get, .rule = RULE_BY_PATH)
 ROUTE_IF("PUT", V1 "/images/{name}/{version}", "putImage",
          "format os arch description labels signature_b64", BODY_UPLOAD,

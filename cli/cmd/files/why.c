@@ -19,7 +19,7 @@ static enum err find_content(struct cli *c, const char *word,
     if (e != ERR_NOT_FOUND || strchr(word, ':') == NULL)
         return e;
     /* A pin outlasts its version. */
-    snprintf(pin, sizeof pin, "pinned:%s", word);
+    snprintf(pin, sizeof pin, IMAGE_PIN_TAG "%s", word);
     if (image_ref_read(word, NULL, &ref, NULL) != ERR_OK ||
         image_find(c, &ref, &image, NULL) != ERR_OK)
         return resolve_local(c, pin, out, NULL) == ERR_OK ? ERR_OK : e;

@@ -16,6 +16,8 @@ struct signer;
 
 #define IMAGES_PATH "/api/v1/images/"
 #define IMAGE_LATEST "latest"
+#define IMAGE_PIN_TAG                                                          \
+    "pinned:"              /* and NAME:VERSION; see TagName in openapi.yaml */
 #define IMAGE_REF_SIZE 256 /* per part; the node enforces a lower limit */
 
 /* A reference to an image, such as "debian:12.4". */

@@ -6,7 +6,6 @@
 #include "cli/cmd/transfers.h"
 #include "cli/util/table.h"
 
-#define PIN_TAG "pinned:"
 #define ID_PREFIX_MIN 8 /* hex digits needed to identify a node */
 
 /* Start a transfer on the node `target`, or on this node if `target` is
@@ -147,7 +146,7 @@ enum err cmd_images_prefetch(struct cli *c, const struct opts *o,
 
 static void pin_tag(const struct image_ref *ref, char *out, size_t size)
 {
-    snprintf(out, size, PIN_TAG "%s:%s", ref->name, ref->version);
+    snprintf(out, size, IMAGE_PIN_TAG "%s:%s", ref->name, ref->version);
 }
 
 enum err cmd_images_pin(struct cli *c, const struct opts *o, struct errmsg *em)

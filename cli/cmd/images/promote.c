@@ -1,6 +1,7 @@
 /* firn images promote and firn images rollback. */
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -103,8 +104,43 @@ static enum err sign_channel(struct cli *c, const struct signer *signer,
     return signer_sign_request(signer, s, body, em);
 }
 
+/* Only the refusal of an empty key precedes a move. The warning is the node's. */
+static enum err open_signer(struct cli *c, const struct opts *o,
+                            const char *name, struct signer **out,
+                            struct errmsg *em)
+{
+    enum err e = getenv(SIGNER_ENV) != NULL
+                     ? signer_check_unsigned(c, o, false, name, em)
+                     : ERR_OK;
+
+    return e == ERR_OK ? signer_open(c, o, out, em) : e;
+}
+
+/* `moved` is the response to a move. That of an older node has no warnings. */
+static void print_warnings(struct cli *c, const struct opts *o,
+                           const json_t *moved)
+{
+    const json_t *warnings = json_object_get(moved, "warnings"), *item;
+    size_t i;
+
+    if (warnings == NULL)
+        (void)!signer_check_unsigned(c, o, false, api_str(moved, "name"), NULL);
+    json_array_foreach(warnings, i, item)
+    {
+        const char *code = api_str(item, "code");
+
+        cli_warn("%s%s", api_str(item, "text"),
+                 strcmp(code, "unsigned_move") == 0
+                     ? " Give the key with --sign or " SIGNER_ENV "."
+                 : strcmp(code, "few_replicas") == 0
+                     ? " To add replicas, use `firn images copies`."
+                     : "");
+    }
+}
+
 /* `signer` may be NULL. `etag` is the ETag that the channel must have; "": any. */
-static enum err set_channel(struct cli *c, const struct signer *signer,
+static enum err set_channel(struct cli *c, const struct opts *o,
+                            const struct signer *signer,
                             const struct image_ref *ref, const json_t *image,
                             const char *channel, const char *etag,
                             struct errmsg *em)
@@ -124,6 +160,8 @@ static enum err set_channel(struct cli *c, const struct signer *signer,
         e = api_replace(c, path_text(&p), etag, body, &now, em);
     path_clear(&p);
     json_decref(body);
+    if (e == ERR_OK)
+        print_warnings(c, o, now);
     if (e == ERR_OK && c->json)
         e = cli_print_json(now);
     else if (e == ERR_OK)
@@ -183,7 +221,7 @@ static enum err move_channel(struct cli *c, const struct opts *o,
     if (e != ERR_OK || !(preloads || opts_has(o, "wait")))
         return e != ERR_OK
                    ? e
-                   : set_channel(c, signer, ref, image, channel, etag, em);
+                   : set_channel(c, o, signer, ref, image, channel, etag, em);
     image_path(&p, ref->name, channel, "/rollout");
     path_query(&p, "version", version);
     e = rollout_wait_start(o, &wait, em);
@@ -198,7 +236,7 @@ static enum err move_channel(struct cli *c, const struct opts *o,
         err_set(em, "%s%sThe channel was not moved.", em->text,
                 *em->text != '\0' ? "\n" : "");
     if (e == ERR_OK)
-        e = set_channel(c, signer, ref, image, channel, etag, em);
+        e = set_channel(c, o, signer, ref, image, channel, etag, em);
     if (preloads) {
         end_preload(c, &p);
         /* The targets only have to notice the move, which the timeout must not cut short. */
@@ -230,9 +268,7 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = image_ref_check(channel, em);
     if (e == ERR_OK)
-        e = signer_check_unsigned(c, o, false, ref.name, em);
-    if (e == ERR_OK)
-        e = signer_open(c, o, &signer, em);
+        e = open_signer(c, o, ref.name, &signer, em);
     if (e == ERR_OK)
         e = image_find(c, &ref, &image, em);
     if (e == ERR_OK && *ref.version == '\0' && signer != NULL) {
@@ -415,9 +451,7 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
         e = ERR_INVALID;
     }
     if (e == ERR_OK)
-        e = signer_check_unsigned(c, o, false, ref.name, em);
-    if (e == ERR_OK)
-        e = signer_open(c, o, &signer, em);
+        e = open_signer(c, o, ref.name, &signer, em);
     if (e == ERR_OK)
         e = image_find(c, &ref, &current, em);
     if (e == ERR_OK && from == NULL)

@@ -64,6 +64,7 @@ static void write_channel(struct image_job *job)
     if (new_version(job) != NULL && !image_check_channel_signature(job))
         return;
     job->wanted.revision = job->channel.revision;
+    job->before = job->channel;
     job->channel = job->wanted;
     node_channels_set(job->job.daemon->channels, job->name, job->word,
                       image_get_mover(job), &job->channel, on_channel_set, job);

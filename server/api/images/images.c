@@ -181,6 +181,112 @@ static enum err add_presence(struct buf *out, const struct store_presence *p)
                                      : "absent");
 }
 
+/* ---- on the loop: the consequences of a channel's move ---------------------*/
+
+/* Count the selected online nodes that report a refusal. Call this after survey_image(). */
+static size_t count_refusing(const struct survey *s, const struct image *im)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < s->roster.len; i++) {
+        const struct progress_report *r;
+
+        if (s->states[i] != COPY_WANTED || !s->roster.status[i].is_online)
+            continue;
+        r = progress_find(s->catalogue, &s->roster.nodes[i].id, &im->hash);
+        count += r != NULL && r->state == PROGRESS_REFUSED;
+    }
+    return count;
+}
+
+static json_t *json_warning(const char *code, const struct errmsg *text)
+{
+    return json_pack("{s:s, s:o}", "code", code, "text", json_text(text->text));
+}
+
+/* `current` is the version that the channel leaves, or NULL. */
+static json_t *warn_about_replicas(json_t *warnings, struct survey *s,
+                                   const struct image *im,
+                                   const struct image *current)
+{
+    struct copies_count had = current != NULL ? survey_image(s, current).count
+                                              : (struct copies_count){0};
+    struct assignment a = survey_image(s, im);
+    bool is_coming = a.sources > 0 && a.fetching > count_refusing(s, im);
+    size_t goal = a.count.has_policy ? a.count.wanted : a.count.online;
+    struct errmsg text = {0};
+
+    /* Surplus replicas of the current version set no standard. */
+    if (!a.count.is_short &&
+        (goal >= had.online || (had.has_policy && goal >= had.wanted)))
+        return warnings;
+    err_set(&text, "%s:%s has only %zu replica%s", im->name, im->version,
+            a.count.online, a.count.online == 1 ? "" : "s");
+    if (current != NULL && had.online > a.count.online)
+        err_append(&text, ", while %s:%s has %zu", im->name, current->version,
+                   had.online);
+    err_append(&text, ".%s",
+               is_coming ? " Other nodes are still fetching it." : "");
+    return json_push(
+        warnings,
+        json_warning(is_coming ? "replicas_pending" : "few_replicas", &text));
+}
+
+static bool has_signed_version(struct catalogue *c, const char *name)
+{
+    const struct image *im;
+
+    for (size_t it = 0; (im = catalogue_next(c, &it)) != NULL;)
+        if (im->signatures_len > 0 && strcmp(im->name, name) == 0)
+            return true;
+    return false;
+}
+
+/* This node cannot know which hosts protect the name, so it infers that from earlier signatures. */
+static json_t *warn_about_signature(json_t *warnings, struct catalogue *c,
+                                    const char *name,
+                                    const struct channel_target *before)
+{
+    const char *served =
+        *before->signature != '\0' ? before->version : before->last_signed;
+    struct errmsg text = {0};
+
+    if (*served == '\0' && !has_signed_version(c, name))
+        return warnings;
+    err_set(&text,
+            "%s was signed before, but this move is not. Hosts that require a "
+            "signature will ignore it",
+            name);
+    if (*served != '\0')
+        err_append(&text, ", and keep %s:%s", name, served);
+    err_append(&text, ".");
+    return json_push(warnings, json_warning("unsigned_move", &text));
+}
+
+/* A PUT reports the move that it has made. A GET predicts an unsigned move from this node's copy of
+ * the channel. The caller must first call survey_nodes(). */
+static enum err add_warnings(struct image_job *get, const struct image *im)
+{
+    struct catalogue *c = get->job.daemon->images;
+    const struct image_channel *local =
+        catalogue_get_channel(c, get->name, get->moved);
+    json_t *warnings = json_array();
+
+    /* A read from the leader lacks `last_signed`, which the move has inherited. */
+    if (get->has_moved)
+        memcpy(get->before.last_signed, get->channel.last_signed,
+               sizeof get->before.last_signed);
+    else if (local != NULL)
+        get->before = local->target;
+    if (!get->has_moved || *get->channel.signature == '\0')
+        warnings = warn_about_signature(warnings, c, get->name, &get->before);
+    warnings = warn_about_replicas(
+        warnings, copies_survey(get->job.daemon->copies), im,
+        catalogue_resolve(c, get->name, get->before.version,
+                          &get->before.hash));
+    return add_member(&get->text, "warnings", warnings);
+}
+
 /* ---- on the loop: one image ------------------------------------------------------*/
 
 bool image_catalogue_is_stale(const struct http_job *job)
@@ -256,6 +362,8 @@ static void describe_image(enum err e, void *arg)
         e = add_member(&get->text, "signatures", image_json_signatures(im));
     if (e == ERR_OK && get->is_channel)
         e = add_channel_refusal(get);
+    if (e == ERR_OK && *get->moved != '\0')
+        e = add_warnings(get, im);
     if (e == ERR_OK)
         store_look_up(get->job.node->store, &get->image.hash, 1, &get->presence,
                       job_done, get);
@@ -315,22 +423,6 @@ static bool matches_filter(const struct image_filter *f, const struct image *im)
            (f->label[0] == '\0' || has_label(im, f->label)) &&
            (f->text == NULL || strcasestr(im->name, f->text) != NULL ||
             strcasestr(im->description, f->text) != NULL);
-}
-
-/* Count the selected online nodes that report a refusal. Call this after survey_image(). */
-static size_t count_refusing(const struct survey *s, const struct image *im)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < s->roster.len; i++) {
-        const struct progress_report *r;
-
-        if (s->states[i] != COPY_WANTED || !s->roster.status[i].is_online)
-            continue;
-        r = progress_find(s->catalogue, &s->roster.nodes[i].id, &im->hash);
-        count += r != NULL && r->state == PROGRESS_REFUSED;
-    }
-    return count;
 }
 
 static json_t *json_replicas(struct copies *k, const struct image *im)
@@ -579,14 +671,20 @@ static void reply_image(struct call *c)
 static void show_image(struct call *c, const struct image_job *change)
 {
     struct image_job *get = image_job_new(c, get_run);
+    const char *moved = uri_param(&c->uri, "channel");
 
-    if (get == NULL)
+    if (get == NULL ||
+        (moved != NULL && !image_check_name(c, "?channel", moved)))
         return;
     if (change != NULL) {
         get->is_new = change->is_new;
-        get->is_channel = change->is_channel;
+        get->is_channel = get->has_moved = change->is_channel;
         get->channel = change->channel;
+        get->before = change->before;
+        moved = get->has_moved ? get->word : NULL;
     }
+    if (moved != NULL)
+        memcpy(get->moved, moved, strlen(moved) + 1);
     call_run_any(c, reply_image);
 }
 

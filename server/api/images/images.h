@@ -26,6 +26,8 @@ struct image_job {
     struct channel_target wanted;  /* put, delete: of a channel */
     struct channel_mover mover;    /* put, delete */
     char *json;                    /* put, patch */
+    char moved[IMAGE_NAME_SIZE];   /* get: the channel of `warnings`, or "" */
+    bool has_moved;                /* get: a PUT has moved that channel */
     /* put, patch: the signature of a version, or "" */
     char signature[MINISIGN_SIGNATURE_SIZE];
     /* ---- */
@@ -36,6 +38,7 @@ struct image_job {
     bool is_stale;                 /* see image_catalogue_is_stale() */
     bool is_unconfirmed;           /* `channel` may be outdated */
     struct channel_target channel; /* if is_channel */
+    struct channel_target before;  /* the channel's target before a move */
     char etag[ETAG_MAX];
     struct buf text;
     struct store_presence presence;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { cellsOf, fewerReplicas, freedText, latestOf, nextVersion, parentsOf, rollbackTargets, whyNotMove }
+import { cellsOf, freedText, latestOf, nextVersion, parentsOf, rollbackTargets, whyNotMove }
   from '../../../web/src/lib/images.js';
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
 import { formCluster } from '../lib/cluster.mjs';
@@ -345,6 +345,9 @@ test('the page Images', { skip: missing }, async (t) => {
     await fact('Signed by', `(${ci.id}, trusted by this node)`).waitFor();
     assert.match(await page.getByRole('button', { name: 'Roll back stable' }).getAttribute('aria-description'), /rollback with --sign/);
     await press('Promote 0');
+    await dialog.getByLabel('Channel').fill('edge');
+    await dialog.getByText('signed was signed before, but this move is not.').waitFor();
+    await dialog.getByLabel('Channel').fill('stable');
     await press('Promote');
     await dialog.getByRole('alert').getByText('The channel stable is signed').waitFor();
     await confirm('Cancel');
@@ -357,12 +360,4 @@ test('the page Images', { skip: missing }, async (t) => {
     await page.getByText('This node refuses version 2, because it is not signed. Claimed writer: barn.').waitFor();
     await page.getByText('This node refuses a move of stable, because it is not signed.').waitFor();
   });
-});
-
-test('a channel warns before it moves to a version with fewer replicas', () => {
-  const im = (version, wanted, online) => ({ version, replicas: { wanted, online, short: online < wanted } });
-  assert.match(fewerReplicas(im('1.1', null, 1), im('1.0', 3, 3)), /^Version 1.1 has only 1 replica, while 1.0 has 3\./);
-  assert.match(fewerReplicas(im('1.1', 3, 2)), /^Version 1.1 has only 2 replicas\./);
-  assert.equal(fewerReplicas(im('1.1', 3, 3), im('1.0', 3, 4)), '');
-  assert.equal(fewerReplicas(im('1.1', null, 1)), '');
 });

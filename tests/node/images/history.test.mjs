@@ -87,6 +87,37 @@ describe('the history of channels', { concurrency: 3 }, () => {
       (await a.api('GET', '/cluster/kv?prefix=firn/history/', asOwner(a))).items.length === 0);
   });
 
+  test('the node predicts and reports the consequences of a move, and the client prints them', async (t) => {
+    const [a] = await startCluster(t, 2);
+    const predict = async (version) => (await a.api('GET', `/images/os/${version}?channel=stable`)).warnings;
+    const promote = async (version, ...flags) => (await a.succeed(['images', 'promote', `os:${version}`, 'stable', '-q', ...flags])).err;
+    await addVersions([a], 3);
+    await a.api('PUT', '/images/os/1/placement', { json: { replicas: 2 } });
+    await until('both nodes have version 1', async () => (await a.api('GET', '/images/os/1/placement')).online === 2);
+    assert.equal(await promote(1), '');
+
+    const fewer = [{ code: 'few_replicas', text: 'os:2 has only 1 replica, while os:1 has 2.' }];
+    assert.deepEqual(await predict(2), fewer);
+    assert.equal(await versionOf(a), '1');
+    assert.deepEqual((await move(a, 2)).warnings, fewer);
+    assert.deepEqual((await move(a, 3)).warnings, []);
+    assert.deepEqual((await move(a, 1)).warnings, []);
+    assert.equal(await promote(2), `firn: warning: ${fewer[0].text} To add replicas, use \`firn images copies\`.\n`);
+    await a.api('PUT', '/images/os/3/placement', { json: { replicas: 3 } });
+    assert.match((await predict(3))[0].text, /^os:3 has only [12] replica/);
+    assert.equal((await a.call('GET', '/api/v1/images/os/1?channel=a/b')).status, 400);
+
+    const key = ['--sign', newPublisher(t).file];
+    await a.succeed(['images', 'sign', 'os:2', '--hash', (await a.api('GET', '/images/os/2')).hash, ...key]);
+    assert.equal(await promote(2, ...key), '');
+    for (let i = 0; i < 2; i++) {
+      const [{ code: kind, text }] = await predict(1);
+      assert.equal(kind, 'unsigned_move');
+      assert.match(text, /will ignore it, and keep os:2\.$/);
+      assert.equal(await promote(1), `firn: warning: ${text} Give the key with --sign or FIRN_SIGNING_KEY.\n`);
+    }
+  });
+
   test('deleting all versions in one command leaves no history', async (t) => {
     const [leader, node] = await startCluster(t, 2);
     for (let round = 0; round < 3; round++) {

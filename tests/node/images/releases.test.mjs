@@ -111,7 +111,7 @@ describe('rollouts', { concurrency: 3 }, () => {
 
     // The hosts have the version, but not the right to use it.
     const { err } = await hub.fails(['images', 'promote', 'web:2', 'stable', '--wait'], code.failed, /web[12]: it refuses/);
-    assert.match(err, /warning: web was signed before/);
+    assert.match(err, /warning: web was signed before.* will ignore it, and keep web:1\. Give the key/);
     await hub.untilLogged(/rollout web:stable: failed/);
     assert.equal(await hub.metric('firn_rollout_stuck{rollout="web:stable"}'), 1);
     await hosts[0].fails(['images', 'rollout', 'web:stable', '--remove'], code.failed, /consumer/);

@@ -61,18 +61,6 @@ export function nextVersion(last = '', date = new Date()) {
 export const descriptionOf = (im, versions) =>
   visible(im?.description || versions.findLast((it) => it.description)?.description);
 
-/**
- * A warning if `im` has fewer replicas than it needs, or than the version that a channel leaves.
- * @type {(im: Rest.Image, current?: Rest.Image) => string}
- */
-export function fewerReplicas({ version, replicas: it }, current) {
-  const before = current?.replicas?.online ?? 0;
-  if (!it || (!it.short && (it.wanted ?? it.online) >= Math.min(before, current?.replicas?.wanted ?? before))) return '';
-  return `Version ${version} has only ${count(it.online, 'replica')}${
-    before > it.online ? `, while ${current?.version} has ${before}` : ''}. ${
-    it.fetching ? 'Its rollout is still running.' : 'To add replicas, use “Change placement”.'}`;
-}
-
 /** The number of wanted replicas that no node has or fetches. @param {Rest.Image} im */
 export const missingOf = ({ replicas: it }) =>
   (it?.short ? Math.max(0, (it.wanted ?? 1) - it.online - it.fetching) : 0);

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, visible } from '../../lib/format.js';
-import { fewerReplicas, nodeName, overlaysOf, refOf, rollbackTargets, someOf, whyNotMove } from '../../lib/images.js';
+import { nodeName, overlaysOf, refOf, rollbackTargets, someOf, whyNotMove } from '../../lib/images.js';
 import { parseLabels } from '../../lib/input.js';
 import { asProblem, call, callVersion } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
@@ -104,9 +104,15 @@ async function setChannel(name, channel, version, etag) {
   say(`${name}:${channel} now points to ${version}`);
 }
 
-/** @type {(im: Rest.Image, current?: Rest.Image) => unknown} */
-const replicaWarning = (im, current) => fewerReplicas(im, current) &&
-  html`<p class="note warn" role="status">${fewerReplicas(im, current)}</p>`;
+/**
+ * What the node says about a move of the channel. An older node rejects the request, and says nothing.
+ * @param {{ name: string, version: string, channel: string }} props
+ */
+function MoveWarnings({ name, version, channel }) {
+  const { data } = useLoad(() => call('GET', routes.image(name, version, { channel })), { keys: [version, channel], everyMs: 2000 });
+  return data?.warnings?.map(({ code, text }) => html`
+    <p class="note warn" role="status">${text}${code === 'few_replicas' && ' To add replicas, use “Change placement”.'}</p>`);
+}
 
 /** @param {{ im: Rest.Image, versions: Rest.Image[] }} props */
 function PromoteForm({ im, versions }) {
@@ -117,8 +123,8 @@ function PromoteForm({ im, versions }) {
     <${Field} label="Channel" name="channel" ...${word} list="channels" value=${channel} onInput=${withText(setName)}
       hint=${others.map((it) => `${it.join(' points to ')}.`).join(' ')} />
     <datalist id="channels">${others.map(([name]) => html`<option value=${name} />`)}</datalist>
-    ${why && html`<p class="note warn" role="status">${why}</p>`}
-    ${replicaWarning(im, versions.find((it) => it.channels.includes(channel)))}`;
+    ${why ? html`<p class="note warn" role="status">${why}</p>`
+      : html`<${MoveWarnings} name=${im.name} version=${im.version} channel=${channel} />`}`;
 }
 
 /** @type {(im: Rest.Image, versions: Rest.Image[]) => Promise<unknown>} */
@@ -137,14 +143,14 @@ export function promote(im, versions) {
   });
 }
 
-/** @param {{ im: Rest.Image, versions: Rest.Image[] } & ReturnType<typeof rollbackTargets>} props */
-function RollBackForm({ im, versions, previous, choices }) {
+/** @param {{ im: Rest.Image, channel: string } & ReturnType<typeof rollbackTargets>} props */
+function RollBackForm({ im, channel, previous, choices }) {
   const [version, setVersion] = useState(choices[0]);
   return html`<p>The channel points to ${im.version}. ${vmsStay}</p>
     <${Field} label="Version" name="version" options=${choices.map((it) => [it, it === previous ? `${it} (previous)` : it])}
       value=${version} onChange=${withText(setVersion)}
       hint=${!previous && 'The previous version is unknown, or was deleted or replaced. The list has the lower versions.'} />
-    ${replicaWarning(versions.find((it) => it.version === version) ?? im, im)}`;
+    <${MoveWarnings} name=${im.name} version=${version} channel=${channel} />`;
 }
 
 /** @type {(name: string, channel: string) => Promise<unknown>} */
@@ -159,7 +165,7 @@ export async function rollBack(name, channel) {
   const why = whyNotMove(channel, versions, history);
   return ask(why ? { title, body: html`<p>${why}</p><${Command} text=${`firn images rollback ${name}:${channel} --sign KEYFILE`} />` } : {
     title, confirm: 'Roll back',
-    body: html`<${RollBackForm} im=${im} versions=${versions} ...${targets} />`,
+    body: html`<${RollBackForm} im=${im} channel=${channel} ...${targets} />`,
     run: ({ version }) => setChannel(name, channel, version, etag).catch((error) => {
       throw error.status === 412
         ? new Error('The channel has moved since this dialog was opened, so it was not rolled back. Cancel, and check its history.') : error;
