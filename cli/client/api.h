@@ -30,6 +30,9 @@ void path_start(struct path *p, const char *fixed);
 void path_copy(struct path *to, const struct path *from);
 void path_clear(struct path *p);
 
+/* A path that is cleared at the end of its scope, like json_auto_t. Initialize it with {0}. */
+#define path_auto_t __attribute__((cleanup(path_clear))) struct path
+
 void path_fixed(struct path *p, const char *text);      /* not escaped */
 void path_segment(struct path *p, const char *segment); /* escaped */
 void path_bytes(struct path *p, struct slice bytes);    /* escaped */

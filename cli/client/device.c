@@ -299,11 +299,6 @@ unsigned device_find_foreign_table(int fd, uint64_t bytes,
 
 /* ---- signatures ---- */
 
-static enum err check_interrupt(void *arg)
-{
-    return interrupt_seen() ? ERR_CANCELLED : ERR_OK;
-}
-
 /* The PATH of cron and of ordinary users lacks the sbin folders. */
 static bool find_wipefs(char out[static PATH_MAX])
 {
@@ -323,7 +318,7 @@ static enum err list_signature(int fd, char type[static DEVICE_TEXT_SIZE])
                                 "/proc/self/fd/0", NULL};
     int out = memfd_create("wipefs", MFD_CLOEXEC);
     struct subprocess p = {
-        .argv = argv, .fds = {fd, out}, .fds_len = 3, .poll = check_interrupt};
+        .argv = argv, .fds = {fd, out}, .fds_len = 3, .poll = interrupt_poll};
     enum err e =
         out >= 0 && find_wipefs(program) ? subprocess_run(&p) : ERR_UNSUPPORTED;
 

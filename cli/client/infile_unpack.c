@@ -62,11 +62,6 @@ static enum err open_temp(struct local_unpack *u)
     return infile_open_scratch(&u->out, u->em);
 }
 
-static enum err check_interrupt(void *arg)
-{
-    return interrupt_seen() ? ERR_CANCELLED : ERR_OK;
-}
-
 static enum err read_input(void *arg, void *out, size_t max, size_t *got)
 {
     const struct local_unpack *u = arg;
@@ -80,7 +75,7 @@ static enum err write_temp(void *arg, const void *bytes, size_t len,
     const struct local_unpack *u = arg;
     enum err e = holes_write_at(u->out, bytes, len, offset);
 
-    return e == ERR_OK ? check_interrupt(NULL) : fail_temp(e, u->em);
+    return e == ERR_OK ? interrupt_poll(NULL) : fail_temp(e, u->em);
 }
 
 /* Let the file read the temporary file from now on. */
@@ -188,7 +183,7 @@ static enum err extract_file(const struct cli *c, struct local_unpack *u,
                                        .needs_disk = opts_has(o, "convert"),
                                        .temp_dir = find_temp_dir(),
                                        .max_bytes = RESULT_MAX,
-                                       .poll = check_interrupt};
+                                       .poll = interrupt_poll};
     struct infile *f = u->file;
     struct extract_result result;
     enum err e = extract_run(&cfg, f->fd, &result, u->em);
@@ -219,7 +214,7 @@ static enum err convert_file(struct local_unpack *u, char name[static PATH_MAX])
     if (e != ERR_OK)
         return e;
     e = convert_to_raw(&(struct convert_config){u->file->fd, u->out, RESULT_MAX,
-                                                check_interrupt},
+                                                interrupt_poll},
                        &from, u->em);
     if (e == ERR_OK && from != NULL) {
         take_temp(u);

@@ -155,20 +155,16 @@ static enum err take_cursor(const json_t *page, char **next, struct errmsg *em)
 static enum err one_page(struct cli *c, const struct path *base, char **next,
                          pages_fn *fn, void *arg, struct errmsg *em)
 {
-    struct path p;
-    json_t *page = NULL;
+    path_auto_t p = {0};
+    json_auto_t *page = NULL;
     enum err e;
 
     page_path(&p, base, *next);
     e = api_call(c, "GET", path_text(&p), NULL, &page, em);
-    path_clear(&p);
     if (e != ERR_OK)
         return e;
     e = each_item(page, fn, arg);
-    if (e == ERR_OK)
-        e = take_cursor(page, next, em);
-    json_decref(page);
-    return e;
+    return e == ERR_OK ? take_cursor(page, next, em) : e;
 }
 
 enum err pages_walk(struct cli *c, const struct path *path, pages_fn *fn,
@@ -187,24 +183,18 @@ enum err pages_walk(struct cli *c, const struct path *path, pages_fn *fn,
 enum err pages_walk_all(struct cli *c, const char *list, pages_fn *fn,
                         void *arg, struct errmsg *em)
 {
-    struct path p;
-    enum err e;
+    path_auto_t p = {0};
 
     path_start(&p, list);
-    e = pages_walk(c, &p, fn, arg, em);
-    path_clear(&p);
-    return e;
+    return pages_walk(c, &p, fn, arg, em);
 }
 
 enum err pages_walk_collection(struct cli *c, const char *hash, pages_fn *fn,
                                void *arg, struct errmsg *em)
 {
-    struct path p;
-    enum err e;
+    path_auto_t p = {0};
 
     path_start(&p, "/api/v1/collections/");
     path_segment(&p, hash);
-    e = pages_walk(c, &p, fn, arg, em);
-    path_clear(&p);
-    return e;
+    return pages_walk(c, &p, fn, arg, em);
 }

@@ -206,7 +206,7 @@ static enum err read_lifetime(const struct opts *o, uint64_t *out_s,
 
 static enum err fetch_trust(struct cli *c, struct signer *s, struct errmsg *em)
 {
-    json_t *trust = NULL;
+    json_auto_t *trust = NULL;
     enum err e = api_call(c, "GET", "/api/v1/trust", NULL, &trust, em);
 
     if (strcmp(c->problem, "route_not_found") == 0) {
@@ -220,7 +220,6 @@ static enum err fetch_trust(struct cli *c, struct signer *s, struct errmsg *em)
         e = ERR_PROTO;
     }
     s->future_counters = json_incref(json_object_get(trust, "future_counters"));
-    json_decref(trust);
     return e;
 }
 
@@ -230,7 +229,7 @@ static bool was_signed(struct cli *c, bool is_config, const char *name)
     json_auto_t *list = NULL;
     struct errmsg ignored = {0};
     const json_t *items;
-    struct path p;
+    path_auto_t p = {0};
 
     path_start(&p, is_config ? "/api/v1/configs/" : "/api/v1/images");
     if (is_config) {
@@ -242,7 +241,6 @@ static bool was_signed(struct cli *c, bool is_config, const char *name)
     }
     if (api_call(c, "GET", path_text(&p), NULL, &list, &ignored) != ERR_OK)
         c->problem[0] = '\0';
-    path_clear(&p);
     items = json_object_get(list, "items");
     for (size_t i = 0; i < json_array_size(items); i++)
         if (json_array_size(
@@ -255,18 +253,13 @@ enum err signer_check_unsigned(struct cli *c, const struct opts *o,
                                bool is_config, const char *name,
                                struct errmsg *em)
 {
-    struct errmsg warning = {0};
-
     if (signer_is_requested(o) || !was_signed(c, is_config, name))
         return ERR_OK;
     if (getenv(SIGNER_ENV) == NULL) {
-        err_set(
-            &warning,
-            "warning: %s was signed before, but this change is not. Hosts that "
-            "require a signature will ignore it. Give the key with --sign "
-            "or " SIGNER_ENV ".",
-            name);
-        cli_complain(ERR_OK, &warning);
+        cli_warn("%s was signed before, but this change is not. Hosts that "
+                 "require a signature will ignore it. Give the key with --sign "
+                 "or " SIGNER_ENV ".",
+                 name);
         return ERR_OK;
     }
     err_set(em,

@@ -35,7 +35,7 @@ static json_t *get_cluster(struct cli *c)
  * the node's state decides the message. Returns `e`. */
 static enum err explain_no_cluster(struct cli *c, enum err e, struct errmsg *em)
 {
-    json_t *cluster;
+    json_auto_t *cluster = NULL;
 
     if (strcmp(c->problem, "cluster_not_found") != 0)
         return e;
@@ -47,7 +47,6 @@ static enum err explain_no_cluster(struct cli *c, enum err e, struct errmsg *em)
     else if (strcmp(api_str(cluster, "state"), "removed") == 0)
         err_set(em, "This node was removed from its cluster.\nTo rejoin, run "
                     "`firn cluster invite` on a member.");
-    json_decref(cluster);
     return e;
 }
 
@@ -172,8 +171,8 @@ static enum err read_invitation(const struct opts *o, json_t **out,
 
 static enum err invite(struct cli *c, const json_t *body, struct errmsg *em)
 {
-    bool is_reusable = json_is_true(json_object_get(body, "reusable"));
-    json_t *code = NULL;
+    bool is_reusable = api_flag(body, "reusable");
+    json_auto_t *code = NULL;
     enum err e = api_call(c, "POST", CODES_PATH, body, &code, em);
 
     if (e != ERR_OK && json_object_get(body, "consumer") != NULL &&
@@ -192,39 +191,34 @@ static enum err invite(struct cli *c, const json_t *body, struct errmsg *em)
                 : "Run this command on the other node. The invitation works "
                   "once; `firn cluster invite` creates another invitation.");
     }
-    json_decref(code);
     return explain_no_cluster(c, e, em);
 }
 
 static enum err cmd_cluster_invite(struct cli *c, const struct opts *o,
                                    struct errmsg *em)
 {
-    json_t *invitation;
+    json_auto_t *invitation = NULL;
     enum err e = read_invitation(o, &invitation, em);
 
-    if (e == ERR_OK)
-        e = invite(c, invitation, em);
-    json_decref(invitation);
-    return e;
+    return e == ERR_OK ? invite(c, invitation, em) : e;
 }
 
 /* `firn access anyone` outlasts a change of cluster. */
 static void warn_if_open(struct cli *c)
 {
-    json_t *access = NULL;
+    json_auto_t *access = NULL;
 
     if (api_call(c, "GET", ACCESS_PATH, NULL, &access, NULL) == ERR_OK &&
         strcmp(api_str(access, "peers"), "anyone") == 0)
         fputs("Warning: non-members can still download the files of this node. "
               "`firn access members` prevents that.\n",
               stderr);
-    json_decref(access);
 }
 
 static enum err cmd_cluster_new(struct cli *c, const struct opts *o,
                                 struct errmsg *em)
 {
-    json_t *body = json_object(), *invitation;
+    json_auto_t *body = json_object(), *invitation = NULL;
     /* A wrong command line must not leave a cluster behind. */
     enum err e = read_invitation(o, &invitation, em);
 
@@ -236,16 +230,14 @@ static enum err cmd_cluster_new(struct cli *c, const struct opts *o,
         e = invite(c, invitation, em);
     if (e == ERR_OK)
         warn_if_open(c);
-    json_decref(invitation);
-    json_decref(body);
     return e;
 }
 
 static const char *format_limits(const json_t *invitation)
 {
-    bool is_ephemeral = json_is_true(json_object_get(invitation, "ephemeral"));
+    bool is_ephemeral = api_flag(invitation, "ephemeral");
 
-    if (json_is_true(json_object_get(invitation, "consumer")))
+    if (api_flag(invitation, "consumer"))
         return is_ephemeral ? ", ephemeral, consumer" : ", consumer";
     return is_ephemeral ? ", ephemeral" : "";
 }
@@ -264,7 +256,7 @@ static enum err print_codes(const json_t *items)
     json_array_foreach(items, i, code)
     {
         const char *used = api_str(code, "used_by");
-        bool is_reusable = json_is_true(json_object_get(code, "reusable"));
+        bool is_reusable = api_flag(code, "reusable");
 
         table_cell(&t, api_str(code, "id"));
         table_cell(&t, api_str(code, "expires"));
@@ -284,14 +276,13 @@ static enum err print_codes(const json_t *items)
 static enum err cmd_cluster_codes(struct cli *c, const struct opts *o,
                                   struct errmsg *em)
 {
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     enum err e = api_call(c, "GET", CODES_PATH, NULL, &list, em);
 
     if (e == ERR_OK && c->json)
         e = cli_print_items(json_object_get(list, "items"));
     else if (e == ERR_OK)
         e = print_codes(json_object_get(list, "items"));
-    json_decref(list);
     return e;
 }
 
@@ -313,14 +304,14 @@ static enum err cmd_cluster_withdraw(struct cli *c, const struct opts *o,
 
 static void report_join(struct cli *c, bool was_member)
 {
-    json_t *cluster = get_cluster(c);
+    json_auto_t *cluster = get_cluster(c);
     const json_t *members = json_object_get(cluster, "members"), *m;
     size_t i, connected = 0, len = json_array_size(members);
     const char *name = api_str(cluster, "name"), *founder = "";
 
     json_array_foreach(members, i, m)
     {
-        connected += json_is_true(json_object_get(m, "connected"));
+        connected += api_flag(m, "connected");
         if (strcmp(api_str(m, "id"), api_str(cluster, "founder")) == 0)
             founder = api_str(m, "name");
     }
@@ -341,7 +332,6 @@ static void report_join(struct cli *c, bool was_member)
                  "This node is already a member of %s, and is connected to %zu "
                  "of its other nodes.",
                  name, connected);
-    json_decref(cluster);
 }
 
 /* The input may also be the complete command that `firn cluster invite` prints. */
@@ -375,9 +365,9 @@ static enum err read_code(const struct opts *o, json_t **body,
 static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
                                  struct errmsg *em)
 {
-    json_t *body = NULL;
+    json_auto_t *body = NULL;
     enum err e = read_code(o, &body, em);
-    json_t *before = e == ERR_OK ? get_cluster(c) : NULL;
+    json_auto_t *before = e == ERR_OK ? get_cluster(c) : NULL;
     bool was_member = strcmp(api_str(before, "state"), "member") == 0;
 
     if (e == ERR_OK)
@@ -400,8 +390,6 @@ static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
         report_join(c, was_member);
         warn_if_open(c);
     }
-    json_decref(before);
-    json_decref(body);
     return e;
 }
 
@@ -418,7 +406,7 @@ bool cluster_confirm(const char *question)
 /* Errors are ignored here, because the request to leave reports them. */
 static bool leaving_opens_files(struct cli *c)
 {
-    json_t *cluster = get_cluster(c), *access = NULL;
+    json_auto_t *cluster = get_cluster(c), *access = NULL;
     const char *state = api_str(cluster, "state");
     bool opens = strcmp(state, "member") == 0 || strcmp(state, "removed") == 0;
 
@@ -426,8 +414,6 @@ static bool leaving_opens_files(struct cli *c)
     if (opens && api_call(c, "GET", ACCESS_PATH, NULL, &access, NULL) == ERR_OK)
         opens = !json_is_array(json_object_get(access, "peers")) &&
                 !json_is_false(json_object_get(access, "open_without_cluster"));
-    json_decref(access);
-    json_decref(cluster);
     return opens;
 }
 
@@ -475,7 +461,7 @@ static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
 static void put_member(struct table *t, const json_t *m)
 {
     const char *name = api_str(m, "name"), *since = api_str(m, "since");
-    bool is_self = json_is_true(json_object_get(m, "self"));
+    bool is_self = api_flag(m, "self");
     char state[NODES_STATE_SIZE];
 
     table_cell(t, *name != '\0' ? name : "-");
@@ -484,10 +470,9 @@ static void put_member(struct table *t, const json_t *m)
         table_cellf(t, "%s%s", state, is_self ? " (this node)" : "");
         table_cell(t, nodes_role(m));
     } else {
-        table_cell(t, json_is_true(json_object_get(m, "connected"))
-                          ? "connected"
-                      : is_self ? "this machine"
-                                : "-");
+        table_cell(t, api_flag(m, "connected") ? "connected"
+                      : is_self                ? "this machine"
+                                               : "-");
     }
     table_cell(t, *since != '\0' ? since : "-");
     table_cell(t, api_str(m, "id"));
@@ -531,14 +516,13 @@ static enum err print_members(const struct cli *c, const json_t *cluster)
 static enum err cmd_cluster_ls(struct cli *c, const struct opts *o,
                                struct errmsg *em)
 {
-    json_t *cluster = NULL;
+    json_auto_t *cluster = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
     if (e == ERR_OK && c->json)
         e = cli_print_json(cluster);
     else if (e == ERR_OK)
         e = print_members(c, cluster);
-    json_decref(cluster);
     return e;
 }
 
@@ -622,8 +606,8 @@ static void report_revoked(const struct cli *c, const char *name,
                  json_array_size(revoked) == reusable ? "reusable " : "", name);
     json_array_foreach(revoked, i, one)
     {
-        ephemeral += json_is_true(json_object_get(one, "ephemeral"));
-        consumer += json_is_true(json_object_get(one, "consumer"));
+        ephemeral += api_flag(one, "ephemeral");
+        consumer += api_flag(one, "consumer");
         note_invitation(c, one);
     }
     if (ephemeral == 0 || ephemeral < json_array_size(revoked))
@@ -644,7 +628,7 @@ static enum err remove_one(struct cli *c, const struct opts *o,
                            const char *name, struct errmsg *em)
 {
     struct thing t = {.method = "DELETE", .prefix = CLUSTER_PATH "/members/"};
-    json_t *cluster = NULL, *response = NULL;
+    json_auto_t *cluster = NULL, *response = NULL;
     bool drains = opts_has(o, "drain");
     uint64_t announced = 0;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
@@ -671,8 +655,6 @@ static enum err remove_one(struct cli *c, const struct opts *o,
         report_removal(c, name, response);
     if (e == ERR_OK)
         report_revoked(c, name, response);
-    json_decref(response);
-    json_decref(cluster);
     return e;
 }
 
@@ -702,7 +684,7 @@ static enum err demote_one(struct cli *c, const struct opts *o,
     struct thing t = {.method = "POST",
                       .prefix = CLUSTER_PATH "/members/",
                       .suffix = "/demote"};
-    json_t *cluster = NULL, *response = NULL;
+    json_auto_t *cluster = NULL, *response = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
     if (e == ERR_OK)
@@ -716,8 +698,6 @@ static enum err demote_one(struct cli *c, const struct opts *o,
         e = cli_print_json(response);
     else if (e == ERR_OK)
         report_demotion(c, name, response);
-    json_decref(response);
-    json_decref(cluster);
     return e;
 }
 
@@ -772,7 +752,7 @@ static enum err confirm_recovery(const json_t *cluster, bool is_forced,
 static enum err cmd_cluster_recover(struct cli *c, const struct opts *o,
                                     struct errmsg *em)
 {
-    json_t *cluster = NULL;
+    json_auto_t *cluster = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
     if (e == ERR_OK && !opts_has(o, "yes"))
@@ -782,7 +762,6 @@ static enum err cmd_cluster_recover(struct cli *c, const struct opts *o,
                      opts_has(o, "force") ? CLUSTER_PATH "/recover?force=true"
                                           : CLUSTER_PATH "/recover",
                      NULL, NULL, em);
-    json_decref(cluster);
     return e;
 }
 
@@ -818,7 +797,8 @@ static enum err print_access(struct cli *c, const json_t *access,
 {
     const json_t *peers = json_object_get(access, "peers"), *one;
     bool is_tty = term_is_tty(stdout);
-    json_t *names = is_tty && json_array_size(peers) > 0 ? peer_names(c) : NULL;
+    json_auto_t *names =
+        is_tty && json_array_size(peers) > 0 ? peer_names(c) : NULL;
     json_t *shares = NULL;
     struct table t;
     enum err e;
@@ -836,7 +816,6 @@ static enum err print_access(struct cli *c, const json_t *access,
         printf("%s%s", json_string_value(one), *name != '\0' ? "  " : "");
         term_line(stdout, name);
     }
-    json_decref(names);
     if (is_tty) {
         e = shares_load(c, &shares, em);
         if (e == ERR_OK)
@@ -860,7 +839,7 @@ static enum err cmd_access(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
     const char *ticket = opts_value(o, "withdraw");
-    json_t *access = NULL;
+    json_auto_t *access = NULL;
     enum err e;
 
     if (ticket != NULL)
@@ -872,7 +851,6 @@ static enum err cmd_access(struct cli *c, const struct opts *o,
         e = cli_print_json(access);
     else if (e == ERR_OK)
         e = print_access(c, access, em);
-    json_decref(access);
     return e;
 }
 

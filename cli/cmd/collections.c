@@ -219,7 +219,6 @@ static void warn_empty_folders(const struct tree_list *l)
 {
     for (size_t i = 0, end; i < l->len && l->skipped.len == 0; i = end) {
         struct slice top = manifest_top(&l->entries[i].path);
-        struct errmsg warning = {0};
         bool is_empty = true;
 
         for (end = i; end < l->len &&
@@ -228,11 +227,9 @@ static void warn_empty_folders(const struct tree_list *l)
             is_empty &= l->entries[end].kind == MANIFEST_FOLDER;
         if (!is_empty)
             continue;
-        err_set(&warning,
-                "warning: %.*s has no files, so `firn get --delete` will empty "
-                "each earlier copy.",
-                (int)top.len, (const char *)top.ptr);
-        cli_complain(ERR_OK, &warning);
+        cli_warn("%.*s has no files, so `firn get --delete` will empty "
+                 "each earlier copy.",
+                 (int)top.len, (const char *)top.ptr);
     }
 }
 

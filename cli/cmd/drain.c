@@ -57,15 +57,10 @@ static void print_omitted(FILE *f, uint64_t all, size_t listed)
         fprintf(f, "  and %" PRIu64 " more\n", all - listed);
 }
 
-static bool is_stale(const json_t *drain)
-{
-    return json_is_true(json_object_get(drain, "stale"));
-}
-
 /* This line is not a note: --quiet and --json must not hide it. */
 static void warn_if_stale(const json_t *drain)
 {
-    if (is_stale(drain))
+    if (api_flag(drain, "stale"))
         fputs("Warning: this node has no leader or has not caught up with the "
               "other members, so it may not know all images and "
               "configurations.\n",
@@ -195,7 +190,7 @@ static bool is_only_holder(const json_t *configuration, const char *id)
     {
         if (strcmp(api_str(holder, "node"), id) == 0)
             holds = true;
-        else if (json_is_true(json_object_get(holder, "online")))
+        else if (api_flag(holder, "online"))
             return false;
     }
     return holds;
@@ -208,7 +203,7 @@ static enum err check_configs(struct cli *c, const char *id,
                               struct errmsg *em)
 {
     const json_t *item;
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     size_t i;
     enum err e =
         api_call(c, "GET", "/api/v1/configs?allow_stale=true", NULL, &list, em);
@@ -227,7 +222,6 @@ static enum err check_configs(struct cli *c, const char *id,
             term_line(stderr, api_str(item, "name"));
         }
     }
-    json_decref(list);
     return ERR_OK;
 }
 
@@ -293,7 +287,7 @@ static const json_t *find_leaver(const json_t *cluster, const char *id)
     json_array_foreach(members, i, m)
     {
         if (id != NULL ? strcmp(api_str(m, "id"), id) == 0
-                       : json_is_true(json_object_get(m, "self")))
+                       : api_flag(m, "self"))
             return m;
     }
     return NULL;
@@ -347,7 +341,7 @@ static const char *print_loss(struct cli *c, const json_t *drain,
                               const char *id, const char *name)
 {
     const char *question =
-        is_stale(drain) || has_field(drain, "inventory", "pending")
+        api_flag(drain, "stale") || has_field(drain, "inventory", "pending")
             ? "Continue anyway?"
             : NULL;
     bool loses_images = api_u64(drain, "at_risk", 0) > 0;
@@ -371,7 +365,7 @@ static const char *print_loss(struct cli *c, const json_t *drain,
 static const char *warn_about_loss(struct cli *c, const char *id,
                                    const char *name, uint64_t *announced)
 {
-    json_t *drain = NULL;
+    json_auto_t *drain = NULL;
     const char *question;
 
     if (call_drain(c, "GET", id, &drain, NULL) != ERR_OK)
@@ -385,7 +379,6 @@ static const char *warn_about_loss(struct cli *c, const char *id,
                 name, name);
     warn_if_stale(drain);
     warn_if_uninspected(drain, name);
-    json_decref(drain);
     return question;
 }
 
@@ -402,7 +395,7 @@ void drain_report_removal(const json_t *loss, const char *name,
 enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
                             uint64_t *announced, struct errmsg *em)
 {
-    json_t *cluster = NULL;
+    json_auto_t *cluster = NULL;
     const json_t *member = NULL;
     const char *question = NULL;
     char name[80];
@@ -418,7 +411,6 @@ enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
         err_set(em, "%s is still a member of the cluster.", name);
         e = ERR_CANCELLED;
     }
-    json_decref(cluster);
     return e;
 }
 
@@ -428,7 +420,7 @@ enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
 
 static bool may_vote(const json_t *member)
 {
-    return !json_is_true(json_object_get(member, "consumer")) &&
+    return !api_flag(member, "consumer") &&
            strcmp(api_str(member, "role"), "ephemeral") != 0;
 }
 
@@ -455,9 +447,8 @@ static bool warn_about_voters(const json_t *cluster, const json_t *member,
  * a warning. */
 static bool note_copying(struct cli *c, const char *id, const char *name)
 {
-    json_t *drain = NULL;
+    json_auto_t *drain = NULL;
     char heading[240];
-    bool has_warned;
 
     if (call_drain(c, "GET", id, &drain, NULL) != ERR_OK)
         warn_unchecked(c);
@@ -473,9 +464,7 @@ static bool note_copying(struct cli *c, const char *id, const char *name)
         "Before a demotion, `firn cluster drain %.64s` copies them; after it, "
         "fetch each by its hash:",
         name);
-    has_warned = print_other_losses(stderr, drain, heading, false) > 0;
-    json_decref(drain);
-    return has_warned;
+    return print_other_losses(stderr, drain, heading, false) > 0;
 }
 
 enum err drain_confirm_demotion(struct cli *c, const struct opts *o,
@@ -487,8 +476,8 @@ enum err drain_confirm_demotion(struct cli *c, const struct opts *o,
     char name[80];
 
     /* The node refuses to demote itself, and a consumer stays as it is. */
-    if (member == NULL || json_is_true(json_object_get(member, "self")) ||
-        json_is_true(json_object_get(member, "consumer")))
+    if (member == NULL || api_flag(member, "self") ||
+        api_flag(member, "consumer"))
         return ERR_OK;
     name_member(member, name, sizeof name);
     has_warned = warn_about_voters(cluster, member, name);
@@ -689,11 +678,11 @@ static enum err finish_drain(struct cli *c, const char *name, const char *id,
         return e;
     warn_if_stale(*drain);
     warn_if_uninspected(*drain, name);
-    cli_note(c, "%s is drained, and can be removed without losing an image%s.",
-             name,
-             has_field(*drain, "inventory", "complete") && !is_stale(*drain)
-                 ? " or a file"
-                 : "");
+    cli_note(
+        c, "%s is drained, and can be removed without losing an image%s.", name,
+        has_field(*drain, "inventory", "complete") && !api_flag(*drain, "stale")
+            ? " or a file"
+            : "");
     return printed;
 }
 
@@ -725,7 +714,7 @@ static enum err drain_member(struct cli *c, const struct opts *o,
     const char *method = opts_has(o, "undo")     ? "DELETE"
                          : opts_has(o, "status") ? "GET"
                                                  : "PUT";
-    json_t *drain = NULL;
+    json_auto_t *drain = NULL;
     enum err e = call_drain(c, method, id, &drain, em);
 
     if (e == ERR_OK && opts_has(o, "undo")) {
@@ -736,14 +725,13 @@ static enum err drain_member(struct cli *c, const struct opts *o,
     } else if (e == ERR_OK) {
         e = finish_drain(c, name, id, &drain, em);
     }
-    json_decref(drain);
     return e;
 }
 
 /* A cluster with a secret has no member list, so its nodes are looked up among the peers. */
 static enum err list_members(struct cli *c, json_t **out, struct errmsg *em)
 {
-    json_t *cluster = NULL, *nodes = NULL;
+    json_auto_t *cluster = NULL, *nodes = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
 
     if (e == ERR_OK && has_state(cluster, "secret")) {
@@ -756,8 +744,6 @@ static enum err list_members(struct cli *c, json_t **out, struct errmsg *em)
                     "its images.");
         e = ERR_NOT_FOUND;
     }
-    json_decref(nodes);
-    json_decref(cluster);
     return e;
 }
 
@@ -765,7 +751,7 @@ enum err cmd_cluster_drain(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
     const char *name = opts_arg(o, 0), *id = NULL;
-    json_t *members = NULL;
+    json_auto_t *members = NULL;
     enum err e;
 
     if (opts_has(o, "undo") + opts_has(o, "status") + opts_has(o, "no-wait") >
@@ -776,10 +762,7 @@ enum err cmd_cluster_drain(struct cli *c, const struct opts *o,
     e = list_members(c, &members, em);
     if (e == ERR_OK)
         e = cluster_find_member(members, name, &id, em);
-    if (e == ERR_OK)
-        e = drain_member(c, o, name, id, em);
-    json_decref(members);
-    return e;
+    return e == ERR_OK ? drain_member(c, o, name, id, em) : e;
 }
 
 /* ---- options ---- */

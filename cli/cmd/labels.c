@@ -13,13 +13,10 @@
 
 void labels_warn_joined(const char *label)
 {
-    struct errmsg em = {0};
-
     if (!label_is_joined(label))
         return;
-    err_set(&em, "warning: \"%.100s\" is one label with the value \"%.100s\".",
-            label, strchr(label, '=') + 1);
-    cli_complain(ERR_OK, &em);
+    cli_warn("\"%.100s\" is one label with the value \"%.100s\".", label,
+             strchr(label, '=') + 1);
 }
 
 /* The items of GET /nodes, or NULL. The caller releases them. */
@@ -76,7 +73,7 @@ static bool find_other_case(const json_t *nodes, const char *key,
 void labels_warn_unmatched(struct cli *c, json_t *where)
 {
     json_auto_t *nodes = json_object_size(where) > 0 ? fetch_nodes(c) : NULL;
-    struct errmsg list = {0}, causes = {0}, other = {0}, em = {0};
+    struct errmsg list = {0}, causes = {0}, other = {0};
     const char *key;
     json_t *value;
 
@@ -98,13 +95,12 @@ void labels_warn_unmatched(struct cli *c, json_t *where)
             err_append(&causes, "\nThis is one label with the value \"%s\".",
                        text);
     }
-    err_set(&em, "warning: no node has %s yet: %s.%s",
-            json_object_size(where) > 1 ? "these labels" : "this label",
-            list.text,
-            *causes.text != '\0' ? causes.text
-                                 : "\n`firn nodes` shows the labels, and `firn "
-                                   "cluster label` changes them.");
-    cli_complain(ERR_OK, &em);
+    cli_warn(
+        "no node has %s yet: %s.%s",
+        json_object_size(where) > 1 ? "these labels" : "this label", list.text,
+        *causes.text != '\0' ? causes.text
+                             : "\n`firn nodes` shows the labels, and `firn "
+                               "cluster label` changes them.");
 }
 
 void labels_warn_unmatched_one(struct cli *c, const char *label)
@@ -124,7 +120,7 @@ void labels_warn_unmatched_one(struct cli *c, const char *label)
 
 void labels_warn_case(const json_t *nodes)
 {
-    struct errmsg other = {0}, em = {0};
+    struct errmsg other = {0};
 
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         json_t *labels = json_object_get(json_array_get(nodes, i), "labels"),
@@ -135,11 +131,9 @@ void labels_warn_case(const json_t *nodes)
         {
             if (!find_other_case(nodes, key, api_str(labels, key), &other))
                 continue;
-            err_set(&em,
-                    "warning: the labels %s=%s and %s differ only in case, and "
-                    "a selector matches only one of them.",
-                    key, api_str(labels, key), other.text);
-            cli_complain(ERR_OK, &em);
+            cli_warn("the labels %s=%s and %s differ only in case, and "
+                     "a selector matches only one of them.",
+                     key, api_str(labels, key), other.text);
             return;
         }
     }

@@ -57,7 +57,7 @@ enum err login_read(const char *text, bool is_private, struct http_login *out,
 
 bool login_lacks_blobs(struct cli *c)
 {
-    json_t *session = NULL;
+    json_auto_t *session = NULL;
     const json_t *scope;
     bool lacks =
         api_call(c, "GET", "/api/v1/session", NULL, &session, NULL) == ERR_OK;
@@ -69,7 +69,6 @@ bool login_lacks_blobs(struct cli *c)
             strcmp(json_string_value(scope), "blobs:read") == 0)
             lacks = false;
     }
-    json_decref(session);
     return lacks;
 }
 
@@ -100,7 +99,7 @@ static json_t *scopes_of(const struct opts *o)
 
 static enum err check_node_has_rules(struct cli *c, struct errmsg *em)
 {
-    json_t *session = NULL;
+    json_auto_t *session = NULL;
     enum err e = api_call(c, "GET", "/api/v1/session", NULL, &session, em);
 
     if (e == ERR_OK && json_object_get(session, "rules") == NULL) {
@@ -108,7 +107,6 @@ static enum err check_node_has_rules(struct cli *c, struct errmsg *em)
                     "or later.");
         e = ERR_UNSUPPORTED;
     }
-    json_decref(session);
     return e;
 }
 
@@ -118,13 +116,8 @@ enum err login_add_rules(struct cli *c, json_t *body, const char *list,
     if (list == NULL)
         return ERR_OK;
     /* As after `--rule "$RULES"` with an unset variable. */
-    if (list[strspn(list, " ,")] == '\0') {
-        struct errmsg warning = {0};
-
-        err_set(&warning,
-                "warning: --rule is empty, so no rule restricts the access.");
-        cli_complain(ERR_OK, &warning);
-    }
+    if (list[strspn(list, " ,")] == '\0')
+        cli_warn("--rule is empty, so no rule restricts the access.");
     if (!utf8_is_text(list, strlen(list))) {
         err_set(em, "--rule: a rule must be UTF-8 text");
         return ERR_INVALID;
@@ -138,7 +131,7 @@ static enum err cmd_token_new(struct cli *c, const struct opts *o,
                               struct errmsg *em)
 {
     unsigned days = 0;
-    json_t *body, *token = NULL;
+    json_auto_t *body = NULL, *token = NULL;
     enum err e = opts_number(o, "days", &days, em);
 
     if (e != ERR_OK)
@@ -151,7 +144,6 @@ static enum err cmd_token_new(struct cli *c, const struct opts *o,
     e = login_add_rules(c, body, opts_value(o, "rule"), em);
     if (e == ERR_OK)
         e = api_call(c, "POST", TOKENS_PATH, body, &token, em);
-    json_decref(body);
     if (e == ERR_OK && c->json) {
         e = cli_print_json(token);
     } else if (e == ERR_OK) {
@@ -162,7 +154,6 @@ static enum err cmd_token_new(struct cli *c, const struct opts *o,
                  "  export FIRN_URL=https://THIS-MACHINE:8420 "
                  "FIRN_TOKEN=...");
     }
-    json_decref(token);
     return e;
 }
 
@@ -221,14 +212,13 @@ static enum err print_tokens(const json_t *items)
 static enum err cmd_token_ls(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     enum err e = api_call(c, "GET", TOKENS_PATH, NULL, &list, em);
 
     if (e == ERR_OK && c->json)
         e = cli_print_items(json_object_get(list, "items"));
     else if (e == ERR_OK)
         e = print_tokens(json_object_get(list, "items"));
-    json_decref(list);
     return e;
 }
 

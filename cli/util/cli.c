@@ -265,12 +265,22 @@ bool interrupt_seen(void)
     return seen;
 }
 
+enum err interrupt_poll(void *arg)
+{
+    return interrupt_seen() ? ERR_CANCELLED : ERR_OK;
+}
+
 void interrupt_clear(void)
 {
     seen = false;
 }
 
 /* ---- JSON from the node ---- */
+
+bool api_flag(const json_t *obj, const char *key)
+{
+    return json_is_true(json_object_get(obj, key));
+}
 
 const char *api_str(const json_t *obj, const char *key)
 {

@@ -108,6 +108,9 @@ void interrupt_install(void);
 /* Was there a signal? */
 bool interrupt_seen(void);
 
+/* Returns ERR_CANCELLED if interrupt_seen(). It fits the `poll` callbacks, and ignores `arg`. */
+enum err interrupt_poll(void *arg);
+
 /* Forget the signal, so that cleaning up can send requests again. */
 void interrupt_clear(void);
 
@@ -117,3 +120,5 @@ void interrupt_clear(void);
  * type. Negative numbers count as absent. */
 const char *api_str(const json_t *obj, const char *key);
 uint64_t api_u64(const json_t *obj, const char *key, uint64_t otherwise);
+/* False unless the field is true. */
+bool api_flag(const json_t *obj, const char *key);

@@ -137,7 +137,7 @@ static void put_configuration(struct table *t, const json_t *item)
 static size_t note_refusals(const struct cli *c)
 {
     struct cli quiet = *c;
-    json_t *trust = NULL;
+    json_auto_t *trust = NULL;
     const json_t *item;
     size_t i, count = 0;
 
@@ -147,7 +147,6 @@ static size_t note_refusals(const struct cli *c)
     {
         count += strcmp(api_str(item, "kind"), "config") == 0;
     }
-    json_decref(trust);
     fflush(stdout);
     if (count > 0)
         cli_note(c,
@@ -188,7 +187,7 @@ enum err publish_list(struct cli *c, const struct opts *o, struct errmsg *em)
         {"PENDING", true},
         {"OFFLINE", true},
         {"SIGNED BY"}};
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     enum err e = api_call(c, "GET", CONFIGS_PATH, NULL, &list, em);
 
     if (e == ERR_OK)
@@ -200,7 +199,6 @@ enum err publish_list(struct cli *c, const struct opts *o, struct errmsg *em)
         json_array_size(json_object_get(list, "items")) == 0)
         cli_note(c, "No configurations. On a member of a cluster, run `firn "
                     "publish NAME PATH`.");
-    json_decref(list);
     return e;
 }
 
@@ -233,14 +231,12 @@ enum err publish_history(struct cli *c, const struct opts *o, struct errmsg *em)
         {"OUTCOME", .spare = 1}, {"MESSAGE"},   {"SIGNED BY"}};
     /* The lines in a pipe have no outcome, because scripts count their fields. */
     size_t len = term_is_tty(stdout) ? 7 : 6;
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     enum err e = get_list(c, opts_arg(o, 0), "/revisions", &list, em);
 
-    if (e == ERR_OK)
-        e = print_list(c, list, columns, count_columns(c, list, len),
-                       put_revision);
-    json_decref(list);
-    return e;
+    return e == ERR_OK ? print_list(c, list, columns,
+                                    count_columns(c, list, len), put_revision)
+                       : e;
 }
 
 /* ---- --status and --wait ---- */
@@ -343,7 +339,7 @@ static enum err print_followers(const struct cli *c, const json_t *list)
 /* A wait ignores these followers, so it names them even with --quiet. */
 static void warn_ignored(const json_t *list)
 {
-    struct errmsg names = {0}, em = {0};
+    struct errmsg names = {0};
     const json_t *item;
     size_t i, count = 0;
 
@@ -359,9 +355,8 @@ static void warn_ignored(const json_t *list)
     }
     if (count > NAMED_MAX)
         err_set(&names, "%s and %zu more", names.text, count - NAMED_MAX);
-    err_set(&em, "warning: the command has not waited for %s.", names.text);
     if (count > 0)
-        cli_complain(ERR_OK, &em);
+        cli_warn("the command has not waited for %s.", names.text);
 }
 
 static void note_summary(const struct cli *c, const char *name,
@@ -421,7 +416,7 @@ static uint64_t find_fallback(struct cli *c, const char *name,
                               const json_t *list)
 {
     uint64_t current = api_u64(list, "revision", 0), best = 0;
-    json_t *history = NULL;
+    json_auto_t *history = NULL;
     const json_t *item;
     size_t i, kept = 0;
 
@@ -440,7 +435,6 @@ static uint64_t find_fallback(struct cli *c, const char *name,
     {
         kept += api_u64(item, "revision", 0) == best;
     }
-    json_decref(history);
     return kept > 0 ? best : 0;
 }
 
@@ -478,7 +472,7 @@ enum err publish_wait(struct cli *c, const struct opts *o, bool is_silent,
                       struct errmsg *em)
 {
     const char *name = opts_arg(o, 0);
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     unsigned timeout_s;
     enum err e = publish_timeout(o, &timeout_s, em);
 
@@ -493,7 +487,6 @@ enum err publish_wait(struct cli *c, const struct opts *o, bool is_silent,
         warn_ignored(list);
         e = judge(c, name, list, em);
     }
-    json_decref(list);
     return e;
 }
 
@@ -511,29 +504,25 @@ enum err publish_wait_stages(struct cli *c, const struct opts *o,
 {
     struct rollout_wait wait;
     char number[24];
-    struct path p;
+    path_auto_t p = {0};
     enum err e = rollout_wait_start(o, &wait, em);
 
     snprintf(number, sizeof number, "%" PRIu64, revision);
     start_rollout_path(&p, o);
     path_query(&p, "revision", number);
-    if (e == ERR_OK)
-        e = rollout_wait(c, &p, &wait, em);
-    path_clear(&p);
-    return e;
+    return e == ERR_OK ? rollout_wait(c, &p, &wait, em) : e;
 }
 
 enum err publish_pause(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     json_auto_t *body = json_pack("{s:b}", "paused", (int)opts_has(o, "pause"));
     json_auto_t *rollout = NULL;
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     start_rollout_path(&p, o);
     e = body != NULL ? rollout_call(c, "PATCH", &p, body, &rollout, em)
                      : ERR_NOMEM;
-    path_clear(&p);
     if (e != ERR_OK)
         return e;
     if (opts_has(o, "wait"))
@@ -549,11 +538,10 @@ static json_t *find_staged(const struct cli *c, const struct opts *o)
 {
     struct cli quiet = *c;
     json_auto_t *rollout = NULL;
-    struct path p;
+    path_auto_t p = {0};
 
     start_rollout_path(&p, o);
     (void)!rollout_call(&quiet, "GET", &p, NULL, &rollout, &(struct errmsg){0});
-    path_clear(&p);
     return json_is_true(json_object_get(rollout, "staged"))
                ? json_incref(rollout)
                : NULL;
@@ -611,9 +599,9 @@ static enum err find_node(const json_t *list, const struct opts *o,
 
 enum err publish_forget(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     const char *id = NULL;
-    struct path p;
+    path_auto_t p = {0};
     enum err e = get_list(c, opts_arg(o, 0), "/followers", &list, em);
 
     if (e == ERR_OK)
@@ -623,9 +611,6 @@ enum err publish_forget(struct cli *c, const struct opts *o, struct errmsg *em)
     path_fixed(&p, "/followers");
     path_query(&p, "node", id);
     path_query(&p, "path", opts_arg(o, 2));
-    if (e == ERR_OK)
-        e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
-    path_clear(&p);
-    json_decref(list);
-    return e;
+    return e == ERR_OK ? api_call(c, "DELETE", path_text(&p), NULL, NULL, em)
+                       : e;
 }

@@ -11,7 +11,7 @@
 static enum err find_content(struct cli *c, const char *word,
                              struct resolved *out, struct errmsg *em)
 {
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     struct image_ref ref;
     char pin[256];
     enum err e = resolve_local(c, word, out, em);
@@ -24,7 +24,6 @@ static enum err find_content(struct cli *c, const char *word,
         image_find(c, &ref, &image, NULL) != ERR_OK)
         return resolve_local(c, pin, out, NULL) == ERR_OK ? ERR_OK : e;
     snprintf(out->hash, sizeof out->hash, "%s", api_str(image, "hash"));
-    json_decref(image);
     err_set(em, "%s", "");
     return ERR_OK;
 }
@@ -58,7 +57,7 @@ enum err why_list(struct cli *c, const char *word, struct errmsg *em)
                       .prefix = "/api/v1/files/",
                       .name = what.hash,
                       .suffix = "/holds"};
-    json_t *response = NULL;
+    json_auto_t *response = NULL;
     enum err e = find_content(c, word, &what, em);
 
     if (e == ERR_OK)
@@ -69,6 +68,5 @@ enum err why_list(struct cli *c, const char *word, struct errmsg *em)
         e = c->json ? cli_print_json(response)
                     : print_holds(json_object_get(response, "holds"));
     json_decref(what.peers);
-    json_decref(response);
     return e;
 }

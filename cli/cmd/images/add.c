@@ -318,7 +318,7 @@ static enum err send_file(struct cli *c, const struct opts *o,
     struct image_signed made = {0};
     struct http_reply reply;
     struct infile f;
-    struct path p;
+    path_auto_t p = {0};
     enum err e = infile_open(&f, w->file, em);
 
     if (e == ERR_OK && device_is_block(w->file))
@@ -350,7 +350,6 @@ static enum err send_file(struct cli *c, const struct opts *o,
         e = ERR_MISMATCH;
     }
     http_reply_clear(&reply);
-    path_clear(&p);
     infile_close(&f);
     return e;
 }
@@ -396,13 +395,12 @@ static enum err fetch_blob(struct cli *c, const struct opts *o,
                              .peers = w->resolved.peers,
                              .keep = "cache",
                              .label = w->file};
-    json_t *transfer = NULL;
+    json_auto_t *transfer = NULL;
     bool is_held = false;
     enum err e = fetch_is_held(c, w->resolved.hash, &is_held, em);
 
     if (e == ERR_OK && !is_held)
         e = fetch_run(c, o, &f, &transfer, em);
-    json_decref(transfer);
     return e;
 }
 
@@ -451,8 +449,8 @@ static enum err put_hash(struct cli *c, const struct opts *o,
 {
     const char *format = w->parent == NULL ? format_from_name(w->file) : NULL;
     struct image_signed made;
-    json_t *body;
-    struct path p;
+    json_auto_t *body = NULL;
+    path_auto_t p = {0};
     enum err e = w->signer != NULL
                      ? image_sign_hash(c, w->signer, &w->ref, w->resolved.hash,
                                        &made, em)
@@ -474,8 +472,6 @@ static enum err put_hash(struct cli *c, const struct opts *o,
         e = ERR_NOMEM;
     else
         e = api_call_slow(c, "PUT", path_text(&p), body, out, em);
-    path_clear(&p);
-    json_decref(body);
     return e;
 }
 
@@ -527,7 +523,7 @@ static enum err find_unchanged(struct cli *c, const struct add_request *w,
                                struct errmsg *em)
 {
     struct image_ref newest = w->ref;
-    json_t *latest = NULL;
+    json_auto_t *latest = NULL;
     enum err e;
 
     newest.version[0] = '\0';
@@ -538,7 +534,6 @@ static enum err find_unchanged(struct cli *c, const struct add_request *w,
             cli_note(c, "The content is unchanged, so no version was added.");
         *out = json_incref(latest);
     }
-    json_decref(latest);
     if (e != ERR_NOT_FOUND)
         return e;
     *em = (struct errmsg){0};
@@ -614,8 +609,8 @@ static enum err import_url(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
     bool keeps = opts_has(o, "no-unpack");
-    json_t *body;
-    struct path p;
+    json_auto_t *body = NULL;
+    path_auto_t p = {0};
     enum err e;
 
     if (keeps && w->is_unpacked) {
@@ -641,8 +636,6 @@ static enum err import_url(struct cli *c, const struct opts *o,
                      "description", opts_value(o, "description"), "labels",
                      labels_json(w->labels), "replicas", w->replicas);
     e = run_import(c, o, w, path_text(&p), body, out, em);
-    json_decref(body);
-    path_clear(&p);
     return explain_old_node(w->url, e, em);
 }
 
@@ -651,9 +644,9 @@ static enum err import_url(struct cli *c, const struct opts *o,
 static enum err set_copies(struct cli *c, const struct add_request *w,
                            struct errmsg *em)
 {
-    json_t *body = json_pack("{s:O}", "replicas", w->replicas);
+    json_auto_t *body = json_pack("{s:O}", "replicas", w->replicas);
     json_auto_t *placement = NULL;
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     image_path(&p, w->ref.name, w->ref.version, "/placement");
@@ -661,8 +654,6 @@ static enum err set_copies(struct cli *c, const struct add_request *w,
     /* A number of copies does not suggest that every host gets one. */
     if (!json_is_integer(w->replicas))
         image_warn_left_out(w->ref.name, placement);
-    path_clear(&p);
-    json_decref(body);
     return e;
 }
 
@@ -782,7 +773,7 @@ enum err image_add_derived(struct cli *c, const struct opts *o,
 {
     struct add_request w = {
         .ref = d->ref, .file = d->file, .size = d->size, .parent = d->parent};
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     enum err e = read_labels(o, &w, em);
 
     if (e == ERR_OK)
@@ -806,14 +797,13 @@ enum err image_add_derived(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = print_added(c, &w, image);
     json_decref(w.replicas);
-    json_decref(image);
     return e;
 }
 
 enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     struct add_request w = {.is_unpacked = infile_unpack_is_wanted(o)};
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     enum err e = read_labels(o, &w, em);
 
     if (e == ERR_OK)
@@ -834,6 +824,5 @@ enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
                                   : print_added(c, &w, image);
     json_decref(w.replicas);
     json_decref(w.resolved.peers);
-    json_decref(image);
     return cli_result(e, em, "images add %s", opts_arg(o, 0));
 }

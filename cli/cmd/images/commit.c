@@ -149,7 +149,7 @@ static enum err discard_bytes(void *arg, const void *bytes, size_t len)
 static enum err fetch_base(struct commit *m)
 {
     struct base_fetch f = {.m = m};
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     cli_note(m->c, "The node is fetching the rest of %s.", m->base_ref);
@@ -170,13 +170,7 @@ static enum err fetch_base(struct commit *m)
     if (e != ERR_OK && e != ERR_CANCELLED)
         err_wrap(m->em, "Cannot fetch %s", m->base_ref);
     http_reply_clear(&f.reply);
-    path_clear(&p);
     return e;
-}
-
-static enum err check_interrupt(void *arg)
-{
-    return interrupt_seen() ? ERR_CANCELLED : ERR_OK;
 }
 
 static void show_download(void *arg, uint64_t zeros)
@@ -190,7 +184,7 @@ static void show_download(void *arg, uint64_t zeros)
 
 static enum err download_base(struct commit *m, int fd)
 {
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     base_path(m, &p);
@@ -208,7 +202,6 @@ static enum err download_base(struct commit *m, int fd)
                            .arg = m},
         m->em);
     progress_end(&m->bar);
-    path_clear(&p);
     return e;
 }
 
@@ -216,7 +209,7 @@ static enum err download_base(struct commit *m, int fd)
 static enum err convert_base(struct commit *m)
 {
     struct convert_config cfg = {
-        .in = -1, .max_bytes = UINT64_MAX, .poll = check_interrupt};
+        .in = -1, .max_bytes = UINT64_MAX, .poll = interrupt_poll};
     const char *from = NULL;
     enum err e = infile_open_scratch(&cfg.in, m->em);
 
@@ -359,7 +352,7 @@ static enum err send_patch(struct commit *m, json_t **out)
     uint64_t data = count_data(m);
     struct http_reply reply;
     char type[128];
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     snprintf(type, sizeof type,
@@ -389,7 +382,6 @@ static enum err send_patch(struct commit *m, json_t **out)
     if (e == ERR_OK)
         e = api_parse(&reply, out, m->em);
     http_reply_clear(&reply);
-    path_clear(&p);
     return e;
 }
 
@@ -399,7 +391,7 @@ static enum err check_base_size(struct commit *m)
 {
     struct http_reply reply = {0};
     char range[64];
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     if (m->base_fd >= 0 || m->base_bytes >= m->overlay.disk_bytes)
@@ -423,14 +415,13 @@ static enum err check_base_size(struct commit *m)
         e = api_problem(&reply, m->em);
     }
     http_reply_clear(&reply);
-    path_clear(&p);
     return e;
 }
 
 static enum err make_blob(void *arg, char hash[static HASH_TEXT_SIZE])
 {
     struct commit *m = arg;
-    json_t *blob = NULL;
+    json_auto_t *blob = NULL;
     enum err e = overlay_reader_map(&m->overlay, m->em);
 
     if (e == ERR_OK && !is_raw(base_format(m)))
@@ -444,7 +435,6 @@ static enum err make_blob(void *arg, char hash[static HASH_TEXT_SIZE])
         e = fetch_base(m);
     }
     snprintf(hash, HASH_TEXT_SIZE, "%s", api_str(blob, "hash"));
-    json_decref(blob);
     if (e == ERR_OK)
         e = check_base_size(m);
     return e == ERR_OK ? overlay_reader_check_unchanged(&m->overlay, m->em) : e;

@@ -13,16 +13,6 @@
 #define NAMED_MAX 5
 #define DAY_S UINT64_C(86400)
 
-static bool is_online(const json_t *place)
-{
-    return json_is_true(json_object_get(place, "connected"));
-}
-
-static bool is_pinned(const json_t *place)
-{
-    return json_is_true(json_object_get(place, "pinned"));
-}
-
 bool image_has_source(const json_t *placement)
 {
     const json_t *place;
@@ -32,9 +22,9 @@ bool image_has_source(const json_t *placement)
     {
         const char *state = api_str(place, "state");
 
-        if (is_online(place) &&
+        if (api_flag(place, "connected") &&
             (strcmp(state, "kept") == 0 || strcmp(state, "surplus") == 0 ||
-             is_pinned(place)))
+             api_flag(place, "pinned")))
             return true;
     }
     return false;
@@ -45,10 +35,12 @@ static const char *replica_text(const json_t *place, const json_t *placement)
     const char *state = api_str(place, "state");
 
     if (strcmp(state, "none") == 0)
-        return is_pinned(place) && is_online(place) ? "pinned" : "no";
-    if (!is_online(place))
+        return api_flag(place, "pinned") && api_flag(place, "connected")
+                   ? "pinned"
+                   : "no";
+    if (!api_flag(place, "connected"))
         return "offline";
-    if (json_is_true(json_object_get(place, "refused")))
+    if (api_flag(place, "refused"))
         return "refused";
     if (strcmp(state, "wanted") == 0)
         return image_has_source(placement) ? "coming" : "missing";
@@ -98,11 +90,11 @@ static bool are_replicas_coming(const json_t *placement)
     json_array_foreach(json_object_get(placement, "items"), i, place)
     {
         if ((strcmp(api_str(place, "state"), "none") != 0 &&
-             !is_online(place)) ||
-            json_is_true(json_object_get(place, "refused")))
+             !api_flag(place, "connected")) ||
+            api_flag(place, "refused"))
             return false;
     }
-    return json_is_true(json_object_get(placement, "satisfiable"));
+    return api_flag(placement, "satisfiable");
 }
 
 static bool has_any_label(const json_t *placement, const char *key)
@@ -124,20 +116,14 @@ static void warn_about_policy(const json_t *placement, bool is_new)
 {
     const char *warning = api_str(placement, "warning");
     const char *spread = api_str(placement, "spread");
-    struct errmsg em = {0};
 
     fflush(stdout);
-    if (*warning != '\0' && !(is_new && are_replicas_coming(placement))) {
-        err_set(&em, "warning: %s.", warning);
-        cli_complain(ERR_OK, &em);
-    }
-    if (*spread != '\0' && !has_any_label(placement, spread)) {
-        err_set(&em,
-                "warning: --spread has no effect, because none of these nodes "
-                "has the label \"%s\". Set the label in node.labels.",
-                spread);
-        cli_complain(ERR_OK, &em);
-    }
+    if (*warning != '\0' && !(is_new && are_replicas_coming(placement)))
+        cli_warn("%s.", warning);
+    if (*spread != '\0' && !has_any_label(placement, spread))
+        cli_warn("--spread has no effect, because none of these nodes "
+                 "has the label \"%s\". Set the label in node.labels.",
+                 spread);
 }
 
 enum err image_read_where(const struct opts *o, json_t *where,
@@ -163,15 +149,9 @@ enum err image_read_where(const struct opts *o, json_t *where,
         label_trim(key);
         len = strlen(equals + 1);
         value = text_trim(equals + 1, &len);
-        if (json_object_get(where, key) != NULL) {
-            struct errmsg warning = {0};
-
-            err_set(
-                &warning,
-                "warning: --where repeats the key %s, so %s replaces %s=%s.",
-                key, text, key, api_str(where, key));
-            cli_complain(ERR_OK, &warning);
-        }
+        if (json_object_get(where, key) != NULL)
+            cli_warn("--where repeats the key %s, so %s replaces %s=%s.", key,
+                     text, key, api_str(where, key));
         if (json_object_set_new(where, key, json_stringn(value, len)) != 0) {
             err_set(em, "--where %s: the value is not UTF-8 text", text);
             return ERR_INVALID;
@@ -182,7 +162,7 @@ enum err image_read_where(const struct opts *o, json_t *where,
 
 void image_warn_left_out(const char *name, const json_t *placement)
 {
-    struct errmsg names = {0}, em = {0};
+    struct errmsg names = {0};
     const json_t *node;
     size_t i, count = 0;
 
@@ -197,13 +177,10 @@ void image_warn_left_out(const char *name, const json_t *placement)
         return;
     if (count > NAMED_MAX)
         err_set(&names, "%s and %zu more", names.text, count - NAMED_MAX);
-    err_set(
-        &em,
-        "warning: consumers hold no replicas, so the policy leaves out %s.\n"
-        "To deliver a channel to consumers too, use `firn images rollout "
-        "%s:CHANNEL`.",
-        names.text, name);
-    cli_complain(ERR_OK, &em);
+    cli_warn("consumers hold no replicas, so the policy leaves out %s.\n"
+             "To deliver a channel to consumers too, use `firn images rollout "
+             "%s:CHANNEL`.",
+             names.text, name);
 }
 
 static enum err read_number(const char *text, json_t **out, struct errmsg *em)
@@ -262,7 +239,7 @@ static bool names_version(const struct opts *o)
 static enum err add_later(struct cli *c, const struct opts *o, struct path *p,
                           struct errmsg *em)
 {
-    json_t *placement = NULL;
+    json_auto_t *placement = NULL;
     enum err e;
 
     if (names_version(o))
@@ -270,7 +247,6 @@ static enum err add_later(struct cli *c, const struct opts *o, struct path *p,
     e = api_call(c, "GET", path_text(p), NULL, &placement, em);
     if (json_object_get(placement, "later") != NULL)
         path_query(p, "later", "true");
-    json_decref(placement);
     return e;
 }
 
@@ -278,7 +254,7 @@ static enum err set_copies(struct cli *c, const struct opts *o,
                            const struct path *p, const char *number,
                            json_t **out, struct errmsg *em)
 {
-    struct path with_query;
+    path_auto_t with_query = {0};
     json_t *replicas = NULL, *where = json_object(), *body;
     const char *spread = opts_value(o, "spread");
     enum err e = read_number(number, &replicas, em);
@@ -296,7 +272,6 @@ static enum err set_copies(struct cli *c, const struct opts *o,
         e = api_call(c, "PUT", path_text(&with_query), body, out, em);
     if (e == ERR_OK)
         labels_warn_unmatched(c, where);
-    path_clear(&with_query);
     json_decref(body);
     return e;
 }
@@ -309,7 +284,7 @@ static enum err remove_policy(struct cli *c, const struct opts *o,
 {
     bool is_name =
         !names_version(o) && image_check_usage(image, NULL) == ERR_OK;
-    struct path with_query;
+    path_auto_t with_query = {0};
     enum err e;
 
     path_copy(&with_query, p);
@@ -317,7 +292,6 @@ static enum err remove_policy(struct cli *c, const struct opts *o,
     path_query(&with_query, "auto", is_name ? "true" : NULL);
     if (e == ERR_OK)
         e = api_call(c, "DELETE", path_text(&with_query), NULL, NULL, em);
-    path_clear(&with_query);
     return e;
 }
 
@@ -367,7 +341,6 @@ static void note_later(const struct cli *c, const struct opts *o,
 {
     const json_t *later = json_object_get(placement, "later");
     uint64_t count = api_u64(later, "replicas", 0);
-    struct errmsg em = {0};
 
     if (count > 0) {
         cli_note(c, "Later versions of %s get %" PRIu64 " replica%s.",
@@ -378,12 +351,10 @@ static void note_later(const struct cli *c, const struct opts *o,
     } else if (later == NULL && !names_version(o) && opts_arg(o, 1) != NULL &&
                strcmp(opts_arg(o, 1), "none") != 0 &&
                strcmp(opts_arg(o, 1), "auto") != 0) {
-        err_set(&em,
-                "warning: the node runs an older version of Firn, so the "
-                "policy applies only to %s:%s. Add later versions with "
-                "--copies, or upgrade the node.",
-                ref->name, ref->version);
-        cli_complain(ERR_OK, &em);
+        cli_warn("the node runs an older version of Firn, so the "
+                 "policy applies only to %s:%s. Add later versions with "
+                 "--copies, or upgrade the node.",
+                 ref->name, ref->version);
     }
 }
 
@@ -392,9 +363,9 @@ enum err cmd_images_copies(struct cli *c, const struct opts *o,
 {
     const char *number = opts_arg(o, 1);
     bool is_auto = number != NULL && strcmp(number, "auto") == 0;
-    json_t *image = NULL, *placement = NULL;
+    json_auto_t *image = NULL, *placement = NULL;
     struct image_ref ref = {0};
-    struct path p;
+    path_auto_t p = {0};
     enum err e = ERR_INVALID;
 
     if (!is_auto && (opts_has(o, "min") || opts_has(o, "unused-after")))
@@ -419,8 +390,5 @@ enum err cmd_images_copies(struct cli *c, const struct opts *o,
         note_automatic(c, &ref, placement);
         note_later(c, o, &ref, placement);
     }
-    path_clear(&p);
-    json_decref(image);
-    json_decref(placement);
     return cli_result(e, em, "images copies %s", opts_arg(o, 0));
 }

@@ -48,13 +48,12 @@ static void find_base(struct cli *c, const json_t *image,
                       char base[static HASH_TEXT_SIZE])
 {
     struct older_version v = {.hash = api_str(image, "hash"), .base = base};
-    struct path p;
+    path_auto_t p = {0};
 
     path_start(&p, "/api/v1/images");
     path_query(&p, "name", api_str(image, "name"));
     path_query(&p, "format", api_str(image, "format"));
     (void)!pages_walk(c, &p, compare_older, &v, NULL);
-    path_clear(&p);
 }
 
 static void read_source(const json_t *image, struct get_source *out)
@@ -76,7 +75,7 @@ static void read_source(const json_t *image, struct get_source *out)
 enum err image_source(struct cli *c, struct image_ref *ref,
                       struct get_source *out, struct errmsg *em)
 {
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     enum err e = image_find(c, ref, &image, em);
 
     if (e != ERR_OK)
@@ -84,7 +83,6 @@ enum err image_source(struct cli *c, struct image_ref *ref,
     read_source(image, out);
     if (strcmp(api_str(image, "state"), "complete") != 0)
         find_base(c, image, out->base);
-    json_decref(image);
     return ERR_OK;
 }
 
@@ -119,7 +117,7 @@ static enum err get_disk(struct cli *c, const struct opts *o,
     struct get_file file = {.hash = src.hash, .entry = &entry, .is_held = true};
     const char *to = opts_value(o, "output");
     char named[PATH_MAX];
-    struct path p;
+    path_auto_t p = {0};
     enum err e = ERR_OK;
 
     read_source(image, &src);
@@ -138,20 +136,16 @@ static enum err get_disk(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = file.path != NULL ? get_single(c, o, &src, &file, to, em)
                               : ERR_NOMEM;
-    path_clear(&p);
     return e;
 }
 
 static enum err get_by_name(struct cli *c, const struct opts *o,
                             struct image_ref *ref, struct errmsg *em)
 {
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     enum err e = image_find(c, ref, &image, em);
 
-    if (e == ERR_OK)
-        e = get_disk(c, o, image, em);
-    json_decref(image);
-    return e;
+    return e == ERR_OK ? get_disk(c, o, image, em) : e;
 }
 
 /* These options need a transfer, and therefore the scopes of blobs. */
@@ -172,10 +166,10 @@ static bool needs_transfer(const struct opts *o)
 static void explain_lost(struct cli *c, const struct image_ref *ref,
                          struct errmsg *em)
 {
-    json_t *placement = NULL;
+    json_auto_t *placement = NULL;
     const json_t *item;
     bool has_holder = false;
-    struct path p;
+    path_auto_t p = {0};
     size_t i;
 
     image_path(&p, ref->name,
@@ -192,8 +186,6 @@ static void explain_lost(struct cli *c, const struct image_ref *ref,
                         "again with `firn images add`, or remove the version "
                         "with `firn images rm`.");
     }
-    json_decref(placement);
-    path_clear(&p);
 }
 
 enum err cmd_images_get(struct cli *c, const struct opts *o, struct errmsg *em)

@@ -33,7 +33,7 @@ static void put_move(struct table *t, const char *channel, const json_t *move)
     table_cell(t, or_dash(move, "from"));
     table_cell(t, or_dash(move, "to"));
     table_cell(t, or_dash(move, "time"));
-    if (!json_is_true(json_object_get(move, "recorded")))
+    if (!api_flag(move, "recorded"))
         table_cell(t, "(not recorded)");
     else if (strcmp(api_str(move, "by"), "token") == 0)
         table_cellf(t, "token %s", name);
@@ -86,7 +86,8 @@ static enum err select_channel(json_t *channels, const struct image_ref *ref,
 enum err cmd_images_history(struct cli *c, const struct opts *o,
                             struct errmsg *em)
 {
-    json_t *image = NULL, *history = NULL, *channels;
+    json_auto_t *image = NULL, *history = NULL;
+    json_t *channels;
     struct image_ref ref, latest = {0};
     enum err e = image_ref_read(opts_arg(o, 0), NULL, &ref, em);
 
@@ -102,7 +103,5 @@ enum err cmd_images_history(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = c->json ? cli_print_json(history)
                     : print_history(c, latest.name, channels);
-    json_decref(history);
-    json_decref(image);
     return cli_result(e, em, "images history %s", opts_arg(o, 0));
 }

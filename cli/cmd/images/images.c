@@ -84,14 +84,11 @@ void image_path(struct path *p, const char *name, const char *version,
 enum err image_query(struct cli *c, const struct image_ref *ref, json_t **out,
                      struct errmsg *em)
 {
-    struct path p;
-    enum err e;
+    path_auto_t p = {0};
 
     image_path(&p, ref->name,
                *ref->version != '\0' ? ref->version : IMAGE_LATEST, "");
-    e = api_call(c, "GET", path_text(&p), NULL, out, em);
-    path_clear(&p);
-    return e;
+    return api_call(c, "GET", path_text(&p), NULL, out, em);
 }
 
 struct image_search {
@@ -162,15 +159,12 @@ static enum err compare_content(const json_t *image, void *arg)
 static enum err search_content(struct cli *c, const char *name, bool is_refused,
                                struct content_search *s, struct errmsg *em)
 {
-    struct path p;
-    enum err e;
+    path_auto_t p = {0};
 
     path_start(&p, "/api/v1/images");
     path_query(&p, "name", name);
     path_query(&p, "refused", is_refused ? "true" : NULL);
-    e = pages_walk(c, &p, compare_content, s, em);
-    path_clear(&p);
-    return e;
+    return pages_walk(c, &p, compare_content, s, em);
 }
 
 /* An older node rejects the request, and refuses no version. */
@@ -216,7 +210,7 @@ bool image_channel_is_refused(const struct cli *c, const struct image_ref *ref,
                               struct errmsg *em)
 {
     struct cli quiet = *c;
-    json_t *trust = NULL;
+    json_auto_t *trust = NULL;
     const json_t *item;
     bool is_refused = false;
     size_t i;
@@ -233,7 +227,6 @@ bool image_channel_is_refused(const struct cli *c, const struct image_ref *ref,
                 ref->version, api_str(item, "reason"));
         is_refused = true;
     }
-    json_decref(trust);
     return is_refused;
 }
 
@@ -245,7 +238,7 @@ static void explain_missing(struct cli *c, const struct image_ref *ref,
         .version = strcmp(ref->version, IMAGE_LATEST) != 0 ? ref->version : "",
         .digits = ""};
     struct image_ref newest = {0};
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
 
     snprintf(newest.name, sizeof newest.name, "%s", ref->name);
     search_refused(c, ref->name, &refused);
@@ -267,7 +260,6 @@ static void explain_missing(struct cli *c, const struct image_ref *ref,
                 "there is no image \"%s\"\n"
                 "`firn images ls` lists all images.",
                 ref->name);
-    json_decref(image);
 }
 
 enum err image_find(struct cli *c, struct image_ref *ref, json_t **out,
@@ -361,7 +353,7 @@ json_t *image_user_names(const json_t *image, enum image_use use)
 
     json_array_foreach(json_object_get(image, "in_use"), i, user)
     {
-        if (use != IMAGE_OPEN || json_is_true(json_object_get(user, "open")))
+        if (use != IMAGE_OPEN || api_flag(user, "open"))
             add_user(names, user, "name");
     }
     json_array_foreach(json_object_get(image, "overlays"), i, user)
@@ -407,7 +399,7 @@ bool image_overlay_consumers(const json_t *image, const char *hash, char *out,
 
     json_array_foreach(json_object_get(image, "readers"), i, reader)
     {
-        if (only != NULL && json_is_true(json_object_get(reader, "overlay")))
+        if (only != NULL && api_flag(reader, "overlay"))
             (void)json_array_append(consumers, reader);
     }
     has_any = image_readers(only, hash, false, out, size);

@@ -71,7 +71,7 @@ static void put_row(struct table *t, const json_t *item, const char *ref,
 {
     static const char *const actions[2][2] = {{"kept", "deleted"},
                                               {"keep", "delete"}};
-    bool is_deleted = json_is_true(json_object_get(item, "deleted"));
+    bool is_deleted = api_flag(item, "deleted");
     char why[WHY_SIZE] = "";
     const json_t *reason;
     size_t i;
@@ -108,7 +108,7 @@ static enum err print_versions(const struct cli *c, const json_t *response,
                  api_str(item, "version"));
         if (!c->quiet)
             put_row(&t, item, ref, last, is_dry_run);
-        else if (json_is_true(json_object_get(item, "deleted")))
+        else if (api_flag(item, "deleted"))
             term_line(stdout, ref);
     }
     e = table_print(&t);
@@ -130,17 +130,14 @@ static void warn_about_unreported(const json_t *response)
     {
         const char *name = api_str(node, "name");
         const char *reason = api_str(node, "reason");
-        struct errmsg em = {0};
 
-        err_set(&em,
-                "warning: %s %s, so its VMs may use versions that are not "
-                "listed as in use.",
-                *name != '\0' ? name : api_str(node, "node"),
-                strcmp(reason, "offline") == 0 ? "is offline"
-                : strcmp(reason, "old_version") == 0
-                    ? "runs an older version of Firn"
-                    : "has not reported yet");
-        cli_complain(ERR_OK, &em);
+        cli_warn("%s %s, so its VMs may use versions that are not "
+                 "listed as in use.",
+                 *name != '\0' ? name : api_str(node, "node"),
+                 strcmp(reason, "offline") == 0 ? "is offline"
+                 : strcmp(reason, "old_version") == 0
+                     ? "runs an older version of Firn"
+                     : "has not reported yet");
     }
 }
 
@@ -163,9 +160,9 @@ static enum err read_args(const struct opts *o, struct image_ref *ref,
 static enum err delete_old(struct cli *c, const char *name, unsigned last,
                            bool is_dry_run, struct errmsg *em)
 {
-    json_t *response = NULL;
+    json_auto_t *response = NULL;
     char number[16];
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     snprintf(number, sizeof number, "%u", last);
@@ -179,14 +176,12 @@ static enum err delete_old(struct cli *c, const char *name, unsigned last,
                     : print_versions(c, response, last, is_dry_run);
     if (e == ERR_OK)
         warn_about_unreported(response);
-    path_clear(&p);
-    json_decref(response);
     return e;
 }
 
 enum err cmd_images_keep(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     struct image_ref ref;
     unsigned last = 0;
     enum err e = read_args(o, &ref, &last, em);
@@ -197,6 +192,5 @@ enum err cmd_images_keep(struct cli *c, const struct opts *o, struct errmsg *em)
         e = image_check_usage(image, em);
     if (e == ERR_OK)
         e = delete_old(c, ref.name, last, opts_has(o, "dry-run"), em);
-    json_decref(image);
     return cli_result(e, em, "images keep %s", opts_arg(o, 0));
 }

@@ -59,7 +59,7 @@ static void put_conflict(struct image_listing *l, const json_t *image,
     const char *hash = api_str(image, "hash");
     bool is_used = strcmp(l->before, name) != 0;
 
-    if (!json_is_true(json_object_get(image, "conflict"))) {
+    if (!api_flag(image, "conflict")) {
         table_cell(&l->table, "");
         return;
     }
@@ -126,7 +126,7 @@ static void print_fields(const json_t *image, const char *name, bool with_users)
     static const char *const last[] = {"state", "added", "hash"};
     uint64_t size = api_u64(image, "size", 0);
     char channels[IMAGE_REF_SIZE * 16];
-    json_t *users =
+    json_auto_t *users =
         with_users ? image_user_names(image, IMAGE_IN_USE_OR_OVERLAY) : NULL;
     const json_t *unused;
     const char *node;
@@ -145,15 +145,12 @@ static void print_fields(const json_t *image, const char *name, bool with_users)
         putchar('\t');
         term_put(stdout, api_str(image, last[i]));
     }
-    fputs(json_is_true(json_object_get(image, "conflict")) ? "\tconflict"
-                                                           : "\t",
-          stdout);
+    fputs(api_flag(image, "conflict") ? "\tconflict" : "\t", stdout);
     json_object_foreach(users, node, unused)
     {
         putchar(n++ == 0 ? '\t' : ',');
         term_put(stdout, node);
     }
-    json_decref(users);
     putchar('\n');
 }
 
@@ -203,7 +200,7 @@ static void print_list_notes(const struct image_listing *l, bool has_filter)
 static enum err read_wanted(struct cli *c, const struct opts *o,
                             struct image_ref *out, struct errmsg *em)
 {
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     enum err e;
 
     if (opts_arg(o, 0) == NULL)
@@ -214,7 +211,6 @@ static enum err read_wanted(struct cli *c, const struct opts *o,
     if (e == ERR_OK && *out->version != '\0')
         snprintf(out->version, sizeof out->version, "%s",
                  api_str(image, "version"));
-    json_decref(image);
     return e;
 }
 
@@ -225,7 +221,7 @@ static enum err list_images(struct image_listing *l, const struct opts *o,
     const char *format = opts_value(o, "format");
     bool has_filter = opts_args(o) > 0 || format != NULL || l->is_in_use_only;
     char lower[16];
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     snprintf(lower, sizeof lower, "%s", format != NULL ? format : "");
@@ -247,7 +243,6 @@ static enum err list_images(struct image_listing *l, const struct opts *o,
     if (e == ERR_OK && l->len == 0 && opts_has(o, "label"))
         labels_warn_joined(opts_value(o, "label"));
     table_clear(&l->table);
-    path_clear(&p);
     return e;
 }
 
@@ -289,7 +284,7 @@ static enum err list_refused(struct image_listing *l, const struct opts *o,
                              struct errmsg *em)
 {
     static const struct table_column head[] = {{"IMAGE"}, {"HASH"}, {"REASON"}};
-    struct path p;
+    path_auto_t p = {0};
     enum err e =
         opts_args(o) > 0
             ? image_ref_read(opts_arg(o, 0), opts_arg(o, 1), &l->wanted, em)
@@ -306,7 +301,6 @@ static enum err list_refused(struct image_listing *l, const struct opts *o,
     if (e == ERR_OK)
         e = table_print(&l->table);
     table_clear(&l->table);
-    path_clear(&p);
     return e;
 }
 

@@ -82,12 +82,11 @@ void image_suggest_version(struct cli *c, const struct image_ref *ref,
                            char out[static IMAGE_REF_SIZE])
 {
     struct image_ref newest = *ref;
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     struct errmsg ignored = {0};
 
     newest.version[0] = '\0';
     if (image_query(c, &newest, &image, &ignored) != ERR_OK)
         image = NULL;
     next_version(api_str(image, "version"), out);
-    json_decref(image);
 }

@@ -71,7 +71,7 @@ static enum err check_access(struct cli *c, struct overlay *v,
     struct http_reply reply = {0};
     struct http_login *login;
     struct http *h;
-    struct path p;
+    path_auto_t p = {0};
     enum err e = http_new(v->base, &h, em);
 
     if (e != ERR_OK)
@@ -98,7 +98,6 @@ static enum err check_access(struct cli *c, struct overlay *v,
         e = ERR_REFUSED;
     }
     http_reply_clear(&reply);
-    path_clear(&p);
     http_free(h);
     return e;
 }
@@ -125,7 +124,7 @@ static enum err make_backing(struct overlay *v, struct errmsg *em)
     bool has_tls = strncmp(v->base, "https:", 6) == 0;
     char address[ADDR_TEXT_SIZE];
     json_t *options;
-    struct path p;
+    path_auto_t p = {0};
 
     if (url == NULL)
         return ERR_NOMEM;
@@ -150,7 +149,6 @@ static enum err make_backing(struct overlay *v, struct errmsg *em)
                         has_tls ? "https" : "http", "url", path_text(&p),
                         "timeout", READ_TIMEOUT_S, "readahead", 0, "sslverify",
                         has_tls && v->is_loopback ? json_false() : NULL);
-    path_clear(&p);
     return set_backing(v, options, em);
 }
 
@@ -171,7 +169,7 @@ static enum err use_http(struct cli *c, struct overlay *v, const json_t *image,
 static void start_lease(struct cli *c, const json_t *image)
 {
     struct http_reply reply = {0};
-    struct path p;
+    path_auto_t p = {0};
 
     image_disk_url(&p, "", image, "0.1");
     (void)!http_send(c->http,
@@ -180,12 +178,6 @@ static void start_lease(struct cli *c, const json_t *image)
                                             .stall_s = API_STALL_S},
                      &reply, NULL);
     http_reply_clear(&reply);
-    path_clear(&p);
-}
-
-static enum err check_interrupt(void *arg)
-{
-    return interrupt_seen() ? ERR_CANCELLED : ERR_OK;
 }
 
 /* The major version of the qemu-img in PATH, which stands for the qemu of this host; 0: unknown. */
@@ -198,7 +190,7 @@ static unsigned long find_qemu_version(void)
         .argv = (const char *const[]){program, "--version", NULL},
         .fds = {out, out},
         .fds_len = 3,
-        .poll = check_interrupt};
+        .poll = interrupt_poll};
 
     if (out < 0)
         return 0;
@@ -424,7 +416,7 @@ static enum err read_disk(struct cli *c, struct overlay *v, const json_t *image,
 static void register_overlay(struct cli *c, struct overlay *v,
                              const json_t *image)
 {
-    struct errmsg why = {0}, warning = {0};
+    struct errmsg why = {0};
     struct image_ref base;
     enum err e;
 
@@ -435,12 +427,10 @@ static void register_overlay(struct cli *c, struct overlay *v,
                                &v->registration, &why);
     if (e == ERR_OK)
         return;
-    err_set(
-        &warning,
-        "warning: `firn images keep` can delete %s:%s until you register the "
-        "overlay with --register.\n%s",
-        base.name, base.version, *why.text != '\0' ? why.text : err_text(e));
-    cli_complain(ERR_OK, &warning);
+    cli_warn("`firn images keep` can delete %s:%s until you register the "
+             "overlay with --register.\n%s",
+             base.name, base.version,
+             *why.text != '\0' ? why.text : err_text(e));
 }
 
 static enum err print_overlay(struct cli *c, struct overlay *v,
@@ -448,8 +438,7 @@ static enum err print_overlay(struct cli *c, struct overlay *v,
 {
     const char *name = api_str(image, "name");
     const char *version = api_str(image, "version");
-    json_t *result;
-    enum err e;
+    json_auto_t *result = NULL;
 
     cli_note(c, "Created %s, an overlay of %s:%s.", v->file, name, version);
     image_warn_if_archive(c, image, "");
@@ -474,9 +463,7 @@ static enum err print_overlay(struct cli *c, struct overlay *v,
                        "url", path_text(&v->url), "backing_format", v->driver,
                        "nbd_url", v->has_nbd ? path_text(&v->nbd_url) : NULL,
                        "registration", v->registration);
-    e = result != NULL ? cli_print_json(result) : ERR_NOMEM;
-    json_decref(result);
-    return e;
+    return result != NULL ? cli_print_json(result) : ERR_NOMEM;
 }
 
 /* `out` stays empty if no option gives a token. */
@@ -507,7 +494,7 @@ static enum err create_overlay(struct cli *c, const struct opts *o,
 {
     struct overlay v = {.file = file};
     char token[SECRET_SIZE] = "";
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     enum err e = ERR_OK;
 
     if (strcmp(v.file, "-") == 0) {
@@ -539,7 +526,6 @@ static enum err create_overlay(struct cli *c, const struct opts *o,
     path_clear(&v.nbd_url);
     free(v.backing);
     json_decref(v.registration);
-    json_decref(image);
     return e;
 }
 

@@ -40,11 +40,6 @@ static enum err fail_errno(const char *action, struct errmsg *em)
 
 /* ---- qemu-img ---- */
 
-static enum err check_interrupt(void *arg)
-{
-    return interrupt_seen() ? ERR_CANCELLED : ERR_OK;
-}
-
 /* `p` has the arguments and the descriptors; `program` is its argv[0]. */
 static enum err run_qemu_img(struct subprocess *p,
                              char program[static PATH_MAX], struct errmsg *em)
@@ -54,10 +49,10 @@ static enum err run_qemu_img(struct subprocess *p,
     if (!subprocess_find("qemu-img", program))
         return convert_check_installed(em) == ERR_OK ? ERR_IO : ERR_UNSUPPORTED;
     p->fds_len = 3;
-    p->poll = check_interrupt;
+    p->poll = interrupt_poll;
     e = subprocess_run(p);
     if (e == ERR_OK && p->status != 0)
-        e = check_interrupt(NULL); /* Ctrl-C also ends the child */
+        e = interrupt_poll(NULL); /* Ctrl-C also ends the child */
     if (e != ERR_OK || p->status == 0)
         return e;
     err_set(em, "`qemu-img %s` failed on the overlay.\n%.*s", p->argv[1],
@@ -157,7 +152,7 @@ static enum err check_header(int fd, struct errmsg *em)
 static enum err read_info(struct overlay_reader *r, struct errmsg *em)
 {
     FILE *output = NULL;
-    json_t *info;
+    json_auto_t *info = NULL;
     enum err e = query(r, "info", &output, em);
 
     if (e != ERR_OK)
@@ -169,7 +164,6 @@ static enum err read_info(struct overlay_reader *r, struct errmsg *em)
              api_str(info, "backing-filename"));
     snprintf(r->backing_format, sizeof r->backing_format, "%s",
              api_str(info, "backing-filename-format"));
-    json_decref(info);
     return r->disk_bytes != UINT64_MAX ? ERR_OK : refuse_output(em);
 }
 
@@ -236,8 +230,7 @@ static enum err add_extent(struct overlay_reader *r, const json_t *item,
         x.len > r->disk_bytes - x.offset)
         return refuse_output(em);
     if (json_is_true(present))
-        x.kind = json_is_true(json_object_get(item, "zero")) ? EXTENT_ZEROS
-                                                             : EXTENT_DATA;
+        x.kind = api_flag(item, "zero") ? EXTENT_ZEROS : EXTENT_DATA;
     e = ARRAY_GROW(r->extents, r->extents_len, r->extents_cap);
     if (e == ERR_OK)
         r->extents[r->extents_len++] = x;

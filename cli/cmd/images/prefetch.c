@@ -13,8 +13,7 @@
 static enum err start_on(struct cli *c, const char *target, const json_t *body,
                          struct errmsg *em)
 {
-    struct path p;
-    enum err e;
+    path_auto_t p = {0};
 
     path_start(&p, "/api/v1/");
     if (target != NULL) {
@@ -23,9 +22,7 @@ static enum err start_on(struct cli *c, const char *target, const json_t *body,
         path_fixed(&p, "/api/v1/");
     }
     path_fixed(&p, "transfers");
-    e = api_call(c, "POST", path_text(&p), body, NULL, em);
-    path_clear(&p);
-    return e;
+    return api_call(c, "POST", path_text(&p), body, NULL, em);
 }
 
 struct prefetch {
@@ -54,11 +51,6 @@ static void prefetch_on(struct prefetch *f, const char *target,
     cli_complain_about("prefetch on", name, e, &em);
 }
 
-static bool is_self(const json_t *node)
-{
-    return json_is_true(json_object_get(node, "self"));
-}
-
 /* Returns whether `word`, a name or an id prefix, matches only the node at the
  * URL. */
 static bool names_self(const json_t *nodes, const char *word)
@@ -73,8 +65,8 @@ static bool names_self(const json_t *nodes, const char *word)
             (strlen(word) < ID_PREFIX_MIN ||
              strncmp(api_str(node, "id"), word, strlen(word)) != 0))
             continue;
-        has_self |= is_self(node);
-        has_other |= !is_self(node);
+        has_self |= api_flag(node, "self");
+        has_other |= !api_flag(node, "self");
     }
     return has_self && !has_other;
 }
@@ -83,7 +75,7 @@ static enum err prefetch_all(struct prefetch *f, const struct opts *o,
                              struct errmsg *em)
 {
     const json_t *nodes, *node;
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     const char *word;
     size_t i;
     enum err e;
@@ -102,14 +94,13 @@ static enum err prefetch_all(struct prefetch *f, const struct opts *o,
         {
             const char *id = api_str(node, "id"), *name = api_str(node, "name");
 
-            prefetch_on(f, is_self(node) ? NULL : id,
+            prefetch_on(f, api_flag(node, "self") ? NULL : id,
                         *name != '\0' ? name : id);
         }
     } else {
         for (i = 0; (word = opts_nth(o, "on", i)) != NULL; i++)
             prefetch_on(f, names_self(nodes, word) ? NULL : word, word);
     }
-    json_decref(list);
     return ERR_OK;
 }
 
@@ -119,7 +110,7 @@ enum err cmd_images_prefetch(struct cli *c, const struct opts *o,
     const char *priority = opts_value(o, "priority");
     unsigned deadline = 0;
     struct prefetch f = {.c = c};
-    json_t *image = NULL, *body = NULL;
+    json_auto_t *image = NULL, *body = NULL;
     struct image_ref ref;
     enum err e = opts_seconds(o, "deadline", &deadline, em);
 
@@ -139,8 +130,6 @@ enum err cmd_images_prefetch(struct cli *c, const struct opts *o,
                 f.failed + f.started);
         e = f.err;
     }
-    json_decref(body);
-    json_decref(image);
     return cli_result(e, em, "images prefetch %s", opts_arg(o, 0));
 }
 
@@ -152,7 +141,7 @@ static void pin_tag(const struct image_ref *ref, char *out, size_t size)
 enum err cmd_images_pin(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     char tag[2 * IMAGE_REF_SIZE + 16];
-    json_t *image = NULL, *transfer = NULL, *body;
+    json_auto_t *image = NULL, *transfer = NULL, *body = NULL;
     struct transfer_view view;
     struct image_ref ref;
     enum err e = image_from_arg(c, o, &ref, &image, em);
@@ -162,18 +151,15 @@ enum err cmd_images_pin(struct cli *c, const struct opts *o, struct errmsg *em)
         body = json_pack("{s:s, s:s, s:s}", "hash", api_str(image, "hash"),
                          "tag", tag, "keep", "cache");
         e = api_call(c, "POST", "/api/v1/transfers", body, &transfer, em);
-        json_decref(body);
     }
     if (e == ERR_OK) {
         transfer_read(transfer, &view);
         if (transfer_is_over(&view))
             e = transfer_result(c, &view, em);
     }
-    json_decref(transfer);
     if (e == ERR_OK && strcmp(api_str(image, "state"), "complete") != 0)
         cli_note(c, "The node is fetching the image; `firn transfers` shows "
                     "the progress.");
-    json_decref(image);
     return cli_result(e, em, "images pin %s", opts_arg(o, 0));
 }
 
@@ -181,7 +167,7 @@ enum err cmd_images_unpin(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
     char tag[2 * IMAGE_REF_SIZE + 16];
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     struct image_ref ref;
     enum err e = image_from_arg(c, o, &ref, &image, em);
 
@@ -198,6 +184,5 @@ enum err cmd_images_unpin(struct cli *c, const struct opts *o,
         else if (e == ERR_NOT_FOUND)
             err_set(em, "the image is not pinned on this node");
     }
-    json_decref(image);
     return cli_result(e, em, "images unpin %s", opts_arg(o, 0));
 }

@@ -17,13 +17,12 @@ static enum err check_channel(struct cli *c, const char *name,
                               const char *channel, const char *from, char *etag,
                               struct errmsg *em)
 {
-    json_t *now = NULL;
-    struct path p;
+    json_auto_t *now = NULL;
+    path_auto_t p = {0};
     enum err e;
 
     image_path(&p, name, channel, "");
     e = api_read(c, path_text(&p), etag, &now, em);
-    path_clear(&p);
     if (e == ERR_NOT_FOUND) {
         err_set(em, "The channel %s does not exist. Omit --from to create it.",
                 channel);
@@ -38,7 +37,6 @@ static enum err check_channel(struct cli *c, const char *name,
                 channel, api_str(now, "version"), from);
         e = ERR_CONFLICT;
     }
-    json_decref(now);
     return e;
 }
 
@@ -91,13 +89,12 @@ static enum err sign_channel(struct cli *c, const struct signer *signer,
                              const struct image_ref *ref, json_t *body,
                              struct errmsg *em)
 {
-    json_t *now = NULL;
+    json_auto_t *now = NULL;
     enum err e = api_call(c, "GET", path, NULL, &now, em);
     const json_t *item = image_signed_channel(now, s->channel);
     struct statement previous = channel_statement(ref, s->channel, now, item);
 
     s->counter = signer_next_counter(signer, &previous, item);
-    json_decref(now);
     if (e != ERR_OK && e != ERR_NOT_FOUND)
         return e;
     *em = (struct errmsg){0};
@@ -146,11 +143,12 @@ static enum err set_channel(struct cli *c, const struct opts *o,
                             struct errmsg *em)
 {
     const char *version = api_str(image, "version");
-    json_t *body = json_pack("{s:s, s:s*}", "version", version, "hash",
-                             signer != NULL ? api_str(image, "hash") : NULL),
-           *now = NULL;
+    json_auto_t *body =
+        json_pack("{s:s, s:s*}", "version", version, "hash",
+                  signer != NULL ? api_str(image, "hash") : NULL);
+    json_auto_t *now = NULL;
     struct statement s = channel_statement(ref, channel, image, NULL);
-    struct path p;
+    path_auto_t p = {0};
     enum err e = signer != NULL ? check_source(ref, image, em) : ERR_OK;
 
     image_path(&p, ref->name, channel, "");
@@ -158,8 +156,6 @@ static enum err set_channel(struct cli *c, const struct opts *o,
         e = sign_channel(c, signer, path_text(&p), &s, ref, body, em);
     if (e == ERR_OK)
         e = api_replace(c, path_text(&p), etag, body, &now, em);
-    path_clear(&p);
-    json_decref(body);
     if (e == ERR_OK)
         print_warnings(c, o, now);
     if (e == ERR_OK && c->json)
@@ -167,7 +163,6 @@ static enum err set_channel(struct cli *c, const struct opts *o,
     else if (e == ERR_OK)
         cli_note(c, "%s:%s now points at %s:%s", ref->name, channel, ref->name,
                  version);
-    json_decref(now);
     return e;
 }
 
@@ -192,7 +187,7 @@ static void end_preload(const struct cli *c, struct path *path)
 
     interrupt_clear();
     if (rollout_call(&quiet, "GET", path, NULL, &rollout, &em) == ERR_OK &&
-        json_is_true(json_object_get(rollout, "preloading")))
+        api_flag(rollout, "preloading"))
         (void)!set_preload(&quiet, path, NULL, &em);
 }
 
@@ -215,7 +210,7 @@ static enum err move_channel(struct cli *c, const struct opts *o,
     const char *version = api_str(image, "version");
     bool preloads = opts_has(o, "preload");
     struct rollout_wait wait = {0};
-    struct path p;
+    path_auto_t p = {0};
     enum err e = check_wait_options(o, em);
 
     if (e != ERR_OK || !(preloads || opts_has(o, "wait")))
@@ -242,10 +237,7 @@ static enum err move_channel(struct cli *c, const struct opts *o,
         /* The targets only have to notice the move, which the timeout must not cut short. */
         wait.end_ms = max_u64(wait.end_ms, clock_mono_ms() + NOTICE_MS);
     }
-    if (e == ERR_OK)
-        e = rollout_wait(c, &p, &wait, em);
-    path_clear(&p);
-    return e;
+    return e == ERR_OK ? rollout_wait(c, &p, &wait, em) : e;
 }
 
 enum err cmd_images_promote(struct cli *c, const struct opts *o,
@@ -257,7 +249,7 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
     const char *from = opts_value(o, "from");
     char etag[HTTP_ETAG_SIZE] = "";
     struct signer *signer = NULL;
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     enum err e = image_ref_read(opts_arg(o, 0),
                                 last > 1 ? opts_arg(o, 1) : NULL, &ref, em);
 
@@ -288,7 +280,6 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = move_channel(c, o, signer, &ref, image, channel, etag, em);
     signer_close(signer);
-    json_decref(image);
     return cli_result(e, em, "images promote %s", opts_arg(o, 0));
 }
 
@@ -380,7 +371,7 @@ static enum err roll_back(struct cli *c, const struct opts *o,
                           const struct image_ref *ref, const json_t *current,
                           const char *from, struct errmsg *em)
 {
-    json_t *history = NULL, *image = NULL;
+    json_auto_t *history = NULL, *image = NULL;
     struct image_ref target = *ref;
     char etag[HTTP_ETAG_SIZE] = "";
     const json_t *previous = NULL;
@@ -398,8 +389,6 @@ static enum err roll_back(struct cli *c, const struct opts *o,
         e = check_signing(signer, ref, current, previous, image, em);
     if (e == ERR_OK)
         e = move_channel(c, o, signer, &target, image, ref->version, etag, em);
-    json_decref(image);
-    json_decref(history);
     return e;
 }
 
@@ -413,19 +402,17 @@ static enum err cancel_preload(struct cli *c, const struct image_ref *ref,
     struct cli quiet = *c;
     struct errmsg ignored = {0};
     const char *version;
-    struct path p;
+    path_auto_t p = {0};
     enum err e = ERR_OK;
 
     image_path(&p, ref->name, ref->version, "/rollout");
     (void)!rollout_call(&quiet, "GET", &p, NULL, &rollout, &ignored);
     version = api_str(rollout, "version");
-    if (json_is_true(json_object_get(rollout, "preloading")) &&
-        strcmp(version, current) != 0) {
+    if (api_flag(rollout, "preloading") && strcmp(version, current) != 0) {
         path_query(&p, "version", version);
         e = set_preload(c, &p, NULL, em);
         *has_ended = e == ERR_OK;
     }
-    path_clear(&p);
     if (*has_ended)
         fprintf(stderr,
                 "Ended the preload of %s:%s. %s:%s still points at %s:%s; a "
@@ -441,7 +428,7 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
     const char *from = opts_value(o, "from");
     struct signer *signer = NULL;
     bool has_ended_preload = false;
-    json_t *current = NULL;
+    json_auto_t *current = NULL;
     struct image_ref ref;
     enum err e = image_ref_read(opts_arg(o, 0), NULL, &ref, em);
 
@@ -461,6 +448,5 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
         e = roll_back(c, o, signer, &ref, current,
                       from != NULL ? from : api_str(current, "version"), em);
     signer_close(signer);
-    json_decref(current);
     return cli_result(e, em, "images rollback %s", opts_arg(o, 0));
 }

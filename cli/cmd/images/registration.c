@@ -99,7 +99,7 @@ enum err image_register_overlay(struct cli *c, const struct image_ref *base,
 {
     struct overlay_place place;
     char file_id[64];
-    json_t *body;
+    json_auto_t *body = NULL;
     enum err e = read_file_id(file, file_id, sizeof file_id, em);
 
     if (e != ERR_OK)
@@ -110,13 +110,12 @@ enum err image_register_overlay(struct cli *c, const struct image_ref *base,
                      "path", place.path, "file_id", file_id);
     e = body != NULL ? api_call(c, "POST", OVERLAYS_PATH, body, out, em)
                      : ERR_NOMEM;
-    json_decref(body);
     return explain_old_node(c, e, em);
 }
 
 void image_note_if_hidden(const struct cli *c, const json_t *overlay)
 {
-    if (!json_is_true(json_object_get(overlay, "visible")))
+    if (!api_flag(overlay, "visible"))
         cli_note(c, "The node cannot see this file. When you delete the file, "
                     "also run `firn images overlay --unregister FILE`.");
 }
@@ -185,7 +184,7 @@ static bool take_last_word(char *path, char *out, size_t size)
 static bool resolve_version(struct cli *c, struct image_ref *ref)
 {
     char path[sizeof *ref + 32];
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
 
     snprintf(path, sizeof path, "/api/v1/images/%s/%s", ref->name,
              ref->version);
@@ -193,7 +192,6 @@ static bool resolve_version(struct cli *c, struct image_ref *ref)
         return false;
     snprintf(ref->version, sizeof ref->version, "%s",
              api_str(image, "version"));
-    json_decref(image);
     return true;
 }
 
@@ -289,7 +287,7 @@ enum err image_register_existing(struct cli *c, const struct image_ref *base,
 {
     char hash[HASH_TEXT_SIZE], backing[BACKING_SIZE];
     bool has_hash;
-    json_t *overlay = NULL;
+    json_auto_t *overlay = NULL;
     enum err e;
 
     if (*base->version == '\0') {
@@ -318,7 +316,6 @@ enum err image_register_existing(struct cli *c, const struct image_ref *base,
     image_note_if_hidden(c, overlay);
     if (c->json)
         e = cli_print_json(overlay);
-    json_decref(overlay);
     return e;
 }
 
@@ -392,7 +389,7 @@ static enum err check_registration(struct cli *c, const json_t *overlay,
         return strcmp(hash, api_str(overlay, "hash")) == 0
                    ? ERR_OK
                    : refuse_base(&base, file, em);
-    if (*backing == '\0' || !json_is_true(json_object_get(overlay, "by_name")))
+    if (*backing == '\0' || !api_flag(overlay, "by_name"))
         return refuse_base(&base, file, em);
     return check_backing_path(c, &base, file, backing, is_unknown, em);
 }
@@ -536,8 +533,7 @@ static enum err put_overlay(const json_t *overlay, void *arg)
                 api_str(overlay, "version"));
     table_cell(t, image_overlay_node(overlay));
     table_cell(t, api_str(overlay, "host"));
-    table_cell(t, json_is_true(json_object_get(overlay, "visible")) ? "yes"
-                                                                    : "no");
+    table_cell(t, api_flag(overlay, "visible") ? "yes" : "no");
     table_cell(t, api_str(overlay, "path"));
     return ERR_OK;
 }
@@ -548,7 +544,7 @@ enum err image_print_overlays(struct cli *c, const struct image_ref *base,
     static const struct table_column columns[] = {
         {"ID"}, {"IMAGE"}, {"NODE"}, {"HOST", false, 1}, {"VISIBLE"}, {"PATH"}};
     struct overlay_listing l = {.c = c};
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     path_start(&p, OVERLAYS_PATH);
@@ -560,6 +556,5 @@ enum err image_print_overlays(struct cli *c, const struct image_ref *base,
     if (e == ERR_OK)
         e = table_print(&l.table);
     table_clear(&l.table);
-    path_clear(&p);
     return e;
 }

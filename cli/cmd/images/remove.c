@@ -30,7 +30,7 @@ static enum err find_overlays(struct cli *c, const struct image_ref *ref,
                               struct errmsg *em)
 {
     json_t *list = NULL, *overlay;
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
     size_t i;
 
@@ -38,7 +38,6 @@ static enum err find_overlays(struct cli *c, const struct image_ref *ref,
     path_query(&p, "name", ref->name);
     path_query(&p, "version", ref->version);
     e = api_call(c, "GET", path_text(&p), NULL, &list, em);
-    path_clear(&p);
     if (e != ERR_OK)
         return e;
     out->overlays = json_array();
@@ -106,7 +105,7 @@ static enum err delete_image(struct cli *c, const struct image_ref *ref,
                              const char *hash, bool is_forced, json_t **report,
                              struct errmsg *em)
 {
-    struct path p, with_report;
+    path_auto_t p = {0}, with_report = {0};
     enum err e;
 
     image_path(&p, ref->name, ref->version, "");
@@ -119,8 +118,6 @@ static enum err delete_image(struct cli *c, const struct image_ref *ref,
         *em = (struct errmsg){0};
         e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
     }
-    path_clear(&with_report);
-    path_clear(&p);
     return e;
 }
 
@@ -157,7 +154,7 @@ static void print_report(const struct cli *c, const json_t *report)
 static bool is_channel(struct cli *c, const struct image_ref *ref)
 {
     struct cli quiet = *c;
-    json_t *history = NULL;
+    json_auto_t *history = NULL;
     const json_t *item;
     bool is_found = false;
     size_t i;
@@ -170,7 +167,6 @@ static bool is_channel(struct cli *c, const struct image_ref *ref)
         is_found |= strcmp(api_str(item, "channel"), ref->version) == 0 &&
                     *api_str(item, "version") != '\0';
     }
-    json_decref(history);
     return is_found;
 }
 
@@ -180,7 +176,7 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
     const char *digits = opts_value(o, "hash");
     char side[HASH_TEXT_SIZE];
     const char *hash = digits != NULL ? side : NULL;
-    json_t *image = NULL, *report = NULL;
+    json_auto_t *image = NULL, *report = NULL;
     struct version_use use = {0};
     bool is_forced = opts_has(o, "force"), is_refused = false;
     enum err e = image_ref_check(ref->version, em);
@@ -223,8 +219,6 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
         print_report(c, report);
         warn_about_use(c, ref, &use, is_forced);
     }
-    json_decref(report);
-    json_decref(image);
     json_decref(use.overlays);
     return e;
 }

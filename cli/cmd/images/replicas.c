@@ -65,7 +65,7 @@ static void print_wanted(const json_t *places, const json_t *place,
     const char *problem = api_str(progress, "error");
     char text[400];
 
-    if (!has_source || !json_is_true(json_object_get(place, "connected")))
+    if (!has_source || !api_flag(place, "connected"))
         problem = api_str(place, "reason");
     if (*problem != '\0')
         snprintf(text, sizeof text, "%.64s: %s", name, problem);
@@ -135,9 +135,9 @@ void image_print_rollout(const json_t *image, const json_t *placement)
 static enum err refuse_stalled(const json_t *image, void *arg)
 {
     const json_t *replicas = json_object_get(image, "replicas");
-    bool is_stalled = json_is_true(json_object_get(replicas, "unreadable")) ||
-                      (json_is_true(json_object_get(replicas, "short")) &&
-                       api_u64(replicas, "fetching", 0) == 0);
+    bool is_stalled =
+        api_flag(replicas, "unreadable") ||
+        (api_flag(replicas, "short") && api_u64(replicas, "fetching", 0) == 0);
 
     return !json_is_object(replicas) || is_stalled ? ERR_CONFLICT : ERR_OK;
 }

@@ -27,7 +27,7 @@ static void put_rollout(struct table *t, const json_t *rollout)
 {
     const json_t *counts = json_object_get(rollout, "counts");
     const char *version = api_str(rollout, "version");
-    bool is_paused = json_is_true(json_object_get(rollout, "paused"));
+    bool is_paused = api_flag(rollout, "paused");
     struct errmsg where = {0};
 
     table_cellf(t, "%s:%s", api_str(rollout, "name"),
@@ -49,13 +49,12 @@ static enum err list_rollouts(struct cli *c, struct errmsg *em)
     json_auto_t *list = NULL;
     const json_t *items, *rollout;
     struct table t;
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
     size_t i;
 
     path_start(&p, "/api/v1/rollouts");
     e = rollout_call(c, "GET", &p, NULL, &list, em);
-    path_clear(&p);
     items = json_object_get(list, "items");
     if (e != ERR_OK || c->json)
         return e != ERR_OK ? e : cli_print_items(items);
@@ -160,7 +159,7 @@ enum err cmd_images_rollout(struct cli *c, const struct opts *o,
                             struct errmsg *em)
 {
     struct image_ref ref;
-    struct path p;
+    path_auto_t p = {0};
     enum err e = check_options(o, em);
 
     if (e != ERR_OK || opts_args(o) == 0)
@@ -178,7 +177,6 @@ enum err cmd_images_rollout(struct cli *c, const struct opts *o,
     image_path(&p, ref.name, ref.version, "/rollout");
     e = opts_has(o, "remove") ? rollout_call(c, "DELETE", &p, NULL, NULL, em)
                               : run_rollout(c, o, &p, em);
-    path_clear(&p);
     if (e == ERR_OK && opts_has(o, "remove"))
         cli_note(c,
                  "Removed the rollout of %s:%s. Its downloads stop, and its "

@@ -17,7 +17,7 @@ void image_print_field(const char *title, const char *text)
 /* Scripts rely on the line "in use", and must not read "no" for the base of a stopped VM. */
 static void print_overlay_nodes(const json_t *overlays)
 {
-    json_t *printed = json_object();
+    json_auto_t *printed = json_object();
     const json_t *overlay;
     char text[128];
     size_t i;
@@ -31,7 +31,6 @@ static void print_overlay_nodes(const json_t *overlays)
                  image_overlay_node(overlay));
         image_print_field("in use", text);
     }
-    json_decref(printed);
 }
 
 static void print_users(const json_t *image)
@@ -54,9 +53,7 @@ static void print_users(const json_t *image)
 
         snprintf(text, sizeof text, "%.64s: %s",
                  *name != '\0' ? name : api_str(user, "node"),
-                 json_is_true(json_object_get(user, "open"))
-                     ? "open"
-                     : "used in the last day");
+                 api_flag(user, "open") ? "open" : "used in the last day");
         image_print_field("in use", text);
     }
     json_array_foreach(overlays, i, user)
@@ -143,25 +140,23 @@ static enum err show_image(struct cli *c, const json_t *image,
                            const struct image_ref *ref, const char *name,
                            struct errmsg *em)
 {
-    json_t *placement = NULL;
-    struct path p;
+    json_auto_t *placement = NULL;
+    path_auto_t p = {0};
     enum err e;
 
     image_path(&p, ref->name, ref->version, "/placement");
     e = api_call(c, "GET", path_text(&p), NULL, &placement, em);
-    path_clear(&p);
     if (e == ERR_OK) {
         print_image(image, name);
         image_print_rollout(image, placement);
     }
-    json_decref(placement);
     return e;
 }
 
 enum err cmd_images_show(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     char name[2 * IMAGE_REF_SIZE];
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     struct image_ref ref;
     enum err e = image_from_arg(c, o, &ref, &image, em);
 
@@ -172,6 +167,5 @@ enum err cmd_images_show(struct cli *c, const struct opts *o, struct errmsg *em)
         term_line(stdout, name);
     else if (e == ERR_OK)
         e = show_image(c, image, &ref, name, em);
-    json_decref(image);
     return cli_result(e, em, "images show %s", opts_arg(o, 0));
 }

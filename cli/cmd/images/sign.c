@@ -83,17 +83,15 @@ enum err image_sign_hash(struct cli *c, const struct signer *signer,
                          struct image_signed *out, struct errmsg *em)
 {
     struct statement s = begin_statement(ref);
-    json_t *content = NULL;
-    struct path p;
+    json_auto_t *content = NULL;
+    path_auto_t p = {0};
     enum err e;
 
     image_path(&p, ref->name, ref->version, "/statement");
     path_query(&p, "hash", hash);
     e = api_call_slow(c, "GET", path_text(&p), NULL, &content, em);
-    path_clear(&p);
     s.size = api_u64(content, "size", 0);
     STATEMENT_SET(s.format, api_str(content, "format"));
-    json_decref(content);
     if (e == ERR_OK)
         e = hash_parse(hash, &s.hash);
     hash_format(&s.hash, out->hash);
@@ -108,9 +106,9 @@ static enum err sign_version(struct cli *c, const struct opts *o,
 {
     const char *digits = opts_value(o, "hash");
     char hash[HASH_TEXT_SIZE];
-    json_t *body, *image = NULL;
+    json_auto_t *body = NULL, *image = NULL;
     struct image_signed made;
-    struct path p;
+    path_auto_t p = {0};
     enum err e =
         image_find_content(c, ref, digits != NULL ? digits : "", hash, em);
 
@@ -127,9 +125,6 @@ static enum err sign_version(struct cli *c, const struct opts *o,
     else if (e == ERR_OK)
         cli_note(c, "Signed %s:%s with the hash %s.", ref->name, ref->version,
                  hash);
-    path_clear(&p);
-    json_decref(body);
-    json_decref(image);
     return e;
 }
 

@@ -39,7 +39,7 @@ enum err image_base_url(struct cli *c, char out[static IMAGE_BASE_SIZE],
     const size_t size = IMAGE_BASE_SIZE;
     const char *base = http_base(c->http);
     bool is_socket = strncmp(base, "unix:", 5) == 0;
-    json_t *node = NULL;
+    json_auto_t *node = NULL;
     struct addr here;
     enum err e = ERR_OK;
 
@@ -56,7 +56,6 @@ enum err image_base_url(struct cli *c, char out[static IMAGE_BASE_SIZE],
             e = ERR_REFUSED;
         }
     }
-    json_decref(node);
     return e;
 }
 
@@ -88,7 +87,7 @@ void image_disk_url(struct path *p, const char *base, const json_t *image,
 static bool needs_login(const struct cli *c, const char *base)
 {
     struct cli anonymous = {0};
-    json_t *session = NULL;
+    json_auto_t *session = NULL;
     bool is_open = false;
 
     if (http_login(c->http)->token[0] == '\0')
@@ -99,7 +98,6 @@ static bool needs_login(const struct cli *c, const char *base)
     if (api_call(&anonymous, "GET", "/api/v1/session", NULL, &session, NULL) ==
         ERR_OK)
         is_open = strcmp(api_str(session, "kind"), "local") == 0;
-    json_decref(session);
     http_free(anonymous.http);
     return !is_open;
 }
@@ -160,7 +158,7 @@ static enum err print_nbd_url(struct cli *c, const json_t *image,
 
 enum err cmd_images_url(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    json_t *image = NULL;
+    json_auto_t *image = NULL;
     struct image_ref ref;
     enum err e = image_ref_read(opts_arg(o, 0), opts_arg(o, 1), &ref, em);
 
@@ -169,6 +167,5 @@ enum err cmd_images_url(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = opts_has(o, "nbd") ? print_nbd_url(c, image, em)
                                : print_http_url(c, image, em);
-    json_decref(image);
     return cli_result(e, em, "images url %s", opts_arg(o, 0));
 }
