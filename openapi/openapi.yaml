@@ -5300,6 +5300,43 @@ paths:
         "409": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/findings:
+    get:
+      operationId: listFindings
+      security: [{token: ["node:read"]}]
+      tags: [diag]
+      summary: The problems of the node and its cluster, each with its remedy
+      description: |
+        `firn doctor`, `firn status` and the dashboard show this list; docs/troubleshooting.md explains
+        each code. A caller that may not read images, configurations or trust receives only the title of
+        such a finding. The node responds within five seconds.
+      parameters:
+        - {name: passed, in: query, description: Also list the checks that found no problem., schema: {type: boolean, default: false}}
+        - {name: time, in: query, description: "The client's current time, as RFC 3339 or Unix milliseconds. The node compares its clock with it, and uses it to tell whether followers are late.", schema: {type: string}}
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
+      responses:
+        "200":
+          description: The findings, in the order of the checks.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items, omitted, complete, next]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+                  omitted: {type: integer, minimum: 0, description: The findings beyond the first 100 of each code.}
+                  complete: {type: boolean, description: False if a check did not finish in time.}
+                  next: {$ref: "#/components/schemas/Next"}
+              example:
+                items:
+                  - {code: quota_low, severity: warning, check: quota, subject: null, text: 12.0 MiB of store.quota (1.00 GiB) is free, remedy: "Delete files or old images, or raise store.quota."}
+                omitted: 0
+                complete: true
+                next: null
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/diag/tasks:
     get:
       operationId: getDiagTasks
@@ -8522,6 +8559,24 @@ components:
         seconds: {type: integer, minimum: 1}
         download_bytes_per_s: {type: integer, minimum: 0, description: Received by this node.}
         upload_bytes_per_s: {type: integer, minimum: 0, description: Sent by this node.}
+    Finding:
+      type: object
+      required: [code, severity, check, subject, text, remedy]
+      properties:
+        code: {type: string, description: "Stable; later versions add codes. `passed` for a check that found no problem."}
+        severity: {type: string, enum: [critical, error, warning, notice, ok], description: A notice describes a state that may be intended or temporary.}
+        check: {type: string, description: The name that `firn doctor` prints.}
+        subject: {type: [string, "null"], description: "The names of the nodes, versions or other objects concerned."}
+        title: {type: string, description: The meaning of the code.}
+        text: {type: string, description: What the node found. The wording may change.}
+        remedy: {type: string, description: "What to do, in any client."}
+        cli_remedy: {type: string, description: What to do on the command line.}
+        command: {type: string, description: A shell command that completes `remedy`.}
+        page: {type: string, description: "The page of the dashboard, such as `images/debian/12`."}
+        component: {type: string, description: The component of `/readyz` that the finding affects.}
+        problem: {type: string, description: The text of that component in `/readyz?verbose`.}
+        ready: {type: boolean, description: "False if the component has failed, so that `/readyz` responds with 503."}
+        versions: {type: array, items: {type: string}, description: "Up to 100 unreadable versions, if `text` cannot name all."}
     DiagTask:
       type: object
       required: [name, runs, errors, last_run, last_error, last_error_at]

@@ -1,8 +1,7 @@
 /* firn doctor: check the node and this machine.
  *
- * The command reads GET /node, /config and /metrics, and then runs a list of
- * checks. Each check prints at least one finding, or nothing if it does not
- * apply. If no node responds, the checks look for what prevents its start. */
+ * The command prints the node's findings, and then runs the checks that only a
+ * client can make. If no node responds, the checks look for what prevents its start. */
 #include <errno.h>
 #include <fcntl.h>
 #include <ifaddrs.h>
@@ -24,36 +23,10 @@
 #include "base/clock.h"
 #include "base/redact.h"
 #include "cli/client/peer.h"
-#include "cli/cmd/cmd.h"
-#include "cli/cmd/images/images.h"
-#include "cli/cmd/nodes.h"
+#include "cli/cmd/doctor.h"
 #include "cli/util/firewall.h"
 #include "cli/util/human.h"
-#include "cli/util/metrics.h"
 #include "cli/util/table.h"
-#include "cli/util/when.h"
-
-enum doctor_verdict { DOCTOR_OK, DOCTOR_WARN, DOCTOR_FAIL, DOCTOR_VERDICTS };
-
-struct doctor {
-    struct cli *c;
-    const struct opts *o;
-    bool is_here;         /* the node is, or would be, on this machine */
-    struct addr http;     /* is_here: where the URL leads */
-    json_t *node;         /* GET /api/v1/node; NULL: no node answers */
-    enum err answer;      /* why not */
-    bool is_refused;      /* a node responds, but not to this caller */
-    json_t *settings;     /* name: setting; NULL: not known */
-    char *metrics;        /* Prometheus' text; NULL: not known */
-    uint64_t asked_ms;    /* wall clock before and after the node said */
-    uint64_t answered_ms; /* its own time, `date` */
-    char date[40];
-    /* The reason why the shared settings do not apply, or "". */
-    char settings_error[ERRMSG_MAX];
-    char data_dir[1024]; /* "" not known */
-    size_t counts[DOCTOR_VERDICTS];
-    enum err failed; /* of writing */
-};
 
 enum { CHECK_COLUMN = 6, TEXT_COLUMN = 17, STALL_S = 15 };
 
@@ -85,10 +58,8 @@ static void say_text(enum doctor_verdict v, const char *check, const char *hint,
     term_line(stdout, hint);
 }
 
-/* Print one finding. `hint` says what to do; NULL or "": nothing. */
-__attribute__((format(printf, 5, 6))) static void
-doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
-           const char *hint, const char *fmt, ...)
+void doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
+                const char *hint, const char *fmt, ...)
 {
     char text[ERRMSG_MAX], clean[ERRMSG_MAX];
     va_list ap;
@@ -114,26 +85,13 @@ doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
 
 /* ---- questions to the node ---- */
 
-static enum err get(struct doctor *d, const char *path,
+enum err doctor_get(struct doctor *d, const char *path,
                     struct http_reply *reply, struct errmsg *em)
 {
     struct http_request rq = {
         .method = "GET", .path = path, .accept = "*/*", .stall_s = STALL_S};
 
     return http_send(d->c->http, &rq, reply, em);
-}
-
-/* The body of an answer of any status, NUL-terminated, for the caller to free;
- * NULL when there was none. */
-static char *get_text(struct doctor *d, const char *path)
-{
-    struct http_reply reply;
-    char *text = NULL;
-
-    if (get(d, path, &reply, NULL) == ERR_OK && reply.body.len > 0)
-        text = strndup((const char *)reply.body.ptr, reply.body.len);
-    http_reply_clear(&reply);
-    return text;
 }
 
 /* The node, and with it its clock. */
@@ -143,7 +101,7 @@ static enum err ask_node(struct doctor *d, struct errmsg *em)
     enum err e;
 
     d->asked_ms = clock_wall_ms();
-    e = get(d, "/api/v1/node", &reply, em);
+    e = doctor_get(d, "/api/v1/node", &reply, em);
     d->answered_ms = clock_wall_ms();
     if (e == ERR_OK) {
         snprintf(d->date, sizeof d->date, "%s", reply.date);
@@ -219,7 +177,6 @@ static enum err ask_all(struct doctor *d, struct errmsg *em)
     if (d->is_here && access(d->data_dir, F_OK) != 0)
         d->is_here = false;
     ask_settings(d);
-    d->metrics = get_text(d, "/metrics");
     return ERR_OK;
 }
 
@@ -227,18 +184,16 @@ static void clear_doctor(struct doctor *d)
 {
     json_decref(d->node);
     json_decref(d->settings);
-    free(d->metrics);
 }
 
-/* ---- settings and metrics ---- */
+/* ---- settings ---- */
 
-/* A setting of the node as it is written in the file; "" when not known. */
-static const char *doctor_setting(const struct doctor *d, const char *name)
+const char *doctor_setting(const struct doctor *d, const char *name)
 {
     return api_str(json_object_get(d->settings, name), "text");
 }
 
-/* The same as a number; `otherwise` when not known. */
+/* A setting as a number; `otherwise` when not known. */
 static double doctor_number(const struct doctor *d, const char *name,
                             double otherwise)
 {
@@ -248,19 +203,10 @@ static double doctor_number(const struct doctor *d, const char *name,
     return json_is_number(v) ? json_number_value(v) : otherwise;
 }
 
-/* A measurement of the node; false when not known. */
-static bool find_metric(const struct doctor *d, const char *sample, double *out)
+bool doctor_has_p2p(const struct doctor *d)
 {
-    return d->metrics != NULL && metrics_find(d->metrics, sample, out);
-}
-
-static void check_shared_settings(struct doctor *d)
-{
-    if (*d->settings_error != '\0')
-        doctor_say(d, DOCTOR_WARN, "settings",
-                   "`firn config ls --shared` lists them; correct them with "
-                   "`firn config set` or `firn config rm`.",
-                   "a shared setting is not applied: %s", d->settings_error);
+    return strcmp(api_str(json_object_get(d->node, "p2p"), "state"),
+                  "running") == 0;
 }
 
 /* ---- version ---- */
@@ -276,831 +222,6 @@ static void check_version(struct doctor *d)
         doctor_say(
             d, DOCTOR_WARN, "version", "Install the same version of both.",
             "this is firn %s, the node is firnd %s", FIRN_VERSION, theirs);
-}
-
-/* ---- health ---- */
-
-/* Others say more in checks of their own. */
-static bool is_told_here(const char *line)
-{
-    static const char *const degraded[] = {"[!]store ", "[!]keys ",
-                                           "[!]identity "};
-
-    for (size_t i = 0; i < sizeof degraded / sizeof *degraded; i++)
-        if (strncmp(line, degraded[i], strlen(degraded[i])) == 0)
-            return true;
-    return strncmp(line, "[-]", 3) == 0 && strncmp(line + 3, "p2p", 3) != 0;
-}
-
-struct unreadable_list {
-    struct doctor *doctor;
-    size_t len;
-};
-
-static enum err say_if_unreadable(const json_t *image, void *arg)
-{
-    enum { LISTED_MAX = 100 };
-    struct unreadable_list *list = arg;
-
-    if (!json_is_true(
-            json_object_get(json_object_get(image, "replicas"), "unreadable")))
-        return ERR_OK;
-    if (list->len++ == LISTED_MAX) {
-        doctor_say(
-            list->doctor, DOCTOR_WARN, "images",
-            "`firn images ls --json` marks each one with replicas.unreadable.",
-            "more versions are unreadable");
-        return ERR_LIMIT;
-    }
-    doctor_say(list->doctor, DOCTOR_WARN, "images", NULL, "%s:%s is unreadable",
-               api_str(image, "name"), api_str(image, "version"));
-    return ERR_OK;
-}
-
-static void check_health(struct doctor *d)
-{
-    static const char images[] = "[!]images degraded: ";
-    char *text = get_text(d, "/readyz?verbose"), *rest = text, *line;
-    size_t failing = 0;
-
-    if (text == NULL)
-        return;
-    while ((line = strsep(&rest, "\n")) != NULL) {
-        bool is_short = strncmp(line, images, strlen(images)) == 0;
-
-        if (is_short && term_is_tty(stdout) && !d->c->json &&
-            image_is_shortage_rollout(d->c)) {
-            doctor_say(d, DOCTOR_OK, "images", NULL, "a rollout is running: %s",
-                       line + strlen(images));
-        } else if (is_short) {
-            failing++;
-            doctor_say(d, DOCTOR_WARN, "images",
-                       "`firn images copies NAME:VERSION` shows which nodes "
-                       "have a replica, and why the others have none.",
-                       "%s", line + strlen(images));
-            /* The node names only the first few. */
-            if (strstr(line, " more have no replica online") != NULL)
-                (void)!pages_walk_all(d->c, "/api/v1/images", say_if_unreadable,
-                                      &(struct unreadable_list){.doctor = d},
-                                      &(struct errmsg){0});
-        }
-        if (!is_told_here(line))
-            continue;
-        failing++;
-        doctor_say(d, line[1] == '-' ? DOCTOR_FAIL : DOCTOR_WARN, "health",
-                   "`firn logs` shows the details.", "%s", line + 3);
-    }
-    free(text);
-    if (failing == 0)
-        doctor_say(d, DOCTOR_OK, "health", NULL, "all components work");
-}
-
-/* ---- http ---- */
-
-/* Can others reach this address? */
-static bool is_open(const char *text)
-{
-    struct addr a;
-
-    return addr_parse(text, &a, NULL) == ERR_OK && !addr_is_loopback(&a);
-}
-
-static void say_not_bound(struct doctor *d, const char *check,
-                          const char *setting, const json_t *list)
-{
-    char hint[160];
-    const json_t *v;
-    size_t i;
-
-    snprintf(hint, sizeof hint,
-             "Another program may use that port (check with `ss -lntup`), or "
-             "this machine does not have that address: see %s.",
-             setting);
-    json_array_foreach(list, i, v)
-    {
-        if (json_is_string(v))
-            doctor_say(d, DOCTOR_WARN, check, hint, "not bound: %s",
-                       json_string_value(v));
-    }
-}
-
-enum { EXPIRY_DAYS = 14 };
-
-static void check_certificate(struct doctor *d)
-{
-    const json_t *cert = json_object_get(d->node, "http_certificate");
-    const char *problem = api_str(cert, "problem");
-    const char *expires = api_str(cert, "expires");
-    uint64_t expires_ms, now = clock_wall_ms();
-
-    if (*problem != '\0')
-        doctor_say(d, DOCTOR_FAIL, "tls",
-                   "Put a valid certificate and its key into the files named "
-                   "by http.tls_cert and http.tls_key; the node reloads them "
-                   "automatically.",
-                   "http.tls_cert has changed and cannot be used: %s", problem);
-    if (!when_parse(expires, &expires_ms))
-        return;
-    if (expires_ms <= now)
-        doctor_say(d, DOCTOR_FAIL, "tls",
-                   "Renew the certificate in the files named by http.tls_cert "
-                   "and http.tls_key.",
-                   "the certificate expired at %s", expires);
-    else if (expires_ms - now < EXPIRY_DAYS * UINT64_C(86400000))
-        doctor_say(d, DOCTOR_WARN, "tls",
-                   "Renew the certificate in the files named by http.tls_cert "
-                   "and http.tls_key.",
-                   "the certificate expires at %s", expires);
-    else if (*problem == '\0')
-        doctor_say(d, DOCTOR_OK, "tls", NULL,
-                   "the certificate for TLS is valid until %s", expires);
-}
-
-static void check_http(struct doctor *d)
-{
-    const json_t *list = json_object_get(d->node, "http_listening"), *v;
-    bool needs_token = json_is_true(json_object_get(d->node, "http_protected"));
-    size_t i, open = 0;
-
-    if (!json_is_array(list))
-        return;
-    json_array_foreach(list, i, v)
-    {
-        const char *text = json_string_value(v);
-
-        if (text == NULL || !is_open(text))
-            continue;
-        open++;
-        if (needs_token)
-            continue;
-        doctor_say(d, DOCTOR_WARN, "http",
-                   "Anyone who can reach this address has full control: set "
-                   "http.insecure=false, or set a password with `firn passwd`.",
-                   "%s can be reached by others, who can read, add and delete "
-                   "everything",
-                   text);
-    }
-    if (open == 0)
-        doctor_say(d, DOCTOR_OK, "http", NULL,
-                   "only this machine can reach the HTTP interface");
-    else if (needs_token)
-        doctor_say(d, DOCTOR_OK, "http", NULL,
-                   "other machines need a token for the HTTP interface");
-    say_not_bound(d, "http", "http.listen",
-                  json_object_get(d->node, "http_not_bound"));
-    check_certificate(d);
-}
-
-/* ---- clock ---- */
-
-enum { CLOCK_LIMIT_MS = 5000, DATE_STEP_MS = 1000 };
-
-/* The least that explains what was seen: the node read its clock between our
- * asking and its answering, and cut it to a second. */
-static int64_t offset_ms(const struct doctor *d, uint64_t theirs_ms)
-{
-    int64_t theirs = (int64_t)theirs_ms;
-    int64_t least = theirs - (int64_t)d->answered_ms;
-    int64_t most = theirs + DATE_STEP_MS - (int64_t)d->asked_ms;
-
-    if (least > 0)
-        return least;
-    return most < 0 ? most : 0;
-}
-
-static void check_clock(struct doctor *d)
-{
-    uint64_t theirs;
-    int64_t off;
-
-    if (!when_parse_http(d->date, &theirs))
-        return;
-    off = offset_ms(d, theirs);
-    if (llabs(off) < CLOCK_LIMIT_MS)
-        doctor_say(d, DOCTOR_OK, "clock", NULL,
-                   "the node's clock agrees with this machine's clock");
-    else
-        doctor_say(d, DOCTOR_WARN, "clock",
-                   "Synchronize both clocks with NTP, so that timestamps from "
-                   "different nodes can be compared.",
-                   "the node's clock is %.1f s %s this machine's clock",
-                   (double)llabs(off) / 1000, off > 0 ? "ahead of" : "behind");
-}
-
-/* ---- disk, files, data ---- */
-
-static void check_disk(struct doctor *d)
-{
-    static const char hint[] =
-        "Remove files with `firn rm`, or move data_dir to a larger disk.";
-    const double mib = 1024.0 * 1024;
-    enum doctor_verdict verdict = DOCTOR_OK;
-    double left, size;
-    char text[HUMAN_SIZE];
-
-    if (!find_metric(d, "firn_disk_free_bytes", &left) || left < 0 ||
-        !find_metric(d, "firn_disk_size_bytes", &size))
-        return;
-    if (left < 100 * mib)
-        verdict = DOCTOR_FAIL;
-    else if (left < 1024 * mib || left < size / 20)
-        verdict = DOCTOR_WARN;
-    human_size((uint64_t)left, text);
-    doctor_say(d, verdict, "disk", verdict == DOCTOR_OK ? NULL : hint,
-               "%s free, %.0f%% of the disk at %s", text,
-               size > 0 ? left * 100 / size : 0, d->data_dir);
-}
-
-static void check_files(struct doctor *d)
-{
-    static const char hint[] = "Raise the limit with LimitNOFILE= in the "
-                               "systemd unit, or with `ulimit -Hn`.";
-    double max, open;
-
-    if (!find_metric(d, "process_max_fds", &max) ||
-        !find_metric(d, "process_open_fds", &open))
-        return;
-    if (open > max * 0.9)
-        doctor_say(d, DOCTOR_FAIL, "files", hint,
-                   "%.0f of %.0f file descriptors are in use", open, max);
-    else if (max < 4096 || open > max * 0.7)
-        doctor_say(d, DOCTOR_WARN, "files", hint,
-                   "%.0f of %.0f file descriptors are in use; each "
-                   "connection and each open blob takes one",
-                   open, max);
-    else
-        doctor_say(d, DOCTOR_OK, "files", NULL,
-                   "%.0f of %.0f file descriptors are in use", open, max);
-}
-
-static void check_data(struct doctor *d)
-{
-    double damaged;
-
-    if (d->metrics == NULL ||
-        !metrics_sum(d->metrics, "firn_store_damaged_groups_total", &damaged))
-        return;
-    if (damaged > 0)
-        doctor_say(d, DOCTOR_WARN, "data",
-                   "The disk may be failing: check the kernel log, then run "
-                   "`firn ls -q | xargs firn verify`.",
-                   "%.0f pieces of blobs on the disk did not match their hash",
-                   damaged);
-    else
-        doctor_say(d, DOCTOR_OK, "data", NULL,
-                   "no damaged data was read since the node started");
-}
-
-/* ---- background work ---- */
-
-enum { RECENT_MS = 10 * 60 * 1000 };
-
-/* Did it fail lately? What is long over needs no doctor, and a time yet to come
- * is one of a clock that was wrong. */
-static bool fails_now(const struct doctor *d, const json_t *task)
-{
-    uint64_t at;
-
-    return when_parse(api_str(task, "last_error_at"), &at) &&
-           at <= d->answered_ms && d->answered_ms - at < RECENT_MS;
-}
-
-static void check_tasks(struct doctor *d)
-{
-    const json_t *items, *task;
-    json_t *v = NULL;
-    size_t i, failing = 0;
-
-    if (api_call(d->c, "GET", "/api/v1/diag/tasks", NULL, &v, NULL) != ERR_OK)
-        return;
-    items = json_object_get(v, "items");
-    json_array_foreach(items, i, task)
-    {
-        if (!fails_now(d, task))
-            continue;
-        failing++;
-        doctor_say(
-            d, DOCTOR_WARN, "tasks",
-            strcmp(api_str(task, "name"), "transfers") == 0
-                ? "The node retries only replicas; start a failed import or "
-                  "download again. `firn diag` lists the latest errors."
-                : "The node retries the task automatically; `firn diag` lists "
-                  "the latest errors.",
-            "%s failed recently (%" PRIu64 " of %" PRIu64 " times): %s",
-            api_str(task, "name"), api_u64(task, "errors", 0),
-            api_u64(task, "runs", 0), api_str(task, "last_error"));
-    }
-    if (failing == 0)
-        doctor_say(d, DOCTOR_OK, "tasks", NULL,
-                   "no background task failed in the last ten minutes");
-    json_decref(v);
-}
-
-/* Prints nothing for a node that has no log holder and no problem. */
-static void check_logs(struct doctor *d)
-{
-    json_t *v = NULL;
-    size_t holders;
-
-    if (api_call(d->c, "GET", "/api/v1/log-shipping", NULL, &v, NULL) != ERR_OK)
-        return;
-    holders = json_array_size(json_object_get(v, "holders"));
-    if (*api_str(v, "disk_error") != '\0')
-        doctor_say(d, DOCTOR_WARN, "logs",
-                   "Check the free space and the folder `logs` in the data "
-                   "directory.",
-                   "the log cannot be written to disk: %s",
-                   api_str(v, "disk_error"));
-    if (*api_str(v, "error") != '\0')
-        doctor_say(d, DOCTOR_WARN, "logs", "Run `firn doctor` on that member.",
-                   "%s", api_str(v, "error"));
-    else if (holders > 0)
-        doctor_say(d, DOCTOR_OK, "logs", NULL, "lines are shipped to %zu %s",
-                   holders, holders == 1 ? "member" : "members");
-    json_decref(v);
-}
-
-/* ---- checks of the network and of peers ---- */
-
-/* The texts of a list, joined by commas. */
-static void join(const json_t *list, char *out, size_t cap)
-{
-    const json_t *v;
-    size_t i, used = 0;
-
-    out[0] = '\0';
-    json_array_foreach(list, i, v)
-    {
-        const char *text = json_string_value(v);
-
-        if (text == NULL || used + strlen(text) + 3 > cap)
-            continue;
-        used += (size_t)snprintf(out + used, cap - used, "%s%s",
-                                 used > 0 ? ", " : "", text);
-    }
-}
-
-/* ---- sockets ------------------------------------------------------------*/
-
-static void say_sockets(struct doctor *d, const json_t *p2p)
-{
-    const json_t *missing = json_object_get(p2p, "not_bound"), *v;
-    char text[300];
-    size_t i;
-
-    join(json_object_get(p2p, "listening"), text, sizeof text);
-    if (*text == '\0')
-        doctor_say(d, DOCTOR_FAIL, "p2p", "Check p2p.listen.",
-                   "no UDP socket is bound");
-    else
-        doctor_say(d, DOCTOR_OK, "p2p", NULL, "bound to UDP %s", text);
-    json_array_foreach(missing, i, v)
-    {
-        if (json_is_string(v))
-            doctor_say(
-                d, DOCTOR_WARN, "p2p",
-                "Another program may use that port (check with `ss -lnup`), or "
-                "this machine does not have that address: see p2p.listen.",
-                "not bound: %s", json_string_value(v));
-    }
-}
-
-static void doctor_p2p(struct doctor *d)
-{
-    const json_t *p2p = json_object_get(d->node, "p2p");
-    const char *state = api_str(p2p, "state");
-
-    if (!json_is_object(p2p))
-        return;
-    if (strcmp(state, "running") == 0)
-        say_sockets(d, p2p);
-    else if (strcmp(state, "disabled") == 0)
-        doctor_say(d, DOCTOR_OK, "p2p", NULL,
-                   "disabled by p2p.enabled; the node only serves HTTP");
-    else if (strcmp(state, "stopped") == 0)
-        doctor_say(d, DOCTOR_WARN, "p2p",
-                   "Start peer-to-peer networking in the dashboard, or restart "
-                   "the node.",
-                   "stopped by request; other nodes cannot reach this one");
-    else
-        doctor_say(d, DOCTOR_FAIL, "p2p",
-                   "Another program may use the port (check with `ss -lnup`): "
-                   "see p2p.listen. The node retries automatically.",
-                   "not running: %s", api_str(p2p, "error"));
-}
-
-static void check_proxy(struct doctor *d)
-{
-    const char *error = api_str(json_object_get(d->node, "p2p"), "proxy_error");
-
-    if (*error != '\0')
-        doctor_say(d, DOCTOR_WARN, "proxy",
-                   "Check the proxy in the environment of firnd, or list the "
-                   "other nodes in no_proxy.",
-                   "the node cannot connect to other nodes by HTTPS: %s",
-                   error);
-}
-
-/* `firn access` overrides the setting, but only an admin may read its rule. */
-static bool is_open_to_anyone(struct doctor *d)
-{
-    const char *rule = doctor_setting(d, "access.peers");
-    json_t *access = NULL;
-    bool is_open;
-
-    if (api_call(d->c, "GET", "/api/v1/access", NULL, &access, NULL) == ERR_OK)
-        is_open = strcmp(api_str(access, "peers"), "anyone") == 0;
-    else
-        is_open = *rule == '\0' || strcmp(rule, "anyone") == 0;
-    json_decref(access);
-    return is_open;
-}
-
-static void say_offline(struct doctor *d)
-{
-    json_t *nodes = NULL, *items;
-    char names[NODES_NAMES_SIZE];
-    size_t offline;
-
-    if (api_call(d->c, "GET", "/api/v1/nodes", NULL, &nodes, NULL) != ERR_OK)
-        return;
-    items = json_object_get(nodes, "items");
-    offline = nodes_name_offline(items, names);
-    if (offline > 0)
-        doctor_say(d, DOCTOR_WARN, "cluster",
-                   "`firn nodes` shows when they were last seen. Start them, "
-                   "or remove them with `firn cluster remove`.",
-                   "%zu of %zu members %s offline: %s", offline,
-                   json_array_size(items), offline == 1 ? "is" : "are", names);
-    json_decref(nodes);
-}
-
-static void say_member(struct doctor *d, const json_t *cluster)
-{
-    doctor_say(d, DOCTOR_OK, "cluster", NULL, "member of %s",
-               api_str(cluster, "name"));
-    if (*api_str(cluster, "split") != '\0')
-        doctor_say(d, DOCTOR_WARN, "cluster", NULL, "%s",
-                   api_str(cluster, "split"));
-    if (strcmp(doctor_setting(d, "cluster.bootstrap"), "true") == 0)
-        doctor_say(
-            d, DOCTOR_WARN, "cluster",
-            "Remove the setting and restart the node. With it, a founder "
-            "that loses its data may create a second cluster.",
-            "cluster.bootstrap is still set, although the cluster exists");
-    say_offline(d);
-}
-
-static void doctor_cluster(struct doctor *d)
-{
-    const json_t *cluster = json_object_get(d->node, "cluster");
-    const char *state = api_str(cluster, "state");
-    const char *reason = api_waiting_reason(cluster);
-
-    if (reason != NULL)
-        doctor_say(d, DOCTOR_WARN, "cluster",
-                   "The node keeps trying to join the cluster in its settings.",
-                   "not joined: %s", reason);
-    else if (strcmp(state, "none") == 0)
-        doctor_say(d, DOCTOR_WARN, "cluster",
-                   "`firn cluster new` creates a cluster and prints the "
-                   "command that other nodes run to join.",
-                   "this node is not in a cluster: any node on the local "
-                   "network may write the "
-                   "shared documents");
-    else if (strcmp(state, "removed") == 0)
-        doctor_say(d, DOCTOR_FAIL, "cluster",
-                   "On a member, `firn cluster invite` prints the command with "
-                   "which this node can rejoin.",
-                   "this node was removed from the cluster %s",
-                   api_str(cluster, "name"));
-    else if (strcmp(state, "secret") == 0 && is_open_to_anyone(d))
-        doctor_say(
-            d, DOCTOR_WARN, "cluster",
-            strcmp(doctor_setting(d, "access.peers"), "members") == 0
-                ? "Run `firn access members`: a stored rule overrides "
-                  "access.peers."
-                : "Set access.peers to members, or run `firn access members`.",
-            "cluster.secret does not protect files: a non-member that "
-            "knows a hash can download the file");
-    else if (strcmp(state, "member") == 0)
-        say_member(d, cluster);
-}
-
-static bool is_running(const struct doctor *d)
-{
-    return strcmp(api_str(json_object_get(d->node, "p2p"), "state"),
-                  "running") == 0;
-}
-
-/* ---- addresses ----------------------------------------------------------*/
-
-static bool is_loopback(const char *text)
-{
-    struct addr a;
-
-    return text == NULL || addr_parse(text, &a, NULL) != ERR_OK ||
-           addr_is_loopback(&a);
-}
-
-static void say_own(struct doctor *d, const json_t *own)
-{
-    const json_t *v;
-    size_t i, outside = 0;
-    char text[400];
-
-    json_array_foreach(own, i, v)
-    {
-        outside += !is_loopback(json_string_value(v));
-    }
-    join(own, text, sizeof text);
-    if (outside > 0)
-        doctor_say(d, DOCTOR_OK, "addresses", NULL, "%s", text);
-    else
-        doctor_say(d, DOCTOR_WARN, "addresses",
-                   "Check that a network is up (`ip addr`) and that p2p.listen "
-                   "is not limited to a loopback address.",
-                   "no other machine can reach this node: %s",
-                   *text != '\0' ? text : "it has no address");
-}
-
-static bool is_among(const json_t *list, const char *text)
-{
-    const json_t *v;
-    size_t i;
-
-    json_array_foreach(list, i, v)
-    {
-        const char *have = json_string_value(v);
-
-        if (have != NULL && strcmp(have, text) == 0)
-            return true;
-    }
-    return false;
-}
-
-static const char forward_port[] =
-    "If possible, forward the UDP port of p2p.listen from the router to this "
-    "machine, so that all nodes can reach this node directly.";
-
-/* The addresses at which peers see this node, and which it does not have: they belong to a
- * router between them. Another port for each peer makes a direct way to nodes behind other
- * routers impossible, unless those are less strict. */
-static void say_observed(struct doctor *d, const json_t *own,
-                         const json_t *observed)
-{
-    const json_t *v;
-    size_t i, foreign = 0, ports = 0;
-    struct addr first, a;
-    char text[ADDR_TEXT_SIZE];
-
-    json_array_foreach(observed, i, v)
-    {
-        if (is_loopback(json_string_value(v)) ||
-            is_among(own, json_string_value(v)) ||
-            addr_parse(json_string_value(v), &a, NULL) != ERR_OK)
-            continue;
-        if (foreign++ == 0)
-            first = a;
-        addr_set_port(&a, addr_port(&first));
-        ports += addr_equal(&first, &a);
-    }
-    if (foreign > 0)
-        addr_format(&first, text);
-    if (ports > 1)
-        doctor_say(d, DOCTOR_WARN, "nat", forward_port,
-                   "behind a router that gives each connection a different "
-                   "port (symmetric NAT), at %s and %zu more; many other nodes "
-                   "behind routers can be reached only through a relay",
-                   text, ports - 1);
-    else if (foreign > 0 &&
-             strcmp(api_str(json_object_get(d->node, "cluster"), "state"),
-                    "member") == 0)
-        doctor_say(
-            d, DOCTOR_OK, "nat", NULL,
-            "behind a router (NAT), at %s; nodes of the cluster connect "
-            "directly after a node that both can reach has introduced them",
-            text);
-    else if (foreign > 0)
-        doctor_say(d, DOCTOR_WARN, "nat", forward_port,
-                   "behind a router (NAT): peers see this node at %s, which is "
-                   "not one of its own addresses. This node can connect to "
-                   "nodes beyond the router, but they cannot connect to it",
-                   text);
-    else if (json_array_size(observed) > 0)
-        doctor_say(d, DOCTOR_OK, "nat", NULL,
-                   "peers see this node at its own addresses");
-}
-
-static void doctor_addresses(struct doctor *d)
-{
-    const json_t *own = json_object_get(d->node, "addresses");
-
-    if (!is_running(d))
-        return;
-    say_own(d, own);
-    say_observed(d, own, json_object_get(d->node, "observed_addresses"));
-}
-
-/* ---- discovery ----------------------------------------------------------*/
-
-/* The advice for a source that fails without a hint of its own. */
-static const char *source_hint(const char *name)
-{
-    if (strcmp(name, "mdns") == 0)
-        return "Install and start avahi-daemon (`systemctl start "
-               "avahi-daemon`), or set discovery.mdns.enabled=false.";
-    if (strcmp(name, "lan") == 0)
-        return "LAN discovery needs a network with multicast. To disable it, "
-               "set discovery.lan.enabled=false.";
-    if (strcmp(name, "dns") == 0)
-        return "Check discovery.dns.domains and discovery.dns.servers.";
-    if (strcmp(name, "dht") == 0)
-        return "The DHT needs outgoing UDP over IPv4. To disable it, set "
-               "discovery.dht.enabled=false.";
-    return strcmp(name, "static") == 0 ? "Check discovery.static." : NULL;
-}
-
-static void say_source(struct doctor *d, const json_t *v)
-{
-    const char *name = api_str(v, "name"), *state = api_str(v, "state");
-    const char *error = api_str(v, "error");
-    size_t seen = json_array_size(json_object_get(v, "sightings"));
-    bool is_out = json_is_true(json_object_get(v, "announced"));
-
-    if (strcmp(state, "failed") == 0)
-        doctor_say(d, DOCTOR_WARN, name, source_hint(name), "failed: %s",
-                   error);
-    else if (strcmp(state, "off") == 0 && strcmp(name, "mdns") == 0 &&
-             json_is_true(json_object_get(v, "enabled")))
-        doctor_say(d, DOCTOR_OK, name, NULL,
-                   "off until avahi-daemon runs; it is optional");
-    else if (strcmp(state, "off") == 0)
-        doctor_say(d, DOCTOR_OK, name, NULL,
-                   json_is_true(json_object_get(v, "enabled"))
-                       ? "not started"
-                       : "disabled by the settings");
-    else if (*error != '\0')
-        doctor_say(d, DOCTOR_WARN, name, source_hint(name),
-                   "%s; last error: %s", state, error);
-    else
-        doctor_say(d, DOCTOR_OK, name, NULL, "%s, sees %zu node%s%s", state,
-                   seen, seen == 1 ? "" : "s",
-                   is_out ? ", announces this node" : "");
-}
-
-static void doctor_discovery(struct doctor *d)
-{
-    const json_t *sources, *source;
-    json_t *v = NULL;
-    size_t i;
-
-    if (!is_running(d) ||
-        api_call(d->c, "GET", "/api/v1/discovery", NULL, &v, NULL) != ERR_OK)
-        return;
-    sources = json_object_get(v, "sources");
-    json_array_foreach(sources, i, source)
-    {
-        say_source(d, source);
-    }
-    json_decref(v);
-}
-
-/* ---- peers --------------------------------------------------------------*/
-
-struct census {
-    struct doctor *d;
-    size_t known, connected, failed, relayed;
-    json_t *reasons; /* text: how often */
-};
-
-/* "192.0.2.7:8421: no answer" is no answer, wherever it was. */
-static const char *without_address(const char *text)
-{
-    const char *end = strstr(text, ": ");
-    char head[ADDR_TEXT_SIZE];
-    struct addr a;
-
-    if (end == NULL || (size_t)(end - text) >= sizeof head)
-        return text;
-    snprintf(head, sizeof head, "%.*s", (int)(end - text), text);
-    return addr_parse(head, &a, NULL) == ERR_OK ? end + 2 : text;
-}
-
-static const char new_identity[] = "One node is a clone of the other. Stop "
-                                   "one, run `firnd --new-identity` with its "
-                                   "settings, and start it again.";
-
-static void say_clones(struct doctor *d, const struct peer_view *p,
-                       const json_t *v)
-{
-    char label[PEER_LABEL_SIZE], clones[128];
-
-    if (!peer_clones(v, clones, sizeof clones))
-        return;
-    peer_label(p, label);
-    doctor_say(d, DOCTOR_WARN, "peers", new_identity,
-               "two nodes have the key of %s: at %s", label, clones);
-}
-
-static enum err on_peer(const json_t *v, void *arg)
-{
-    struct census *n = arg;
-    struct peer_view p;
-    const char *why;
-
-    peer_read(v, &p);
-    say_clones(n->d, &p, v);
-    n->known++;
-    n->connected += strcmp(p.state, "connected") == 0;
-    n->relayed +=
-        strcmp(api_str(json_object_get(v, "path"), "kind"), "relay") == 0;
-    if (strcmp(p.state, "failed") != 0)
-        return ERR_OK;
-    n->failed++;
-    why = without_address(p.last_error);
-    (void)json_object_set_new(
-        n->reasons, why,
-        json_integer((json_int_t)api_u64(n->reasons, why, 0) + 1));
-    return ERR_OK;
-}
-
-static const char *most_common(json_t *reasons, json_int_t *times)
-{
-    const char *text, *best = "";
-    const json_t *v;
-
-    *times = 0;
-    json_object_foreach(reasons, text, v)
-    {
-        if (json_integer_value(v) <= *times)
-            continue;
-        *times = json_integer_value(v);
-        best = text;
-    }
-    return best;
-}
-
-static void say_census(struct doctor *d, const struct census *n)
-{
-    json_int_t times;
-    const char *why = most_common(n->reasons, &times);
-
-    if (n->known == 0)
-        doctor_say(d, DOCTOR_WARN, "peers",
-                   "Run `firn node` on another node to see its id and address. "
-                   "Then run `firn connect ID@IP:PORT` here, or add that node "
-                   "to discovery.static.",
-                   "no other node was found");
-    else if (n->connected == 0)
-        doctor_say(d, DOCTOR_WARN, "peers",
-                   "Check that the peers are running, and that no firewall "
-                   "blocks UDP in either direction. `sudo firn doctor` checks "
-                   "the firewall of the machine on which it runs.",
-                   "none of %zu known peers is connected", n->known);
-    else
-        doctor_say(d, DOCTOR_OK, "peers", NULL,
-                   "%zu of %zu known peers are connected", n->connected,
-                   n->known);
-    if (n->relayed > 0)
-        doctor_say(d, DOCTOR_WARN, "peers",
-                   "`firn ping PEER` prints the path. A relayed path is only "
-                   "as fast as its slowest node.",
-                   "the path to %zu of the peers leads through other nodes",
-                   n->relayed);
-    if (n->failed > 0)
-        doctor_say(d, DOCTOR_WARN, "peers",
-                   "`firn peers --state failed` lists these peers, and `firn "
-                   "disconnect PEER` forgets a peer.",
-                   "%zu of the peers cannot be reached; the most frequent "
-                   "error (count: %lld): %s",
-                   n->failed, (long long)times, why);
-}
-
-static void say_own_clone(struct doctor *d)
-{
-    const json_t *at = json_object_get(d->node, "clones");
-
-    if (json_array_size(at) > 0)
-        doctor_say(d, DOCTOR_FAIL, "identity", new_identity,
-                   "another node, at %s, has the same key as this one",
-                   json_string_value(json_array_get(at, 0)));
-}
-
-static void doctor_peers(struct doctor *d)
-{
-    struct census n = {.d = d, .reasons = json_object()};
-    enum err e;
-
-    if (!is_running(d) || n.reasons == NULL) {
-        json_decref(n.reasons);
-        return;
-    }
-    say_own_clone(d);
-    e = pages_walk_all(d->c, "/api/v1/peers", on_peer, &n, NULL);
-    if (e == ERR_OK)
-        say_census(d, &n);
-    json_decref(n.reasons);
 }
 
 /* ---- checks of this machine ---- */
@@ -1284,7 +405,7 @@ static void doctor_firewall(struct doctor *d)
     struct ifaddrs *all;
     struct firewall f;
 
-    if (!is_running(d) || http_is_forwarded(d->c->http) ||
+    if (!doctor_has_p2p(d) || http_is_forwarded(d->c->http) ||
         getifaddrs(&all) != 0)
         return;
     firewall_read(&f);
@@ -1604,325 +725,127 @@ static void doctor_limits(struct doctor *d)
                    (uint64_t)r.rlim_max);
 }
 
-/* ---- services -----------------------------------------------------------*/
+/* ---- the findings of the node ---- */
 
-/* Returns true after a warning. Only an administrator may probe a service. */
-static bool check_own_service(struct doctor *d, const char *name)
+/* A probe connects to the program, so only an administrator may request one. */
+static enum err probe_service(const json_t *offer, void *arg)
 {
+    struct doctor *d = arg;
     const struct thing probe = {.method = "GET",
                                 .prefix = "/api/v1/services/",
-                                .name = name,
+                                .name = api_str(offer, "name"),
                                 .query = "?probe=true"};
-    json_t *v = NULL;
-    bool is_broken = !http_is_forwarded(d->c->http) &&
-                     thing_call(d->c, &probe, NULL, &v, NULL) == ERR_OK &&
-                     *api_str(v, "problem") != '\0';
+    json_auto_t *v = NULL;
 
-    if (is_broken)
-        doctor_say(d, DOCTOR_WARN, "services",
-                   "Start the program, and let the node's account connect to "
-                   "it; or run `firn services rm`.",
-                   "the node cannot connect to %s at %s: %s", name,
-                   api_str(v, "address"), api_str(v, "problem"));
-    json_decref(v);
-    return is_broken;
+    if (!json_is_true(json_object_get(offer, "self")) ||
+        thing_call(d->c, &probe, NULL, &v, NULL) != ERR_OK ||
+        *api_str(v, "problem") == '\0')
+        return ERR_OK;
+    d->has_broken_service = true;
+    doctor_say(d, DOCTOR_WARN, "services",
+               "Start the program, and let the node's account connect to it; "
+               "or run `firn services rm`.",
+               "the node cannot connect to %s at %s: %s", probe.name,
+               api_str(v, "address"), api_str(v, "problem"));
+    return ERR_OK;
 }
 
-static void check_services(struct doctor *d)
+static bool has(const json_t *finding, const char *field, const char *value)
 {
-    size_t i, names = 0, warnings = 0;
-    const json_t *items, *offer;
-    bool is_online = false;
-    json_t *v = NULL;
-
-    if (api_call(d->c, "GET", "/api/v1/services", NULL, &v, NULL) != ERR_OK)
-        return;
-    items = json_object_get(v, "items");
-    json_array_foreach(items, i, offer)
-    {
-        const char *name = api_str(offer, "name");
-
-        if (json_is_true(json_object_get(offer, "self")))
-            warnings += check_own_service(d, name);
-        is_online |= json_is_true(json_object_get(offer, "online"));
-        /* The list is sorted by name. */
-        if (strcmp(name, api_str(json_array_get(items, i + 1), "name")) == 0)
-            continue;
-        if (!is_online)
-            doctor_say(d, DOCTOR_WARN, "services",
-                       "`firn services ls` names the members.",
-                       "only offline members offer %s", name);
-        warnings += !is_online;
-        names++;
-        is_online = false;
-    }
-    if (names > 0 && warnings == 0)
-        doctor_say(d, DOCTOR_OK, "services", NULL,
-                   "an online member offers each service (%zu)", names);
-    json_decref(v);
+    return strcmp(api_str(finding, field), value) == 0;
 }
 
-/* ---- configurations -----------------------------------------------------*/
-
-/* A follower that runs applies a revision within seconds, unless the download or a command is slow. */
-#define FOLLOWER_LATE_MS 60000
-
-/* Returns whether a follower on an online node is late with the current revision of `config`. */
-static bool check_late_followers(struct doctor *d, const json_t *config)
+static bool is_running_rollout(const struct doctor *d, const json_t *f)
 {
-    const struct thing followers = {.method = "GET",
-                                    .prefix = "/api/v1/configs/",
-                                    .name = api_str(config, "name"),
-                                    .suffix = "/followers"};
-    const json_t *item, *first = NULL;
-    uint64_t published_ms;
-    json_t *list = NULL;
-    size_t i, late = 0;
-
-    if (api_u64(json_object_get(config, "followers"), "pending", 0) == 0 ||
-        !when_parse(api_str(config, "published"), &published_ms) ||
-        clock_wall_ms() < published_ms + FOLLOWER_LATE_MS ||
-        thing_call(d->c, &followers, NULL, &list, &(struct errmsg){0}) !=
-            ERR_OK)
-        return false;
-    json_array_foreach(json_object_get(list, "items"), i, item)
-    {
-        if (strcmp(api_str(item, "state"), "pending") == 0 &&
-            !json_is_true(json_object_get(item, "once")) && late++ == 0)
-            first = item;
-    }
-    if (first != NULL)
-        doctor_say(d, DOCTOR_WARN, "configs",
-                   "Start each follower that `firn publish --status NAME` "
-                   "lists as pending, or remove it with `firn publish --forget "
-                   "NAME NODE`.",
-                   "the current revision of %s has not reached %zu of its "
-                   "followers on online nodes, such as %s:%s",
-                   followers.name, late,
-                   api_str(first, *api_str(first, "node_name") != '\0'
-                                      ? "node_name"
-                                      : "node"),
-                   api_str(first, "path"));
-    json_decref(list);
-    return late > 0;
+    return has(f, "code", "images_replicating") && term_is_tty(stdout) &&
+           !d->c->json;
 }
 
-static void check_configs(struct doctor *d)
+static bool has_health_line(const json_t *f)
 {
-    size_t i, warnings = 0;
-    const json_t *items, *item;
-    json_t *v = NULL;
-
-    if (api_call(d->c, "GET", "/api/v1/configs?allow_stale=true", NULL, &v,
-                 NULL) != ERR_OK)
-        return;
-    items = json_object_get(v, "items");
-    json_array_foreach(items, i, item)
-    {
-        uint64_t failed =
-            api_u64(json_object_get(item, "followers"), "failed", 0);
-        uint64_t replicas = api_u64(item, "replicas", 0);
-        uint64_t wanted = api_u64(item, "replicas_wanted", 0);
-
-        if (failed > 0)
-            doctor_say(d, DOCTOR_WARN, "configs",
-                       "`firn publish --status NAME` shows the reason.",
-                       "the current revision of %s failed on %" PRIu64
-                       " of its followers",
-                       api_str(item, "name"), failed);
-        if (replicas < wanted)
-            doctor_say(d, DOCTOR_WARN, "configs",
-                       "Start the offline members, or check their free space "
-                       "and access.peers.",
-                       "%s has %" PRIu64 " of %" PRIu64 " replicas",
-                       api_str(item, "name"), replicas, wanted);
-        warnings +=
-            check_late_followers(d, item) || failed > 0 || replicas < wanted;
-    }
-    if (i > 0 && warnings == 0)
-        doctor_say(d, DOCTOR_OK, "configs", NULL,
-                   "each configuration (%zu) has its replicas, and no follower "
-                   "has failed",
-                   i);
-    json_decref(v);
+    return has(f, "check", "health") || has(f, "component", "identity") ||
+           has(f, "code", "not_joined");
 }
 
-/* ---- signing ---- */
-
-/* Signing is optional, so neither state is a problem. The check is not named "signing", because
- * scripts take "ok signing" to mean that the node is protected. */
-static void say_signatures(struct doctor *d, bool is_verifying)
+static void say_finding(struct doctor *d, const json_t *f)
 {
-    if (is_verifying)
-        doctor_say(d, DOCTOR_OK, "signatures", NULL,
-                   "the node verifies signatures, for the names that `firn "
-                   "publisher ls` lists");
-    else
-        doctor_say(d, DOCTOR_OK, "signatures", NULL,
-                   "the node does not verify signatures, because "
-                   "trust.publishers is not set");
-}
-
-static void check_trust(struct doctor *d)
-{
-    json_t *v = NULL;
-    enum err e = api_call(d->c, "GET", "/api/v1/trust", NULL, &v, NULL);
-    size_t publishers;
-
-    if (e == ERR_NOT_FOUND)
-        doctor_say(d, DOCTOR_OK, "signatures", NULL,
-                   "the node does not verify signatures, because that needs "
-                   "firnd 0.4.0 or later");
-    if (e != ERR_OK)
-        return;
-    publishers = json_array_size(json_object_get(v, "publishers"));
-    say_signatures(d, publishers > 0);
-    if (*api_str(v, "counters_error") != '\0')
-        doctor_say(d, DOCTOR_FAIL, "signing",
-                   "Free space on the disk of the data directory before you "
-                   "restart the node.",
-                   "the counters of signed statements cannot be saved: %s",
-                   api_str(v, "counters_error"));
-    if (api_u64(v, "refused", 0) > 0)
-        doctor_say(d, DOCTOR_WARN, "signing",
-                   "`firn publisher refusals` shows the reasons.",
-                   "the node refuses versions, channels or configurations "
-                   "(%" PRIu64 ")",
-                   api_u64(v, "refused", 0));
-    else if (publishers > 0)
-        doctor_say(d, DOCTOR_OK, "signing", NULL,
-                   "the node trusts publishers (%zu), and refuses nothing",
-                   publishers);
-    json_decref(v);
-}
-
-/* ---- the space of the members ---- */
-
-static void check_full_members(struct doctor *d)
-{
-    json_t *v = NULL;
-    const json_t *node;
+    bool is_unready = json_is_false(json_object_get(f, "ready"));
+    const json_t *version;
     size_t i;
 
-    if (api_call(d->c, "GET", "/api/v1/nodes", NULL, &v, &(struct errmsg){0}) !=
-        ERR_OK)
+    if (is_running_rollout(d, f)) {
+        doctor_say(d, DOCTOR_OK, "images", NULL, "a rollout is running: %s",
+                   api_str(f, "text"));
         return;
-    json_array_foreach(json_object_get(v, "items"), i, node)
-    {
-        if (strcmp(api_str(node, "state"), "online") == 0 &&
-            api_u64(node, "free_bytes", 1) == 0)
-            doctor_say(d, DOCTOR_WARN, "replicas",
-                       "Free disk space on that node, or raise its "
-                       "store.quota.",
-                       "%s has no free space, so it takes no new replicas",
-                       api_str(node, "name"));
     }
-    json_decref(v);
+    if (has_health_line(f))
+        doctor_say(d, is_unready ? DOCTOR_FAIL : DOCTOR_WARN, "health",
+                   "`firn logs` shows the details.", "%s %s: %s",
+                   api_str(f, "component"), is_unready ? "failed" : "degraded",
+                   api_str(f, "problem"));
+    if (!has(f, "check", "health") &&
+        !(d->has_broken_service && has(f, "check", "services") &&
+          has(f, "severity", "ok")))
+        doctor_say(d,
+                   has(f, "severity", "ok")         ? DOCTOR_OK
+                   : has(f, "severity", "critical") ? DOCTOR_FAIL
+                                                    : DOCTOR_WARN,
+                   api_str(f, "check"), api_str(f, "cli_remedy"), "%s",
+                   api_str(f, "text"));
+    json_array_foreach(json_object_get(f, "versions"), i, version)
+    {
+        if (json_is_string(version))
+            doctor_say(d, DOCTOR_WARN, "images", NULL, "%s is unreadable",
+                       json_string_value(version));
+    }
 }
 
-/* ---- sites ---- */
-
-/* Append as in "4 images (a:1, b:1, c:1, ...)", unless the count is 0. */
-static void append_lost(struct errmsg *cost, const json_t *lost,
-                        const char *noun)
+static void say_findings(struct doctor *d)
 {
-    const json_t *names = json_object_get(lost, "names");
-    uint64_t count = api_u64(lost, "count", 0);
-    char list[160];
-
-    if (count == 0)
-        return;
-    join(names, list, sizeof list);
-    err_append(cost, "%s%" PRIu64 " %s%s (%s%s)",
-               *cost->text != '\0' ? " and " : "", count, noun,
-               count == 1 ? "" : "s", list,
-               count > json_array_size(names) ? ", ..." : "");
-}
-
-/* Returns whether the loss of the site would cost anything. */
-static bool say_site(struct doctor *d, const json_t *site, size_t sites)
-{
-    bool loses_majority = json_is_true(json_object_get(site, "loses_majority"));
-    struct errmsg content = {0};
-
-    append_lost(&content, json_object_get(site, "lost_images"), "image");
-    append_lost(&content, json_object_get(site, "lost_configs"),
-                "configuration");
-    /* One of two sites always has the majority, so that is not a fault. */
-    if (loses_majority)
-        doctor_say(
-            d, sites > 2 ? DOCTOR_WARN : DOCTOR_OK, "sites",
-            sites > 2
-                ? "A vote moves to a permanent member of another site once "
-                  "that member has been online for cluster.replace_after."
-                : NULL,
-            "the loss of the site %s would cost the majority of the voters%s",
-            api_str(site, "name"),
-            sites > 2 ? "" : "; a third site would prevent that");
-    if (*content.text != '\0')
-        doctor_say(d, DOCTOR_WARN, "sites",
-                   "For an image, run `firn images copies NAME:VERSION 2 "
-                   "--spread site`. A configuration needs an online member "
-                   "with free space in another site.",
-                   "the loss of the site %s would cost all replicas of %s",
-                   api_str(site, "name"), content.text);
-    return loses_majority || *content.text != '\0';
-}
-
-static void check_sites(struct doctor *d)
-{
-    const json_t *items, *site;
-    bool has_cost = false;
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
+    bool is_degraded = false;
+    const json_t *finding;
+    char path[80];
     size_t i;
 
-    if (api_call(d->c, "GET", "/api/v1/cluster/sites", NULL, &v, NULL) !=
-        ERR_OK)
+    if (!http_is_forwarded(d->c->http))
+        (void)!pages_walk_all(d->c, "/api/v1/services", probe_service, d,
+                              &(struct errmsg){0});
+    snprintf(path, sizeof path, "/api/v1/findings?passed=true&time=%" PRIu64,
+             clock_wall_ms());
+    if (api_call(d->c, "GET", path, NULL, &v, NULL) != ERR_OK) {
+        older_run_checks(d);
         return;
-    items = json_object_get(v, "items");
-    if (json_array_size(items) > 1) {
-        json_array_foreach(items, i, site)
-        {
-            has_cost |= say_site(d, site, json_array_size(items));
-        }
-        if (!has_cost)
-            doctor_say(
-                d, DOCTOR_OK, "sites", NULL,
-                "the majority of the voters, all images and all configurations "
-                "survive the loss of any one of the %zu sites",
-                json_array_size(items));
     }
-    json_decref(v);
+    json_array_foreach(json_object_get(v, "items"), i, finding)
+    {
+        is_degraded |=
+            has_health_line(finding) || (has(finding, "component", "images") &&
+                                         !is_running_rollout(d, finding));
+    }
+    if (!is_degraded)
+        doctor_say(d, DOCTOR_OK, "health", NULL, "all components work");
+    json_array_foreach(json_object_get(v, "items"), i, finding)
+        say_finding(d, finding);
+    if (api_u64(v, "omitted", 0) > 0 ||
+        json_is_false(json_object_get(v, "complete")))
+        doctor_say(d, DOCTOR_WARN, "findings",
+                   "Fix the listed problems, and run the command again.",
+                   "the list is incomplete");
 }
 
 /* ---- the command ---- */
 
-typedef void check_fn(struct doctor *d);
-
-static check_fn *const of_node[] = {
-    check_version,    check_health,
-    check_http,       doctor_p2p,
-    doctor_cluster,   doctor_addresses,
-    doctor_discovery, doctor_peers,
-    check_clock,      check_disk,
-    check_data,       check_files,
-    check_tasks,      check_shared_settings,
-    check_services,   check_logs,
-    check_configs,    check_full_members,
-    check_proxy,      check_trust,
-    check_sites,
-};
-
-static check_fn *const of_machine[] = {
+static doctor_check_fn *const of_machine[] = {
     doctor_space,     doctor_buffers, doctor_firewall,
     doctor_multicast, doctor_time,
 };
 
-static check_fn *const without_node[] = {
+static doctor_check_fn *const without_node[] = {
     doctor_config, doctor_lock, doctor_ports, doctor_avahi, doctor_limits,
 };
 
-static void run(struct doctor *d, check_fn *const *checks, size_t len)
+static void run(struct doctor *d, doctor_check_fn *const *checks, size_t len)
 {
     for (size_t i = 0; i < len; i++)
         checks[i](d);
@@ -1981,7 +904,7 @@ static void say_refused(struct doctor *d, const struct errmsg *why)
     else
         doctor_say(d, DOCTOR_FAIL, "login", hint, "%.*s",
                    (int)strcspn(why->text, "\n"), why->text);
-    if (get(d, "/readyz", &reply, NULL) == ERR_OK && reply.status == 200)
+    if (doctor_get(d, "/readyz", &reply, NULL) == ERR_OK && reply.status == 200)
         doctor_say(d, DOCTOR_OK, "health", NULL, "the node is ready");
     else
         doctor_say(d, DOCTOR_FAIL, "health", hint, "the node is not ready");
@@ -2001,7 +924,8 @@ static enum err cmd_doctor(struct cli *c, const struct opts *o,
     }
     if (d.node != NULL) {
         say_node(&d);
-        run(&d, of_node, sizeof of_node / sizeof *of_node);
+        check_version(&d);
+        say_findings(&d);
     } else if (d.is_refused) {
         say_refused(&d, &why);
     } else {

@@ -6,10 +6,9 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "cli/cmd/cmd.h"
+#include "cli/cmd/doctor.h"
 #include "cli/cmd/documents.h"
 #include "cli/cmd/files/files.h"
-#include "cli/cmd/images/images.h"
 #include "cli/cmd/nodes.h"
 #include "cli/cmd/transfers.h"
 #include "cli/util/human.h"
@@ -17,66 +16,6 @@
 #include "cli/util/when.h"
 
 /* ---- health ---------------------------------------------------------------*/
-
-/* Returns the failed and degraded components: [{"component", "problem",
- * "works"}]. GET /readyz has a line for each: "[-]store failed: ...". */
-static json_t *read_problems(char *text)
-{
-    json_t *list = json_array();
-    char *line;
-
-    while ((line = strsep(&text, "\n")) != NULL) {
-        bool is_degraded = strncmp(line, "[!]", 3) == 0;
-        char *blank = strchr(line, ' '), *colon = strstr(line, ": ");
-
-        if ((!is_degraded && strncmp(line, "[-]", 3) != 0) || blank == NULL)
-            continue;
-        *blank = '\0';
-        json_array_append_new(
-            list, json_pack("{s:s, s:s, s:b}", "component", line + 3, "problem",
-                            colon != NULL ? colon + 2 : blank + 1, "works",
-                            (int)is_degraded));
-    }
-    return list;
-}
-
-static enum err read_health(struct cli *c, json_t **out, struct errmsg *em)
-{
-    struct http_request rq = {.method = "GET",
-                              .path = "/readyz?verbose",
-                              .accept = "*/*",
-                              .stall_s = API_STALL_S};
-    struct http_reply reply;
-    enum err e = http_send(c->http, &rq, &reply, em);
-
-    /* With 503, the body lists the failed components. */
-    if (e == ERR_OK && reply.status != 503)
-        e = api_problem(&reply, em);
-    if (e == ERR_OK)
-        e = buf_add_u8(&reply.body, '\0');
-    if (e == ERR_OK)
-        *out = read_problems((char *)reply.body.ptr);
-    http_reply_clear(&reply);
-    return e;
-}
-
-/* If a rollout is supplying the missing replicas, remove their problem from the list and return it. */
-static json_t *take_rollout(struct cli *c, json_t *problems)
-{
-    json_t *v;
-    size_t i;
-
-    json_array_foreach(problems, i, v)
-    {
-        if (strcmp(api_str(v, "component"), "images") != 0 ||
-            !image_is_shortage_rollout(c))
-            continue;
-        json_incref(v);
-        json_array_remove(problems, i);
-        return v;
-    }
-    return NULL;
-}
 
 static void print_health(const char *name, const json_t *problems)
 {
@@ -175,11 +114,62 @@ struct status {
     json_t *node, *problems, *storage, *stats;
     json_t *
         files; /* GET /files; only for a terminal, and NULL from an older node */
-    json_t *cache;   /* GET /cache; as `files`, and for --json */
-    json_t *rollout; /* see take_rollout(); only for a terminal */
-    json_t *members; /* GET /nodes; NULL without a member list */
+    json_t *cache; /* GET /cache; as `files`, and for --json */
+    json_t
+        *rollout; /* a shortage that nodes are fetching; only for a terminal */
+    json_t *findings; /* GET /findings; NULL from an older node */
+    json_t *members;  /* GET /nodes; NULL without a member list */
     struct activity activity;
 };
+
+/* `problems` are the findings that affect a component of /readyz. */
+static enum err read_problems(struct cli *c, struct status *s,
+                              struct errmsg *em)
+{
+    bool is_tty = term_is_tty(stdout) && !c->json;
+    json_t *f;
+    size_t i;
+
+    if (api_call(c, "GET", "/api/v1/findings", NULL, &s->findings, NULL) !=
+        ERR_OK)
+        return older_read_problems(c, s->node, &s->problems,
+                                   is_tty ? &s->rollout : NULL, em);
+    s->problems = json_array();
+    json_array_foreach(json_object_get(s->findings, "items"), i, f)
+    {
+        if (is_tty && s->rollout == NULL &&
+            strcmp(api_str(f, "code"), "images_replicating") == 0)
+            s->rollout = json_incref(f);
+        else if (*api_str(f, "component") != '\0')
+            json_array_append_new(
+                s->problems,
+                json_pack("{s:s, s:s, s:b}", "component",
+                          api_str(f, "component"), "problem",
+                          api_str(f, "problem"), "works",
+                          json_is_true(json_object_get(f, "ready"))));
+    }
+    return ERR_OK;
+}
+
+/* Prints the problems that the first line omits. */
+static void print_findings(const json_t *findings)
+{
+    size_t i, shown = 0;
+    const json_t *f;
+
+    json_array_foreach(json_object_get(findings, "items"), i, f)
+    {
+        if (*api_str(f, "component") != '\0' ||
+            strcmp(api_str(f, "severity"), "notice") == 0 ||
+            shown++ >= SHOWN_MAX)
+            continue;
+        printf("%-11s", shown == 1 ? "problems" : "");
+        term_line(stdout, api_str(f, "text"));
+    }
+    if (shown > SHOWN_MAX)
+        printf("           and %zu more; see `firn doctor`\n",
+               shown - SHOWN_MAX);
+}
 
 static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
 {
@@ -187,9 +177,7 @@ static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
 
     s->activity.running = json_array();
     if (e == ERR_OK)
-        e = read_health(c, &s->problems, em);
-    if (e == ERR_OK && term_is_tty(stdout) && !c->json)
-        s->rollout = take_rollout(c, s->problems);
+        e = read_problems(c, s, em);
     if (e == ERR_OK)
         e = api_call(c, "GET", "/api/v1/storage", NULL, &s->storage, em);
     if (e == ERR_OK && (c->json || (term_is_tty(stdout) && !c->quiet)))
@@ -218,6 +206,7 @@ static void clear_status(struct status *s)
     json_decref(s->stats);
     json_decref(s->files);
     json_decref(s->rollout);
+    json_decref(s->findings);
     json_decref(s->members);
     json_decref(s->activity.running);
 }
@@ -294,7 +283,8 @@ static void print_cache(const json_t *cache)
 static enum err print_json(const struct status *s)
 {
     json_t *v = json_pack(
-        "{s:O, s:O, s:O, s:O, s:O, s:{s:I, s:I, s:I, s:O?}, s:O?, s:O?, s:O?}",
+        "{s:O, s:O, s:O, s:O, s:O, s:{s:I, s:I, s:I, s:O?}, s:O?, s:O?, s:O?, "
+        "s:O?}",
         "name", json_object_get(s->node, "name"), "id",
         json_object_get(s->node, "id"), "problems", s->problems, "storage",
         s->storage, "peers", json_object_get(s->node, "peers"), "transfers",
@@ -303,7 +293,8 @@ static enum err print_json(const struct status *s)
         (json_int_t)s->activity.paused, "rates",
         json_object_get(s->stats, "rates"), "cluster",
         json_object_get(s->node, "cluster"), "nodes",
-        json_object_get(s->members, "items"), "cache", s->cache);
+        json_object_get(s->members, "items"), "cache", s->cache, "findings",
+        json_object_get(s->findings, "items"));
     enum err e = v != NULL ? cli_print_json(v) : ERR_PROTO;
 
     json_decref(v);
@@ -384,6 +375,8 @@ static enum err print_status(const struct cli *c, const struct status *s)
     print_health(api_str(s->node, "name"), s->problems);
     if (c->quiet)
         return ERR_OK;
+    if (term_is_tty(stdout))
+        print_findings(s->findings);
     print_files(json_object_get(s->files, "total"));
     print_storage(s->storage);
     print_cache(s->cache);

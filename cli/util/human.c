@@ -26,38 +26,9 @@ enum err rate_parse(const char *text, uint64_t *bytes_per_s, struct errmsg *em)
 
 /* ---- sizes and durations ---- */
 
-static const char *const units[] = {"B",   "KiB", "MiB", "GiB",
-                                    "TiB", "PiB", "EiB"};
-
-/* `whole` of the unit and `frac` thousandths, cut to three digits. */
-static void print_three(uint64_t whole, unsigned frac, const char *unit,
-                        char out[static HUMAN_SIZE])
-{
-    if (whole < 10)
-        snprintf(out, HUMAN_SIZE, "%" PRIu64 ".%02u %s", whole, frac / 10,
-                 unit);
-    else if (whole < 100)
-        snprintf(out, HUMAN_SIZE, "%" PRIu64 ".%u %s", whole, frac / 100, unit);
-    else
-        snprintf(out, HUMAN_SIZE, "%" PRIu64 " %s", whole, unit);
-}
-
 void human_size(uint64_t bytes, char out[static HUMAN_SIZE])
 {
-    unsigned shift = 0;
-    uint64_t rest;
-
-    if (bytes < 1024) {
-        snprintf(out, HUMAN_SIZE, "%" PRIu64 " B", bytes);
-        return;
-    }
-    while (bytes >> shift >= 1024)
-        shift += 10;
-
-    /* Ten bits below the unit are enough for two decimals. */
-    rest = (bytes >> (shift - 10)) & 1023;
-    print_three(bytes >> shift, (unsigned)(rest * 1000 / 1024),
-                units[shift / 10], out);
+    units_round_size(bytes, out);
 }
 
 bool human_is_sparse(uint64_t bytes, uint64_t allocated)

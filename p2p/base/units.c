@@ -293,6 +293,41 @@ static void format_scaled(uint64_t v, const struct unit *u,
         snprintf(out, UNITS_TEXT_SIZE, "%" PRIu64, v);
 }
 
+static const char *const size_names[] = {"B",   "KiB", "MiB", "GiB",
+                                         "TiB", "PiB", "EiB"};
+
+/* `whole` of the unit and `frac` thousandths, cut to three digits. */
+static void print_three(uint64_t whole, unsigned frac, const char *unit,
+                        char out[static UNITS_ROUND_SIZE])
+{
+    if (whole < 10)
+        snprintf(out, UNITS_ROUND_SIZE, "%" PRIu64 ".%02u %s", whole, frac / 10,
+                 unit);
+    else if (whole < 100)
+        snprintf(out, UNITS_ROUND_SIZE, "%" PRIu64 ".%u %s", whole, frac / 100,
+                 unit);
+    else
+        snprintf(out, UNITS_ROUND_SIZE, "%" PRIu64 " %s", whole, unit);
+}
+
+void units_round_size(uint64_t bytes, char out[static UNITS_ROUND_SIZE])
+{
+    unsigned shift = 0;
+    uint64_t rest;
+
+    if (bytes < 1024) {
+        snprintf(out, UNITS_ROUND_SIZE, "%" PRIu64 " B", bytes);
+        return;
+    }
+    while (bytes >> shift >= 1024)
+        shift += 10;
+
+    /* Ten bits below the unit are enough for two decimals. */
+    rest = (bytes >> (shift - 10)) & 1023;
+    print_three(bytes >> shift, (unsigned)(rest * 1000 / 1024),
+                size_names[shift / 10], out);
+}
+
 void units_format_size(uint64_t bytes, char out[static UNITS_TEXT_SIZE])
 {
     format_scaled(bytes, printed_sizes, out);

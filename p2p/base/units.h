@@ -37,6 +37,10 @@ bool units_parse_seconds(const char *text, uint64_t *out);
  * bits. */
 bool units_parse_rate(const char *text, uint64_t *out);
 
+/* For people: three digits, rounded down, as in "976 KiB" or "1.50 GiB". */
+#define UNITS_ROUND_SIZE 24
+void units_round_size(uint64_t bytes, char out[static UNITS_ROUND_SIZE]);
+
 /* The exact value in the largest unit that divides it: "16MiB", "90s". Every
  * released version reads these forms. */
 #define UNITS_TEXT_SIZE 32

@@ -173,6 +173,8 @@ ROUTE("GET", V1 "/logs", "getLogs",
       BODY_NONE, SCOPE_NODE_READ, handle_logs)
 ROUTE("GET", V1 "/log-shipping", "getLogShipping", "", BODY_NONE,
       SCOPE_NODE_READ, handle_log_shipping)
+ROUTE("GET", V1 "/findings", "listFindings", "passed time cursor limit",
+      BODY_NONE, SCOPE_NODE_READ, handle_findings)
 ROUTE("GET", V1 "/diag", "getDiag", "download", BODY_NONE, SCOPE_NODE_READ,
       handle_diag)
 ROUTE("GET", V1 "/diag/tasks", "getDiagTasks", "cursor limit", BODY_NONE,

@@ -214,6 +214,7 @@ static void read_link_record(struct presence_slot *s, const struct node *n,
     copy_identity(&s->entry, links.name, links.agent);
     s->entry.has_free_bytes = links.has_room;
     s->entry.free_bytes = links.room;
+    s->entry.is_almost_full = links.has_used && links.room < links.used / 19;
     s->entry.has_cache = links.has_cache;
     s->entry.cache = links.cache;
     s->entry.cache_ms =

@@ -29,6 +29,7 @@ struct presence_entry {
     bool has_address, has_free_bytes;
     struct addr address; /* for p2p */
     uint64_t free_bytes; /* as store_room() */
+    bool is_almost_full; /* less than 5 % of its capacity is free; not saved */
     bool has_cache; /* false for an older version; the cache is not saved */
     struct cache_stats cache;
     uint64_t cache_ms; /* when `cache` was published; local wall clock */

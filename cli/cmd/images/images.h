@@ -140,9 +140,6 @@ ERR_RESULT enum err image_read_where(const struct opts *o, json_t *where,
 
 /* Print one line of `firn images show`, unless `text` is "". */
 void image_print_field(const char *title, const char *text);
-/* Is a node fetching each version that has too few replicas? The dashboard applies the same rule.
- * Returns false if the node is too old to report that, or if the request fails. */
-bool image_is_shortage_rollout(struct cli *c);
 /* Print the lines about replicas, running downloads and saved bytes. */
 void image_print_rollout(const json_t *image, const json_t *placement);
 

@@ -131,21 +131,3 @@ void image_print_rollout(const json_t *image, const json_t *placement)
     }
     print_savings(places);
 }
-
-static enum err refuse_stalled(const json_t *image, void *arg)
-{
-    const json_t *replicas = json_object_get(image, "replicas");
-    bool is_stalled =
-        api_flag(replicas, "unreadable") ||
-        (api_flag(replicas, "short") && api_u64(replicas, "fetching", 0) == 0);
-
-    return !json_is_object(replicas) || is_stalled ? ERR_CONFLICT : ERR_OK;
-}
-
-bool image_is_shortage_rollout(struct cli *c)
-{
-    struct errmsg ignored = {0};
-
-    return pages_walk_all(c, "/api/v1/images", refuse_stalled, NULL,
-                          &ignored) == ERR_OK;
-}

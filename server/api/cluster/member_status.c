@@ -150,6 +150,9 @@ enum err member_count(struct daemon *d, struct member_counts *out)
         e = member_describe_all(d, &all, &len);
     for (size_t i = 0; i < len; i++) {
         out->members[all[i].state]++;
+        out->has_lost_member |=
+            all[i].state == MEMBER_OFFLINE &&
+            all[i].known.last_seen_ms >= d->node->started_wall_ms;
         out->voters[all[i].state] += all[i].role == MEMBER_ROLE_LEADER ||
                                      all[i].role == MEMBER_ROLE_VOTER;
     }

@@ -55,5 +55,7 @@ json_t *json_member_state(const struct member_report *m);
 /* The number of members in each state. All are 0 if this node is not in a cluster. */
 struct member_counts {
     size_t members[MEMBER_STATES], voters[MEMBER_STATES];
+    bool
+        has_lost_member; /* one is offline that was online since this node started */
 };
 ERR_RESULT enum err member_count(struct daemon *d, struct member_counts *out);

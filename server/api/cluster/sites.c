@@ -6,6 +6,7 @@
 #include "images/copies.h"
 #include "images/labels.h"
 #include "raft/consensus.h"
+#include "server/api/findings/findings.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
 #include "server/http/items.h"
@@ -32,7 +33,7 @@ struct site_loss {
 struct site_census {
     struct survey *survey;
     struct site_loss *sites;
-    size_t len;
+    size_t len, voters;
     size_t *site_of; /* for each node of the roster: an index, or NO_SITE */
 };
 
@@ -135,10 +136,14 @@ static void count_configs(struct site_census *c, const struct configs *configs,
     }
 }
 
-/* Takes the names. */
+static bool loses_majority(const struct site_loss *s, size_t voters)
+{
+    return s->voters > 0 && 2 * s->voters >= voters;
+}
+
 static json_t *json_content(const struct site_content *content)
 {
-    return json_pack("{s:o, s:o}", "count", json_u64(content->count), "names",
+    return json_pack("{s:o, s:O}", "count", json_u64(content->count), "names",
                      content->names);
 }
 
@@ -148,35 +153,105 @@ static json_t *json_site(const struct site_loss *s, size_t voters)
         "{s:o, s:o, s:o, s:b, s:o, s:o}", "name",
         json_stringn((const char *)s->name.ptr, s->name.len), "members",
         json_u64(s->members), "voters", json_u64(s->voters), "loses_majority",
-        (int)(s->voters > 0 && 2 * s->voters >= voters), "lost_images",
-        json_content(&s->images), "lost_configs", json_content(&s->configs));
+        (int)loses_majority(s, voters), "lost_images", json_content(&s->images),
+        "lost_configs", json_content(&s->configs));
+}
+
+/* The caller calls clear_census(), also after the result false, which means out of memory. */
+static bool take_census(struct site_census *c, struct daemon *d)
+{
+    size_t *holders;
+
+    *c = (struct site_census){.survey = copies_survey(d->copies)};
+    survey_nodes(c->survey);
+    c->sites = calloc(c->survey->roster.len + 1, sizeof *c->sites);
+    c->site_of = calloc(2 * (c->survey->roster.len + 1), sizeof *c->site_of);
+    if (c->sites == NULL || c->site_of == NULL)
+        return false;
+    holders = c->site_of + c->survey->roster.len + 1;
+    group_members(c);
+    c->voters = count_voters(c, node_kv_consensus(d->kv));
+    if (c->len > 0) {
+        count_images(c);
+        count_configs(c, d->configs, holders);
+    }
+    return true;
+}
+
+static void clear_census(struct site_census *c)
+{
+    for (size_t i = 0; i < c->len; i++) {
+        json_decref(c->sites[i].images.names);
+        json_decref(c->sites[i].configs.names);
+    }
+    free(c->site_of);
+    free(c->sites);
+}
+
+/* Append as in "4 images (a:1, b:1, c:1, ...)", unless the count is 0. */
+static void append_lost(struct errmsg *cost, const struct site_content *lost,
+                        const char *noun)
+{
+    if (lost->count == 0)
+        return;
+    err_append(cost, "%s%zu %s%s (", *cost->text != '\0' ? " and " : "",
+               lost->count, noun, lost->count == 1 ? "" : "s");
+    for (size_t i = 0; i < json_array_size(lost->names); i++)
+        err_append(cost, "%s%s", i > 0 ? ", " : "",
+                   json_string_value(json_array_get(lost->names, i)));
+    err_append(cost, "%s)", lost->count > NAMED_MAX ? ", ..." : "");
+}
+
+void check_sites(struct findings *f)
+{
+    struct site_census c;
+    bool is_spread = take_census(&c, f->stats.job.daemon) && c.len > 1,
+         has_cost = false;
+
+    for (const struct site_loss *s = c.sites; is_spread && s < c.sites + c.len;
+         s++) {
+        struct errmsg name, content = {0};
+
+        err_set(&name, "%.*s", (int)s->name.len, (const char *)s->name.ptr);
+        append_lost(&content, &s->images, "image");
+        append_lost(&content, &s->configs, "configuration");
+        /* One of two sites always has the majority, so that is not a fault. */
+        if (loses_majority(s, c.voters) && c.len > 2)
+            findings_add(
+                f, "site_has_majority", name.text,
+                "the loss of the site %s would cost the majority of the voters",
+                name.text);
+        else if (loses_majority(s, c.voters))
+            findings_pass(f, "sites",
+                          "the loss of the site %s would cost the majority of "
+                          "the voters; a third site would prevent that",
+                          name.text);
+        if (*content.text != '\0')
+            findings_add(
+                f, "site_has_only_replicas", name.text,
+                "the loss of the site %s would cost all replicas of %s",
+                name.text, content.text);
+        has_cost |= loses_majority(s, c.voters) || *content.text != '\0';
+    }
+    if (is_spread && !has_cost)
+        findings_pass(
+            f, "sites",
+            "the majority of the voters, all images and all configurations "
+            "survive the loss of any one of the %zu sites",
+            c.len);
+    clear_census(&c);
 }
 
 static void sites_run(void *arg)
 {
     struct sites_job *j = arg;
-    struct daemon *d = j->job.daemon;
-    struct site_census c = {.survey = copies_survey(d->copies)};
-    size_t *holders, voters;
+    struct site_census c;
 
-    survey_nodes(c.survey);
-    c.sites = calloc(c.survey->roster.len + 1, sizeof *c.sites);
-    c.site_of = calloc(c.survey->roster.len + 1, sizeof *c.site_of);
-    holders = calloc(c.survey->roster.len + 1, sizeof *holders);
-    if (c.sites != NULL && c.site_of != NULL && holders != NULL) {
-        group_members(&c);
-        voters = count_voters(&c, node_kv_consensus(d->kv));
-        if (c.len > 0) {
-            count_images(&c);
-            count_configs(&c, d->configs, holders);
-        }
+    if (take_census(&c, j->job.daemon))
         j->items = json_array();
-        for (size_t i = 0; i < c.len; i++)
-            j->items = json_push(j->items, json_site(&c.sites[i], voters));
-    }
-    free(holders);
-    free(c.site_of);
-    free(c.sites);
+    for (size_t i = 0; i < c.len; i++)
+        j->items = json_push(j->items, json_site(&c.sites[i], c.voters));
+    clear_census(&c);
     job_finish(&j->job, j->items != NULL ? ERR_OK : ERR_NOMEM);
 }
 

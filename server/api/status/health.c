@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "documents/documents.h"
 #include "server/api/auth/login.h"
+#include "server/api/findings/findings.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/node.h"
@@ -406,38 +407,44 @@ void handle_livez(struct call *c)
     report_reply(&r, "livez");
 }
 
-/* Off because someone wanted it so is well. */
-static void report_p2p(struct health_report *r, const struct stats_job *s)
+/* Adds the line of a component that has a finding. Returns false if it has none. */
+static bool report_finding(struct health_report *r, const char *component)
 {
-    bool excluded = is_excluded(r->call, "p2p");
-    char why[ERRMSG_MAX + 16];
+    const struct findings *f = r->call->job;
+    const char *name, *problem;
+    json_t *item;
+    size_t i;
+    int is_ready;
 
-    if (s->p2p == P2P_STOPPED && !excluded) {
-        (void)!buf_printf(&r->text, "[+]p2p off (stopped by request)\n");
-    } else if (s->p2p == P2P_DISABLED && !excluded) {
-        (void)!buf_printf(&r->text, "[+]p2p off (p2p.enabled=false)\n");
-    } else if (s->p2p == P2P_FAILED) {
-        report_add(r, "p2p", s->p2p_error);
-    } else if (s->not_bound[0] != '\0') {
-        snprintf(why, sizeof why, "not bound: %s", s->not_bound);
-        report_degraded(r, "p2p", why);
-    } else {
-        report_add(r, "p2p", NULL);
+    json_array_foreach(f->items, i, item)
+    {
+        if (json_unpack(item, "{s:s, s:s, s:b}", "component", &name, "problem",
+                        &problem, "ready", &is_ready) != 0 ||
+            strcmp(name, component) != 0)
+            continue;
+        (is_ready ? report_degraded : report_add)(r, component, problem);
+        return true;
     }
+    return false;
 }
 
-static void report_clone(struct health_report *r, const struct stats_job *s)
+/* `is_listed`: the component has a line even without a finding. */
+static void report_component(struct health_report *r, const char *component,
+                             bool is_listed)
 {
-    char at[ADDR_TEXT_SIZE], why[256];
+    if (!report_finding(r, component) && is_listed)
+        report_add(r, component, NULL);
+}
 
-    if (!s->has_clone)
-        return;
-    addr_format(&s->clone, at);
-    snprintf(why, sizeof why,
-             "another node, at %s, has the same key; give one of them a new "
-             "identity with firnd --new-identity",
-             at);
-    report_degraded(r, "identity", why);
+static void report_p2p(struct health_report *r, const struct stats_job *s)
+{
+    if ((s->p2p == P2P_STOPPED || s->p2p == P2P_DISABLED) &&
+        !is_excluded(r->call, "p2p"))
+        (void)!buf_printf(&r->text, "[+]p2p off (%s)\n",
+                          s->p2p == P2P_STOPPED ? "stopped by request"
+                                                : "p2p.enabled=false");
+    else
+        report_component(r, "p2p", true);
 }
 
 /* A source may work and yet have had trouble with one entry, or for a moment;
@@ -457,25 +464,14 @@ static void report_source(struct health_report *r, enum discovery_kind k,
 {
     const char *name = discovery_kind_name(k);
 
-    switch (s->state) {
-    case DISCOVERY_OFF:
-        if (is_excluded(r->call, name))
-            report_add(r, name, NULL);
-        else
-            (void)!buf_printf(&r->text, "[+]%s off\n", name);
-        break;
-    case DISCOVERY_FAILED:
-        report_degraded(r, name, s->error);
-        break;
-    case DISCOVERY_STARTING:
-    case DISCOVERY_RUNNING:
+    if (s->state == DISCOVERY_OFF && !is_excluded(r->call, name))
+        (void)!buf_printf(&r->text, "[+]%s off\n", name);
+    else if (!report_finding(r, name))
         report_running(r, name, s->error);
-        break;
-    }
 }
 
 /* A time yet to come is one of a clock that was wrong. */
-static bool is_recent(uint64_t wall_ms)
+bool diag_is_recent(uint64_t wall_ms)
 {
     uint64_t now = clock_wall_ms();
 
@@ -492,93 +488,10 @@ static void report_docs(struct health_report *r, const struct stats_job *s)
         const struct diag_task *t = &s->tasks[i];
 
         if (strcmp(t->name, "docs.sync") == 0 &&
-            is_recent(t->state.last_error_ms))
+            diag_is_recent(t->state.last_error_ms))
             trouble = t->state.last_error;
     }
     report_running(r, "docs", trouble);
-}
-
-/* The keys of the cluster: can they be read and written? */
-static void report_keys(struct health_report *r, const struct stats_job *s)
-{
-    const char *why = s->keys_missing.text;
-
-    if (s->keys.write == ERR_OK && why[0] == '\0')
-        report_add(r, "keys", NULL);
-    else if (s->keys.state != CONSENSUS_NONE)
-        report_degraded(
-            r, "keys",
-            why[0] != '\0' ? why : "waiting for the other members to respond");
-}
-
-/* A node whose settings name a cluster is not ready until it is a member. */
-static void report_join(struct health_report *r,
-                        const struct provision_status *s)
-{
-    if (s->state == PROVISION_OFF || s->has_left)
-        return;
-    if (s->state == PROVISION_IGNORED)
-        report_degraded(r, "join", s->reason.text);
-    else
-        report_add(r, "join",
-                   s->state != PROVISION_JOINED ? s->reason.text : NULL);
-}
-
-static void report_unreadable(struct health_report *r,
-                              const struct copies_shortage *s)
-{
-    char why[sizeof s->unreadable_names + 128], more[32] = "";
-    bool is_one = s->unreadable == 1;
-
-    if (s->unreadable > COPIES_NAMED_MAX)
-        snprintf(more, sizeof more, " and %" PRIu64 " more",
-                 s->unreadable - COPIES_NAMED_MAX);
-    snprintf(why, sizeof why, "%s%s %s no replica online, and %s unreadable",
-             s->unreadable_names, more, is_one ? "has" : "have",
-             is_one ? "is" : "are");
-    report_degraded(r, "images",
-                    caller_may_read(&r->call->caller, ACL_IMAGE)
-                        ? why
-                        : "some versions have no replica online");
-}
-
-static void report_images(struct health_report *r, const struct copies_stats *s)
-{
-    uint64_t count = s->shortage.underreplicated;
-    char why[COPIES_TEXT_SIZE + 64];
-
-    if (count > 0 && !caller_may_read(&r->call->caller, ACL_IMAGE)) {
-        report_degraded(r, "images", "some versions have too few replicas");
-    } else if (count > 1) {
-        snprintf(why, sizeof why,
-                 "%s (%" PRIu64 " versions have too few replicas)",
-                 s->shortage.worst, count);
-        report_degraded(r, "images", why);
-    } else if (count == 1) {
-        report_degraded(r, "images", s->shortage.worst);
-    } else if (s->images > 0) {
-        report_add(r, "images", NULL);
-    }
-}
-
-/* A damaged database is read and written on, as far as it goes. */
-static void report_store(struct health_report *r, const struct store_stats *s)
-{
-    if (s->health == ERR_OK && s->is_db_damaged)
-        report_degraded(r, "store", "firn.db is damaged; see the log");
-    else
-        report_add(r, "store",
-                   s->health != ERR_OK ? err_text(s->health) : NULL);
-}
-
-static void report_http(struct health_report *r, enum err e)
-{
-    const char *not_bound = api_not_bound(r->call->api, 0);
-
-    if (e != ERR_CLOSED && not_bound != NULL)
-        report_degraded(r, "http", not_bound);
-    else
-        report_add(r, "http", e == ERR_CLOSED ? "the node is stopping" : NULL);
 }
 
 static void ready_answered(struct call *c)
@@ -593,33 +506,40 @@ static void ready_answered(struct call *c)
                                 : loop_fault(c));
     if (e == ERR_OK) {
         if (s->copies.shortage.unreadable > 0)
-            report_unreadable(&r, &s->copies.shortage);
-        report_store(&r, &s->store);
+            report_component(&r, "images", true);
+        report_component(&r, "store", true);
         report_docs(&r, s);
-        report_join(&r, &s->join);
-        report_keys(&r, s);
+        report_component(&r, "cluster", false);
+        report_component(&r, "join",
+                         s->join.state != PROVISION_OFF && !s->join.has_left);
+        report_component(&r, "keys",
+                         s->keys.write == ERR_OK &&
+                             *s->keys_missing.text == '\0');
         if (s->copies.shortage.unreadable == 0)
-            report_images(&r, &s->copies);
+            report_component(&r, "images", s->copies.images > 0);
         report_p2p(&r, s);
-        report_clone(&r, s);
+        report_component(&r, "identity", false);
         for (int k = 0; k < DISCOVERY_KINDS && s->has_peers; k++)
             report_source(&r, (enum discovery_kind)k, &s->discovery[k]);
     }
-    report_http(&r, e);
+    if (e == ERR_CLOSED)
+        report_add(&r, "http", "the node is stopping");
+    else
+        report_component(&r, "http", true);
     report_reply(&r, "readyz");
 }
 
 void handle_readyz(struct call *c)
 {
-    struct stats_job *stats;
+    struct findings *f;
 
     if (!check_params(c))
         return;
     call_find_caller(c); /* the names of images need a login */
-    stats = call_job(c, sizeof *stats, stats_run, stats_release);
-    if (stats == NULL)
+    f = call_job(c, sizeof *f, findings_run, findings_release);
+    if (f == NULL)
         return;
-    stats->job.timeout_ms = READY_TIMEOUT_MS;
+    f->stats.job.timeout_ms = READY_TIMEOUT_MS;
     call_run_any(c, ready_answered);
 }
 
@@ -630,7 +550,7 @@ static void hide_error(const struct call *c, const char *task, char *text,
                        size_t size)
 {
     if (*text != '\0' && !caller_may_read(&c->caller, diag_task_kind(task)))
-        snprintf(text, size, "This login may not read the details.");
+        snprintf(text, size, DIAG_HIDDEN);
 }
 
 static json_t *task(const struct diag_task *t)

@@ -52,3 +52,7 @@ uint64_t diag_total(const struct diag *d); /* noted in all */
 
 /* [any] The kind of object that the errors of a task can name. */
 enum acl_kind diag_task_kind(const char *task);
+#define DIAG_HIDDEN "This login may not read the details."
+
+/* [any] Was this time within the last ten minutes? */
+bool diag_is_recent(uint64_t wall_ms);

@@ -24,6 +24,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "documents/documents.h"
+#include "server/api/findings/findings.h"
 #include "server/api/routes.h"
 #include "server/api/status/node.h"
 #include "server/api/status/prometheus.h"
@@ -45,7 +46,7 @@
 #define LABEL_SIZE (2 * NAME_SIZE - 1) /* of the same name with escapes */
 
 struct metrics_job {
-    struct stats_job stats;
+    struct findings findings;
     /* ---- */
     struct store_space space;
     /* The first offline members in order of id, so that all nodes name the same members. */
@@ -1060,7 +1061,7 @@ static void read_statm(unsigned long long *size, unsigned long long *resident)
     fclose(f);
 }
 
-static uint64_t count_fds(void)
+uint64_t metrics_count_fds(void)
 {
     DIR *d = opendir("/proc/self/fd");
     uint64_t n = 0;
@@ -1110,7 +1111,8 @@ static void metrics_process(struct metrics *m)
                   "Resident memory, in bytes.", resident * page);
     metrics_gauge(m, "process_virtual_memory_bytes",
                   "Virtual memory, in bytes.", size * page);
-    metrics_gauge(m, "process_open_fds", "Open file descriptors.", count_fds());
+    metrics_gauge(m, "process_open_fds", "Open file descriptors.",
+                  metrics_count_fds());
     metrics_gauge(m, "process_max_fds",
                   "Maximum number of open file descriptors.", fds.rlim_cur);
     metrics_family(m, "process_start_time_seconds", "gauge",
@@ -1124,7 +1126,8 @@ static enum err list_offline(struct metrics_job *job)
 {
     struct member_report *all = NULL;
     size_t len = 0;
-    enum err e = member_describe_all(job->stats.job.daemon, &all, &len);
+    enum err e =
+        member_describe_all(job->findings.stats.job.daemon, &all, &len);
 
     for (size_t i = 0; i < len && job->offline_len < OFFLINE_MAX; i++)
         if (all[i].state == MEMBER_OFFLINE &&
@@ -1139,8 +1142,8 @@ static enum err count_services(struct metrics_job *job)
 {
     struct service_offer *all = NULL;
     size_t len = 0;
-    enum err e =
-        directory_list(job->stats.job.daemon->directory, NULL, &all, &len);
+    enum err e = directory_list(job->findings.stats.job.daemon->directory, NULL,
+                                &all, &len);
 
     for (size_t i = 0; i < len; i++) {
         job->own_services += all[i].is_self;
@@ -1185,12 +1188,12 @@ static void add_services(struct metrics *m, const struct metrics_job *job)
     metrics_add(m, "{state=\"offline\"} %" PRIu64, job->offline_services);
     metrics_counter(m, "firn_service_leases_expired_total",
                     "Registrations on this node whose lease was not renewed.",
-                    registry_expire(job->stats.job.daemon->registry));
+                    registry_expire(job->findings.stats.job.daemon->registry));
 }
 
 static void count_configs(struct metrics_job *job)
 {
-    struct daemon *d = job->stats.job.daemon;
+    struct daemon *d = job->findings.stats.job.daemon;
     const struct configuration *c;
 
     job->config_failures = d->config_failures;
@@ -1263,7 +1266,7 @@ static void add_configs(struct metrics *m, const struct metrics_job *job)
 
 static void count_rollouts(struct metrics_job *job)
 {
-    const struct rollouts *r = job->stats.job.daemon->rollouts;
+    const struct rollouts *r = job->findings.stats.job.daemon->rollouts;
     const struct rollout_summary *s;
     size_t it = 0;
 
@@ -1290,6 +1293,18 @@ static void add_rollouts(struct metrics *m, const struct metrics_job *job)
         metrics_add(m, "{rollout=\"%s\"} 1", job->stuck[i]);
 }
 
+static void add_findings(struct metrics *m, const struct findings *f)
+{
+    metrics_family(m, "firn_findings", "gauge",
+                   "Current findings, by the codes of troubleshooting.md. Only "
+                   "the leader counts those of configurations and sites, and "
+                   "only a draining node counts its blocked drain.");
+    for (size_t i = 0; i < finding_codes_len; i++)
+        metrics_add(m, "{code=\"%s\",severity=\"%s\"} %" PRIu64,
+                    finding_codes[i].code,
+                    severity_name(finding_codes[i].severity), f->counts[i]);
+}
+
 static void metrics_run(void *arg)
 {
     struct metrics_job *job = arg;
@@ -1297,26 +1312,27 @@ static void metrics_run(void *arg)
 
     count_configs(job);
     count_rollouts(job);
-    count_refusals(job, job->stats.job.node);
+    count_refusals(job, job->findings.stats.job.node);
     memcpy(job->consumer_refusals,
-           job->stats.job.node->cluster.consumers.refusals,
+           job->findings.stats.job.node->cluster.consumers.refusals,
            sizeof job->consumer_refusals);
     if (e == ERR_OK)
         e = count_services(job);
     if (e != ERR_OK) {
-        job_finish(&job->stats.job, e);
+        job_finish(&job->findings.stats.job, e);
         return;
     }
-    job->space = store_get_space(job->stats.job.daemon->node->store);
-    job->failed_import_ms =
-        transfers_failed_import_ms(job->stats.job.daemon->node->transfers);
-    stats_run(&job->stats);
+    job->space = store_get_space(job->findings.stats.job.daemon->node->store);
+    job->failed_import_ms = transfers_failed_import_ms(
+        job->findings.stats.job.daemon->node->transfers);
+    job->findings.depth = FINDINGS_SCRAPE;
+    findings_run(&job->findings);
 }
 
 static void answered(struct call *c)
 {
     const struct metrics_job *job = c->job;
-    const struct stats_job *s = &job->stats;
+    const struct stats_job *s = &job->findings.stats;
     struct metrics m;
 
     metrics_open(&m);
@@ -1343,6 +1359,7 @@ static void answered(struct call *c)
     add_configs(&m, job);
     add_rollouts(&m, job);
     add_trust(&m, job);
+    add_findings(&m, &job->findings);
     add_service_calls(&m, c->daemon);
     metrics_gauge(&m, "firn_http_sse_clients", "Open event streams.",
                   s->event_clients);
@@ -1360,6 +1377,6 @@ static void answered(struct call *c)
 
 void handle_metrics(struct call *c)
 {
-    if (call_job(c, sizeof(struct metrics_job), metrics_run, stats_release))
+    if (call_job(c, sizeof(struct metrics_job), metrics_run, findings_release))
         call_run(c, SUBJECT_NODE, answered);
 }

@@ -239,9 +239,8 @@ static enum err add_uses(const struct leases *leases, bool is_open,
     return ERR_OK;
 }
 
-void stats_run(void *arg)
+enum err stats_read(struct stats_job *stats)
 {
-    struct stats_job *stats = arg;
     struct daemon *daemon = stats->job.daemon;
     struct node *n = daemon->node;
     enum err e = member_count(daemon, &stats->members);
@@ -277,7 +276,12 @@ void stats_run(void *arg)
              node_p2p_not_bound(n));
     stats->errors = diag_total(daemon->diag);
     stats->tasks_len = diag_tasks(daemon->diag, stats->tasks);
-    job_finish(&stats->job, e == ERR_OK ? add_peers(n, stats) : e);
+    return e == ERR_OK ? add_peers(n, stats) : e;
+}
+
+void stats_run(void *arg)
+{
+    job_finish(arg, stats_read(arg));
 }
 
 void stats_release(void *arg)

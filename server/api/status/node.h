@@ -68,6 +68,10 @@ struct stats_job {
     size_t top_len;
 };
 job_fn stats_run, stats_release;
+/* [loop] As stats_run(), but leaves the job open. ERR_NOMEM */
+ERR_RESULT enum err stats_read(struct stats_job *stats);
+/* [any] The open file descriptors of the process. */
+uint64_t metrics_count_fds(void);
 
 /* [loop] The feature levels of this node and its cluster (schema FeatureLevel). NULL:
  * out of memory. */

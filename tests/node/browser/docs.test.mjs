@@ -24,6 +24,7 @@ async function start(t, docs) {
   const none = { json: { items: [], next: null } };
   const fake = await fakeNode(t, {
     'GET /api/v1/node': { json: node },
+    'GET /api/v1/findings': { json: { items: [], next: null } },
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/blobs': none,
     'GET /api/v1/transfers': none,

@@ -50,6 +50,7 @@ async function fake(t, routes = {}) {
   const streams = new Set();
   const it = await fakeNode(t, {
     'GET /api/v1/node': { json: node },
+    'GET /api/v1/findings': { json: { items: [], next: null } },
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/files': (request, response, url) => it.answer(response, { json: {
       items: blobs.filter(({ hash }) => url.searchParams.get('hashes')?.includes(hash) ?? true), next: null } }),

@@ -28,7 +28,7 @@ import { languages, operationsOf, pathOf } from '../../../web/src/lib/openapi.js
 import { configStatus, imageStatus } from '../../../web/src/lib/node_status.js';
 import { describeProblem } from '../../../web/src/lib/problems.js';
 import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
-import { summaryOf, issuesOf, nodeCounts } from '../../../web/src/lib/verdict.js';
+import { findingsOfParts, summaryOf, issuesOf, nodeCounts } from '../../../web/src/lib/verdict.js';
 import { awayPeer, killed, mesh, nodeId, peer, ring, topologyLink, topologyNode }
   from '../lib/fake_network.mjs';
 
@@ -374,7 +374,7 @@ test('every path that the page calls is in the description of the interface', ()
 });
 
 const well = {
-  node: { p2p_state: 'running', p2p: {} }, parts: [], now: Date.parse('2026-12-24T10:00:00Z'),
+  node: { p2p_state: 'running', p2p: {} }, findings: [], now: Date.parse('2026-12-24T10:00:00Z'),
   storage: { used: 10, free: 90 * 2 ** 30, quota: 0, by: { cache: { bytes: 0 } } },
   machines: [{ id: 'a', name: 'attic', self: true, connected: true },
     { id: 'b', name: 'barn', self: false, connected: true }],
@@ -384,24 +384,21 @@ const well = {
 test('the first line says that all is well, or the worst first', () => {
   assert.deepEqual(issuesOf(well), []);
   assert.equal(summaryOf(well), '2 nodes, 1 transfer, 90.0 GiB free');
-  const lost = { ...well.machines[1], connected: false };
   const failed = { state: 'failed', hash: 'ab'.repeat(32), name: 'x.iso', ended: '2026-12-24T09:30:00Z',
     error: { code: 'not_found', detail: 'peer 1 says no; peer 2 says no' } };
-  const troubles = issuesOf({ ...well, machines: [well.machines[0], lost], transfers: [failed],
-    storage: { ...well.storage, used: 99, free: 1 },
-    parts: [{ name: 'store', state: 'failed', text: 'disk full' }] });
-  assert.deepEqual(troubles.map((it) => it.text), ['The node’s storage has an error.',
-    'Storage is almost full: 1 B free.', 'barn is offline.', 'x.iso could not be fetched: no node has the file.']);
-  assert.equal(troubles[0].details, 'disk full');
+  const conflict = (version) => ({ code: 'image_conflict', severity: 'warning', title: 'A conflict',
+    subject: `x:${version}`, page: `images/x/${version}` });
+  const shown = (...findings) => issuesOf({ ...well, transfers: [failed], findings }).map(({ text, href }) => [text, href]);
+  assert.deepEqual(shown(conflict(1), ...findingsOfParts(parseReadyz('[+]loop ok\n[-]store failed: disk full'))), [
+    ['The component store is failing.', '#/logs'], ['A conflict: x:1.', '#/images/x/1'],
+    ['x.iso could not be fetched: no node has the file.', '#/transfers/failed']]);
+  assert.deepEqual(shown(conflict(1), conflict(2))[0], ['A conflict: x:1 and x:2.', '#/images']);
   assert.equal(issuesOf({ ...well, transfers: [{ ...failed, ended: '2026-12-24T08:00:00Z' }] }).length, 0);
   const [first, second] = ['2026-12-24T09:00:00Z', '2026-12-24T09:40:00Z'];
   assert.deepEqual(issuesOf({ ...well, transfers: [{ ...failed, created: first },
     { hash: failed.hash, state: 'running', created: second }] }), [], 'it is fetched again');
-  const open = { ...well.node, http_protected: false, http_listening: ['127.0.0.1:80', '0.0.0.0:80'] };
-  const at = (host, node = open) => issuesOf({ ...well, node, host }).length;
-  assert.deepEqual([at('nas.lan'), at('localhost'), at('127.0.0.1'), at('[::1]'),
-    at('nas.lan', { ...open, http_protected: true }),
-    at('nas.lan', { ...open, http_listening: ['127.0.0.1:80'] })], [1, 0, 0, 0, 0, 0]);
+  const toneAt = (host) => issuesOf({ ...well, host, findings: [{ code: 'http_open', severity: 'warning' }] })[0].tone;
+  assert.deepEqual(['nas.lan', 'localhost', '127.0.0.1', '[::1]'].map(toneAt), ['warn', 'note', 'note', 'note']);
 });
 
 test('a failed transfer is no problem after its content has arrived', () => {
@@ -425,78 +422,6 @@ test('a failed transfer is no problem after its content has arrived', () => {
 test('an event does not remove the name of a listed transfer', () => {
   const event = { hash: 'ab'.repeat(32), name: null };
   assert.equal(titleOf(withEvent({ ...event, name: 'webserver:1.2' }, event)), 'webserver:1.2');
-});
-
-test('the first line names an image with too few replicas, and leads to the images', () => {
-  const troubles = (line) => issuesOf({ ...well, images: [{}], parts: parseReadyz(line) });
-  assert.deepEqual(troubles('[+]images ok'), []);
-  assert.deepEqual(troubles('[!]images degraded: x:1 has 1 of 2 replicas')
-    .map(({ text, href }) => [text, href]), [['Images: x:1 has 1 of 2 replicas.', '#/images']]);
-});
-
-test('a follower that is pending for over a minute is a problem, unless it runs with --once', () => {
-  const links = (ageMs, once) => issuesOf({ ...well, configs: [{ name: 'web',
-    published: new Date(well.now - ageMs).toISOString(), followers: { pending: 1, pending_once: once } }] })
-    .map(({ href }) => href);
-  assert.deepEqual([links(61_000, 0), links(59_000, 0), links(61_000, 1)], [['#/configurations/web'], [], []]);
-});
-
-test('a failed follower is reported with the revision that was refused', () => {
-  const configs = [{ name: 'web', revision: 3, refused: { revision: 4 }, followers: { failed: 1 } }];
-  assert.deepEqual(issuesOf({ ...well, configs }).map(({ text }) => text),
-    ['This node refuses a revision of web.', '1 follower could not apply revision 4 of web.']);
-});
-
-test('a rollout is no problem, but replicas that no node fetches are one', () => {
-  const troubles = (replicas) => issuesOf({ ...well, images: [{ name: 'x', version: '1', replicas }],
-    parts: parseReadyz('[!]images degraded: x:1 has 1 of 3 replicas') }).map(({ text, href }) => [text, href]);
-  assert.deepEqual(troubles({ wanted: 3, online: 1, fetching: 2, short: true }), []);
-  assert.deepEqual(troubles({ wanted: 3, online: 1, fetching: 0, short: true }),
-    [['x:1 has 1 of 3 replicas.', '#/images/x/1']]);
-  assert.deepEqual(troubles({ wanted: 3, online: 2, fetching: 0, refused: 1, short: true }), []);
-  assert.equal(troubles({ wanted: 3, online: 1, fetching: 0, refused: 1, short: true }).length, 1);
-  assert.deepEqual(troubles({ wanted: null, online: 0, fetching: 0, short: false, unreadable: true }),
-    [['No replica of x:1 is online.', '#/images/x/1']]);
-});
-
-test('problems of all subjects are listed together, errors first, each with its page', () => {
-  const image = (version, more) => ({ name: 'x', version, replicas: {}, ...more });
-  const place = (name, more) => ({ name, state: 'wanted', connected: true, progress: { error: 'no' }, ...more });
-  const heldBack = [{ id: 'b', name: 'barn', reason: 'older_version' }, { id: 'c', name: 'cellar', reason: 'setting' }];
-  const issues = issuesOf({ ...well,
-    node: { ...well.node, cluster: { feature_level: { held_back_by: heldBack } } },
-    parts: parseReadyz('[!]docs degraded: the cause'),
-    images: [image('1', { replicas: { wanted: 2, online: 1, short: true } }),
-      image('2', { replicas: { online: 0, short: true, unreadable: true } }),
-      image('3', { conflict: true }), image('3', { conflict: true })],
-    rollouts: [image('4', { items: [place('barn'), place('cellar', { connected: false })] }),
-      image('5', { items: [place('attic', { progress: { error: null } }), place('den', { state: 'kept' })] })],
-    configs: [{ name: 'web', refused: { revision: 4 } }], blocked: [{ id: 'a', name: 'attic' }] });
-  assert.deepEqual(issues.map(({ text, href }) => [text, href]), [
-    ['No replica of x:2 is online.', '#/images/x/2'],
-    ['A document sync has failed.', '#/logs'],
-    ['x:1 has 1 of 2 replicas.', '#/images/x/1'],
-    ['The rollout of x:4 has failed on barn.', '#/images/x/4'],
-    ['This node refuses a revision of web.', '#/configurations/web'],
-    ['Two nodes added x:3 with different content.', '#/images/x/3'],
-    ['The drain of attic cannot finish.', '#/nodes/a'],
-    ['An older version runs on barn.', '#/nodes/b']]);
-});
-
-test('every component that is not ready has a remedy, with a link', () => {
-  for (const name of ['loop', 'store', 'join', 'keys', 'p2p', 'identity', 'http', 'docs', 'mdns']) {
-    const [{ remedy, details, href }] =
-      issuesOf({ ...well, parts: parseReadyz(`[!]${name} degraded: the cause`) });
-    assert.ok(remedy && href, name);
-    assert.equal(details, 'the cause');
-  }
-});
-
-test('a full member is a problem, and an ephemeral member that is offline is none', () => {
-  const [self, barn] = well.machines;
-  const troubles = (it, full) => issuesOf({ ...well, full, machines: [self, { ...barn, ...it }] }).map(({ text }) => text);
-  assert.deepEqual(troubles({}, [barn.id]), ['Storage is almost full on barn.']);
-  assert.deepEqual(troubles({ connected: false, role: 'ephemeral' }), []);
 });
 
 test('a problem becomes a sentence with advice for the dashboard, never the REST hint', () => {

@@ -44,6 +44,7 @@ async function fake(t, routes = {}) {
   const it = await fakeNode(t, {
     'GET /api/v1/node': (q, r) => it.answer(r, { json: it.node }),
     'GET /api/v1/nodes': (q, r) => it.answer(r, { json: { items: it.members } }),
+    'GET /api/v1/findings': { json: { items: [], next: null } },
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/blobs': { json: { items: [], next: null } },
     'GET /api/v1/transfers': { json: { items: [], next: null } },

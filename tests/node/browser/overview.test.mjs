@@ -1,5 +1,6 @@
 // The frame of the dashboard and its first page, with real nodes.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -7,12 +8,14 @@ import { test } from 'node:test';
 import {
   assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow,
 } from '../lib/browser.mjs';
-import { formCluster, keysOf, startNode } from '../lib/cluster.mjs';
-import { pattern } from '../lib/content.mjs';
+import { code, lines } from '../lib/cli.mjs';
+import { admit, formCluster, keysOf, startNode, untilVoters } from '../lib/cluster.mjs';
+import { noise, pattern } from '../lib/content.mjs';
 import { untilLocal } from '../lib/kv.mjs';
-import { setPassword } from '../lib/login.mjs';
+import { LISTEN, noHost, setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
+import { fileOf, flipBit } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const HOSTILE = '<img src=x onerror=alert(1)>';
@@ -107,7 +110,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
   await t.test('a blocked drain is a problem, and links to its node', async () => {
     await atlas.api('PUT', '/images/orbit-os/1/placement?wait=30', { json: { replicas: 3 } });
     await atlas.api('PUT', `/cluster/members/${atlas.id}/drain`);
-    assert.equal(await card('The drain of atlas cannot finish.').getByRole('link').getAttribute('href'),
+    assert.equal(await card('A drain cannot finish: atlas.').getByRole('link').getAttribute('href'),
       `#/nodes/${atlas.id}`);
   });
 
@@ -120,7 +123,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
       (await atlas.api('GET', '/images?name=guarded')).items.find((it) => it.replicas.fetching === 0));
     assert.equal(replicas.refused, 1);
     await page.reload(); // the page would notice within ten seconds
-    const link = card(`The rollout of guarded:1 is refused by ${HOSTILE}.`).getByRole('link');
+    const link = card(`guarded:1 is refused by ${HOSTILE}`).getByRole('link');
     await link.waitFor();
     assert.equal(await page.getByRole('link', { name: 'Watch guarded:1' }).count(), 0);
     await link.press('Enter');
@@ -134,8 +137,8 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await Promise.all(others.map((node) => node.stop()));
     await page.locator('.verdict', { hasText: 'The cluster has no majority' }).waitFor();
     await page.locator('.issue:first-child',
-      { hasText: /Start (birch and <img .*>|<img .*> and birch)\..*firn cluster recover/ }).waitFor();
-    await card(/(birch|>) are offline/).getByRole('link', { name: 'View nodes' }).waitFor();
+      { hasText: /birch.*Start the offline voters.*firn cluster recover/s }).waitFor();
+    await card(/Members are offline: .*birch/).getByRole('link', { name: 'View nodes' }).waitFor();
     await tile('Nodes', '1 of 3');
     await page.emulateMedia({ colorScheme: 'dark' });
     await assertAccessible(page);
@@ -143,7 +146,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
 
   await t.test('of many problems, only the first is open, and the keyboard opens the others', async () => {
     await page.setViewportSize({ width: 390, height: 844 });
-    const offline = card('are offline');
+    const offline = card('Members are offline');
     const command = offline.getByText('sudo systemctl start firnd');
     await command.waitFor({ state: 'hidden' });
     const { y, height } = await page.getByRole('list', { name: 'Problems' }).boundingBox();
@@ -181,5 +184,105 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     const operator = await openAs('operator');
     await buttonOn(operator).click();
     await buttonOn(operator).waitFor({ state: 'detached' });
+  });
+});
+
+test('doctor, the page, the gauge and the route report the same findings', { skip: missing || noHost }, async (t) => {
+  const dir = tempDir(t);
+  const pem = join(dir, 'node.pem');
+  execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
+    '-subj', '/CN=atlas', '-days', '3', '-keyout', `${pem}.key`, '-out', pem], { stdio: 'pipe' });
+  // A node listens for other machines only if it has a token.
+  const before = await startNode(t, { dir: tempDir(t) });
+  const token = await before.newToken('narrow', 'node:read');
+  await before.stop();
+  const [atlas, birch, cedar, daisy] = await Promise.all(Object.entries({
+    atlas: [LISTEN, `--http.tls_cert=${pem}`, `--http.tls_key=${pem}.key`, '--store.quota=8MiB'],
+    birch: ['--node.labels=role=web', `--trust.publishers=${newPublisher(t).entry('guarded')}`],
+    cedar: [],
+    daisy: [],
+  }).map(([name, args]) => startNode(t, { name, args, discovery: ['exchange'],
+    ...name === 'atlas' && { dir: before.dir } })));
+  await formCluster([atlas, birch, cedar], 'test');
+  await untilVoters([atlas, birch, cedar], 3);
+  await admit(atlas, daisy, '--consumer');
+
+  writeFileSync(join(dir, 'app.conf'), 'a');
+  await atlas.quiet('publish', 'app', join(dir, 'app.conf'));
+  await atlas.api('POST', '/configs/app/followers', { json: { path: '/etc/app', failed_revision: 1, error: 'no' } });
+  await atlas.quiet('config', 'set', '--all', 'peers.ping_interval=1m');
+  await cedar.api('POST', '/p2p/stop');
+  await cedar.api('PUT', '/images/twice/1', { body: pattern(2000) });
+  await atlas.api('PUT', '/images/twice/1', { body: pattern(1000) });
+  await cedar.api('POST', '/p2p/start');
+  await until('the conflict is known', async () => (await atlas.api('GET', '/images/twice/1')).conflict);
+  await atlas.api('PUT', '/images/guarded/1', { body: pattern(7000) });
+  await atlas.quiet('images', 'promote', 'guarded:1', 'stable');
+  await atlas.quiet('images', 'rollout', 'guarded:stable', '--where', 'role=web');
+  await atlas.api('PUT', '/images/guarded/1/placement', { json: { replicas: 3 } });
+  await cedar.stop();
+  const { hash } = await atlas.addBytes(noise(100_000));
+  await atlas.addBytes(noise(8_000_000));
+  flipBit(fileOf(atlas, hash), 50_000);
+  await atlas.cli(['verify', hash]);
+  await atlas.api('PUT', `/cluster/members/${atlas.id}/drain`);
+
+  const staged = ['certificate_expiring', 'data_damaged', 'drain_blocked', 'follower_failed', 'image_conflict',
+    'image_rollout_stuck', 'members_offline', 'quota_low', 'replica_refused', 'setting_not_applied'];
+  const read = async (node) => (await node.api('GET', '/findings')).items;
+  const isStaged = (it) => staged.includes(it.code);
+  let findings;
+  const lacking = () => staged.filter((name) => !findings.some((it) => it.code === name));
+  await until('the route reports each problem', async () => {
+    findings = (await read(atlas)).filter(isStaged);
+    return !lacking().length;
+  }).finally(() => assert.deepEqual(lacking(), []));
+
+  await t.test('doctor prints each with its remedy, also through another node', async () => {
+    const forwarded = await birch.cli(['--node', 'atlas', 'doctor', '--json'], { env: { FIRN_DATA_DIR: birch.dir } });
+    for (const got of [await atlas.cli(['doctor', '--json']), forwarded]) {
+      assert.equal(got.code, code.ok, got.out + got.err);
+      for (const { check, text, cli_remedy: hint } of findings)
+        assert.deepEqual(lines(got.out).find((it) => it.text === text), { check, verdict: 'warn', text, hint });
+      assert.doesNotMatch(got.out, /\/api\/v1/);
+    }
+  });
+
+  await t.test('status and the gauge agree, and the node stays ready', async () => {
+    assert.deepEqual(lines(await atlas.output(['status', '--json']))[0].findings.filter(isStaged), findings);
+    assert.match((await atlas.terminal(['status'])).screen, /^problems .*^ +1 of 4 members is offline: cedar/ms);
+    for (const { code: name, severity } of findings) {
+      const counts = await Promise.all([atlas, birch].map((node) =>
+        node.metric(`firn_findings{code="${name}",severity="${severity}"}`)));
+      assert.ok(/^(drain|follower)/.test(name) ? counts[0] + counts[1] === 1 : counts[0] > 0, `${name}: ${counts}`);
+    }
+    assert.equal((await atlas.call('GET', '/readyz')).status, 200);
+  });
+
+  await t.test('the page shows each, and the offset of its own clock', async () => {
+    const context = await (await openBrowser(t)).newContext();
+    await context.clock.install({ time: Date.now() - 60_000 });
+    const page = await openPage(context, atlas.url('/'));
+    for (const { text, remedy } of findings)
+      await page.locator('.issue', { hasText: text }).filter({ hasText: remedy }).waitFor();
+    await page.locator('.issue', { hasText: /clock is \d+\.\d s ahead/ }).waitFor();
+    assertCalm(page);
+  });
+
+  await t.test('a consumer reports the offline member', () => until('the consumer knows', async () =>
+    (await read(daisy)).some((it) => it.code === 'members_offline' && it.subject === 'cedar')));
+
+  await t.test('a removed node does not claim to work', async () => {
+    await atlas.quiet('cluster', 'remove', 'daisy');
+    await until('status says so', async () =>
+      /^daisy is degraded: .*cluster: this node was removed/.test(await daisy.output(['status'])));
+    assert.equal((await daisy.cli(['doctor'])).code, code.failed);
+  });
+
+  await t.test('a token without their scopes gets no names of images or configurations', async () => {
+    await setPassword(atlas);
+    const { body } = await atlas.call('GET', '/api/v1/findings?passed=true', { headers: { authorization: `Bearer ${token}` } });
+    assert.deepEqual(body.items.filter(isStaged).map((it) => it.code), findings.map((it) => it.code));
+    assert.doesNotMatch(JSON.stringify(body), /guarded|twice|\bapp\b/);
   });
 });

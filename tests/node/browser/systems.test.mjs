@@ -65,7 +65,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await goTo(page, 'Files');
     await page.getByText('configuration nginx').first().waitFor();
     await goTo(page, 'Overview');
-    await page.locator('.issue', { hasText: '1 follower could not apply revision 2 of nginx.' }).getByRole('link').click();
+    await page.locator('.issue', { hasText: 'Followers could not apply a configuration: nginx.' }).getByRole('link').click();
     await row('Followers', 'birch').getByText(`Revision 2: check failed ${evil}`).waitFor();
     assert.deepEqual(await page.locator('.followers tbody th').allInnerTexts(), ['birch', 'atlas']);
     await assertUsable();

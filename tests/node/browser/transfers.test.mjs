@@ -28,6 +28,7 @@ async function fake(t, routes = {}) {
   const list = (items) => ({ json: { items, next: null } });
   const it = await fakeNode(t, {
     'GET /api/v1/node': { json: node },
+    'GET /api/v1/findings': { json: { items: [], next: null } },
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/blobs': list([]),
     'GET /api/v1/resolve': { json: { matches: [] } },

@@ -1,7 +1,7 @@
 // The error messages of firn: every problem code through a fake node, and the common
-// mistakes on real nodes. docs/errors.md is generated here; UPDATE=1 rewrites it.
+// mistakes on real nodes. UPDATE=1 rewrites docs/errors.md and docs/troubleshooting.md.
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -11,7 +11,7 @@ import { noise } from '../lib/content.mjs';
 import { fakeNode } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { PASSWORD, setPassword } from '../lib/login.mjs';
-import { problems } from '../lib/problems.mjs';
+import { findingCodes, problems } from '../lib/problems.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -126,6 +126,66 @@ ${rows.join('')}`;
   const path = new URL('../../../docs/errors.md', import.meta.url);
   if (process.env.UPDATE) writeFileSync(path, page);
   assert.equal(readFileSync(path, 'utf8'), page, 'run with UPDATE=1');
+});
+
+const repository = (path) => new URL(`../../../${path}`, import.meta.url);
+
+test('docs/troubleshooting.md has an entry for every finding', () => {
+  const entries = (severity) => findingCodes.filter((it) => it.severity === severity)
+    .toSorted((a, b) => (a.code < b.code ? -1 : 1))
+    .map((it) => `- \`${it.code}\`: ${it.title}. ${it.command ? `${it.remedy.slice(0, -1)}: \`${it.command}\`.` : it.remedy}\n`)
+    .join('');
+  const page = `# Troubleshooting
+
+<!-- Generated from server/api/findings/codes.c by tests/node/cli/problems.test.mjs with UPDATE=1. -->
+
+Run \`firn doctor\`, or open the dashboard's overview. Both show the node's findings, and \`firn doctor\`
+also checks the machine. \`firn status --json\` and the gauge \`firn_findings\` give the codes below. For a
+failed request, see [Error codes](errors.md).
+
+## Critical
+
+\`firn doctor\` exits with 1.
+
+${entries('critical')}
+## Errors
+
+${entries('error')}
+## Warnings
+
+${entries('warning')}
+## Notices
+
+These states may be intended or temporary. \`firn doctor\` warns, but the dashboard still says "Healthy".
+
+${entries('notice')}`;
+  if (process.env.UPDATE) writeFileSync(repository('docs/troubleshooting.md'), page);
+  assert.equal(readFileSync(repository('docs/troubleshooting.md'), 'utf8'), page, 'run with UPDATE=1');
+  assert.ok(page.split(/\s+/).length < 1400, `${page.split(/\s+/).length} words`);
+  assert.doesNotMatch(readFileSync(repository('server/api/findings/codes.c'), 'utf8'), /\/api\/v1/);
+  for (const { remedy } of findingCodes) assert.doesNotMatch(remedy, /`|\bfirn /, 'the dashboard shows it');
+});
+
+test('the checks use exactly the codes of the table, and every alert has a finding', () => {
+  const source = [...readdirSync(repository('server/api/findings')).filter((name) => /(checks|findings)\.c$/.test(name))
+    .map((name) => `findings/${name}`), 'cluster/sites.c']
+    .map((name) => readFileSync(repository(`server/api/${name}`), 'utf8')).join('');
+  const used = [...source.matchAll(/\bfindings_add\(\s*f,([^,]*),/g)].flatMap(([, choice]) => choice.match(/(?<=")\w+(?=")/g));
+  assert.deepEqual(new Set(used), new Set(findingCodes.map((it) => it.code)));
+
+  const codesByAlert = {
+    NodeDown: 'members_offline', AllNodesDown: 'members_offline', MemberOffline: 'members_offline',
+    VoterOffline: 'members_offline', StoreFull: 'disk_low', StoreRefusesWrites: 'store_failed',
+    DataDamaged: 'data_damaged', ImagesUnreadable: 'images_unreadable', ImagesUnderreplicated: 'images_underreplicated',
+    ConfigFailed: 'follower_failed', FollowerBehind: 'follower_late', RolloutStuck: 'image_rollout_stuck',
+    ImportFailed: 'task_failed', TransfersFail: 'task_failed', DiskAlmostFull: 'disk_low',
+    QuotaAlmostReached: 'quota_low', NodeAlone: 'no_peers', P2pStopped: 'p2p_stopped', NoMajority: 'no_majority',
+    KeysReadOnly: 'keys_unavailable', KeysNearCountLimit: 'keys_near_limit', KeysNearSizeLimit: 'keys_near_limit',
+    WrongDataReceived: 'wrong_data_received', SignatureRefused: 'signature_refused',
+    CountersNotSaved: 'counters_not_saved', CertificateExpires: 'certificate_expiring',
+  };
+  for (const alert of readFileSync(repository('packaging/prometheus/firn.rules.yml'), 'utf8').match(/(?<=alert: Firn)\w+/g))
+    assert.ok(used.includes(codesByAlert[alert]), alert);
 });
 
 // ---- real nodes ----

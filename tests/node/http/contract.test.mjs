@@ -569,6 +569,13 @@ test('methods for large files', async () => {
   await refused(400, 'invalid_request', 'getBlob', `${API}/blobs/${hash}?follow=true`);
 });
 
+test('findings', async () => {
+  const { body } = await expect(200, 'listFindings', `${API}/findings?passed=true&time=1000`);
+  assert.ok(body.complete && body.items.some((it) => it.severity === 'ok'));
+  assert.match(body.items.find((it) => it.code === 'clock_offset').text, /ahead of/);
+  await refused(400, 'invalid_request', 'listFindings', `${API}/findings?time=noon`);
+});
+
 test('work in the background', async () => {
   const tasks = await expect(200, 'getDiagTasks', `${API}/diag/tasks`);
   const names = tasks.body.items.map((t) => t.name);

@@ -274,6 +274,7 @@ export async function fakeCluster(scope, options, routes) {
   const fake = await fakeNode(scope, {
     ...Object.fromEntries(Object.entries(cluster.responses()).map(([path, body]) =>
       [`GET /api/v1${path}`, (_, response) => fake.answer(response, { json: body() })])),
+    'GET /api/v1/findings': { json: { items: [], next: null } },
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz.replace(/\[!\].*\n/, '') },
     'GET /api/v1/events': (_, response, url) => (url.searchParams.has('wait')
       ? fake.answer(response, { json: { events: [], next: 'abcdef-1', reset: false } }) : eventStream(response)),

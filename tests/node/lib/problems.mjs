@@ -1,4 +1,4 @@
-// The errors of the REST API, read from PROBLEM_LIST in the source.
+// The errors of the REST API and the codes of findings, read from their tables in the source.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 
@@ -18,3 +18,19 @@ function readProblems() {
 
 /** [{ code, status, retryable, title, hint }] */
 export const problems = readProblems();
+
+function readFindingCodes() {
+  const source = readFileSync(new URL('../../../server/api/findings/codes.c', import.meta.url), 'utf8')
+    .replaceAll('\\\n', '').replace(/"\s+"/g, '');
+  const macros = Object.fromEntries([...source.matchAll(/#define (\w+)\s+(".*")/g)].map(([, name, text]) => [name, text]));
+  const rows = [...source.matchAll(/\{"(\w+)",\s*SEVERITY_(\w+),\s*"\w+",\s*"([^"]*)",\s*("[^"]*"|\w+)([^}]*)\}/g)]
+    .map(([, code, severity, title, remedy, rest]) => ({
+      code, severity: severity.toLowerCase(), title, remedy: JSON.parse(macros[remedy] ?? remedy),
+      command: /\.command =\s*"([^"]*)"/.exec(rest)?.[1],
+    }));
+  assert.equal(rows.length, source.match(/SEVERITY_/g).length);
+  return rows;
+}
+
+/** [{ code, severity, title, remedy, command }] */
+export const findingCodes = readFindingCodes();

@@ -1,4 +1,4 @@
-#include "cli/util/metrics.h"
+#include "cli/cmd/doctor.h"
 #include "test.h"
 
 static const char text[] = "# HELP firn_peers Peers by state\n"

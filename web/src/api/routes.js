@@ -28,6 +28,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<Rest.Cache>} cache
  * @property {() => Path<Rest.Storage>} storage
  * @property {(span: Rest.History['span']) => Path<Rest.History>} history
+ * @property {(time: number) => Path<Page<Rest.Finding>>} findings
  * @property {() => string} livez
  * @property {() => string} readyz
  * @property {() => Path<never, Rest.P2p>} p2pStart
@@ -177,6 +178,7 @@ export const routes = /** @type {Routes} */ ({
   cache: () => `${base}/cache`,
   storage: () => `${base}/storage`,
   history: (span) => `${base}/history${query({ span })}`,
+  findings: (time) => `${base}/findings${query({ time })}`,
   livez: () => `${machinePath}livez`,
   readyz: () => `${machinePath}readyz?verbose`,
   p2pStart: () => `${base}/p2p/start`,

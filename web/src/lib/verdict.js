@@ -1,17 +1,15 @@
-// The health of the node and its cluster: each problem with its remedy.
+// The node's findings as the overview shows them, and the failed transfers that are not dismissed.
 import { count, size, visible } from './format.js';
 import { isOffline } from './graph.js';
-import { nodeName, refOf } from './images.js';
 import { titleOf } from './names.js';
-import { rolloutName } from './rollouts.js';
 /** @import { Part } from './health.js' */
 
 /**
- * `text` states the problem, `remedy` what to do, and `details` the node's own words. The link
- * `action` leads to `href`, the page of the remedy. `command` is for a remedy that the dashboard
+ * `text` states the problem, `remedy` what to do, and `found` and `details` the node's own words.
+ * The link `action` leads to `href`, the page of the remedy. `command` is for a remedy that the dashboard
  * cannot apply. `run` is for one that it can: start p2p, or repeat a transfer. `failures` are the
  * ids of the transfers that Dismiss hides.
- * @typedef {{ tone: 'bad' | 'warn', text: string, remedy: string, details?: string,
+ * @typedef {{ tone: 'bad' | 'warn' | 'note', text: string, remedy: string, details?: string, found?: string[],
  *   action: string, href: string, command?: string, run?: 'startP2p' | Rest.Transfer,
  *   failures?: string[] }} Issue
  */
@@ -20,15 +18,10 @@ import { rolloutName } from './rollouts.js';
  * The data loaded so far; a field is null until it has loaded.
  * @typedef {object} Known
  * @property {Rest.Node} node
- * @property {Part[] | null} parts
+ * @property {Rest.Finding[] | null} findings
  * @property {Rest.Storage | null} storage
  * @property {Member[] | null} machines
  * @property {Rest.Image[] | null} [images]
- * @property {Rollout[] | null} [rollouts]
- * @property {Rest.Rollout[]} [underWay] the rollouts of channels and of staged revisions
- * @property {{ id: string, name: string }[]} [blocked] the members whose drain cannot finish
- * @property {string[]} [full] the ids of the nodes that the map marks as full
- * @property {Rest.Configuration[] | null} [configs]
  * @property {Rest.Transfer[] | null} transfers
  * @property {(Rest.File | Rest.Blob)[] | null} [files] at least those of the failed transfers
  * @property {string[]} [dismissed] the ids of failed transfers
@@ -37,7 +30,6 @@ import { rolloutName } from './rollouts.js';
  */
 
 /** @typedef {Partial<Rest.ClusterNode> & { id: string }} Member */
-/** @typedef {Rest.Image & Pick<Rest.Placement, 'items'>} Rollout a version that nodes are fetching */
 
 const fullShare = 0.95;
 const recentMs = 3600_000;
@@ -84,186 +76,34 @@ function listed(names) {
     : `${some.slice(0, -1).join(', ')} and ${some.at(-1)}`;
 }
 
-/** @param {{ id: string, name?: string | null }} m */
-const memberName = (m) => m.name || m.id.slice(0, 10);
-
 /** @type {(page: string, path?: string) => Pick<Issue, 'action' | 'href'>} */
 const view = (page, path) => ({ action: `View ${page}`, href: `#/${page}${path ? `/${path}` : ''}` });
 
 /**
- * Returns a function that gives one warning about all `items`, or none without items. The warning
- * links to the only item, or else to their list.
- * @template Item
- * @param {string} page
- * @param {(item: Item) => string} nameOf
- * @param {(item: Item) => string} pathOf
- * @returns {(items: Item[] | undefined, text: (names: string, items: Item[]) => string,
- *   remedy: string, more?: Partial<Issue>) => Issue[]}
+ * An older node has no findings, and reports only its components.
+ * @type {(parts: Part[]) => Rest.Finding[]}
  */
-const about = (page, nameOf, pathOf) => (items, text, remedy, more) => (items?.length ? [{
-  tone: 'warn', text: text(listed(items.map(nameOf)), items), remedy,
-  ...view(page, items[1] ? '' : pathOf(items[0])), ...more,
-}] : []);
-
-/** @param {Rest.Configuration} it */
-const configName = (it) => it.name;
-
-const aboutNodes = about('nodes', memberName, (m) => m.id);
-const aboutImages = about('images', refOf, (/** @type {Rest.Image} */ it) => `${it.name}/${it.version}`);
-const aboutConfigs = about('configurations', configName, configName);
-
-const viewOwnNode = { action: 'View this node', href: '#/node' };
-const viewLog = { action: 'View the log', href: '#/logs' };
-
-/** @type {(known: Known) => Issue[]} */
-const ofP2p = ({ node }) => (node.p2p_state === 'stopped' ? [{
-  tone: 'warn', text: 'Peer-to-peer networking is stopped.',
-  remedy: 'Other nodes cannot connect until you start it.', run: 'startP2p', ...viewOwnNode,
-}] : []);
+export const findingsOfParts = (parts) => parts.filter((it) => it.state !== 'well').map(({ name, state, text }) => ({
+  code: name, check: name, severity: state === 'failed' ? 'critical' : 'warning', subject: null, text, page: 'logs',
+  title: `The component ${name} is ${state === 'failed' ? 'failing' : state}`, remedy: 'Check the log.',
+}));
 
 const loopback = /^(localhost$|127\.|\[::1\])/;
 
-/**
- * No warning on a loopback host: the port may be private, as with a container.
- * @type {(known: Known) => Issue[]}
- */
-const ofAccess = ({ node, host }) => (node.http_protected === false && !loopback.test(host) &&
-  node.http_listening.some((address) => !loopback.test(address)) ? [{
-    tone: 'warn', text: 'No password is set.', command: 'sudo firn passwd', ...view('access'),
-    remedy: 'Anyone who can open this page has full access. Run this command on the node:',
-  }] : []);
-
-/** @type {(known: Known) => Issue[]} */
-function ofCluster({ node: { cluster } }) {
-  if (cluster?.state === 'removed')
-    return [{ tone: 'bad', text: 'This node was removed from its cluster.',
-      remedy: 'To join again, use a new invitation.', ...view('nodes') }];
-  return cluster?.split ? [{ tone: 'warn', text: 'A member refuses this node.', details: cluster.split,
-    remedy: 'Check that both nodes belong to the same cluster.', ...view('nodes') }] : [];
-}
-
-/** By the name of a component in /readyz. @type {Record<string, Omit<Issue, 'tone'>>} */
-const ofComponent = {
-  loop: { text: 'The node is stalled.', remedy: 'If it does not recover, restart it:',
-    command: 'sudo systemctl restart firnd', ...viewLog },
-  store: { text: 'The node’s storage has an error.', remedy: 'Check the disk and the log.', ...viewLog },
-  join: { text: 'This node has not joined the cluster in its settings.',
-    remedy: 'Check that the invitation in cluster.join is valid.', ...view('settings') },
-  keys: { text: 'Keys cannot be changed.', remedy: 'Check that the voters are online and have free space.',
-    ...view('nodes') },
-  p2p: { text: 'This node cannot use its peer-to-peer port.',
-    remedy: 'Free the port, or change the setting p2p.listen.', ...view('settings') },
-  http: { text: 'This node cannot use an HTTP address.',
-    remedy: 'Free the port, or change the setting http.listen.', ...view('settings') },
-  dht: { text: 'Discovery through the DHT has failed.', ...view('settings'),
-    remedy: 'Check that this node can send UDP to the hosts in the setting discovery.dht.bootstrap.' },
-  identity: { text: 'Another node has the same identity.', command: 'firnd --new-identity',
-    remedy: 'Stop the copy, and give it its own identity:', ...viewOwnNode },
-  docs: { text: 'A document sync has failed.', remedy: 'Check the network and the log.', ...viewLog },
-};
-
-/** @type {(machines: Member[] | null) => Issue} */
-const noMajority = (machines) => ({
-  tone: 'bad', text: 'The cluster has no majority.', command: 'firn cluster recover', ...view('nodes'),
-  remedy: `Keys and shared settings cannot be changed. Start ${
-    listed((machines ?? []).filter((m) => !m.connected && /voter|leader/.test(m.role ?? '')).map(memberName)) ||
-    'the offline voters'}. Only if the voters are permanently lost, run this command on one node:`,
+/** One issue for each code. It links to the only subject, or else to their list. @type {(known: Known) => Issue[]} */
+const ofFindings = ({ findings, host }) => [...new Set(findings?.map((it) => it.code))].map((code) => {
+  const all = findings?.filter((it) => it.code === code) ?? [];
+  const [{ severity, title, remedy, command, page = 'logs' }] = all;
+  const [list, ...path] = page.split('/');
+  const subjects = listed(all.flatMap((it) => it.subject ?? []));
+  // Only the browser knows that it uses a private port, as with a container.
+  const isNote = severity === 'notice' || (code === 'http_open' && loopback.test(host));
+  return {
+    tone: isNote ? 'note' : severity === 'warning' ? 'warn' : 'bad', remedy, command,
+    text: `${title}${subjects && `: ${subjects}`}.`, found: all.slice(0, mostNames).map((it) => visible(it.text)),
+    run: code === 'p2p_stopped' ? 'startP2p' : undefined, ...view(list, all[1] ? '' : path.join('/')),
+  };
 });
-
-/** @type {(known: Known) => Issue[]} */
-const ofParts = ({ parts, machines }) => (parts ?? [])
-  .filter(({ name, state }) => state !== 'well' && name !== 'images')
-  .map(({ name, state, text }) => (text.startsWith('no majority') ? noMajority(machines) : {
-    tone: state === 'failed' ? 'bad' : 'warn', details: text,
-    ...ofComponent[name] ?? { text: `Discovery by ${name} has failed.`, ...viewLog,
-      remedy: 'This node may not find other nodes. Check the network and the log.' },
-  }));
-
-const moreReplicas = 'Start or add nodes, free disk space, or lower the number of replicas.';
-
-/** A rollout is not a problem while it supplies the missing replicas. @type {(known: Known) => Issue[]} */
-function ofImages({ parts, images }) {
-  // An older node lists no replicas with its images.
-  if (images && !images.some((it) => it.replicas))
-    return (parts ?? []).filter(({ name, state }) => name === 'images' && state !== 'well').map((part) =>
-      ({ tone: 'warn', text: `Images: ${visible(part.text)}.`, remedy: moreReplicas, ...view('images') }));
-  // ofRollouts() reports the replicas that nodes refuse.
-  const short = images?.filter(({ replicas: it }) => it?.short && !it.fetching && !it.unreadable &&
-    !(it.refused && it.online + it.refused >= (it.wanted ?? 1)));
-  return [
-    ...aboutImages(images?.filter((it) => it.replicas?.unreadable), (names) => `No replica of ${names} is online.`,
-      'Start the offline nodes, or add the files again.', { tone: 'bad' }),
-    ...aboutImages(short, (names, [{ replicas }, other]) => (other ? `${names} have too few replicas.`
-      : `${names} has ${replicas?.online} of ${count(replicas?.wanted ?? 1, 'replica')}.`),
-    moreReplicas, short?.some((it) => !it.replicas?.online) ? { tone: 'bad' } : {}),
-  ];
-}
-
-/** A node that has failed still counts as fetching, because it tries again. @type {(known: Known) => Issue[]} */
-const ofRollouts = ({ rollouts }) => [false, true].flatMap((isRefused) => {
-  /** @param {Rollout} it */
-  const failed = (it) => it.items.filter((place) =>
-    place.state === 'wanted' && place.connected && place.progress?.error && Boolean(place.refused) === isRefused);
-  const names = new Set(rollouts?.flatMap(failed).map(nodeName));
-  return aboutImages(rollouts?.filter((it) => failed(it).length),
-    (refs) => `The rollout of ${refs} ${isRefused ? 'is refused by' : 'has failed on'} ${listed([...names])}.`,
-    isRefused ? 'Sign the version with a key that each node trusts.' : 'Read the reason. The nodes try again automatically.');
-});
-
-/** @type {(known: Known) => Issue[]} */
-const ofStuck = ({ underWay }) => ['images', 'configurations'].flatMap((page) =>
-  about(page, rolloutName, (/** @type {Rest.Rollout} */ it) => it.name)(
-    underWay?.filter((it) => it.stuck && page.startsWith(it.kind)),
-    (names) => `The rollout of ${names} is stuck.`, 'Read the reason of each target, and then fix the target or roll back.'));
-
-/** The list has both contents of a conflict. @type {(known: Known) => Issue[]} */
-const ofConflicts = ({ images }) => aboutImages(
-  [...new Map(images?.filter((it) => it.conflict).map((it) => [refOf(it), it])).values()],
-  (names) => `Two nodes added ${names} with different content.`, 'Delete the wrong content.');
-
-const followerLateMs = 60_000; // as in `firn doctor`
-
-/** ofStuck() reports the followers of a staged revision. @type {(known: Known) => Issue[]} */
-const ofConfigs = ({ configs, now }) => [
-  ...aboutConfigs(configs?.filter((it) => it.refused), (names) => `This node refuses a revision of ${names}.`,
-    'Sign it with a key in the setting trust.publishers.'),
-  ...aboutConfigs(configs?.filter((it) => !it.staged && it.followers?.failed),
-    (names, [{ revision, refused, followers }, other]) => (other ? `Some followers could not apply ${names}.`
-      : `${count(followers?.failed ?? 0, 'follower')} could not apply revision ${refused?.revision ?? revision} of ${names}.`),
-    'Read the reason, and then publish a corrected revision or roll back.'),
-  // A follower with --once is pending until its next run.
-  ...aboutConfigs(configs?.filter(({ followers: it, published, staged }) =>
-    it && !staged && it.pending > (it.pending_once ?? it.pending) && now - Date.parse(published) > followerLateMs),
-  (names) => `Some followers have not applied ${names}.`, 'Start each pending follower, or forget it.'),
-];
-
-/** @type {(known: Known) => Issue[]} */
-const ofStorage = ({ storage }) => (storage && storageUsage(storage).isFull ? [{
-  tone: 'warn', text: `Storage is almost full: ${size(storage.free)} free.`,
-  remedy: `Delete files or old images, or ${storage.quota ? 'raise the setting store.quota' : 'enlarge the disk'}.`,
-  ...view('files'),
-}] : []);
-
-/** Ephemeral members are expected to disappear. @type {(known: Known) => Issue[]} */
-const ofOffline = ({ machines }) => aboutNodes(
-  machines?.filter((m) => !m.connected && !m.self && m.role !== 'ephemeral'),
-  (names, [, other]) => `${names} ${other ? 'are' : 'is'} offline.`,
-  'Check the network, and start firnd there. Remove a node that will not return.',
-  { command: 'sudo systemctl start firnd' });
-
-/** @type {(known: Known) => Issue[]} */
-const ofFullNodes = ({ machines, node, full }) => aboutNodes(
-  machines?.filter((m) => m.connected && m.id !== node.id && full?.includes(m.id)),
-  (names) => `Storage is almost full on ${names}.`, 'Delete files or old images there, or add disk space.');
-
-/** @type {(known: Known) => Issue[]} */
-const ofDrains = ({ blocked }) =>
-  aboutNodes(blocked, (names) => `The drain of ${names} cannot finish.`, moreReplicas);
-
-/** @type {(known: Known) => Issue[]} */
-const ofOlderNodes = ({ node }) => aboutNodes(
-  node.cluster?.feature_level?.held_back_by.filter((m) => m.reason === 'older_version' || m.reason === 'unsupported'),
-  (names) => `An older version runs on ${names}.`, 'Upgrade all members to use all features.');
 
 /** An import may be repeated from another URL. @type {(a: Rest.Transfer, b: Rest.Transfer) => boolean} */
 const haveSameGoal = (a, b) => (a.import
@@ -300,10 +140,8 @@ function ofTransfers(known) {
 }
 
 /** Errors first. Within a tone, a cause precedes its effects. @type {(known: Known) => Issue[]} */
-export const issuesOf = (known) => [
-  ofP2p, ofAccess, ofCluster, ofParts, ofStorage, ofOffline, ofFullNodes, ofImages, ofRollouts,
-  ofStuck, ofConfigs, ofConflicts, ofDrains, ofTransfers, ofOlderNodes,
-].flatMap((find) => find(known)).sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
+export const issuesOf = (known) => [...ofFindings(known), ...ofTransfers(known)]
+  .sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
 
 /**
  * Counts the nodes of the map if `drawn` has any, and otherwise the members.

@@ -5,18 +5,16 @@ import { call, callAll } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
-import { refOf } from '../lib/images.js';
 import { isUnderWay, pollMs, rolloutName } from '../lib/rollouts.js';
 import { summaryOf, issuesOf } from '../lib/verdict.js';
 import { eventLog, lostAt } from '../state/events.js';
-import { useLoad } from '../state/loading.js';
+import { onEvents, useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
 import { expected, machines, watchMachines } from '../state/nodes.js';
 import {
-  healthProblem, isOlderNode, loadNode, node, nodeProblem, now, parts, switchP2p, watchHealth,
-  watchNode,
+  findings, healthChanged, healthProblem, isOlderNode, loadNode, node, nodeProblem, now, switchP2p,
+  watchFindings, watchNode,
 } from '../state/node.js';
-import { drainPoll, rows } from '../state/node_rows.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf, peers, watchPeers } from '../state/peers.js';
 import { readRules, rolloutEvents, withTargets } from '../state/rollouts.js';
@@ -48,16 +46,17 @@ function Verdict({ known, issues: [worst, ...others] }) {
     return html`<span class="verdict" data-tone=${worst.tone}><${Icon} name="warn" />
       <strong>Needs attention:</strong> ${others.length ? `${worst.text.slice(0, -1)}, and there ${
         others.length > 1 ? 'are' : 'is'} ${count(others.length, 'more problem')}.` : worst.text}</span>`;
-  return known?.parts && known.machines ? html`
+  return known?.findings && known.machines ? html`
     <span class="verdict" data-tone="good"><${Icon} name="check" />
       <strong>Healthy:</strong> ${summaryOf(known, nodes.value)}</span>` : 'Loading…';
 }
 
 /** @param {{ issue: Issue, isOpen: boolean }} props */
-const IssueRow = ({ issue: { tone, text, remedy, details, command, run, action, href, failures }, isOpen }) => html`
+const IssueRow = ({ issue: { tone, text, found, remedy, details, command, run, action, href, failures }, isOpen }) => html`
   <li class="issue">
     <details open=${isOpen}>
       <summary><h2 data-tone=${tone}><${Icon} name="warn" />${text}</h2></summary>
+      ${found?.map((it) => html`<p>${it}</p>`)}
       <${Advice} of=${{ hint: remedy, details }} />
       ${command && html`<${Command} text=${command} />`}
     </details>
@@ -141,12 +140,6 @@ const readImages = async () => (whyNot('images:read') ? [] : callAll(routes.imag
 
 const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
 
-const mostRollouts = 10; // each costs a request, which this node answers alone
-
-/** Only the placement shows that a node cannot fetch its replica. @param {Rest.Image[]} images */
-const readRollouts = (images) => Promise.all(images.map(async (it) =>
-  ({ ...it, items: (await call('GET', routes.placement(it.name, it.version))).items })));
-
 /** @param {Rest.Configuration[]} staged */
 const readUnderWay = async (staged) => withTargets([...staged, ...(await readRules()).filter(isUnderWay)]);
 
@@ -154,11 +147,10 @@ const mostOpen = 2; // of more problems, only the first shows its remedy at once
 const mostBeside = 60; // the topology of more nodes needs the full width
 
 export function Overview() {
-  for (const watch of [watchHealth, watchNode, watchStorage, watchMachines, watchPeers, drainPoll.watch])
+  for (const watch of [watchFindings, watchNode, watchStorage, watchMachines, watchPeers])
     useEffect(watch, []);
+  useEffect(() => onEvents(['image', 'config', 'rollout'], healthChanged), []);
   const { data: images } = useLoad(readImages, { on: ['peer', 'tag', 'image', 'replicas'] });
-  const running = images?.filter((it) => it.replicas?.fetching || it.replicas?.refused).slice(0, mostRollouts) ?? [];
-  const { data: rollouts } = useLoad(() => readRollouts(running), { keys: [running.map(refOf).join()] });
   const { data: configs } = useLoad(readConfigs, { on: ['config', 'rollout'], keys: [!node.value] });
   const staged = configs?.filter((it) => it.staged) ?? [];
   const underWay = useLoad(() => readUnderWay(staged),
@@ -171,12 +163,12 @@ export function Overview() {
   const { data: failedFiles } = useLoad(() => readFailedFiles(failedHashes),
     { on: ['blob_added', 'blob_state'], keys: [failedHashes] });
   const known = node.value && {
-    node: node.value, parts: parts.value, storage: storage.value, machines: expected.value, images, configs,
+    node: node.value, findings: findings.value, storage: storage.value, machines: expected.value, images,
     transfers: transfers.value, files: failedFiles, dismissed: dismissed.value, now: now.value,
-    host: location.hostname, rollouts, underWay, blocked: rows.value.filter((row) => row.state === 'blocked'),
-    full: rows.value.filter((row) => row.marks.includes('disk full')).map((row) => row.id),
+    host: location.hostname,
   };
-  const issues = known && !lostAt.value ? issuesOf(known) : [];
+  const all = known && !lostAt.value ? issuesOf(known) : [];
+  const [issues, notes] = [false, true].map((isNote) => all.filter((it) => (it.tone === 'note') === isNote));
   const isAlone = expected.value?.length === 1 && !peers.value?.length;
   return html`
     <${Page} title="Overview" className="overview" actions=${html`<${UploadButtons} />`}
@@ -189,7 +181,7 @@ export function Overview() {
       <${UploadList} />
       ${issues.length > 0 && html`<ul class="card troubles" aria-label="Problems">
         ${issues.map((issue, i) => html`
-          <${IssueRow} key=${[issue.href, issue.remedy, issue.details].join()} issue=${issue} isOpen=${!i || issues.length <= mostOpen} />`)}</ul>`}
+          <${IssueRow} key=${issue.text} issue=${issue} isOpen=${!i || issues.length <= mostOpen} />`)}</ul>`}
       <${Tiles} images=${images} total=${files?.total} />
       <div class=${`overview-row ${(expected.value?.length ?? 0) > mostBeside ? 'large' : ''}`}>
         ${isAlone ? html`<${FirstSteps} hasImages=${images?.length} hasFiles=${files?.items.length} />`
@@ -203,5 +195,7 @@ export function Overview() {
             : html`<${TransferList} /><${TransferForm} isBare />`}
         </${Card}>
       </div>
+      ${notes.length > 0 && html`<details class="card notices"><summary>${count(notes.length, 'notice')}</summary>
+        ${notes.map((it) => html`<p key=${it.text}>${it.text} <span class="muted">${it.remedy}</span></p>`)}</details>`}
     </${Page}>`;
 }

@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import { asProblem, call, callText } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { parseReadyz } from '../lib/health.js';
+import { findingsOfParts } from '../lib/verdict.js';
 import { lostAt } from './events.js';
 import { poll } from './loading.js';
 import { isConsumer } from './login.js';
@@ -58,8 +59,28 @@ async function readHealth() {
 }
 
 const polledHealth = poll(readHealth, 10_000);
-export const healthChanged = polledHealth.changed;
 export const watchHealth = polledHealth.watch;
+
+/** @type {Signal<Rest.Finding[] | null>} */
+export const findings = signal(null); // null until loaded
+
+async function readFindings() {
+  try {
+    findings.value = (await call('GET', routes.findings(Date.now()))).items;
+    healthProblem.value = null;
+  } catch {
+    await readHealth();
+    findings.value = parts.value && findingsOfParts(parts.value);
+  }
+}
+
+const polledFindings = poll(readFindings, 5000);
+export const watchFindings = polledFindings.watch;
+
+export function healthChanged() {
+  polledHealth.changed();
+  polledFindings.changed();
+}
 
 /** @param {boolean} isOn */
 export async function switchP2p(isOn) {
@@ -67,7 +88,7 @@ export async function switchP2p(isOn) {
     await call('POST', isOn ? routes.p2pStart() : routes.p2pStop());
   } finally {
     loadNode();
-    polledHealth.now();
+    healthChanged();
   }
 }
 

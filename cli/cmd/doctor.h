@@ -1,0 +1,54 @@
+/* What `firn doctor` and `firn status` share with the checks of older nodes.
+ *
+ * Thread: the main thread. */
+#pragma once
+
+#include "base/addr.h"
+#include "cli/cmd/cmd.h"
+
+enum doctor_verdict { DOCTOR_OK, DOCTOR_WARN, DOCTOR_FAIL, DOCTOR_VERDICTS };
+
+struct doctor {
+    struct cli *c;
+    const struct opts *o;
+    bool is_here;         /* the node is, or would be, on this machine */
+    struct addr http;     /* is_here: where the URL leads */
+    json_t *node;         /* GET /api/v1/node; NULL: no node answers */
+    enum err answer;      /* why not */
+    bool is_refused;      /* a node responds, but not to this caller */
+    json_t *settings;     /* name: setting; NULL: not known */
+    char *metrics;        /* of an older node; NULL: not known */
+    uint64_t asked_ms;    /* wall clock before and after the node said */
+    uint64_t answered_ms; /* its own time, `date` */
+    char date[40];
+    /* The reason why the shared settings do not apply, or "". */
+    char settings_error[ERRMSG_MAX];
+    char data_dir[1024]; /* "" not known */
+    bool has_broken_service;
+    size_t counts[DOCTOR_VERDICTS];
+    enum err failed; /* of writing */
+};
+
+typedef void doctor_check_fn(struct doctor *d);
+
+/* Print one finding. `hint` says what to do; NULL or "": nothing. */
+void doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
+                const char *hint, const char *fmt, ...)
+    __attribute__((format(printf, 5, 6)));
+/* The errors are those of http_send(). The caller clears `reply`. */
+ERR_RESULT enum err doctor_get(struct doctor *d, const char *path,
+                               struct http_reply *reply, struct errmsg *em);
+/* A setting of the node as it is written in the file; "" when not known. */
+const char *doctor_setting(const struct doctor *d, const char *name);
+bool doctor_has_p2p(const struct doctor *d);
+
+void older_run_checks(struct doctor *d);
+/* The caller owns `*problems`, as in `firn status --json`. Unless `rollout` is NULL, it receives a
+ * shortage of replicas that nodes are fetching. The errors are those of api_call(). */
+ERR_RESULT enum err older_read_problems(struct cli *c, const json_t *node,
+                                        json_t **problems, json_t **rollout,
+                                        struct errmsg *em);
+/* Read a sample of GET /metrics, as in "firn_peers{state=\"connected\"}", or the sum over all labels
+ * of a name. The result is false if there is no such number. */
+bool metrics_find(const char *text, const char *sample, double *out);
+bool metrics_sum(const char *text, const char *name, double *out);

@@ -1,0 +1,386 @@
+/* The checks of images, rollouts, drains, configurations, services and signatures. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "images/survey.h"
+#include "server/api/configs/configs.h"
+#include "server/api/findings/findings.h"
+#include "server/daemon.h"
+#include "server/holds/loss.h"
+#include "server/http/json.h"
+#include "server/kv/kv.h"
+#include "server/published/replicas.h"
+#include "server/rollout/monitor.h"
+#include "server/rollout/rollouts.h"
+#include "server/services/directory.h"
+
+#define DRAINS_MAX 8 /* each costs a query of the member */
+/* A follower that runs applies a revision within seconds, unless the download or a command is slow. */
+#define FOLLOWER_LATE_MS 60000
+
+/* ---- images ---------------------------------------------------------------*/
+
+static void link_image(json_t *item, const struct image *im)
+{
+    finding_set(item, "subject", "%s:%s", im->name, im->version);
+    finding_set(item, "page", "images/%s/%s", im->name, im->version);
+}
+
+/* Returns the number of nodes that refuse the replica. Call this after survey_image(). */
+static size_t check_downloads(struct findings *f, const struct survey *s,
+                              const struct image *im)
+{
+    struct name_list failed = {0}, refusing = {0};
+
+    for (size_t i = 0; i < s->roster.len; i++) {
+        const struct node_id *id = &s->roster.nodes[i].id;
+        const struct progress_report *r =
+            s->states[i] == COPY_WANTED && s->roster.status[i].is_online
+                ? progress_find(s->catalogue, id, &im->hash)
+                : NULL;
+
+        if (r != NULL && r->state > PROGRESS_COMPLETED)
+            name_list_add(r->state == PROGRESS_REFUSED ? &refusing : &failed,
+                          config_node_name(f->stats.job.node, id));
+    }
+    if (failed.len > 0)
+        link_image(findings_add(f, "replica_failed", NULL,
+                                "the download of %s:%s has failed on %s",
+                                im->name, im->version, name_list_end(&failed)),
+                   im);
+    if (refusing.len > 0)
+        link_image(findings_add(f, "replica_refused", NULL,
+                                "%s:%s is refused by %s", im->name, im->version,
+                                name_list_end(&refusing)),
+                   im);
+    return refusing.len;
+}
+
+/* Surveys each version, which is slow in a large cluster and so is done only during a shortage.
+ * Returns whether nodes are fetching all missing replicas. `summary` may be NULL. */
+static bool survey_shortage(struct findings *f, json_t *summary)
+{
+    struct survey *s = copies_survey(f->stats.job.daemon->copies);
+    json_auto_t *unreadable = json_array();
+    const struct image *im;
+    bool is_supplied = true;
+
+    survey_nodes(s);
+    for (size_t it = 0; (im = catalogue_next(s->catalogue, &it)) != NULL;) {
+        struct assignment a = survey_image(s, im);
+
+        if (a.count.is_unreadable && json_array_size(unreadable) < 100)
+            (void)json_array_append_new(
+                unreadable, json_sprintf("%s:%s", im->name, im->version));
+        else if (!a.count.is_unreadable && a.count.is_short)
+            is_supplied &=
+                a.fetching > check_downloads(f, s, im) && a.sources > 0;
+    }
+    if (f->stats.copies.shortage.unreadable > COPIES_NAMED_MAX)
+        (void)json_object_set(summary, "versions", unreadable);
+    return is_supplied;
+}
+
+void check_replicas(struct findings *f)
+{
+    const struct copies_shortage *s = &f->stats.copies.shortage;
+    bool is_one = s->unreadable == 1, is_supplied;
+    struct errmsg more = {0};
+    json_t *item = NULL;
+
+    if (s->unreadable > COPIES_NAMED_MAX)
+        err_set(&more, " and %" PRIu64 " more",
+                s->unreadable - COPIES_NAMED_MAX);
+    if (s->unreadable > 0)
+        item = findings_add(f, "images_unreadable", s->unreadable_names,
+                            "%s%s %s no replica online, and %s unreadable",
+                            s->unreadable_names, more.text,
+                            is_one ? "has" : "have", is_one ? "is" : "are");
+    is_supplied = f->depth != FINDINGS_READINESS &&
+                  s->unreadable + s->underreplicated > 0 &&
+                  survey_shortage(f, item);
+    if (s->unreadable > 0 || s->underreplicated == 0)
+        return;
+    if (s->underreplicated > 1)
+        err_set(&more, " (%" PRIu64 " versions have too few replicas)",
+                s->underreplicated);
+    findings_add(f,
+                 is_supplied ? "images_replicating" : "images_underreplicated",
+                 NULL, "%s%s", s->worst, more.text);
+}
+
+static void check_conflicts(struct findings *f, struct catalogue *c)
+{
+    const struct image *im;
+
+    for (size_t it = 0; (im = catalogue_next(c, &it)) != NULL;) {
+        size_t first = 0;
+
+        if (im->is_conflict &&
+            im == catalogue_next_content(c, im->name, im->version, &first))
+            link_image(
+                findings_add(f, "image_conflict", NULL,
+                             "two nodes added %s:%s with different content",
+                             im->name, im->version),
+                im);
+    }
+}
+
+static void check_rollouts(struct findings *f, const struct rollouts *r)
+{
+    const struct rollout_summary *s;
+
+    for (size_t it = 0;
+         r != NULL && (s = rollout_monitor_next(r->monitor, &it)) != NULL;) {
+        bool is_image = *s->channel != '\0';
+        struct errmsg name;
+
+        err_set(&name, "%s%s%s", s->name, is_image ? ":" : "", s->channel);
+        if (s->is_stuck)
+            finding_set(findings_add(f,
+                                     is_image ? "image_rollout_stuck"
+                                              : "config_rollout_stuck",
+                                     name.text,
+                                     "the rollout of %s has halted, or an "
+                                     "online target cannot complete it",
+                                     name.text),
+                        "page", "%s/%s", is_image ? "images" : "configurations",
+                        s->name);
+    }
+}
+
+/* ---- drains ---------------------------------------------------------------*/
+
+static void on_loss_report(enum err e, struct loss_report *r, void *arg)
+{
+    struct findings *f = arg;
+
+    if (e == ERR_OK && job_is_open(&f->stats.job) &&
+        strcmp(loss_drain_state(r), "blocked") == 0) {
+        const char *name = config_node_name(f->stats.job.node, &r->node);
+        json_t *item = findings_add(f, "drain_blocked", name,
+                                    "the drain of %s cannot finish", name);
+        char id[NODE_ID_HEX_SIZE];
+
+        node_id_hex(&r->node, id);
+        finding_set(item, "page", "nodes/%s", id);
+        finding_set(item, "cli_remedy",
+                    "`firn cluster drain %.10s` lists what remains, and why.",
+                    id);
+    }
+    loss_report_free(r);
+    findings_resume(f);
+}
+
+static void check_drains(struct findings *f, struct daemon *d)
+{
+    struct member_report *all = NULL;
+    size_t len = 0, asked = 0;
+
+    if (f->stats.members.members[MEMBER_DRAINING] +
+                f->stats.members.members[MEMBER_OFFLINE] ==
+            0 ||
+        member_describe_all(d, &all, &len) != ERR_OK)
+        return;
+    for (size_t i = 0; i < len && asked < DRAINS_MAX; i++) {
+        if (!survey_is_draining(copies_survey(d->copies), &all[i].id) ||
+            (f->depth != FINDINGS_ALL && !all[i].is_self))
+            continue;
+        asked++;
+        f->pending++;
+        loss_report(d->holds, &all[i].id, LOSS_AS_KNOWN, on_loss_report, f);
+    }
+    free(all);
+}
+
+/* ---- configurations -------------------------------------------------------*/
+
+static json_int_t count_of(const json_t *tally, const char *field)
+{
+    return json_integer_value(json_object_get(tally, field));
+}
+
+static bool count_follower(struct kv_walk *w, const struct kv_entry *entry)
+{
+    struct findings *f = LIST_ENTRY(w, struct findings, walk);
+    struct node *n = f->stats.job.node;
+    enum config_follower_state state;
+    const struct configuration *c;
+    struct config_report r;
+    struct config_key key;
+    const char *field;
+    json_t *tally;
+
+    if (!job_is_open(&f->stats.job) ||
+        config_key_parse(entry->key, &key) != ERR_OK ||
+        !node_is_member(n, &key.node) ||
+        config_report_parse(entry->value, &r) != ERR_OK ||
+        (c = configs_find(f->stats.job.daemon->configs, key.name)) == NULL)
+        return true;
+    state = config_report_state(&r, configuration_goal(c, &key.node));
+    /* A follower with --once is pending until its next run. */
+    if (state == CONFIG_FOLLOWER_APPLIED ||
+        (state == CONFIG_FOLLOWER_PENDING &&
+         (r.is_once || !config_node_is_online(n, &key.node))))
+        return true;
+    tally = json_object_get(f->followers, key.name);
+    field = state == CONFIG_FOLLOWER_FAILED ? "failed" : "pending";
+    if (state == CONFIG_FOLLOWER_PENDING && count_of(tally, field) == 0)
+        finding_set(tally, "example", "%s:%s", config_node_name(n, &key.node),
+                    r.path);
+    (void)json_object_set_new(tally, field,
+                              json_integer(count_of(tally, field) + 1));
+    return true;
+}
+
+/* Returns whether the configuration has a problem. */
+static bool check_config(struct findings *f, const struct configuration *c)
+{
+    const struct config_revision *r = config_record_find(&c->record, 0);
+    struct config_replica_count count = config_replicas_count(
+        f->stats.job.daemon->config_replicas, c, &r->hash);
+    const json_t *tally = json_object_get(f->followers, c->name);
+    long long failed = count_of(tally, "failed"),
+              late = count_of(tally, "pending");
+
+    /* The followers of a staged revision wait for their stage. */
+    if (clock_wall_ms() - (uint64_t)f->clock_lead_ms <
+            r->published_ms + FOLLOWER_LATE_MS ||
+        configuration_staged(c) != NULL)
+        late = 0;
+    if (failed > 0)
+        finding_set(
+            findings_add(
+                f, "follower_failed", c->name,
+                "the current revision of %s failed on %lld of its followers",
+                c->name, failed),
+            "page", "configurations/%s", c->name);
+    if (count.online < count.wanted)
+        findings_add(f, "config_underreplicated", c->name,
+                     "%s has %zu of %zu replicas", c->name, count.online,
+                     count.wanted);
+    if (late > 0)
+        finding_set(
+            findings_add(f, "follower_late", c->name,
+                         "the current revision of %s has not reached %lld of "
+                         "its followers on online nodes, such as %s",
+                         c->name, late,
+                         json_string_value(json_object_get(tally, "example"))),
+            "page", "configurations/%s", c->name);
+    return failed > 0 || late > 0 || count.online < count.wanted;
+}
+
+static void on_followers_counted(struct kv_walk *w, enum err e)
+{
+    struct findings *f = LIST_ENTRY(w, struct findings, walk);
+    const struct daemon *d = f->stats.job.daemon;
+    const struct configuration *c;
+    size_t problems = 0;
+
+    if (job_is_open(&f->stats.job)) {
+        config_replicas_survey(d->config_replicas);
+        for (size_t it = 0; (c = configs_next(d->configs, &it)) != NULL;)
+            problems += c->record.len > 0 && check_config(f, c);
+        if (e == ERR_OK && problems == 0 &&
+            findings_may_show(f, SCOPE_CONFIGS_READ))
+            findings_pass(f, "configs",
+                          "each configuration (%zu) has its replicas, and no "
+                          "follower has failed",
+                          json_object_size(f->followers));
+    }
+    findings_resume(f);
+}
+
+static void check_configs(struct findings *f, const struct daemon *d)
+{
+    const struct configuration *c;
+
+    f->followers = json_object();
+    for (size_t it = 0; d->config_replicas != NULL &&
+                        (c = configs_next(d->configs, &it)) != NULL;)
+        if (c->record.len > 0)
+            f->followers = json_put(f->followers, c->name, json_object());
+    if (json_object_size(f->followers) == 0)
+        return;
+    f->pending++;
+    f->walk = (struct kv_walk){.timeout_ms = KV_STALE_AFTER_MS,
+                               .visit = count_follower,
+                               .done = on_followers_counted};
+    config_report_key(NULL, NULL, NULL, f->walk.prefix);
+    kv_walk_start(&f->walk, node_kv_consensus(d->kv));
+}
+
+/* ---- services and signatures ----------------------------------------------*/
+
+static void check_services(struct findings *f, const struct daemon *d)
+{
+    size_t len = 0, names = 0, offline = 0;
+    struct service_offer *all = NULL;
+    bool is_online = false;
+
+    if (directory_list(d->directory, NULL, &all, &len) != ERR_OK)
+        return;
+    for (size_t i = 0; i < len; i++) {
+        is_online |= all[i].is_online;
+        /* The list is sorted by name. */
+        if (i + 1 < len && strcmp(all[i].name, all[i + 1].name) == 0)
+            continue;
+        if (!is_online)
+            findings_add(f, "service_offline", all[i].name,
+                         "only offline members offer %s", all[i].name);
+        offline += !is_online;
+        names++;
+        is_online = false;
+    }
+    if (names > 0 && offline == 0)
+        findings_pass(f, "services",
+                      "an online member offers each service (%zu)", names);
+    free(all);
+}
+
+/* Signing is optional. The first check is not named "signing", because scripts take "ok signing" to
+ * mean that the node is protected. */
+static void check_trust(struct findings *f, struct node *n)
+{
+    size_t publishers = n->trust.publishers.len, refused;
+    bool is_shown = findings_may_show(f, SCOPE_TRUST_READ);
+
+    (void)node_trust_refusals(n, &refused);
+    refused += n->trust.has_unlisted;
+    if (is_shown)
+        findings_pass(f, "signatures", "the node %s",
+                      publishers > 0 ? "verifies signatures, for the names "
+                                       "that `firn publisher ls` lists"
+                                     : "does not verify signatures, because "
+                                       "trust.publishers is not set");
+    if (n->trust.save_error != ERR_OK)
+        findings_add(f, "counters_not_saved", NULL,
+                     "the counters of signed statements cannot be saved: %s",
+                     err_text(n->trust.save_error));
+    if (refused > 0)
+        findings_add(
+            f, "signature_refused", NULL,
+            "the node refuses versions, channels or configurations (%zu)",
+            refused);
+    else if (publishers > 0 && is_shown)
+        findings_pass(f, "signing",
+                      "the node trusts publishers (%zu), and refuses nothing",
+                      publishers);
+}
+
+void check_content(struct findings *f)
+{
+    struct daemon *d = f->stats.job.daemon;
+
+    check_conflicts(f, d->images);
+    check_rollouts(f, d->rollouts);
+    check_services(f, d);
+    check_trust(f, d->node);
+    check_drains(f, d);
+    if (f->depth == FINDINGS_ALL || f->stats.leads) {
+        check_sites(f);
+        check_configs(f, d);
+    }
+}

@@ -1,0 +1,217 @@
+/* The list of findings, the job that runs the checks, and GET /findings. */
+#include "server/api/findings/findings.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/redact.h"
+#include "base/text.h"
+#include "server/api/routes.h"
+#include "server/http/items.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+
+#define LISTED_MAX 100 /* of one code */
+#define NAMES_MAX 4
+#define STARTING_MS 15000 /* in which a node connects to the members */
+#define TIMEOUT_MS 5000
+
+const char *severity_name(enum severity s)
+{
+    static const char *const names[] = {"notice", "warning", "error",
+                                        "critical"};
+
+    return names[s];
+}
+
+/* The arguments can contain the errors of peers, and URLs with passwords. */
+__attribute__((format(printf, 1, 0))) static json_t *
+format_text(const char *fmt, va_list ap)
+{
+    char text[2 * ERRMSG_MAX], clean[sizeof text];
+
+    vsnprintf(text, sizeof text, fmt, ap);
+    redact_logins(text, sizeof text);
+    utf8_copy_text(clean, sizeof clean, text, strlen(text));
+    return json_string(clean);
+}
+
+void finding_set(json_t *item, const char *field, const char *fmt, ...)
+{
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)json_object_set_new(item, field, format_text(fmt, ap));
+    va_end(ap);
+}
+
+bool findings_may_show(const struct findings *f, enum scope scope)
+{
+    const struct acl_object route = {.kind = ACL_ROUTE, .scope = scope};
+
+    return scope == SCOPE_NONE ||
+           caller_decide_object(&f->stats.job.caller, ACL_CALL, &route)
+                   .verdict == ACL_ALLOWED;
+}
+
+json_t *findings_add(struct findings *f, const char *code, const char *subject,
+                     const char *fmt, ...)
+{
+    const struct finding_code *c = finding_codes;
+    json_t *item, *text;
+    bool is_shown;
+    va_list ap;
+
+    for (; strcmp(c->code, code) != 0; c++)
+        assert(c + 1 < finding_codes + finding_codes_len);
+    is_shown = findings_may_show(f, c->scope);
+    if (f->counts[c - finding_codes]++ >= (is_shown ? LISTED_MAX : 1)) {
+        f->omitted += is_shown;
+        return NULL;
+    }
+    va_start(ap, fmt);
+    text = is_shown ? format_text(fmt, ap)
+                    : json_sprintf("%c%s", tolower(*c->title), c->title + 1);
+    va_end(ap);
+    item = json_pack("{s:s, s:s, s:s, s:n, s:s, s:o, s:s, s:s, s:s*, s:s}",
+                     "code", code, "severity", severity_name(c->severity),
+                     "check", c->check, "subject", "title", c->title, "text",
+                     text, "remedy", c->remedy, "cli_remedy",
+                     c->cli != NULL ? c->cli : c->remedy, "command", c->command,
+                     "page", c->page != NULL ? c->page : "logs");
+    if (c->component != NULL)
+        item = json_merge(item, json_pack("{s:s, s:O, s:b}", "component",
+                                          c->component, "problem",
+                                          json_object_get(item, "text"),
+                                          "ready", !c->is_unready));
+    if (subject != NULL && is_shown)
+        finding_set(item, "subject", "%s", subject);
+    f->items = json_push(f->items, item);
+    return is_shown && f->items != NULL ? item : NULL;
+}
+
+void findings_pass(struct findings *f, const char *check, const char *fmt, ...)
+{
+    va_list ap;
+
+    if (!f->lists_passed)
+        return;
+    va_start(ap, fmt);
+    f->items = json_push(
+        f->items, json_pack("{s:s, s:s, s:s, s:n, s:o, s:s}", "code", "passed",
+                            "severity", "ok", "check", check, "subject", "text",
+                            format_text(fmt, ap), "remedy", ""));
+    va_end(ap);
+}
+
+void name_list_add(struct name_list *l, const char *name)
+{
+    if (l->len++ < NAMES_MAX)
+        err_append(&l->names, "%s%.64s", l->len > 1 ? ", " : "", name);
+}
+
+const char *name_list_end(struct name_list *l)
+{
+    if (l->len > NAMES_MAX)
+        err_append(&l->names, " and %zu more", l->len - NAMES_MAX);
+    return l->names.text;
+}
+
+/* ---- the job --------------------------------------------------------------*/
+
+void findings_resume(struct findings *f)
+{
+    if (--f->pending == 0)
+        job_finish(&f->stats.job, f->items != NULL ? ERR_OK : ERR_NOMEM);
+}
+
+void findings_run(void *arg)
+{
+    /* In the order in which `firn doctor` prints them. */
+    static const struct {
+        findings_check_fn *run;
+        enum findings_depth depth;
+    } checks[] = {{check_replicas},
+                  {check_components},
+                  {check_http, FINDINGS_SCRAPE},
+                  {check_sockets},
+                  {check_members, FINDINGS_SCRAPE},
+                  {check_addresses, FINDINGS_SCRAPE},
+                  {check_discovery},
+                  {check_peers, FINDINGS_SCRAPE},
+                  {check_node, FINDINGS_SCRAPE},
+                  {check_content, FINDINGS_SCRAPE}};
+    struct findings *f = arg;
+    enum err e = stats_read(&f->stats);
+
+    if (e != ERR_OK) {
+        job_finish(&f->stats.job, e);
+        return;
+    }
+    f->items = json_array();
+    f->pending = 1;
+    f->is_starting =
+        clock_mono_ms() - f->stats.job.node->started_mono_ms < STARTING_MS &&
+        !f->stats.members.has_lost_member;
+    for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
+        if (f->depth >= checks[i].depth)
+            checks[i].run(f);
+    findings_resume(f);
+}
+
+void findings_release(void *arg)
+{
+    struct findings *f = arg;
+
+    json_decref(f->items);
+    json_decref(f->followers);
+    stats_release(&f->stats);
+}
+
+/* ---- GET /findings --------------------------------------------------------*/
+
+/* A draining member that does not respond must not hide the other findings. */
+static void reply_findings(struct call *c)
+{
+    struct findings *f = c->job;
+    const struct http_job *job = &f->stats.job;
+
+    if (job->has_expired && f->items == NULL) {
+        f->items = json_array();
+        findings_add(f, "node_stalled", NULL,
+                     "the event loop is not responding");
+    }
+    if (job->err != ERR_OK && !job->has_expired)
+        reply_err(c, job->err, SUBJECT_NODE, &job->em);
+    else
+        reply_items_object(c,
+                           json_pack("{s:o, s:o, s:b}", "items",
+                                     json_deep_copy(f->items), "omitted",
+                                     json_u64(f->omitted), "complete",
+                                     !job->has_expired),
+                           ITEMS_BY_POSITION);
+}
+
+void handle_findings(struct call *c)
+{
+    struct moment client = {0};
+    bool lists_passed = false;
+    struct findings *f;
+
+    if (!read_flag(c, "passed", &lists_passed) ||
+        !read_moment(c, "time", &client) ||
+        (f = call_job(c, sizeof *f, findings_run, findings_release)) == NULL)
+        return;
+    f->depth = FINDINGS_ALL;
+    f->lists_passed = lists_passed;
+    f->has_client_clock = uri_param(&c->uri, "time") != NULL;
+    if (f->has_client_clock)
+        f->clock_lead_ms =
+            (int64_t)clock_wall_ms() - (int64_t)moment_ms(client);
+    f->stats.job.timeout_ms = TIMEOUT_MS;
+    call_run_any(c, reply_findings);
+}

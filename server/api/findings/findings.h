@@ -1,0 +1,87 @@
+/* Findings: the problems of the node and its cluster, each with its remedy.
+ *
+ * Thread: the loop. A completed job belongs to its HTTP thread. */
+#pragma once
+
+#include <jansson.h>
+
+#include "server/api/status/node.h"
+#include "server/auth/tokens.h"
+#include "server/kv/walk.h"
+
+/* A notice describes a state that may be intended or temporary. */
+enum severity {
+    SEVERITY_NOTICE,
+    SEVERITY_WARNING,
+    SEVERITY_ERROR,
+    SEVERITY_CRITICAL /* `firn doctor` fails */
+};
+const char *severity_name(enum severity s);
+
+struct finding_code {
+    const char *code;
+    enum severity severity;
+    const char *check;  /* the name that `firn doctor` prints */
+    const char *title;  /* a statement without names or a full stop */
+    const char *remedy; /* suits every client */
+    /* The other fields are optional. */
+    const char *cli;       /* replaces `remedy` on the command line */
+    const char *command;   /* completes `remedy` */
+    const char *page;      /* of the dashboard */
+    const char *component; /* of /readyz, which is then degraded */
+    bool is_unready;       /* the component has failed instead */
+    enum scope scope;      /* that a caller needs for more than the title */
+};
+#define FINDING_CODES_MAX 80
+extern const struct finding_code finding_codes[];
+extern const size_t finding_codes_len;
+
+/* A scrape omits the checks that every member would repeat for the whole cluster. */
+enum findings_depth { FINDINGS_READINESS, FINDINGS_SCRAPE, FINDINGS_ALL };
+
+struct findings {
+    struct stats_job stats;
+    enum findings_depth depth;
+    bool lists_passed;
+    int64_t clock_lead_ms; /* of the node over the client */
+    bool has_client_clock;
+    /* ---- */
+    json_t *items; /* schema Finding; NULL until the job has run */
+    uint64_t counts[FINDING_CODES_MAX], omitted;
+    bool is_starting; /* members may still be connecting, and none was lost */
+    unsigned pending; /* see findings_resume() */
+    struct kv_walk walk;
+    json_t *followers; /* the tally of `walk`, by configuration */
+};
+
+job_fn findings_run, findings_release;
+
+/* A check that continues later increments `pending`, and calls this function at its end. It may add
+ * findings only while job_is_open(). */
+void findings_resume(struct findings *f);
+
+/* `subject` names what the finding is about, and may be NULL. Returns the borrowed item, or NULL if
+ * the finding is only counted or is hidden from the caller. */
+json_t *findings_add(struct findings *f, const char *code, const char *subject,
+                     const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+/* Replace a string of an item, which may be NULL. */
+void finding_set(json_t *item, const char *field, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Record that a check has found no problem. */
+void findings_pass(struct findings *f, const char *check, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+bool findings_may_show(const struct findings *f, enum scope scope);
+
+/* "a, b, c, d and 2 more". Start with a zeroed struct, and call name_list_end() once. */
+struct name_list {
+    struct errmsg names;
+    size_t len;
+};
+void name_list_add(struct name_list *l, const char *name);
+const char *name_list_end(struct name_list *l);
+
+typedef void findings_check_fn(struct findings *f);
+findings_check_fn check_replicas, check_components, check_http, check_sockets,
+    check_members, check_addresses, check_discovery, check_peers, check_node,
+    check_content, check_sites;

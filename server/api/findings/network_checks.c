@@ -1,0 +1,363 @@
+/* The checks of sockets, addresses, discovery, peers and members. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "server/api/findings/findings.h"
+#include "server/daemon.h"
+#include "server/node/level.h"
+
+#define OBSERVED_MAX 16
+
+static const char *join_addresses(const struct addr *at, size_t len,
+                                  struct errmsg *out)
+{
+    char text[ADDR_TEXT_SIZE];
+
+    *out->text = '\0';
+    for (size_t i = 0; i < len; i++) {
+        addr_format(&at[i], text);
+        err_append(out, "%s%s", i > 0 ? ", " : "", text);
+    }
+    return out->text;
+}
+
+static void check_source(struct findings *f, enum discovery_kind k)
+{
+    static const char *const remedies[DISCOVERY_KINDS] = {
+        [DISCOVERY_MDNS] =
+            "Install and start avahi-daemon (`systemctl start avahi-daemon`), "
+            "or set discovery.mdns.enabled=false.",
+        [DISCOVERY_LAN] = "LAN discovery needs a network with multicast. To "
+                          "disable it, set discovery.lan.enabled=false.",
+        [DISCOVERY_DNS] =
+            "Check discovery.dns.domains and discovery.dns.servers.",
+        [DISCOVERY_DHT] = "The DHT needs outgoing UDP over IPv4. To disable "
+                          "it, set discovery.dht.enabled=false.",
+        [DISCOVERY_STATIC] = "Check discovery.static."};
+    const struct discovery_status *s = &f->stats.discovery[k];
+    const char *name = discovery_kind_name(k),
+               *state = discovery_state_name(s->state);
+    json_t *item = NULL;
+
+    if (s->state == DISCOVERY_FAILED) {
+        item =
+            findings_add(f, "discovery_failed", name, "failed: %s", s->error);
+        finding_set(item, "component", "%s", name);
+        finding_set(item, "problem", "%s", s->error);
+    } else if (f->stats.p2p != P2P_RUNNING) {
+        return;
+    } else if (s->state == DISCOVERY_OFF) {
+        findings_pass(f, name, "%s",
+                      !node_discovery_is_on(f->stats.job.node, k)
+                          ? "disabled by the settings"
+                      : k == DISCOVERY_MDNS
+                          ? "off until avahi-daemon runs; it is optional"
+                          : "not started");
+    } else if (*s->error != '\0') {
+        item = findings_add(f, "discovery_error", name, "%s; last error: %s",
+                            state, s->error);
+    } else {
+        findings_pass(f, name, "%s, sees %" PRIu64 " node%s%s", state,
+                      s->sightings, s->sightings == 1 ? "" : "s",
+                      s->is_announced ? ", announces this node" : "");
+    }
+    finding_set(item, "check", "%s", name);
+    if (remedies[k] != NULL)
+        finding_set(item, "cli_remedy", "%s", remedies[k]);
+}
+
+void check_sockets(struct findings *f)
+{
+    const struct stats_job *s = &f->stats;
+    struct addr bound[QUIC_MAX_SOCKETS];
+    size_t len = node_p2p_bound(s->job.node, bound, QUIC_MAX_SOCKETS);
+    struct errmsg text;
+
+    if (s->p2p == P2P_RUNNING)
+        findings_pass(f, "p2p", "bound to UDP %s",
+                      join_addresses(bound, len, &text));
+    if (s->p2p == P2P_DISABLED)
+        findings_pass(f, "p2p",
+                      "disabled by p2p.enabled; the node only serves HTTP");
+    else if (s->p2p == P2P_STOPPED)
+        findings_add(f, "p2p_stopped", NULL,
+                     "stopped by request; other nodes cannot reach this one");
+    else if (s->p2p == P2P_FAILED)
+        finding_set(findings_add(f, "p2p_failed", NULL, "not running: %s",
+                                 s->p2p_error),
+                    "problem", "%s", s->p2p_error);
+    else if (*s->not_bound != '\0')
+        findings_add(f, "p2p_not_bound", NULL, "not bound: %s", s->not_bound);
+}
+
+void check_discovery(struct findings *f)
+{
+    for (int k = 0; k < DISCOVERY_KINDS && f->stats.has_peers; k++)
+        check_source(f, (enum discovery_kind)k);
+}
+
+/* An observed address that the node does not have belongs to a router. If each peer sees another
+ * port, a direct path to nodes behind similar routers is impossible. */
+static void check_nat(struct findings *f, const struct node *n,
+                      const struct node_addr *own)
+{
+    struct addr seen[OBSERVED_MAX], first = {0};
+    size_t len = peers_observed(n->peers, seen, OBSERVED_MAX), ports = 0;
+    char at[ADDR_TEXT_SIZE];
+
+    for (size_t i = 0; i < len; i++) {
+        bool is_own = addr_is_loopback(&seen[i]);
+
+        for (size_t k = 0; k < own->len; k++)
+            is_own |= addr_equal(&seen[i], &own->addrs[k]);
+        if (is_own)
+            continue;
+        if (ports == 0)
+            first = seen[i];
+        addr_set_port(&seen[i], addr_port(&first));
+        ports += addr_equal(&first, &seen[i]);
+    }
+    if (ports == 0) {
+        if (len > 0)
+            findings_pass(f, "nat", "peers see this node at its own addresses");
+        return;
+    }
+    addr_format(&first, at);
+    if (ports > 1)
+        findings_add(f, "behind_nat", NULL,
+                     "behind a router that gives each connection a different "
+                     "port (symmetric NAT), at %s and %zu more; many other "
+                     "nodes behind routers can be reached only through a relay",
+                     at, ports - 1);
+    else if (strcmp(node_cluster_state(n), "member") == 0)
+        findings_pass(
+            f, "nat",
+            "behind a router (NAT), at %s; nodes of the cluster connect "
+            "directly after a node that both can reach has introduced them",
+            at);
+    else
+        findings_add(
+            f, "behind_nat", NULL,
+            "behind a router (NAT): peers see this node at %s, which is not "
+            "one of its own addresses. This node can connect to nodes beyond "
+            "the router, but they cannot connect to it",
+            at);
+}
+
+void check_addresses(struct findings *f)
+{
+    struct node *n = f->stats.job.node;
+    bool is_reachable = false;
+    struct node_addr own;
+    struct errmsg text;
+
+    if (f->stats.p2p != P2P_RUNNING || node_p2p_own(n, &own) != ERR_OK)
+        return;
+    for (size_t i = 0; i < own.len; i++)
+        is_reachable |= !addr_is_loopback(&own.addrs[i]);
+    join_addresses(own.addrs, own.len, &text);
+    if (is_reachable)
+        findings_pass(f, "addresses", "%s", text.text);
+    else
+        findings_add(f, "no_address", NULL,
+                     "no other machine can reach this node: %s",
+                     own.len > 0 ? text.text : "it has no address");
+    check_nat(f, n, &own);
+}
+
+/* Errors that differ only in a leading "192.0.2.7:8421: " count as one. */
+static const char *skip_address(const char *text)
+{
+    const char *end = strstr(text, ": ");
+    struct errmsg head;
+    struct addr a;
+
+    err_set(&head, "%.*s", end != NULL ? (int)(end - text) : 0, text);
+    return end != NULL && addr_parse(head.text, &a, NULL) == ERR_OK ? end + 2
+                                                                    : text;
+}
+
+static void check_failed_peers(struct findings *f, const struct peers *peers)
+{
+    json_auto_t *counts = json_object();
+    const char *commonest = "";
+    const struct peer *p;
+    json_int_t most = 0;
+
+    for (size_t it = 0; (p = peers_next(peers, &it)) != NULL;) {
+        const char *why;
+        json_int_t count;
+
+        if (p->state != PEER_FAILED)
+            continue;
+        why = skip_address(p->last_error);
+        count = json_integer_value(json_object_get(counts, why)) + 1;
+        (void)json_object_set_new_nocheck(counts, why, json_integer(count));
+        commonest = count > most ? why : commonest;
+        most = count > most ? count : most;
+    }
+    if (most > 0)
+        findings_add(f, "peers_unreachable", NULL,
+                     "%" PRIu64 " of the peers cannot be reached; the most "
+                     "frequent error (count: %lld): %s",
+                     f->stats.peers.core.peers[PEER_FAILED], (long long)most,
+                     commonest);
+}
+
+static void check_exchange(struct findings *f, const struct node *n)
+{
+    const char *error = f->stats.peers.tasks[PEERS_TASK_RECORDS].last_error;
+    const struct records *all = core_records(peers_core(n->peers));
+    const struct records_entry *e;
+    size_t seen[2] = {0}; /* records of other nodes, and of this one */
+
+    for (size_t it = 0; (e = records_next(all, &it)) != NULL;)
+        seen[node_id_equal(&e->key.origin, &n->key.id)] +=
+            e->key.kind == RECORD_ADDRESSES;
+    if (!n->config->peers.is_exchange_on)
+        findings_pass(f, "exchange", "disabled by the settings");
+    else if (*error != '\0')
+        finding_set(findings_add(f, "discovery_error", "exchange",
+                                 "running; last error: %s", error),
+                    "check", "exchange");
+    else
+        findings_pass(f, "exchange", "running, sees %zu node%s%s", seen[0],
+                      seen[0] == 1 ? "" : "s",
+                      seen[1] > 0 ? ", announces this node" : "");
+}
+
+void check_peers(struct findings *f)
+{
+    struct node *n = f->stats.job.node;
+    size_t known = 0, connected = 0, relayed = 0;
+    char id[NODE_ID_SHORT_SIZE], at[2][ADDR_TEXT_SIZE];
+    struct name_list missed = {0};
+    const struct peer *p;
+
+    if (f->stats.p2p != P2P_RUNNING)
+        return;
+    check_exchange(f, n);
+    for (size_t it = 0; (p = peers_next(n->peers, &it)) != NULL; known++) {
+        const char *name = *p->name != '\0' ? p->name : id;
+
+        node_id_short(&p->id, id);
+        connected += p->state == PEER_CONNECTED;
+        relayed +=
+            p->state == PEER_CONNECTED && quic_detour_id(&p->remote) != NULL;
+        if (p->is_pinned && !p->is_banned && p->state != PEER_CONNECTED &&
+            *p->last_error != '\0' && !node_is_member(n, &p->id))
+            name_list_add(&missed, name);
+        if (!peer_has_clones(p, clock_wall_ms()))
+            continue;
+        addr_format(&p->clones.at[0], at[0]);
+        addr_format(&p->clones.at[1], at[1]);
+        findings_add(f, "peer_cloned", name,
+                     "two nodes have the key of %s (%s): at %s and %s", name,
+                     id, at[0], at[1]);
+    }
+    if (known == 0)
+        finding_set(
+            findings_add(f, "no_peers", NULL, "no other node was found"),
+            "cli_remedy",
+            "Run `firn node` on another node to see its id and address. Then "
+            "run `firn connect ID@IP:PORT` here, or add that node to "
+            "discovery.static.");
+    else if (connected == 0)
+        findings_add(f, "no_peers", NULL,
+                     "none of %zu known peers is connected", known);
+    else
+        findings_pass(f, "peers", "%zu of %zu known peers are connected",
+                      connected, known);
+    if (relayed > 0)
+        findings_add(f, "peers_relayed", NULL,
+                     "the path to %zu of the peers leads through other nodes",
+                     relayed);
+    check_failed_peers(f, n->peers);
+    if (*name_list_end(&missed) != '\0')
+        findings_add(f, "pinned_peers_offline", missed.names.text,
+                     "the node cannot connect to %s", missed.names.text);
+    if (n->tunnels.proxy_error != NULL &&
+        *n->tunnels.proxy_error(n->tunnels.arg) != '\0')
+        findings_add(f, "proxy_failed", NULL,
+                     "the node cannot connect to other nodes by HTTPS: %s",
+                     n->tunnels.proxy_error(n->tunnels.arg));
+}
+
+static void check_cluster(struct findings *f, const struct node *n)
+{
+    const struct config_texts *rule = &n->config->access_peers;
+    const char *state = node_cluster_state(n);
+    struct errmsg split = {0};
+    json_t *item;
+
+    if (strcmp(state, "none") == 0 && f->stats.join.state != PROVISION_JOINING)
+        findings_add(f, "no_cluster", NULL,
+                     "this node is not in a cluster: any node on the local "
+                     "network may write the shared documents");
+    if (strcmp(state, "secret") == 0 && node_access_rule(n) == ACCESS_ANYONE) {
+        item =
+            findings_add(f, "files_unprotected", NULL,
+                         "cluster.secret does not protect files: a non-member "
+                         "that knows a hash can download the file");
+        if (rule->len == 1 && strcmp(rule->at[0], "members") == 0)
+            finding_set(item, "cli_remedy",
+                        "Run `firn access members`: a stored rule overrides "
+                        "access.peers.");
+    }
+    if (strcmp(state, "member") != 0)
+        return;
+    findings_pass(f, "cluster", "member of %s", n->cluster.now->name);
+    if (n->peers != NULL && peers_describe_split(n->peers, &split))
+        findings_add(f, "cluster_split", NULL, "%s", split.text);
+    if (n->config->cluster_bootstrap)
+        findings_add(
+            f, "bootstrap_set", NULL,
+            "cluster.bootstrap is still set, although the cluster exists");
+}
+
+void check_members(struct findings *f)
+{
+    const struct node *n = f->stats.job.node;
+    bool has_list = strcmp(node_cluster_state(n), "member") == 0,
+         misses_permanent = false;
+    struct name_list offline = {0}, outdated = {0};
+    struct member_report *all = NULL;
+    size_t len = 0;
+
+    check_cluster(f, n);
+    if (member_describe_all(f->stats.job.daemon, &all, &len) != ERR_OK)
+        return;
+    for (const struct member_report *m = all; m < all + len; m++) {
+        enum level_obstacle level =
+            has_list ? node_level_obstacle(n, &m->id) : LEVEL_NO_OBSTACLE;
+        char id[NODE_ID_SHORT_SIZE];
+        const char *name = *m->known.name != '\0' ? m->known.name : id;
+        bool is_full = m->known.has_free_bytes && m->known.free_bytes == 0;
+
+        node_id_short(&m->id, id);
+        if (m->state == MEMBER_OFFLINE && has_list) {
+            name_list_add(&offline, name);
+            misses_permanent |= m->role != MEMBER_ROLE_EPHEMERAL;
+        }
+        if (level == LEVEL_OLDER_VERSION || level == LEVEL_UNSUPPORTED)
+            name_list_add(&outdated, name);
+        if (m->state == MEMBER_ONLINE && (is_full || m->known.is_almost_full))
+            findings_add(f, "member_full", name, "%s has %s", name,
+                         is_full ? "no free space, so it takes no new replicas"
+                                 : "less than 5% free space");
+    }
+    free(all);
+    if (*name_list_end(&offline) != '\0')
+        findings_add(f,
+                     misses_permanent && !f->is_starting ? "members_offline"
+                                                         : "members_absent",
+                     offline.names.text, "%zu of %zu members %s offline: %s",
+                     offline.len, len, offline.len == 1 ? "is" : "are",
+                     offline.names.text);
+    if (*name_list_end(&outdated) != '\0')
+        findings_add(f, "members_outdated", outdated.names.text,
+                     "an older version of Firn runs on %s",
+                     outdated.names.text);
+}

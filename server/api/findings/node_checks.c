@@ -1,0 +1,306 @@
+/* The checks of the node's components, its HTTP interface and its machine. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+
+#include "base/clock.h"
+#include "base/minmax.h"
+#include "base/units.h"
+#include "server/api/findings/findings.h"
+#include "server/daemon.h"
+#include "server/http/server.h"
+#include "server/kv/settings.h"
+#include "server/logs/own_log.h"
+
+#define MIB (UINT64_C(1) << 20)
+#define HOUR_MS UINT64_C(3600000)
+#define EXPIRY_MS (HOUR_MS * 24 * 14)
+#define CLOCK_LIMIT_MS 5000
+
+static void check_keys(struct findings *f)
+{
+    const struct consensus_info *k = &f->stats.keys;
+    const char *why = f->stats.keys_missing.text;
+    bool lacks_majority =
+        k->write != ERR_OK && !(k->write == ERR_NO_SPACE && k->has_leader) &&
+        k->state != CONSENSUS_WAITING && k->state != CONSENSUS_FAILED;
+
+    if ((k->write == ERR_OK && *why == '\0') || k->state == CONSENSUS_NONE)
+        return;
+    findings_add(f,
+                 f->is_starting && k->write == ERR_UNREACHABLE ? "keys_starting"
+                 : lacks_majority                              ? "no_majority"
+                                  : "keys_unavailable",
+                 NULL, "%s",
+                 *why != '\0' ? why
+                              : "waiting for the other members to respond");
+}
+
+/* A node whose settings name a cluster is not ready until it is a member. */
+static void check_membership(struct findings *f)
+{
+    const struct provision_status *s = &f->stats.join;
+    const struct node *n = f->stats.job.node;
+
+    if (strcmp(node_cluster_state(n), "removed") == 0)
+        finding_set(findings_add(f, "node_removed", NULL,
+                                 "this node was removed from the cluster %s",
+                                 n->cluster.now->name),
+                    "problem", "this node was removed");
+    if (s->state == PROVISION_OFF || s->state == PROVISION_JOINED ||
+        s->has_left)
+        return;
+    if (s->state == PROVISION_IGNORED)
+        findings_add(f, "join_ignored", NULL, "%s", s->reason.text);
+    else
+        finding_set(findings_add(f, "not_joined", NULL, "not joined: %s",
+                                 s->reason.text),
+                    "problem", "%s", s->reason.text);
+}
+
+void check_components(struct findings *f)
+{
+    const struct stats_job *s = &f->stats;
+    char at[ADDR_TEXT_SIZE];
+    const char *why;
+
+    if (s->store.health != ERR_OK)
+        findings_add(f, "store_failed", NULL, "%s", err_text(s->store.health));
+    else if (s->store.is_db_damaged)
+        findings_add(f, "database_damaged", NULL,
+                     "firn.db is damaged; see the log");
+    check_membership(f);
+    check_keys(f);
+    for (size_t i = 0; (why = api_not_bound(s->job.daemon->api, i)) != NULL;
+         i++)
+        finding_set(
+            findings_add(f, "http_not_bound", NULL, "not bound: %s", why),
+            "problem", "%s", why);
+    if (!s->has_clone)
+        return;
+    addr_format(&s->clone, at);
+    finding_set(
+        findings_add(f, "identity_cloned", at,
+                     "another node, at %s, has the same key as this one", at),
+        "problem",
+        "another node, at %s, has the same key; give one of them a new "
+        "identity with firnd --new-identity",
+        at);
+}
+
+static void check_certificate(struct findings *f, struct http_tls *tls)
+{
+    uint64_t expires_ms, now = clock_wall_ms();
+    char expires[CLOCK_RFC3339_SIZE];
+    struct errmsg problem;
+
+    if (tls == NULL)
+        return;
+    http_tls_state(tls, &expires_ms, &problem);
+    if (*problem.text != '\0')
+        findings_add(f, "certificate_invalid", NULL,
+                     "http.tls_cert has changed and cannot be used: %s",
+                     problem.text);
+    if (expires_ms == 0)
+        return;
+    clock_rfc3339(expires_ms, expires);
+    if (expires_ms <= now)
+        findings_add(f, "certificate_expired", NULL,
+                     "the certificate expired at %s", expires);
+    else if (expires_ms - now < EXPIRY_MS)
+        findings_add(f, "certificate_expiring", NULL,
+                     "the certificate expires at %s", expires);
+    else if (*problem.text == '\0')
+        findings_pass(f, "tls", "the certificate for TLS is valid until %s",
+                      expires);
+}
+
+void check_http(struct findings *f)
+{
+    struct api *api = f->stats.job.daemon->api;
+    bool is_protected = !f->stats.job.node->config->http_insecure ||
+                        users_any(access_users(api_access(api)));
+    struct addr bound[CONFIG_MAX_ADDRS + 1];
+    size_t len = api_bound(api, bound, CONFIG_MAX_ADDRS), open = 0;
+    char at[ADDR_TEXT_SIZE];
+
+    len += api_remote(api, &bound[len], NULL);
+    for (size_t i = 0; i < len; i++) {
+        if (addr_is_loopback(&bound[i]))
+            continue;
+        open++;
+        addr_format(&bound[i], at);
+        if (!is_protected)
+            findings_add(f, "http_open", NULL,
+                         "%s can be reached by others, who can read, add and "
+                         "delete everything",
+                         at);
+    }
+    if (open == 0)
+        findings_pass(f, "http",
+                      "only this machine can reach the HTTP interface");
+    else if (is_protected)
+        findings_pass(f, "http",
+                      "other machines need a token for the HTTP interface");
+    check_certificate(f, api_tls(api));
+}
+
+static void check_clock(struct findings *f)
+{
+    int64_t lead = f->clock_lead_ms;
+
+    if (f->has_client_clock && llabs(lead) >= CLOCK_LIMIT_MS)
+        findings_add(f, "clock_offset", NULL,
+                     "the node's clock is %.1f s %s this machine's clock",
+                     (double)llabs(lead) / 1000,
+                     lead > 0 ? "ahead of" : "behind");
+    else if (f->has_client_clock)
+        findings_pass(f, "clock",
+                      "the node's clock agrees with this machine's clock");
+}
+
+/* The limits include those of the alerts FirnDiskAlmostFull, FirnStoreFull and
+ * FirnQuotaAlmostReached. */
+static void check_space(struct findings *f, const struct store_stats *s)
+{
+    struct store_space space = store_get_space(f->stats.job.node->store);
+    uint64_t capacity = s->disk_total - min_u64(s->disk_total, s->min_free);
+    char left[UNITS_TEXT_SIZE], quota[UNITS_TEXT_SIZE];
+    struct errmsg text;
+
+    units_round_size(s->disk_free, left);
+    err_set(&text, "%s free, %.0f%% of the disk at %s", left,
+            s->disk_total > 0
+                ? (double)s->disk_free * 100 / (double)s->disk_total
+                : 0,
+            f->stats.job.node->data_dir);
+    if (s->disk_free < 100 * MIB)
+        findings_add(f, "disk_full", NULL, "%s", text.text);
+    else if (s->disk_free < max_u64(1024 * MIB, s->disk_total / 20) ||
+             space.disk <= min_u64(1024 * MIB, capacity / 20))
+        findings_add(f, "disk_low", NULL, "%s", text.text);
+    else
+        findings_pass(f, "disk", "%s", text.text);
+    units_round_size(space.quota, left);
+    units_round_size(s->quota, quota);
+    if (s->quota != 0 && space.quota <= s->quota / 20)
+        findings_add(f, "quota_low", NULL, "%s of store.quota (%s) is free",
+                     left, quota);
+}
+
+static void check_data(struct findings *f, const struct store_stats *s)
+{
+    bool is_current =
+        s->damaged_blobs > 0 || clock_wall_ms() - s->damage_ms < HOUR_MS;
+
+    if (s->damaged_groups > 0)
+        findings_add(f, is_current ? "data_damaged" : "data_repaired", NULL,
+                     "%" PRIu64
+                     " pieces of blobs on the disk did not match their hash",
+                     s->damaged_groups);
+    else if (is_current)
+        findings_add(f, "data_damaged", NULL,
+                     "damage was found before the node started; blobs not yet "
+                     "repaired: %" PRIu64,
+                     s->damaged_blobs);
+    else
+        findings_pass(f, "data",
+                      "no damaged data was read since the node started");
+    if (f->stats.blobs.verify_failures > 0)
+        findings_add(
+            f, "wrong_data_received", NULL,
+            "the node has discarded wrong data from peers (count: %" PRIu64 ")",
+            f->stats.blobs.verify_failures);
+}
+
+static void check_descriptors(struct findings *f)
+{
+    uint64_t open = metrics_count_fds();
+    struct rlimit limit = {0};
+    struct errmsg text;
+
+    getrlimit(RLIMIT_NOFILE, &limit);
+    err_set(&text, "%" PRIu64 " of %" PRIu64 " file descriptors are in use",
+            open, (uint64_t)limit.rlim_cur);
+    if (open > limit.rlim_cur / 10 * 9)
+        findings_add(f, "descriptors_exhausted", NULL, "%s", text.text);
+    else if (limit.rlim_cur < 4096 || open > limit.rlim_cur / 10 * 7)
+        findings_add(f, "descriptors_low", NULL,
+                     "%s; each connection and each open blob takes one",
+                     text.text);
+    else
+        findings_pass(f, "files", "%s", text.text);
+}
+
+static void check_tasks(struct findings *f)
+{
+    bool has_failed = false;
+
+    for (size_t i = 0; i < f->stats.tasks_len; i++) {
+        const struct diag_task *t = &f->stats.tasks[i];
+        json_t *item;
+
+        if (!diag_is_recent(t->state.last_error_ms))
+            continue;
+        has_failed = true;
+        item = findings_add(
+            f, "task_failed", t->name,
+            "%s failed recently (%" PRIu64 " of %" PRIu64 " times): %s",
+            t->name, t->state.errors, t->state.runs,
+            caller_may_read(&f->stats.job.caller, diag_task_kind(t->name))
+                ? t->state.last_error
+                : DIAG_HIDDEN);
+        if (strcmp(t->name, "transfers") == 0)
+            finding_set(
+                item, "cli_remedy",
+                "The node retries only replicas; start a failed import or "
+                "download again. `firn diag` lists the latest errors.");
+    }
+    if (!has_failed)
+        findings_pass(f, "tasks",
+                      "no background task failed in the last ten minutes");
+}
+
+static void check_logs(struct findings *f, const struct daemon *d)
+{
+    enum err e = own_log_get_status(d->log).error;
+    struct shipper_status s;
+
+    shipper_get_status(d->shipper, &s);
+    if (e != ERR_OK)
+        findings_add(f, "log_not_saved", NULL,
+                     "the log cannot be written to disk: %s", err_text(e));
+    if (*s.error != '\0')
+        findings_add(f, "log_not_shipped", NULL, "%s", s.error);
+    else if (s.holders_len > 0)
+        findings_pass(f, "logs", "lines are shipped to %zu %s", s.holders_len,
+                      s.holders_len == 1 ? "member" : "members");
+}
+
+static void check_key_quota(struct findings *f, const struct kv_quota *q,
+                            const char *owner)
+{
+    if (f->stats.keys.has_usage &&
+        (q->keys > q->max_keys / 10 * 9 || q->bytes > q->max_bytes / 10 * 9))
+        findings_add(f, "keys_near_limit", NULL,
+                     "the keys of %s use more than 90%% of their limit", owner);
+}
+
+void check_node(struct findings *f)
+{
+    const struct daemon *d = f->stats.job.daemon;
+    const char *problem = node_settings_trouble(d->settings);
+
+    check_clock(f);
+    check_space(f, &f->stats.store);
+    check_data(f, &f->stats.store);
+    check_descriptors(f);
+    check_tasks(f);
+    if (*problem != '\0')
+        findings_add(f, "setting_not_applied", NULL,
+                     "a shared setting is not applied: %s", problem);
+    check_logs(f, d);
+    check_key_quota(f, &f->stats.keys.user, "users");
+    check_key_quota(f, &f->stats.keys.own, "Firn");
+}
