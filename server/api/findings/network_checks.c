@@ -324,6 +324,8 @@ void check_members(struct findings *f)
          misses_permanent = false;
     struct name_list offline = {0}, outdated = {0};
     struct member_report *all = NULL;
+    char offline_id[NODE_ID_HEX_SIZE];
+    json_t *item = NULL;
     size_t len = 0;
 
     check_cluster(f, n);
@@ -339,6 +341,7 @@ void check_members(struct findings *f)
         node_id_short(&m->id, id);
         if (m->state == MEMBER_OFFLINE && has_list) {
             name_list_add(&offline, name);
+            node_id_hex(&m->id, offline_id);
             misses_permanent |= m->role != MEMBER_ROLE_EPHEMERAL;
         }
         if (level == LEVEL_OLDER_VERSION || level == LEVEL_UNSUPPORTED)
@@ -350,12 +353,15 @@ void check_members(struct findings *f)
     }
     free(all);
     if (*name_list_end(&offline) != '\0')
-        findings_add(f,
-                     misses_permanent && !f->is_starting ? "members_offline"
-                                                         : "members_absent",
-                     offline.names.text, "%zu of %zu members %s offline: %s",
-                     offline.len, len, offline.len == 1 ? "is" : "are",
-                     offline.names.text);
+        item =
+            findings_add(f,
+                         misses_permanent && !f->is_starting ? "members_offline"
+                                                             : "members_absent",
+                         offline.names.text,
+                         "%zu of %zu members %s offline: %s", offline.len, len,
+                         offline.len == 1 ? "is" : "are", offline.names.text);
+    if (offline.len == 1)
+        finding_set(item, "page", "nodes/%s", offline_id);
     if (*name_list_end(&outdated) != '\0')
         findings_add(f, "members_outdated", outdated.names.text,
                      "an older version of Firn runs on %s",

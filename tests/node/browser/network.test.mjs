@@ -44,7 +44,8 @@ async function fake(t, routes = {}) {
   const it = await fakeNode(t, {
     'GET /api/v1/node': (q, r) => it.answer(r, { json: it.node }),
     'GET /api/v1/nodes': (q, r) => it.answer(r, { json: { items: it.members } }),
-    'GET /api/v1/findings': { json: { items: [], next: null } },
+    'GET /api/v1/findings': { json: { next: null, items: [{ code: 'discovery_failed', severity: 'warning', check: 'mdns',
+      subject: 'mdns', title: 'A discovery source has failed', text: 'failed: no daemon', remedy: 'Start it.' }] } },
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/blobs': { json: { items: [], next: null } },
     'GET /api/v1/transfers': { json: { items: [], next: null } },

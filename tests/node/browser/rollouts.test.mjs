@@ -168,7 +168,7 @@ test('rollouts', { skip: missing }, async (t) => {
     await assertFits('stages');
 
     await open('');
-    await shows(page.locator('.verdict'), /The rollout of nginx is stuck\./);
+    await shows(page.locator('.verdict'), /The rollout of a configuration is stuck: nginx[.,]/);
     await shows(page.locator('.tiles'), /Files 5/);
     assert.doesNotMatch(await page.locator('.happened').innerText(), /was added|read \d+ B/);
     await assertFits('halt');

@@ -195,7 +195,7 @@ export function Overview() {
             : html`<${TransferList} /><${TransferForm} isBare />`}
         </${Card}>
       </div>
-      ${notes.length > 0 && html`<details class="card notices"><summary>${count(notes.length, 'notice')}</summary>
+      ${notes.length > 0 && html`<details class="card"><summary>${count(notes.length, 'notice')}</summary>
         ${notes.map((it) => html`<p key=${it.text}>${it.text} <span class="muted">${it.remedy}</span></p>`)}</details>`}
     </${Page}>`;
 }
