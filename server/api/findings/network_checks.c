@@ -234,6 +234,8 @@ void check_peers(struct findings *f)
     size_t known = 0, connected = 0, relayed = 0;
     char id[NODE_ID_SHORT_SIZE], at[2][ADDR_TEXT_SIZE];
     struct name_list missed = {0};
+    char missed_id[NODE_ID_HEX_SIZE];
+    json_t *item = NULL;
     const struct peer *p;
 
     if (f->stats.p2p != P2P_RUNNING)
@@ -247,8 +249,10 @@ void check_peers(struct findings *f)
         relayed +=
             p->state == PEER_CONNECTED && quic_detour_id(&p->remote) != NULL;
         if (p->is_pinned && !p->is_banned && p->state != PEER_CONNECTED &&
-            *p->last_error != '\0' && !node_is_member(n, &p->id))
+            *p->last_error != '\0' && !node_is_member(n, &p->id)) {
             name_list_add(&missed, name);
+            node_id_hex(&p->id, missed_id);
+        }
         if (!peer_has_clones(p, clock_wall_ms()))
             continue;
         addr_format(&p->clones.at[0], at[0]);
@@ -276,8 +280,10 @@ void check_peers(struct findings *f)
                      relayed);
     check_failed_peers(f, n->peers);
     if (*name_list_end(&missed) != '\0')
-        findings_add(f, "pinned_peers_offline", missed.names.text,
-                     "the node cannot connect to %s", missed.names.text);
+        item = findings_add(f, "pinned_peers_offline", missed.names.text,
+                            "the node cannot connect to %s", missed.names.text);
+    if (missed.len == 1)
+        finding_set(item, "page", "nodes/%s", missed_id);
     if (n->tunnels.proxy_error != NULL &&
         *n->tunnels.proxy_error(n->tunnels.arg) != '\0')
         findings_add(f, "proxy_failed", NULL,
