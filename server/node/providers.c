@@ -241,7 +241,11 @@ size_t node_sources_recorded(const struct hash *h, struct node_id *out,
     for (size_t i = 0; i < found.hints_len; i++) {
         const struct peer *p = peers_get(n->peers, &found.hints[i]);
 
-        if (p != NULL && !p->is_banned && !peer_has_clones(p, clock_wall_ms()))
+        /* With cluster.secret, a holder can refuse this node until a link has proved its membership.
+         * A lookup makes that link. */
+        if (p != NULL && !p->is_banned &&
+            !peer_has_clones(p, clock_wall_ms()) &&
+            !core_is_unproven(peers_core(n->peers), &p->id))
             out[len++] = p->id;
     }
     return len;
