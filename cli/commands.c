@@ -131,8 +131,12 @@ static const struct synonym {
     {"init", "new"},
     {"put", "set"},
     {"revoke", "rm"},
-    {"sync", "send"},
-    {"mirror", "send"},
+    {"sync", "get"},
+    {"health", "doctor"},
+    {"restore", "backup"},
+    {"retire", "cluster remove"},
+    {"release", "images promote"},
+    {"mirror", "get"},
 };
 
 const char *cmd_word(const struct cmd *c)

@@ -111,7 +111,9 @@ void protection_note_unused(const struct protection *p, const struct cli *c)
         char shown[ERRMSG_MAX / 2];
 
         term_clean(pattern, shown, sizeof shown);
-        if (!p->is_used[i])
+        /* A wildcard often has nothing to match. */
+        if (!p->is_used[i] &&
+            (strchr(pattern, '*') == NULL || opts_has(p->opts, "dry-run")))
             cli_note(c, "--exclude \"%s\" protects nothing here.", shown);
     }
 }

@@ -75,8 +75,8 @@ const struct finding_code finding_codes[] = {
      "loses its data may create a second cluster.",
      .page = "settings"},
     {"members_offline", SEVERITY_WARNING, "cluster", "Members are offline",
-     "Check the network, and start firnd there. Remove a node that will not "
-     "return.",
+     "Remove a node that will not return. Otherwise check the network, and "
+     "start firnd there.",
      .cli = OFFLINE, .command = "sudo systemctl start firnd", .page = "nodes"},
     {"members_absent", SEVERITY_NOTICE, "cluster",
      "Members are ephemeral or not yet connected", "Wait for them.",

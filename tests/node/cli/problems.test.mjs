@@ -133,15 +133,24 @@ const repository = (path) => new URL(`../../../${path}`, import.meta.url);
 test('docs/troubleshooting.md has an entry for every finding', () => {
   const entries = (severity) => findingCodes.filter((it) => it.severity === severity)
     .toSorted((a, b) => (a.code < b.code ? -1 : 1))
-    .map((it) => `- \`${it.code}\`: ${it.title}. ${it.command ? `${it.remedy.slice(0, -1)}: \`${it.command}\`.` : it.remedy}\n`)
+    .map((it) => `- \`${it.code}\` (${it.check}): ${it.title}. ${it.command ? `${it.remedy.slice(0, -1)}: \`${it.command}\`.` : it.remedy}\n`)
     .join('');
   const page = `# Troubleshooting
 
 <!-- Generated from server/api/findings/codes.c by tests/node/cli/problems.test.mjs with UPDATE=1. -->
 
 Run \`firn doctor\`, or open the dashboard's overview. Both show the node's findings, and \`firn doctor\`
-also checks the machine. \`firn status --json\` and the gauge \`firn_findings\` give the codes below. For a
-failed request, see [Error codes](errors.md).
+also checks the machine. \`firn status --json\` and the gauge \`firn_findings\` give the codes below; the
+word in parentheses is the check in \`firn doctor\`. For a failed request, see [Error codes](errors.md).
+
+## Checks of the machine
+
+Only \`firn doctor\` makes these checks.
+
+- node: If no node answers, run \`sudo systemctl start firnd\` and read \`journalctl -u firnd\`, or correct \`FIRN_URL\`.
+- login: Use \`sudo\` on the node's machine, or \`firn login\`.
+- buffers, firewall: See [Networking](networking.md).
+- time: Synchronize the clock with NTP.
 
 ## Critical
 
@@ -161,7 +170,7 @@ These states may be intended or temporary. \`firn doctor\` warns, but the dashbo
 ${entries('notice')}`;
   if (process.env.UPDATE) writeFileSync(repository('docs/troubleshooting.md'), page);
   assert.equal(readFileSync(repository('docs/troubleshooting.md'), 'utf8'), page, 'run with UPDATE=1');
-  assert.ok(page.split(/\s+/).length < 1400, `${page.split(/\s+/).length} words`);
+  assert.ok(page.split(/\s+/).length < 1500, `${page.split(/\s+/).length} words`);
   assert.doesNotMatch(readFileSync(repository('server/api/findings/codes.c'), 'utf8'), /\/api\/v1/);
   for (const { remedy } of findingCodes) assert.doesNotMatch(remedy, /`|\bfirn /, 'the dashboard shows it');
 });

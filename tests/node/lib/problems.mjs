@@ -23,14 +23,14 @@ function readFindingCodes() {
   const source = readFileSync(new URL('../../../server/api/findings/codes.c', import.meta.url), 'utf8')
     .replaceAll('\\\n', '').replace(/"\s+"/g, '');
   const macros = Object.fromEntries([...source.matchAll(/#define (\w+)\s+(".*")/g)].map(([, name, text]) => [name, text]));
-  const rows = [...source.matchAll(/\{"(\w+)",\s*SEVERITY_(\w+),\s*"\w+",\s*"([^"]*)",\s*("[^"]*"|\w+)([^}]*)\}/g)]
-    .map(([, code, severity, title, remedy, rest]) => ({
-      code, severity: severity.toLowerCase(), title, remedy: JSON.parse(macros[remedy] ?? remedy),
+  const rows = [...source.matchAll(/\{"(\w+)",\s*SEVERITY_(\w+),\s*"(\w+)",\s*"([^"]*)",\s*("[^"]*"|\w+)([^}]*)\}/g)]
+    .map(([, code, severity, check, title, remedy, rest]) => ({
+      code, severity: severity.toLowerCase(), check, title, remedy: JSON.parse(macros[remedy] ?? remedy),
       command: /\.command =\s*"([^"]*)"/.exec(rest)?.[1],
     }));
   assert.equal(rows.length, source.match(/SEVERITY_/g).length);
   return rows;
 }
 
-/** [{ code, severity, title, remedy, command }] */
+/** [{ code, severity, check, title, remedy, command }] */
 export const findingCodes = readFindingCodes();
