@@ -8574,7 +8574,7 @@ components:
         command: {type: string, description: A shell command that completes `remedy`.}
         page: {type: string, description: "The page of the dashboard, such as `images/debian/12`."}
         component: {type: string, description: The component of `/readyz` that the finding affects.}
-        problem: {type: string, description: The text of that component in `/readyz?verbose`.}
+        problem: {type: string, description: "The text of that component in `/readyz?verbose`."}
         ready: {type: boolean, description: "False if the component has failed, so that `/readyz` responds with 503."}
         versions: {type: array, items: {type: string}, description: "Up to 100 unreadable versions, if `text` cannot name all."}
     DiagTask:

@@ -486,14 +486,15 @@ def check_anchors(tree):
     heading."""
     for path, text in tree.texts.items():
         is_page = path.endswith(".md")
-        for match in (PAGE_ANCHOR if is_page else PRINTED_ANCHOR).finditer(text):
+        pattern = PAGE_ANCHOR if is_page else PRINTED_ANCHOR
+        for match in pattern.finditer(text):
             page, anchor = match.groups()
             if is_page:
                 page = os.path.normpath(os.path.join(
                     os.path.dirname(path), page)) if page else path
             headings = re.findall(r"^#+ (.*)", tree.texts.get(page, ""), re.M)
-            if anchor not in {re.sub(r"[^\w -]", "", h.lower()).replace(" ", "-")
-                              for h in headings}:
+            titles = [re.sub(r"[^\w -]", "", h.lower()) for h in headings]
+            if anchor not in [title.replace(" ", "-") for title in titles]:
                 tree.problem(path, line_of(text, match.start()),
                              f"no section {page}#{anchor}")
 

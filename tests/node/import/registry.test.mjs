@@ -276,6 +276,7 @@ test('a registry of the test', async (t) => {
     await node.fails(args({ auths: { [host.slice(0, -1)]: right } }), code.usage, /has no login for/);
     await node.fails(args({ auths: { [host]: {} }, credsStore: 'pass' }), code.usage, /credential helper/);
     await node.fails(args({}, 'x'), code.usage, /must be JSON/);
+    await node.succeed(['images', 'add', 'added:1', url, ...args({ auths: { [host]: right } }).slice(-2)]);
     assert.match(await failure(node, { url }), /needs valid credentials/, 'a cached manifest needs the login too');
   });
 
