@@ -13,7 +13,7 @@ import { PATHS, transfer } from './paths.mjs';
 import { median, note, spread, table } from './runs.mjs';
 
 const SECONDS = 4;
-const SIZE = 150e6; // more than a link of 250 Mbit/s carries in that time
+const SIZE = 600e6; // more than a link of 1 Gbit/s carries in that time
 const BUFFERS = ['8MiB', '208KiB'];
 
 function wan(link) {
