@@ -61,11 +61,11 @@ test('the map', { skip: missing }, async (t) => {
     }
     assert.match(await textOf(row(page, special.failing)), /cannot write the file/);
     for (const [member, onMap, inTable] of [[members[2], /voter/, /voter/], [special.consumer, /consumer/, /consumer/],
-      [special.draining, /drain/, /Drain/], [special.full, /disk full/, /Full/], [special.old, /old version/, /0\.3\.0 \(old\)/]]) {
+      [special.draining, /drain/, /Drain/], [special.full, /storage full/, /Full/], [special.old, /old version/, /0\.3\.0 \(old\)/]]) {
       assert.match(await textOf(tile(page, member)), onMap);
       assert.match(await textOf(row(page, member)), inTable);
     }
-    assert.doesNotMatch(await textOf(tile(page, members[0])), /old version|disk full|consumer|drain/);
+    assert.doesNotMatch(await textOf(tile(page, members[0])), /old version|storage full|consumer|drain/);
     for (const colorScheme of ['light', 'dark']) {
       await page.emulateMedia({ colorScheme });
       assert.deepEqual(await poorContrast(page), []);

@@ -84,7 +84,7 @@ export function configStatus(followers) {
 
 /** The letter and tone of each mark, the most urgent first. */
 export const marks = /** @type {const} */ ({
-  'disk full': ['F', 'bad'], draining: ['D', 'warn'], 'old version': ['O', 'warn'], voter: ['V', ''], consumer: ['C', ''],
+  'storage full': ['F', 'bad'], draining: ['D', 'warn'], 'old version': ['O', 'warn'], voter: ['V', ''], consumer: ['C', ''],
 });
 
 /** The version without the program's name and a suffix. @type {(version?: string | null) => string} */

@@ -39,11 +39,11 @@ export function NodeState({ row }) {
 
 /** @param {RowProps} props */
 export function Disk({ row: { free, drawn, marks } }) {
-  const [full, isFull] = [fullness(drawn), marks.includes('disk full')];
+  const [full, isFull] = [fullness(drawn), marks.includes('storage full')];
   return free == null ? '–' : html`
     <span class="node-disk" title=${`${exact(free)} free`}>
       <span class="num">${isFull && 'Full: '}${size(free)} free</span>
-      ${full != null && html`<${Bar} percent=${full} label="Disk in use" tone=${isFull ? 'bad' : ''} />`}</span>`;
+      ${full != null && html`<${Bar} percent=${full} label="Storage in use" tone=${isFull ? 'bad' : ''} />`}</span>`;
 }
 
 /** @param {RowProps} props */
