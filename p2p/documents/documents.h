@@ -301,6 +301,7 @@ struct doc_sync_peer {
     uint64_t lag_us; /* from writing to arriving here, of its last live entry */
     char error[160]; /* of the last sync; "": none */
     bool was_denied; /* that error: the peer lacks or withholds the document */
+    bool was_withheld; /* that error: this node withholds it from the peer */
 };
 /* Fill at most `max`; returns how many there are. */
 size_t doc_sync_peers(const struct doc *doc, struct doc_sync_peer *out,

@@ -59,7 +59,8 @@ struct session_result {
     char error[160]; /* the same as text; "": no error */
     enum sync_refusal refusal;
     bool was_dialled;
-    uint64_t rounds; /* messages received */
+    bool was_withheld; /* this node does not let the peer read the document */
+    uint64_t rounds;   /* messages received */
     uint64_t bytes_rx, bytes_tx;
     uint64_t entries_rx, entries_tx;
     uint64_t stored;    /* of those received */

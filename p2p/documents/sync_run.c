@@ -312,7 +312,11 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
             if (!run->shares_conn)
                 conn_close(c, 0, "");
             conn_unref(c);
-            fail_run(run, ERR_REFUSED, "the peer may not read this document");
+            end_run(run, &(struct session_result){
+                             .err = ERR_REFUSED,
+                             .error = "the peer may not read this document",
+                             .was_dialled = run->is_out,
+                             .was_withheld = true});
             return;
         }
         configure(run, &cfg);

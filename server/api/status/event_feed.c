@@ -418,12 +418,13 @@ static bool is_node_event(const struct doc_event *e)
 }
 
 /* Nodes without a cluster share their system documents with the local network. A neighbor that
- * creates or joins a cluster withdraws from those documents, which is no fault of this node. */
+ * creates or joins a cluster withdraws from those documents, which is no fault of this node.
+ * Neither is it a fault that this node withholds a document from a peer without access. */
 static bool is_sync_fault(const struct node *n,
                           const struct doc_sync_peer *sync,
                           const struct doc_info *doc)
 {
-    return sync->error[0] != '\0' &&
+    return sync->error[0] != '\0' && !sync->was_withheld &&
            !(sync->was_denied && doc->is_shared && !node_has_cluster(n));
 }
 

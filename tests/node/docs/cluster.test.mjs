@@ -273,6 +273,10 @@ test('a neighbor that creates a cluster causes no warning of failed syncs', asyn
   await until('the system documents are synced', async () => await syncs('ok') > 0);
   await founder.quiet('cluster', 'new');
   await until('the founder denies a sync', async () => await syncs('failed') > 0);
-  const { items } = await other.api('GET', '/diag/tasks');
-  assert.equal(items.find(({ name }) => name === 'docs.sync').last_error, null);
+  const former = (await founder.api('GET', '/docs')).items.find(({ name }) => name.startsWith('metadata-'));
+  await assert.rejects(founder.api('POST', `/docs/${former.name}/sync`), /the peer may not read this document/);
+  for (const node of [other, founder]) {
+    const { items } = await node.api('GET', '/diag/tasks');
+    assert.equal(items.find(({ name }) => name === 'docs.sync').last_error, null);
+  }
 });
