@@ -544,12 +544,11 @@ static void list_path(struct path *p, struct words *w, const struct opts *o)
 static enum err print_items(struct cli *c, struct words *w,
                             const struct opts *o, struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     list_path(&p, w, o);
     e = pages_walk(c, &p, print_item, w, em);
-    path_clear(&p);
     return e == ERR_LIMIT ? ERR_OK : e;
 }
 

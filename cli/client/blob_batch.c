@@ -21,7 +21,7 @@ enum err blob_batch_get(struct cli *c, struct blob_batch *b,
                               .stall_s = API_STALL_S,
                               .stop = stop,
                               .is_continued = b->is_continued};
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     assert(b->len > 0 && b->len <= BATCH_GET_MAX);
@@ -35,7 +35,6 @@ enum err blob_batch_get(struct cli *c, struct blob_batch *b,
     rq.path = path_text(&p);
     b->items_len = 0;
     e = http_send(c->http, &rq, &b->reply, em);
-    path_clear(&p);
     if (e == ERR_OK)
         e = api_problem(&b->reply, em);
     if (e == ERR_OK &&
@@ -87,7 +86,7 @@ enum err blob_batch_put(struct cli *c, const struct buf *body,
                               .stall_s = STALL_S,
                               .stop = stop};
     struct http_reply reply;
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e;
 
     e = http_send(c->http, &rq, &reply, em);
@@ -97,7 +96,6 @@ enum err blob_batch_put(struct cli *c, const struct buf *body,
         e = api_parse(&reply, &v, em);
     if (e == ERR_OK)
         e = copy_hashes(json_object_get(v, "hashes"), hashes, len, em);
-    json_decref(v);
     http_reply_clear(&reply);
     return e;
 }

@@ -337,7 +337,7 @@ static enum err request(struct cli *c, struct download_attempt *r)
                               .stall_s = API_STALL_S,
                               .stop = d->stop,
                               .is_continued = r->is_continued};
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     if (d->path != NULL)
@@ -355,7 +355,6 @@ static enum err request(struct cli *c, struct download_attempt *r)
         e = check_complete(r);
     if (e == ERR_PROTO && r->reply.is_sparse)
         err_set(r->em, "the node sent a malformed or incomplete response");
-    path_clear(&p);
     return e;
 }
 
@@ -380,14 +379,13 @@ static enum err check_damage(struct cli *c, const struct download_attempt *r,
                       .prefix = "/api/v1/blobs/",
                       .name = r->d->hash,
                       .suffix = "/status"};
-    json_t *status = NULL;
+    json_auto_t *status = NULL;
     bool is_partial;
 
     if (r->d->fetches || (e != ERR_RESET && s->retries == 0) ||
         thing_call(c, &t, NULL, &status, NULL) != ERR_OK)
         return e;
     is_partial = strcmp(api_str(status, "state"), "partial") == 0;
-    json_decref(status);
     if (r->done > s->furthest) {
         s->furthest = r->done;
         s->retries = 0;
@@ -479,24 +477,22 @@ enum err blob_query_status(struct cli *c, const char *hash, json_t **out,
 uint64_t fetch_held_bytes(struct cli *c, const char *hash)
 {
     struct errmsg ignored = {0};
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     uint64_t held =
         blob_query_status(c, hash, &v, &ignored) == ERR_OK
             ? api_u64(v, "allocated_bytes", api_u64(v, "held_bytes", 0))
             : 0;
 
-    json_decref(v);
     return held;
 }
 
 enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
                        struct errmsg *em)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e = blob_query_status(c, hash, &v, em);
 
     *out = e == ERR_OK && strcmp(api_str(v, "state"), "complete") == 0;
-    json_decref(v);
     if (e != ERR_NOT_FOUND)
         return e;
     err_set(em, "%s", "");

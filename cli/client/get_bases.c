@@ -250,7 +250,7 @@ static void walk_folder(struct local_search *s, int parent, const char *name,
 static void walk_tops(struct local_search *s)
 {
     const struct file_list *l = s->config->list;
-    json_t *walked = json_object();
+    json_auto_t *walked = json_object();
     char path[PATH_SIZE];
 
     for (size_t i = 0; i < l->len; i++) {
@@ -269,7 +269,6 @@ static void walk_tops(struct local_search *s)
         put_index(s, walked, path, i);
         walk_folder(s, s->config->writer->root, path, 0, path, len);
     }
-    json_decref(walked);
 }
 
 /* ---- jobs: each one changes only its own file ---- */
@@ -308,7 +307,7 @@ static bool give_file(struct local_search *s, struct pool_worker *w,
     struct infile in = {
         .name = f->path, .count = w->done, .stop = w->stop, .em = &ignored};
     struct http_reply reply = {0};
-    json_t *added = NULL;
+    json_auto_t *added = NULL;
     bool is_held = false;
 
     if (!reserve_space(s, f) ||
@@ -324,7 +323,6 @@ static bool give_file(struct local_search *s, struct pool_worker *w,
               api_problem(&reply, &ignored) == ERR_OK &&
               api_parse(&reply, &added, &ignored) == ERR_OK &&
               strcmp(api_str(added, "hash"), f->hash) == 0;
-    json_decref(added);
     http_reply_clear(&reply);
     close(in.fd);
     return is_held;
@@ -415,7 +413,7 @@ static const char *make_key(const char *path, int pass,
 static void choose_similar(struct local_search *s, int pass, bool *has_base)
 {
     char path[PATH_SIZE], key[PATH_SIZE];
-    json_t *newest = json_object();
+    json_auto_t *newest = json_object();
 
     for (size_t i = 0; i < s->len; i++) {
         const struct local_file *f = &s->files[i];
@@ -440,7 +438,6 @@ static void choose_similar(struct local_search *s, int pass, bool *has_base)
         if (has_base[i])
             s->files[at].entry = i;
     }
-    json_decref(newest);
 }
 
 static void choose_bases(struct local_search *s, struct cli *c)

@@ -293,7 +293,7 @@ enum err http_new_worker(const struct http *from, struct http **out,
 
 enum err http_choose_node(struct http *h, const char *name)
 {
-    struct path p;
+    path_auto_t p = {0};
 
     free(h->node);
     h->node = NULL;
@@ -303,7 +303,6 @@ enum err http_choose_node(struct http *h, const char *name)
     path_start(&p, FORWARD_PATH);
     path_segment(&p, name);
     h->node = path_text(&p) != NULL ? strdup(path_text(&p)) : NULL;
-    path_clear(&p);
     return h->node != NULL ? ERR_OK : ERR_NOMEM;
 }
 
@@ -622,7 +621,8 @@ static enum err say_unreachable(const struct http *h, struct errmsg *em)
         return ERR_UNREACHABLE;
     }
     err_set(em,
-            "no node answers at %s; is firnd running? start one with `firnd`",
+            "no node answers at %s; is firnd running? start one with `firnd`, "
+            "or start the service with `sudo systemctl start firnd`",
             h->base);
     return ERR_UNREACHABLE;
 }
@@ -977,7 +977,7 @@ static void explain_membership(struct cli *c, struct errmsg *em)
         .method = "GET", .path = "/api/v1/node", .stall_s = API_STALL_S};
     struct http_reply reply = {0};
     char clean[ERRMSG_MAX];
-    json_t *node = NULL;
+    json_auto_t *node = NULL;
     const char *reason = NULL;
 
     if (http_send(c->http, &rq, &reply, NULL) == ERR_OK &&
@@ -991,7 +991,6 @@ static void explain_membership(struct cli *c, struct errmsg *em)
         err_set(em, "This node was removed from its cluster.\nTo rejoin, run "
                     "`firn cluster invite` on a member.");
     }
-    json_decref(node);
     http_reply_clear(&reply);
 }
 
@@ -1090,17 +1089,14 @@ enum err api_call_slow(struct cli *c, const char *method, const char *path,
 enum err thing_call(struct cli *c, const struct thing *t, const json_t *body,
                     json_t **out, struct errmsg *em)
 {
-    struct path p;
-    enum err e;
+    path_auto_t p = {0};
 
     path_start(&p, t->prefix);
     path_segment(&p, t->name);
     path_fixed(&p, t->suffix != NULL ? t->suffix : "");
     path_fixed(&p, t->query != NULL ? t->query : "");
-    e = (t->is_slow ? api_call_slow : api_call)(c, t->method, path_text(&p),
-                                                body, out, em);
-    path_clear(&p);
-    return e;
+    return (t->is_slow ? api_call_slow : api_call)(c, t->method, path_text(&p),
+                                                   body, out, em);
 }
 
 enum err http_read_slice(void *arg, void *out, size_t cap, size_t *len_out)

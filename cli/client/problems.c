@@ -499,15 +499,14 @@ static json_t *parse_problem(const struct http_reply *r)
 void problem_read_code(const struct http_reply *r,
                        char out[static PROBLEM_CODE_SIZE])
 {
-    json_t *doc = parse_problem(r);
+    json_auto_t *doc = parse_problem(r);
 
     snprintf(out, PROBLEM_CODE_SIZE, "%s", api_str(doc, "code"));
-    json_decref(doc);
 }
 
 enum err api_problem(const struct http_reply *r, struct errmsg *em)
 {
-    json_t *doc;
+    json_auto_t *doc = NULL;
     enum err e;
 
     if (r->status >= 200 && r->status <= 299)
@@ -518,6 +517,5 @@ enum err api_problem(const struct http_reply *r, struct errmsg *em)
         write_message(r, doc, em);
     if (r->status == 401)
         login_mention_empty(em);
-    json_decref(doc);
     return e;
 }

@@ -68,7 +68,7 @@ static void describe_match(struct cli *c, const json_t *match,
                                          : api_u64(match, "size", SIZE_UNKNOWN);
     uint64_t added_ms, now_ms = clock_wall_ms();
     char age[HUMAN_SIZE];
-    json_t *file = NULL;
+    json_auto_t *file = NULL;
 
     if (c != NULL)
         (void)!thing_call(c, &t, NULL, &file, NULL);
@@ -82,7 +82,6 @@ static void describe_match(struct cli *c, const json_t *match,
         human_age(now_ms > added_ms ? (now_ms - added_ms) / 1000 : 0, age);
         snprintf(out->added, sizeof out->added, "%s ago", age);
     }
-    json_decref(file);
 }
 
 /* Prints the matches on standard error, before the error message. */
@@ -130,7 +129,7 @@ static void list_nodes(const json_t *peers, const json_t *names,
 void resolve_note_senders(struct cli *c, const char *word,
                           const struct resolved *resolved)
 {
-    json_t *names;
+    json_auto_t *names = NULL;
     struct buf senders;
 
     if (!resolved->is_foreign)
@@ -144,7 +143,6 @@ void resolve_note_senders(struct cli *c, const char *word,
                  "a cluster.",
                  word, (const char *)senders.ptr);
     buf_clear(&senders);
-    json_decref(names);
 }
 
 /* Asks the first member that has the match. The request is forwarded, as with --node. */
@@ -193,7 +191,7 @@ static enum err refuse_found(struct cli *c, const json_t *response,
 {
     const json_t *matches = json_object_get(response, "matches"), *v;
     bool from_members = json_is_true(json_object_get(response, "from_members"));
-    json_t *names = peer_names(c);
+    json_auto_t *names = peer_names(c);
     bool has_collection = false;
     size_t i;
 
@@ -210,7 +208,6 @@ static enum err refuse_found(struct cli *c, const json_t *response,
             term_line(stderr, (const char *)line.ptr);
         buf_clear(&line);
     }
-    json_decref(names);
     /* In a pipe, `firn get HASH` prints the blob instead of writing files. */
     err_set(em,
             "%zu different files or folders on other nodes have this name\n"
@@ -227,9 +224,9 @@ static enum err refuse_found(struct cli *c, const json_t *response,
 static bool has_only(struct cli *c, const json_t *folder, const json_t *file)
 {
     struct errmsg ignored = {0};
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     const json_t *items, *first;
-    struct path p;
+    path_auto_t p = {0};
     bool is_same = false;
 
     path_start(&p, "/api/v1/collections/");
@@ -242,8 +239,6 @@ static bool has_only(struct cli *c, const json_t *folder, const json_t *file)
                   strchr(api_str(first, "path"), '/') == NULL &&
                   strcmp(api_str(first, "hash"), api_str(file, "hash")) == 0;
     }
-    json_decref(list);
-    path_clear(&p);
     return is_same;
 }
 
@@ -478,16 +473,13 @@ static enum err query_resolve(struct cli *c, const char *word,
                               const char *param, const char *value,
                               json_t **out, struct errmsg *em)
 {
-    struct path p;
-    enum err e;
+    path_auto_t p = {0};
 
     path_start(&p, "/api/v1/resolve");
     path_query(&p, "what", word);
     if (param != NULL)
         path_query(&p, param, value);
-    e = api_call(c, "GET", path_text(&p), NULL, out, em);
-    path_clear(&p);
-    return e;
+    return api_call(c, "GET", path_text(&p), NULL, out, em);
 }
 
 /* An older node refuses `newest`, and prefers any version that it has. */
@@ -568,7 +560,7 @@ enum err resolve_newest(struct cli *c, const char *word, const char *owner,
 
 bool resolve_is_folder(struct cli *c, const char *word)
 {
-    json_t *response = NULL;
+    json_auto_t *response = NULL;
     const json_t *v;
     bool is_folder = false;
     size_t i;
@@ -578,7 +570,6 @@ bool resolve_is_folder(struct cli *c, const char *word)
     {
         is_folder |= is_collection(v);
     }
-    json_decref(response);
     return is_folder;
 }
 

@@ -119,7 +119,7 @@ static enum err put_file(struct file_sender *s, struct file_reader *r,
                          size_t entry, struct errmsg *em)
 {
     struct http_reply reply;
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e;
 
     r->file.count = r->worker->done;
@@ -133,7 +133,6 @@ static enum err put_file(struct file_sender *s, struct file_reader *r,
     if (e == ERR_OK)
         snprintf(s->sent->hashes[entry], HASH_TEXT_SIZE, "%s",
                  api_str(v, "hash"));
-    json_decref(v);
     http_reply_clear(&reply);
     return e;
 }

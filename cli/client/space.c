@@ -52,7 +52,7 @@ void space_open(struct space *s, struct cli *c, const char *target)
  * that name, so the sizes of the file systems are compared too. */
 static bool shares_disk(const struct space *s, struct cli *c, uint64_t disk)
 {
-    json_t *node = NULL;
+    json_auto_t *node = NULL;
     struct errmsg ignored = {0};
     struct addr here;
     struct stat st;
@@ -61,7 +61,6 @@ static bool shares_disk(const struct space *s, struct cli *c, uint64_t disk)
         api_call(c, "GET", "/api/v1/node", NULL, &node, &ignored) == ERR_OK &&
         stat(api_str(node, "data_dir"), &st) == 0 && st.st_dev == s->device;
 
-    json_decref(node);
     return is_shared;
 }
 
@@ -71,7 +70,7 @@ static void query_node(struct space *s)
 {
     struct cli own = *s->c;
     struct errmsg ignored = {0};
-    json_t *storage = NULL;
+    json_auto_t *storage = NULL;
 
     if (s->has_queried)
         return;
@@ -86,7 +85,6 @@ static void query_node(struct space *s)
         s->has_quota = api_u64(storage, "quota", 0) > 0;
         s->is_shared = shares_disk(s, &own, api_u64(storage, "disk", 0));
     }
-    json_decref(storage);
     http_free(own.http);
 }
 

@@ -214,7 +214,7 @@ static enum err send_rest(struct tus_client *t)
 static enum err read_result(struct tus_client *t)
 {
     enum err e = send_bare(t, "GET", t->address, NULL);
-    json_t *upload = NULL;
+    json_auto_t *upload = NULL;
     char *text;
 
     if (e != ERR_OK || t->reply->status >= 300)
@@ -225,7 +225,6 @@ static enum err read_result(struct tus_client *t)
     if (e == ERR_OK && text != NULL)
         e = buf_printf(&t->reply->body, "%s", text);
     free(text);
-    json_decref(upload);
     return e;
 }
 

@@ -166,7 +166,7 @@ static enum err put_descriptor(struct cli *c, struct blob_upload *u,
                                struct http_reply *out, struct errmsg *em)
 {
     struct infile *f = u->f;
-    json_t *grant = NULL;
+    json_auto_t *grant = NULL;
     const char *id = open_channel(u, options, &grant);
     enum err e = ERR_AGAIN;
 
@@ -181,7 +181,6 @@ static enum err put_descriptor(struct cli *c, struct blob_upload *u,
     }
     if (u->channel >= 0)
         close(u->channel);
-    json_decref(grant);
     if (e == ERR_OK && out->status < 300)
         infile_skip(f, f->size - f->done, false);
     if (e != ERR_OK || out->status != 415)
@@ -249,7 +248,7 @@ enum err upload_blob(struct cli *c, struct infile *f, const char *path,
                                           lseek(f->fd, 0, SEEK_CUR) == 0,
                             .channel = -1};
     struct errmsg ignored = {0};
-    json_t *options = NULL;
+    json_auto_t *options = NULL;
     /* The timestamps of a device do not change with its content, so a resumed upload could mix
      * two contents. */
     bool is_resumable = u.is_regular && f->size >= RESUMABLE_MIN &&
@@ -273,7 +272,6 @@ enum err upload_blob(struct cli *c, struct infile *f, const char *path,
 
         e = infile_send(c, f, &rq, out, em);
     }
-    json_decref(options);
     return e;
 }
 
@@ -281,7 +279,7 @@ bool upload_may_be_needless(struct cli *c, const struct infile *f)
 {
     struct errmsg ignored = {0};
     const json_t *item;
-    json_t *page = NULL;
+    json_auto_t *page = NULL;
     uint64_t size = UINT64_MAX;
     bool may_exist;
     size_t i;
@@ -299,6 +297,5 @@ bool upload_may_be_needless(struct cli *c, const struct infile *f)
     }
     may_exist =
         size == f->size || (size > f->size && *api_str(page, "next") != '\0');
-    json_decref(page);
     return may_exist;
 }

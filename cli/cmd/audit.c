@@ -101,7 +101,7 @@ static enum err take_line(const json_t *line, void *arg)
 static enum err read_lines(struct cli *c, const struct opts *o, uint64_t since,
                            struct audit_lines *l, struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     char id[24];
     enum err e;
 
@@ -114,7 +114,6 @@ static enum err read_lines(struct cli *c, const struct opts *o, uint64_t since,
     path_query(&p, "target", opts_value(o, "target"));
     path_query(&p, "refused", opts_has(o, "refused") ? "true" : NULL);
     e = pages_walk(c, &p, take_line, l, em);
-    path_clear(&p);
     return e == ERR_EXISTS ? ERR_OK : e;
 }
 
@@ -138,27 +137,23 @@ static enum err read_since(const struct opts *o, uint64_t *out,
 /* Reads a page with only the newest line, ignoring filters. */
 static enum err request_newest(struct cli *c, json_t **page, struct errmsg *em)
 {
-    struct path p;
-    enum err e;
+    path_auto_t p = {0};
 
     path_start(&p, "/api/v1/audit");
     path_query(&p, "limit", "1");
     path_query(&p, "node", c->node);
-    e = api_call(c, "GET", path_text(&p), NULL, page, em);
-    path_clear(&p);
-    return e;
+    return api_call(c, "GET", path_text(&p), NULL, page, em);
 }
 
 /* Reads the id of the newest line. An empty log leaves *out unchanged. */
 static enum err read_newest(struct cli *c, uint64_t *out, struct errmsg *em)
 {
-    json_t *page = NULL;
+    json_auto_t *page = NULL;
     enum err e = request_newest(c, &page, em);
 
     if (e == ERR_OK)
         *out = api_u64(json_array_get(json_object_get(page, "items"), 0), "id",
                        *out);
-    json_decref(page);
     return e;
 }
 
@@ -166,7 +161,7 @@ static enum err read_newest(struct cli *c, uint64_t *out, struct errmsg *em)
  * shipped. A node that predates shipping forwards the request, which explains the refusal. */
 static enum err choose_shipped(struct cli *c, struct errmsg *em)
 {
-    json_t *page = NULL;
+    json_auto_t *page = NULL;
     enum err e = http_choose_node(c->http, NULL);
 
     if (e == ERR_OK)
@@ -178,7 +173,6 @@ static enum err choose_shipped(struct cli *c, struct errmsg *em)
         e = http_choose_node(c->http, c->node);
         c->node = NULL;
     }
-    json_decref(page);
     return e;
 }
 

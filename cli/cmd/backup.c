@@ -129,7 +129,7 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
     struct backup b = {.from = opts_value(o, "data-dir"),
                        .to = opts_arg(o, 0),
                        .is_stopped = interrupt_seen};
-    json_t *node = NULL;
+    json_auto_t *node = NULL;
     enum err e = ERR_OK;
 
     if (b.from == NULL)
@@ -144,7 +144,6 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
     }
     if (e == ERR_OK)
         print_warnings(&b);
-    json_decref(node);
     if (e == ERR_OK && b.lost > 0) {
         err_set(em,
                 "backup: copied all but %" PRIu64

@@ -33,7 +33,7 @@ static enum err send_file(struct cli *c, struct infile *f, const char *tag,
 {
     const char *slash = strrchr(f->name, '/');
     struct http_reply reply;
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     path_start(&p, "/api/v1/blobs");
@@ -46,7 +46,6 @@ static enum err send_file(struct cli *c, struct infile *f, const char *tag,
     if (e == ERR_OK)
         e = api_parse(&reply, out, em);
     http_reply_clear(&reply);
-    path_clear(&p);
     return e;
 }
 
@@ -122,7 +121,7 @@ static enum err add_url(struct cli *c, const struct opts *o, const char *url)
 {
     char name[IMPORT_URL_SIZE];
     struct errmsg em = {0};
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e =
         import_run(c, o, "/api/v1/imports", url,
                    json_pack("{s:s*}", "tag", opts_value(o, "tag")), &v, &em);
@@ -134,7 +133,6 @@ static enum err add_url(struct cli *c, const struct opts *o, const char *url)
                                   : print_added(c, name, v);
     if (e != ERR_OK)
         cli_complain_about("add", name, e, &em);
-    json_decref(v);
     return e;
 }
 
@@ -142,7 +140,7 @@ static enum err add_one(struct cli *c, const struct opts *o, const char *name)
 {
     enum add_method method = choose_method(o, name);
     struct errmsg em = {0};
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e;
 
     if (method == ADD_UNREADABLE)
@@ -161,7 +159,6 @@ static enum err add_one(struct cli *c, const struct opts *o, const char *name)
         e = print_added(c, name, v);
     if (e != ERR_OK)
         cli_complain_about("add", name, e, &em);
-    json_decref(v);
     return e;
 }
 
@@ -405,7 +402,7 @@ static void explain_in_use(struct cli *c, const char *hash, struct errmsg *em)
     struct thing t = {
         .method = "GET", .prefix = "/api/v1/files/", .name = hash};
     struct folder_search s = {.c = c, .hash = hash, .budget = 20000};
-    json_t *file = NULL;
+    json_auto_t *file = NULL;
     const json_t *folder;
 
     (void)!thing_call(c, &t, NULL, &file, NULL);
@@ -421,7 +418,6 @@ static void explain_in_use(struct cli *c, const char *hash, struct errmsg *em)
                 strcmp(api_str(file, "kind"), "folder") == 0 ? "folder"
                                                              : "file",
                 s.folder);
-    json_decref(file);
 }
 
 static enum err remove_one(struct cli *c, const struct opts *o,
@@ -456,7 +452,7 @@ static enum err print_ticket(const struct cli *c, const json_t *v)
 static enum err query_ticket(struct cli *c, const struct opts *o, json_t **out,
                              struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     struct resolved resolved;
     bool is_sequence;
     enum err e = resolve_local(c, opts_arg(o, 0), &resolved, em);
@@ -470,7 +466,6 @@ static enum err query_ticket(struct cli *c, const struct opts *o, json_t **out,
     path_query(&p, "format", opts_has(o, "endpoint") ? "endpoint" : NULL);
     path_query(&p, "sequence", is_sequence ? "true" : NULL);
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
-    path_clear(&p);
     /* In a pipe the ticket has no name by default, because scripts rely on
      * `firn get` writing no file for it. */
     if (e == ERR_OK &&
@@ -484,14 +479,13 @@ static enum err query_ticket(struct cli *c, const struct opts *o, json_t **out,
 static enum err cmd_ticket(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e = query_ticket(c, o, &v, em);
 
     if (e == ERR_OK)
         e = print_ticket(c, v);
     else
         err_wrap(em, "ticket %s", opts_arg(o, 0));
-    json_decref(v);
     return e;
 }
 
@@ -505,7 +499,7 @@ enum { COLUMNS = sizeof columns / sizeof *columns };
 static enum err query_providers(struct cli *c, const struct opts *o,
                                 json_t **out, struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     char hash[HASH_TEXT_SIZE];
     char timeout[16];
     unsigned timeout_s = 0;
@@ -521,7 +515,6 @@ static enum err query_providers(struct cli *c, const struct opts *o,
     path_fixed(&p, "/providers");
     path_query(&p, "timeout", timeout_s > 0 ? timeout : NULL);
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
-    path_clear(&p);
     return e;
 }
 
@@ -564,7 +557,7 @@ static void put_fields(struct table *t, const json_t *v)
 static enum err print_providers(struct cli *c, const json_t *items)
 {
     bool is_tty = term_is_tty(stdout);
-    json_t *names = is_tty ? peer_names(c) : NULL;
+    json_auto_t *names = is_tty ? peer_names(c) : NULL;
     const json_t *v;
     struct table t;
     size_t i;
@@ -580,7 +573,6 @@ static enum err print_providers(struct cli *c, const json_t *items)
     }
     e = table_print(&t);
     table_clear(&t);
-    json_decref(names);
     return e;
 }
 
@@ -719,9 +711,9 @@ static enum err cmd_prune(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
     bool is_dry = opts_has(o, "dry-run");
-    json_t *rq = json_pack("{s:b, s:b}", "dry_run", (int)is_dry, "untagged",
-                           (int)opts_has(o, "untagged"));
-    json_t *v = NULL;
+    json_auto_t *rq = json_pack("{s:b, s:b}", "dry_run", (int)is_dry,
+                                "untagged", (int)opts_has(o, "untagged"));
+    json_auto_t *v = NULL;
     enum err e = ERR_NOMEM;
 
     /* A node of 0.4.0 refuses the field, so it is sent only if it is set. */
@@ -732,8 +724,6 @@ static enum err cmd_prune(struct cli *c, const struct opts *o,
         e = cli_print_json(v);
     else if (e == ERR_OK)
         print_pruned(c, v, is_dry);
-    json_decref(rq);
-    json_decref(v);
     return cli_result(e, em, "prune");
 }
 

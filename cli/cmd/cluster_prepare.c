@@ -181,8 +181,7 @@ static enum err save_files(const struct prepared *p, struct errmsg *em)
 static enum err print_json(const struct prepared *p, const char *expires)
 {
     char id[NODE_ID_HEX_SIZE];
-    json_t *result;
-    enum err e;
+    json_auto_t *result = NULL;
 
     node_id_hex(&p->secret.code.founder, id);
     result =
@@ -190,9 +189,7 @@ static enum err print_json(const struct prepared *p, const char *expires)
                   expires, "founder_file", p->paths[FOUNDER], "invitation_file",
                   p->paths[INVITATION], "ephemeral_invitation_file",
                   p->len > EPHEMERAL ? p->paths[EPHEMERAL] : NULL);
-    e = result != NULL ? cli_print_json(result) : ERR_NOMEM;
-    json_decref(result);
-    return e;
+    return result != NULL ? cli_print_json(result) : ERR_NOMEM;
 }
 
 static enum err print_files(const struct cli *c, const struct prepared *p)

@@ -133,7 +133,7 @@ static enum err post_collection(struct cli *c, const struct sent_files *s,
     struct http_request rq = {.method = "POST"};
     struct http_reply reply = {0};
     struct buf body;
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     buf_init(&body, SIZE_MAX / 2);
@@ -151,7 +151,6 @@ static enum err post_collection(struct cli *c, const struct sent_files *s,
         e = api_parse(&reply, out, em);
     http_reply_clear(&reply);
     buf_clear(&body);
-    path_clear(&p);
     return e;
 }
 
@@ -456,7 +455,7 @@ static enum err print_delivered(const struct cli *c, const json_t *collection)
 
 static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    json_t *collection = NULL, *ticket = NULL;
+    json_auto_t *collection = NULL, *ticket = NULL;
     const char **paths = calloc(opts_args(o), sizeof *paths);
     bool has_targets = opts_has(o, "to");
     size_t local_prefixes[TREE_PATTERNS_MAX] = {0};
@@ -483,8 +482,6 @@ static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
         e = send_to_nodes(c, o, collection, api_str(ticket, "ticket"));
     if (e == ERR_OK && has_targets)
         e = print_delivered(c, collection);
-    json_decref(collection);
-    json_decref(ticket);
     free(paths);
     return e;
 }

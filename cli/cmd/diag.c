@@ -102,8 +102,8 @@ static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
                             uint64_t *since, json_t **items, struct errmsg *em)
 {
     char limit[16], after[24];
-    json_t *doc = NULL;
-    struct path p;
+    json_auto_t *doc = NULL;
+    path_auto_t p = {0};
     enum err e;
 
     snprintf(limit, sizeof limit, "%u", lines);
@@ -115,7 +115,6 @@ static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
     path_query(&p, "wait", wait);
     path_query(&p, "node", lost_node);
     e = api_call(c, "GET", path_text(&p), NULL, &doc, em);
-    path_clear(&p);
     if (e == ERR_OK && lost_node != NULL &&
         json_array_size(
             json_object_get(json_object_get(doc, "shipped"), "holders")) == 0)
@@ -127,19 +126,17 @@ static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
             logs_note_shipped(c, doc, UNREACHABLE);
         *items = json_incref(json_object_get(doc, "items"));
     }
-    json_decref(doc);
     return e;
 }
 
 static enum err read_log(struct cli *c, const struct opts *o, unsigned lines,
                          const char *wait, uint64_t *since, struct errmsg *em)
 {
-    json_t *items = NULL;
+    json_auto_t *items = NULL;
     enum err e = request_log(c, o, lines, NULL, wait, since, &items, em);
 
     if (e == ERR_OK)
         e = print_log(c, items);
-    json_decref(items);
     return e;
 }
 
@@ -148,14 +145,13 @@ static bool read_shipped(struct cli *c, const struct opts *o, unsigned lines,
                          uint64_t *since)
 {
     struct errmsg ignored = {0};
-    json_t *items = NULL;
+    json_auto_t *items = NULL;
     enum err e = http_choose_node(c->http, NULL);
 
     if (e == ERR_OK)
         e = request_log(c, o, lines, c->node, NULL, since, &items, &ignored);
     if (e == ERR_OK)
         e = print_log(c, items);
-    json_decref(items);
     return http_choose_node(c->http, c->node) == ERR_OK && e == ERR_OK;
 }
 
@@ -321,7 +317,7 @@ static enum err request_all(struct cli *c, const struct opts *o, unsigned lines,
 {
     json_t *page = NULL;
     char limit[16], tail[16];
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     snprintf(limit, sizeof limit, "%d", LINES_MAX);
@@ -335,7 +331,6 @@ static enum err request_all(struct cli *c, const struct opts *o, unsigned lines,
     else
         path_query(&p, "cursor", api_str(*doc, "next_cursor"));
     e = api_call(c, "GET", path_text(&p), NULL, &page, em);
-    path_clear(&p);
     if (e == ERR_OK) {
         json_decref(*doc);
         *doc = page;
@@ -350,7 +345,7 @@ static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
 {
     const struct timespec pause = {.tv_sec = 1};
     bool follows = opts_has(o, "follow");
-    json_t *doc = NULL, *noted = NULL;
+    json_auto_t *doc = NULL, *noted = NULL;
     json_t *cursors = NULL; /* only if the node cannot merge */
     uint64_t seen_ms = 0;
     enum err e = http_choose_node(c->http, NULL);
@@ -387,8 +382,6 @@ static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
         nanosleep(&pause, NULL);
     }
     json_decref(cursors);
-    json_decref(noted);
-    json_decref(doc);
     return follows && interrupt_seen() ? ERR_OK : e;
 }
 
@@ -417,7 +410,7 @@ static enum err cmd_logs(struct cli *c, const struct opts *o, struct errmsg *em)
 
 static enum err cmd_diag(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    json_t *report = NULL;
+    json_auto_t *report = NULL;
     enum err e = api_call(c, "GET", "/api/v1/diag", NULL, &report, em);
 
     if (e == ERR_OK && c->json)
@@ -427,7 +420,6 @@ static enum err cmd_diag(struct cli *c, const struct opts *o, struct errmsg *em)
                   0 ||
               putchar('\n') == EOF))
         e = ERR_IO;
-    json_decref(report);
     return e == ERR_OK ? output_flush() : e;
 }
 

@@ -171,7 +171,7 @@ static enum err cmd_discovery(struct cli *c, const struct opts *o,
 {
     bool is_tty = term_is_tty(stdout);
     const json_t *sources;
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e = api_call(c, "GET", "/api/v1/discovery", NULL, &v, em);
 
     if (e != ERR_OK)
@@ -186,7 +186,6 @@ static enum err cmd_discovery(struct cli *c, const struct opts *o,
         if (e == ERR_OK)
             e = print_sightings(sources, is_tty);
     }
-    json_decref(v);
     return e;
 }
 

@@ -37,13 +37,13 @@ static const char *const verdicts[DOCTOR_VERDICTS] = {"ok", "warn", "fail"};
 static void say_json(struct doctor *d, enum doctor_verdict v, const char *check,
                      const char *hint, const char *text)
 {
-    json_t *line = json_pack("{s:s, s:s, s:s, s:s}", "check", check, "verdict",
-                             verdicts[v], "text", text, "hint", hint);
+    json_auto_t *line =
+        json_pack("{s:s, s:s, s:s, s:s}", "check", check, "verdict",
+                  verdicts[v], "text", text, "hint", hint);
     enum err e = line == NULL ? ERR_PROTO : cli_print_json(line);
 
     if (d->failed == ERR_OK)
         d->failed = e;
-    json_decref(line);
 }
 
 static void say_text(enum doctor_verdict v, const char *check, const char *hint,
@@ -131,13 +131,12 @@ static json_t *by_name(const json_t *items)
 
 static void ask_settings(struct doctor *d)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
 
     if (api_call(d->c, "GET", "/api/v1/config", NULL, &v, NULL) == ERR_OK)
         d->settings = by_name(json_object_get(v, "items"));
     snprintf(d->settings_error, sizeof d->settings_error, "%s",
              api_str(v, "trouble"));
-    json_decref(v);
 }
 
 /* Where a node that is started now would keep its data. */

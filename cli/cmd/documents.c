@@ -261,14 +261,13 @@ static void report_longer_keys(const json_t *keys, struct errmsg *em)
 enum err doc_problem(const struct http_reply *r, struct errmsg *em)
 {
     enum err e = api_problem(r, em);
-    json_t *doc;
+    json_auto_t *doc = NULL;
 
     if (e != ERR_CONFLICT)
         return e;
     doc = json_loadb((const char *)r->body.ptr, r->body.len, 0, NULL);
     if (json_array_size(json_object_get(doc, "keys")) > 0)
         report_longer_keys(json_object_get(doc, "keys"), em);
-    json_decref(doc);
     return e;
 }
 
@@ -353,19 +352,18 @@ static void walk_labels(struct authors *a, struct cli *c, const char *list,
                         pages_fn *fn)
 {
     struct errmsg ignored = {0};
-    struct path p;
+    path_auto_t p = {0};
 
     path_start(&p, list);
     if (pages_walk(c, &p, fn, a, &ignored) != ERR_OK)
         ignored.text[0] = '\0';
-    path_clear(&p);
 }
 
 /* Label this node's own authors, including the default one. */
 static void load_own(struct authors *a, struct cli *c)
 {
     struct errmsg ignored = {0};
-    json_t *node = NULL, *list = NULL;
+    json_auto_t *node = NULL, *list = NULL;
     const json_t *v;
     size_t i;
 
@@ -378,8 +376,6 @@ static void load_own(struct authors *a, struct cli *c)
             set_label(a, api_str(v, "id"), api_str(node, "id"));
         }
     }
-    json_decref(list);
-    json_decref(node);
 }
 
 /* Load the labels from the node. Errors are ignored and leave authors without a
@@ -561,7 +557,7 @@ static enum err list_keys(struct cli *c, const struct opts *o,
 {
     struct key_printer k = {.c = c, .is_tty = term_is_tty(stdout)};
     struct buf prefix;
-    struct path p;
+    path_auto_t p = {0};
     enum err e = doc_key_typed(o, opts_arg(o, 1), &prefix, em);
 
     doc_path(&p, opts_arg(o, 0), "/entries");
@@ -571,7 +567,6 @@ static enum err list_keys(struct cli *c, const struct opts *o,
         e = pages_walk(c, &p, on_key, &k, em);
     if (e == ERR_OK)
         print_sum(&k);
-    path_clear(&p);
     buf_clear(&prefix);
     authors_clear(&k.authors);
     return e;
@@ -624,22 +619,20 @@ static enum err cmd_docs_new(struct cli *c, const struct opts *o,
 static void wait_for_entries(struct cli *c, const char *id)
 {
     struct errmsg why = {0};
-    json_t *all = json_object();
-    struct path p;
+    json_auto_t *all = json_object();
+    path_auto_t p = {0};
 
     doc_path(&p, id, "/sync");
     if (api_call_slow(c, "POST", path_text(&p), all, NULL, &why) != ERR_OK) {
         why.text[strcspn(why.text, "\n")] = '\0';
         cli_note(c, "joined, but no entries have arrived yet: %s", why.text);
     }
-    path_clear(&p);
-    json_decref(all);
 }
 
 static enum err cmd_docs_join(struct cli *c, const struct opts *o,
                               struct errmsg *em)
 {
-    json_t *doc = NULL;
+    json_auto_t *doc = NULL;
     char ticket[SECRET_SIZE];
     enum err e = secret_from_arg(opts_arg(o, 0), "ticket", ticket, em);
 
@@ -654,7 +647,6 @@ static enum err cmd_docs_join(struct cli *c, const struct opts *o,
         e = print_document(c, doc);
     else
         err_wrap(em, "docs join");
-    json_decref(doc);
     return e;
 }
 
@@ -663,15 +655,14 @@ static enum err cmd_docs_share(struct cli *c, const struct opts *o,
 {
     const char *mode = opts_has(o, "write") ? "write" : "read";
     const char *format = opts_value(o, "format");
-    json_t *body = json_pack("{s:s, s:s*}", "mode", mode, "format", format);
-    json_t *v = NULL;
-    struct path p;
+    json_auto_t *body =
+        json_pack("{s:s, s:s*}", "mode", mode, "format", format);
+    json_auto_t *v = NULL;
+    path_auto_t p = {0};
     enum err e;
 
     doc_path(&p, opts_arg(o, 0), "/share");
     e = api_call(c, "POST", path_text(&p), body, &v, em);
-    path_clear(&p);
-    json_decref(body);
     if (e != ERR_OK) {
         err_wrap(em, "docs share %s", opts_arg(o, 0));
         return e;
@@ -682,7 +673,6 @@ static enum err cmd_docs_share(struct cli *c, const struct opts *o,
         cli_note_share(c, v, api_str(v, "id"));
         term_line(stdout, api_str(v, "ticket"));
     }
-    json_decref(v);
     return e;
 }
 
@@ -781,20 +771,19 @@ static enum err make_body(struct cli *c, const char *peer, json_t **out,
 static enum err sync_now(struct cli *c, const char *path, const char *peer,
                          json_t **out, struct errmsg *em)
 {
-    json_t *body = NULL;
+    json_auto_t *body = NULL;
     enum err e = make_body(c, peer, &body, em);
 
     if (e == ERR_OK)
         e = api_call_slow(c, "POST", path, body, out, em);
-    json_decref(body);
     return e;
 }
 
 static enum err cmd_docs_sync(struct cli *c, const struct opts *o,
                               struct errmsg *em)
 {
-    json_t *v = NULL;
-    struct path p;
+    json_auto_t *v = NULL;
+    path_auto_t p = {0};
     enum err e;
 
     doc_path(&p, opts_arg(o, 0), "/sync");
@@ -802,10 +791,8 @@ static enum err cmd_docs_sync(struct cli *c, const struct opts *o,
         e = api_call(c, "GET", path_text(&p), NULL, &v, em);
     else
         e = sync_now(c, path_text(&p), opts_arg(o, 1), &v, em);
-    path_clear(&p);
     if (e == ERR_OK && !c->quiet)
         e = print_peers(c, json_object_get(v, "items"));
-    json_decref(v);
     return cli_result(e, em, "docs sync %s", opts_arg(o, 0));
 }
 
@@ -851,7 +838,7 @@ static enum err make_policy(const struct opts *o, json_t **out,
                             struct errmsg *em)
 {
     const char *fetch = opts_arg(o, 1);
-    json_t *rules = json_array();
+    json_auto_t *rules = json_array();
     enum err e;
 
     *out = NULL;
@@ -867,7 +854,6 @@ static enum err make_policy(const struct opts *o, json_t **out,
         *out = json_pack("{s:s, s:O}", "fetch", fetch, "except", rules);
         e = *out != NULL ? ERR_OK : ERR_NOMEM;
     }
-    json_decref(rules);
     return e;
 }
 
@@ -878,12 +864,12 @@ static void print_rule(const json_t *v)
     const json_t *text = json_object_get(v, "prefix");
     const json_t *encoded = json_object_get(v, "prefix_b64");
     bool is_prefix = text != NULL || encoded != NULL;
-    json_t *key = json_pack("{s:O*, s:O*}", "key", text, "key_b64", encoded);
+    json_auto_t *key =
+        json_pack("{s:O*, s:O*}", "key", text, "key_b64", encoded);
 
     fputs(is_prefix ? "except\t" : "except-key\t", stdout);
     doc_key_put(stdout, is_prefix ? key : v);
     putchar('\n');
-    json_decref(key);
 }
 
 static enum err print_policy(const struct cli *c, const json_t *v)
@@ -905,9 +891,9 @@ static enum err run_policy(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
     const char *method = opts_args(o) > 1 ? "PUT" : "GET";
-    json_t *body = NULL, *v = NULL;
+    json_auto_t *body = NULL, *v = NULL;
     enum err e = ERR_OK;
-    struct path p;
+    path_auto_t p = {0};
 
     if (opts_args(o) > 1) {
         e = make_policy(o, &body, em);
@@ -920,9 +906,6 @@ static enum err run_policy(struct cli *c, const struct opts *o,
         e = api_call(c, method, path_text(&p), body, &v, em);
     if (e == ERR_OK && (body == NULL || c->json))
         e = print_policy(c, v);
-    path_clear(&p);
-    json_decref(v);
-    json_decref(body);
     return e;
 }
 
@@ -949,19 +932,17 @@ static enum err print_author(const struct cli *c, const json_t *v)
 
 static enum err make_author(struct cli *c, struct errmsg *em)
 {
-    json_t *body = json_object(), *v = NULL;
+    json_auto_t *body = json_object(), *v = NULL;
     enum err e = api_call(c, "POST", "/api/v1/authors", body, &v, em);
 
     if (e == ERR_OK)
         e = print_author(c, v);
-    json_decref(v);
-    json_decref(body);
     return e;
 }
 
 static enum err list_authors(struct cli *c, struct errmsg *em)
 {
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     const json_t *v;
     size_t i;
     enum err e = api_call(c, "GET", "/api/v1/authors", NULL, &list, em);
@@ -971,7 +952,6 @@ static enum err list_authors(struct cli *c, struct errmsg *em)
         if (e == ERR_OK)
             e = print_author(c, v);
     }
-    json_decref(list);
     return e;
 }
 
@@ -1008,7 +988,7 @@ enum err doc_value_read(struct cli *c, const struct doc_value *v,
                               .stall_s = v->timeout_s + API_STALL_S};
     struct http_reply reply;
     char timeout[16];
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     snprintf(timeout, sizeof timeout, "%u", v->timeout_s);
@@ -1020,7 +1000,6 @@ enum err doc_value_read(struct cli *c, const struct doc_value *v,
     if (e == ERR_OK)
         e = doc_problem(&reply, em);
     http_reply_clear(&reply);
-    path_clear(&p);
     return e;
 }
 
@@ -1149,7 +1128,7 @@ static enum err put_value(struct cli *c, const char *value, const char *path,
                           struct errmsg *em)
 {
     struct http_reply reply = {0};
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e;
 
     if (value != NULL && strcmp(value, "-") == 0)
@@ -1168,7 +1147,6 @@ static enum err put_value(struct cli *c, const char *value, const char *path,
         e = api_parse(&reply, &v, em);
     if (e == ERR_OK && c->json)
         e = cli_print_json(v);
-    json_decref(v);
     http_reply_clear(&reply);
     return e;
 }
@@ -1176,7 +1154,7 @@ static enum err put_value(struct cli *c, const char *value, const char *path,
 static enum err cmd_docs_set(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     struct buf key;
     enum err e = doc_key_typed(o, opts_arg(o, 1), &key, em);
 
@@ -1185,7 +1163,6 @@ static enum err cmd_docs_set(struct cli *c, const struct opts *o,
     path_query(&p, "author", opts_value(o, "author"));
     if (e == ERR_OK)
         e = put_value(c, opts_arg(o, 2), path_text(&p), em);
-    path_clear(&p);
     buf_clear(&key);
     return cli_result(e, em, "docs set %s %s", opts_arg(o, 0), opts_arg(o, 1));
 }
@@ -1208,7 +1185,7 @@ static enum err send_delete(struct cli *c, const char *path, struct errmsg *em)
 static enum err delete_key(struct cli *c, const struct opts *o,
                            const char *text, struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     struct buf key;
     enum err e = doc_key_typed(o, text, &key, em);
 
@@ -1217,19 +1194,17 @@ static enum err delete_key(struct cli *c, const struct opts *o,
     path_query(&p, "author", opts_value(o, "author"));
     if (e == ERR_OK)
         e = send_delete(c, path_text(&p), em);
-    path_clear(&p);
     buf_clear(&key);
     return e;
 }
 
 static enum err forget(struct cli *c, const char *doc, struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     doc_path(&p, doc, "");
     e = send_delete(c, path_text(&p), em);
-    path_clear(&p);
     return cli_result(e, em, "docs rm --forget %s", doc);
 }
 
@@ -1310,7 +1285,7 @@ static enum err cmd_docs_watch(struct cli *c, const struct opts *o,
                                struct errmsg *em)
 {
     struct watch_filter w;
-    struct path p;
+    path_auto_t p = {0};
     struct events_filter f = {
         .since = opts_value(o, "since"), .fn = on_event, .arg = &w};
     enum err e = doc_key_typed(o, opts_arg(o, 1), &w.prefix, em);
@@ -1320,7 +1295,6 @@ static enum err cmd_docs_watch(struct cli *c, const struct opts *o,
     f.path = path_text(&p);
     if (e == ERR_OK)
         e = f.path != NULL ? events_follow(c, &f, em) : ERR_NOMEM;
-    path_clear(&p);
     buf_clear(&w.prefix);
     buf_clear(&w.key);
     return cli_result(e, em, "docs watch %s", opts_arg(o, 0));

@@ -482,11 +482,10 @@ struct event_stream {
 
 static enum err print_json(const struct sse_event *ev, json_t *data)
 {
-    json_t *v = json_pack("{s:s, s:s*, s:O?}", "event", ev->type, "id",
-                          *ev->id != '\0' ? ev->id : NULL, "data", data);
+    json_auto_t *v = json_pack("{s:s, s:s*, s:O?}", "event", ev->type, "id",
+                               *ev->id != '\0' ? ev->id : NULL, "data", data);
     enum err e = v == NULL ? ERR_PROTO : cli_print_json(v);
 
-    json_decref(v);
     return e;
 }
 
@@ -502,14 +501,13 @@ enum err events_print(struct cli *c, const struct sse_event *ev, json_t *data,
 static enum err on_event(const struct sse_event *ev, void *arg)
 {
     struct event_stream *s = arg;
-    json_t *data = json_loads(ev->data, JSON_DECODE_ANY, NULL);
+    json_auto_t *data = json_loads(ev->data, JSON_DECODE_ANY, NULL);
     events_fn *fn = s->filter->fn != NULL ? s->filter->fn : events_print;
     enum err e = fn(s->c, ev, data, s->filter->arg);
 
     /* Flush each line, because the reader of a pipe is waiting for it. */
     if (e == ERR_OK)
         e = output_flush();
-    json_decref(data);
     return e;
 }
 
@@ -539,7 +537,7 @@ static const char *resume_after(const struct event_stream *s)
 
 static enum err listen_once(struct event_stream *s, struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     struct http_reply reply;
     struct http_request rq = {
         .method = "GET",
@@ -561,7 +559,6 @@ static enum err listen_once(struct event_stream *s, struct errmsg *em)
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     http_reply_clear(&reply);
-    path_clear(&p);
     return e;
 }
 

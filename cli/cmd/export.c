@@ -687,16 +687,13 @@ static enum err on_entry(const json_t *v, void *arg)
 static enum err walk_entries(struct dump *d, const struct buf *prefix,
                              bool has_values, struct errmsg *em)
 {
-    struct path p;
-    enum err e;
+    path_auto_t p = {0};
 
     doc_path(&p, d->value.doc, "/entries");
     doc_query_prefix(&p, (struct slice){prefix->ptr, prefix->len});
     path_query(&p, "author", d->value.author);
     path_query(&p, "values", has_values ? "true" : NULL);
-    e = pages_walk(d->c, &p, on_entry, d, em);
-    path_clear(&p);
-    return e;
+    return pages_walk(d->c, &p, on_entry, d, em);
 }
 
 static enum err dump_all(struct dump *d, const struct opts *o,
@@ -906,7 +903,7 @@ static enum err check_response(struct import_job *l,
                                const struct http_reply *reply,
                                struct errmsg *em)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e = api_parse(reply, &v, em);
     bool is_complete = reply->status == 200 ||
                        strcmp(api_str(v, "code"), "doc_lines_failed") == 0;
@@ -921,7 +918,6 @@ static enum err check_response(struct import_job *l,
             err_wrap(em, "after line %" PRIu64,
                      l->before + api_u64(v, "lines", 0));
     }
-    json_decref(v);
     return e;
 }
 
@@ -932,7 +928,7 @@ static enum err send_short(struct import_job *l, struct errmsg *em)
                               .size = HTTP_SIZE_UNKNOWN,
                               .arg = l};
     struct http_reply reply;
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     doc_path(&p, l->doc, "/entries");
@@ -942,7 +938,6 @@ static enum err send_short(struct import_job *l, struct errmsg *em)
     if (e == ERR_OK)
         e = check_response(l, &reply, em);
     http_reply_clear(&reply);
-    path_clear(&p);
     return e;
 }
 
@@ -983,7 +978,7 @@ static enum err put_value(struct import_job *l, struct errmsg *em)
                               .size = HTTP_SIZE_UNKNOWN,
                               .arg = l};
     struct http_reply reply;
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     l->em = em;
@@ -996,7 +991,6 @@ static enum err put_value(struct import_job *l, struct errmsg *em)
     if (e == ERR_OK)
         e = doc_problem(&reply, em);
     http_reply_clear(&reply);
-    path_clear(&p);
     return e;
 }
 
@@ -1052,8 +1046,7 @@ static enum err load_all(struct import_job *l, struct errmsg *em)
 
 static enum err report_totals(const struct import_job *l)
 {
-    json_t *v;
-    enum err e;
+    json_auto_t *v = NULL;
 
     if (!l->c->json) {
         cli_note(l->c,
@@ -1064,9 +1057,7 @@ static enum err report_totals(const struct import_job *l)
     v = json_pack("{s:I, s:I, s:I}", "written", (json_int_t)l->written,
                   "deleted", (json_int_t)l->deleted, "failed",
                   (json_int_t)l->failed);
-    e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
-    json_decref(v);
-    return e;
+    return v != NULL ? cli_print_json(v) : ERR_NOMEM;
 }
 
 static enum err import(struct import_job *l, const char *from,

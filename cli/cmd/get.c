@@ -84,7 +84,7 @@ enum err fetch_add_scheduling(const struct opts *o, json_t *rq,
     const char *rate = opts_value(o, "max-rate");
     unsigned deadline_s = 0;
     uint64_t max_bps = 0;
-    json_t *more = NULL;
+    json_auto_t *more = NULL;
     enum err e = opts_seconds(o, "deadline", &deadline_s, em);
 
     if (e == ERR_OK && rate != NULL)
@@ -97,7 +97,6 @@ enum err fetch_add_scheduling(const struct opts *o, json_t *rq,
         (deadline_s > 0 &&
          json_object_set_new(rq, "deadline_s", json_integer(deadline_s)) != 0))
         e = ERR_NOMEM;
-    json_decref(more);
     return e;
 }
 
@@ -130,7 +129,7 @@ static enum err fetch_start(struct cli *c, const struct opts *o,
                             const struct fetch_params *f, json_t **out,
                             struct errmsg *em)
 {
-    json_t *rq = request_json(o, f);
+    json_auto_t *rq = request_json(o, f);
     enum err e = ERR_OK;
 
     if (rq == NULL) {
@@ -142,7 +141,6 @@ static enum err fetch_start(struct cli *c, const struct opts *o,
         e = fetch_add_scheduling(o, rq, em);
     if (e == ERR_OK)
         e = post_transfer(c, rq, f, out, em);
-    json_decref(rq);
     if (e == ERR_OK && *out == NULL) {
         err_set(
             em,
@@ -328,11 +326,10 @@ static void note_missing(struct cli *c, const char *hash)
                       .prefix = "/api/v1/blobs/",
                       .name = hash,
                       .suffix = "/providers"};
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
 
     if (thing_call(c, &t, NULL, &v, NULL) == ERR_OK)
         resolve_note_missing(c, v);
-    json_decref(v);
 }
 
 /* Write a blob to a file or, for "-", to standard output. If `is_held` is
@@ -441,10 +438,10 @@ static enum err fetch_into(struct cli *c, const struct opts *o,
 /* Print the --json result for a blob that is complete on the node. */
 static enum err get_print_held(const struct cli *c, const char *hash)
 {
-    json_t *v = json_pack("{s:s, s:s}", "hash", hash, "state", "completed");
+    json_auto_t *v =
+        json_pack("{s:s, s:s}", "hash", hash, "state", "completed");
     enum err e = v == NULL ? ERR_NOMEM : cli_print_json(v);
 
-    json_decref(v);
     return e;
 }
 
@@ -491,7 +488,7 @@ enum err get_single(struct cli *c, const struct opts *o,
                              .label = strcmp(to, "-") != 0 ? to : NULL};
     struct space_need need = space_of_blob(src->bytes, 0);
     struct blob_output out;
-    json_t *transfer = NULL;
+    json_auto_t *transfer = NULL;
     enum err e = ERR_OK;
 
     if (is_image_to_device(src, to)) {
@@ -511,7 +508,6 @@ enum err get_single(struct cli *c, const struct opts *o,
                       : fetch_start(c, o, &f, &transfer, em);
     if (e == ERR_OK && !file->is_held)
         e = fetch_into(c, o, &f, &transfer, &out, em);
-    json_decref(transfer);
     e = output_close(&out, e, em);
     if (e != ERR_OK || outfile_names_stdout(to))
         return e;
@@ -606,7 +602,7 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
                                 const struct get_source *src, const char *to,
                                 struct errmsg *em)
 {
-    json_t *transfer = NULL;
+    json_auto_t *transfer = NULL;
     struct blob_output out;
     bool is_written = to != NULL && !opts_has(o, "detach");
     enum err e = is_written ? output_open(&out, c, src->hash, to, em) : ERR_OK;
@@ -620,7 +616,6 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
      * there. */
     if (e == ERR_OK && (to == NULL || !outfile_names_stdout(to)))
         e = print_result(c, o, transfer);
-    json_decref(transfer);
     return e;
 }
 
@@ -628,7 +623,7 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
  * folder does not expect. A short hash names the folder. */
 static void note_hash_list(struct cli *c, const char *hash, const char *to)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
 
     if (blob_query_status(c, hash, &v, NULL) == ERR_OK &&
         strcmp(api_str(v, "format"), "hash_seq") == 0)
@@ -637,7 +632,6 @@ static void note_hash_list(struct cli *c, const char *hash, const char *to)
                  "To get the files, use the folder's name or a short hash: "
                  "firn get %.12s -o DIR",
                  to, hash);
-    json_decref(v);
 }
 
 /* Handle a blob that is already complete on the node. */
@@ -967,7 +961,7 @@ static enum err keep_only_file(struct cli *c, const struct opts *o,
                                struct get_source *src, struct errmsg *em)
 {
     uint64_t began_ms = clock_mono_ms();
-    json_t *transfer = NULL;
+    json_auto_t *transfer = NULL;
     enum err e;
 
     if (opts_has(o, "detach")) {
@@ -978,7 +972,6 @@ static enum err keep_only_file(struct cli *c, const struct opts *o,
     e = get_only_file(c, o, src, &transfer, em);
     if (e == ERR_OK)
         report_fetched(c, transfer, clock_mono_ms() - began_ms);
-    json_decref(transfer);
     src->base[0] = '\0';
     return e;
 }

@@ -86,13 +86,10 @@ static enum err fetch_image(struct device_job *j, const struct opts *o,
                                    .base =
                                        src->base[0] != '\0' ? src->base : NULL,
                                    .label = src->name};
-    json_t *transfer = NULL;
-    enum err e;
+    json_auto_t *transfer = NULL;
 
     j->has_transfer = !j->file->is_held || opts_has(o, "keep");
-    e = j->has_transfer ? fetch_run(j->c, o, &f, &transfer, em) : ERR_OK;
-    json_decref(transfer);
-    return e;
+    return j->has_transfer ? fetch_run(j->c, o, &f, &transfer, em) : ERR_OK;
 }
 
 /* ---- the download ---- */

@@ -109,10 +109,9 @@ static enum err fetch_part(const struct get_job *g, struct cli *c,
                              .is_base_automatic = base != NULL,
                              .is_part = true,
                              .is_continued = is_continued};
-    json_t *transfer = NULL;
+    json_auto_t *transfer = NULL;
     enum err e = fetch_run(c, g->o, &f, &transfer, em);
 
-    json_decref(transfer);
     return e;
 }
 
@@ -131,7 +130,7 @@ static enum err read_part(struct get_job *g, const char *hash, struct buf *out,
                               .accept = "*/*",
                               .stall_s = API_STALL_S,
                               .is_continued = true};
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     path_start(&p, "/api/v1/blobs/");
@@ -141,7 +140,6 @@ static enum err read_part(struct get_job *g, const char *hash, struct buf *out,
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     http_reply_clear(&reply);
-    path_clear(&p);
     return e;
 }
 
@@ -495,7 +493,7 @@ static bool is_new_hash(json_t *seen, const char *hash)
 static struct space_need sum_need(const struct get_job *g)
 {
     struct space_need need = {0};
-    json_t *seen = json_object();
+    json_auto_t *seen = json_object();
     uint64_t largest = 0;
     bool has_duplicates = false; /* identical files of unknown size */
 
@@ -512,7 +510,6 @@ static struct space_need sum_need(const struct get_job *g)
         need.copy += is_new ? size : 0;
         largest = size > largest ? size : largest;
     }
-    json_decref(seen);
     /* The ticket's total is usable only if no file is left out. */
     if (need.is_partial && g->src->bytes > 0 && g->left_out == 0) {
         uint64_t rest = sub_or_zero(
@@ -574,7 +571,7 @@ static enum err make_room(struct get_job *g, const struct space_need *need,
 
 static enum err check_space(struct get_job *g, struct errmsg *em)
 {
-    json_t *seen = json_object();
+    json_auto_t *seen = json_object();
     struct space_need need;
 
     space_open(&g->space, g->c, g->writer.config.target);
@@ -589,7 +586,6 @@ static enum err check_space(struct get_job *g, struct errmsg *em)
                                  ? g->sizes[entry]
                                  : fetch_held_bytes(g->c, hash);
     }
-    json_decref(seen);
     need = sum_need(g);
     g->is_sized = !need.is_partial;
     atomic_store(&g->may_write,
@@ -763,7 +759,7 @@ static enum err fetch_files(void *arg, const atomic_bool *stop,
                              .arg = g,
                              .label = g->label,
                              .expected = g->src->bytes};
-    json_t *of_file = NULL;
+    json_auto_t *of_file = NULL;
     enum err e = ERR_OK;
 
     g->stop = stop;
@@ -782,7 +778,6 @@ static enum err fetch_files(void *arg, const atomic_bool *stop,
         json_decref(g->transfer);
         g->transfer = json_incref(of_file);
     }
-    json_decref(of_file);
     /* The transfer of a collection counts identical files only once. */
     if (!g->src->is_collection)
         g->total = api_u64(g->transfer, "size", TRANSFER_SIZE_UNKNOWN);
@@ -982,14 +977,13 @@ static void describe_folder_size(const struct get_job *g, char *out, size_t cap)
     uint64_t fetched = api_u64(g->transfer, "bytes_fetched", 0), bytes;
     char size[HUMAN_SIZE], part[HUMAN_SIZE];
     struct transfer_view view;
-    json_t *file = NULL;
+    json_auto_t *file = NULL;
 
     transfer_read(g->transfer, &view);
     if (g->list.files < 2 || view.sources == 0)
         return;
     (void)!thing_call(g->c, &t, NULL, &file, NULL);
     bytes = api_u64(file, "size", 0);
-    json_decref(file);
     if (bytes <= fetched)
         return;
     summary_add_size(bytes);
@@ -1020,8 +1014,7 @@ static enum err print_counts_json(const struct get_job *g)
 {
     const size_t *count = g->writer.count;
     struct transfer_view t;
-    json_t *v;
-    enum err e;
+    json_auto_t *v = NULL;
 
     transfer_read(g->transfer, &t);
     v = json_pack(
@@ -1034,9 +1027,7 @@ static enum err print_counts_json(const struct get_job *g)
         "bytes_copied", (json_int_t)t.copied, "updated",
         (json_int_t)count_updated(g), "new_folders",
         (json_int_t)g->writer.new_folders);
-    e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
-    json_decref(v);
-    return e;
+    return v != NULL ? cli_print_json(v) : ERR_NOMEM;
 }
 
 static void print_plan(const struct get_job *g)

@@ -198,7 +198,7 @@ static enum err poll_import(struct cli *c, const char *route, const char *id,
                             json_t **last, struct errmsg *em)
 {
     struct transfer_view t;
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     path_start(&p, route);
@@ -212,7 +212,6 @@ static enum err poll_import(struct cli *c, const char *route, const char *id,
         *last = NULL;
         nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
     }
-    path_clear(&p);
     return e;
 }
 

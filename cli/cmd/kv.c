@@ -36,7 +36,7 @@ struct kv_call {
 static enum err take_revision(const struct http_reply *r, uint64_t *revision,
                               struct errmsg *em)
 {
-    json_t *doc = NULL;
+    json_auto_t *doc = NULL;
     enum err e;
 
     if (revision == NULL || r->body.len == 0)
@@ -44,7 +44,6 @@ static enum err take_revision(const struct http_reply *r, uint64_t *revision,
     e = api_parse(r, &doc, em);
     if (e == ERR_OK)
         *revision = api_u64(doc, "revision", 0);
-    json_decref(doc);
     return e;
 }
 
@@ -64,7 +63,7 @@ static enum err kv_change(struct cli *c, const struct kv_call *call,
                               .if_none_match = call->is_new ? "*" : NULL};
     struct http_reply reply;
     char match[32];
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     snprintf(match, sizeof match, "\"%" PRIu64 "\"", call->revision);
@@ -85,7 +84,6 @@ static enum err kv_change(struct cli *c, const struct kv_call *call,
     if (e == ERR_OK)
         e = take_revision(&reply, revision, em);
     http_reply_clear(&reply);
-    path_clear(&p);
     return e;
 }
 
@@ -94,17 +92,14 @@ static enum err read_page(struct cli *c, const char *prefix, const char *cursor,
                           const char *limit, const char *consistency,
                           json_t **out, struct errmsg *em)
 {
-    struct path p;
-    enum err e;
+    path_auto_t p = {0};
 
     path_start(&p, KV_PATH);
     path_query(&p, "prefix", prefix);
     path_query(&p, "cursor", cursor);
     path_query(&p, "limit", limit);
     path_query(&p, "consistency", consistency);
-    e = api_call(c, "GET", path_text(&p), NULL, out, em);
-    path_clear(&p);
-    return e;
+    return api_call(c, "GET", path_text(&p), NULL, out, em);
 }
 
 /* Reads a key's revision and value. ERR_NOT_FOUND: the key does not exist. */
@@ -130,7 +125,7 @@ static enum err kv_wait(struct cli *c, const char *prefix, unsigned seconds,
                         uint64_t *since, json_t **out, struct errmsg *em)
 {
     char after[24], wait[16];
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     snprintf(after, sizeof after, "%" PRIu64, *since);
@@ -140,7 +135,6 @@ static enum err kv_wait(struct cli *c, const char *prefix, unsigned seconds,
     path_query(&p, "since", after);
     path_query(&p, "wait", wait);
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
-    path_clear(&p);
     if (e == ERR_OK)
         *since = api_u64(*out, "next", *since);
     return e;
@@ -164,7 +158,7 @@ static enum err cmd_kv_get(struct cli *c, const struct opts *o,
                               .accept = "*/*",
                               .stall_s = API_STALL_S};
     struct http_reply reply;
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     path_start(&p, KV_PATH "/");
@@ -180,7 +174,6 @@ static enum err cmd_kv_get(struct cli *c, const struct opts *o,
     if (e == ERR_OK && is_screen)
         term_line(stdout, (const char *)reply.body.ptr);
     http_reply_clear(&reply);
-    path_clear(&p);
     if (strcmp(c->problem, "kv_not_found") == 0) {
         err_set(em, "No key \"%.256s\". See `firn kv ls`.", opts_arg(o, 0));
         return e;
@@ -264,7 +257,7 @@ static enum err rm_one(struct cli *c, const struct opts *o, const char *key,
 static enum err transact(struct cli *c, const char *method, const char *path,
                          const json_t *body, struct errmsg *em)
 {
-    json_t *doc = NULL;
+    json_auto_t *doc = NULL;
     enum err e = api_call(c, method, path, body, &doc, em);
     uint64_t deleted = api_u64(doc, "deleted", 0);
     size_t written = json_array_size(json_object_get(doc, "writes"));
@@ -281,22 +274,18 @@ static enum err transact(struct cli *c, const char *method, const char *path,
     else if (e == ERR_OK)
         cli_note(c, "Wrote %zu key%s and deleted %" PRIu64 ".", written,
                  written == 1 ? "" : "s", deleted);
-    json_decref(doc);
     return e;
 }
 
 static enum err rm_prefix(struct cli *c, const struct opts *o,
                           const char *prefix, struct errmsg *em)
 {
-    struct path p;
-    enum err e;
+    path_auto_t p = {0};
 
     path_start(&p, KV_PATH);
     path_query(&p, "prefix", prefix);
     path_query(&p, "all", opts_has(o, "all") ? "true" : NULL);
-    e = transact(c, "DELETE", path_text(&p), NULL, em);
-    path_clear(&p);
-    return e;
+    return transact(c, "DELETE", path_text(&p), NULL, em);
 }
 
 static enum err cmd_kv_rm(struct cli *c, const struct opts *o,
@@ -356,7 +345,7 @@ static enum err cmd_kv_txn(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
     atomic_uint_fast64_t count = 0; /* instead of a progress bar */
-    json_t *txn = NULL;
+    json_auto_t *txn = NULL;
     struct infile f;
     enum err e = infile_open(&f, opts_args(o) > 0 ? opts_arg(o, 0) : "-", em);
 
@@ -369,7 +358,6 @@ static enum err cmd_kv_txn(struct cli *c, const struct opts *o,
     problem_expect_user_fields();
     if (e == ERR_OK)
         e = transact(c, "POST", TXN_PATH, txn, em);
-    json_decref(txn);
     return cli_result(e, em, "kv txn");
 }
 
@@ -425,12 +413,11 @@ static enum err cmd_kv_ls(struct cli *c, const struct opts *o,
 static enum err cmd_kv_watch(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
-    json_t *now = NULL;
+    json_auto_t *now = NULL;
     uint64_t since;
     enum err e = read_page(c, opts_arg(o, 0), NULL, "1", NULL, &now, em);
 
     since = api_u64(now, "revision", 0);
-    json_decref(now);
     http_serve_output(c->http, true);
     while (e == ERR_OK && !interrupt_seen()) {
         json_t *doc = NULL;
@@ -478,11 +465,10 @@ struct kv_lock {
 static void say_who(const struct cli *c, const struct kv_lock *l)
 {
     struct errmsg ignored = {0};
-    json_t *item = NULL;
+    json_auto_t *item = NULL;
 
     if (kv_read(l->c, l->key, &item, &ignored) == ERR_OK)
         cli_note(c, "waiting for %s", api_str(item, "value"));
-    json_decref(item);
 }
 
 static void give_back(struct kv_lock *l);
@@ -514,7 +500,7 @@ static enum err wait_for_change(struct kv_lock *l, uint64_t *since,
                                 uint64_t until_ms, struct errmsg *em)
 {
     uint64_t now = supervisor_now_ms(), left = (until_ms - now) / 1000 + 1;
-    json_t *doc = NULL;
+    json_auto_t *doc = NULL;
     enum err e;
 
     if (now >= until_ms) {
@@ -522,7 +508,6 @@ static enum err wait_for_change(struct kv_lock *l, uint64_t *since,
         return ERR_TIMEOUT;
     }
     e = kv_wait(l->c, l->key, left < 10 ? (unsigned)left : 10, since, &doc, em);
-    json_decref(doc);
     return interrupt_seen() ? ERR_CANCELLED : e;
 }
 
@@ -531,7 +516,7 @@ static enum err wait_for_change(struct kv_lock *l, uint64_t *since,
 static enum err describe_holder(struct cli *c, char *out, size_t size,
                                 struct errmsg *em)
 {
-    json_t *node = NULL;
+    json_auto_t *node = NULL;
     char host[256] = "";
     enum err e = api_call(c, "GET", "/api/v1/node", NULL, &node, em);
 
@@ -541,7 +526,6 @@ static enum err describe_holder(struct cli *c, char *out, size_t size,
     (void)!gethostname(host, sizeof host - 1);
     snprintf(out, size, "%s, process %d%s%s", host, (int)getpid(),
              e == ERR_OK ? ", node " : "", api_str(node, "name"));
-    json_decref(node);
     return ERR_OK;
 }
 

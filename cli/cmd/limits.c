@@ -128,7 +128,7 @@ static void put_rows(struct table *t, const json_t *v, const json_t *items)
 static enum err show_limits(struct cli *c, const json_t *v, struct errmsg *em)
 {
     bool is_tty = term_is_tty(stdout);
-    json_t *schedule = NULL;
+    json_auto_t *schedule = NULL;
     struct table t;
     enum err e;
 
@@ -141,7 +141,6 @@ static enum err show_limits(struct cli *c, const json_t *v, struct errmsg *em)
     put_rows(&t, v, json_object_get(schedule, "items"));
     e = table_print(&t);
     table_clear(&t);
-    json_decref(schedule);
     if (is_tty && json_is_true(json_object_get(v, "exempt_local")))
         puts("\nPeers at local addresses have no limits.");
     return e;
@@ -225,7 +224,7 @@ static enum err make_patch(const struct opts *o, json_t *patch,
                            struct errmsg *em)
 {
     json_t *class = patch;
-    json_t *peer = json_object();
+    json_auto_t *peer = json_object();
     enum err e = take_priority(o, patch, &class, em);
 
     if (e == ERR_OK)
@@ -243,15 +242,14 @@ static enum err make_patch(const struct opts *o, json_t *patch,
     if (e == ERR_OK && json_object_size(peer) > 0 &&
         json_object_set(patch, "per_peer", peer) != 0)
         e = ERR_NOMEM;
-    json_decref(peer);
     return e;
 }
 
 static enum err cmd_limits(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
-    json_t *patch = json_object();
-    json_t *v = NULL;
+    json_auto_t *patch = json_object();
+    json_auto_t *v = NULL;
     enum err e = make_patch(o, patch, em);
 
     if (e == ERR_OK && json_object_size(patch) > 0)
@@ -260,8 +258,6 @@ static enum err cmd_limits(struct cli *c, const struct opts *o,
         e = api_call(c, "GET", "/api/v1/limits", NULL, &v, em);
     if (e == ERR_OK && (!c->quiet || json_object_size(patch) == 0))
         e = show_limits(c, v, em);
-    json_decref(v);
-    json_decref(patch);
     return e;
 }
 
@@ -356,7 +352,7 @@ static enum err take_when(const char *text, json_t *entry, struct errmsg *em)
 static enum err add_entry(const struct opts *o, json_t *items,
                           struct errmsg *em)
 {
-    json_t *entry = json_object();
+    json_auto_t *entry = json_object();
     enum err e = take_when(opts_arg(o, 0), entry, em);
 
     if (e == ERR_OK)
@@ -367,7 +363,6 @@ static enum err add_entry(const struct opts *o, json_t *items,
         e = take_speed(o, "download", entry, FIELD_DOWN, em);
     if (e == ERR_OK && json_array_append(items, entry) != 0)
         e = ERR_NOMEM;
-    json_decref(entry);
     return e;
 }
 

@@ -96,7 +96,7 @@ static void print_node(const json_t *node)
 
 static enum err cmd_node(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    json_t *node = NULL;
+    json_auto_t *node = NULL;
     enum err e = api_call(c, "GET", "/api/v1/node", NULL, &node, em);
 
     if (e != ERR_OK)
@@ -107,7 +107,6 @@ static enum err cmd_node(struct cli *c, const struct opts *o, struct errmsg *em)
         printf("%s\n", api_str(node, "id"));
     else
         print_node(node);
-    json_decref(node);
     return e;
 }
 

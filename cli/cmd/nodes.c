@@ -216,7 +216,7 @@ static void print_lines(const struct cli *c, const json_t *items)
 static enum err cmd_nodes(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
-    json_t *doc = NULL;
+    json_auto_t *doc = NULL;
     enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &doc, em);
     const json_t *items = json_object_get(doc, "items");
 
@@ -226,7 +226,6 @@ static enum err cmd_nodes(struct cli *c, const struct opts *o,
         e = print_table(items);
     else if (e == ERR_OK)
         print_lines(c, items);
-    json_decref(doc);
     return e;
 }
 

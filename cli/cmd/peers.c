@@ -137,7 +137,7 @@ static enum err cmd_peers(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
     struct peer_listing l = {.c = c, .is_tty = term_is_tty(stdout)};
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     table_init(&l.table, columns, COLUMNS, l.is_tty, stdout);
@@ -145,7 +145,6 @@ static enum err cmd_peers(struct cli *c, const struct opts *o,
     path_query(&p, "state", opts_value(o, "state"));
     path_query(&p, "sort", opts_value(o, "sort"));
     e = pages_walk(c, &p, on_peer, &l, em);
-    path_clear(&p);
     if (e == ERR_OK)
         e = table_print(&l.table);
     if (e == ERR_OK)
@@ -288,7 +287,7 @@ static void print_peer(const json_t *v)
 
 static enum err cmd_peer(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e = peer_call(c, "GET", opts_arg(o, 0), "", NULL, &v, em);
 
     if (e != ERR_OK) {
@@ -302,7 +301,6 @@ static enum err cmd_peer(struct cli *c, const struct opts *o, struct errmsg *em)
     } else {
         print_peer(v);
     }
-    json_decref(v);
     return e;
 }
 
@@ -438,7 +436,7 @@ static enum err check_received(const json_t *v, struct errmsg *em)
 static enum err ping(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     const char *who = opts_arg(o, 0);
-    json_t *rq = NULL, *v = NULL;
+    json_auto_t *rq = NULL, *v = NULL;
     enum err e = ping_json(o, &rq, em);
 
     if (e == ERR_OK)
@@ -451,8 +449,6 @@ static enum err ping(struct cli *c, const struct opts *o, struct errmsg *em)
         print_statistics(c, who, v);
     if (e == ERR_OK)
         e = check_received(v, em);
-    json_decref(rq);
-    json_decref(v);
     return e;
 }
 
@@ -468,7 +464,7 @@ static void print_bandwidth(const json_t *v)
 static enum err test_bandwidth(struct cli *c, const struct opts *o,
                                struct errmsg *em)
 {
-    json_t *v = NULL, *rq = json_pack("{s:s}", "peer", opts_arg(o, 0));
+    json_auto_t *v = NULL, *rq = json_pack("{s:s}", "peer", opts_arg(o, 0));
     enum err e = rq == NULL ? ERR_NOMEM
                             : api_call(c, "POST", "/api/v1/diag/bandwidth-test",
                                        rq, &v, em);
@@ -477,8 +473,6 @@ static enum err test_bandwidth(struct cli *c, const struct opts *o,
         e = cli_print_json(v);
     else if (e == ERR_OK)
         print_bandwidth(v);
-    json_decref(rq);
-    json_decref(v);
     return e;
 }
 
@@ -560,7 +554,7 @@ static enum err connect_one(struct cli *c, const struct opts *o,
 {
     const char *key, *value;
     char id[PEER_ID_SIZE];
-    json_t *rq, *v = NULL;
+    json_auto_t *rq = NULL, *v = NULL;
     unsigned timeout_s = 0;
     enum err e = opts_seconds(o, "timeout", &timeout_s, em);
 
@@ -576,8 +570,6 @@ static enum err connect_one(struct cli *c, const struct opts *o,
     e = api_call_slow(c, "POST", "/api/v1/peers", rq, &v, em);
     if (e == ERR_OK)
         e = print_connected(c, v);
-    json_decref(rq);
-    json_decref(v);
     return e;
 }
 

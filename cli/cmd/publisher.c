@@ -52,7 +52,7 @@ static enum err cmd_publisher_new(struct cli *c, const struct opts *o,
     const char *path = opts_arg(o, 0);
     struct minisign_public public;
     enum err e = save_new_key(path, &public, em);
-    json_t *result;
+    json_auto_t *result = NULL;
 
     if (e != ERR_OK)
         return e;
@@ -74,7 +74,6 @@ static enum err cmd_publisher_new(struct cli *c, const struct opts *o,
     result =
         json_pack("{s:s, s:s, s:s}", "key", key, "key_id", id, "entry", entry);
     e = result != NULL ? cli_print_json(result) : ERR_NOMEM;
-    json_decref(result);
     return e;
 }
 
@@ -137,7 +136,7 @@ static enum err print_rows(const struct trust_list *list, const json_t *items)
 static enum err print_list(struct cli *c, const struct trust_list *list,
                            struct errmsg *em)
 {
-    json_t *trust = NULL;
+    json_auto_t *trust = NULL;
     enum err e = api_call(c, "GET", "/api/v1/trust", NULL, &trust, em);
     const json_t *items = json_object_get(trust, list->field);
 
@@ -150,7 +149,6 @@ static enum err print_list(struct cli *c, const struct trust_list *list,
                     "this login may not read all of them.");
     else if (json_array_size(items) == 0)
         cli_note(c, "%s", list->if_empty);
-    json_decref(trust);
     return e;
 }
 

@@ -263,13 +263,12 @@ enum err rollout_wait(struct cli *c, const struct path *path,
                       struct rollout_wait *w, struct errmsg *em)
 {
     json_auto_t *rollout = NULL;
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     path_copy(&p, path);
     path_query(&p, "allow_offline", w->allows_offline ? "true" : NULL);
     e = poll_rollout(c, &p, w, &rollout, em);
-    path_clear(&p);
     if (e != ERR_OK)
         return e;
     if (has(rollout, "outcome", "success")) {

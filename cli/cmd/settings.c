@@ -97,7 +97,7 @@ static enum err cmd_config_ls(struct cli *c, const struct opts *o,
                               struct errmsg *em)
 {
     bool is_shared = opts_has(o, "shared");
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e = api_call(c, "GET", is_shared ? SHARED_PATH : "/api/v1/config",
                           NULL, &v, em);
 
@@ -108,7 +108,6 @@ static enum err cmd_config_ls(struct cli *c, const struct opts *o,
                 : print_settings(c, o, json_object_get(v, "items"), is_shared);
     if (*api_str(v, "trouble") != '\0')
         cli_note(c, "%s", api_str(v, "trouble"));
-    json_decref(v);
     return e;
 }
 
@@ -203,12 +202,12 @@ static bool make_plain(struct cli *c, json_t *values)
 static enum err send_changes(struct cli *c, const char *label, json_t *values,
                              json_t **answer, struct errmsg *em)
 {
-    json_t *body = json_pack("{s:s?, s:O}", "label", label, "values", values);
+    json_auto_t *body =
+        json_pack("{s:s?, s:O}", "label", label, "values", values);
     enum err e = api_call(c, "PATCH", SHARED_PATH, body, answer, em);
 
     if (e == ERR_INVALID && make_plain(c, values))
         e = api_call(c, "PATCH", SHARED_PATH, body, answer, em);
-    json_decref(body);
     return e;
 }
 
@@ -235,7 +234,7 @@ static enum err send_trimmed(struct cli *c, const char *label, json_t *values,
  * write. The check covers only the node that responds. */
 static void note_trouble(struct cli *c)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
 
     if (api_call(c, "GET", "/api/v1/config", NULL, &v, NULL) == ERR_OK &&
         *api_str(v, "trouble") != '\0')
@@ -243,7 +242,6 @@ static void note_trouble(struct cli *c)
                  "warning: the change is stored, but this node cannot apply "
                  "every shared setting: %s",
                  api_str(v, "trouble"));
-    json_decref(v);
 }
 
 /* The values are keys of the cluster, which neither a consumer nor a forwarded request may write.

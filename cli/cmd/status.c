@@ -282,7 +282,7 @@ static void print_cache(const json_t *cache)
 
 static enum err print_json(const struct status *s)
 {
-    json_t *v = json_pack(
+    json_auto_t *v = json_pack(
         "{s:O, s:O, s:O, s:O, s:O, s:{s:I, s:I, s:I, s:O?}, s:O?, s:O?, s:O?, "
         "s:O?}",
         "name", json_object_get(s->node, "name"), "id",
@@ -297,7 +297,6 @@ static enum err print_json(const struct status *s)
         json_object_get(s->findings, "items"));
     enum err e = v != NULL ? cli_print_json(v) : ERR_PROTO;
 
-    json_decref(v);
     return e;
 }
 
@@ -466,7 +465,7 @@ static void read_graph_states(struct machines *m)
 /* Errors are ignored, because the scope docs:read is sufficient for the command. */
 static void read_states(struct machines *m)
 {
-    json_t *cluster = NULL;
+    json_auto_t *cluster = NULL;
 
     if (api_call(m->c, "GET", "/api/v1/cluster", NULL, &cluster, NULL) !=
         ERR_OK)
@@ -475,7 +474,6 @@ static void read_states(struct machines *m)
         read_member_states(m, json_object_get(cluster, "members"));
     else
         read_graph_states(m);
-    json_decref(cluster);
 }
 
 /* Add `state` and `last_seen` to the report of a node. Returns false if the node was removed. */
@@ -586,7 +584,7 @@ static enum err on_entry(const json_t *entry, void *arg)
                               .write = take_state,
                               .arg = &text};
     struct errmsg unheard = {0};
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e;
 
     if (slash == NULL || strcmp(slash, "/state") != 0)
@@ -605,7 +603,6 @@ static enum err on_entry(const json_t *entry, void *arg)
                             json_stringn(key, (size_t)(slash - key))) == 0 &&
         add_state(m, v))
         e = print_machine(m, v);
-    json_decref(v);
     return e;
 }
 

@@ -217,7 +217,7 @@ static enum err print_tables(struct cli *c, const json_t *v)
 {
     const json_t *nodes = json_object_get(v, "nodes");
     const json_t *links = json_object_get(v, "links");
-    json_t *names = names_by_id(nodes);
+    json_auto_t *names = names_by_id(nodes);
     bool is_tty = term_is_tty(stdout);
     enum err e = ERR_NOMEM;
 
@@ -230,7 +230,6 @@ static enum err print_tables(struct cli *c, const json_t *v)
         cli_note(c, "%zu node%s, %zu link%s", json_array_size(nodes),
                  json_array_size(nodes) == 1 ? "" : "s", json_array_size(links),
                  json_array_size(links) == 1 ? "" : "s");
-    json_decref(names);
     return e;
 }
 
@@ -347,7 +346,7 @@ static enum err dot_print(FILE *f, const json_t *topology)
 static enum err cmd_topology(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e = api_call(c, "GET", "/api/v1/topology", NULL, &v, em);
 
     if (e != ERR_OK)
@@ -360,7 +359,6 @@ static enum err cmd_topology(struct cli *c, const struct opts *o,
         print_ids(json_object_get(v, "nodes"));
     else
         e = print_tables(c, v);
-    json_decref(v);
     return e;
 }
 

@@ -207,7 +207,7 @@ static bool explain_sources(struct cli *c, const struct transfer_view *t,
     const json_t *first = json_array_get(t->source_list, 0);
     const char *id = api_str(first, "peer"), *text = describe_source(first);
     char name[PEER_LABEL_SIZE];
-    json_t *names;
+    json_auto_t *names = NULL;
 
     if (text == NULL || strstr(t->error, "iroh relay") != NULL ||
         strcmp(api_str(json_object_get(first, "error"), "code"),
@@ -215,7 +215,6 @@ static bool explain_sources(struct cli *c, const struct transfer_view *t,
         return false;
     names = peer_names(c);
     term_clean(api_str(names, id), name, sizeof name);
-    json_decref(names);
     if (*name == '\0')
         snprintf(name, sizeof name, "The node %.10s", id);
     err_set(em, "%s %s", name, text);
@@ -345,7 +344,7 @@ static enum err on_bytes(void *arg, const void *bytes, size_t len)
 static enum err listen_once(struct cli *c, struct transfer_watch *w,
                             struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     struct http_reply reply;
     struct http_request rq = {
         .method = "GET",
@@ -368,7 +367,6 @@ static enum err listen_once(struct cli *c, struct transfer_watch *w,
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     http_reply_clear(&reply);
-    path_clear(&p);
     return w->is_over ? ERR_OK : e;
 }
 
@@ -694,12 +692,11 @@ static enum err patch(struct cli *c, const char *id, const char *field,
 {
     struct thing t = {
         .method = "PATCH", .prefix = "/api/v1/transfers/", .name = id};
-    json_t *body = json_pack("{s:s}", field, value);
+    json_auto_t *body = json_pack("{s:s}", field, value);
     enum err e = ERR_NOMEM;
 
     if (body != NULL)
         e = thing_call(c, &t, body, NULL, em);
-    json_decref(body);
     return e;
 }
 
@@ -741,7 +738,7 @@ static enum err watch_one(struct cli *c, const char *id, struct errmsg *em)
 {
     struct follow what = {.id = id, .label = id, .print_json = c->json};
     struct transfer_view t;
-    json_t *last = NULL;
+    json_auto_t *last = NULL;
     enum err e;
 
     http_serve_output(c->http, true);
@@ -755,7 +752,6 @@ static enum err watch_one(struct cli *c, const char *id, struct errmsg *em)
     if (e == ERR_OK && !c->json) {
         term_line(stdout, t.hash);
     }
-    json_decref(last);
     return e;
 }
 

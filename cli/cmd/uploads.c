@@ -18,11 +18,10 @@ static bool is_forbidden(const struct cli *c)
 static enum err append_uploads(struct cli *c, const char *path, json_t *items,
                                struct errmsg *em)
 {
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     enum err e = api_call(c, "GET", path, NULL, &list, em);
 
     json_array_extend(items, json_object_get(list, "items"));
-    json_decref(list);
     return e;
 }
 
@@ -110,12 +109,11 @@ static enum err print_uploads(const struct cli *c, const json_t *items)
 static enum err cmd_uploads_ls(struct cli *c, const struct opts *o,
                                struct errmsg *em)
 {
-    json_t *items = json_array();
+    json_auto_t *items = json_array();
     enum err e = read_uploads(c, items, em);
 
     if (e == ERR_OK)
         e = c->json ? cli_print_items(items) : print_uploads(c, items);
-    json_decref(items);
     return e;
 }
 

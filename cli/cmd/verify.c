@@ -59,7 +59,7 @@ static enum err check_file(struct pool_worker *w, void *arg, size_t i,
                            struct errmsg *em)
 {
     struct folder_check *f = arg;
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e;
 
     if (f->list.entries[i].kind != MANIFEST_FILE || f->files[i].first != i)
@@ -71,7 +71,6 @@ static enum err check_file(struct pool_worker *w, void *arg, size_t i,
     e = request_check(&w->cli, f->list.blobs[i].hash, &v, em);
     if (e == ERR_OK)
         f->files[i].verdict = read_verdict(v);
-    json_decref(v);
     atomic_fetch_add(w->done, f->files[i].verdict.checked);
     /* A file that the node lacks keeps the initial verdict, which is not ok. */
     return e == ERR_NOT_FOUND ? ERR_OK : e;
@@ -79,7 +78,7 @@ static enum err check_file(struct pool_worker *w, void *arg, size_t i,
 
 static enum err find_duplicates(struct folder_check *f)
 {
-    json_t *seen = json_object();
+    json_auto_t *seen = json_object();
     enum err e = ERR_OK;
 
     for (size_t i = 0; e == ERR_OK && i < f->list.len; i++) {
@@ -90,7 +89,6 @@ static enum err find_duplicates(struct folder_check *f)
             json_object_set_new(seen, hash, json_integer((json_int_t)i)) != 0)
             e = ERR_NOMEM;
     }
-    json_decref(seen);
     return e;
 }
 
@@ -198,7 +196,7 @@ static enum err print_json(json_t *v, const struct verdict *sum)
 static enum err verify_one(struct cli *c, const struct opts *o,
                            const char *hash, struct errmsg *em)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e = request_check(c, hash, &v, em);
     struct verdict sum = read_verdict(v);
 
@@ -217,7 +215,6 @@ static enum err verify_one(struct cli *c, const struct opts *o,
         term_put(stdout, hash);
         puts(c->quiet ? "" : "  ok");
     }
-    json_decref(v);
     return e;
 }
 

@@ -39,7 +39,7 @@ static enum err read_new_password(const char *user,
  * node refuses this request, the request that sets the password reports the reason. */
 static enum err check_may_set_password(struct cli *c, struct errmsg *em)
 {
-    json_t *session = NULL;
+    json_auto_t *session = NULL;
     bool is_first, is_refused;
     const char *kind;
     enum err e = api_call(c, "GET", SESSION_PATH, NULL, &session, em);
@@ -50,7 +50,6 @@ static enum err check_may_set_password(struct cli *c, struct errmsg *em)
     is_first = strcmp(api_str(session, "login"), "password") != 0;
     is_refused = strcmp(kind, "local") == 0 || strcmp(kind, "nobody") == 0 ||
                  (is_first && strcmp(kind, "token") == 0);
-    json_decref(session);
     if (!is_refused)
         return ERR_OK;
     if (is_first)
@@ -73,7 +72,7 @@ enum err password_set(struct cli *c, const char *user, const char *role,
 {
     struct thing t = {.method = "PUT", .prefix = USERS_PATH "/", .name = user};
     char password[PASSWORD_SIZE];
-    json_t *body;
+    json_auto_t *body = NULL;
     enum err e = read_new_password(user, password, em);
 
     if (e != ERR_OK)
@@ -89,7 +88,6 @@ enum err password_set(struct cli *c, const char *user, const char *role,
     e = login_add_rules(c, body, rules, em);
     if (e == ERR_OK)
         e = thing_call(c, &t, body, NULL, em);
-    json_decref(body);
     return e;
 }
 
@@ -158,7 +156,7 @@ static enum err pin_node(struct cli *c, const struct opts *o,
                          char pin[static 64], struct errmsg *em)
 {
     struct http_login *login = http_login(c->http);
-    json_t *session = NULL;
+    json_auto_t *session = NULL;
     enum err e;
 
     snprintf(login->pin, sizeof login->pin, LOGIN_ANY_PIN);
@@ -166,7 +164,6 @@ static enum err pin_node(struct cli *c, const struct opts *o,
     if (e != ERR_OK)
         return e;
     snprintf(pin, 64, "%s", api_str(session, "fingerprint"));
-    json_decref(session);
     if (*pin == '\0' || login_pin(pin, login->pin) != ERR_OK) {
         err_set(em,
                 "the certificate of %s is neither signed by a trusted "
@@ -183,7 +180,7 @@ static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
 {
     const char *user = opts_value(o, "user");
     char password[PASSWORD_SIZE], machine[LOGIN_MACHINE_SIZE], prompt[80];
-    json_t *body;
+    json_auto_t *body = NULL;
     enum err e;
 
     if (user == NULL)
@@ -199,14 +196,13 @@ static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
     e = api_call(c, "POST", SESSION_PATH, body, out, em);
     if (strcmp(c->problem, "login_failed") == 0)
         err_set(em, "Wrong password for %.64s.", user);
-    json_decref(body);
     return e;
 }
 
 /* The user should not type a password for a node that has none. */
 static enum err check_has_password(struct cli *c, struct errmsg *em)
 {
-    json_t *session = NULL;
+    json_auto_t *session = NULL;
     enum err e = api_call(c, "GET", SESSION_PATH, NULL, &session, em);
 
     if (e == ERR_OK && strcmp(api_str(session, "login"), "password") != 0) {
@@ -214,7 +210,6 @@ static enum err check_has_password(struct cli *c, struct errmsg *em)
                     "on the node's machine.");
         e = ERR_CONFLICT;
     }
-    json_decref(session);
     return e;
 }
 
@@ -223,7 +218,7 @@ static enum err log_in(struct cli *c, const struct opts *o, struct errmsg *em)
     const char *base = http_base(c->http);
     char pin[64] = "", token[LOGIN_LINE_SIZE];
     struct addr here;
-    json_t *made = NULL;
+    json_auto_t *made = NULL;
     enum err e;
 
     *http_login(c->http) = (struct http_login){0};
@@ -256,7 +251,6 @@ static enum err log_in(struct cli *c, const struct opts *o, struct errmsg *em)
     else if (e == ERR_OK)
         cli_note(c, "Logged in as %s. `firn --url %s` works from now on.",
                  api_str(made, "name"), base);
-    json_decref(made);
     return e;
 }
 

@@ -50,7 +50,7 @@ static enum err require_owner(struct cli *c, const char *command,
                               bool *has_password, struct errmsg *em)
 {
     struct http_login *login = http_login(c->http);
-    json_t *session = NULL;
+    json_auto_t *session = NULL;
     struct addr here;
     enum err e = ERR_OK;
 
@@ -66,7 +66,6 @@ static enum err require_owner(struct cli *c, const char *command,
         e = refuse_non_owner(c->http, command, em);
     if (has_password != NULL)
         *has_password = strcmp(api_str(session, "login"), "password") == 0;
-    json_decref(session);
     return e;
 }
 
@@ -169,12 +168,11 @@ static enum err print_remote(const struct cli *c, const json_t *remote)
 static enum err cmd_remote_status(struct cli *c, const struct opts *o,
                                   struct errmsg *em)
 {
-    json_t *remote = NULL;
+    json_auto_t *remote = NULL;
     enum err e = api_call(c, "GET", REMOTE_PATH, NULL, &remote, em);
 
     if (e == ERR_OK)
         e = print_remote(c, remote);
-    json_decref(remote);
     return e;
 }
 
@@ -194,7 +192,7 @@ static enum err cmd_remote_enable(struct cli *c, const struct opts *o,
                                   struct errmsg *em)
 {
     const char *listen = opts_value(o, "listen");
-    json_t *body = json_pack("{s:s*}", "listen", listen), *remote = NULL;
+    json_auto_t *body = json_pack("{s:s*}", "listen", listen), *remote = NULL;
     bool has_password = false;
     enum err e = check_listen(listen, em);
 
@@ -213,15 +211,13 @@ static enum err cmd_remote_enable(struct cli *c, const struct opts *o,
     }
     if (e == ERR_OK)
         e = print_remote(c, remote);
-    json_decref(remote);
-    json_decref(body);
     return e;
 }
 
 static enum err cmd_remote_disable(struct cli *c, const struct opts *o,
                                    struct errmsg *em)
 {
-    json_t *remote = NULL;
+    json_auto_t *remote = NULL;
     const char *open;
     enum err e = require_owner(c, "remote disable", NULL, em);
 
@@ -241,7 +237,6 @@ static enum err cmd_remote_disable(struct cli *c, const struct opts *o,
     } else if (e == ERR_OK) {
         cli_note(c, "Remote access is disabled. Users and tokens are kept.");
     }
-    json_decref(remote);
     return e;
 }
 

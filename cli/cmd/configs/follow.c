@@ -206,7 +206,7 @@ static enum err finish_swap(struct follower *f, struct errmsg *em)
 static enum err survey_path(const struct follower *f, json_t *files,
                             json_t **present, struct errmsg *em)
 {
-    json_t *known =
+    json_auto_t *known =
         json_pack("[O,O?]", files, json_object_get(own_record(f), "files"));
     enum err e = known != NULL
                      ? inventory_scan(f->target.path, known, present, em)
@@ -223,7 +223,6 @@ static enum err survey_path(const struct follower *f, json_t *files,
             err_set(&names, "%s%s%.60s", names.text, count > 1 ? ", " : "",
                     *key != '\0' ? key + 1 : strrchr(f->target.path, '/') + 1);
     }
-    json_decref(known);
     if (count == 0)
         return e;
     if (count > NAMED_MAX)
@@ -262,7 +261,7 @@ static enum err check_kind(const struct follower *f, const struct revision *r,
 static enum err swap_staged(struct follower *f, const struct revision *r,
                             json_t *marks, struct errmsg *em)
 {
-    json_t *present = NULL, *record = NULL, *deletable = NULL;
+    json_auto_t *present = NULL, *record = NULL, *deletable = NULL;
     /* The path may have been edited during the download. */
     enum err e = survey_path(f, r->files, &present, em);
 
@@ -284,9 +283,6 @@ static enum err swap_staged(struct follower *f, const struct revision *r,
                                  keeps_folder ? present : NULL, em)
                 : ERR_NOMEM;
     }
-    json_decref(present);
-    json_decref(record);
-    json_decref(deletable);
     return e;
 }
 
@@ -295,7 +291,7 @@ static enum err replace_path(struct follower *f, struct revision *r,
 {
     const struct stage_options options = {.allows_links = f->allows_links,
                                           .shares_files = shares_files(f)};
-    json_t *present = NULL;
+    json_auto_t *present = NULL;
     enum err e = revision_list(f->c, r, em);
 
     if (e != ERR_OK)
@@ -313,7 +309,6 @@ static enum err replace_path(struct follower *f, struct revision *r,
         if (f->target.unchecked == NULL)
             target_prune(&f->target, f->c);
     }
-    json_decref(present);
     /* Content that is in place must be checked, even if flushing it has failed. */
     return f->target.unchecked != NULL ? finish_swap(f, em) : e;
 }
@@ -323,7 +318,7 @@ static enum err replace_path(struct follower *f, struct revision *r,
 static bool has_content(const struct follower *f, const struct revision *r)
 {
     json_t *files = json_object_get(own_record(f), "files");
-    json_t *known = json_pack("[O?]", files), *present = NULL;
+    json_auto_t *known = json_pack("[O?]", files), *present = NULL;
     bool has =
         strcmp(api_str(own_record(f), "hash"), r->hash) == 0 &&
         (!r->is_signed ||
@@ -333,14 +328,12 @@ static bool has_content(const struct follower *f, const struct revision *r)
         inventory_scan(f->target.path, known, &present, NULL) == ERR_OK &&
         json_equal(present, files);
 
-    json_decref(known);
-    json_decref(present);
     return has;
 }
 
 static void print_applied(const struct follower *f, size_t fetched)
 {
-    json_t *v;
+    json_auto_t *v = NULL;
 
     cli_note(f->c,
              "Applied revision %" JSON_INTEGER_FORMAT
@@ -358,7 +351,6 @@ static void print_applied(const struct follower *f, size_t fetched)
                   (json_int_t)fetched);
     if (v != NULL && cli_print_json(v) == ERR_OK)
         (void)!output_flush();
-    json_decref(v);
 }
 
 /* The last revision that was not on trial, or NULL. */

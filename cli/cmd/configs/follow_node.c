@@ -49,7 +49,7 @@ static enum err get_configuration(struct cli *c, const char *path, json_t **out,
     const struct http_request rq = {
         .method = "GET", .path = path, .stall_s = API_STALL_S};
     struct http_reply reply = {0};
-    json_t *problem = NULL;
+    json_auto_t *problem = NULL;
     enum err e = http_send(c->http, &rq, &reply, em);
 
     if (e == ERR_OK)
@@ -65,7 +65,6 @@ static enum err get_configuration(struct cli *c, const char *path, json_t **out,
         read_refusal(problem, refusal);
     else
         refusal->is_supported = false; /* an older node may respond next */
-    json_decref(problem);
     http_reply_clear(&reply);
     return e;
 }
@@ -103,8 +102,8 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
 {
     char number[NUMBER_SIZE];
     const json_t *staged;
-    json_t *v = NULL;
-    struct path p;
+    json_auto_t *v = NULL;
+    path_auto_t p = {0};
     enum err e;
 
     path_start(&p, "/api/v1/configs/");
@@ -124,7 +123,6 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
                    r->sequence > 0 && refusal->is_supported ? number : NULL);
     }
     e = get_configuration(c, path_text(&p), &v, refusal, em);
-    path_clear(&p);
     if (e != ERR_OK && strcmp(c->problem, "scope_missing") == 0)
         err_set(em,
                 "%s\nTo report its status too, a follower needs the scope "
@@ -144,7 +142,6 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
                       ? staged
                       : v,
                   r);
-    json_decref(v);
     return r->number > 0 && text_is_hash(r->hash) ? ERR_OK : fail_response(em);
 }
 
@@ -165,12 +162,11 @@ static enum err verify_list(const struct revision *r, struct errmsg *em)
 
 enum err revision_list(struct cli *c, struct revision *r, struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     blob_origin_path(&p, &r->origin, "/content", NULL);
     e = pages_walk(c, &p, file_list_add, &r->list, em);
-    path_clear(&p);
     /* pages_walk() also succeeds if a signal has ended it early. */
     if (e != ERR_OK || interrupt_seen())
         return e != ERR_OK ? translate(e) : ERR_CANCELLED;
@@ -235,7 +231,7 @@ enum err follow_report_send(struct cli *c, const struct follow_report *report,
                             .name = report->name,
                             .suffix = "/followers"};
     char path[REPORT_PATH_SIZE], reason[ERRMSG_MAX];
-    json_t *body;
+    json_auto_t *body = NULL;
     enum err e;
 
     utf8_copy_text(path, sizeof path, report->path, strlen(report->path));
@@ -268,6 +264,5 @@ enum err follow_report_send(struct cli *c, const struct follow_report *report,
         e = ERR_NOMEM;
     if (e == ERR_OK)
         e = thing_call(c, &t, body, NULL, em);
-    json_decref(body);
     return translate(e);
 }

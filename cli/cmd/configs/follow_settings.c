@@ -107,12 +107,11 @@ static enum err read_files(json_t *entries, struct errmsg *em)
 
 enum err settings_read_publishers(json_t **out, struct errmsg *em)
 {
-    json_t *entries = json_array();
+    json_auto_t *entries = json_array();
     enum err e = entries != NULL ? read_variables(entries, em) : ERR_NOMEM;
 
     if (e == ERR_OK && json_array_size(entries) == 0)
         e = read_files(entries, em);
     *out = e == ERR_OK ? json_incref(entries) : NULL;
-    json_decref(entries);
     return e == ERR_NOT_FOUND || e == ERR_IO ? ERR_OK : e;
 }

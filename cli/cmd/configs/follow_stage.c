@@ -189,7 +189,7 @@ static enum err write_entries(struct cli *c, struct stager *s,
 
 static enum err verify_content(const struct stager *s, struct errmsg *em)
 {
-    json_t *known = json_pack("[O]", s->revision->files), *found = NULL;
+    json_auto_t *known = json_pack("[O]", s->revision->files), *found = NULL;
     enum err e = known != NULL
                      ? inventory_scan(s->target->content, known, &found, em)
                      : ERR_NOMEM;
@@ -198,8 +198,6 @@ static enum err verify_content(const struct stager *s, struct errmsg *em)
         err_set(em, "The downloaded files do not match their hashes.");
         e = ERR_MISMATCH;
     }
-    json_decref(known);
-    json_decref(found);
     return e;
 }
 

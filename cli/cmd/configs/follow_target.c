@@ -138,7 +138,7 @@ static enum err fail_rename(const struct target *t, struct errmsg *em)
 /* Return to the previous content if the moves of --in-place are unfinished. */
 static enum err undo_moves(const struct target *t, struct errmsg *em)
 {
-    json_t *plan = NULL;
+    json_auto_t *plan = NULL;
     enum err e;
 
     if (!has_file(t, "next/moving"))
@@ -149,7 +149,6 @@ static enum err undo_moves(const struct target *t, struct errmsg *em)
         e = target_load(t, "next/moves", &plan, em);
     if (e == ERR_OK && !moves_undo(t->path, t->content, plan))
         e = fail_rename(t, em);
-    json_decref(plan);
     if (e == ERR_OK && unlinkat(t->work_fd, "next/moving", 0) != 0)
         e = follow_fail_errno(t->work, em);
     return e == ERR_OK ? flush_folder(t, "next", em) : e;
@@ -159,7 +158,7 @@ static enum err undo_moves(const struct target *t, struct errmsg *em)
 static enum err make_moves(const struct target *t, json_t *record,
                            json_t *present, struct errmsg *em)
 {
-    json_t *plan = json_array();
+    json_auto_t *plan = json_array();
     enum err e = moves_plan(t->path, present, t->content,
                             json_object_get(record, "files"), plan)
                      ? target_save(t, "next/moves", plan, em)
@@ -172,7 +171,6 @@ static enum err make_moves(const struct target *t, json_t *record,
     if (e == ERR_OK &&
         renameat(t->work_fd, "next/moving", t->work_fd, "next/record") != 0)
         e = follow_fail_errno(t->work, em);
-    json_decref(plan);
     return e;
 }
 
@@ -289,7 +287,7 @@ static enum err delete_old(const struct target *t, const char *old,
                            struct errmsg *em)
 {
     char name[INNER_MAX], path[PATH_MAX];
-    json_t *deletable;
+    json_auto_t *deletable = NULL;
     enum err e;
 
     snprintf(name, sizeof name, "%.32s/deletable", old);
@@ -297,7 +295,6 @@ static enum err delete_old(const struct target *t, const char *old,
     snprintf(name, sizeof name, "%.32s/content", old);
     if (e == ERR_OK)
         e = inventory_remove(locate(t, name, path), deletable, em);
-    json_decref(deletable);
     return e == ERR_OK ? inventory_remove(locate(t, old, path), NULL, em) : e;
 }
 

@@ -24,7 +24,7 @@
 static enum err update_state(struct follow_trust *trust, json_t *fields,
                              struct errmsg *em)
 {
-    json_t *state =
+    json_auto_t *state =
         trust->state != NULL ? json_copy(trust->state) : json_object();
     enum err e =
         json_object_update_new(state, fields) == 0 ? ERR_OK : ERR_NOMEM;
@@ -35,7 +35,6 @@ static enum err update_state(struct follow_trust *trust, json_t *fields,
         json_decref(trust->state);
         trust->state = json_incref(state);
     }
-    json_decref(state);
     return e;
 }
 
@@ -70,7 +69,7 @@ static enum err parse_entries(const json_t *entries, struct publishers *out,
 static enum err take_options(struct follow_trust *trust, const struct opts *o,
                              struct errmsg *em)
 {
-    json_t *entries = json_array();
+    json_auto_t *entries = json_array();
     enum err e = entries != NULL ? ERR_OK : ERR_NOMEM;
     bool forgets = false;
     const char *key;
@@ -101,7 +100,6 @@ static enum err take_options(struct follow_trust *trust, const struct opts *o,
         e = update_state(
             trust, json_pack("{s:b, s:O}", "given", 1, "publishers", entries),
             em);
-    json_decref(entries);
     return e;
 }
 
@@ -109,7 +107,7 @@ static enum err take_options(struct follow_trust *trust, const struct opts *o,
 static enum err take_settings(struct follow_trust *trust, struct errmsg *em)
 {
     struct publishers list = {0};
-    json_t *entries = NULL;
+    json_auto_t *entries = NULL;
     enum err e;
 
     if (json_is_true(json_object_get(trust->state, "given")))
@@ -122,7 +120,6 @@ static enum err take_settings(struct follow_trust *trust, struct errmsg *em)
          publishers_protect(&list, STATEMENT_CONFIG, trust->name)))
         e = update_state(trust, json_pack("{s:O}", "publishers", entries), em);
     publishers_clear(&list);
-    json_decref(entries);
     return e == ERR_PARSE ? ERR_INVALID : e;
 }
 

@@ -118,7 +118,7 @@ static enum err make_revision(struct cli *c, const struct opts *o,
                               struct path *p, struct http_request rq,
                               uint64_t *revision, struct errmsg *em)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     unsigned timeout_s;
     char wait[16];
     enum err e = publish_timeout(o, &timeout_s, em);
@@ -144,7 +144,6 @@ static enum err make_revision(struct cli *c, const struct opts *o,
         json_is_null(json_object_get(v, "staged")))
         cli_note(c, "The first revision has no stages, because no follower has "
                     "reported yet.");
-    json_decref(v);
     return e;
 }
 
@@ -161,7 +160,7 @@ static enum err upload_tree(struct cli *c, const struct opts *o,
                             const struct signer *signer, struct tar_source *tar,
                             uint64_t *revision, struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     enum err e = ERR_OK;
 
     start_path(&p, o, "");
@@ -180,7 +179,6 @@ static enum err upload_tree(struct cli *c, const struct opts *o,
                                                 .type = "application/x-tar",
                                                 .awaits_consent = true},
                           revision, em);
-    path_clear(&p);
     return e;
 }
 
@@ -250,10 +248,10 @@ static enum err format_rollback(struct cli *c, const struct opts *o,
                                 uint64_t revision, char **out,
                                 struct errmsg *em)
 {
-    json_t *body = json_pack("{s:o, s:s?}", "revision",
-                             revision != 0 ? json_integer((json_int_t)revision)
-                                           : json_null(),
-                             "message", opts_value(o, "message"));
+    json_auto_t *body = json_pack(
+        "{s:o, s:s?}", "revision",
+        revision != 0 ? json_integer((json_int_t)revision) : json_null(),
+        "message", opts_value(o, "message"));
     struct signer *signer = NULL;
     enum err e;
 
@@ -270,7 +268,6 @@ static enum err format_rollback(struct cli *c, const struct opts *o,
     if (e == ERR_OK && (*out = json_dumps(body, JSON_COMPACT)) == NULL)
         e = ERR_NOMEM;
     signer_close(signer);
-    json_decref(body);
     return e;
 }
 
@@ -279,7 +276,7 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
 {
     const char *target = opts_arg(o, 1);
     uint64_t revision = 0;
-    struct path p;
+    path_auto_t p = {0};
     char *text = NULL;
     enum err e;
 
@@ -298,7 +295,6 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
     e = make_revision(c, o, &p,
                       (struct http_request){.method = "POST", .json = text},
                       &revision, em);
-    path_clear(&p);
     free(text);
     return e == ERR_OK ? await_followers(c, o, revision, em) : e;
 }
@@ -306,14 +302,13 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
 static enum err publish_delete(struct cli *c, const struct opts *o,
                                struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     start_path(&p, o, "");
     e = send_change(
         c, o, (struct http_request){.method = "DELETE", .path = path_text(&p)},
         NULL, em);
-    path_clear(&p);
     if (e == ERR_OK)
         cli_note(c, "Deleted %s. Its followers keep their files.",
                  opts_arg(o, 0));

@@ -28,11 +28,10 @@ static enum err read_history(struct cli *c, const char *name, json_t **out,
                             .prefix = CONFIGS_PATH "/",
                             .name = name,
                             .suffix = "/revisions"};
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     enum err e = thing_call(c, &t, NULL, &list, em);
 
     *out = json_incref(json_object_get(list, "items"));
-    json_decref(list);
     return e;
 }
 
@@ -142,7 +141,7 @@ enum err publish_sign_tree(struct cli *c, const struct signer *signer,
 {
     struct statement s = {.kind = STATEMENT_CONFIG};
     char signature[MINISIGN_SIGNATURE_SIZE];
-    json_t *history = NULL;
+    json_auto_t *history = NULL;
     enum err e = describe_tree(signer, tree, &s, em);
 
     if (e == ERR_OK) {
@@ -154,7 +153,6 @@ enum err publish_sign_tree(struct cli *c, const struct signer *signer,
     }
     STATEMENT_SET(s.name, name);
     s.counter = next_counter(signer, name, history);
-    json_decref(history);
     if (e == ERR_OK)
         e = signer_sign(signer, &s, signature, em);
     if (e == ERR_OK)
@@ -253,11 +251,10 @@ enum err publish_sign_rollback(struct cli *c, const struct signer *signer,
                                const char *name, uint64_t revision,
                                json_t *body, struct errmsg *em)
 {
-    json_t *history;
+    json_auto_t *history = NULL;
     enum err e = read_history(c, name, &history, em);
 
     if (e == ERR_OK)
         e = sign_target(signer, name, history, revision, body, em);
-    json_decref(history);
     return e;
 }

@@ -175,7 +175,7 @@ static enum err read_ready(struct demo_node *n, int in, struct errmsg *em)
     char line[READY_MAX];
     size_t len = 0;
     ssize_t got = 1;
-    json_t *v;
+    json_auto_t *v = NULL;
 
     while (got > 0 && len < sizeof line && memchr(line, '\n', len) == NULL) {
         got = read(in, line + len, sizeof line - len);
@@ -186,7 +186,6 @@ static enum err read_ready(struct demo_node *n, int in, struct errmsg *em)
     if (v == NULL)
         return interrupt_seen() ? ERR_CANCELLED : ERR_INTERNAL;
     snprintf(n->url, sizeof n->url, "http://%s", api_str(v, "http"));
-    json_decref(v);
     /* login_find() then chooses the owner token, which outlasts a password that the user sets. */
     unsetenv("FIRN_TOKEN");
     unsetenv("FIRN_TOKEN_FILE");
@@ -229,7 +228,7 @@ static enum err start_node(struct demo *d, int n, struct errmsg *em)
 
 static enum err join_cluster(struct demo *d, int n, struct errmsg *em)
 {
-    json_t *invitation = NULL, *body;
+    json_auto_t *invitation = NULL, *body = NULL;
     enum err e = api_call(&d->nodes[ATLAS].cli, "POST",
                           "/api/v1/cluster/invitations", NULL, &invitation, em);
 
@@ -237,18 +236,15 @@ static enum err join_cluster(struct demo *d, int n, struct errmsg *em)
     if (e == ERR_OK)
         e = api_call(&d->nodes[n].cli, "POST", "/api/v1/cluster/join", body,
                      NULL, em);
-    json_decref(body);
-    json_decref(invitation);
     return e;
 }
 
 static enum err form_cluster(struct demo *d, struct errmsg *em)
 {
-    json_t *body = json_pack("{s:s}", "name", "demo");
+    json_auto_t *body = json_pack("{s:s}", "name", "demo");
     enum err e = api_call(&d->nodes[ATLAS].cli, "POST", "/api/v1/cluster", body,
                           NULL, em);
 
-    json_decref(body);
     for (int i = ATLAS + 1; i < DEMO_NODES && e == ERR_OK; i++)
         e = join_cluster(d, i, em);
     return e;

@@ -57,7 +57,7 @@ static json_t *query_files(struct file_events *f, struct path *p)
 static json_t *query_batch(struct file_events *f, size_t len)
 {
     const char *separator = "";
-    struct path p;
+    path_auto_t p = {0};
 
     path_start(&p, "/api/v1/files?hashes=");
     for (size_t i = 0; i < len; i++) {
@@ -72,7 +72,6 @@ static json_t *query_batch(struct file_events *f, size_t len)
     }
     if (*separator != '\0')
         return query_files(f, &p);
-    path_clear(&p);
     return NULL;
 }
 

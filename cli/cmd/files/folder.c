@@ -189,8 +189,8 @@ static enum err list_level(struct level *l, const char *root, const char *below,
                       .prefix = "/api/v1/files/",
                       .name = l->hash,
                       .suffix = "/entries?limit=1"};
-    json_t *top = NULL;
-    struct path p;
+    json_auto_t *top = NULL;
+    path_auto_t p = {0};
     enum err e = ERR_OK;
 
     if (root == NULL && *below != '\0') {
@@ -209,8 +209,6 @@ static enum err list_level(struct level *l, const char *root, const char *below,
         e = pages_walk(l->c, &p, print_entry, l, em);
     if (e != ERR_OK && files_node_is_older(l->c, em))
         e = list_older(l, below, em);
-    path_clear(&p);
-    json_decref(top);
     return e;
 }
 
@@ -221,7 +219,7 @@ static enum err list_file(struct level *l, const char *name, struct errmsg *em)
                       .prefix = "/api/v1/blobs/",
                       .name = l->hash,
                       .suffix = "/status"};
-    json_t *blob = NULL, *entry;
+    json_auto_t *blob = NULL, *entry = NULL;
     enum err e = thing_call(l->c, &t, NULL, &blob, em);
 
     if (e != ERR_OK)
@@ -231,8 +229,6 @@ static enum err list_file(struct level *l, const char *name, struct errmsg *em)
                       "held", strcmp(api_str(blob, "state"), "complete") == 0,
                       "hash", l->hash);
     e = entry != NULL ? print_entry(entry, l) : ERR_NOMEM;
-    json_decref(entry);
-    json_decref(blob);
     return e;
 }
 
@@ -263,7 +259,7 @@ static enum err find_folder(struct cli *c, char *word, struct resolved *out,
 /* Does the folder `hash` have the top-level folder `name`? */
 static bool has_folder(struct cli *c, const char *hash, const char *name)
 {
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     path_start(&p, "/api/v1/files/");
@@ -271,7 +267,6 @@ static bool has_folder(struct cli *c, const char *hash, const char *name)
     path_fixed(&p, "/entries");
     path_query(&p, "path", name);
     e = api_call(c, "GET", path_text(&p), NULL, NULL, NULL);
-    path_clear(&p);
     return e == ERR_OK;
 }
 
@@ -282,9 +277,9 @@ static bool search_folder(struct cli *c, const char *name, struct resolved *out,
                           bool *is_inside)
 {
     const json_t *file;
-    json_t *page = NULL;
+    json_auto_t *page = NULL;
     bool is_found = false;
-    struct path p;
+    path_auto_t p = {0};
     size_t i;
 
     path_start(&p, "/api/v1/files");
@@ -301,8 +296,6 @@ static bool search_folder(struct cli *c, const char *name, struct resolved *out,
         *is_inside = strcmp(api_str(file, "name"), name) != 0;
         is_found = !*is_inside || has_folder(c, out->hash, name);
     }
-    json_decref(page);
-    path_clear(&p);
     return is_found;
 }
 

@@ -228,7 +228,7 @@ static json_t *query_holders(struct cli *c, const struct file_row *rows,
                              size_t len)
 {
     json_t *page = NULL;
-    struct path p;
+    path_auto_t p = {0};
 
     path_start(&p, "/api/v1/files?holders=true&hashes=");
     for (size_t i = 0; i < len && i < HOLDERS_BATCH; i++) {
@@ -236,7 +236,6 @@ static json_t *query_holders(struct cli *c, const struct file_row *rows,
         path_segment(&p, rows[i].hash);
     }
     (void)!api_call(c, "GET", path_text(&p), NULL, &page, NULL);
-    path_clear(&p);
     return page;
 }
 
@@ -337,7 +336,7 @@ static enum err on_older_blob(const json_t *blob, void *arg)
     const json_t *folder =
         json_object_get(l->collections, api_str(blob, "hash"));
     json_t *name = json_array_get(json_object_get(blob, "names"), 0);
-    json_t *file = json_deep_copy(blob);
+    json_auto_t *file = json_deep_copy(blob);
     json_t *more = json_pack("{s:O?, s:s, s:I}", "name", name, "kind",
                              folder != NULL ? "folder" : "file", "files",
                              (json_int_t)api_u64(folder, "files", 1));
@@ -355,22 +354,18 @@ static enum err on_older_blob(const json_t *blob, void *arg)
     }
     if (e == ERR_OK)
         e = on_file(file, arg);
-    json_decref(file);
     return e;
 }
 
 static enum err walk_blobs(struct file_listing *l, pages_fn *fn,
                            struct errmsg *em)
 {
-    struct path p;
-    enum err e;
+    path_auto_t p = {0};
 
     path_start(&p, "/api/v1/blobs");
     path_query(&p, "state", opts_value(l->o, "state"));
     path_query(&p, "tag", opts_value(l->o, "tag"));
-    e = pages_walk(l->c, &p, fn, l, em);
-    path_clear(&p);
-    return e;
+    return pages_walk(l->c, &p, fn, l, em);
 }
 
 /* The search for a tag also finds names and longer tags. */
@@ -391,7 +386,7 @@ static enum err on_candidate(const json_t *file, void *arg)
 
 static enum err walk_files(struct file_listing *l, struct errmsg *em)
 {
-    struct path p;
+    path_auto_t p = {0};
     enum err e;
 
     path_start(&p, "/api/v1/files");
@@ -400,7 +395,6 @@ static enum err walk_files(struct file_listing *l, struct errmsg *em)
     path_query(&p, "q", opts_value(l->o, "tag"));
     e = pages_walk(l->c, &p, opts_has(l->o, "tag") ? on_candidate : on_file, l,
                    em);
-    path_clear(&p);
     if (e == ERR_OK || !files_node_is_older(l->c, em))
         return e;
     l->collections = json_object();

@@ -101,8 +101,9 @@ static void report_delivery(const struct cli *c, struct delivery *d,
 enum err send_to_nodes(struct cli *c, const struct opts *o, const json_t *sent,
                        const char *ticket)
 {
-    json_t *request = json_pack("{s:s, s:s, s:s*}", "ticket", ticket, "keep",
-                                "collection", "tag", opts_value(o, "tag"));
+    json_auto_t *request =
+        json_pack("{s:s, s:s, s:s*}", "ticket", ticket, "keep", "collection",
+                  "tag", opts_value(o, "tag"));
     struct delivery *all;
     size_t len = 1;
     enum err first = ERR_OK;
@@ -134,7 +135,6 @@ enum err send_to_nodes(struct cli *c, const struct opts *o, const json_t *sent,
         first = ERR_NOMEM;
         cli_complain(first, &(struct errmsg){0});
     }
-    json_decref(request);
     free(all);
     return first;
 }

@@ -23,7 +23,7 @@ static void name_older_share(struct cli *c, json_t *share)
                       .prefix = is_doc ? "/api/v1/docs/" : "/api/v1/blobs/",
                       .name = api_str(share, "id"),
                       .suffix = is_doc ? NULL : "/status"};
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
 
     (void)!thing_call(c, &t, NULL, &v, NULL);
     json_object_update_new(
@@ -38,12 +38,11 @@ static void name_older_share(struct cli *c, json_t *share)
                   "size",
                   strcmp(kind, "blob") == 0 ? json_object_get(v, "size") : NULL,
                   "downloads"));
-    json_decref(v);
 }
 
 enum err shares_load(struct cli *c, json_t **out, struct errmsg *em)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e = api_call(c, "GET", "/api/v1/shares", NULL, &v, em);
     bool is_older = e != ERR_OK && files_node_is_older(c, em);
 
@@ -52,7 +51,6 @@ enum err shares_load(struct cli *c, json_t **out, struct errmsg *em)
     *out = json_incref(json_object_get(v, is_older ? "tickets" : "items"));
     for (size_t i = 0; is_older && i < json_array_size(*out); i++)
         name_older_share(c, json_array_get(*out, i));
-    json_decref(v);
     return e;
 }
 
@@ -129,7 +127,7 @@ enum err shares_print_table(const json_t *shares)
 static enum err cmd_shares_ls(struct cli *c, const struct opts *o,
                               struct errmsg *em)
 {
-    json_t *shares = NULL;
+    json_auto_t *shares = NULL;
     enum err e = shares_load(c, &shares, em);
 
     if (e == ERR_OK && c->json)
@@ -141,7 +139,6 @@ static enum err cmd_shares_ls(struct cli *c, const struct opts *o,
     if (e == ERR_OK && json_array_size(shares) == 0 && term_is_tty(stdout))
         cli_note(c, "This node has no shares. In a cluster, `firn send` and "
                     "`firn ticket` create one.");
-    json_decref(shares);
     return e;
 }
 
@@ -174,7 +171,7 @@ static json_t *match_shares(const json_t *shares, const char *word)
 static enum err find_share(struct cli *c, const char *word,
                            char out[static HASH_TEXT_SIZE], struct errmsg *em)
 {
-    json_t *shares = NULL, *matches;
+    json_auto_t *shares = NULL, *matches = NULL;
     enum err e = shares_load(c, &shares, em);
 
     matches = match_shares(shares, word);
@@ -190,8 +187,6 @@ static enum err find_share(struct cli *c, const char *word,
                 json_array_size(matches), word);
         e = ERR_INVALID;
     }
-    json_decref(matches);
-    json_decref(shares);
     return e;
 }
 

@@ -651,6 +651,7 @@ static enum err set_copies(struct cli *c, const struct add_request *w,
 
     image_path(&p, w->ref.name, w->ref.version, "/placement");
     e = api_call(c, "PUT", path_text(&p), body, &placement, em);
+    image_warn_about_policy(placement, true);
     /* A number of copies does not suggest that every host gets one. */
     if (!json_is_integer(w->replicas))
         image_warn_left_out(w->ref.name, placement);

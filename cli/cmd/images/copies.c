@@ -110,9 +110,7 @@ static bool has_any_label(const json_t *placement, const char *key)
     return false;
 }
 
-/* A new policy always starts with too few replicas, so that alone causes no
- * warning. Warnings go to standard error even with --quiet and --json. */
-static void warn_about_policy(const json_t *placement, bool is_new)
+void image_warn_about_policy(const json_t *placement, bool is_new)
 {
     const char *warning = api_str(placement, "warning");
     const char *spread = api_str(placement, "spread");
@@ -384,7 +382,7 @@ enum err cmd_images_copies(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = print_places(c, placement);
     if (e == ERR_OK) {
-        warn_about_policy(placement, number != NULL);
+        image_warn_about_policy(placement, number != NULL);
         image_warn_left_out(ref.name, placement);
         note_channel(c, o, &ref);
         note_automatic(c, &ref, placement);

@@ -132,6 +132,10 @@ void image_channels(const json_t *image, char *out, size_t size);
 /* Does an online node have a replica? `placement` is a response of .../placement. */
 bool image_has_source(const json_t *placement);
 
+/* Print the node's warning about a placement. A policy that `is_new` always starts with too few
+ * replicas, so that alone causes no warning. */
+void image_warn_about_policy(const json_t *placement, bool is_new);
+
 /* Warn of the consumers that have the labels of the policy, but do not get the image `name`. */
 void image_warn_left_out(const char *name, const json_t *placement);
 /* Add the KEY=VALUE of each --where to the object `where`. ERR_INVALID */

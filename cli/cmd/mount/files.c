@@ -307,7 +307,7 @@ static void on_zeros(struct fs_request *r, int errnum)
 {
     struct fs_seek *s = LIST_ENTRY(r, struct fs_seek, request);
     struct fs_file *f = s->file;
-    json_t *response = errnum == 0 ? request_parse(r) : NULL;
+    json_auto_t *response = errnum == 0 ? request_parse(r) : NULL;
     /* An older node reports no zeros. Reporting a hole as data is always correct. */
     bool is_unknown = errnum == ENOSYS || errnum == EHOSTDOWN;
 
@@ -316,7 +316,6 @@ static void on_zeros(struct fs_request *r, int errnum)
     f->window = (struct range){0, is_unknown ? INT64_MAX : 0};
     if (errnum == 0)
         errnum = read_window(s, response);
-    json_decref(response);
     if (errnum == 0 || is_unknown) {
         continue_seek(s, true);
     } else {

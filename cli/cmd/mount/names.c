@@ -225,7 +225,7 @@ static void finish_lookup(struct fs_lookup *l, json_t *image, int errnum)
  * address has no hash decides. */
 static void on_overlays(struct fs_request *r, int errnum)
 {
-    json_t *list = errnum == 0 ? request_parse(r) : NULL;
+    json_auto_t *list = errnum == 0 ? request_parse(r) : NULL;
     json_t *overlay, *base = NULL;
     size_t i;
 
@@ -240,7 +240,6 @@ static void on_overlays(struct fs_request *r, int errnum)
         errnum = ENOENT;
     finish_lookup(LIST_ENTRY(r, struct fs_lookup, request), json_incref(base),
                   errnum);
-    json_decref(list);
 }
 
 /* A removed version is not listed, but its path works while it is the base of an overlay. */
@@ -381,7 +380,7 @@ static void finish_listing(struct fs_dir *d, int errnum)
 static void on_page(struct fs_request *r, int errnum)
 {
     struct fs_dir *d = LIST_ENTRY(r, struct fs_dir, request);
-    json_t *page = errnum == 0 ? request_parse(r) : NULL;
+    json_auto_t *page = errnum == 0 ? request_parse(r) : NULL;
     const json_t *items = json_object_get(page, "items");
 
     if (errnum == 0 && !json_is_array(items))
@@ -392,7 +391,6 @@ static void on_page(struct fs_request *r, int errnum)
         request_page(d, api_str(page, "next"));
     else
         finish_listing(d, errnum);
-    json_decref(page);
 }
 
 /* The kernel sends one readdir at a time for each open directory. */

@@ -172,7 +172,7 @@ static void finish_refresh(struct proxmox *p, int errnum)
 static void on_page(struct fs_request *r, int errnum)
 {
     struct proxmox *p = LIST_ENTRY(r, struct proxmox, refresh);
-    json_t *page = errnum == 0 ? request_parse(r) : NULL;
+    json_auto_t *page = errnum == 0 ? request_parse(r) : NULL;
     const json_t *items = json_object_get(page, "items");
 
     if (errnum == 0 && !json_is_array(items))
@@ -183,7 +183,6 @@ static void on_page(struct fs_request *r, int errnum)
         request_page(p, api_str(page, "next"));
     else
         finish_refresh(p, errnum);
-    json_decref(page);
 }
 
 /* Returns false if memory runs out. */

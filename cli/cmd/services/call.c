@@ -261,7 +261,7 @@ static enum err send_call(struct cli *c, const struct opts *o,
     char node[300], timeout[40];
     const char *headers[HEADERS_MAX] = {NULL};
     struct http_reply reply;
-    struct path path;
+    path_auto_t path = {0};
     size_t len = 0;
     enum err e;
 
@@ -282,7 +282,6 @@ static enum err send_call(struct cli *c, const struct opts *o,
     e = http_send(c->http, &rq, &reply, em);
     e = report_outcome(c, opts_arg(o, 0), e, &reply, em);
     http_reply_clear(&reply);
-    path_clear(&path);
     return e;
 }
 

@@ -39,7 +39,7 @@ static enum err cmd_services_ls(struct cli *c, const struct opts *o,
     static const struct table_column columns[] = {
         {"SERVICE"}, {"NODE"}, {"STATE"}, {"ID"}};
     struct offer_list list = {.c = c};
-    struct path path;
+    path_auto_t path = {0};
     enum err e;
 
     table_init(&list.table, columns, c->quiet ? 1 : 4,
@@ -52,7 +52,6 @@ static enum err cmd_services_ls(struct cli *c, const struct opts *o,
     if (e == ERR_OK && list.table.is_tty && table_rows(&list.table) == 0)
         cli_note(c, "No services. `firn services register` adds one.");
     table_clear(&list.table);
-    path_clear(&path);
     return e;
 }
 
@@ -94,9 +93,9 @@ static bool refuses_calls(const json_t *settings)
 
 static const char *describe_callers(struct cli *c)
 {
-    json_t *cluster = get_or_null(c, "/api/v1/cluster");
-    json_t *settings = get_or_null(c, "/api/v1/config");
-    json_t *access = get_or_null(c, "/api/v1/access");
+    json_auto_t *cluster = get_or_null(c, "/api/v1/cluster");
+    json_auto_t *settings = get_or_null(c, "/api/v1/config");
+    json_auto_t *access = get_or_null(c, "/api/v1/access");
     const char *state = api_str(cluster, "state"), *text;
 
     if (strcmp(state, "member") != 0 && strcmp(state, "secret") != 0)
@@ -107,9 +106,6 @@ static const char *describe_callers(struct cli *c)
         text = "The members that `firn access` lists can call it.";
     else
         text = "Every member can call it.";
-    json_decref(cluster);
-    json_decref(settings);
-    json_decref(access);
     return text;
 }
 
@@ -122,7 +118,7 @@ static void report_registration(struct cli *c, const json_t *before,
     uint64_t ttl_s = api_u64(made, "ttl_s", 0);
     bool had_lease = api_u64(before, "ttl_s", 0) > 0;
     char ttl[UNITS_TEXT_SIZE];
-    json_t *probed = NULL;
+    json_auto_t *probed = NULL;
 
     cli_note(c, "Registered %s at %s. %s", name, address, describe_callers(c));
     if (before != NULL && (had_lease != (ttl_s > 0) ||
@@ -138,14 +134,14 @@ static void report_registration(struct cli *c, const json_t *before,
         *api_str(probed, "problem") != '\0')
         cli_note(c, "Warning: the node cannot connect to the service: %s.",
                  api_str(probed, "problem"));
-    json_decref(probed);
 }
 
 static enum err cmd_services_register(struct cli *c, const struct opts *o,
                                       struct errmsg *em)
 {
-    json_t *body = json_pack("{s:s}", "address", opts_arg(o, 1)), *made = NULL;
-    json_t *before = NULL;
+    json_auto_t *body = json_pack("{s:s}", "address", opts_arg(o, 1)),
+                *made = NULL;
+    json_auto_t *before = NULL;
     bool reports = !c->quiet && !c->json;
     unsigned ttl_s = 0;
     enum err e = services_read_seconds(o, "ttl", TTL_MAX_S, &ttl_s, em);
@@ -167,9 +163,6 @@ static enum err cmd_services_register(struct cli *c, const struct opts *o,
         report_registration(c, before, made);
     if (e == ERR_OK && c->json)
         e = cli_print_json(made);
-    json_decref(before);
-    json_decref(body);
-    json_decref(made);
     return e;
 }
 
@@ -183,7 +176,7 @@ static void print_field(const char *label, const char *text,
 static enum err cmd_services_show(struct cli *c, const struct opts *o,
                                   struct errmsg *em)
 {
-    json_t *found = NULL;
+    json_auto_t *found = NULL;
     enum err e = call_registration(c, "GET", opts_arg(o, 0), "?probe=true",
                                    NULL, &found, em);
 
@@ -194,7 +187,6 @@ static enum err cmd_services_show(struct cli *c, const struct opts *o,
         print_field("expires", api_str(found, "expires"), "never");
         print_field("state", api_str(found, "problem"), "accepts connections");
     }
-    json_decref(found);
     return e;
 }
 

@@ -38,7 +38,7 @@ test('an unreachable node is reported with its URL and a hint', async () => {
     ['rm', hash], ['add', '/dev/null']]) {
     const got = await fails(args, code.noNode, /^firn: .*no node answers at http:\/\/127\.0\.0\.1:1/,
       { url });
-    assert.match(got.err, /start one with `firnd`/);
+    assert.match(got.err, /start one with `firnd`, or start the service with `sudo systemctl start firnd`/);
     assert.equal(got.out, '');
   }
 });

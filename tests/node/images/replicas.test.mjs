@@ -203,6 +203,8 @@ describe('replicas', TOGETHER, () => {
     assert.equal(await policyOf(b, (await addImage(b, 'x:3')).ref), 2);
     await b.succeed(['images', 'add', 'x:6', '-', '--copies', '1'], { input: latest.bytes });
     assert.equal(await policyOf(b, 'x:6'), 1);
+    assert.match((await b.succeed(['images', 'add', 'y:1', '-', '--copies', '9'], { input: latest.bytes })).err,
+      /y:1 has \d of 9 replicas, and only \d nodes? can hold one/);
 
     await b.succeed(['images', 'copies', 'x', 'none']);
     assert.equal(await policyOf(b, (await addImage(b, 'x:7')).ref), null);
