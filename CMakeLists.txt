@@ -1,7 +1,7 @@
 # Firn: one static library per folder, two programs, libfirn, one test runner. A project
 # that includes this one (FetchContent) gets libfirn alone.
 cmake_minimum_required(VERSION 3.25)
-project(firn VERSION 0.5.0 LANGUAGES C)
+project(firn VERSION 0.6.0 LANGUAGES C)
 
 option(FIRN_PROGRAMS "build firnd and firn" ${PROJECT_IS_TOP_LEVEL})
 option(FIRN_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
@@ -59,7 +59,8 @@ if(FIRN_PROGRAMS)
   firn_folder(server/logs firn_server_node)
   firn_folder(server/nbd firn_server_node firn_images)
   firn_folder(server/services firn_server_node)
-  firn_folder(server/published firn_server_kv PkgConfig::jansson)
+  firn_folder(server/release firn_server_kv PkgConfig::jansson)
+  firn_folder(server/published firn_server_release)
   firn_folder(server/rollout firn_server_published)
   firn_folder(server/holds firn_server_rollout)
   firn_folder(server/import firn_server_kv firn_server_origin PkgConfig::jansson)

@@ -20,11 +20,15 @@ enum feature_level {
     FEATURE_LEVEL_FLEET,
     /* The member list has consumers, and all members enforce their limits. */
     FEATURE_LEVEL_CONSUMERS,
+    /* The leader records the outcome of each release, and hosts report only to
+     * the full members. */
+    FEATURE_LEVEL_RELEASES,
 
-    FEATURE_LEVEL_MAX = FEATURE_LEVEL_CONSUMERS
+    FEATURE_LEVEL_MAX = FEATURE_LEVEL_RELEASES
 };
 
 /* The ALPN of Raft at each level, from FEATURE_LEVEL_BASE on. It keeps a member
  * that does not support the cluster's level away from the log. */
 #define FEATURE_LEVEL_RAFT_ALPNS                                               \
-    {"/firn/raft/1", "/firn/raft/2", "/firn/raft/3", "/firn/raft/4"}
+    {"/firn/raft/1", "/firn/raft/2", "/firn/raft/3", "/firn/raft/4",           \
+     "/firn/raft/5"}

@@ -20,7 +20,7 @@
 #include "crypto/id.h"
 #include "images/image_name.h"
 #include "raft/kv.h"
-#include "server/published/stages.h"
+#include "server/release/stages.h"
 #include "trust/publishers.h"
 
 #define CONFIG_KEY_PREFIX KV_OWN_PREFIX "configs/"

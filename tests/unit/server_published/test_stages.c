@@ -1,5 +1,5 @@
 /* The decisions about stages, and staged revisions in the record. */
-#include "server/published/stages.h"
+#include "server/release/stages.h"
 
 #include <jansson.h>
 #include <stdio.h>

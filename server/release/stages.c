@@ -1,4 +1,4 @@
-#include "server/published/stages.h"
+#include "server/release/stages.h"
 
 #include <assert.h>
 #include <inttypes.h>
