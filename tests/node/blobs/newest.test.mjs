@@ -358,7 +358,7 @@ test('--delete follows the removal of the newest version, which outdates no othe
 });
 
 test('--delete follows a sender of 0.4.0 back, with a warning', { skip: previous.skip }, async (t) => {
-  const mirror = await startNode(t, { name: 'mirror' });
+  const mirror = await startNode(t, { name: 'mirror', args: ['--cluster.max_feature_level=4'] });
   await mirror.quiet('cluster', 'new');
   const sender = await admit(mirror, await startNode(t, { name: 'sender', program: previous.firnd }));
   await untilLinked(sender, mirror);

@@ -24,7 +24,8 @@ let origin;
 let fleet; // three members and three consumers
 
 before(async () => {
-  [origin, ...fleet] = await Promise.all([startNode(scope, { ...OPTIONS, args: ['--limits.upload=3MiB'] }),
+  const args = ['--limits.upload=3MiB', '--cluster.max_feature_level=4']; // a node of 0.4.0 joins later
+  [origin, ...fleet] = await Promise.all([startNode(scope, { ...OPTIONS, args }),
     startNodes(scope, 'abcdef', OPTIONS)]).then((nodes) => nodes.flat());
   await formCluster([origin, ...fleet.slice(0, 3)]);
   for (const node of fleet.slice(3)) await admit(origin, node, '--consumer');

@@ -16,7 +16,7 @@ import {
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const RAFT = '/firn/raft/4';
+const RAFT = '/firn/raft/5';
 const CLOSE = { oldEpoch: 2, lostEntries: 3, malformed: 4, raftStream: 6, protocol: 8 };
 const STATUS = { done: 0, busy: 3, forbidden: 6 };
 const RESULT = { done: 0, notFound: 2, full: 3 };

@@ -254,7 +254,7 @@ for (const [kind, skip, flags, program, advice] of [
   ['a released', released.skip, [], released.firnd, /run `firn cluster recover` there/],
 ]) {
   test(`a recovery discards the newer keys of ${kind} member only with --force`, { skip }, async (t) => {
-    const [a] = await startCluster(t, 1);
+    const [a] = await startCluster(t, 1, { options: program && { args: ['--cluster.max_feature_level=4'] } });
     const b = await admit(a, await startNode(t, { name: 'survivor', discovery: ['exchange'], program }), ...flags);
     await restoreVoter(t, a, [b]);
     const { code, err } = await a.cli(['cluster', 'recover', '--yes']);

@@ -245,7 +245,7 @@ describe('rollouts', { concurrency: 3 }, () => {
 });
 
 test('a host of 0.4.0 ends a wait with its reason', { skip: released.skip }, async (t) => {
-  const [founder] = await startCluster(t, 1);
+  const [founder] = await startCluster(t, 1, { options: { args: ['--cluster.max_feature_level=4'] } });
   const old = await addMember(t, founder, { name: 'old', program: released.firnd });
   await founder.addImage('web:1');
   await founder.succeed(['images', 'rollout', 'web:stable', '--all']);

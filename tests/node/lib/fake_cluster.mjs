@@ -228,7 +228,7 @@ export class SimulatedCluster {
 
   #cluster() {
     return {
-      state: 'member', name: 'production', founder: nodeId(0), feature_level: { current: 4, supported: 4, held_back_by: [] },
+      state: 'member', name: 'production', founder: nodeId(0), feature_level: { current: 5, supported: 5, held_back_by: [] },
       members: this.members.map(({ id, name, linked, self, state, last_seen, role, consumer }) =>
         ({ id, name, since: TIME, added_by: nodeId(0), connected: linked, self, state, last_seen, role, consumer })),
       keys: { state: 'ready', error: null, leader: nodeId(0), voters: [0, 1, 2].map(nodeId), term: 1, revision: 40 },
