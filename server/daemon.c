@@ -47,6 +47,7 @@
 #include "server/published/fetches.h"
 #include "server/published/followers.h"
 #include "server/published/replicas.h"
+#include "server/release/reports.h"
 #include "server/rollout/progress_queries.h"
 #include "server/rollout/rollouts.h"
 #include "server/services/directory.h"
@@ -83,6 +84,8 @@ static void on_tick(struct timer *t, void *arg)
         holds_tick(d->holds);
     if (d->label_keys != NULL)
         label_keys_tick(d->label_keys);
+    if (d->reports != NULL)
+        host_reports_tick(d->reports);
     if (d->rollouts != NULL)
         rollouts_tick(d->rollouts);
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
@@ -584,11 +587,13 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
         e = node_channels_new(d->node, d->kv, copies_survey(d->copies),
                               &d->channels);
     if (e == ERR_OK)
+        e = host_reports_new(d->node, d->kv, &d->reports);
+    if (e == ERR_OK)
         e = open_configs(d);
     if (e == ERR_OK)
         e = rollouts_new(&(struct rollouts_config){d->node, d->kv, d->images,
                                                    d->copies, d->configs,
-                                                   d->label_keys,
+                                                   d->label_keys, d->reports,
                                                    on_rollout_news, d},
                          &d->rollouts);
     if (e == ERR_OK)
@@ -794,6 +799,7 @@ void daemon_free(struct daemon *d)
     nbd_free(d->nbd);
     d->nbd = NULL;
     stop_stage_set("rollouts");
+    host_reports_close(d->reports);
     rollouts_close(d->rollouts);
     stop_stage_set("configurations and imports");
     config_replicas_close(d->config_replicas);
@@ -838,6 +844,7 @@ void daemon_free(struct daemon *d)
     config_replicas_free(d->config_replicas);
     config_cleanup_free(d->config_cleanup);
     configs_free(d->configs);
+    host_reports_free(d->reports);
     hits_free(d->hits);
     free(d);
 }

@@ -72,6 +72,7 @@ struct daemon {
     struct node_channels *channels;
     struct imports *imports;
     struct member_expiry *expiry;
+    struct host_reports *reports;
     struct configs *configs;
     struct config_replicas *config_replicas;
     struct config_cleanup *config_cleanup;

@@ -263,6 +263,11 @@ struct store_space store_get_space(struct store *s)
         .quota = s->quota != 0 && quota > 0 ? (uint64_t)quota : 0};
 }
 
+bool store_is_disk_full(struct store *s)
+{
+    return !room_has_margin(&s->room) && store_get_space(s).disk == 0;
+}
+
 uint64_t store_used(struct store *s)
 {
     uint64_t cached;

@@ -662,6 +662,8 @@ struct store_space {
     uint64_t disk, quota;
 };
 struct store_space store_get_space(struct store *s);
+/* [any] Does the disk lack space even for the values of documents, which eviction cannot change? */
+bool store_is_disk_full(struct store *s);
 /* [any] The counterpart of store_room(): bytes on the disk that cannot be evicted, and bytes
  * that are reserved for running adds and fetches. */
 uint64_t store_used(struct store *s);

@@ -92,7 +92,7 @@ static void set_advertised(const struct config_texts *t,
 static enum err open_endpoint(struct node *n, struct errmsg *em)
 {
     static const char *const raft_alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
-    struct quic_protocol protocols[10 + NODE_DOCS_PROTOCOLS +
+    struct quic_protocol protocols[11 + NODE_DOCS_PROTOCOLS +
                                    FEATURE_LEVEL_MAX] = {
         transfers_protocol(n->transfers),
         transfers_trees_protocol(n->transfers),
@@ -109,6 +109,10 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
          .is_low_volume = true,
          .accept = accept_call,
          .arg = &n->progress},
+        {.alpn = NODE_REPORTS_ALPN,
+         .is_low_volume = true,
+         .accept = accept_call,
+         .arg = &n->reports},
         {.alpn = NODE_LOGS_ALPN,
          .is_low_volume = true,
          .accept = accept_call,
@@ -117,9 +121,9 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
     struct quic_config cfg = n->config->quic;
     enum err e;
 
-    node_docs_protocols(n, protocols + 10);
+    node_docs_protocols(n, protocols + 11);
     for (size_t i = 0; i < FEATURE_LEVEL_MAX; i++)
-        protocols[10 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
+        protocols[11 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
             .alpn = raft_alpns[i], .accept = accept_raft, .arg = n};
     cfg.listen = n->config->p2p_listen.at;
     cfg.listen_len = n->config->p2p_listen.len;

@@ -21,6 +21,19 @@
 #define HOST_REPORT_VALUE_MAX (8u << 10) /* bytes */
 
 struct host_reports;
+struct node;
+struct node_kv;
+
+/* The pointers are borrowed. ERR_NOMEM */
+ERR_RESULT enum err host_reports_new(struct node *n, struct node_kv *kv,
+                                     struct host_reports **out);
+/* End all refreshes and stop sending; the other calls remain valid. Call this before
+ * node_kv_free(). Runs the loop. May be NULL. */
+void host_reports_close(struct host_reports *k);
+void host_reports_free(struct host_reports *k); /* after closing; may be NULL */
+
+/* Call this twice a second. */
+void host_reports_tick(struct host_reports *k);
 
 /* The key and the value are untrusted, but only `node` or a full member can have chosen them. */
 struct host_report {

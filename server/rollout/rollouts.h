@@ -16,6 +16,7 @@
 struct catalogue;
 struct configs;
 struct copies;
+struct host_reports;
 struct label_keys;
 struct node;
 struct node_kv;
@@ -39,6 +40,7 @@ struct rollouts_config {
     struct copies *copies;
     struct configs *configs;
     struct label_keys *labels;
+    struct host_reports *reports;
     void (*news)(const struct rollout_news *news, void *arg);
     void *arg;
 };
