@@ -9,6 +9,10 @@ import { scoped } from '../lib/scope.mjs';
 
 const SECONDS = 60;
 const MODEL_SEED = 81;
+/** The model's round ends after a number of steps, so a slow machine omits none. */
+const MODEL_STEPS = 60;
+const REQUIRED_STEPS = ['images add --copies', 'cluster label', 'images rollout', 'images promote --wait', 'publish',
+  'publish --stages', 'images copies', 'backup', 'cluster join', 'cluster drain', 'kill a node', 'partition'];
 
 // Both tests mostly wait. Each has a scope of its own: a node must end before its disk is unmounted.
 describe('weeks of use', { concurrency: true }, () => {
@@ -18,13 +22,15 @@ describe('weeks of use', { concurrency: true }, () => {
     else t.skip('no file system can be mounted here; root may');
   });
 
-  test('no successful command of a drawn sequence loses data', async (t) => {
-    const result = await scoped((scope) => liveThroughRounds(scope, MODEL_SEED, SECONDS));
+  test('drawn commands take effect and lose no data, through a drain, a kill and a partition', async (t) => {
+    const result = await scoped((scope) => liveThroughRounds(scope, MODEL_SEED, Infinity,
+      { round: 1, nodes: 3, steps: MODEL_STEPS, required: REQUIRED_STEPS }));
     if (!result) {
       t.skip('no file system can be mounted here, or no packets filtered; root may');
       return;
     }
     t.diagnostic(JSON.stringify(result.counts));
     for (const { text } of result.failures) assert.fail(text);
+    assert.deepEqual(REQUIRED_STEPS.filter((name) => !result.counts[name]), [], 'kinds of step that were not drawn');
   });
 });

@@ -14,6 +14,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: `${randomInt(2 ** 31)}` },
     only: { type: 'string' },
     round: { type: 'string' },
+    nodes: { type: 'string' },
     rate: { type: 'string' },
     timeout: { type: 'string', default: '120' },
     continue: { type: 'boolean' },
@@ -21,7 +22,7 @@ const { values } = parseArgs({
   },
 });
 const [seed, seconds, timeout] = [values.seed, values.seconds, values.timeout].map(Number);
-const [round, rate] = [values.round, values.rate].map((value) => value && Number(value));
+const [round, nodes, rate] = [values.round, values.nodes, values.rate].map((value) => value && Number(value));
 const only = round ? 'model' : values.only;
 process.env.FIRND = join(resolve(values.build), 'firnd');
 process.env.FIRN = join(resolve(values.build), 'firn');
@@ -46,7 +47,7 @@ async function routine() {
 async function model() {
   const print = ({ text }) => console.error(`${text}\n`);
   const result = await scoped((scope) => liveThroughRounds(scope, seed, seconds,
-    { round, rate, timeoutMs: 1000 * timeout, isVerbose: values.verbose,
+    { round, nodes, rate, timeoutMs: 1000 * timeout, isVerbose: values.verbose,
       onFailure: values.continue ? print : undefined }));
   if (!result) return 2;
   const { counts, failures } = result;
@@ -64,8 +65,8 @@ function fail(message) {
   return 1;
 }
 
-if (![seed, round ?? 1].every(Number.isInteger) || !(seconds >= 0 && timeout > 0 && (rate ?? 1) > 0))
-  process.exit(fail('--seed, --seconds, --round, --rate and --timeout must be numbers'));
+if (![seed, round ?? 1, nodes ?? 1].every(Number.isInteger) || !(seconds >= 0 && timeout > 0 && (rate ?? 1) > 0))
+  process.exit(fail('--seed, --seconds, --round, --nodes, --rate and --timeout must be numbers'));
 const parts = [routine, model].filter(({ name }) => (only ?? name) === name);
 if (parts.length === 0) process.exit(fail('--only must be routine or model'));
 console.log(`seed ${seed}`);

@@ -5,7 +5,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { keysOf, startNode } from '../../../node/lib/cluster.mjs';
+import { code } from '../../../node/lib/cli.mjs';
+import { clusterOf, keysOf, startNode } from '../../../node/lib/cluster.mjs';
 import { tempDir } from '../../../node/lib/scope.mjs';
 import { newPublisher } from '../../../node/lib/signing.mjs';
 import { digest } from '../content.mjs';
@@ -17,10 +18,15 @@ const NAMES = ['alder', 'beech', 'cherry', 'fir', 'hazel', 'larch', 'maple', 'oa
 const SETTINGS = ['--images.grace=3s', '--peers.ping_interval=1s', '--peers.dead_after=3s', '--peers.retry_max=1s',
   '--peers.connect_timeout=2s', '--transfers.connect_timeout=2s', '--cluster.replace_after=8s', '--relay.tcp=false',
   '--http.threads=1', '--workers.threads=1'];
-/** A read may wait for minutes for an offline node, so the test interrupts it. */
+/** A read may wait for minutes for an offline node or for lost content, so the test interrupts it. */
 const READ_MS = 10_000;
 const READ_IN_OUTAGE_MS = 2500;
 const OUTPUT_SHOWN = 400;
+/** The `--timeout` of a wait that need not succeed. */
+const SHORT_WAIT_S = 2;
+
+export const isNotFound = (done) => done.code === code.notFound;
+export const lacksSpace = (done) => !done.isOk && /quota|no space|not fit|is free|Input\/output error/i.test(done.text);
 
 export class Cluster {
   /** Each node has `name`, `site`, `quota` (bytes; 0: none), `isConsumer` and `isDown`. It must know
@@ -45,10 +51,11 @@ export class Cluster {
   #begin = performance.now();
 
   /** `timeoutMs`: how long a healthy cluster may take to reach the expected state.
-   * `report(violation)` receives a violation after which the model can continue; it may throw. */
-  constructor(scope, timeoutMs, report) {
+   * `report(violation)` receives a violation after which the model can continue; it may throw.
+   * `count(name)` adds to the statistics of the run. */
+  constructor(scope, timeoutMs, report, count) {
     this.#scope = scope;
-    Object.assign(this, { timeoutMs, report });
+    Object.assign(this, { timeoutMs, report, count });
     this.dir = tempDir(scope);
     this.publishers = [this.newPublisher(), this.newPublisher()];
   }
@@ -111,6 +118,10 @@ export class Cluster {
     return node;
   }
 
+  get isHealthy() {
+    return this.outage.length === 0;
+  }
+
   /** The nodes that are not consumers. */
   get members() {
     return this.nodes.filter((node) => !node.isConsumer);
@@ -138,37 +149,78 @@ export class Cluster {
     this.trace.push(`${`${this.step}`.padStart(4)} ${seconds.padStart(6)} s  ${text}`);
   }
 
-  /** Wait for the process `child`, and kill it after `limitMs`. Adds `isOk`, `text` (both outputs)
-   * and `summary` to its result. */
-  async finish(line, child, limitMs) {
-    const timer = setTimeout(() => child.kill('SIGKILL'), limitMs);
+  /** Wait for the process `child`, which must neither crash nor hang. It is interrupted after
+   * `interruptMs`, if that is given. Adds `isOk`, `text` (both outputs) and `summary` to its result. */
+  async finish(line, child, interruptMs) {
+    const timer = setTimeout(() => child.kill('SIGKILL'), interruptMs ?? LIMIT_MS);
     const done = await child.done.finally(() => clearTimeout(timer));
     const text = done.out + done.err;
     const shown = (done.err || (line.includes('--json') ? '' : done.out)).trim().replaceAll(this.dir + '/', '')
       .replace(/\b([0-9a-f]{10})[0-9a-f]{54}\b/g, '$1').replace(/\s+/g, ' ').slice(0, OUTPUT_SHOWN);
-    const summary = `${line} -> ${done.code === null ? 'interrupted' : `exit ${done.code}`}${shown && `: ${shown}`}`;
+    const summary = `${line} -> ${done.signal ?? `exit ${done.code}`}${shown && `: ${shown}`}`;
+    const isKilled = child.killed && done.signal === 'SIGKILL';
+    if (isKilled && interruptMs === undefined) throw new Violation(6, 'a command hangs', summary);
+    if (!isKilled && (!Object.values(code).includes(done.code) || done.err.includes('Sanitizer')))
+      throw new Violation(6, 'a command crashes', summary);
     return { ...done, isOk: done.code === 0, text, summary };
   }
 
-  #firn(node, args, limitMs, input) {
+  #firn(node, args, interruptMs, input) {
     const line = `${node.name}: firn ${args.join(' ').replace(/\S*\/(key\d+\.key)/, '$1')}`;
-    return this.finish(line, node.spawn(args.map(String), { input }), limitMs);
+    return this.finish(line, node.spawn(args.map(String), { input }), interruptMs);
   }
 
-  /** Run a command of the sequence. Any command may fail, because a busy machine looks like an outage. */
-  async run(node, args, { limitMs = LIMIT_MS, input } = {}) {
-    const done = await this.#firn(node, args, limitMs, input);
+  /** The Raft term; undefined if `node` misses the leader or a member. */
+  async #stableTerm(node) {
+    const { keys, members } = await clusterOf(node);
+    return keys.state === 'ready' && members.every(({ state }) => state !== 'offline') ? keys.term : undefined;
+  }
+
+  /**
+   * Run a command of the sequence, which must succeed on a healthy cluster. `mayFail` is true if the
+   * model's state allows any failure, or a function that accepts the allowed ones. `interruptMs`:
+   * kill the command after this time, which is not a failure.
+   */
+  async run(node, args, { mayFail = false, interruptMs, input } = {}) {
+    const isStrict = this.isHealthy && mayFail !== true;
+    const term = isStrict && await this.#stableTerm(node);
+    const done = await this.#firn(node, args, interruptMs, input);
     this.note(done.summary);
+    if (isStrict && done.isOk) this.count('required successes');
+    if (!isStrict || done.isOk || done.signal || (mayFail && mayFail(done)) || (node.quota > 0 && lacksSpace(done)))
+      return done;
+    // A busy machine can stall a node for so long that the others see an outage.
+    if (term === undefined || term !== await this.#stableTerm(node)) {
+      this.note('the cluster has had an election or an offline member');
+      this.count('failures in an unplanned outage');
+    } else {
+      this.report(new Violation(6, 'a command fails on a healthy cluster', done.summary));
+    }
     return done;
+  }
+
+  /** Like run(), for a command on which the model depends: it is repeated after an allowed failure.
+   * `isDone(result)` accepts a failure which means that nothing is left to do. */
+  enforce(node, args, isDone) {
+    return this.eventually(6, 'a command keeps failing', async () => {
+      const done = await this.run(node, args, { mayFail: isDone });
+      assert.ok(done.isOk || isDone?.(done), done.summary);
+      return done;
+    });
+  }
+
+  /** The option that limits a command's wait. It ends the command before that counts as hanging. */
+  timeout(mustSucceed) {
+    return ['--timeout', mustSucceed ? Math.ceil(Math.min(this.timeoutMs, LIMIT_MS / 2) / 1000) : SHORT_WAIT_S];
   }
 
   get readLimitMs() {
     return this.outage.length > 0 ? READ_IN_OUTAGE_MS : READ_MS;
   }
 
-  /** Like run(), for a command that is safe to interrupt. */
-  read(node, args) {
-    return this.run(node, args, { limitMs: this.readLimitMs });
+  /** Like run(), for a command that is safe to interrupt if it need not succeed. */
+  read(node, args, { mayFail, limitMs = this.readLimitMs } = {}) {
+    return this.run(node, args, { mayFail, interruptMs: !this.isHealthy || mayFail === true ? limitMs : undefined });
   }
 
   /** Run a command of a check, which the trace omits. Throws if the command fails. */

@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { writeFiles } from '../../../node/lib/content.mjs';
 import { until } from '../../../node/lib/wait.mjs';
 import { digests, digestsIn } from '../content.mjs';
+import { isNotFound } from './cluster.mjs';
 import { Content } from './content.mjs';
 import { Register } from './register.mjs';
 import { withEviction } from './space.mjs';
@@ -30,6 +31,8 @@ export class Configs {
   #history = new Map();
   /** The contents whose stages may be under way. */
   #staged = [];
+  /** The nodes that may still be listed with a follower that has ended. */
+  #formerHosts = new Set();
 
   constructor(cluster) {
     this.cluster = cluster;
@@ -65,12 +68,19 @@ export class Configs {
     return [content, path];
   }
 
+  /** A publication waits for a second replica, for which a member with a quota may lack the space. */
+  #runPublish(node, args, canSucceed = true) {
+    const { cluster } = this;
+    const mustSucceed = canSucceed && cluster.isHealthy && cluster.members.every(({ quota }) => quota === 0);
+    return cluster.run(node, ['publish', ...args, ...cluster.timeout(mustSucceed), '--json'], { mayFail: !mustSucceed });
+  }
+
   async #publish(draw) {
     const { cluster } = this;
     const node = cluster.pick(draw, cluster.members);
     if (!node) return false;
     const [content, path] = this.#change(draw);
-    this.#record(content, await cluster.run(node, ['publish', NAME, path, '--timeout', 3, '--json']));
+    this.#record(content, await this.#runPublish(node, [NAME, path]));
     return true;
   }
 
@@ -85,14 +95,15 @@ export class Configs {
     const hasReported = () => host.api('GET', `/configs/${NAME}/followers`)
       .then(({ items }) => items.some((item) => item.path.endsWith(applied) && item.state === 'applied'), () => false);
     const isTarget = await until('the follower has reported', hasReported, 2000).catch(() => false);
-    const done = await cluster.run(node,
-      ['publish', NAME, path, '--stages', '1,100%', '--settle', 0, '--wait', '--timeout', 3, '--json']);
-    follower.kill('SIGKILL');
-    await follower.done;
+    const done = await this.#runPublish(node, [NAME, path, '--stages', '1,100%', '--settle', 0, '--wait'],
+      isTarget && !isRejected && host.quota === 0 && this.#formerHosts.size === 0);
+    await cluster.finish(`${host.name}: firn follow`, follower, 0);
     this.#record(content, { ...done, isOk: done.out !== '' }, !done.isOk);
-    if (done.isOk && isTarget && isRejected) throw new Violation(2, 'stages succeed although a follower failed', done.summary);
+    if (done.isOk && isTarget && isRejected) throw new Violation(8, 'stages succeed although a follower failed', done.summary);
     if (done.isOk && isTarget) this.#verify(applied, [content], done);
-    await cluster.run(node, ['publish', '--forget', NAME, host.name]);
+    const forgotten = await cluster.run(node, ['publish', '--forget', NAME, host.name], { mayFail: !isTarget && isNotFound });
+    if (forgotten.isOk && done.isOk) this.#formerHosts.delete(host);
+    else this.#formerHosts.add(host);
     return true;
   }
 
@@ -100,15 +111,16 @@ export class Configs {
     const node = this.cluster.pick(draw, this.cluster.members);
     if (!node || this.#staged.length === 0) return false;
     for (const content of this.#staged) this.#current.write(content, false);
-    return this.cluster.run(node, ['publish', option, NAME]);
+    return this.cluster.run(node, ['publish', option, NAME],
+      { mayFail: (done) => /no stages under way/.test(done.err) || (this.#history.size === 0 && isNotFound(done)) });
   }
 
   async #rollBack(draw) {
     const { cluster } = this;
     const [node, revision] = [cluster.pick(draw, cluster.members), draw.pick([...this.#history.keys()].slice(0, -1))];
     if (!node || !revision) return false;
-    this.#record(this.#history.get(revision),
-      await cluster.run(node, ['publish', '--rollback', NAME, revision, '--timeout', 3, '--json']));
+    const content = this.#history.get(revision);
+    this.#record(content, await this.#runPublish(node, ['--rollback', NAME, revision], content.isIntact));
     return true;
   }
 
@@ -133,7 +145,8 @@ export class Configs {
     if (!this.#current.possible.some((content) => content && !content.mayBeLost)) return false;
     const [node, path] = [cluster.pick(draw), `applied-${draw.between(1, 2)}`];
     const done = await withEviction(cluster, node, () =>
-      cluster.read(node, ['follow', NAME, `${node.name}-${path}`, '--once']));
+      cluster.read(node, ['follow', NAME, `${node.name}-${path}`, '--once'],
+        { mayFail: !this.#current.since(cluster.convergedAt).every((content) => content?.isIntact) }));
     if (done.isOk) this.#verify(`${node.name}-${path}`, this.#current.since(cluster.convergedAt), done);
     return true;
   }
@@ -180,9 +193,6 @@ export class Configs {
 
   async deleteAll() {
     if (this.#current.since(0).length === 1) return;
-    await this.cluster.eventually(5, 'a configuration cannot be deleted', async () => {
-      const done = await this.cluster.run(this.cluster.members[0], ['publish', '--delete', NAME]);
-      assert.ok(done.isOk || done.code === 4, done.summary);
-    });
+    await this.cluster.enforce(this.cluster.members[0], ['publish', '--delete', NAME], isNotFound);
   }
 }

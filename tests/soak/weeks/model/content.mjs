@@ -21,6 +21,11 @@ export class Content {
     Object.assign(this, { name, data, isKept });
   }
 
+  /** A read must succeed at once: it cannot meet a damaged copy. */
+  get isIntact() {
+    return !this.mayBeLost && this.damagedOn.size === 0;
+  }
+
   isNamedIn(text) {
     return mentions(text, this.name) || (this.hash !== undefined && text.includes(this.hash.slice(0, 10)));
   }

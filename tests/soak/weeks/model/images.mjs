@@ -1,8 +1,9 @@
-// Versions of images, with their channels, replicas, pins and signatures.
+// Versions of images, with their channels, pins and signatures.
 
 import assert from 'node:assert/strict';
 
 import { digest } from '../content.mjs';
+import { isNotFound } from './cluster.mjs';
 import { Content } from './content.mjs';
 import { Register, tick } from './register.mjs';
 import { keptBytes, withEviction } from './space.mjs';
@@ -16,6 +17,8 @@ const CHANNELS = ['stable', 'stable', 'stable', 'testing'];
 const CHANNEL_READ_MS = 7000;
 /** The nodes accept this image only with a signature. */
 const SIGNED = 'signed';
+
+const isConflict = (done) => /already exists|other content|different content/.test(done.err);
 
 class Version {
   /** Each content that a command has tried to add as this version. */
@@ -40,17 +43,18 @@ class Version {
 
 export class Images {
   commands = {
-    'images add': [12, (draw) => this.#add(draw)],
+    'images add': [10, (draw) => this.#add(draw)],
+    'images add --copies': [3, (draw) => this.#add(draw, draw.pick([2, 'all']))],
     'images promote': [8, (draw) => this.#promote(draw)],
+    'images promote --wait': [4, (draw) => this.#promoteAndWait(draw)],
     'images rollback': [2, (draw) => this.#rollBack(draw)],
     'images rm': [3, (draw) => this.#remove(draw)],
     'images rm CHANNEL': [0.5, (draw) => this.#removeChannel(draw)],
     'images keep': [3, (draw) => this.#keep(draw)],
-    'images copies': [3, (draw) => this.#setPolicy(draw)],
     'images pin': [2, (draw) => this.#pin(draw)],
     'images unpin': [1, (draw) => this.#unpin(draw)],
     'images prefetch': [1, (draw) => this.#onVersion(draw, this.cluster.nodes,
-      (node, { ref }) => this.cluster.read(node, ['images', 'prefetch', ref]))],
+      (node, version) => this.cluster.read(node, ['images', 'prefetch', version.ref], this.accessTo(version, node)))],
     'images get': [5, (draw) => this.#get(draw, [])],
     'images get --keep': [1, (draw) => this.#get(draw, ['--keep'])],
     'images get CHANNEL': [5, (draw) => this.#getChannel(this.cluster.pick(draw), draw.pick(this.#channelsOf()))],
@@ -61,6 +65,7 @@ export class Images {
   versions = [];
   /** Set by the owner of this object. */
   overlays;
+  replicas;
   rollouts;
   #channels = new Map(); // a Register of contents for each NAME:CHANNEL
   #pins = []; // { node, version }
@@ -95,6 +100,16 @@ export class Images {
     return name === SIGNED ? ['--sign', this.cluster.publishers[0].file] : [];
   }
 
+  /** Whether `node` must have learnt of `version`. */
+  isKnown(version, node) {
+    return version.addedOn === node || version.addedAt < this.cluster.convergedAt;
+  }
+
+  /** The options for a command that uses `version` on `node`. */
+  accessTo(version, node) {
+    return { mayFail: !version.content?.isIntact || (!this.isKnown(version, node) && isNotFound) };
+  }
+
   /** Call `action` with one of `nodes` and a readable version. */
   #onVersion(draw, nodes, action) {
     const [node, version] = [this.cluster.pick(draw, nodes), draw.recent(this.readable)];
@@ -105,14 +120,15 @@ export class Images {
     return new Version(name, this.versions.filter((version) => version.name === name).length + 1);
   }
 
-  /** Record the result of a command that adds `bytes` as `version`. */
-  recordAdd(version, bytes, done) {
+  /** Record the result of a command that adds `bytes` as `version`. `copies`: its option --copies. */
+  recordAdd(version, bytes, done, copies) {
     const content = new Content(version.ref, bytes, ({ node, tags }) => version.isRequired
       ? tags.includes(`pinned:${version.ref}`) || (tags.includes(`image:${version.ref}`) && !node.isConsumer)
       : tags.some((tag) => tag.startsWith('image-lease:')) && this.overlays.hasOverlay(node, content));
     content.version = version;
     if (!this.versions.includes(version)) this.versions.push(version);
-    if (!done.isOk && /already exists|other content|different content/.test(done.err)) return content;
+    if (!done.isOk && isConflict(done)) return content;
+    version.addedAt = tick();
     version.contents.push(content);
     // The nodes may accept both contents, as a conflict, unless all of them had deleted the earlier one.
     version.content = version.contents.length === 1 || version.isAbsent ? content : undefined;
@@ -124,11 +140,12 @@ export class Images {
       version.isRequired ||= version.content === content;
       if (version.name === SIGNED) version.signers.add(this.cluster.publishers[0].id);
     }
+    this.replicas.recordAdd(content, done, copies);
     return content;
   }
 
   /** A build job takes the next number that its node knows, which may exist elsewhere. */
-  async #add(draw) {
+  async #add(draw, copies) {
     const { cluster } = this;
     const [node, name] = [cluster.pick(draw, cluster.members), draw.pick(this.names)];
     if (!node) return false;
@@ -139,13 +156,15 @@ export class Images {
     const bytes = Buffer.from(latest?.contents.at(-1)?.data ?? draw.bytes(IMAGE_SIZE));
     draw.bytes(CHANGE).copy(bytes, draw.between(4096, IMAGE_SIZE - CHANGE));
     const args = ['images', 'add', version.ref, cluster.newFile('disk.raw', bytes), '--json', ...this.signing(name),
-      ...draw.chance(0.2) ? ['--copies', draw.pick([2, 'all'])] : []];
+      ...copies ? ['--copies', copies] : []];
     version.addedOn = node;
-    this.recordAdd(version, bytes, await withEviction(cluster, node, () => cluster.run(node, args)));
+    const mayFail = version === latest && isConflict;
+    this.recordAdd(version, bytes, await withEviction(cluster, node, () => cluster.run(node, args, { mayFail })), copies);
     return true;
   }
 
-  #channel(ref) {
+  /** The Register of NAME:CHANNEL. */
+  channel(ref) {
     if (!this.#channels.has(ref)) this.#channels.set(ref, new Register());
     return this.#channels.get(ref);
   }
@@ -178,15 +197,22 @@ export class Images {
     const [node, version] = [cluster.pick(draw, cluster.members), draw.recent(this.required.slice(-3))];
     if (!node || !version) return false;
     const channel = draw.pick(CHANNELS);
-    const waits = channel === 'stable' && this.rollouts.names.has(version.name) && draw.chance(0.3)
-      ? [draw.pick(['--wait', '--preload']), '--timeout', 2] : [];
-    const done = await cluster.run(node,
-      ['images', 'promote', version.ref, channel, '--json', ...waits, ...this.signing(version.name)]);
+    this.#recordMove(this.channel(`${version.name}:${channel}`), version.contents, await cluster.run(node,
+      ['images', 'promote', version.ref, channel, '--json', ...this.signing(version.name)], this.accessTo(version, node)));
+    return true;
+  }
+
+  async #promoteAndWait(draw) {
+    const { cluster, rollouts } = this;
+    const node = cluster.pick(draw, cluster.members);
+    const version = draw.recent(this.required.filter(({ name }) => rollouts.names.includes(name)).slice(-3));
+    if (!node || !version) return false;
+    if (cluster.isHealthy && draw.chance(0.7)) await cluster.converge();
+    const done = await rollouts.runWait(node, version.name, ['images', 'promote', version.ref, 'stable', '--json',
+      draw.pick(['--wait', '--preload']), ...this.signing(version.name)], version.contents);
     // A wait can fail after the move, which the output then shows.
-    if (!/was not moved/.test(done.err)) {
-      this.#recordMove(this.#channel(`${version.name}:${channel}`), version.contents,
-        { ...done, isOk: done.isOk || (waits.length > 0 && done.out !== '') });
-    }
+    if (!/was not moved/.test(done.err))
+      this.#recordMove(this.channel(`${version.name}:stable`), version.contents, { ...done, isOk: done.isOk || done.out !== '' });
     return true;
   }
 
@@ -194,14 +220,18 @@ export class Images {
     const { cluster } = this;
     const [node, [ref, register] = []] = [cluster.pick(draw, cluster.members), draw.pick(this.#channelsOf())];
     if (!node || !ref) return false;
-    this.#recordMove(register, register.since(0).filter(Boolean),
-      await cluster.run(node, ['images', 'rollback', ref, '--json', ...this.signing(ref.split(':')[0])]));
+    const { previous } = register;
+    const isCertain = previous?.version.isReadable && previous.version.content === previous;
+    const done = await cluster.run(node, ['images', 'rollback', ref, '--json', ...this.signing(ref.split(':')[0])],
+      isCertain ? this.accessTo(previous.version, node) : { mayFail: true });
+    this.#recordMove(register, isCertain ? [previous] : register.since(0).filter(Boolean), done);
     return true;
   }
 
   #recordDeletion(version) {
     Object.assign(version, { isRequired: false, isListed: false });
     this.overlays.recordDeletion(version);
+    this.replicas.recordDeletion(version);
   }
 
   /** An operator mostly deletes the versions that a channel has left. */
@@ -212,7 +242,7 @@ export class Images {
     const node = cluster.pick(draw, cluster.members);
     const version = draw.pick(left.length > 0 && draw.chance(0.7) ? left : this.required);
     if (!node || !version) return false;
-    const done = await cluster.run(node, ['images', 'rm', version.ref]);
+    const done = await cluster.run(node, ['images', 'rm', version.ref], this.accessTo(version, node));
     if (done.code === 4) return true;
     this.#recordDeletion(version);
     for (const [ref, register] of this.#channelsOf(version.name)) {
@@ -227,7 +257,8 @@ export class Images {
     const { cluster } = this;
     const [node, [ref, register] = []] = [cluster.pick(draw, cluster.members), draw.pick(this.#channelsOf())];
     if (!node || !ref) return false;
-    register.write(null, (await cluster.run(node, ['images', 'rm', ref])).isOk);
+    const mayFail = register.since(cluster.convergedAt).includes(null) && isNotFound;
+    register.write(null, (await cluster.run(node, ['images', 'rm', ref], { mayFail })).isOk);
     return true;
   }
 
@@ -235,7 +266,8 @@ export class Images {
     const { cluster } = this;
     const [node, name] = [cluster.pick(draw, cluster.members), draw.recent(this.required)?.name];
     if (!node || !name) return false;
-    const done = await cluster.run(node, ['images', 'keep', name, '--last', draw.between(1, 2)]);
+    const done = await cluster.run(node, ['images', 'keep', name, '--last', draw.between(1, 2)],
+      { mayFail: !this.required.some((version) => version.name === name && this.isKnown(version, node)) && isNotFound });
     const actions = new Map(done.out.split('\n').map((line) => line.split('\t').slice(0, 2)));
     const promoted = this.#channelsOf(name).map(([, { possible }]) => possible.length === 1 && possible[0].version);
     for (const version of this.versions.filter((each) => each.name === name)) {
@@ -256,20 +288,13 @@ export class Images {
     return true;
   }
 
-  #setPolicy(draw) {
-    const policy = draw.pick([[1], [2], [2], [2, '--spread', 'site'], [3], ['all'], ['none'], ['auto', '--min', 1],
-      [1, '--where', `site=${draw.pick(this.cluster.nodes).site}`]]);
-    return this.#onVersion(draw, this.cluster.members, (node, { name, ref }) =>
-      this.cluster.run(node, ['images', 'copies', policy[0] === 'auto' || draw.chance(0.3) ? name : ref, ...policy]));
-  }
-
   #pin(draw) {
     const { cluster } = this;
     return this.#onVersion(draw, cluster.nodes, async (node, version) => {
       const cannotFit = async () => node.quota > 0 && await keptBytes(node) + IMAGE_SIZE > node.quota &&
         !(await node.api('GET', '/blobs?limit=1000')).items.some(({ hash }) => hash === version.content.hash);
       const couldNotFit = await cannotFit();
-      const done = await cluster.read(node, ['images', 'pin', version.ref]);
+      const done = await cluster.read(node, ['images', 'pin', version.ref], this.accessTo(version, node));
       if (!done.isOk) return true;
       if (couldNotFit && !/warning/i.test(done.err) && await cannotFit())
         this.cluster.report(new Violation(4, '`images pin` succeeds for an image that cannot fit', done.summary));
@@ -282,7 +307,7 @@ export class Images {
     const { node, version, content } = draw.pick(this.#pins) ?? {};
     if (!node || node.isDown) return false;
     this.#pins = this.#pins.filter((pin) => pin.node !== node || pin.version !== version);
-    await this.cluster.run(node, ['images', 'unpin', version.ref]);
+    await this.cluster.run(node, ['images', 'unpin', version.ref], { mayFail: !version.isRequired && isNotFound });
     await this.cluster.excuseUnkept([content]);
     return true;
   }
@@ -302,7 +327,7 @@ export class Images {
     return this.#onVersion(draw, cluster.downloaders, async (node, version) => {
       const path = cluster.newPath('out');
       const done = await withEviction(cluster, node, () =>
-        cluster.read(node, ['images', 'get', version.ref, '-o', path, ...options]));
+        cluster.read(node, ['images', 'get', version.ref, '-o', path, ...options], this.accessTo(version, node)));
       if (done.isOk && !this.#identify([version.content], path))
         throw new Violation(1, 'a version gives other bytes', done.summary);
       return true;
@@ -330,8 +355,10 @@ export class Images {
     const { cluster } = this;
     if (!ref || register.possible.some((content) => content?.mayBeLost)) return false;
     const [path, hadLeader] = [cluster.newPath('out'), await cluster.hasLeader(node)];
+    const mayFail = !register.since(cluster.convergedAt)
+      .every((content) => content?.isIntact && content.version.isReadable && this.isKnown(content.version, node));
     const done = await withEviction(cluster, node, () =>
-      cluster.run(node, ['images', 'get', ref, '-o', path], { limitMs: CHANNEL_READ_MS }));
+      cluster.read(node, ['images', 'get', ref, '-o', path], { mayFail, limitMs: CHANNEL_READ_MS }));
     const isCutOff = !hadLeader && cluster.outage.includes(node) && !await cluster.hasLeader(node);
     if (done.isOk) this.#verifyChannel(register, path, isCutOff ? tick() : node.currentAt, done);
     return true;
@@ -340,7 +367,8 @@ export class Images {
   #sign(draw) {
     const publisher = draw.pick(this.cluster.publishers);
     return this.#onVersion(draw, this.cluster.members, async (node, version) => {
-      const done = await this.cluster.run(node, ['images', 'sign', version.ref, '--sign', publisher.file]);
+      const done = await this.cluster.run(node, ['images', 'sign', version.ref, '--sign', publisher.file],
+        this.accessTo(version, node));
       if (done.isOk && version.signers.size < 3) version.signers.add(publisher.id);
       else if (done.isOk) version.signers = new Set([publisher.id]); // a version keeps four signatures
       return true;
@@ -361,17 +389,13 @@ export class Images {
   async #rotateKey(draw) {
     const { cluster } = this;
     const versions = this.versions.filter(({ name }) => name === SIGNED);
-    if (cluster.outage.length > 0 || !versions.some((version) => version.isRequired)) return false;
+    if (!cluster.isHealthy || !versions.some((version) => version.isRequired)) return false;
     await cluster.converge();
     await this.check(draw);
     const [old, next] = cluster.publishers;
     cluster.publishers = [next, cluster.newPublisher()];
     cluster.note(`the key ${next.label} replaces ${old.label}`);
-    const run = (args) => cluster.eventually(1, 'a key cannot be replaced', async () => {
-      const done = await cluster.run(cluster.members[0], ['images', ...args, '--json', ...this.signing(SIGNED)]);
-      assert.ok(done.isOk, done.summary);
-      return done;
-    });
+    const run = (args) => cluster.enforce(cluster.members[0], ['images', ...args, '--json', ...this.signing(SIGNED)]);
     const channels = this.#channelsOf(SIGNED);
     const needed = [versions.findLast((version) => version.isRequired), ...draw.chance(0.5) ? this.overlays.bases : [],
       ...channels.map(([, register]) => register.possible[0]?.version)];
@@ -396,6 +420,11 @@ export class Images {
 
   forgetConsistentState() {
     for (const register of this.#channels.values()) register.forget();
+  }
+
+  /** No node takes over a version that it refuses, or the losing content of a conflict. */
+  mayBlockDrain() {
+    return this.versions.some((version) => version.isHidden || !version.content);
   }
 
   #checkVersion(version, listed, copies) {
@@ -440,7 +469,7 @@ export class Images {
     const get = ['images', 'get', ref, '-o', path];
     if (isDisputed) {
       if (possible.some((each) => each?.version.contents.some(({ mayBeLost }) => mayBeLost))) return;
-      const done = await cluster.read(reader, get);
+      const done = await cluster.read(reader, get, { mayFail: true });
       if (done.isOk) this.#verifyChannel(register, path, tick(), done);
       return;
     }
@@ -473,11 +502,11 @@ export class Images {
     const { cluster } = this;
     const [node] = cluster.members;
     if (this.versions.length === 0) return;
-    for (const name of this.names) await cluster.run(node, ['images', 'copies', name, 'none']);
+    for (const name of this.names) await cluster.run(node, ['images', 'copies', name, 'none'], { mayFail: true });
     await cluster.eventually(5, 'a version cannot be deleted', async () => {
       const refused = (await cluster.succeed(node, ['images', 'ls', '--refused'])).out.match(/^\S+/gm) ?? [];
       const refs = new Set([...(await this.#list()).map(({ ref }) => ref), ...refused]);
-      if (refs.size > 0) assert.fail((await cluster.run(node, ['images', 'rm', ...refs])).summary);
+      if (refs.size > 0) assert.fail((await cluster.run(node, ['images', 'rm', ...refs], { mayFail: true })).summary);
     });
   }
 

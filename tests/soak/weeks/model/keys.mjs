@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 
 import { digest } from '../content.mjs';
+import { isNotFound } from './cluster.mjs';
 import { Content } from './content.mjs';
 import { Register } from './register.mjs';
 import { Violation } from './violation.mjs';
@@ -34,7 +35,8 @@ export class Keys {
   async #write(draw, args, writes, input) {
     const node = this.cluster.pick(draw, this.cluster.members);
     if (!node) return false;
-    const done = await this.cluster.run(node, ['kv', ...args], { input });
+    const mayBeAbsent = writes.every(([key, value]) => value === null && this.#keys.get(key).possible.includes(null));
+    const done = await this.cluster.run(node, ['kv', ...args], { input, mayFail: mayBeAbsent && isNotFound });
     for (const [key, value] of writes) this.#keys.get(key).write(value, done.isOk);
     return true;
   }
@@ -66,7 +68,8 @@ export class Keys {
 
   async #get(draw) {
     const [node, key] = [this.cluster.pick(draw), draw.pick(KEYS)];
-    const done = await this.cluster.read(node, ['kv', 'get', key]);
+    const done = await this.cluster.read(node, ['kv', 'get', key],
+      { mayFail: this.#keys.get(key).possible.includes(null) && isNotFound });
     if (done.isOk) this.#verify(key, done.out.trim(), node.name);
     return true;
   }
@@ -133,7 +136,8 @@ export class Documents {
   async #remove(draw) {
     const [node, key] = [this.cluster.pick(draw, this.cluster.members), draw.pick(ENTRIES)];
     if (!node) return false;
-    await this.cluster.run(node, ['docs', 'rm', DOCUMENT, key]);
+    await this.cluster.run(node, ['docs', 'rm', DOCUMENT, key],
+      { mayFail: this.#entries.get(key).since(this.cluster.convergedAt).includes(null) && isNotFound });
     this.#entries.get(key).write(null, false);
     for (const value of this.#entries.get(key).possible) if (value) value.mayBeLost = true;
     return true;
@@ -144,7 +148,10 @@ export class Documents {
     const values = this.#entries.get(key).since(0).filter(Boolean);
     if (values.length === 0) return false;
     const path = this.cluster.newPath('out');
-    const done = await this.cluster.read(node, ['docs', 'get', DOCUMENT, key, '--timeout', 2, '-o', path]);
+    const [current, ...others] = this.#entries.get(key).since(this.cluster.convergedAt);
+    const mustSucceed = this.cluster.isHealthy && current?.isIntact && others.length === 0 && node.quota === 0;
+    const done = await this.cluster.run(node, ['docs', 'get', DOCUMENT, key, ...this.cluster.timeout(mustSucceed), '-o', path],
+      { mayFail: !mustSucceed });
     if (done.isOk && !values.some(({ data }) => digest(data) === this.cluster.digestOf(path)))
       throw new Violation(1, 'a document gives bytes that nobody has written', done.summary);
     return true;
@@ -173,7 +180,7 @@ export class Documents {
     const { cluster } = this;
     await cluster.eventually(5, 'a key of a document cannot be deleted', async () => {
       for (const key of (await this.#list()).keys())
-        await cluster.run(cluster.members[0], ['docs', 'rm', DOCUMENT, key]);
+        await cluster.run(cluster.members[0], ['docs', 'rm', DOCUMENT, key], { mayFail: isNotFound });
       assert.equal((await this.#list()).size, 0);
     });
   }

@@ -6,11 +6,12 @@ import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from
 import { join } from 'node:path';
 
 import { clusterOf, keysOf } from '../../../node/lib/cluster.mjs';
+import { isNotFound } from './cluster.mjs';
 import { IMAGE_SIZE } from './images.mjs';
 import { mentions, Violation } from './violation.mjs';
 
 const MAX_NODES = 5;
-/** An operator interrupts a drain after this time. */
+/** An operator interrupts a drain that may be blocked after this time. */
 const DRAIN_MS = 20_000;
 
 const fileOf = (dir, { hash }) => join(dir, 'blobs', hash.slice(0, 2), `${hash}.data`);
@@ -59,7 +60,7 @@ export class Machines {
 
   async #join(draw) {
     const { cluster } = this;
-    if (cluster.outage.length > 0 || cluster.nodes.length === MAX_NODES) return false;
+    if (!cluster.isHealthy || cluster.nodes.length >= Math.max(MAX_NODES, this.round.profile.nodes)) return false;
     await this.add(draw);
     await cluster.converge();
     return true;
@@ -109,9 +110,9 @@ export class Machines {
     await node.kill9();
   }
 
-  /** `removal` has tried to remove `node`, and the commands have printed `output`. Returns whether
-   * the node has been removed, which is possible even if the command has failed. */
-  async #finishRemoval(node, removal, output) {
+  /** `removal` has tried to remove `node`. Returns whether the node has been removed,
+   * which is possible even if the command has failed. */
+  async #finishRemoval(node, removal) {
     const { cluster, round } = this;
     await round.outages.recover();
     const others = cluster.members.filter((each) => each !== node);
@@ -119,25 +120,27 @@ export class Machines {
     if (!removal.isOk && await cluster.eventually(1, 'the nodes do not agree', () => cluster.agreed(lists, others)))
       return false;
     for (const [content, holder] of this.#rotten) if (holder === node) content.mayBeLost = false;
-    this.#recordReport(output);
+    this.#recordReport(removal.text);
     await this.#discard(node);
     await round.check({ isPruned: true });
     return true;
   }
 
-  /** The programs may be of a version that lacks `remove --drain`. */
-  async #canDrainInRemove(admin) {
-    this.round.run.hasRemoveDrain ??= (await admin.cli(['help', 'cluster', 'remove'])).out.includes('--drain');
-    return this.round.run.hasRemoveDrain;
+  /** The options for a command that drains `node`. It must succeed unless the manual names an obstacle. */
+  #drainOptions(node) {
+    const { cluster, round } = this;
+    if (!cluster.isHealthy) return { interruptMs: DRAIN_MS / 4 };
+    const mayFail = !this.#canLose([node]) || cluster.members.some((member) => member !== node && member.quota > 0) ||
+      round.contents().some((content) => !content.isIntact && !content.version?.isAbsent) ||
+      round.subjects.some((subject) => subject.mayBlockDrain?.(node));
+    return mayFail ? { mayFail, interruptMs: DRAIN_MS } : {};
   }
 
   async #undoDrain(node) {
     const { cluster } = this;
     await this.round.outages.recover();
-    await cluster.eventually(1, 'a drain cannot be ended', async () => {
-      const done = await cluster.run(cluster.members[0], ['cluster', 'drain', node.name, '--undo']);
-      assert.ok(done.isOk || node.isConsumer, done.summary);
-    });
+    await cluster.converge();
+    await cluster.enforce(cluster.members[0], ['cluster', 'drain', node.name, '--undo'], () => node.isConsumer);
   }
 
   /** Drain a node and remove it, as the manual advises. That must be safe even during an outage. */
@@ -145,13 +148,9 @@ export class Machines {
     const { cluster } = this;
     const node = this.#pickDispensable(draw);
     const admin = node && this.#other(draw, node);
-    if (!admin || (cluster.outage.length > 0 && draw.chance(0.7))) return false;
-    const limitMs = cluster.outage.length > 0 ? DRAIN_MS / 4 : DRAIN_MS;
-    const isOneCommand = await this.#canDrainInRemove(admin);
-    const drain = await cluster.run(admin, ['cluster', ...isOneCommand ? ['remove', '--drain'] : ['drain'], node.name],
-      { limitMs });
-    const removal = drain.isOk && !isOneCommand ? await cluster.run(admin, ['cluster', 'remove', node.name]) : drain;
-    if (await this.#finishRemoval(node, removal, drain.text + removal.text)) return true;
+    if (!admin || (!cluster.isHealthy && draw.chance(0.7))) return false;
+    const removal = await cluster.run(admin, ['cluster', 'remove', '--drain', node.name], this.#drainOptions(node));
+    if (await this.#finishRemoval(node, removal)) return true;
     if (draw.chance(0.5)) return this.#remove(node, admin, ['remove', node.name]);
     await this.#undoDrain(node);
     return true;
@@ -159,10 +158,10 @@ export class Machines {
 
   async #drainAndUndo(draw) {
     const { cluster } = this;
-    if (cluster.outage.length > 0) return false;
+    if (!cluster.isHealthy) return false;
     const [node, admin] = [draw.pick(cluster.members), draw.pick(cluster.members)];
     await cluster.run(admin, ['cluster', 'drain', node.name, ...draw.chance(0.5) ? ['--no-wait'] : []],
-      { limitMs: DRAIN_MS });
+      this.#drainOptions(node));
     await this.#undoDrain(node);
     return true;
   }
@@ -173,14 +172,14 @@ export class Machines {
     const removal = await this.cluster.run(admin, ['cluster', ...args, '--yes']);
     // A node that leaves may fail to notify the others.
     if (admin === node) await this.cluster.run(this.cluster.members.find((each) => each !== node),
-      ['cluster', 'remove', node.name, '--yes']);
-    if (!await this.#finishRemoval(node, removal, removal.text)) await this.#undoDrain(node);
+      ['cluster', 'remove', node.name, '--yes'], { mayFail: isNotFound });
+    if (!await this.#finishRemoval(node, removal)) await this.#undoDrain(node);
     return true;
   }
 
   #removeUndrained(draw) {
     const node = this.#pickDispensable(draw);
-    if (!node || this.cluster.outage.length > 0) return false;
+    if (!node || !this.cluster.isHealthy) return false;
     return draw.chance(0.5) ? this.#remove(node, node, ['leave', '--stay-closed'])
       : this.#remove(node, this.#other(draw, node), ['remove', node.name]);
   }
@@ -188,15 +187,11 @@ export class Machines {
   async #demote(draw) {
     const { cluster } = this;
     const node = this.#pickDispensable(draw, cluster.members);
-    if (!node || cluster.outage.length > 0) return false;
+    if (!node || !cluster.isHealthy) return false;
     const admin = this.#other(draw, node);
     await cluster.converge();
-    if (draw.chance(0.7)) await cluster.run(admin, ['cluster', 'drain', node.name], { limitMs: DRAIN_MS });
-    this.#recordReport((await cluster.eventually(1, 'a member cannot be demoted', async () => {
-      const done = await cluster.run(admin, ['cluster', 'demote', node.name, '--yes']);
-      assert.ok(done.isOk, done.summary);
-      return done;
-    })).text);
+    if (draw.chance(0.7)) await cluster.run(admin, ['cluster', 'drain', node.name], this.#drainOptions(node));
+    this.#recordReport((await cluster.enforce(admin, ['cluster', 'demote', node.name, '--yes'])).text);
     node.isConsumer = true;
     this.#backups.delete(node);
     await this.round.check();
@@ -209,7 +204,7 @@ export class Machines {
     for (const node of nodes) {
       this.#backups.delete(node);
       await cluster.eventually(1, 'a lost machine cannot be removed', async () => {
-        const done = await cluster.run(cluster.members[0], ['cluster', 'remove', node.name, '--yes']);
+        const done = await cluster.run(cluster.members[0], ['cluster', 'remove', node.name, '--yes'], { mayFail: true });
         assert.ok(done.isOk || done.code === 4, done.summary);
       });
     }
@@ -259,9 +254,9 @@ export class Machines {
           cluster.nodes.filter(({ isDown }) => !isDown).map(({ name }) => name).sort(), `online on ${node.name}`);
       }
       if ((await Promise.all(remaining.map((node) => cluster.hasLeader(node)))).every(Boolean) &&
-        (await cluster.run(remaining[0], ['kv', 'set', 'barrier', 'recovered'])).isOk) return;
+        (await cluster.run(remaining[0], ['kv', 'set', 'barrier', 'recovered'], { mayFail: true })).isOk) return;
       for (const node of remaining) {
-        const done = await cluster.run(node, ['cluster', 'recover', '--yes']);
+        const done = await cluster.run(node, ['cluster', 'recover', '--yes'], { mayFail: true });
         if (!done.isOk) continue;
         // The newer keys may be lost if a warning names a member that has them.
         if (destroyed.includes(node) && /warning/i.test(done.err) &&
@@ -275,7 +270,7 @@ export class Machines {
 
   #loseMachine(draw) {
     const node = this.#pickDispensable(draw);
-    return node && this.cluster.outage.length === 0 && this.#disaster(draw, [node], false);
+    return node && this.cluster.isHealthy && this.#disaster(draw, [node], false);
   }
 
   #restoreOne(draw) {
@@ -288,7 +283,7 @@ export class Machines {
 
   async #loseMajority(draw) {
     const { cluster } = this;
-    if (cluster.outage.length > 0 || cluster.members.length < 2) return false;
+    if (!cluster.isHealthy || cluster.members.length < 2) return false;
     const voters = draw.shuffled(await this.#voters());
     const nodes = voters.slice(0, voters.length / 2 + 1);
     return this.#canLose(nodes.filter((node) => !this.#backups.has(node))) && this.#disaster(draw, nodes, true);
@@ -301,7 +296,8 @@ export class Machines {
     const dir = earlier?.dir ?? cluster.resolve('backups', node.name);
     const tagged = async () => (await node.api('GET', '/tags?limit=1000')).items.map(({ hash }) => hash);
     const before = await tagged();
-    const done = await cluster.run(node, ['backup', join('backups', node.name)]);
+    const done = await cluster.run(node, ['backup', join('backups', node.name)],
+      { mayFail: this.round.contents().some(({ damagedOn }) => damagedOn.has(node)) });
     if (!done.isOk && !earlier) return;
     const after = await tagged();
     const erased = earlier?.contents.find((content) => content.damagedOn.has(node) &&
@@ -327,7 +323,7 @@ export class Machines {
     const { cluster } = this;
     const content = draw.recent(this.#singleFiles()
       .filter(({ mayBeLost, version }) => !mayBeLost && version?.isRequired !== false));
-    if (!content || cluster.outage.length > 0) return false;
+    if (!content || !cluster.isHealthy) return false;
     const copies = await cluster.copiesOf(content);
     const { node } = draw.pick(copies.filter((copy) => content.isKept(copy))) ?? {};
     const [isDeleted, isVerified] = [draw.chance(0.4), draw.chance(0.5)];
@@ -343,7 +339,7 @@ export class Machines {
     content.damagedOn.add(node);
     cluster.note(`the file of ${content} on ${node.name} ${isDeleted ? 'is deleted' : 'gets a flipped bit'}`);
     // Until the node knows, another node may rely on the damaged copy, and release its own.
-    const isKnown = isVerified && (await cluster.run(node, ['verify', content.hash])).code === 5;
+    const isKnown = isVerified && (await cluster.run(node, ['verify', content.hash], { mayFail: true })).code === 5;
     content.mayBeLost = !isKnown;
     await cluster.excuseUnkept([content]);
     if (copies.length === 1 && !isDeleted && content.version) this.#rotten.set(content, node);

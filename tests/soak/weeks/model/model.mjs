@@ -1,4 +1,4 @@
-// The model test: rounds of drawn commands and faults, checked against five invariants. See ../../README.md.
+// The model test: rounds of drawn commands and faults, checked against invariants. See ../../README.md.
 
 import { SmallDisk } from '../../../node/lib/small_disk.mjs';
 import { LIMIT_MS } from '../site.mjs';
@@ -12,12 +12,14 @@ const BACKUP_DISK = 256 << 20;
  * mount a file system nor filter packets. The first failure ends the run, unless `onFailure` is given.
  * `round`: run only this round. `rate`: the highest average number of steps per second.
  * `timeoutMs`: how long a healthy cluster may take to reach the expected state.
+ * `nodes`: the initial size of each cluster. `steps`: the length of a round. `required`: kinds of step
+ * that a round prefers until it has drawn them, and for which it continues beyond `steps`.
  */
 export async function liveThroughRounds(scope, seed, seconds,
-  { round, rate = 1.2, timeoutMs = LIMIT_MS, onFailure, isVerbose } = {}) {
+  { round, rate = 1.2, timeoutMs = LIMIT_MS, nodes, steps = 100, required = [], onFailure, isVerbose } = {}) {
   const disk = canPartition() && SmallDisk.create(scope, BACKUP_DISK);
   if (!disk) return undefined;
-  const run = { seed, rate, timeoutMs, onFailure, isVerbose,
+  const run = { seed, rate, timeoutMs, nodes, steps, required, onFailure, isVerbose,
     begin: performance.now(), backupDir: disk.dir, counts: {} };
   const [deadline, failures] = [run.begin + 1000 * seconds, []];
   for (let number = round ?? 1; performance.now() < deadline; number++) {

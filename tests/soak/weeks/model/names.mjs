@@ -61,7 +61,7 @@ export class Names {
     if (name === FOLDER) writeFiles(cluster.resolve(path), data);
     else path = cluster.newFile(name === TAG ? 'dump' : name, data);
     const receiver = draw.pick(cluster.members);
-    const isDelivered = command === 'send' && receiver !== owner && cluster.outage.length === 0 && draw.chance(0.3);
+    const isDelivered = command === 'send' && receiver !== owner && cluster.isHealthy && draw.chance(0.3);
     const version = new Content(name, data, (copy) => copy.node === owner);
     Object.assign(version, { owner, begin: performance.now() });
     const done = await cluster.run(owner, [name === TAG ? 'add' : command, path, '--json',
@@ -90,7 +90,8 @@ export class Names {
   /** Run `firn get`, and return the version that it has written; undefined if it has failed. */
   async #fetch(node, name, path, option) {
     const { cluster } = this;
-    const done = await withEviction(cluster, node, () => cluster.read(node, ['get', name, '-o', path, ...option]));
+    const mayFail = this.#versions.some((version) => version.name === name && !version.isIntact);
+    const done = await withEviction(cluster, node, () => cluster.read(node, ['get', name, '-o', path, ...option], { mayFail }));
     if (!done.isOk) return undefined;
     const version = this.#identify(name, path, done);
     const newer = this.#newerThan(version);
@@ -152,6 +153,11 @@ export class Names {
         version.isDeleted = !done.isOk || done.out.includes(version.hash);
     }
     return true;
+  }
+
+  /** Another node may have given the tag to other content. */
+  mayBlockDrain() {
+    return new Set(this.#versions.filter(({ name }) => name === TAG).map(({ owner }) => owner)).size > 1;
   }
 
   async check(draw) {

@@ -26,7 +26,8 @@ export function canPartition() {
 
 export class Outages {
   commands = {
-    'stop a node': [4, (draw) => this.#stop(draw)],
+    'stop a node': [2, (draw) => this.#stop(draw, false)],
+    'kill a node': [2, (draw) => this.#stop(draw, true)],
     'pause a node': [1, (draw) => this.#pause(draw)],
     partition: [4, (draw) => this.#partition(draw)],
     'firn limits': [1, (draw) => this.cluster.run(this.cluster.pick(draw),
@@ -65,7 +66,7 @@ export class Outages {
 
   /** Returns false if an outage cannot begin now. */
   #begin(draw, nodes, end) {
-    if (this.cluster.outage.length > 0 || nodes.length === this.cluster.nodes.length) return false;
+    if (!this.cluster.isHealthy || nodes.length === this.cluster.nodes.length) return false;
     this.cluster.outage = nodes;
     this.endsAt = this.cluster.step + draw.between(3, 12);
     this.#end = end;
@@ -83,9 +84,9 @@ export class Outages {
     assert.equal(await node.stop(), 0, `${node.name} does not stop cleanly\n${node.log}`);
   }
 
-  async #stop(draw) {
+  async #stop(draw, isKilled) {
     const { cluster } = this;
-    const [node, isKilled, delayMs] = [draw.pick(cluster.nodes), draw.chance(0.5), draw.pick([0, 1000, 2000])];
+    const [node, delayMs] = [draw.pick(cluster.nodes), draw.pick([0, 1000, 2000])];
     const end = async () => {
       // The network of a machine often comes up after its services.
       if (delayMs > 0) this.#cut([node]);

@@ -5,6 +5,7 @@ import { mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { start } from '../../../node/lib/cli.mjs';
+import { isNotFound } from './cluster.mjs';
 import { IMAGE_SIZE } from './images.mjs';
 import { withEviction } from './space.mjs';
 import { Violation } from './violation.mjs';
@@ -73,7 +74,7 @@ export class Overlays {
     const path = join(folder, 'disk.qcow2');
     mkdirSync(cluster.resolve(folder));
     this.#bases.add(base.hash);
-    const done = await cluster.run(node, ['images', 'overlay', version.ref, path]);
+    const done = await cluster.run(node, ['images', 'overlay', version.ref, path], this.images.accessTo(version, node));
     if (!done.isOk) {
       rmSync(cluster.resolve(path), { force: true });
       return true;
@@ -113,11 +114,11 @@ export class Overlays {
   }
 
   /** The new version must have the bytes that the VM sees. */
-  async #publish({ node, path, base, bytes }) {
+  async #publish({ node, path, base, bytes }, mayFail = !base.isIntact) {
     const { cluster, images } = this;
     const version = images.nextVersion(base.version.name);
     const done = await cluster.run(node,
-      ['images', 'commit', path, version.ref, '--json', ...images.signing(version.name)]);
+      ['images', 'commit', path, version.ref, '--json', ...images.signing(version.name)], { mayFail });
     const content = images.recordAdd(version, bytes, done);
     if (!done.isOk) return;
     const out = cluster.newPath('out');
@@ -128,7 +129,7 @@ export class Overlays {
 
   /** A commit waits for its base without a limit. */
   #canCommit({ node, isAtRisk }) {
-    return !node.isConsumer && !isAtRisk && node.quota === 0 && this.cluster.outage.length === 0;
+    return !node.isConsumer && !isAtRisk && node.quota === 0 && this.cluster.isHealthy;
   }
 
   async #commit(draw, overlay) {
@@ -137,7 +138,8 @@ export class Overlays {
     return true;
   }
 
-  /** The VM gets an external snapshot, as libvirt makes one, and its user commits the current file. */
+  /** The VM gets an external snapshot, as libvirt makes one, and its user commits the current file.
+   * The client may refuse that. */
   async #commitSnapshot(draw, overlay) {
     if (!this.#canCommit(overlay)) return false;
     if (!await this.#tryWrite(draw, overlay)) return true;
@@ -145,8 +147,9 @@ export class Overlays {
     const created = await this.#run('qemu-img', ['create', '-q', '-f', 'qcow2', '-F', 'qcow2',
       '-b', this.cluster.resolve(overlay.path), snapshot.path]);
     if (created.isOk && await this.#tryWrite(draw, snapshot)) {
-      await this.cluster.run(overlay.node, ['images', 'overlay', '--register', overlay.base.name, snapshot.path]);
-      await this.#publish(snapshot);
+      await this.cluster.run(overlay.node, ['images', 'overlay', '--register', overlay.base.name, snapshot.path],
+        { mayFail: true });
+      await this.#publish(snapshot, true);
     }
     return this.#delete(snapshot);
   }
@@ -222,7 +225,7 @@ export class Overlays {
       for (const node of cluster.nodes) {
         const { items } = await node.api('GET', '/overlays');
         const ids = items.filter((item) => item.node === node.id).map(({ id }) => id);
-        const done = ids.length > 0 && await cluster.run(node, ['images', 'overlay', '--unregister', ...ids]);
+        const done = ids.length > 0 && await cluster.run(node, ['images', 'overlay', '--unregister', ...ids], { mayFail: isNotFound });
         assert.ok(!done, done.summary);
       }
     });

@@ -10,7 +10,7 @@ export class Register {
   #writes = [{ value: null, isCertain: true, replacedAt: Infinity }];
 
   /** A command that has failed may still take effect, even after a later command. Only resolve()
-   * rules that out. */
+   * and settle() rule that out. */
   write(value, isAcknowledged) {
     if (isAcknowledged) this.#replace((write) => write.isCertain);
     this.#writes.push({ value, isCertain: isAcknowledged, replacedAt: Infinity });
@@ -21,6 +21,11 @@ export class Register {
     const kept = this.#writes.findLast((write) => write.value === value && write.replacedAt === Infinity);
     this.#replace((write) => write !== kept);
     kept.isCertain = true;
+  }
+
+  /** No command is in progress, so the next acknowledged one replaces all possible values. */
+  settle() {
+    for (const write of this.#writes) write.isCertain = true;
   }
 
   #replace(isReplaced) {
@@ -36,6 +41,13 @@ export class Register {
   /** The values that may have been current at `time` or later. */
   since(time) {
     return [...new Set(this.#writes.filter((write) => write.replacedAt > time).map((write) => write.value))];
+  }
+
+  /** The value that the latest write has replaced; undefined if that is uncertain, or if nothing changed. */
+  get previous() {
+    const writes = this.#writes.slice(-2);
+    const isKnown = writes.every(({ isCertain }) => isCertain) && this.since(writes[0].replacedAt - 1).length === 2;
+    return isKnown && this.possible.length === 1 && writes[0].value !== writes[1].value ? writes[0].value : undefined;
   }
 
   /** The values that may be current now. */

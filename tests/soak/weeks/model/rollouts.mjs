@@ -1,85 +1,135 @@
-// The rollouts of the channel "stable", and the labels that select their targets.
+// The rollouts of the channel "stable", and the waits for their targets.
 
 import assert from 'node:assert/strict';
 
+import { isNotFound } from './cluster.mjs';
+import { Register } from './register.mjs';
 import { Violation } from './violation.mjs';
 
 const TAG = 'image-rollout:';
 
 export class Rollouts {
   commands = {
-    'images rollout': [3, (draw) => this.#change(draw, draw.pick([['--all'], ['--where', 'role=hv']]))],
-    'images rollout --pause': [1, (draw) => this.#change(draw, ['--pause'])],
-    'images rollout --resume': [2, (draw) => this.#change(draw, ['--resume'])],
-    'images rollout --remove': [0.5, (draw) => this.#change(draw, ['--remove'])],
+    'images rollout': [3, (draw) => this.#create(draw)],
+    'images rollout --pause': [1, (draw) => this.#change(draw, '--pause', { paused: true })],
+    'images rollout --resume': [2, (draw) => this.#change(draw, '--resume', { paused: null })],
+    'images rollout --remove': [0.5, (draw) => this.#change(draw, '--remove', { role: null, paused: null })],
     'images rollout --wait': [2, (draw) => this.#wait(draw)],
-    'cluster label': [2, (draw) => this.#label(draw)],
   };
-  /** The images for which a command has tried to change a rollout. */
-  names = new Set();
+  /** Two Registers for each image: `role` is "hv", "all", or null without a rollout; `paused` is true or null. */
+  #rules;
 
-  constructor(cluster, images) {
-    Object.assign(this, { cluster, images });
+  constructor(cluster, images, labels) {
+    Object.assign(this, { cluster, images, labels });
+    this.#rules = new Map(images.names.map((name) => [name, { role: new Register(), paused: new Register() }]));
   }
 
   contents() {
     return [];
   }
 
-  #change(draw, args) {
-    const [node, name] = [this.cluster.pick(draw, this.cluster.members), draw.pick(this.images.names)];
-    this.names.add(name);
-    return node && this.cluster.run(node, ['images', 'rollout', `${name}:stable`, ...args]);
+  /** The images that may have a rollout. */
+  get names() {
+    return this.images.names.filter((name) => this.#rules.get(name).role.possible.some(Boolean));
   }
 
-  #label(draw) {
+  async #create(draw) {
     const { cluster } = this;
-    const node = cluster.pick(draw, cluster.members);
-    return node && cluster.run(node,
-      ['cluster', 'label', draw.pick(cluster.nodes).name, draw.pick(['role=hv', 'role=hv', 'role-', '--reset'])]);
+    const [node, name, role] = [cluster.pick(draw, cluster.members), draw.pick(this.images.names), draw.pick(['all', 'hv'])];
+    if (!node) return false;
+    const done = await cluster.run(node,
+      ['images', 'rollout', `${name}:stable`, ...role === 'all' ? ['--all'] : ['--where', 'role=hv']]);
+    this.#rules.get(name).role.write(role, done.isOk);
+    return true;
+  }
+
+  async #change(draw, option, fields) {
+    const { cluster } = this;
+    const [node, name] = [cluster.pick(draw, cluster.members), draw.pick(this.names)];
+    if (!node || !name) return false;
+    const rule = this.#rules.get(name);
+    const done = await cluster.run(node, ['images', 'rollout', `${name}:stable`, option],
+      { mayFail: rule.role.possible.includes(null) && isNotFound });
+    for (const [field, value] of Object.entries(fields)) rule[field].write(value, done.isOk);
+    return true;
+  }
+
+  /** The nodes that each node must regard as targets, and those that some node may regard as targets. */
+  #targetsOf(name) {
+    const { nodes, convergedAt } = this.cluster;
+    const matches = (node) => this.#rules.get(name).role.since(convergedAt).flatMap((role) =>
+      this.labels.roleOf(node).since(convergedAt).map((own) => role === 'all' || (role !== null && role === own)));
+    return { certain: nodes.filter((node) => matches(node).every(Boolean)),
+      possible: nodes.filter((node) => matches(node).some(Boolean)) };
+  }
+
+  #mayBePaused(name) {
+    return this.#rules.get(name).paused.since(this.cluster.convergedAt).includes(true);
+  }
+
+  /** Run the command `args`, which waits until the targets of `name` have one of `contents`. */
+  async runWait(node, name, args, contents) {
+    const { cluster } = this;
+    const { certain, possible } = this.#targetsOf(name);
+    const mustSucceed = cluster.isHealthy && certain.length > 0 && !this.#mayBePaused(name) &&
+      possible.every(({ quota }) => quota === 0) &&
+      contents.every((content) => content?.isIntact && content.version.isReadable && this.images.isKnown(content.version, node));
+    const done = await cluster.run(node, [...args, ...cluster.timeout(mustSucceed)], { mayFail: !mustSucceed });
+    if (!done.isOk || contents.some((content) => content && !(content.isIntact && content.version.isReadable))) return done;
+    const holders = [...(await cluster.survey(contents.filter(Boolean))).values()].flat().map((copy) => copy.node);
+    const lacking = certain.filter((target) => !target.isDown && !holders.includes(target));
+    if (lacking.length > 0)
+      throw new Violation(8, 'a wait succeeds without all targets', `${lacking.map((each) => each.name)}; ${done.summary}`);
+    return done;
   }
 
   async #wait(draw) {
     const { cluster } = this;
-    const [node, name] = [cluster.pick(draw), draw.pick([...this.names])];
+    const [node, name] = [cluster.pick(draw), draw.pick(this.names)];
     if (!name) return false;
-    const done = await cluster.read(node, ['images', 'rollout', `${name}:stable`, '--wait', '--timeout', 2]);
-    if (done.isOk && !/\b([1-9]\d*) of \1 targets? ha/.test(done.err))
-      throw new Violation(2, 'a wait succeeds without all targets', done.summary);
-    return true;
+    if (cluster.isHealthy && draw.chance(0.7)) await cluster.converge();
+    return this.runWait(node, name, ['images', 'rollout', `${name}:stable`, '--wait'],
+      this.images.channel(`${name}:stable`).since(cluster.convergedAt));
   }
 
-  /** What the rules require of `node`. A node with a quota may lack the space. */
-  async #checkNode(node, rollouts) {
-    const [{ items: [{ labels }] }, { items: tags }] =
-      await Promise.all([node.api('GET', '/nodes'), node.api('GET', '/tags?limit=1000')]);
-    const own = rollouts.filter(({ where }) => Object.entries(where).every(([key, value]) => labels[key] === value));
-    for (const { name } of tags.filter((tag) => tag.name.startsWith(TAG)))
-      assert.ok(own.some((rollout) => name.startsWith(`${TAG}${rollout.name}:`)), `${node.name} keeps ${name}`);
-    for (const { name } of own.filter(({ paused }) => !paused && node.quota === 0)) {
-      const { hash } = (await node.call('GET', `/api/v1/images/${name}/stable`)).body;
-      const content = this.images.contents().find((each) => hash && each.hash === hash);
-      if (content?.version.isReadable && !content.mayBeLost)
-        assert.equal(tags.find((tag) => tag.name === `${TAG}${name}:stable:current`)?.hash, hash, `${name} on ${node.name}`);
+  forgetConsistentState() {
+    for (const rule of this.#rules.values()) for (const register of Object.values(rule)) register.forget();
+  }
+
+  async #checkRule(name, rule) {
+    const found = await this.cluster.agreed(async (node) => {
+      const listed = (await node.api('GET', '/rollouts')).items.find((item) => item.name === name);
+      return { role: listed ? listed.where.role ?? 'all' : null, paused: listed?.paused || null };
+    });
+    for (const [field, { possible }] of Object.entries(rule))
+      assert.ok(possible.includes(found[field]), `${name}: ${field} is ${found[field]} instead of ${possible.map(String)}`);
+    for (const [field, register] of Object.entries(rule)) register.resolve(found[field]);
+  }
+
+  /** A target with a quota may lack the space. */
+  async #checkTargets(name) {
+    const { certain, possible } = this.#targetsOf(name);
+    const contents = this.images.channel(`${name}:stable`).possible;
+    const isDue = !this.#mayBePaused(name) && contents.every((content) => content?.version.isReadable && !content.mayBeLost);
+    for (const node of this.cluster.nodes) {
+      const tags = (await node.api('GET', '/tags?limit=1000')).items.filter((tag) => tag.name.startsWith(`${TAG}${name}:`));
+      assert.ok(possible.includes(node) || tags.length === 0, `${node.name} keeps ${tags[0]?.name}`);
+      if (!isDue || !certain.includes(node) || node.quota > 0) continue;
+      const held = tags.find((tag) => tag.name.endsWith(':stable:current'))?.hash;
+      assert.ok(contents.some(({ hash }) => hash === held), `${node.name} keeps ${held} instead of ${contents}`);
     }
   }
 
   async check() {
-    const { cluster } = this;
-    if (this.names.size === 0) return;
-    await cluster.eventually(1, 'a rollout does not reach exactly its targets', async () => {
-      const rollouts = await cluster.agreed(async (node) => (await node.api('GET', '/rollouts')).items
-        .map(({ name, where, paused }) => ({ name, where, paused })));
-      for (const node of cluster.nodes) await this.#checkNode(node, rollouts);
-    });
+    for (const [name, rule] of this.#rules) {
+      if (rule.role.since(0).length === 1) continue;
+      await this.cluster.eventually(7, 'a rollout has another rule than it was given', () => this.#checkRule(name, rule));
+      await this.cluster.eventually(7, 'a rollout does not reach exactly its targets', () => this.#checkTargets(name));
+    }
   }
 
   async deleteAll() {
-    for (const name of this.names) {
-      await this.cluster.eventually(5, 'a rollout cannot be removed', async () => {
-        const done = await this.cluster.run(this.cluster.members[0], ['images', 'rollout', `${name}:stable`, '--remove']);
-        assert.ok(done.isOk || done.code === 4, done.summary);
-      });
-    }
+    for (const name of this.names)
+      await this.cluster.enforce(this.cluster.members[0], ['images', 'rollout', `${name}:stable`, '--remove'], isNotFound);
   }
 }

@@ -10,15 +10,18 @@ import { Configs } from './configs.mjs';
 import { Draw } from './draw.mjs';
 import { Images } from './images.mjs';
 import { Documents, Keys } from './keys.mjs';
+import { Labels } from './labels.mjs';
 import { Machines } from './machines.mjs';
 import { Names } from './names.mjs';
 import { Outages } from './outages.mjs';
 import { Overlays } from './overlays.mjs';
+import { Replicas } from './replicas.mjs';
 import { Rollouts } from './rollouts.mjs';
 import { Space } from './space.mjs';
 import { allOf } from './violation.mjs';
 
-const STEPS = 100;
+/** A round that cannot draw a required kind of step ends here. */
+const MAX_STEPS = 300;
 /** The first steps only create content, because a fault in an empty cluster shows little. */
 const QUIET_STEPS = 5;
 /** Steps follow each other without a pause, so that they overlap with the nodes' background work.
@@ -40,7 +43,7 @@ class Round {
     Object.assign(this, { run, number });
     const draw = this.#draw('profile');
     this.profile = {
-      nodes: draw.pick([1, 2, 2, 3, 3, 3, 4, 4]),
+      nodes: run.nodes ?? draw.pick([1, 2, 2, 3, 3, 3, 4, 4]),
       sites: ['north', 'south', 'west'].slice(0, draw.pick([1, 2, 3, 3])),
       quotaChance: draw.pick([0, 0, 0.6]),
       consumerChance: draw.pick([0, 0.3]),
@@ -48,7 +51,7 @@ class Round {
     const cluster = this.cluster = new Cluster(scope, run.timeoutMs, (violation) => {
       if (!run.onFailure) throw violation;
       this.#record(violation);
-    });
+    }, (name) => this.#count(name));
     // On the file system of the nodes, a backup would have hard links, which share any damage.
     const backupDir = join(run.backupDir, `${number}`);
     mkdirSync(backupDir);
@@ -60,18 +63,23 @@ class Round {
     const images = this.#images = new Images(cluster, draw.pick([['os'], ['os'], ['signed'], ['os', 'signed']]),
       () => this.outages.restartAll());
     images.overlays = new Overlays(cluster, images);
-    images.rollouts = new Rollouts(cluster, images);
-    const loads = [[0.8, images], [0.5, images.overlays], [0.4, new Names(cluster)], [0.3, new Configs(cluster)],
-      [0.3, new Keys(cluster)], [0.3, new Documents(cluster)], [0.4, images.rollouts]];
+    const labels = new Labels(cluster);
+    images.replicas = new Replicas(cluster, images);
+    images.rollouts = new Rollouts(cluster, images, labels);
+    const loads = [[0.8, images, images.replicas], [0.5, images, images.overlays], [0.4, new Names(cluster)],
+      [0.4, new Configs(cluster)], [0.3, new Keys(cluster)], [0.3, new Documents(cluster)],
+      [0.5, images, images.rollouts, labels]];
+    const subjectsOf = (list) => [...new Set(list.flatMap(([, ...subjects]) => subjects))];
     // Most faults need a few particular commands in a row. A round therefore omits some subjects and
     // commands, and favours others. The first command of a load creates its content.
-    const drawn = loads.filter(([chance]) => draw.chance(chance)).map(([, load]) => load);
-    const used = [...drawn.some((load) => load !== images.overlays && load !== images.rollouts) ? [] : [images], ...drawn];
-    this.subjects = [...loads.map(([, load]) => load), this.space, this.machines];
+    const isRequired = ({ commands }) => run.required.some((name) => name in commands);
+    const drawn = subjectsOf(loads.filter((load) => draw.chance(load[0]) || isRequired(load.at(-1))));
+    const used = drawn.length > 0 ? drawn : [images];
+    this.subjects = [...subjectsOf(loads), this.space, this.machines];
     this.commands = [...used, this.space, this.outages, this.machines].flatMap((subject) =>
       Object.entries(subject.commands).map(([name, [weight, action]], i) => ({ name, action,
         isLoad: used.includes(subject),
-        weight: weight * draw.pick(i === 0 && used.includes(subject) ? [1] : [0, 1, 1, 3]) })));
+        weight: weight * draw.pick((i === 0 && used.includes(subject)) || run.required.includes(name) ? [1] : [0, 1, 1, 3]) })));
   }
 
   #draw(...path) {
@@ -108,16 +116,25 @@ class Round {
     this.run.counts[name] = (this.run.counts[name] ?? 0) + 1;
   }
 
+  /** The required commands that the run has not drawn yet, in their given order. */
+  get #missing() {
+    const { required, counts } = this.run;
+    return required.flatMap((name) => this.commands.filter((command) => command.name === name && !counts[name]));
+  }
+
   /** An action returns a false value if the model has nothing to which it applies. */
   async #step() {
     const { cluster } = this;
     cluster.step++;
     const commands = this.commands.filter(({ isLoad }) => isLoad || cluster.step > QUIET_STEPS);
+    const preferred = cluster.step % 2 === 1 && cluster.isHealthy ? this.#missing : [];
     for (let attempt = 0; attempt < 100; attempt++) {
       const draw = this.#draw(cluster.step, attempt);
-      const { name, action } = draw.weighted(commands);
+      const { name, action } = preferred[attempt] ?? draw.weighted(commands);
       if (!await action(draw)) continue;
       this.#count(name);
+      // A later step could otherwise undo the effect of a required one before any check.
+      if (preferred[attempt]?.isLoad) await this.check();
       break;
     }
     this.#count('steps');
@@ -129,7 +146,7 @@ class Round {
     [cluster.focus] = cluster.outage;
     await this.outages.end();
     await this.#images.boot(this.#draw(cluster.step, 'boot'), cluster.focus);
-    for (let i = 0; i < STEPS_AFTER_RETURN && cluster.outage.length > 0; i++) await this.#step();
+    for (let i = 0; i < STEPS_AFTER_RETURN && !cluster.isHealthy; i++) await this.#step();
     cluster.focus = undefined;
     await this.check();
   }
@@ -138,11 +155,11 @@ class Round {
     const { cluster, run } = this;
     for (let i = 0; i < this.profile.nodes; i++) await this.machines.add(this.#draw('node', i));
     await cluster.converge();
-    while (cluster.step < STEPS && performance.now() < deadline) {
+    while (cluster.step < (this.#missing.length > 0 ? MAX_STEPS : run.steps) && performance.now() < deadline) {
       await this.#step();
       const draw = this.#draw(cluster.step, 'after');
       if (cluster.step >= this.outages.endsAt) await this.#returnFromOutage();
-      else if (cluster.outage.length === 0 && draw.chance(CHECK_CHANCE)) await this.check();
+      else if (cluster.isHealthy && draw.chance(CHECK_CHANCE)) await this.check();
       cluster.focus = draw.chance(0.3) ? draw.pick(cluster.outage) : undefined;
       const nextAt = Math.min(run.begin + 1000 * run.counts.steps / run.rate, deadline);
       if (cluster.step % BURST === 0) await sleep(Math.max(0, nextAt - performance.now()));

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { isNotFound, lacksSpace } from './cluster.mjs';
 import { Violation } from './violation.mjs';
 
 /** Hash trees, and the rounding of files to blocks. */
@@ -37,15 +38,14 @@ const hashesOn = async (node) => (await node.api('GET', '/blobs?limit=1000')).it
 /** Return the result of `attempt()`, a command that needs space on `node`. If the node refuses it, but
  * accepts it after `firn prune` although nothing else has changed, eviction would have sufficed. */
 export async function withEviction(cluster, node, attempt) {
-  const isRefused = (done) => !done.isOk && /quota|no space|not fit|is free|Input\/output error/i.test(done.text);
   const first = await attempt();
-  if (node.quota === 0 || cluster.outage.length > 0 || !isRefused(first)) return first;
+  if (node.quota === 0 || !cluster.isHealthy || !lacksSpace(first)) return first;
   // A file can become evictable at any time, for example some seconds after its overlay was deleted.
   const evictable = (await cluster.run(node, ['prune', '--dry-run'])).out;
   const before = await storeState(node);
   if (evictable === '' || before === undefined) return first;
   const second = await attempt();
-  if (!isRefused(second)) return second;
+  if (!lacksSpace(second)) return second;
   const pruned = (await cluster.run(node, ['prune'])).out;
   const left = await hashesOn(node);
   if (!pruned.split('\n').every((line) => evictable.includes(line)) || await storeState(node) !== before) return second;
@@ -74,8 +74,9 @@ export class Space {
     const { cluster } = this;
     const [node, setting] = [cluster.pick(draw, cluster.members), draw.pick(SETTINGS)];
     const scope = draw.pick(['--all', `--label=site=${draw.pick(cluster.nodes).site}`]);
-    return node && cluster.run(node,
-      ['config', ...draw.chance(0.7) ? ['set', scope, setting] : ['rm', scope, setting.split('=')[0]]]);
+    if (!node) return false;
+    return draw.chance(0.7) ? cluster.run(node, ['config', 'set', scope, setting])
+      : cluster.run(node, ['config', 'rm', scope, setting.split('=')[0]], { mayFail: isNotFound });
   }
 
   /** Cached copies would hide a loss from a check. */
@@ -104,7 +105,7 @@ export class Space {
     for (const blob of (await node.api('GET', '/blobs?limit=1000')).items) {
       const command = release(node, blob);
       const attempt = `${node.name} ${command} ${blob.tags}`;
-      if (command && !tried.has(attempt)) await this.cluster.run(node, command);
+      if (command && !tried.has(attempt)) await this.cluster.run(node, command, { mayFail: true });
       tried.add(attempt);
     }
     await node.api('POST', '/storage/prune', { json: { superseded: true } });
@@ -127,7 +128,7 @@ export class Space {
       }
     }).catch(async (error) => {
       if (left.length === 0) throw error;
-      for (const { node, hash } of left) await cluster.run(node, ['ls', '--why', hash]);
+      for (const { node, hash } of left) await cluster.run(node, ['ls', '--why', hash], { mayFail: true });
       throw new AggregateError(left.map(({ node, hash, state, tags, names }) => new Violation(5,
         `a ${state} file remains with ${tags.map((tag) => `a tag ${tag.split(':')[0]}`).join(' and ') || 'no tag'}`,
         `${hash.slice(0, 10)} on ${node.name} ${[...tags, ...names].join(', ')}`)));

@@ -7,6 +7,9 @@ const INVARIANTS = {
   3: 'An overlay reads the same bytes as long as it exists.',
   4: 'A node stays within its quota, and refuses nothing that would fit after eviction.',
   5: 'When everything is deleted, all space returns.',
+  6: 'A valid command succeeds on a healthy cluster. The client never crashes or hangs.',
+  7: 'Replicas, rollouts and labels are as the commands have requested.',
+  8: 'A release succeeds only if its hosts have the content.',
 };
 
 export class Violation extends Error {
