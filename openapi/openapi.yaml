@@ -3093,6 +3093,7 @@ paths:
         - {$ref: "#/components/parameters/Stages"}
         - {$ref: "#/components/parameters/Settle"}
         - {$ref: "#/components/parameters/StageTimeout"}
+        - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/ConfigWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -3154,6 +3155,7 @@ paths:
         - {$ref: "#/components/parameters/Stages"}
         - {$ref: "#/components/parameters/Settle"}
         - {$ref: "#/components/parameters/StageTimeout"}
+        - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/ConfigWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -3166,7 +3168,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                revision: {type: [integer, "null"], minimum: 1, description: "The default is the latest revision with other content that was neither rejected nor abandoned. If the current revision is a rollback, the default precedes the restored revision. During stages, it is the current revision."}
+                revision: {type: [integer, "null"], minimum: 1, description: "The default is the latest revision with other content that was not rejected, abandoned or rolled back. If the current revision is a rollback, the default precedes the restored revision. During stages, it is the current revision."}
                 message: {type: [string, "null"], maxLength: 200}
                 signature: {type: [string, "null"], description: "A minisign signature file. Requires `revision` and `counter`."}
                 counter: {type: [integer, "null"], minimum: 1}
@@ -3340,7 +3342,8 @@ paths:
       description: |
         The path identifies the follower, and a node can have 32 for one configuration. A report that
         equals the previous one writes nothing. For an hour, that also holds if `error` differs only
-        after its first line. Any other report is a write of a consistent key.
+        after its first line. Any other report is a write of a consistent key, except that a consumer
+        sends the progress of a follower with `health` only to the full members.
       parameters:
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
@@ -3357,6 +3360,12 @@ paths:
                 stages: {type: boolean, default: false, description: "The follower applies `staged` when it is offered, and reports it only after `settle_s`."}
                 revision: {type: [integer, "null"], minimum: 1, description: The revision that is at the path.}
                 failed_revision: {type: [integer, "null"], minimum: 1}
+                failed_hash: {type: [string, "null"], description: Of `failed_revision`.}
+                hash: {type: [string, "null"], description: "Of the content at a follower's path, even if it has not settled."}
+                health: {$ref: "#/components/schemas/FollowerHealth"}
+                trial: {type: boolean, description: The follower is still testing that content.}
+                stopped: {type: boolean, description: The follower has exited in an orderly way.}
+                checked: {type: boolean, description: "A health check has just passed. A follower that gives `health` must report each check while `release.heartbeat` is true."}
                 attempt: {type: [integer, "null"], minimum: 1, description: "The `attempt` of the configuration that the follower has seen. If it is given and a later one exists, a failure counts as `pending`."}
                 counter: {type: [integer, "null"], minimum: 1, description: "The `counter` of the signature that the follower has seen. If it is given and the revision was signed again since, the follower counts as `pending`."}
                 epoch: {type: [integer, "null"], minimum: 1, description: "The `epoch` of the configuration that the follower has seen. If it is given and the cluster was recovered since, the follower counts as `pending`."}
@@ -3375,7 +3384,7 @@ paths:
       operationId: forgetFollower
       security: [{token: ["configs:publish"]}]
       tags: [configs]
-      summary: Remove a follower that no longer runs from the list
+      summary: Remove a follower from the list, and skip it in the open release
       parameters:
         - {name: node, in: query, required: true, description: Name or id of the node., schema: {type: string}}
         - {name: path, in: query, description: The default is all paths of the node., schema: {type: string}}
@@ -3424,6 +3433,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/RolloutVersion"}
         - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
@@ -3447,6 +3457,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/RolloutVersion"}
         - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -3487,6 +3498,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/RolloutVersion"}
         - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -3549,6 +3561,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/RolloutVersion"}
         - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/LastEventId"}
       responses:
@@ -3570,7 +3583,9 @@ paths:
         The targets are the followers that run continuously. The revision need not have stages.
       parameters:
         - {$ref: "#/components/parameters/RolloutRevision"}
+        - {$ref: "#/components/parameters/RolloutHash"}
         - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
@@ -3593,7 +3608,9 @@ paths:
         The response is that of `getConfigRollout`.
       parameters:
         - {$ref: "#/components/parameters/RolloutRevision"}
+        - {$ref: "#/components/parameters/RolloutHash"}
         - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -3634,7 +3651,9 @@ paths:
         statuses `200`, `424` and `504` of a wait. Without `wait`, the stream has no time limit.
       parameters:
         - {$ref: "#/components/parameters/RolloutRevision"}
+        - {$ref: "#/components/parameters/RolloutHash"}
         - {$ref: "#/components/parameters/AllowOffline"}
+        - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/LastEventId"}
       responses:
@@ -6971,6 +6990,8 @@ components:
     Channel: {name: channel, in: path, required: true, schema: {$ref: "#/components/schemas/ImageWord"}, example: stable}
     RolloutVersion: {name: version, in: query, description: "The version to report on. The default is the preloaded version, or else that of the channel.", schema: {$ref: "#/components/schemas/ImageWord"}}
     RolloutRevision: {name: revision, in: query, description: The revision to report on. The default is the newest one., schema: {type: integer, minimum: 0}}
+    RolloutHash: {name: hash, in: query, description: "The content that the revision must have. With it, a release that had completed before a later one began is a success.", schema: {$ref: "#/components/schemas/Hash"}}
+    Tolerate: {name: tolerate, in: query, description: "A number or percentage of hosts, as in `2` or `10%`, that may have failed, be offline or make no progress. A request that starts or resumes a release stores it. The default of a wait is that of the release.", schema: {type: string, pattern: "^[0-9]+%?$"}}
     AllowOffline: {name: allow_offline, in: query, description: "Succeed without the offline targets, provided that one target has the content.", schema: {type: boolean, default: false}}
     RolloutWait: {name: wait, in: query, description: "Seconds to wait until there are targets and all of them have the content. The response is `424` as soon as that is impossible, and `504` when the time is over. Both problems have the member `rollout`.", schema: {type: number, minimum: 0, maximum: 600, default: 0}}
     Stages: {name: stages, in: query, description: "Deliver the revision in stages. Commas separate their sizes: a number of hosts, a percentage or a label. The last size repeats.", schema: {type: string, maxLength: 255}}
@@ -9645,6 +9666,7 @@ components:
         counter: {type: integer, minimum: 0}
         expires: {type: [string, "null"], format: date-time}
         cluster: {$ref: "#/components/schemas/Hash", description: The id of the cluster in the statement.}
+        rolled_back: {type: boolean, description: A rollback has gone back past this revision.}
         outcome:
           type: [string, "null"]
           enum: [applied, partial, rejected, staged, abandoned, null]
@@ -9653,7 +9675,7 @@ components:
         failed: {type: integer, minimum: 0}
     Rollout:
       type: object
-      description: The delivery of a channel or a revision. The fields from `channel` to `size` are those of an image, and the next five those of a configuration.
+      description: The delivery of a channel or a revision. The fields from `channel` to `preloading` are those of an image, and the next six those of a configuration.
       required: [kind, name, state, paused, stuck, outcome, summary, message, counts, remaining_s]
       properties:
         kind: {type: string, enum: [image, config], readOnly: true}
@@ -9679,11 +9701,25 @@ components:
             offline: {type: integer, minimum: 0, description: Those that are not known to have the content.}
             failed: {type: integer, minimum: 0}
         remaining_s: {type: [integer, "null"], readOnly: true, description: An estimate.}
+        hash: {type: [string, "null"], readOnly: true, description: Of the content.}
+        size: {$ref: "#/components/schemas/Bytes", readOnly: true}
+        release: {$ref: "#/components/schemas/Release", readOnly: true}
+        tolerated: {type: integer, minimum: 0, readOnly: true, description: The number of hosts that may be missing.}
+        confirmed: {type: boolean, readOnly: true, description: "The node reaches a majority of the voters. Otherwise the status may be outdated, and `outcome` is `open`. The list omits this field and the next."}
+        warnings:
+          readOnly: true
+          type: array
+          items:
+            type: object
+            required: [code, text]
+            properties:
+              code: {type: string, enum: [no_health_check, too_old_for_stages, older_nodes]}
+              text: {type: string}
         channel: {$ref: "#/components/schemas/ImageWord", readOnly: true}
         where: {type: object, additionalProperties: {type: string}}
         version: {type: [string, "null"], readOnly: true}
         preloading: {type: boolean, readOnly: true, description: "The channel does not point at `version` yet."}
-        size: {$ref: "#/components/schemas/Bytes", readOnly: true}
+        rollback: {type: boolean, readOnly: true, description: The revision restores an earlier one.}
         revision: {type: integer, minimum: 1, readOnly: true}
         staged: {type: boolean, readOnly: true, description: The revision is not the current one yet.}
         stage: {type: [integer, "null"], readOnly: true, description: "The latest stage that has started, from 1."}
@@ -9704,6 +9740,13 @@ components:
               reason: {type: [string, "null"], description: Why the target lacks the content. The error of a follower can have several lines.}
               path: {type: [string, "null"], description: Of a follower.}
               stage: {type: [integer, "null"], description: The stage that has admitted the node.}
+              planned_stage: {type: [integer, "null"], description: "The same, also after the last stage, or the stage that is expected to admit the node."}
+              skipped: {type: boolean, description: The release has continued without this target.}
+              stalled: {type: boolean, description: "The target is pending, and its latest attempt has failed."}
+              hash: {type: [string, "null"], description: "Of the content at a follower's path, even if it has not settled."}
+              health: {$ref: "#/components/schemas/FollowerHealth"}
+              trial: {type: boolean, description: The follower is still testing that content.}
+              stopped: {type: boolean, description: The follower has exited in an orderly way.}
               bytes_done: {type: [integer, "null"], description: Of an image.}
               sources: {type: array, maxItems: 3, items: {$ref: "#/components/schemas/NodeId"}, description: The nodes that deliver most of a running download.}
     Configuration:
@@ -9731,6 +9774,9 @@ components:
         attempt: {type: integer, minimum: 1, description: "Increases when this content is published again after a follower has failed, or is signed again."}
         epoch: {type: integer, minimum: 0, description: "Only in `getConfiguration`. Increases with each recovery of the cluster, which also ends a wait."}
         sequence: {type: integer, minimum: 0, description: "Only in `getConfiguration`. Changes with each change of the configuration."}
+        instance: {type: string, description: "Only in `getConfiguration`. Changes with each start of the node, after which a follower must report again."}
+        fallbacks: {type: array, items: {$ref: "#/components/schemas/Hash"}, description: "Only in `getConfiguration`. The content in the history that no rollback has undone."}
+        release: {$ref: "#/components/schemas/Release"}
         staged:
           type: [object, "null"]
           description: The revision whose stages are under way.
@@ -9790,6 +9836,26 @@ components:
             pending: {type: integer, minimum: 0}
             pending_once: {type: integer, minimum: 0, description: "Of the pending followers, those that exit after each run."}
             offline: {type: integer, minimum: 0}
+    FollowerHealth:
+      type: [string, "null"]
+      enum: [none, unknown, up, down, null]
+      description: "The result of a follower's latest health check. `none`: it has no check. `null`: it predates 0.6.0."
+    Release:
+      type: [object, "null"]
+      description: The record of one delivery of a hash. `id` and `hash` together identify it.
+      required: [id, hash, state, stages, settle_s, tolerate, watch, heartbeat]
+      properties:
+        id: {type: integer, minimum: 1, description: "For a configuration, the number of its newest revision."}
+        hash: {$ref: "#/components/schemas/Hash"}
+        state:
+          type: string
+          enum: [none, running, paused, halted, waiting, completed]
+          description: "As the leader has recorded it. `waiting`: complete, except for offline hosts. `none`: below feature level 5, only stages have a state."
+        stages: {type: [string, "null"], description: Their sizes.}
+        settle_s: {type: integer, minimum: 0}
+        tolerate: {type: string, description: A number or percentage of hosts.}
+        watch: {type: boolean, description: Followers with this content must keep checking their health.}
+        heartbeat: {type: boolean, description: They must also report each check.}
     Follower:
       type: object
       required: [node, node_name, online, path, once, state, revision, failed_revision, error, reported]
@@ -9802,6 +9868,10 @@ components:
         state: {type: string, enum: [applied, failed, pending, offline], description: "With regard to the current revision. `offline` is `pending` on a node that is offline."}
         revision: {type: [integer, "null"], description: The revision that is at the path.}
         failed_revision: {type: [integer, "null"]}
+        hash: {type: [string, "null"], description: "Of the content at a follower's path, even if it has not settled."}
+        health: {$ref: "#/components/schemas/FollowerHealth"}
+        trial: {type: boolean, description: The follower is still testing that content.}
+        stopped: {type: boolean, description: The follower has exited in an orderly way.}
         error: {type: [string, "null"]}
         reported: {$ref: "#/components/schemas/Time"}
     Tag:

@@ -532,11 +532,14 @@ static enum err open_configs(struct daemon *d)
                     &d->configs);
 
     if (e == ERR_OK)
-        e = config_cleanup_new(d->node, consensus, d->configs,
-                               &d->config_cleanup);
+        e = config_followers_new(
+            &(struct config_followers_config){d->node, d->kv, d->configs,
+                                              d->images, d->reports,
+                                              on_config_news, d},
+            &d->config_followers);
     if (e == ERR_OK)
-        e = config_followers_new(d->kv, d->configs, &d->node->key.id,
-                                 &d->config_followers);
+        e = config_cleanup_new(d->node, consensus, d->configs,
+                               d->config_followers, &d->config_cleanup);
     if (e != ERR_OK)
         return e;
     return config_replicas_new(
@@ -593,6 +596,7 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
     if (e == ERR_OK)
         e = rollouts_new(&(struct rollouts_config){d->node, d->kv, d->images,
                                                    d->copies, d->configs,
+                                                   d->config_followers,
                                                    d->label_keys, d->reports,
                                                    on_rollout_news, d},
                          &d->rollouts);
@@ -804,8 +808,7 @@ void daemon_free(struct daemon *d)
     stop_stage_set("configurations and imports");
     config_replicas_close(d->config_replicas);
     config_fetches_close(&d->config_fetches);
-    config_followers_free(d->config_followers);
-    d->config_followers = NULL;
+    config_followers_close(d->config_followers);
     configs_close(d->configs);
     imports_free(d->imports);
     member_expiry_free(d->expiry);
@@ -843,6 +846,7 @@ void daemon_free(struct daemon *d)
     rollouts_free(d->rollouts);
     config_replicas_free(d->config_replicas);
     config_cleanup_free(d->config_cleanup);
+    config_followers_free(d->config_followers);
     configs_free(d->configs);
     host_reports_free(d->reports);
     hits_free(d->hits);

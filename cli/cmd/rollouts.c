@@ -87,7 +87,21 @@ static void add_next_steps(const json_t *rollout, struct errmsg *em)
     if (json_is_true(json_object_get(rollout, "staged")))
         err_set(em, "%s\nTo continue:  firn publish --resume %s", em->text,
                 name);
-    err_set(em, "%s\nTo roll back: firn publish --rollback %s", em->text, name);
+    /* A second rollback would go further back. */
+    if (api_flag(rollout, "staged") || !api_flag(rollout, "rollback"))
+        err_set(em, "%s\nTo roll back: firn publish --rollback %s", em->text,
+                name);
+}
+
+void rollout_print_warnings(const json_t *rollout)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(rollout, "warnings"), i, item)
+    {
+        cli_warn("%s", api_str(item, "text"));
+    }
 }
 
 void rollout_note_summary(const struct cli *c, const json_t *rollout)
@@ -144,9 +158,9 @@ enum err rollout_print(const struct cli *c, const json_t *rollout)
 }
 
 /* The reason of a follower can include the output of a command. */
-static void print_missing(const json_t *target)
+static void print_missing(const json_t *target, const char *reason)
 {
-    char *copy = strdup(api_str(target, "reason")), *rest = copy;
+    char *copy = strdup(reason), *rest = copy;
     const char *line, *indent = ": ";
 
     fputs("  ", stderr);
@@ -170,7 +184,9 @@ static void list_missing(const json_t *rollout)
     json_array_foreach(json_object_get(rollout, "targets"), i, target)
     {
         if (!has(target, "state", "done"))
-            print_missing(target);
+            print_missing(target, api_str(target, "reason"));
+        else if (api_flag(target, "skipped"))
+            print_missing(target, "the release has not waited for it");
     }
 }
 
@@ -184,14 +200,14 @@ enum err rollout_wait_start(const struct opts *o, struct rollout_wait *out,
     *out =
         (struct rollout_wait){.timeout_s = DEFAULT_TIMEOUT_S,
                               .has_timeout = opts_has(o, "timeout"),
+                              .tolerate = opts_value(o, "tolerate"),
                               .allows_offline = opts_has(o, "allow-offline")};
     e = opts_seconds(o, "timeout", &out->timeout_s, em);
     out->end_ms = clock_mono_ms() + out->timeout_s * UINT64_C(1000);
     return e;
 }
 
-/* A node that is restarting, or that has no leader for a moment, will respond again. */
-static bool is_temporary(const struct cli *c, enum err e)
+bool rollout_may_retry(const struct cli *c, enum err e)
 {
     return e == ERR_TIMEOUT || e == ERR_UNREACHABLE || e == ERR_CLOSED ||
            e == ERR_IO || strcmp(c->problem, "shutting_down") == 0 ||
@@ -229,7 +245,7 @@ static enum err poll_rollout(struct cli *c, struct path *path,
             *last = rollout;
         }
         if (now >= w->end_ms || (e == ERR_OK ? !has(rollout, "outcome", "open")
-                                             : !is_temporary(c, e)))
+                                             : !rollout_may_retry(c, e)))
             return e;
         if (e == ERR_OK &&
             now >= noted_ms + (has_advanced(noted, rollout) ? NOTE_MIN_MS
@@ -251,7 +267,7 @@ static void note_success(const struct cli *c, const json_t *rollout)
     uint64_t ignored = api_u64(rollout, "ignored", 0);
 
     note_progress(c, rollout);
-    if (!c->quiet)
+    if (!c->quiet || api_u64(rollout, "tolerated", 0) > 0)
         list_missing(rollout);
     if (ignored > 0)
         cli_note(
@@ -268,6 +284,7 @@ enum err rollout_wait(struct cli *c, const struct path *path,
 
     path_copy(&p, path);
     path_query(&p, "allow_offline", w->allows_offline ? "true" : NULL);
+    path_query(&p, "tolerate", w->tolerate);
     e = poll_rollout(c, &p, w, &rollout, em);
     if (e != ERR_OK)
         return e;
@@ -280,7 +297,9 @@ enum err rollout_wait(struct cli *c, const struct path *path,
     err_set(em, "%s%s", e == ERR_TIMEOUT ? "The wait has timed out. " : "",
             api_str(rollout, "summary"));
     if (e == ERR_TIMEOUT && count(rollout, "offline") > 0 && !w->allows_offline)
-        err_set(em, "%s\n--allow-offline does not wait for offline targets.",
+        err_set(em,
+                "%s\n--allow-offline does not wait for offline targets, and "
+                "--tolerate N not for N hosts.",
                 em->text);
     add_next_steps(rollout, em);
     return e;

@@ -10,22 +10,31 @@
 
 #define ROLLOUT_OPT_ALLOW_OFFLINE                                              \
     {"allow-offline", 0, NULL, OPT_NOTHING, "do not wait for offline targets"}
+#define ROLLOUT_OPT_TOLERATE                                                   \
+    {"tolerate", 0, "N", OPT_NOTHING,                                          \
+     "finish without up to N or N% of the hosts"}
 
 /* As api_call(), but explains that a node is too old for rollouts. */
 ERR_RESULT enum err rollout_call(struct cli *c, const char *method,
                                  struct path *path, const json_t *body,
                                  json_t **out, struct errmsg *em);
 
+/* May the same request succeed soon, as after a restart of the node or an election? */
+bool rollout_may_retry(const struct cli *c, enum err e);
+
+/* Print the field `warnings`. `rollout` may be NULL. */
+void rollout_print_warnings(const json_t *rollout);
 /* Print the targets, and then the summary. */
 ERR_RESULT enum err rollout_print(const struct cli *c, const json_t *rollout);
 /* Print the summary and the next steps as notes. */
 void rollout_note_summary(const struct cli *c, const json_t *rollout);
 
-/* The options --timeout and --allow-offline. Several waits can share one. */
+/* The options --timeout, --tolerate and --allow-offline. Several waits can share one. */
 struct rollout_wait {
     unsigned timeout_s;
     uint64_t end_ms; /* clock_mono_ms() */
     bool has_timeout, allows_offline;
+    const char *tolerate; /* NULL: as the release does */
 };
 
 /* Start the time of the wait. ERR_INVALID */
@@ -33,7 +42,7 @@ ERR_RESULT enum err rollout_wait_start(const struct opts *o,
                                        struct rollout_wait *out,
                                        struct errmsg *em);
 
-/* Wait until all targets have the content, and name each one that lacks it. The wait survives a
+/* Wait until the release has ended, and name each target without the content. The wait survives a
  * restart of the node. Errors are those of api_call(), and:
  *   ERR_CONFLICT   the rollout cannot succeed
  *   ERR_TIMEOUT, ERR_CANCELLED */

@@ -329,14 +329,14 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
 ROUTE("GET", V1 "/rollouts", "listRollouts", "cursor limit", BODY_NONE,
       SCOPE_IMAGES_READ, handle_rollout_list, .rule = RULE_BY_HANDLER)
 ROUTE("GET", V1 "/images/{name}/{channel}/rollout", "getImageRollout",
-      "version allow_offline wait", BODY_NONE, SCOPE_IMAGES_READ,
+      "version allow_offline tolerate wait", BODY_NONE, SCOPE_IMAGES_READ,
       handle_image_rollout_get, .rule = RULE_BY_PATH)
 ROUTE_IF("PUT", V1 "/images/{name}/{channel}/rollout", "putImageRollout",
-         "version allow_offline wait", BODY_JSON, SCOPE_IMAGES_WRITE,
+         "version allow_offline tolerate wait", BODY_JSON, SCOPE_IMAGES_WRITE,
          handle_image_rollout_put, .rule = RULE_BY_PATH,
          .forwarded = WRITE_ALLOWED, .consumer_cannot = "change rollouts")
 ROUTE_IF("PATCH", V1 "/images/{name}/{channel}/rollout", "patchImageRollout",
-         "version allow_offline wait", BODY_JSON, SCOPE_IMAGES_WRITE,
+         "version allow_offline tolerate wait", BODY_JSON, SCOPE_IMAGES_WRITE,
          handle_image_rollout_patch, .rule = RULE_BY_PATH,
          .forwarded = WRITE_ALLOWED, .consumer_cannot = "change rollouts")
 ROUTE_IF("DELETE", V1 "/images/{name}/{channel}/rollout", "deleteImageRollout",
@@ -344,7 +344,7 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{channel}/rollout", "deleteImageRollout",
          .rule = RULE_BY_PATH, .forwarded = WRITE_ALLOWED,
          .consumer_cannot = "change rollouts")
 ROUTE("GET", V1 "/images/{name}/{channel}/rollout/events",
-      "getImageRolloutEvents", "version allow_offline wait", BODY_NONE,
+      "getImageRolloutEvents", "version allow_offline tolerate wait", BODY_NONE,
       SCOPE_IMAGES_READ, handle_image_rollout_events, .rule = RULE_BY_PATH)
 
 /* A client with a rule reads the cluster's id before it makes or checks a signature. */
@@ -371,14 +371,14 @@ ROUTE("GET", V1 "/configs/{name}", "getConfiguration",
       handle_config_get, .rule = RULE_BY_PATH)
 ROUTE_IF("PUT", V1 "/configs/{name}", "publishConfiguration",
          "kind links message wait hash reuse signature_b64 counter expires "
-         "statement stages settle stage_timeout",
+         "statement stages settle stage_timeout tolerate",
          BODY_STREAM, SCOPE_CONFIGS_PUBLISH, handle_config_put,
          .rule = RULE_BY_PATH, .consumer_cannot = "change configurations")
 ROUTE_IF("DELETE", V1 "/configs/{name}", "deleteConfiguration", "", BODY_NONE,
          SCOPE_CONFIGS_PUBLISH, handle_config_delete, .rule = RULE_BY_PATH,
          .consumer_cannot = "change configurations")
 ROUTE_IF("POST", V1 "/configs/{name}/rollback", "rollBackConfiguration",
-         "wait stages settle stage_timeout", BODY_JSON_OPTIONAL,
+         "wait stages settle stage_timeout tolerate", BODY_JSON_OPTIONAL,
          SCOPE_CONFIGS_PUBLISH, handle_config_rollback, .rule = RULE_BY_PATH,
          .consumer_cannot = "change configurations")
 ROUTE("GET", V1 "/configs/{name}/revisions", "listRevisions", "cursor limit",
@@ -402,15 +402,15 @@ ROUTE("DELETE", V1 "/configs/{name}/followers", "forgetFollower", "node path",
       .rule = RULE_BY_PATH, .consumer_cannot = "change configurations",
       .node = {NODE_IN_QUERY, NAMES_OF_MEMBERS, "node"})
 ROUTE("GET", V1 "/configs/{name}/rollout", "getConfigRollout",
-      "revision allow_offline wait", BODY_NONE, SCOPE_CONFIGS_READ,
-      handle_config_rollout_get, .rule = RULE_BY_PATH)
+      "revision hash allow_offline tolerate wait", BODY_NONE,
+      SCOPE_CONFIGS_READ, handle_config_rollout_get, .rule = RULE_BY_PATH)
 ROUTE_IF("PATCH", V1 "/configs/{name}/rollout", "patchConfigRollout",
-         "revision allow_offline wait", BODY_JSON, SCOPE_CONFIGS_PUBLISH,
-         handle_config_rollout_patch, .rule = RULE_BY_PATH,
-         .consumer_cannot = "change rollouts")
+         "revision hash allow_offline tolerate wait", BODY_JSON,
+         SCOPE_CONFIGS_PUBLISH, handle_config_rollout_patch,
+         .rule = RULE_BY_PATH, .consumer_cannot = "change rollouts")
 ROUTE("GET", V1 "/configs/{name}/rollout/events", "getConfigRolloutEvents",
-      "revision allow_offline wait", BODY_NONE, SCOPE_CONFIGS_READ,
-      handle_config_rollout_events, .rule = RULE_BY_PATH)
+      "revision hash allow_offline tolerate wait", BODY_NONE,
+      SCOPE_CONFIGS_READ, handle_config_rollout_events, .rule = RULE_BY_PATH)
 
 /* Forwarded writes: the system documents need the scope admin. */
 ROUTE("GET", V1 "/docs", "listDocs", "cursor limit", BODY_NONE, SCOPE_DOCS_READ,

@@ -47,6 +47,12 @@ static bool read_levels(const struct node *n, const struct node_id *member,
     return true;
 }
 
+bool node_level_is_reached(const struct node *n, uint32_t level)
+{
+    return n->cluster.now != NULL &&
+           members_level(n->cluster.now->members) >= level;
+}
+
 bool node_level_is_below(const struct node *n, const struct node_id *member,
                          uint32_t level)
 {

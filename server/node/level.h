@@ -35,6 +35,9 @@ void node_level_close(struct node *n);
 /* The highest level that the settings of this node allow. */
 uint32_t node_level_limit(const struct node *n);
 
+/* Is the node in a cluster that has at least this level? */
+bool node_level_is_reached(const struct node *n, uint32_t level);
+
 /* Has the member reported that its program does not support `level`? */
 bool node_level_is_below(const struct node *n, const struct node_id *member,
                          uint32_t level);

@@ -4,20 +4,62 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "peers/membership/members.h"
 #include "raft/consensus.h"
 #include "server/kv/walk.h"
+#include "server/node/level.h"
 #include "server/node/node.h"
-#include "server/published/configs.h"
+#include "server/published/followers.h"
 
 struct config_cleanup {
     struct node *node;
     struct consensus *consensus;
     const struct configs *configs;
+    const struct config_followers *followers;
     struct kv_walk walk;
     bool is_running;
     uint64_t fingerprint; /* of the state that the last walk has seen */
 };
+
+static void ignore_write(enum err e, const struct consensus_result *r,
+                         struct slice entries, void *arg)
+{
+}
+
+static bool is_offline_consumer(const struct config_cleanup *c,
+                                const struct node_id *id)
+{
+    return node_is_consumer(c->node, id) && !node_is_online(c->node, id);
+}
+
+/* The members would otherwise forget at their next start what an offline consumer runs. */
+static void store_last_report(const struct config_cleanup *c,
+                              const struct config_key *key,
+                              const struct kv_entry *entry)
+{
+    struct config_report old, r;
+    char *value;
+
+    if (config_report_parse(entry->value, &old) != ERR_OK || old.is_stopped)
+        return;
+    r = old;
+    if (!config_followers_update(c->followers, key->name, &key->node, &r) ||
+        (config_report_repeats(&r, &old) && r.is_on_trial == old.is_on_trial))
+        return;
+    r.is_checked = false;
+    r.is_quiet = true;
+    value = config_report_format(&r);
+    if (value != NULL)
+        consensus_write(c->consensus,
+                        &(struct kv_command){.kind = KV_PUT,
+                                             .key = entry->key,
+                                             .value = slice_of_string(value),
+                                             .condition = KV_REVISION,
+                                             .revision = entry->revision},
+                        CONFIGS_KEY_MS, ignore_write, NULL);
+    free(value);
+}
 
 static bool is_needed(struct kv_walk *w, const struct kv_entry *entry)
 {
@@ -29,6 +71,10 @@ static bool is_needed(struct kv_walk *w, const struct kv_entry *entry)
         key.kind == CONFIG_KEY_RECORD)
         return true;
     of = configs_find(c->configs, key.name);
+    if (key.kind == CONFIG_KEY_REPORT && of != NULL && of->stored.len > 0 &&
+        is_offline_consumer(c, &key.node) &&
+        node_level_is_reached(c->node, FEATURE_LEVEL_RELEASES))
+        store_last_report(c, &key, entry);
     return node_is_member(c->node, &key.node) &&
            (key.kind == CONFIG_KEY_REPORT ||
             !node_is_consumer(c->node, &key.node)) &&
@@ -52,7 +98,7 @@ static void on_walked(struct kv_walk *w, enum err e)
         c->fingerprint = 0;
 }
 
-/* Changes with the leader, the members and the deleted configurations. */
+/* Changes with the leader, the members, the offline consumers and the deleted configurations. */
 static uint64_t fingerprint(const struct config_cleanup *c, uint64_t term)
 {
     const struct cluster_member *m;
@@ -62,7 +108,7 @@ static uint64_t fingerprint(const struct config_cleanup *c, uint64_t term)
     for (size_t it = 0;
          (m = members_next(c->node->cluster.now->members, &it)) != NULL;) {
         memcpy(&part, &m->id, sizeof part);
-        sum += part + m->is_consumer;
+        sum += (is_offline_consumer(c, &m->id) ? ~part : part) + m->is_consumer;
     }
     for (size_t it = 0; (of = configs_next(c->configs, &it)) != NULL;)
         sum += of->stored.len == 0 ? of->key_revision : 0;
@@ -92,13 +138,16 @@ void config_cleanup_tick(struct config_cleanup *c)
 
 enum err config_cleanup_new(struct node *n, struct consensus *consensus,
                             const struct configs *configs,
+                            const struct config_followers *followers,
                             struct config_cleanup **out)
 {
     *out = malloc(sizeof **out);
     if (*out == NULL)
         return ERR_NOMEM;
-    **out = (struct config_cleanup){
-        .node = n, .consensus = consensus, .configs = configs};
+    **out = (struct config_cleanup){.node = n,
+                                    .consensus = consensus,
+                                    .configs = configs,
+                                    .followers = followers};
     return ERR_OK;
 }
 

@@ -1,5 +1,6 @@
 /* On the Raft leader, deletes the holdings and reports of former members, the holdings of consumers,
- * and the reports about deleted configurations. Their owners cannot do that.
+ * and the reports about deleted configurations. Their owners cannot do that. For the same reason, it
+ * stores the last reports of consumers that have gone offline.
  *
  * Thread: the loop. */
 #pragma once
@@ -7,6 +8,7 @@
 #include "base/err.h"
 
 struct config_cleanup;
+struct config_followers;
 struct configs;
 struct consensus;
 struct node;
@@ -15,6 +17,7 @@ struct node;
 ERR_RESULT enum err config_cleanup_new(struct node *n,
                                        struct consensus *consensus,
                                        const struct configs *configs,
+                                       const struct config_followers *followers,
                                        struct config_cleanup **out);
 /* Call this after node_kv_free(). `c` may be NULL. */
 void config_cleanup_free(struct config_cleanup *c);

@@ -5,10 +5,12 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/feature_level.h"
 #include "base/map.h"
 #include "server/kv/follow.h"
 #include "server/kv/kv.h"
 #include "server/kv/walk.h"
+#include "server/node/level.h"
 #include "server/node/node.h"
 #include "server/published/verify.h"
 
@@ -244,15 +246,17 @@ configuration_staged(const struct configuration *c)
 struct config_goal configuration_goal(const struct configuration *c,
                                       const struct node_id *node)
 {
-    bool is_staged = node == NULL || stages_find(&c->stored.stages, node) > 0;
+    bool is_staged =
+        node == NULL || release_stage_of(&c->stored.release, node) > 0;
     const struct config_record *r =
         c->refusal.revision >= c->record.last && c->refusal.revision != 0
             ? &c->stored
             : &c->record;
     const struct config_revision *revision = &r->at[is_staged ? 0 : r->current];
 
-    return (struct config_goal){revision->number, c->stored.attempt,
-                                revision->signature.counter, c->epoch};
+    return (struct config_goal){
+        revision->number, c->stored.attempt, revision->signature.counter,
+        c->epoch,         revision->hash,    c->stored.last};
 }
 
 const struct config_holding *
@@ -278,14 +282,15 @@ static void report_change(const struct configs *k, const struct kv_change *x)
         return;
     if (key.kind == CONFIG_KEY_RECORD &&
         config_record_parse(value, &record) == ERR_OK &&
-        (record.len == 0 || (record.attempt == 1 && !record.at[0].has_stages &&
+        (record.len == 0 || (record.attempt == 1 && !record.is_amended &&
+                             !record.at[0].has_stages &&
                              !config_is_protected(k->cfg.node, key.name))))
         k->cfg.news(record.len > 0 ? CONFIG_PUBLISHED : CONFIG_DELETED,
                     key.name, record.last,
                     record.len > 0 ? &record.at[0].node : NULL, k->cfg.arg);
     else if (key.kind == CONFIG_KEY_REPORT &&
              config_report_parse(value, &report) == ERR_OK &&
-             report.failed + report.applied > 0)
+             report.failed + report.applied > 0 && !report.is_quiet)
         k->cfg.news(report.failed > 0 ? CONFIG_FAILED : CONFIG_APPLIED,
                     key.name,
                     report.failed > 0 ? report.failed : report.applied,
@@ -389,16 +394,18 @@ static size_t count_configurations(const struct configs *k)
 
 /* `*out` stays NULL if the record is unchanged. ERR_NOMEM */
 static enum err format_change(const struct config_record *old,
-                              const struct config_record *now, char **out)
+                              struct config_record *now, char **out)
 {
     char *before = config_record_format(old),
          *after = config_record_format(now);
     enum err e = before != NULL && after != NULL ? ERR_OK : ERR_NOMEM;
 
-    if (e == ERR_OK && strcmp(before, after) != 0)
-        *out = after;
-    else
-        free(after);
+    if (e == ERR_OK && strcmp(before, after) != 0) {
+        now->is_amended = now->last == old->last;
+        *out = config_record_format(now);
+        e = *out != NULL ? ERR_OK : ERR_NOMEM;
+    }
+    free(after);
     free(before);
     return e;
 }
@@ -415,6 +422,11 @@ static void write_record(enum err e, void *arg)
     x->record = c->stored;
     if (e == ERR_OK)
         e = x->edit(x, &x->record);
+    config_record_settle(&x->record);
+    /* A leader of 0.5.0 drives only stages. */
+    if (!x->record.release.is_staged &&
+        !node_level_is_reached(x->configs->cfg.node, FEATURE_LEVEL_RELEASES))
+        x->record.release.state = RELEASE_NONE;
     if (e == ERR_OK && c->stored.len == 0 &&
         count_configurations(x->configs) >= CONFIGS_MAX)
         e = ERR_REFUSED;
@@ -437,28 +449,29 @@ static void write_record(enum err e, void *arg)
 }
 
 /* The stage would otherwise wait again for the nodes that are offline. */
-static void withdraw_offline(struct node *n, struct stages *s)
+static void withdraw_offline(struct node *n, struct release *r)
 {
-    for (size_t i = s->len; i-- > 0;) {
+    for (size_t i = r->admitted.len; i-- > 0;) {
         const struct cluster_member *m;
         size_t it = 0;
 
         while ((m = members_next(n->cluster.now->members, &it)) != NULL)
-            if (stages_node_id(&m->id) == s->admitted[i].id)
+            if (release_host_id(&m->id, NULL) == r->admitted.at[i].id)
                 break;
         if (m == NULL ||
             !(node_id_equal(&m->id, &n->key.id) || node_is_online(n, &m->id)))
-            stages_withdraw(s, i);
+            release_withdraw(r, r->admitted.at[i].id);
     }
 }
 
 void configs_resume_stages(struct node *n, struct config_record *record)
 {
-    if (record->stages.state == STAGES_HALTED && n->cluster.now != NULL) {
-        withdraw_offline(n, &record->stages);
+    if (record->release.state == RELEASE_HALTED && n->cluster.now != NULL) {
+        withdraw_offline(n, &record->release);
         record->attempt++;
     }
-    stages_resume(&record->stages);
+    if (record->release.state != RELEASE_RUNNING)
+        release_resume(&record->release);
 }
 
 void configs_change(struct configs *k, struct config_change *x)

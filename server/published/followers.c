@@ -1,11 +1,24 @@
 #include "server/published/followers.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
+#include "base/feature_level.h"
+#include "base/loop.h"
+#include "base/minmax.h"
+#include "images/catalogue.h"
 #include "server/kv/follow.h"
-#include "server/published/configs.h"
+#include "server/kv/kv.h"
+#include "server/node/level.h"
+#include "server/node/node.h"
+#include "server/release/reports.h"
+
+/* A report that differs only in the output of a command is stored at most this often. That output
+ * often contains the time. */
+#define OUTPUT_EVERY_MS 3600000
 
 struct own_report {
     char name[IMAGE_NAME_SIZE];
@@ -18,12 +31,104 @@ struct own_reports {
 };
 
 struct config_followers {
-    const struct configs *configs;
+    struct config_followers_config cfg;
     struct node_id self;
-    struct kv_follow *keys;
+    char instance[24];
+    struct host_report_watcher watcher;
+    struct kv_follow *keys; /* NULL once the module is closed */
     struct own_reports current;
     struct own_reports next; /* replaces `current` after a complete read */
 };
+
+/* ---- the followers of all nodes ---------------------------------------------*/
+
+bool config_followers_update(const struct config_followers *f, const char *name,
+                             const struct node_id *node,
+                             struct config_report *r)
+{
+    char key[CONFIG_KEY_SIZE];
+    const struct host_report *found;
+    struct config_report live;
+
+    config_report_key(name, node, r->path, key);
+    found = host_reports_find(f->cfg.reports, node, key);
+    if (found == NULL || !config_report_is_live(r) ||
+        config_report_parse(found->value, &live) != ERR_OK ||
+        strcmp(live.path, r->path) != 0)
+        return false;
+    live.seen_ms = found->made_ms;
+    live.reported_ms =
+        config_report_repeats(&live, r)
+            ? r->reported_ms
+            : clock_wall_ms() -
+                  sub_or_zero(loop_now_ms(f->cfg.node->loop), found->made_ms);
+    *r = live;
+    return true;
+}
+
+/* The leader deletes the reports of a former member only after a while. */
+static bool visit_key(struct kv_walk *keys, const struct kv_entry *entry)
+{
+    struct follower_walk *w = LIST_ENTRY(keys, struct follower_walk, keys);
+    struct config_report r;
+    struct config_key key;
+
+    if (config_key_parse(entry->key, &key) == ERR_OK &&
+        node_is_member(w->owner->cfg.node, &key.node) &&
+        config_report_parse(entry->value, &r) == ERR_OK) {
+        (void)config_followers_update(w->owner, key.name, &key.node, &r);
+        w->visit(&key, &r, w->arg);
+    }
+    return true;
+}
+
+static void end_walk(struct kv_walk *keys, enum err e)
+{
+    struct follower_walk *w = LIST_ENTRY(keys, struct follower_walk, keys);
+
+    w->done(e, w->arg);
+}
+
+/* Without a full member, the keys are the best that a consumer has. */
+static void walk_keys(enum err e, void *arg)
+{
+    struct follower_walk *w = arg;
+
+    if (w->owner->keys != NULL)
+        kv_walk_start(&w->keys, node_kv_consensus(w->owner->cfg.kv));
+    else
+        w->done(ERR_CLOSED, w->arg);
+}
+
+void config_followers_walk(const struct config_followers *f, const char *name,
+                           struct follower_walk *w)
+{
+    w->owner = f;
+    w->keys.visit = visit_key;
+    w->keys.done = end_walk;
+    config_report_key(name, NULL, NULL, w->keys.prefix);
+    host_reports_refresh(f->cfg.reports, walk_keys, w);
+}
+
+/* A report without a predecessor is no news, because one of the two nodes has just started. */
+static void announce_outcome(struct host_report_watcher *w,
+                             const struct host_report *now, struct slice old)
+{
+    struct config_followers *f =
+        LIST_ENTRY(w, struct config_followers, watcher);
+    struct config_report r, before;
+    struct config_key key;
+
+    if (!slice_equal(now->value, old) &&
+        config_key_parse(slice_of_string(now->key), &key) == ERR_OK &&
+        config_report_parse(now->value, &r) == ERR_OK &&
+        config_report_parse(old, &before) == ERR_OK && !r.is_quiet &&
+        r.failed == 0 && r.applied != 0 && r.applied != before.applied)
+        f->cfg.news(CONFIG_APPLIED, key.name, r.applied, &now->node,
+                    f->cfg.arg);
+}
+
+/* ---- the followers of this node ---------------------------------------------*/
 
 static bool parse_own_key(const struct config_followers *f, struct slice key,
                           struct config_key *out)
@@ -64,6 +169,104 @@ static void end_reports(void *arg)
     f->next = (struct own_reports){0};
 }
 
+static const struct config_report *find_stored(const struct config_followers *f,
+                                               const char *name,
+                                               const char *path)
+{
+    for (size_t i = 0; i < f->current.len; i++)
+        if (strcmp(f->current.at[i].name, name) == 0 &&
+            strcmp(f->current.at[i].report.path, path) == 0)
+            return &f->current.at[i].report;
+    return NULL;
+}
+
+bool config_followers_must_store(const struct config_followers *f,
+                                 const struct config_report *r,
+                                 const struct config_report *old)
+{
+    const struct node *n = f->cfg.node;
+
+    if (r->is_once != old->is_once || r->knows_stages != old->knows_stages ||
+        r->is_stopped != old->is_stopped ||
+        r->is_on_trial != old->is_on_trial ||
+        config_report_is_live(r) != config_report_is_live(old))
+        return true;
+    if (config_report_is_live(r) && r->failed == 0 && old->failed == 0 &&
+        node_is_consumer(n, &f->self) &&
+        node_level_is_reached(n, FEATURE_LEVEL_RELEASES))
+        return false;
+    return !config_report_repeats(r, old) ||
+           (strcmp(r->error, old->error) != 0 &&
+            r->reported_ms - old->reported_ms >= OUTPUT_EVERY_MS);
+}
+
+/* A member of 0.4.0 gives the number of a staged revision to its next publication, and would take a
+ * key with that number for a success. Only a member of 0.5.0 needs such a key. */
+static bool hides_staged(const struct config_followers *f)
+{
+    const struct node *n = f->cfg.node;
+    const struct cluster_member *m;
+    bool hides = false;
+    size_t it = 0;
+
+    while (n->cluster.now != NULL &&
+           (m = members_next(n->cluster.now->members, &it)) != NULL) {
+        if (m->is_consumer)
+            continue;
+        if (catalogue_node_release(f->cfg.catalogue, &m->id) ==
+            NODE_WITHOUT_ROLLOUTS)
+            hides = true;
+        else if (node_level_is_below(n, &m->id, FEATURE_LEVEL_RELEASES))
+            return false;
+    }
+    return hides;
+}
+
+/* Returns whether the follower has a host report now. */
+static bool send_report(struct config_followers *f, const char *name,
+                        const struct config_report *r)
+{
+    char key[CONFIG_KEY_SIZE];
+    char *value = config_report_is_live(r) ? config_report_format(r) : NULL;
+    bool is_sent;
+
+    config_report_key(name, &f->self, r->path, key);
+    is_sent =
+        value != NULL &&
+        host_reports_put(f->cfg.reports, key, slice_of_string(value)) == ERR_OK;
+    if (!is_sent)
+        (void)!host_reports_put(f->cfg.reports, key, slice_of_string(""));
+    free(value);
+    return is_sent;
+}
+
+bool config_followers_take(struct config_followers *f, const char *name,
+                           struct config_report *r)
+{
+    const struct configuration *c = configs_find(f->cfg.configs, name);
+    const struct config_report *old = find_stored(f, name, r->path);
+    struct config_report live = *r;
+
+    r->is_checked = false;
+    r->is_on_trial &= r->is_stopped;
+    if (config_report_is_live(r) && c != NULL && c->stored.current > 0 &&
+        hides_staged(f))
+        r->applied =
+            min_u64(r->applied, c->stored.at[c->stored.current].number);
+    live.reported_ms = 0;
+    live.is_quiet = old == NULL || config_followers_must_store(f, r, old);
+    if (send_report(f, name, &live))
+        return live.is_quiet;
+    if (config_report_is_live(r))
+        r->health = FOLLOWER_UNREPORTED;
+    return true;
+}
+
+const char *config_followers_instance(const struct config_followers *f)
+{
+    return f->instance;
+}
+
 struct config_follower_counts
 config_followers_count(const struct config_followers *f)
 {
@@ -71,13 +274,14 @@ config_followers_count(const struct config_followers *f)
 
     for (size_t i = 0; i < f->current.len; i++) {
         const struct own_report *own = &f->current.at[i];
-        const struct configuration *c = configs_find(f->configs, own->name);
+        const struct configuration *c = configs_find(f->cfg.configs, own->name);
+        struct config_report r = own->report;
         enum config_follower_state state;
 
         if (c == NULL || c->stored.len == 0)
             continue;
-        state =
-            config_report_state(&own->report, configuration_goal(c, &f->self));
+        (void)config_followers_update(f, own->name, &f->self, &r);
+        state = config_report_state(&r, configuration_goal(c, &f->self));
         if (state == CONFIG_FOLLOWER_APPLIED)
             counts.applied++;
         else if (state == CONFIG_FOLLOWER_FAILED)
@@ -90,8 +294,9 @@ config_followers_count(const struct config_followers *f)
     return counts;
 }
 
-enum err config_followers_new(struct node_kv *kv, const struct configs *configs,
-                              const struct node_id *self,
+/* ---- creation and shutdown ------------------------------------------------*/
+
+enum err config_followers_new(const struct config_followers_config *cfg,
                               struct config_followers **out)
 {
     struct config_followers *f = malloc(sizeof *f);
@@ -99,9 +304,11 @@ enum err config_followers_new(struct node_kv *kv, const struct configs *configs,
 
     if (f == NULL)
         return ERR_NOMEM;
-    *f = (struct config_followers){.configs = configs, .self = *self};
+    *f = (struct config_followers){
+        .cfg = *cfg, .self = cfg->node->key.id, .watcher.fn = announce_outcome};
+    snprintf(f->instance, sizeof f->instance, "%" PRIx64, clock_mono_ns());
     e = kv_follow_new(
-        &(struct kv_follow_config){.kv = kv,
+        &(struct kv_follow_config){.kv = cfg->kv,
                                    .prefix = CONFIG_FOLLOWER_PREFIX,
                                    .is_relevant = is_own_key,
                                    .begin = begin_reports,
@@ -109,18 +316,28 @@ enum err config_followers_new(struct node_kv *kv, const struct configs *configs,
                                    .end = end_reports,
                                    .arg = f},
         &f->keys);
-    if (e == ERR_OK)
-        *out = f;
-    else
+    if (e != ERR_OK) {
         free(f);
-    return e;
+        return e;
+    }
+    host_reports_watch(cfg->reports, &f->watcher);
+    *out = f;
+    return ERR_OK;
+}
+
+void config_followers_close(struct config_followers *f)
+{
+    if (f == NULL)
+        return;
+    host_reports_unwatch(&f->watcher);
+    kv_follow_free(f->keys);
+    f->keys = NULL;
 }
 
 void config_followers_free(struct config_followers *f)
 {
     if (f == NULL)
         return;
-    kv_follow_free(f->keys);
     free(f->current.at);
     free(f->next.at);
     free(f);

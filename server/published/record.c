@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/minmax.h"
-#include "base/text.h"
+#include "server/release/fields.h"
 
 #define PATH_ID_DIGITS 16
 
@@ -85,46 +85,6 @@ struct hash config_name_hash(const char *name)
     return h;
 }
 
-/* ---- fields ---------------------------------------------------------------*/
-
-static json_t *load(struct slice value)
-{
-    return value.len > 0
-               ? json_loadb((const char *)value.ptr, value.len, 0, NULL)
-               : NULL;
-}
-
-static char *dump(json_t *value)
-{
-    char *text = value != NULL ? json_dumps(value, JSON_COMPACT) : NULL;
-
-    json_decref(value);
-    return text;
-}
-
-/* Returns 0 for a field that is absent or invalid. */
-static uint64_t get_number(const json_t *object, const char *name)
-{
-    uint64_t n = (uint64_t)json_integer_value(json_object_get(object, name));
-
-    return n <= CONFIG_REVISION_MAX ? n : 0;
-}
-
-static const char *get_string(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-
-    return text != NULL ? text : "";
-}
-
-static void copy_line(const json_t *object, const char *name, char *out,
-                      size_t size)
-{
-    const char *text = get_string(object, name);
-
-    utf8_copy_text(out, size, text, strlen(text));
-}
-
 /* ---- records --------------------------------------------------------------*/
 
 bool config_revision_same_content(const struct config_revision *a,
@@ -143,67 +103,40 @@ bool config_revision_is_rejected(const struct config_revision *r)
 
 static void parse_signature(const json_t *v, struct config_signature *out)
 {
-    const char *text = get_string(v, "signature");
+    const char *text = stored_string(v, "signature");
 
     if (minisign_signature_id(text, &(uint64_t){0}) != ERR_OK)
         return;
     memcpy(out->text, text, strlen(text) + 1);
-    out->counter = get_number(v, "counter");
-    out->expires_s = min_u64(get_number(v, "expires"), STATEMENT_EXPIRY_MAX_S);
+    out->counter = stored_number(v, "counter");
+    out->expires_s =
+        min_u64(stored_number(v, "expires"), STATEMENT_EXPIRY_MAX_S);
 }
 
 static bool parse_revision(const json_t *v, struct config_revision *out)
 {
     *out = (struct config_revision){
-        .number = get_number(v, "revision"),
-        .is_file = json_is_true(json_object_get(v, "file")),
-        .mode = (unsigned)get_number(v, "mode") & 0777,
-        .files = get_number(v, "files"),
-        .bytes = get_number(v, "bytes"),
-        .published_ms = get_number(v, "time"),
-        .rollback_of = get_number(v, "rollback_of"),
-        .applied = get_number(v, "applied"),
-        .failed = get_number(v, "failed"),
-        .has_stages = json_is_true(json_object_get(v, "stages")),
-        .is_abandoned = json_is_true(json_object_get(v, "abandoned"))};
-    out->has_file_hash = out->is_file && hash_parse(get_string(v, "file_hash"),
-                                                    &out->file_hash) == ERR_OK;
-    copy_line(v, "by", out->by, sizeof out->by);
-    copy_line(v, "message", out->message, sizeof out->message);
+        .number = stored_number(v, "revision"),
+        .is_file = stored_flag(v, "file"),
+        .mode = (unsigned)stored_number(v, "mode") & 0777,
+        .files = stored_number(v, "files"),
+        .bytes = stored_number(v, "bytes"),
+        .published_ms = stored_number(v, "time"),
+        .rollback_of = stored_number(v, "rollback_of"),
+        .applied = stored_number(v, "applied"),
+        .failed = stored_number(v, "failed"),
+        .has_stages = stored_flag(v, "stages"),
+        .is_abandoned = stored_flag(v, "abandoned"),
+        .outcome = release_state_parse(stored_string(v, "outcome"))};
+    out->has_file_hash =
+        out->is_file &&
+        hash_parse(stored_string(v, "file_hash"), &out->file_hash) == ERR_OK;
+    stored_line(v, "by", out->by, sizeof out->by);
+    stored_line(v, "message", out->message, sizeof out->message);
     parse_signature(v, &out->signature);
     return out->number > 0 &&
-           hash_parse(get_string(v, "hash"), &out->hash) == ERR_OK &&
-           node_id_reread(get_string(v, "node"), &out->node);
-}
-
-/* The array alternates between the id of a node and its stage. */
-static bool parse_admitted(const json_t *list, struct stages *out)
-{
-    for (size_t i = 0; i < json_array_size(list); i += 2) {
-        json_int_t id = json_integer_value(json_array_get(list, i));
-        json_int_t stage = json_integer_value(json_array_get(list, i + 1));
-
-        if (out->len == STAGES_NODES_MAX || stage < 1 || stage > UINT16_MAX)
-            return false;
-        out->admitted[out->len++] =
-            (struct stages_node){(uint32_t)id, (unsigned)stage};
-    }
-    return true;
-}
-
-static bool parse_stages(const json_t *v, struct stages *out)
-{
-    const uint64_t max_ms = STAGES_TIME_MAX_S * UINT64_C(1000);
-
-    out->settle_ms = min_u64(get_number(v, "settle"), max_ms);
-    out->timeout_ms = min_u64(get_number(v, "timeout"), max_ms);
-    out->stage = (unsigned)min_u64(get_number(v, "stage"), UINT16_MAX);
-    while (out->state < STAGES_HALTED &&
-           strcmp(get_string(v, "state"), stages_state_name(out->state)) != 0)
-        out->state++;
-    copy_line(v, "cause", out->cause, sizeof out->cause);
-    return stages_set_plan(out, get_string(v, "plan"), NULL) == ERR_OK &&
-           parse_admitted(json_object_get(v, "admitted"), out);
+           hash_parse(stored_string(v, "hash"), &out->hash) == ERR_OK &&
+           node_id_reread(stored_string(v, "node"), &out->node);
 }
 
 /* Append the revisions of `list` that fit. Their numbers must descend from `first` without gaps. */
@@ -226,33 +159,39 @@ static bool parse_revisions(const json_t *list, uint64_t first,
 static bool parse_staged(const json_t *staged, uint64_t current,
                          struct config_record *out)
 {
-    out->last = get_number(staged, "last");
+    out->last = stored_number(staged, "last");
     if (!parse_revisions(json_object_get(staged, "revisions"), out->last, out))
         return false;
     out->current = out->len;
     return out->len > 0 && out->len < CONFIG_HISTORY &&
            out->at[out->len - 1].number > current &&
-           parse_stages(staged, &out->stages);
+           release_parse(staged, true, &out->release);
 }
 
 /* Malformed stages are ignored, as older releases ignore all stages. */
 enum err config_record_parse(struct slice value, struct config_record *out)
 {
-    json_auto_t *root = load(value);
+    json_auto_t *root = stored_load(value);
     const json_t *list = json_object_get(root, "revisions");
-    uint64_t last = get_number(root, "last");
+    uint64_t last = stored_number(root, "last");
 
     memset(out, 0, sizeof *out);
     if (json_array_size(list) == 0 ||
         !parse_staged(json_object_get(root, "staged"), last, out)) {
         memset(out, 0, sizeof *out);
         out->last = last;
+        (void)release_parse(json_object_get(root, "release"), false,
+                            &out->release);
     }
-    out->attempt = max_u64(get_number(root, "attempt"), 1);
-    if (last > 0 && parse_revisions(list, last, out))
-        return ERR_OK;
-    memset(out, 0, sizeof *out);
-    return ERR_PARSE;
+    out->attempt = max_u64(stored_number(root, "attempt"), 1);
+    out->is_amended = stored_flag(root, "amended");
+    if (last == 0 || !parse_revisions(list, last, out)) {
+        memset(out, 0, sizeof *out);
+        return ERR_PARSE;
+    }
+    out->release.id = out->last;
+    out->release.hash = out->at[0].hash;
+    return ERR_OK;
 }
 
 static json_t *format_revision(const struct config_revision *r)
@@ -267,14 +206,15 @@ static json_t *format_revision(const struct config_revision *r)
     node_id_hex(&r->node, node);
     v = json_pack(
         "{s:I, s:s, s:b, s:i, s:I, s:I, s:I, s:s, s:I, s:s, s:s, s:s*, s:I, "
-        "s:I, s:b, s:b}",
+        "s:I, s:b, s:b, s:s}",
         "revision", (json_int_t)r->number, "hash", hash, "file",
         (int)r->is_file, "mode", (int)r->mode, "files", (json_int_t)r->files,
         "bytes", (json_int_t)r->bytes, "time", (json_int_t)r->published_ms,
         "node", node, "rollback_of", (json_int_t)r->rollback_of, "by", r->by,
         "message", r->message, "file_hash", r->has_file_hash ? file_hash : NULL,
         "applied", (json_int_t)r->applied, "failed", (json_int_t)r->failed,
-        "stages", (int)r->has_stages, "abandoned", (int)r->is_abandoned);
+        "stages", (int)r->has_stages, "abandoned", (int)r->is_abandoned,
+        "outcome", release_state_name(r->outcome));
     if (*s->text == '\0' ||
         json_object_update_new(v, json_pack("{s:s, s:I, s:I}", "signature",
                                             s->text, "counter",
@@ -298,45 +238,32 @@ static json_t *format_revisions(const struct config_revision *at, size_t len)
     return list;
 }
 
-static json_t *format_admitted(const struct stages *s)
-{
-    json_t *list = json_array();
-
-    for (size_t i = 0; i < s->len; i++) {
-        if (json_array_append_new(list, json_integer(s->admitted[i].id)) != 0 ||
-            json_array_append_new(list, json_integer(s->admitted[i].stage)) !=
-                0) {
-            json_decref(list);
-            return NULL;
-        }
-    }
-    return list;
-}
-
 static json_t *format_staged(const struct config_record *r)
 {
-    const struct stages *s = &r->stages;
+    json_auto_t *v = release_format(&r->release);
 
-    if (r->current == 0)
-        return json_null();
-    return json_pack("{s:I, s:o, s:s, s:I, s:I, s:s, s:i, s:s, s:o}", "last",
-                     (json_int_t)r->last, "revisions",
-                     format_revisions(r->at, r->current), "plan", s->plan,
-                     "settle", (json_int_t)s->settle_ms, "timeout",
-                     (json_int_t)s->timeout_ms, "state",
-                     stages_state_name(s->state), "stage", (int)s->stage,
-                     "cause", s->cause, "admitted", format_admitted(s));
+    return json_object_update_new(
+               v,
+               json_pack("{s:I, s:o}", "last", (json_int_t)r->last, "revisions",
+                         format_revisions(r->at, r->current))) == 0
+               ? json_incref(v)
+               : NULL;
 }
 
 char *config_record_format(const struct config_record *r)
 {
-    uint64_t last = r->current > 0 ? r->at[r->current].number : r->last;
+    bool is_staged = r->current > 0;
+    uint64_t last = is_staged ? r->at[r->current].number : r->last;
 
-    return dump(
-        json_pack("{s:I, s:I, s:o, s:o}", "last", (json_int_t)last, "attempt",
-                  (json_int_t)r->attempt, "revisions",
-                  format_revisions(r->at + r->current, r->len - r->current),
-                  "staged", format_staged(r)));
+    assert(is_staged == r->release.is_staged);
+    return stored_dump(json_pack(
+        "{s:I, s:I, s:b, s:o, s:o}", "last", (json_int_t)last, "attempt",
+        (json_int_t)r->attempt, "amended", (int)r->is_amended, "revisions",
+        format_revisions(r->at + r->current, r->len - r->current),
+        is_staged ? "staged" : "release",
+        is_staged    ? format_staged(r)
+        : r->len > 0 ? release_format(&r->release)
+                     : json_null()));
 }
 
 void config_record_push(struct config_record *r,
@@ -350,12 +277,14 @@ void config_record_push(struct config_record *r,
 
 void config_record_add(struct config_record *r,
                        const struct config_revision *revision,
-                       const struct stages *stages)
+                       const struct release_plan *plan)
 {
     uint64_t number = r->last + 1;
-    bool is_staged = stages != NULL && r->len > 0;
+    bool is_staged = *plan->stages != '\0' && r->len > 0;
 
     r->at[0].is_abandoned |= r->current > 0;
+    if (!release_has_lost_hosts(&r->release))
+        r->at[0].outcome = r->release.state;
     /* The current revision must stay, so the oldest abandoned one gives way. */
     if (is_staged && r->current == CONFIG_HISTORY - 1) {
         r->at[r->current - 1] = r->at[r->current];
@@ -365,23 +294,53 @@ void config_record_add(struct config_record *r,
     r->last = r->at[0].number = number;
     r->at[0].has_stages = is_staged;
     r->attempt = 1;
-    if (is_staged) {
-        r->current++;
-        r->stages = *stages;
-    } else {
-        config_record_end_stages(r);
-    }
+    r->current++;
+    release_begin(&r->release, number, &revision->hash, plan);
+    r->release.is_staged = is_staged;
+    config_record_settle(r);
     assert(r->current < r->len);
 }
 
-void config_record_end_stages(struct config_record *r)
+void config_record_settle(struct config_record *r)
 {
+    if (r->release.is_staged)
+        return;
     r->current = 0;
-    memset(&r->stages, 0, sizeof r->stages);
     /* The history ends at a gap that an abandoned revision has left. */
     for (size_t i = 1; i < r->len; i++)
         if (r->at[i].number != r->last - i)
             r->len = i;
+}
+
+bool config_record_is_undone(const struct config_record *r, uint64_t number)
+{
+    for (size_t i = 0; i < r->len && r->at[i].number > number; i++)
+        if (r->at[i].rollback_of != 0 && r->at[i].rollback_of < number)
+            return true;
+    return false;
+}
+
+bool config_record_is_fallback(const struct config_record *r,
+                               const struct hash *hash)
+{
+    for (size_t i = 0; i < r->len; i++)
+        if (hash_equal(&r->at[i].hash, hash))
+            return !config_record_is_undone(r, r->at[i].number);
+    return false;
+}
+
+uint64_t config_record_previous(const struct config_record *r)
+{
+    for (size_t i = 1; i < r->len; i++) {
+        const struct config_revision *old = &r->at[i];
+
+        if (!config_revision_is_rejected(old) &&
+            (i == r->current ||
+             (!config_record_is_undone(r, old->number) &&
+              !config_revision_same_content(old, &r->at[0]))))
+            return old->number;
+    }
+    return 0;
 }
 
 const struct config_revision *config_record_find(const struct config_record *r,
@@ -411,72 +370,4 @@ bool config_holding_has(const struct config_holding *h, const struct hash *hash)
         if (hash_equal(&h->hashes[i], hash))
             return true;
     return false;
-}
-
-/* ---- reports --------------------------------------------------------------*/
-
-void config_report_set_error(struct config_report *r, const char *text)
-{
-    size_t len = 0;
-
-    for (;; text++) {
-        size_t line = strcspn(text, "\n");
-
-        utf8_copy_text(r->error + len, sizeof r->error - len, text, line);
-        len += strlen(r->error + len);
-        text += line;
-        if (*text == '\0' || len == CONFIG_ERROR_MAX)
-            return;
-        r->error[len++] = '\n';
-    }
-}
-
-bool config_report_can_retry(const struct config_report *r)
-{
-    return r->attempt > 0 && !r->is_once;
-}
-
-enum config_follower_state config_report_state(const struct config_report *r,
-                                               struct config_goal goal)
-{
-    if (r->epoch != 0 && r->epoch < goal.epoch)
-        return CONFIG_FOLLOWER_PENDING;
-    if (max_u64(r->applied, r->failed) == goal.revision && r->counter != 0 &&
-        r->counter < goal.counter)
-        return CONFIG_FOLLOWER_PENDING;
-    if (r->failed >= goal.revision)
-        return config_report_can_retry(r) && r->attempt < goal.attempt
-                   ? CONFIG_FOLLOWER_PENDING
-                   : CONFIG_FOLLOWER_FAILED;
-    return r->applied >= goal.revision ? CONFIG_FOLLOWER_APPLIED
-                                       : CONFIG_FOLLOWER_PENDING;
-}
-
-enum err config_report_parse(struct slice value, struct config_report *out)
-{
-    json_t *root = load(value);
-
-    out->is_once = json_is_true(json_object_get(root, "once"));
-    out->knows_stages = json_is_true(json_object_get(root, "stages"));
-    out->applied = get_number(root, "applied");
-    out->failed = get_number(root, "failed");
-    out->attempt = get_number(root, "attempt");
-    out->counter = get_number(root, "counter");
-    out->epoch = get_number(root, "epoch");
-    out->reported_ms = get_number(root, "time");
-    copy_line(root, "path", out->path, sizeof out->path);
-    config_report_set_error(out, get_string(root, "error"));
-    json_decref(root);
-    return out->path[0] != '\0' ? ERR_OK : ERR_PARSE;
-}
-
-char *config_report_format(const struct config_report *r)
-{
-    return dump(json_pack(
-        "{s:s, s:b, s:b, s:I, s:I, s:I, s:I, s:I, s:s, s:I}", "path", r->path,
-        "stages", (int)r->knows_stages, "once", (int)r->is_once, "applied",
-        (json_int_t)r->applied, "failed", (json_int_t)r->failed, "attempt",
-        (json_int_t)r->attempt, "counter", (json_int_t)r->counter, "epoch",
-        (json_int_t)r->epoch, "error", r->error, "time",
-        (json_int_t)r->reported_ms));
 }

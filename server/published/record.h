@@ -2,7 +2,7 @@
  *
  *     firn/configs/NAME                  struct config_record
  *     firn/configs/NAME/NODE             struct config_holding
- *     firn/followers/NAME/NODE/PATH_ID   struct config_report
+ *     firn/followers/NAME/NODE/PATH_ID   struct config_report (report.h)
  *
  * docs/protocol.md, "Configurations", specifies the encoding. Any member can write these keys, so
  * the parsers trust nothing. They fail with ERR_PARSE, also if memory runs out.
@@ -20,7 +20,7 @@
 #include "crypto/id.h"
 #include "images/image_name.h"
 #include "raft/kv.h"
-#include "server/release/stages.h"
+#include "server/release/release.h"
 #include "trust/publishers.h"
 
 #define CONFIG_KEY_PREFIX KV_OWN_PREFIX "configs/"
@@ -29,9 +29,7 @@
 
 #define CONFIG_HISTORY 10 /* revisions that are kept */
 #define CONFIG_REVISION_MAX (UINT64_C(1) << 53)
-#define CONFIG_MESSAGE_MAX 200 /* bytes, as are the next two */
-#define CONFIG_PATH_MAX 1024
-#define CONFIG_ERROR_MAX 2000
+#define CONFIG_MESSAGE_MAX 200 /* bytes */
 
 enum config_key_kind {
     CONFIG_KEY_RECORD,
@@ -85,6 +83,8 @@ struct config_revision {
     uint64_t applied, failed;
     bool has_stages;   /* it was published in stages */
     bool is_abandoned; /* and was replaced before their end */
+    /* The state of its release at the next publication, unless that release had lost a host. */
+    enum release_state outcome;
 };
 
 /* Has it never become the current revision, or has it failed on every follower that reported? */
@@ -102,10 +102,11 @@ struct config_record {
     uint64_t attempt;
     size_t len;                                /* 0: deleted */
     struct config_revision at[CONFIG_HISTORY]; /* newest first */
-    /* The index of the current revision. If it is not 0, `stages` apply to at[0], and the revisions
-     * in between are abandoned. Older releases see none of those. */
+    /* The index of the current revision. If it is not 0, at[0] is staged, and the revisions
+     * in between are abandoned. Versions before 0.5.0 see none of those. */
     size_t current;
-    struct stages stages;
+    struct release release; /* of at[0] */
+    bool is_amended;        /* the latest write has added no revision */
 };
 
 /* After an error, `out` is zeroed. */
@@ -117,13 +118,22 @@ char *config_record_format(const struct config_record *r);
  * have no gaps can be stored. */
 void config_record_push(struct config_record *r,
                         const struct config_revision *revision);
-/* Add a revision under the next number, as the first attempt. It becomes the current one, unless
- * `stages` is not NULL and the record has a revision. */
+/* Add a revision under the next number, as the first attempt, and begin its release. It becomes the
+ * current one, unless the plan has stages and the record has a revision. */
 void config_record_add(struct config_record *r,
                        const struct config_revision *revision,
-                       const struct stages *stages);
-/* Make the newest revision the current one. */
-void config_record_end_stages(struct config_record *r);
+                       const struct release_plan *plan);
+/* Call this after each change of `release`. Once that is no longer staged, the newest revision becomes
+ * the current one. */
+void config_record_settle(struct config_record *r);
+/* Has a rollback gone back past this revision? */
+bool config_record_is_undone(const struct config_record *r, uint64_t number);
+/* May a follower return to this content? Its latest revision decides. */
+bool config_record_is_fallback(const struct config_record *r,
+                               const struct hash *hash);
+/* The default target of a rollback, or 0. During stages it is the current revision. Repeated rollbacks
+ * go further back instead of alternating. */
+uint64_t config_record_previous(const struct config_record *r);
 /* Number 0 selects the current revision. Returns NULL if there is no such revision. */
 const struct config_revision *config_record_find(const struct config_record *r,
                                                  uint64_t number);
@@ -140,47 +150,3 @@ ERR_RESULT enum err config_holding_parse(struct slice value,
 /* Does the holding list this collection? */
 bool config_holding_has(const struct config_holding *h,
                         const struct hash *hash);
-
-/* The status of one follower. */
-struct config_report {
-    char path[CONFIG_PATH_MAX + 1];
-    bool is_once; /* the follower exits after each run */
-    bool knows_stages;
-    uint64_t applied, failed; /* revisions; 0: none */
-    uint64_t
-        attempt; /* of the record that the follower has seen; 0: it does not say */
-    uint64_t counter; /* of the signature that it has seen; 0: none */
-    uint64_t epoch;   /* of the keys that it has seen; 0: it does not say */
-    char error[CONFIG_ERROR_MAX + 1];
-    uint64_t reported_ms; /* wall clock */
-};
-
-enum config_follower_state {
-    CONFIG_FOLLOWER_APPLIED,
-    CONFIG_FOLLOWER_FAILED,
-    CONFIG_FOLLOWER_PENDING
-};
-
-/* Would the follower try again if the record's `attempt` increased? */
-bool config_report_can_retry(const struct config_report *r);
-
-/* The publication that the followers should have seen. */
-struct config_goal {
-    uint64_t revision, attempt;
-    uint64_t counter; /* 0: unsigned */
-    uint64_t epoch;   /* as in struct consensus_info */
-};
-
-/* A failure counts as pending until the follower has made the attempt that the publisher has
- * requested. So does any outcome for an earlier signature of the revision, and any outcome from
- * before a recovery, which may have discarded a later report. */
-enum config_follower_state config_report_state(const struct config_report *r,
-                                               struct config_goal goal);
-
-ERR_RESULT enum err config_report_parse(struct slice value,
-                                        struct config_report *out);
-/* The caller frees the result. NULL: out of memory. */
-char *config_report_format(const struct config_report *r);
-/* Copy the output of a command so that a terminal can show it: lines remain, other control
- * characters become spaces, and a long text is truncated. */
-void config_report_set_error(struct config_report *r, const char *text);

@@ -1,3 +1,11 @@
+/* Each step sorts the hosts by their standing, and compares the lost ones with the tolerance:
+ *
+ *     1. Too many have failed: halt.
+ *     2. A host is still working, or too many are lost: wait. At the timeout, they have failed.
+ *     3. Start a round, in which every host that has the content must pass another check.
+ *     4. Start the next stage, or record the outcome.
+ *
+ * The round makes a decision independent of old reports, without comparing the clocks of two nodes. */
 #include "server/release/stages.h"
 
 #include <assert.h>
@@ -8,284 +16,509 @@
 
 #include "base/minmax.h"
 #include "base/text.h"
-#include "base/units.h"
 #include "images/labels.h"
 
-#define COUNT_MAX 1000
+/* ---- the standing of hosts --------------------------------------------------*/
 
-/* One element of a plan. */
-struct stage_size {
-    uint64_t count; /* 0: all nodes with the label */
-    bool is_percent;
-    char label[STAGES_PLAN_MAX + 2]; /* as in images/labels.h; "": any node */
+/* A host has the highest standing among its targets. */
+enum standing {
+    HOST_IGNORED, /* it is forgotten, or its stage has not started */
+    HOST_DONE,
+    HOST_ABSENT,    /* it is offline, and the release cannot be the cause */
+    HOST_UNCHECKED, /* it is done, except for the check of this round */
+    HOST_SILENT,    /* and that check is overdue */
+    HOST_WORKING,
+    HOST_LOST, /* it makes no progress, but may recover */
+    HOST_FAILED,
+    STANDINGS
 };
 
-const char *stages_state_name(enum stages_state s)
-{
-    static const char *const names[] = {[STAGES_RUNNING] = "running",
-                                        [STAGES_PAUSED] = "paused",
-                                        [STAGES_HALTED] = "halted"};
-
-    return names[s];
-}
-
-/* ---- the plan -------------------------------------------------------------*/
-
-/* `word` is trimmed in place. */
-static bool parse_size(char *word, struct stage_size *out)
-{
-    char number[STAGES_PLAN_MAX + 1];
+/* The inputs of a decision. */
+struct fleet_view {
+    const struct release *release;
+    const struct rollout_target *targets;
     size_t len;
+    const struct release_timer *timer; /* NULL for a wait, which has no clock */
+    uint64_t now_ms;
+};
 
-    label_trim(word);
-    *out = (struct stage_size){0};
-    if (strchr(word, '=') != NULL) {
-        snprintf(out->label, sizeof out->label, "%s\n", word);
-        return *word != '=';
-    }
-    len = strlen(word);
-    out->is_percent = len > 0 && word[len - 1] == '%';
-    snprintf(number, sizeof number, "%.*s", (int)len - out->is_percent, word);
-    label_trim(number);
-    return units_parse_count(number, &out->count) && out->count > 0 &&
-           out->count <= (out->is_percent ? 100 : COUNT_MAX);
+struct host_tally {
+    size_t count[STANDINGS];
+    const struct rollout_target *first[STANDINGS];
+    size_t lost;    /* silent, lost or failed */
+    unsigned stage; /* the latest in which a host is done */
+};
+
+static bool is_exposed(const struct release *r, const struct rollout_target *t)
+{
+    return (r->is_staged && t->stage > 0) ||
+           (t->is_on_trial && t->skip != SKIP_WITHDRAWN);
 }
 
-enum err stages_set_plan(struct stages *s, const char *plan, struct errmsg *em)
+bool release_mark(const struct release *r, struct rollout_target *t)
 {
-    char copy[STAGES_PLAN_MAX + 1], *rest = copy, *word;
-    struct stage_size size;
-    size_t len = 0;
+    bool is_open = r->state != RELEASE_NONE && r->state != RELEASE_COMPLETED;
 
-    if (strlen(plan) > STAGES_PLAN_MAX || !utf8_is_text(plan, strlen(plan))) {
-        err_set(em, "the stages must be one line of at most %d bytes",
-                STAGES_PLAN_MAX);
-        return ERR_INVALID;
+    t->stage = t->planned_stage = release_stage_of(r, &t->node);
+    t->skip = release_hosts_get(&r->skipped, release_host_id(&t->node, NULL));
+    if (r->skipped.len > 0 &&
+        release_hosts_get(&r->skipped, release_host_id(&t->node, t->path)) ==
+            SKIP_FORGOTTEN)
+        t->skip = SKIP_FORGOTTEN;
+    if (t->state == TARGET_DONE &&
+        ((is_open && t->is_watched && (!t->is_online || t->is_stopped)) ||
+         (t->skip == SKIP_LOST && t->is_on_trial && !release_is_watched(r)))) {
+        t->state = t->is_online ? TARGET_PENDING : TARGET_OFFLINE;
+        t->is_stalled = t->is_online;
+        t->reason = t->is_online ? "it has stopped reporting its health"
+                                 : "it is offline";
     }
-    memcpy(copy, plan, strlen(plan) + 1);
-    while ((word = strsep(&rest, ",")) != NULL) {
-        if (!parse_size(word, &size)) {
-            err_set(em,
-                    "the stage \"%s\" must be a number of hosts, a percentage "
-                    "or a label, as in 1,25%%,100%% or role=canary,100%%",
-                    word);
-            return ERR_INVALID;
+    return !t->is_ephemeral || t->is_online ||
+           (is_open && is_exposed(r, t) && !t->is_stopped);
+}
+
+/* A host that was lost at the previous decision gets no new period of grace. */
+static bool is_silent(const struct fleet_view *v,
+                      const struct rollout_target *t)
+{
+    if (t->skip == SKIP_LOST &&
+        (v->timer == NULL || t->seen_ms <= v->timer->since_ms))
+        return true;
+    return v->timer != NULL && t->is_live &&
+           v->now_ms >=
+               max_u64(t->seen_ms, v->timer->since_ms) + RELEASE_SILENCE_MS;
+}
+
+static enum standing rate_done(const struct fleet_view *v,
+                               const struct rollout_target *t)
+{
+    if (!t->is_watched)
+        return HOST_DONE;
+    if (v->timer == NULL || v->release->state != RELEASE_RUNNING)
+        return t->skip == SKIP_LOST && is_silent(v, t) ? HOST_LOST : HOST_DONE;
+    if (v->timer->round_ms != 0 && t->is_checked &&
+        t->seen_ms >= v->timer->round_ms)
+        return HOST_DONE;
+    return is_silent(v, t) ? HOST_SILENT : HOST_UNCHECKED;
+}
+
+static enum standing rate_target(const struct fleet_view *v,
+                                 const struct rollout_target *t)
+{
+    const struct release *r = v->release;
+
+    if (t->skip == SKIP_FORGOTTEN || (r->is_staged && !t->takes_stages))
+        return HOST_IGNORED;
+    if (t->state == TARGET_FAILED)
+        return HOST_FAILED;
+    if (t->state == TARGET_OFFLINE)
+        return is_exposed(r, t) || t->skip == SKIP_LOST ? HOST_LOST
+                                                        : HOST_ABSENT;
+    if (r->is_staged && t->stage == 0)
+        return HOST_IGNORED;
+    if (t->state == TARGET_DONE)
+        return rate_done(v, t);
+    return t->is_stalled || is_silent(v, t) ? HOST_LOST : HOST_WORKING;
+}
+
+static enum standing rate_in_time(const struct fleet_view *v,
+                                  const struct rollout_target *t)
+{
+    const struct release *r = v->release;
+    enum standing s = rate_target(v, t);
+    uint64_t limit_ms = r->plan.settle_ms + r->plan.timeout_ms;
+
+    if (s < HOST_UNCHECKED || v->timer == NULL || r->state != RELEASE_RUNNING)
+        return s;
+    /* A host that has settled just in time gets its round. */
+    if (s == HOST_UNCHECKED &&
+        (v->timer->round_ms == 0 ||
+         v->now_ms < v->timer->round_ms + RELEASE_SILENCE_MS))
+        return s;
+    return v->now_ms >= v->timer->since_ms + limit_ms ? HOST_FAILED : s;
+}
+
+static bool is_lost(enum standing s)
+{
+    return s == HOST_SILENT || s >= HOST_LOST;
+}
+
+static struct host_tally tally_hosts(const struct fleet_view *v)
+{
+    const struct rollout_target *t = v->targets;
+    struct host_tally tally = {0};
+
+    for (size_t i = 0; i < v->len;) {
+        const struct rollout_target *worst = &t[i];
+        enum standing standing = HOST_IGNORED;
+
+        for (; i < v->len && node_id_equal(&t[i].node, &worst->node); i++) {
+            enum standing s = rate_in_time(v, &t[i]);
+
+            if (s > standing) {
+                standing = s;
+                worst = &t[i];
+            }
         }
-        len += (size_t)snprintf(s->plan + len, sizeof s->plan - len, "%s%s",
-                                word, rest != NULL ? "," : "");
+        if (tally.count[standing]++ == 0)
+            tally.first[standing] = worst;
+        tally.lost += is_lost(standing);
+        if (standing == HOST_DONE && worst->stage > tally.stage)
+            tally.stage = worst->stage;
     }
-    return ERR_OK;
+    return tally;
 }
 
-static struct stage_size size_of_stage(const struct stages *s, unsigned stage)
+static size_t count_hosts(const struct rollout_target *targets, size_t len,
+                          bool needs_stages)
 {
-    char copy[sizeof s->plan], *rest = copy;
-    struct stage_size size = {0};
-    bool is_valid = true;
+    const struct rollout_target *last = NULL;
+    size_t count = 0;
 
-    memcpy(copy, s->plan, sizeof copy);
-    for (; stage > 0 && rest != NULL; stage--)
-        is_valid = parse_size(strsep(&rest, ","), &size);
-    assert(is_valid);
-    return stage > 0 && size.count == 0
-               ? (struct stage_size){.count = 100, .is_percent = true}
-               : size;
+    for (size_t i = 0; i < len; i++) {
+        const struct rollout_target *t = &targets[i];
+
+        if (t->skip == SKIP_FORGOTTEN || (needs_stages && !t->takes_stages))
+            continue;
+        count += last == NULL || !node_id_equal(&t->node, &last->node);
+        last = t;
+    }
+    return count;
+}
+
+size_t release_budget(struct host_count tolerance,
+                      const struct rollout_target *targets, size_t len)
+{
+    return host_count_of(tolerance, count_hosts(targets, len, false));
+}
+
+static bool has_watched(const struct rollout_target *targets, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        if (targets[i].is_watched && targets[i].skip != SKIP_FORGOTTEN)
+            return true;
+    return false;
 }
 
 /* ---- admission ------------------------------------------------------------*/
 
-uint32_t stages_node_id(const struct node_id *node)
+static bool is_candidate(const struct release *r,
+                         const struct rollout_target *t, const char *label)
 {
-    const uint8_t *b = node->b;
-
-    return (uint32_t)b[0] << 24 | (uint32_t)b[1] << 16 | (uint32_t)b[2] << 8 |
-           b[3];
+    return t->takes_stages && t->is_online && t->skip != SKIP_FORGOTTEN &&
+           r->admitted.len < RELEASE_NODES_MAX &&
+           release_stage_of(r, &t->node) == 0 && labels_have(t->labels, label);
 }
 
-unsigned stages_find(const struct stages *s, const struct node_id *node)
+static bool has_candidate(const struct fleet_view *v, const char *label)
 {
-    uint32_t id = stages_node_id(node);
-
-    for (size_t i = 0; i < s->len; i++)
-        if (s->admitted[i].id == id)
-            return s->admitted[i].stage;
-    return 0;
-}
-
-void stages_withdraw(struct stages *s, size_t index)
-{
-    assert(index < s->len);
-    s->admitted[index] = s->admitted[--s->len];
-}
-
-void stages_resume(struct stages *s)
-{
-    s->state = STAGES_RUNNING;
-    s->cause[0] = '\0';
-}
-
-/* The followers of one node are adjacent, because they come in the order of their keys. */
-static size_t count_nodes(const struct stages_follower *at, size_t len)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < len; i++)
-        count += i == 0 || !node_id_equal(&at[i].node, &at[i - 1].node);
-    return count;
-}
-
-static bool is_candidate(const struct stages *s,
-                         const struct stages_follower *f)
-{
-    return f->is_online && s->len < STAGES_NODES_MAX &&
-           stages_find(s, &f->node) == 0;
-}
-
-static bool has_candidate(const struct stages *s,
-                          const struct stages_follower *at, size_t len)
-{
-    for (size_t i = 0; i < len; i++)
-        if (is_candidate(s, &at[i]))
+    for (size_t i = 0; i < v->len; i++)
+        if (is_candidate(v->release, &v->targets[i], label))
             return true;
     return false;
 }
 
 /* Returns the number of nodes that the new stage admits. */
-static size_t start_stage(struct stages *s, const struct stages_follower *at,
-                          size_t len)
+static size_t start_stage(struct release *r, const struct fleet_view *v)
 {
-    struct stage_size size = size_of_stage(s, ++s->stage);
-    uint64_t limit = size.count == 0 ? len
-                     : size.is_percent
-                         ? max_u64(count_nodes(at, len) * size.count / 100, 1)
-                         : size.count;
+    struct stage_size size = plan_stage_size(&r->plan, ++r->stage);
+    size_t limit = max_u64(
+        host_count_of(size.count, count_hosts(v->targets, v->len, true)), 1);
     size_t count = 0;
 
-    for (int round = 0; round < 2; round++) {
-        for (const struct stages_follower *f = at; f < at + len; f++) {
-            if (count == limit || (round == 0 && !f->is_affected) ||
-                !is_candidate(s, f) || !labels_have(f->labels, size.label))
+    for (int pass = 0; pass < 2; pass++) {
+        for (size_t i = 0; i < v->len && count < limit; i++) {
+            const struct rollout_target *t = &v->targets[i];
+
+            if ((pass == 0 && !t->is_affected) ||
+                !is_candidate(r, t, size.label))
                 continue;
-            s->admitted[s->len++] =
-                (struct stages_node){stages_node_id(&f->node), s->stage};
+            release_hosts_set(&r->admitted, release_host_id(&t->node, NULL),
+                              r->stage);
             count++;
         }
     }
     return count;
 }
 
-unsigned stages_count(const struct stages *s,
-                      const struct stages_follower *followers, size_t len)
+unsigned release_forecast(const struct release *r,
+                          struct rollout_target *targets, size_t len)
 {
-    struct stages rest = *s;
+    struct release rest = *r;
+    const struct fleet_view v = {&rest, targets, len};
 
-    while (has_candidate(&rest, followers, len))
-        (void)start_stage(&rest, followers, len);
+    while (rest.is_staged && has_candidate(&v, ""))
+        (void)start_stage(&rest, &v);
+    for (size_t i = 0; i < len; i++)
+        targets[i].planned_stage = release_stage_of(&rest, &targets[i].node);
     return rest.stage;
 }
 
-/* ---- decisions ------------------------------------------------------------*/
+/* ---- the leader's step ------------------------------------------------------*/
 
-__attribute__((format(printf, 2, 3))) static void halt(struct stages *s,
+__attribute__((format(printf, 2, 3))) static void halt(struct release *r,
                                                        const char *fmt, ...)
 {
-    char text[2 * STAGES_CAUSE_MAX];
+    char text[2 * RELEASE_CAUSE_MAX];
     va_list args;
 
     va_start(args, fmt);
     vsnprintf(text, sizeof text, fmt, args);
     va_end(args);
-    s->state = STAGES_HALTED;
-    utf8_copy_text(s->cause, sizeof s->cause, text, strcspn(text, "\n"));
+    r->state = RELEASE_HALTED;
+    utf8_copy_text(r->cause, sizeof r->cause, text, strcspn(text, "\n"));
+}
+
+static void halt_for_failure(struct release *r, const struct host_tally *tally)
+{
+    const struct rollout_target *t = tally->first[HOST_FAILED];
+    char count[64] = "";
+
+    assert(t != NULL);
+    if (tally->count[HOST_FAILED] > 1 && r->plan.tolerance.number > 0)
+        snprintf(count, sizeof count, "%zu hosts have failed. ",
+                 tally->count[HOST_FAILED]);
+    if (t->state == TARGET_FAILED)
+        halt(r, "%s%s: %s", count, t->name, t->reason);
+    else if (t->state == TARGET_DONE)
+        halt(r, "%s%s has stopped reporting its health.", count, t->name);
+    else
+        halt(r, "%s%s has not %s within %" PRIu64 " s%s%s", count, t->name,
+             t->path != NULL ? "applied the revision" : "received the version",
+             (r->plan.settle_ms + r->plan.timeout_ms) / 1000,
+             !t->is_online   ? ", and is offline."
+             : t->is_stalled ? ": "
+                             : ".",
+             t->is_online && t->is_stalled ? t->reason : "");
+}
+
+/* A decision names the hosts that it was made without. */
+static void record_lost(struct release *r, const struct fleet_view *v)
+{
+    for (size_t i = 0; i < v->len; i++)
+        if (v->targets[i].skip == SKIP_LOST)
+            release_hosts_set(&r->skipped,
+                              release_host_id(&v->targets[i].node, NULL),
+                              SKIP_NONE);
+    for (size_t i = 0; i < v->len; i++)
+        if (is_lost(rate_in_time(v, &v->targets[i])))
+            release_hosts_set(&r->skipped,
+                              release_host_id(&v->targets[i].node, NULL),
+                              SKIP_LOST);
 }
 
 /* A label may select only nodes that an earlier stage has admitted. */
-static bool is_label_verified(const struct stages *s, const char *label,
-                              const struct stages_follower *at, size_t len)
+static bool is_label_verified(const struct fleet_view *v, const char *label)
 {
-    for (size_t i = 0; i < len; i++)
-        if (labels_have(at[i].labels, label) && stages_find(s, &at[i].node) > 0)
+    for (size_t i = 0; i < v->len; i++)
+        if (rate_target(v, &v->targets[i]) == HOST_DONE &&
+            labels_have(v->targets[i].labels, label))
             return true;
     return false;
 }
 
-static void start_next_stage(struct stages *s, const struct stages_follower *at,
-                             size_t len)
+/* A stage without a healthy host has verified nothing, so it is repeated. So is the stage of a label
+ * that further hosts have by now. */
+static void start_next_stage(struct release *r, const struct fleet_view *v,
+                             unsigned verified)
 {
-    while (start_stage(s, at, len) == 0) {
-        struct stage_size size = size_of_stage(s, s->stage);
+    struct stage_size size = plan_stage_size(&r->plan, max_u64(verified, 1));
 
-        if (!is_label_verified(s, size.label, at, len)) {
-            s->stage--;
+    r->stage = verified;
+    if (verified > 0 && *size.label != '\0' && has_candidate(v, size.label))
+        r->stage--;
+    while (start_stage(r, v) == 0) {
+        size = plan_stage_size(&r->plan, r->stage);
+        assert(*size.label != '\0');
+        if (!is_label_verified(v, size.label)) {
+            r->stage--;
             size.label[strlen(size.label) - 1] = '\0';
-            halt(s, "No online follower has the label %s.", size.label);
+            halt(r, "No online follower has the label %s%s.", size.label,
+                 r->skipped.len > 0 ? ", apart from failed or skipped ones"
+                                    : "");
             return;
         }
     }
 }
 
-/* The state of the followers, as far as the next decision depends on it. */
-struct stage_tally {
-    const struct stages_follower *failed, *pending; /* the first of each */
-    size_t admitted, left_out;
-    unsigned stage; /* the latest that still has a follower */
-};
-
-static struct stage_tally tally_followers(const struct stages *s,
-                                          const struct stages_follower *at,
-                                          size_t len)
+/* Has every host that the release waits for finished its work? */
+static bool is_ready(const struct host_tally *t, size_t budget)
 {
-    struct stage_tally t = {0};
-
-    for (const struct stages_follower *f = at; f < at + len; f++) {
-        unsigned stage = stages_find(s, &f->node);
-
-        if (t.failed == NULL && f->has_failed)
-            t.failed = f;
-        if (t.pending == NULL && stage > 0 && !f->has_applied)
-            t.pending = f;
-        t.admitted += stage > 0;
-        t.left_out += stage == 0 && !f->is_online;
-        t.stage = stage > t.stage ? stage : t.stage;
-    }
-    return t;
+    return t->count[HOST_WORKING] == 0 &&
+           t->lost - t->count[HOST_SILENT] <= budget;
 }
 
-static void halt_for_timeout(struct stages *s, const struct stages_follower *f)
+/* Returns whether all checks of a round have passed. If the round was long, its first checks are old
+ * by now, so another round follows. That one may be longer, because a check itself may be slow. */
+static bool run_round(struct release_timer *timer, const struct host_tally *t,
+                      size_t budget, uint64_t now_ms)
 {
-    halt(s, "%s has not applied the revision within %" PRIu64 " s%s%s", f->name,
-         (s->settle_ms + s->timeout_ms) / 1000,
-         !f->is_online       ? ", and is offline."
-         : *f->error != '\0' ? ": "
-                             : ".",
-         f->is_online ? f->error : "");
-}
-
-bool stages_step(struct stages *s, const struct stages_follower *followers,
-                 size_t len, size_t others, uint64_t elapsed_ms)
-{
-    struct stage_tally t = tally_followers(s, followers, len);
-    bool is_late = elapsed_ms >= s->settle_ms + s->timeout_ms;
-
-    if (s->state != STAGES_HALTED && t.failed != NULL)
-        halt(s, "%s: %s", t.failed->name, t.failed->error);
-    if (s->state != STAGES_RUNNING)
+    if (!is_ready(t, budget)) {
+        timer->round_ms = 0;
         return false;
-    if (t.pending != NULL) {
-        if (is_late)
-            halt_for_timeout(s, t.pending);
-    } else if (len == 0 && others > 0) {
-        halt(s, "No follower can take part in stages, because each runs with "
-                "--once or has an older version of Firn.");
-    } else if (has_candidate(s, followers, len)) {
-        /* A stage whose followers were all withdrawn has verified nothing, so it is repeated. */
-        s->stage = t.stage;
-        start_next_stage(s, followers, len);
-    } else if (t.left_out <= t.admitted) {
-        return true;
-    } else if (is_late) {
-        /* They would all get the revision at once when they return. */
-        halt(s, "Most followers are offline (%zu of %zu).", t.left_out, len);
     }
+    if (timer->round_ms == 0)
+        timer->round_ms = now_ms;
+    if (t->count[HOST_UNCHECKED] > 0 || t->lost > budget)
+        return false;
+    if (now_ms <= timer->round_ms + RELEASE_ROUND_MS + timer->slack_ms)
+        return true;
+    timer->slack_ms = now_ms - timer->round_ms;
+    timer->round_ms = now_ms;
     return false;
+}
+
+/* The state in which a release ends once it is ready. */
+static enum release_state find_outcome(const struct host_tally *t,
+                                       size_t budget)
+{
+    size_t missing = t->lost + t->count[HOST_ABSENT];
+
+    if (missing > 0 && t->count[HOST_DONE] == 0)
+        return t->lost > 0 ? RELEASE_HALTED : RELEASE_WAITING;
+    return missing <= budget ? RELEASE_COMPLETED : RELEASE_WAITING;
+}
+
+/* No stage remains to be started. Returns whether `r` has changed. */
+static bool conclude(struct release *r, const struct fleet_view *v,
+                     struct host_tally t, size_t budget)
+{
+    enum release_state outcome = find_outcome(&t, budget);
+    size_t absent = t.count[HOST_ABSENT], tried = t.count[HOST_DONE] + t.lost;
+    /* The absent hosts would all get the content at once when they return. */
+    bool is_risky =
+        r->is_staged && outcome == RELEASE_WAITING && absent > tried;
+
+    if ((outcome == RELEASE_HALTED && t.count[HOST_FAILED] < t.lost) ||
+        (is_risky && v->now_ms < v->timer->since_ms + r->plan.settle_ms +
+                                     r->plan.timeout_ms))
+        return false;
+    record_lost(r, v);
+    if (outcome == RELEASE_HALTED) {
+        halt_for_failure(r, &t);
+    } else if (is_risky) {
+        halt(r, "Most followers are offline (%zu of %zu).", absent,
+             absent + tried);
+    } else {
+        /* The followers that could not take part in stages get the content only now. */
+        for (size_t i = 0; r->is_staged && i < v->len; i++)
+            if (v->targets[i].skip != SKIP_FORGOTTEN &&
+                rate_target(v, &v->targets[i]) == HOST_IGNORED)
+                outcome = RELEASE_RUNNING;
+        r->is_staged = false;
+        r->state = outcome;
+    }
+    return true;
+}
+
+/* After the stages, nothing needs protection, so a release that can end better runs again. */
+static bool reopen(struct release *r, const struct host_tally *t, size_t budget)
+{
+    if (r->is_staged || r->state == RELEASE_PAUSED || !is_ready(t, budget) ||
+        find_outcome(t, budget) <= r->state)
+        return false;
+    r->state = RELEASE_RUNNING;
+    r->cause[0] = '\0';
+    return true;
+}
+
+bool release_step(struct release *r, struct release_timer *timer,
+                  const struct rollout_target *targets, size_t len,
+                  size_t others, uint64_t now_ms)
+{
+    const struct fleet_view v = {r, targets, len, timer, now_ms};
+    size_t budget = release_budget(r->plan.tolerance, targets, len);
+    struct host_tally t;
+
+    assert(now_ms > 0);
+    if (r->state == RELEASE_NONE || r->state == RELEASE_COMPLETED)
+        return false;
+    if (timer->since_ms == 0)
+        timer->since_ms = now_ms;
+    t = tally_hosts(&v);
+    if (r->state != RELEASE_HALTED && t.count[HOST_FAILED] > budget) {
+        record_lost(r, &v);
+        halt_for_failure(r, &t);
+        return true;
+    }
+    if (r->state != RELEASE_RUNNING)
+        return reopen(r, &t, budget);
+    if (r->is_staged && count_hosts(targets, len, true) == 0 &&
+        others + count_hosts(targets, len, false) > 0) {
+        halt(r, "No follower can take part in stages, because each runs with "
+                "--once or has an older version of Firn.");
+        return true;
+    }
+    if (!run_round(timer, &t, budget, now_ms))
+        return false;
+    assert(t.lost <= budget && t.count[HOST_WORKING] == 0);
+    if (!r->is_staged || !has_candidate(&v, ""))
+        return conclude(r, &v, t, budget);
+    record_lost(r, &v);
+    start_next_stage(r, &v, t.stage);
+    return true;
+}
+
+/* ---- jobs -----------------------------------------------------------------*/
+
+/* Under other stages, the hosts that have the content, or may have it, form the first stage. */
+static void regroup_hosts(struct release *r,
+                          const struct rollout_target *targets, size_t len)
+{
+    r->admitted.len = 0;
+    for (size_t i = 0; i < len; i++) {
+        const struct rollout_target *t = &targets[i];
+
+        if (t->stage > 0 &&
+            (t->is_on_trial || t->state == TARGET_DONE || !t->is_online))
+            release_hosts_set(&r->admitted, release_host_id(&t->node, NULL), 1);
+    }
+    r->stage = r->admitted.len > 0;
+}
+
+bool release_repeat(struct release *r, const struct release_plan *plan,
+                    const struct rollout_target *targets, size_t len)
+{
+    bool is_twin = plan_equal(&r->plan, plan);
+
+    if (is_twin && (r->state == RELEASE_RUNNING || r->state == RELEASE_PAUSED))
+        return false;
+    /* Without health checks, an outcome does not age. */
+    if (!r->is_staged && r->state != RELEASE_HALTED &&
+        !has_watched(targets, len) &&
+        r->plan.tolerance.number + plan->tolerance.number == 0)
+        return false;
+    r->is_staged &= *plan->stages != '\0';
+    if (r->is_staged && strcmp(r->plan.stages, plan->stages) != 0)
+        regroup_hosts(r, targets, len);
+    r->plan = *plan;
+    if (r->state != RELEASE_PAUSED || !r->is_staged)
+        release_resume(r);
+    return true;
+}
+
+enum rollout_outcome release_judge(const struct release *r,
+                                   struct release_terms terms,
+                                   const struct rollout_target *targets,
+                                   size_t len)
+{
+    struct host_tally t = tally_hosts(&(struct fleet_view){r, targets, len});
+    size_t budget = release_budget(terms.tolerance, targets, len);
+    size_t absent = terms.allows_offline ? 0 : t.count[HOST_ABSENT];
+    size_t failed = t.count[HOST_FAILED];
+
+    if (r->is_staged)
+        return r->state == RELEASE_HALTED ? OUTCOME_IMPOSSIBLE : OUTCOME_OPEN;
+    if (failed > budget ||
+        (failed > 0 && failed == count_hosts(targets, len, false)))
+        return OUTCOME_IMPOSSIBLE;
+    if (t.count[HOST_WORKING] > 0 || t.count[HOST_DONE] == 0 ||
+        t.lost + absent > budget)
+        return OUTCOME_OPEN;
+    /* Only the leader's round proves that the hosts are healthy together. */
+    return r->state == RELEASE_NONE || r->state == RELEASE_COMPLETED ||
+                   (r->state == RELEASE_WAITING && terms.allows_offline) ||
+                   !has_watched(targets, len)
+               ? OUTCOME_SUCCESS
+               : OUTCOME_OPEN;
 }

@@ -1,79 +1,61 @@
-/* The stages in which a revision reaches its followers, and the decision when the next one starts.
- *
- *     RUNNING --each admitted follower has applied the revision--> the next stage, or the end
- *     RUNNING, PAUSED --a follower has failed--> HALTED
- *     RUNNING --a stage exceeds its time--> HALTED
- *     PAUSED, HALTED --stages_resume()--> RUNNING
+/* The decisions about a release: when a stage starts, how the release ends, and what a wait reports.
  *
  * A stage admits nodes, not single followers. It admits only nodes that are online; the others get
- * the revision when it has become the current one.
+ * the content after the last stage. A release without stages has only the final decision.
+ *
+ * Each function takes the targets that release_mark() has accepted. Those of one node are adjacent.
  *
  * Thread: any; no state, no I/O and no clock. */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "server/release/release.h"
+#include "server/release/target.h"
 
-#include "base/err.h"
-#include "crypto/id.h"
+/* A follower that should report, and has not for this long, counts as lost until it does. */
+#define RELEASE_SILENCE_MS 15000
+/* The hosts normally repeat their checks within this time. */
+#define RELEASE_ROUND_MS 3000
 
-#define STAGES_PLAN_MAX 255  /* bytes */
-#define STAGES_CAUSE_MAX 399 /* bytes */
-#define STAGES_NODES_MAX 512 /* further nodes get the revision at the end */
-#define STAGES_TIME_MAX_S 86400
+/* Complete a target with what the record says about it. Returns false if it is no target, because it
+ * is ephemeral and has stopped. */
+bool release_mark(const struct release *r, struct rollout_target *t);
 
-enum stages_state { STAGES_RUNNING, STAGES_PAUSED, STAGES_HALTED };
-const char *stages_state_name(enum stages_state s); /* "running", ... */
-
-struct stages_node {
-    uint32_t id;    /* stages_node_id() */
-    unsigned stage; /* from 1 */
+/* All that the leader remembers. The caller zeroes it when the record or the leader changes. */
+struct release_timer {
+    uint64_t since_ms; /* the first step */
+    uint64_t round_ms; /* the start of the round of checks; 0: none runs */
+    uint64_t slack_ms; /* by which that round may exceed RELEASE_ROUND_MS */
 };
 
-struct stages {
-    /* The sizes of the stages, separated by commas: a number of nodes, a percentage of the nodes
-     * with followers, or a label. The last size repeats; after a label, all other nodes follow. */
-    char plan[STAGES_PLAN_MAX + 1];
-    uint64_t settle_ms;  /* for which a follower must stay healthy */
-    uint64_t timeout_ms; /* of a stage, in addition to `settle_ms` */
-    enum stages_state state;
-    unsigned stage;                   /* the latest that has started; 0: none */
-    char cause[STAGES_CAUSE_MAX + 1]; /* HALTED: one line */
-    size_t len;
-    struct stages_node admitted[STAGES_NODES_MAX];
+/* The leader's step. `now_ms` is positive. `others` counts the followers that run with --once.
+ * Returns whether `r` has changed. */
+bool release_step(struct release *r, struct release_timer *timer,
+                  const struct rollout_target *targets, size_t len,
+                  size_t others, uint64_t now_ms);
+
+/* Another job has published the same content. Returns whether the hosts must try or check again. A
+ * twin of the job that runs changes nothing. */
+bool release_repeat(struct release *r, const struct release_plan *plan,
+                    const struct rollout_target *targets, size_t len);
+
+/* Set `planned_stage`, and return the number of stages if the targets stay as they are. */
+unsigned release_forecast(const struct release *r,
+                          struct rollout_target *targets, size_t len);
+
+/* What a wait accepts. */
+struct release_terms {
+    struct host_count tolerance;
+    bool allows_offline; /* in addition, unless such a host is on trial */
 };
 
-/* Write `plan` without stray spaces. ERR_INVALID; `em` may be NULL. */
-ERR_RESULT enum err stages_set_plan(struct stages *s, const char *plan,
-                                    struct errmsg *em);
+enum rollout_outcome { OUTCOME_OPEN, OUTCOME_SUCCESS, OUTCOME_IMPOSSIBLE };
 
-/* A collision only admits a node early. */
-uint32_t stages_node_id(const struct node_id *node);
-/* The stage that has admitted the node, or 0. */
-unsigned stages_find(const struct stages *s, const struct node_id *node);
+/* The result of a wait. Success needs one host that has the content. */
+enum rollout_outcome release_judge(const struct release *r,
+                                   struct release_terms terms,
+                                   const struct rollout_target *targets,
+                                   size_t len);
 
-/* A follower that can take part: it runs continuously, and its release knows stages. */
-struct stages_follower {
-    struct node_id node;
-    const char *name;   /* of the node */
-    const char *labels; /* as in images/labels.h */
-    bool is_online;
-    bool has_applied, has_failed; /* the staged revision */
-    bool
-        is_affected; /* it has tried a staged revision that was abandoned, so it goes first */
-    const char *error;
-};
-
-/* Advance `s`. `elapsed_ms` is the time since the stage or the state has changed. `others` counts the
- * followers that cannot take part. Returns true if the last stage has ended. */
-bool stages_step(struct stages *s, const struct stages_follower *followers,
-                 size_t len, size_t others, uint64_t elapsed_ms);
-
-/* Withdraw the admission of a node, which will not be waited for. */
-void stages_withdraw(struct stages *s, size_t index);
-void stages_resume(struct stages *s);
-
-/* The number of stages, including those that have started, if the followers stay as they are. */
-unsigned stages_count(const struct stages *s,
-                      const struct stages_follower *followers, size_t len);
+/* The number of hosts that `tolerance` stands for. */
+size_t release_budget(struct host_count tolerance,
+                      const struct rollout_target *targets, size_t len);

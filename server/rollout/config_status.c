@@ -7,35 +7,34 @@
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "base/loop.h"
 #include "server/kv/follow.h"
 #include "server/kv/kv.h"
 #include "server/node/node.h"
-#include "server/published/replicas.h"
+#include "server/release/reports.h"
 
 /* Followers that were waiting for the first revision have reported by then. */
 #define EARLY_MS 5000
 /* A stage takes about this much longer than its followers must stay healthy. */
 #define STAGE_OVERHEAD_MS 2000
+/* Reports are collected for this long, and a millisecond more for each follower. */
+#define BATCH_MS 10
 
-struct watched_report {
-    struct node_id node;
-    struct config_report report;
-};
-
-struct watched_reports {
-    struct watched_report *at; /* in the order of their keys */
-    size_t len, cap;
-    uint64_t
-        revision; /* of the keys when the read began; 0: it is incomplete */
+struct watched_keys {
+    struct follower_list list;
+    uint64_t revision; /* when the read began, plus 1; 0: it is incomplete */
 };
 
 struct follower_watch {
     struct rollouts *rollouts;
-    char prefix[CONFIG_KEY_SIZE];
+    char name[IMAGE_NAME_SIZE], prefix[CONFIG_KEY_SIZE];
     struct kv_follow *keys;
-    struct watched_reports current;
-    struct watched_reports next; /* replaces `current` after a complete read */
+    struct watched_keys current;
+    struct watched_keys next; /* replaces `current` after a complete read */
     bool is_reading;
+    struct host_report_watcher watcher;
+    struct timer *batch; /* collects the reports that arrive together */
+    bool is_batching;
     void (*changed)(void *arg);
     void *arg;
 };
@@ -47,17 +46,18 @@ static void begin_reports(void *arg)
     struct follower_watch *w = arg;
 
     w->is_reading = true;
-    w->next.len = 0;
+    w->next.list.len = 0;
     w->next.revision = node_kv_revision(w->rollouts->cfg.kv) + 1;
 }
 
 static void take_report(const struct kv_entry *e, void *arg)
 {
-    struct watched_reports *l = &((struct follower_watch *)arg)->next;
+    struct follower_watch *w = arg;
+    struct follower_list *l = &w->next.list;
     struct config_key key;
 
     if (ARRAY_GROW(l->at, l->len, l->cap) != ERR_OK)
-        l->revision = 0;
+        w->next.revision = 0;
     else if (config_key_parse(e->key, &key) == ERR_OK &&
              config_report_parse(e->value, &l->at[l->len].report) == ERR_OK)
         l->at[l->len++].node = key.node;
@@ -67,11 +67,31 @@ static void end_reports(void *arg)
 {
     struct follower_watch *w = arg;
 
-    free(w->current.at);
+    free(w->current.list.at);
     w->current = w->next;
-    w->next = (struct watched_reports){0};
+    w->next = (struct watched_keys){0};
     w->is_reading = false;
     w->changed(w->arg);
+}
+
+static void end_batch(struct timer *t, void *arg)
+{
+    struct follower_watch *w = arg;
+
+    w->is_batching = false;
+    w->changed(w->arg);
+}
+
+static void on_host_report(struct host_report_watcher *watcher,
+                           const struct host_report *now, struct slice old)
+{
+    struct follower_watch *w =
+        LIST_ENTRY(watcher, struct follower_watch, watcher);
+
+    if (w->is_batching || strncmp(now->key, w->prefix, strlen(w->prefix)) != 0)
+        return;
+    w->is_batching = true;
+    timer_start(w->batch, BATCH_MS + w->current.list.len);
 }
 
 enum err follower_watch_new(struct rollouts *r, const char *name,
@@ -83,19 +103,26 @@ enum err follower_watch_new(struct rollouts *r, const char *name,
 
     if (w == NULL)
         return ERR_NOMEM;
-    *w = (struct follower_watch){.rollouts = r, .changed = changed, .arg = arg};
+    *w = (struct follower_watch){.rollouts = r,
+                                 .watcher.fn = on_host_report,
+                                 .changed = changed,
+                                 .arg = arg};
+    snprintf(w->name, sizeof w->name, "%s", name);
     config_report_key(name, NULL, NULL, w->prefix);
-    e = kv_follow_new(&(struct kv_follow_config){.kv = r->cfg.kv,
-                                                 .prefix = w->prefix,
-                                                 .begin = begin_reports,
-                                                 .take = take_report,
-                                                 .end = end_reports,
-                                                 .arg = w},
-                      &w->keys);
+    host_reports_watch(r->cfg.reports, &w->watcher);
+    e = timer_new(r->cfg.node->loop, end_batch, w, &w->batch);
+    if (e == ERR_OK)
+        e = kv_follow_new(&(struct kv_follow_config){.kv = r->cfg.kv,
+                                                     .prefix = w->prefix,
+                                                     .begin = begin_reports,
+                                                     .take = take_report,
+                                                     .end = end_reports,
+                                                     .arg = w},
+                          &w->keys);
     if (e == ERR_OK)
         *out = w;
     else
-        free(w);
+        follower_watch_free(w);
     return e;
 }
 
@@ -103,204 +130,131 @@ void follower_watch_free(struct follower_watch *w)
 {
     if (w == NULL)
         return;
+    host_reports_unwatch(&w->watcher);
+    timer_free(w->batch);
     kv_follow_free(w->keys);
-    free(w->current.at);
-    free(w->next.at);
+    free(w->current.list.at);
+    free(w->next.list.at);
     free(w);
 }
 
-bool follower_watch_includes(struct follower_watch *w, uint64_t revision)
+const struct follower_list *follower_watch_read(struct follower_watch *w,
+                                                uint64_t revision)
 {
-    /* While no read runs, no report has changed since the last one. */
+    struct follower_list *l = &w->current.list;
+
+    /* While no read runs, no key has changed since the last one. */
     if (w->current.revision != 0 && !w->is_reading)
         w->current.revision = node_kv_revision(w->rollouts->cfg.kv) + 1;
-    return w->current.revision > revision;
-}
-
-/* ---- stages ---------------------------------------------------------------*/
-
-/* The followers that can take part in the stages of a record. */
-struct stage_followers {
-    struct stages_follower *at;
-    struct buf *labels; /* parallel to `at` */
-    size_t len, others;
-};
-
-static void clear_followers(struct stage_followers *l)
-{
+    if (w->current.revision <= revision)
+        return NULL;
     for (size_t i = 0; i < l->len; i++)
-        buf_clear(&l->labels[i]);
-    free(l->at);
-    free(l->labels);
-}
-
-static struct config_goal goal_of(const struct configuration *c,
-                                  const struct config_record *record)
-{
-    return (struct config_goal){record->last, record->attempt,
-                                record->at[0].signature.counter, c->epoch};
-}
-
-/* The caller always clears `out`. ERR_NOMEM */
-static enum err list_followers(const struct follower_watch *w,
-                               const struct configuration *c,
-                               const struct config_record *record,
-                               struct stage_followers *out)
-{
-    struct node *n = w->rollouts->cfg.node;
-    uint64_t current = record->at[record->current].number;
-    enum err e;
-
-    out->at = calloc(w->current.len + 1, sizeof *out->at);
-    out->labels = calloc(w->current.len + 1, sizeof *out->labels);
-    e = out->at != NULL && out->labels != NULL ? ERR_OK : ERR_NOMEM;
-    for (size_t i = 0; e == ERR_OK && i < w->current.len; i++) {
-        const struct node_id *node = &w->current.at[i].node;
-        const struct config_report *r = &w->current.at[i].report;
-        enum config_follower_state state =
-            config_report_state(r, goal_of(c, record));
-        struct buf *labels = &out->labels[out->len];
-
-        if (!node_is_member(n, node))
-            continue;
-        if (r->is_once || !r->knows_stages) {
-            out->others++;
-            continue;
-        }
-        buf_init(labels, SIZE_MAX);
-        e = rollouts_node_labels(w->rollouts, node, labels);
-        out->at[out->len++] = (struct stages_follower){
-            .node = *node,
-            .name = rollouts_node_name(w->rollouts, node),
-            .labels = (const char *)labels->ptr,
-            .is_online = config_node_is_online(n, node),
-            .has_applied = state == CONFIG_FOLLOWER_APPLIED,
-            .has_failed = state == CONFIG_FOLLOWER_FAILED,
-            .is_affected = r->applied > current || r->failed > current,
-            .error = r->error};
-    }
-    return e;
-}
-
-enum err config_status_step(const struct follower_watch *w,
-                            const struct configuration *c,
-                            struct config_record *record, uint64_t elapsed_ms)
-{
-    struct stage_followers l = {0};
-    enum err e = list_followers(w, c, record, &l);
-
-    if (e == ERR_OK &&
-        stages_step(&record->stages, l.at, l.len, l.others, elapsed_ms))
-        config_record_end_stages(record);
-    clear_followers(&l);
-    return e;
-}
-
-static enum err describe_stages(const struct follower_watch *w,
-                                const struct configuration *c,
-                                struct rollout_status *out)
-{
-    const struct stages *s = &c->stored.stages;
-    struct stage_followers l = {0};
-    enum err e = list_followers(w, c, &c->stored, &l);
-
-    out->is_staged = true;
-    out->is_paused = s->state == STAGES_PAUSED;
-    out->is_halted = s->state == STAGES_HALTED;
-    out->stage = s->stage;
-    if (e == ERR_OK)
-        out->stages = stages_count(s, l.at, l.len);
-    if (s->state == STAGES_RUNNING)
-        out->remaining_s = (out->stages - s->stage + (s->stage > 0)) *
-                           (s->settle_ms + STAGE_OVERHEAD_MS) / 1000;
-    if (out->is_halted)
-        snprintf(out->obstacle, sizeof out->obstacle,
-                 "The rollout of revision %" PRIu64 " has halted. %s",
-                 out->revision, s->cause);
-    clear_followers(&l);
-    return e;
+        (void)config_followers_update(w->rollouts->cfg.followers, w->name,
+                                      &l->at[i].node, &l->at[i].report);
+    return l;
 }
 
 /* ---- the status -----------------------------------------------------------*/
 
-static const char *explain_pending(const struct rollout_status *s,
-                                   const struct rollout_target *t,
-                                   const struct config_report *r)
+static enum err add_follower(struct rollouts *r, const struct configuration *c,
+                             const struct cluster_member *m,
+                             const struct config_report *report,
+                             struct rollout_status *out)
 {
-    if (s->is_staged && !r->knows_stages)
-        return "it has an older version of Firn, and gets the revision after "
-               "the last stage";
-    if (s->is_staged && t->stage == 0)
-        return "its stage has not started";
-    if (r->failed == 0 && *r->error != '\0')
-        return r->error;
-    return s->is_staged ? "it is applying the revision or checking its health"
-                        : "it has not applied the revision; is `firn follow` "
-                          "running?";
-}
+    struct rollout_target t = rollouts_make_target(r, m);
+    struct buf labels;
+    enum err e;
 
-static struct rollout_target make_target(const struct follower_watch *w,
-                                         const struct configuration *c,
-                                         const struct rollout_status *s,
-                                         const struct watched_report *at)
-{
-    struct node *n = w->rollouts->cfg.node;
-    enum config_follower_state state =
-        config_report_state(&at->report, goal_of(c, &c->stored));
-    struct rollout_target t = {
-        .node = at->node,
-        .name = rollouts_node_name(w->rollouts, &at->node),
-        .is_online = config_node_is_online(n, &at->node),
-        .is_consumer = node_is_consumer(n, &at->node),
-        .path = at->report.path,
-        .stage = stages_find(&c->stored.stages, &at->node),
-        .reason = ""};
-
-    if (state == CONFIG_FOLLOWER_FAILED) {
-        t.state = TARGET_FAILED;
-        t.reason = at->report.error;
-    } else if (state == CONFIG_FOLLOWER_PENDING) {
-        t.state = t.is_online ? TARGET_PENDING : TARGET_OFFLINE;
-        t.reason =
-            t.is_online ? explain_pending(s, &t, &at->report) : "it is offline";
+    out->ignored += report->is_once;
+    if (report->is_once ||
+        !config_report_target(report, &c->stored, c->epoch, &t))
+        return ERR_OK;
+    /* Such a node may not even learn of the revision. */
+    if (t.state == TARGET_PENDING && !t.is_stalled && !t.is_on_trial &&
+        host_reports_is_disk_full(r->cfg.reports, &m->id)) {
+        t.is_stalled = true;
+        t.reason = "its disk is full";
     }
-    return t;
+    buf_init(&labels, SIZE_MAX);
+    e = rollouts_node_labels(r, &m->id, &labels);
+    t.labels = (const char *)labels.ptr;
+    if (e == ERR_OK)
+        e = rollout_status_add(out, &t);
+    buf_clear(&labels);
+    return e;
 }
 
-enum err config_status_read(const struct follower_watch *w,
-                            const struct configuration *c, uint64_t revision,
+static void describe_stages(struct rollout_status *s)
+{
+    const struct release *r = &s->release;
+
+    s->is_paused = r->state == RELEASE_PAUSED;
+    s->is_halted = r->state == RELEASE_HALTED;
+    s->stages = release_forecast(r, s->targets, s->len);
+    if (r->state == RELEASE_RUNNING)
+        s->remaining_s = (s->stages - r->stage + (r->stage > 0)) *
+                         (r->plan.settle_ms + STAGE_OVERHEAD_MS) / 1000;
+    if (s->is_halted)
+        snprintf(s->obstacle, sizeof s->obstacle,
+                 "The rollout of revision %" PRIu64 " has halted. %s",
+                 s->revision, r->cause);
+}
+
+enum err config_status_read(struct rollouts *r, const struct follower_list *l,
+                            const struct configuration *c,
                             struct rollout_status *out)
 {
     const struct config_revision *newest = &c->stored.at[0];
+    const struct node *n = r->cfg.node;
     uint64_t now = clock_wall_ms();
     enum err e = ERR_OK;
 
     out->revision = newest->number;
+    out->is_rollback = newest->rollback_of != 0;
+    out->hash = newest->hash;
+    out->bytes = newest->bytes;
+    out->release = c->stored.release;
     snprintf(out->title, sizeof out->title, "revision %" PRIu64 " of %s",
              newest->number, c->name);
     out->is_early = c->stored.len == 1 && now >= newest->published_ms &&
                     now < newest->published_ms + EARLY_MS;
-    if (c->stored.current > 0)
-        e = describe_stages(w, c, out);
-    for (size_t i = 0; e == ERR_OK && i < w->current.len; i++) {
-        const struct watched_report *at = &w->current.at[i];
-        struct rollout_target t = make_target(w, c, out, at);
+    for (size_t i = 0; e == ERR_OK && n->cluster.now != NULL && i < l->len;
+         i++) {
+        const struct cluster_member *m =
+            members_get(n->cluster.now->members, &l->at[i].node);
 
-        if (!node_is_member(w->rollouts->cfg.node, &at->node))
-            continue;
-        if (at->report.is_once)
-            out->ignored++;
-        else
-            e = rollout_status_add(out, &t);
+        if (m != NULL)
+            e = add_follower(r, c, m, &l->at[i].report, out);
     }
-    if (revision != 0 && revision != newest->number)
-        snprintf(out->obstacle, sizeof out->obstacle,
-                 "The newest revision of %s is %" PRIu64 ", not %" PRIu64 ".",
-                 c->name, newest->number, revision);
-    else if (out->len == 0 && !out->is_early && !out->is_staged)
+    if (out->release.is_staged)
+        describe_stages(out);
+    else if (out->len == 0 && !out->is_early)
         snprintf(out->obstacle, sizeof out->obstacle,
                  "The rollout has no targets, because no `firn follow %s` runs "
                  "continuously.",
                  c->name);
     return e;
+}
+
+void config_status_select(const struct configuration *c, uint64_t revision,
+                          const struct hash *hash, struct rollout_status *s)
+{
+    const struct config_revision *own =
+        config_record_find(&c->stored, revision);
+
+    if (own != NULL && hash != NULL && !hash_equal(&own->hash, hash)) {
+        snprintf(s->obstacle, sizeof s->obstacle,
+                 "Revision %" PRIu64
+                 " of %s was undone, and other content has its number now.",
+                 revision, c->name);
+    } else if (revision != s->revision) {
+        if (own != NULL && hash != NULL && own->applied > 0 &&
+            !config_record_is_undone(&c->stored, revision))
+            s->earlier = own->outcome;
+        snprintf(s->obstacle, sizeof s->obstacle,
+                 "%sThe newest revision of %s is %" PRIu64 ", not %" PRIu64 ".",
+                 s->earlier == RELEASE_COMPLETED ? "The rollout has completed. "
+                                                 : "",
+                 c->name, s->revision, revision);
+    }
 }

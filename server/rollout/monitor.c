@@ -109,7 +109,7 @@ static void compare_image(const struct rollout_monitor *m,
                  s->len == 1 ? "" : "s");
         report(m, k, "started", text);
     }
-    (void)rollout_judge(s, false, text);
+    (void)rollout_judge(s, (struct release_terms){0}, text);
     if (k->is_paused != s->is_paused)
         report(m, k, s->is_paused ? "paused" : "resumed", text);
     if (!k->has_failed && s->counts[TARGET_FAILED] > 0)
@@ -155,12 +155,12 @@ void rollout_monitor_check_images(struct rollout_monitor *m)
 /* ---- configurations -------------------------------------------------------*/
 
 static void compare_stages(const struct rollout_monitor *m,
-                           struct known_rollout *k, const struct stages *s,
+                           struct known_rollout *k, const struct release *s,
                            uint64_t revision)
 {
-    enum rollout_state state = s->state == STAGES_HALTED   ? ROLLOUT_FAILED
-                               : s->state == STAGES_PAUSED ? ROLLOUT_PAUSED
-                                                           : ROLLOUT_RUNNING;
+    enum rollout_state state = s->state == RELEASE_HALTED   ? ROLLOUT_FAILED
+                               : s->state == RELEASE_PAUSED ? ROLLOUT_PAUSED
+                                                            : ROLLOUT_RUNNING;
     char text[ROLLOUT_MESSAGE_SIZE];
 
     if (k->revision != revision) {
@@ -169,14 +169,14 @@ static void compare_stages(const struct rollout_monitor *m,
         k->summary.state = ROLLOUT_RUNNING;
         snprintf(text, sizeof text,
                  "Delivering revision %" PRIu64 " in the stages %s.", revision,
-                 s->plan);
+                 s->plan.stages);
         report(m, k, "started", text);
     }
-    snprintf(text, sizeof text,
-             "Revision %" PRIu64
-             " is in stage %u, and offered to %zu node%s.%s%s",
-             revision, s->stage, s->len, s->len == 1 ? "" : "s",
-             *s->cause != '\0' ? " " : "", s->cause);
+    snprintf(
+        text, sizeof text,
+        "Revision %" PRIu64 " is in stage %u, and offered to %zu node%s.%s%s",
+        revision, s->stage, s->admitted.len, s->admitted.len == 1 ? "" : "s",
+        *s->cause != '\0' ? " " : "", s->cause);
     if (state != k->summary.state)
         report(m, k,
                state == ROLLOUT_RUNNING ? "resumed" : rollout_state_name(state),
@@ -224,7 +224,7 @@ void rollout_monitor_check_configs(struct rollout_monitor *m)
             c->stored.current > 0 ? find_or_add(m, c->name, "") : NULL;
 
         if (k != NULL)
-            compare_stages(m, k, &c->stored.stages, c->stored.last);
+            compare_stages(m, k, &c->stored.release, c->stored.last);
     }
     m->has_checked_configs |= node_kv_is_current(m->rollouts->cfg.kv);
 }

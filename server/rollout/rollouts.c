@@ -6,6 +6,7 @@
 #include "images/copies.h"
 #include "server/kv/labels.h"
 #include "server/node/node.h"
+#include "server/published/replicas.h"
 #include "server/rollout/deliveries.h"
 #include "server/rollout/monitor.h"
 #include "server/rollout/progress_queries.h"
@@ -24,6 +25,17 @@ const char *rollouts_node_name(const struct rollouts *r,
         return n->name;
     /* The link record of a consumer may claim any name. */
     return m != NULL && m->is_consumer ? m->name : node_name_of(n, node);
+}
+
+struct rollout_target rollouts_make_target(const struct rollouts *r,
+                                           const struct cluster_member *m)
+{
+    return (struct rollout_target){
+        .node = m->id,
+        .name = rollouts_node_name(r, &m->id),
+        .is_online = config_node_is_online(r->cfg.node, &m->id),
+        .is_consumer = m->is_consumer,
+        .is_ephemeral = m->is_ephemeral};
 }
 
 enum err rollouts_node_labels(const struct rollouts *r,

@@ -14,6 +14,8 @@
 #include "server/rollout/status.h"
 
 struct catalogue;
+struct cluster_member;
+struct config_followers;
 struct configs;
 struct copies;
 struct host_reports;
@@ -39,6 +41,7 @@ struct rollouts_config {
     struct catalogue *catalogue;
     struct copies *copies;
     struct configs *configs;
+    struct config_followers *followers;
     struct label_keys *labels;
     struct host_reports *reports;
     void (*news)(const struct rollout_news *news, void *arg);
@@ -72,6 +75,9 @@ void rollouts_note_configs(struct rollouts *r);
 /* The name of this node or of a member, or "". */
 const char *rollouts_node_name(const struct rollouts *r,
                                const struct node_id *node);
+/* The fields of a target that describe the member, except for the labels. */
+struct rollout_target rollouts_make_target(const struct rollouts *r,
+                                           const struct cluster_member *m);
 /* Write the labels of a member as a string, including the changes that it has not applied yet. The
  * errors are those of buf_add(). */
 ERR_RESULT enum err rollouts_node_labels(const struct rollouts *r,

@@ -10,16 +10,17 @@
 #include "server/published/replicas.h"
 #include "server/rollout/config_status.h"
 
-/* The stages of one configuration. */
+/* The release of one configuration. */
 struct stage_run {
     struct list node;
     struct stage_driver *driver;
     struct follower_watch *watch;
     struct config_change change;
     bool is_changing;
-    uint64_t key_revision; /* of the record since `since_ms` */
-    uint64_t since_ms;
+    uint64_t key_revision; /* of the record that `timer` belongs to */
+    struct release_timer timer;
     uint64_t retry_ms;
+    uint64_t idle_until_ms; /* or until a report changes */
 };
 
 struct stage_driver {
@@ -30,6 +31,7 @@ struct stage_driver {
 };
 
 #define RETRY_MS 1000
+#define IDLE_MS 5000 /* between the steps of a release that is not running */
 
 static uint64_t now_ms(const struct stage_driver *k)
 {
@@ -60,23 +62,30 @@ static bool is_driver(const struct stage_driver *k)
 
 /* ---- one step -------------------------------------------------------------*/
 
-/* ERR_AGAIN: the local reports may be older than the record. */
+/* ERR_AGAIN: the record stays as it is. */
 static enum err step_record(struct config_change *x,
                             struct config_record *record)
 {
     struct stage_run *run = LIST_ENTRY(x, struct stage_run, change);
-    const struct configuration *c =
-        configs_find(run->driver->rollouts->cfg.configs, x->name);
+    struct rollouts *r = run->driver->rollouts;
+    const struct configuration *c = configs_find(r->cfg.configs, x->name);
+    const struct follower_list *followers;
+    struct rollout_status s = {0};
+    enum err e;
 
-    if (run->driver->is_closed || record->current == 0 ||
-        !follower_watch_includes(run->watch, c->key_revision))
+    if (run->driver->is_closed || record->len == 0 ||
+        (followers = follower_watch_read(run->watch, c->key_revision)) == NULL)
         return ERR_AGAIN;
     if (run->key_revision != c->key_revision) {
         run->key_revision = c->key_revision;
-        run->since_ms = now_ms(run->driver);
+        run->timer = (struct release_timer){0};
     }
-    return config_status_step(run->watch, c, record,
-                              now_ms(run->driver) - run->since_ms);
+    e = config_status_read(r, followers, c, &s);
+    if (e == ERR_OK && !release_step(&record->release, &run->timer, s.targets,
+                                     s.len, s.ignored, now_ms(run->driver)))
+        e = ERR_AGAIN;
+    rollout_status_clear(&s);
+    return e;
 }
 
 static void on_stepped(struct config_change *x, enum err e)
@@ -91,16 +100,17 @@ static void on_stepped(struct config_change *x, enum err e)
 /* The step is tried on the local copy first, so that waiting causes no request to the leader. */
 static void advance(struct stage_run *run, const struct configuration *c)
 {
-    struct config_record *trial = &run->change.record;
+    uint64_t now = now_ms(run->driver);
 
-    if (run->is_changing || now_ms(run->driver) < run->retry_ms)
+    if (run->is_changing || now < run->retry_ms ||
+        (c->stored.release.state != RELEASE_RUNNING &&
+         run->key_revision == c->key_revision && now < run->idle_until_ms))
         return;
-    *trial = c->stored;
-    if (step_record(&run->change, trial) != ERR_OK ||
-        (trial->current == c->stored.current &&
-         trial->stages.state == c->stored.stages.state &&
-         trial->stages.len == c->stored.stages.len))
+    run->change.record = c->stored;
+    if (step_record(&run->change, &run->change.record) != ERR_OK) {
+        run->idle_until_ms = now + IDLE_MS;
         return;
+    }
     run->is_changing = true;
     configs_change(run->driver->rollouts->cfg.configs, &run->change);
 }
@@ -109,7 +119,10 @@ static void advance(struct stage_run *run, const struct configuration *c)
 
 static void on_reports(void *arg)
 {
-    stage_driver_reconcile(arg);
+    struct stage_run *run = arg;
+
+    run->idle_until_ms = 0;
+    stage_driver_reconcile(run->driver);
 }
 
 static void start_run(struct stage_driver *k, const struct configuration *c)
@@ -121,12 +134,14 @@ static void start_run(struct stage_driver *k, const struct configuration *c)
                    c->name) == 0)
             return;
     run = calloc(1, sizeof *run);
-    if (run == NULL || follower_watch_new(k->rollouts, c->name, on_reports, k,
-                                          &run->watch) != ERR_OK) {
+    if (run == NULL)
+        return;
+    run->driver = k;
+    if (follower_watch_new(k->rollouts, c->name, on_reports, run,
+                           &run->watch) != ERR_OK) {
         free(run);
         return;
     }
-    run->driver = k;
     run->change.edit = step_record;
     run->change.done = on_stepped;
     memcpy(run->change.name, c->name, sizeof c->name);
@@ -142,7 +157,11 @@ static void free_run(struct stage_run *run)
 
 static bool needs_driver(const struct configuration *c)
 {
-    return c->stored.current > 0 && c->stored.stages.state != STAGES_HALTED;
+    const struct release *r = &c->stored.release;
+
+    return r->is_staged
+               ? r->state != RELEASE_HALTED
+               : r->state != RELEASE_NONE && r->state != RELEASE_COMPLETED;
 }
 
 static void run_pass(struct defer *defer)

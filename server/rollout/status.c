@@ -32,6 +32,8 @@ const char *rollout_state_name(enum rollout_state s)
 
 void rollout_status_clear(struct rollout_status *s)
 {
+    for (size_t i = 0; i < s->len; i++)
+        free((char *)s->targets[i].labels);
     free(s->targets);
     memset(s, 0, sizeof *s);
 }
@@ -41,12 +43,15 @@ enum err rollout_status_add(struct rollout_status *s,
 {
     enum err e = ARRAY_GROW(s->targets, s->len, s->cap);
     size_t at = s->len;
+    char *labels = NULL;
 
-    if (e != ERR_OK)
-        return e;
+    if (e != ERR_OK ||
+        (t->labels != NULL && (labels = strdup(t->labels)) == NULL))
+        return ERR_NOMEM;
     for (; at > 0 && strverscmp(s->targets[at - 1].name, t->name) > 0; at--)
         s->targets[at] = s->targets[at - 1];
     s->targets[at] = *t;
+    s->targets[at].labels = labels;
     s->len++;
     s->counts[t->state]++;
     s->stalled += t->is_stalled;
@@ -57,7 +62,7 @@ enum rollout_state rollout_status_state(const struct rollout_status *s)
 {
     if (s->is_halted)
         return ROLLOUT_FAILED;
-    if (s->is_staged)
+    if (s->release.is_staged)
         return s->is_paused ? ROLLOUT_PAUSED : ROLLOUT_RUNNING;
     if (s->len == 0 || (*s->version == '\0' && s->revision == 0))
         return ROLLOUT_IDLE;
@@ -75,16 +80,19 @@ bool rollout_is_stuck(const struct rollout_status *s)
 }
 
 static enum rollout_outcome find_outcome(const struct rollout_status *s,
-                                         bool allows_offline)
+                                         struct release_terms terms)
 {
-    /* During stages, a failure first becomes a halt, whose cause is the obstacle. */
-    if (*s->obstacle != '\0' || (s->counts[TARGET_FAILED] > 0 && !s->is_staged))
-        return OUTCOME_IMPOSSIBLE;
-    if (s->is_staged || s->is_early || s->counts[TARGET_PENDING] > 0 ||
-        s->counts[TARGET_DONE] == 0 ||
-        (s->counts[TARGET_OFFLINE] > 0 && !allows_offline))
+    enum rollout_outcome outcome;
+
+    if (s->is_unconfirmed)
         return OUTCOME_OPEN;
-    return OUTCOME_SUCCESS;
+    if (s->earlier == RELEASE_COMPLETED ||
+        (s->earlier == RELEASE_WAITING && terms.allows_offline))
+        return OUTCOME_SUCCESS;
+    if (*s->obstacle != '\0')
+        return OUTCOME_IMPOSSIBLE;
+    outcome = release_judge(&s->release, terms, s->targets, s->len);
+    return outcome == OUTCOME_SUCCESS && s->is_early ? OUTCOME_OPEN : outcome;
 }
 
 static void append(char message[static ROLLOUT_MESSAGE_SIZE], const char *text)
@@ -136,14 +144,17 @@ void rollout_summarize(const struct rollout_status *s,
         snprintf(out, ROLLOUT_MESSAGE_SIZE, "%zu of %zu %s %s.",
                  s->counts[TARGET_DONE], s->len,
                  s->len == 1 ? "target has" : "targets have", s->title);
+    if (s->is_unconfirmed)
+        append(out, " This node cannot confirm that, because it does not reach "
+                    "a majority of the voters.");
 }
 
 enum rollout_outcome rollout_judge(const struct rollout_status *s,
-                                   bool allows_offline,
+                                   struct release_terms terms,
                                    char message[static ROLLOUT_MESSAGE_SIZE])
 {
     rollout_summarize(s, message);
     if (*s->obstacle == '\0')
         name_targets(s, message);
-    return find_outcome(s, allows_offline);
+    return find_outcome(s, terms);
 }

@@ -1,5 +1,4 @@
-/* The status of one rollout, of an image or of a configuration, and the one meaning of "finished":
- * a wait succeeds only if there are targets and all of them have the content.
+/* The status of one rollout, of an image or of a configuration, in figures and in words.
  *
  * Thread: any; no state. The strings of a status are borrowed from the modules that fill it, and
  * are valid until the next event of the loop. */
@@ -12,30 +11,9 @@
 #include "base/err.h"
 #include "crypto/id.h"
 #include "images/image_name.h"
-#include "images/progress.h"
+#include "server/release/stages.h"
 
-enum target_state {
-    TARGET_DONE,
-    TARGET_PENDING,
-    TARGET_OFFLINE, /* and not known to have the content */
-    TARGET_FAILED,  /* it will not get the content without an intervention */
-    TARGET_STATES
-};
 const char *target_state_name(enum target_state s); /* "done", ... */
-
-/* A node, or one follower on a node. */
-struct rollout_target {
-    struct node_id node;
-    const char *name; /* of the node */
-    bool is_online, is_consumer;
-    enum target_state state;
-    bool is_stalled;    /* PENDING: its latest attempt has failed */
-    const char *reason; /* a clause, or the error of a follower; "" if DONE */
-    const char *path;   /* of a follower; otherwise NULL */
-    unsigned stage;     /* that has admitted it; 0: none */
-    bool has_progress;
-    struct progress_report progress;
-};
 
 enum rollout_state {
     ROLLOUT_IDLE, /* there is no version, or no target */
@@ -56,11 +34,15 @@ struct rollout_status {
     /* What is delivered, as in "web:42" or "revision 7 of nginx". */
     char title[ROLLOUT_TITLE_SIZE];
     char version[IMAGE_NAME_SIZE]; /* of an image; "": there is none */
-    bool is_preload;
-    uint64_t bytes;    /* of that version */
-    uint64_t revision; /* of a configuration */
-    bool is_staged;    /* the revision is not the current one yet */
-    unsigned stage, stages;
+    bool is_preload, is_rollback;
+    struct hash hash; /* of the content; zero: unknown */
+    uint64_t bytes;
+    uint64_t revision;      /* of a configuration */
+    struct release release; /* zeroed if the content has none */
+    unsigned stages;        /* as expected; 0 unless the release is staged */
+    /* The client waits for an earlier release, which has ended in this state. */
+    enum release_state earlier;
+    bool is_unconfirmed; /* the node cannot reach a majority */
     bool is_paused, is_halted;
     bool is_early; /* the first targets may still be about to report */
     /* A sentence that says why no wait can succeed, apart from the targets; or "". */
@@ -75,7 +57,7 @@ struct rollout_status {
 };
 
 void rollout_status_clear(struct rollout_status *s);
-/* ERR_NOMEM */
+/* The function copies the labels, if `t` has them. ERR_NOMEM */
 ERR_RESULT enum err rollout_status_add(struct rollout_status *s,
                                        const struct rollout_target *t);
 
@@ -87,10 +69,7 @@ bool rollout_is_stuck(const struct rollout_status *s);
 void rollout_summarize(const struct rollout_status *s,
                        char out[static ROLLOUT_MESSAGE_SIZE]);
 
-enum rollout_outcome { OUTCOME_OPEN, OUTCOME_SUCCESS, OUTCOME_IMPOSSIBLE };
-
-/* The result of a wait. With `allows_offline`, offline targets do not count, but one target must have
- * the content. `message` gets the summary, and the reasons of the first targets without the content. */
+/* The result of a wait. `message` gets the summary, and the reasons of the first targets without the content. */
 enum rollout_outcome rollout_judge(const struct rollout_status *s,
-                                   bool allows_offline,
+                                   struct release_terms terms,
                                    char message[static ROLLOUT_MESSAGE_SIZE]);

@@ -5,7 +5,8 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "server/published/record.h"
+#include "server/published/report.h"
+#include "server/release/stages.h"
 
 static struct slice slice_of(const char *text)
 {
@@ -32,6 +33,11 @@ static void try_key(struct slice input)
 static void try_record(struct slice input)
 {
     struct config_record record, again;
+    struct rollout_target t = {.name = "",
+                               .labels = "",
+                               .reason = "",
+                               .is_online = true,
+                               .takes_stages = true};
     char *text;
 
     if (config_record_parse(input, &record) != ERR_OK)
@@ -45,13 +51,9 @@ static void try_record(struct slice input)
     REQUIRE(config_record_parse(slice_of(text), &again) == ERR_OK);
     REQUIRE(again.last == record.last && again.len == record.len &&
             again.current == record.current &&
-            again.stages.len == record.stages.len);
-    if (record.current > 0)
-        (void)stages_step(
-            &again.stages,
-            &(struct stages_follower){
-                .name = "", .labels = "", .error = "", .is_online = true},
-            1, 0, 0);
+            again.release.admitted.len == record.release.admitted.len);
+    (void)release_mark(&again.release, &t);
+    (void)release_step(&again.release, &(struct release_timer){0}, &t, 1, 0, 1);
     for (size_t i = 0; i < record.len; i++)
         REQUIRE(strcmp(again.at[i].signature.text,
                        record.at[i].signature.text) == 0);

@@ -95,10 +95,11 @@ static enum err print_revision(const struct cli *c, const json_t *v,
     return ERR_OK;
 }
 
-static void add_stages(struct path *p, const struct opts *o)
+static void add_plan(struct path *p, const struct opts *o)
 {
-    if (!opts_has(o, "stages"))
+    if (!publish_is_strict(o))
         return;
+    path_query(p, "tolerate", opts_value(o, "tolerate"));
     path_query(p, "stages", opts_value(o, "stages"));
     path_query(p, "settle", opts_value(o, "settle"));
     path_query(p, "stage_timeout", opts_value(o, "timeout"));
@@ -113,10 +114,10 @@ static void warn_of_stages(struct cli *c, const char *plan)
     free(copy);
 }
 
-/* Send a request that makes a revision, and print the result. `*revision` receives its number. */
+/* Send a request that makes a revision, and print the result. */
 static enum err make_revision(struct cli *c, const struct opts *o,
                               struct path *p, struct http_request rq,
-                              uint64_t *revision, struct errmsg *em)
+                              struct published *out, struct errmsg *em)
 {
     json_auto_t *v = NULL;
     unsigned timeout_s;
@@ -126,7 +127,7 @@ static enum err make_revision(struct cli *c, const struct opts *o,
     snprintf(wait, sizeof wait, "%u",
              timeout_s < NODE_WAIT_MAX_S ? timeout_s : NODE_WAIT_MAX_S);
     path_query(p, "wait", wait);
-    add_stages(p, o);
+    add_plan(p, o);
     rq.path = path_text(p);
     if (e == ERR_OK)
         e = send_change(c, o, rq, &v, em);
@@ -136,7 +137,9 @@ static enum err make_revision(struct cli *c, const struct opts *o,
     if (e == ERR_OK && json_is_false(json_object_get(v, "replicated")))
         cli_note(c, "Warning: no other member has a replica yet. If this node "
                     "is lost, so is the revision.");
-    *revision = api_u64(v, "revision", 0);
+    *out = published_read(v);
+    if (e == ERR_OK && publish_is_strict(o))
+        publish_warn(c, o);
     if (e == ERR_OK && opts_has(o, "stages"))
         warn_of_stages(c, opts_value(o, "stages"));
     if (e == ERR_OK && opts_has(o, "stages") &&
@@ -147,18 +150,9 @@ static enum err make_revision(struct cli *c, const struct opts *o,
     return e;
 }
 
-static enum err await_followers(struct cli *c, const struct opts *o,
-                                uint64_t revision, struct errmsg *em)
-{
-    if (!opts_has(o, "wait"))
-        return ERR_OK;
-    return opts_has(o, "stages") ? publish_wait_stages(c, o, revision, em)
-                                 : publish_wait(c, o, true, em);
-}
-
 static enum err upload_tree(struct cli *c, const struct opts *o,
                             const struct signer *signer, struct tar_source *tar,
-                            uint64_t *revision, struct errmsg *em)
+                            struct published *out, struct errmsg *em)
 {
     path_auto_t p = {0};
     enum err e = ERR_OK;
@@ -178,7 +172,7 @@ static enum err upload_tree(struct cli *c, const struct opts *o,
                                                 .size = HTTP_SIZE_UNKNOWN,
                                                 .type = "application/x-tar",
                                                 .awaits_consent = true},
-                          revision, em);
+                          out, em);
     return e;
 }
 
@@ -200,8 +194,8 @@ static bool is_reuse_refused(const struct cli *c)
  * signature always covers what was read, and never a cached hash. */
 static enum err upload_changes(struct cli *c, const struct opts *o,
                                const struct signer *signer,
-                               const struct tree_list *list, uint64_t *revision,
-                               struct errmsg *em)
+                               const struct tree_list *list,
+                               struct published *out, struct errmsg *em)
 {
     struct stat_cache *cache;
     struct tar_source tar;
@@ -211,13 +205,13 @@ static enum err upload_changes(struct cli *c, const struct opts *o,
     snprintf(scope, sizeof scope, "config:%s", opts_arg(o, 0));
     cache = stat_cache_open(list, scope, opts_has(o, "checksum"));
     tar_source_init(&tar, list, cache, true, em);
-    e = upload_tree(c, o, signer, &tar, revision, em);
+    e = upload_tree(c, o, signer, &tar, out, em);
     if (e != ERR_OK && tar.reuses && is_reuse_refused(c)) {
         *em = (struct errmsg){0};
         c->problem[0] = '\0';
         tar_source_clear(&tar);
         tar_source_init(&tar, list, cache, false, em);
-        e = upload_tree(c, o, signer, &tar, revision, em);
+        e = upload_tree(c, o, signer, &tar, out, em);
     }
     tar_source_clear(&tar);
     stat_cache_close(cache);
@@ -228,7 +222,7 @@ static enum err publish_path(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
     struct tree_list list = {0};
-    uint64_t revision = 0;
+    struct published made = {0};
     struct signer *signer = NULL;
     enum err e = publish_tree_read(c, opts_arg(o, 1), o, &list, em);
 
@@ -237,10 +231,11 @@ static enum err publish_path(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)
-        e = upload_changes(c, o, signer, &list, &revision, em);
+        e = upload_changes(c, o, signer, &list, &made, em);
     signer_close(signer);
     tree_list_clear(&list);
-    return e == ERR_OK ? await_followers(c, o, revision, em) : e;
+    return e == ERR_OK && opts_has(o, "wait") ? publish_wait(c, o, &made, em)
+                                              : e;
 }
 
 /* Revision 0 selects the default. The caller frees `*out`. */
@@ -275,6 +270,7 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
                                  struct errmsg *em)
 {
     const char *target = opts_arg(o, 1);
+    struct published made = {0};
     uint64_t revision = 0;
     path_auto_t p = {0};
     char *text = NULL;
@@ -294,9 +290,10 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
     start_path(&p, o, "/rollback");
     e = make_revision(c, o, &p,
                       (struct http_request){.method = "POST", .json = text},
-                      &revision, em);
+                      &made, em);
     free(text);
-    return e == ERR_OK ? await_followers(c, o, revision, em) : e;
+    return e == ERR_OK && opts_has(o, "wait") ? publish_wait(c, o, &made, em)
+                                              : e;
 }
 
 static enum err publish_delete(struct cli *c, const struct opts *o,
@@ -336,6 +333,7 @@ static const struct opt publish_options[] = {
     {"wait", 0, NULL, OPT_NOTHING, "wait until the followers have applied it"},
     {"timeout", 0, "TIME", OPT_NOTHING,
      "wait so long for a replica and for followers (60s)"},
+    ROLLOUT_OPT_TOLERATE,
     ROLLOUT_OPT_ALLOW_OFFLINE,
     {"status", 0, NULL, OPT_NOTHING, "show which follower has which revision"},
     {"history", 0, NULL, OPT_NOTHING, "list the latest ten revisions"},
@@ -344,7 +342,8 @@ static const struct opt publish_options[] = {
     {"resume", 0, NULL, OPT_NOTHING, "continue after a pause or a halt"},
     {"list", 0, NULL, OPT_NOTHING, "list all configurations"},
     {"delete", 0, NULL, OPT_NOTHING, "delete the configuration"},
-    {"forget", 0, NULL, OPT_NOTHING, "remove a follower from the status"},
+    {"forget", 0, NULL, OPT_NOTHING,
+     "drop a follower from the status and the release"},
     {0},
 };
 
@@ -355,22 +354,22 @@ static const struct publish_action {
     const char *allows; /* other options */
     cmd_fn *run;
 } actions[] = {
-    {"status", "--status NAME", 1, 1, "wait timeout allow-offline",
+    {"status", "--status NAME", 1, 1, "wait timeout tolerate allow-offline",
      publish_status},
     {"pause", "--pause NAME", 1, 1, "", publish_pause},
-    {"resume", "--resume NAME", 1, 1, "wait timeout allow-offline",
+    {"resume", "--resume NAME", 1, 1, "wait timeout tolerate allow-offline",
      publish_pause},
     {"history", "--history NAME", 1, 1, "", publish_history},
     {"rollback", "--rollback NAME [REVISION]", 1, 2,
      "message sign expires if-revision stages settle wait timeout "
-     "allow-offline",
+     "tolerate allow-offline",
      publish_rollback},
     {"list", "--list", 0, 0, "", publish_list},
     {"delete", "--delete NAME", 1, 1, "if-revision", publish_delete},
     {"forget", "--forget NAME NODE [PATH]", 2, 3, "", publish_forget},
     {NULL, "NAME PATH", 2, 2,
      "message exclude links checksum sign expires if-revision stages settle "
-     "wait timeout allow-offline",
+     "wait timeout tolerate allow-offline",
      publish_path},
 };
 
@@ -424,7 +423,8 @@ static enum err cmd_publish(struct cli *c, const struct opts *o,
         }
     }
     if (strstr(a->allows, "stages") != NULL && !opts_has(o, "stages") &&
-        (opts_has(o, "settle") || opts_has(o, "allow-offline"))) {
+        (opts_has(o, "settle") ||
+         (opts_has(o, "allow-offline") && !publish_is_strict(o)))) {
         err_set(em, "--settle and --allow-offline need --stages.");
         return ERR_INVALID;
     }
@@ -469,6 +469,12 @@ const struct cmd publish_commands[] = {
          "if all\n"
          "running followers have the revision, including the offline ones.\n"
          "\n"
+         "--tolerate lets the release finish without some hosts that have "
+         "failed,\n"
+         "are offline or do not report. The command names them. Publishing "
+         "the\n"
+         "same content again joins its release, with the new options.\n"
+         "\n"
          "Instead of PATH, --status, --history, --pause, --resume and --delete "
          "take\n"
          "only NAME. --rollback takes NAME and a revision, by default the "
@@ -477,7 +483,7 @@ const struct cmd publish_commands[] = {
          "new\n"
          "number. --forget takes NAME, a node and optionally the path of a "
          "follower\n"
-         "that no longer runs.\n"
+         "that no longer runs, or that the present release should skip.\n"
          "\n"
          "With --sign, unchanged content gets a new signature, and --rollback\n"
          "accepts only a revision that has a trusted signature.\n"

@@ -195,7 +195,7 @@ static const json_t *find_previous(const struct signer *signer,
             continue;
         if ((has_outcome(newest, "staged") ||
              ((restored == 0 || api_u64(item, "revision", 0) < restored) &&
-              !is_same_content(&s, &now))) &&
+              !api_flag(item, "rolled_back") && !is_same_content(&s, &now))) &&
             s.counter > api_u64(best, "counter", 0) &&
             signer_recognizes(signer, &s, item))
             best = item;

@@ -271,19 +271,29 @@ static const char *current_error(const json_t *item)
                : "";
 }
 
+static const char *remark_on(const json_t *item)
+{
+    if (json_is_false(json_object_get(item, "online")))
+        return strcmp(api_str(item, "state"), "offline") != 0 ? " (offline)"
+                                                              : "";
+    if (api_flag(item, "stopped"))
+        return " (stopped)";
+    if (strcmp(api_str(item, "health"), "down") == 0)
+        return " (service down)";
+    return api_flag(item, "trial") ? " (on trial)" : "";
+}
+
 /* A terminal gets the errors below the table, where they are not cut. */
 static void put_follower(struct table *t, const json_t *item)
 {
     const char *state = api_str(item, "state");
-    bool is_offline = json_is_false(json_object_get(item, "online"));
 
     table_cell(t, node_label(item));
     if (t->columns_len == 1)
         return;
-    table_cellf(
-        t, "%s%s%s", state, t->is_tty && runs_once(item) ? " (--once)" : "",
-        t->is_tty && is_offline && strcmp(state, "offline") != 0 ? " (offline)"
-                                                                 : "");
+    table_cellf(t, "%s%s%s", state,
+                t->is_tty && runs_once(item) ? " (--once)" : "",
+                t->is_tty ? remark_on(item) : "");
     put_number(t, item, "revision");
     put_time(t, api_str(item, "reported"));
     table_cell(t, api_str(item, "path"));
@@ -391,27 +401,111 @@ enum err publish_timeout(const struct opts *o, unsigned *out_s,
     return opts_seconds(o, "timeout", out_s, em);
 }
 
-static enum err poll_followers(struct cli *c, const char *name,
-                               unsigned timeout_s, json_t **list,
+struct published published_read(const json_t *v)
+{
+    struct published p = {.revision = api_u64(v, "revision", 0)};
+
+    snprintf(p.hash, sizeof p.hash, "%s",
+             api_str(json_object_get(v, "release"), "hash"));
+    return p;
+}
+
+bool publish_is_strict(const struct opts *o)
+{
+    return opts_has(o, "stages") || opts_has(o, "tolerate");
+}
+
+/* `own` may be NULL for the newest release. */
+static void start_rollout_path(struct path *p, const struct opts *o,
+                               const struct published *own)
+{
+    char number[24];
+
+    path_start(p, CONFIGS_PATH "/");
+    path_segment(p, opts_arg(o, 0));
+    path_fixed(p, "/rollout");
+    if (own == NULL)
+        return;
+    snprintf(number, sizeof number, "%" PRIu64, own->revision);
+    path_query(p, "revision", number);
+    path_query(p, "hash", *own->hash != '\0' ? own->hash : NULL);
+}
+
+/* The wait without --stages and --tolerate. It ignores offline followers, and the absence of followers. */
+struct lenient_wait {
+    const struct published *own;
+    json_t *list;    /* the followers */
+    json_t *rollout; /* NULL if the node predates 0.6.0 */
+};
+
+static bool has_outcome(const struct lenient_wait *w, const char *outcome)
+{
+    return strcmp(api_str(w->rollout, "outcome"), outcome) == 0;
+}
+
+static bool is_replaced(const struct lenient_wait *w)
+{
+    struct published now = published_read(w->rollout);
+
+    return api_flag(w->rollout, "confirmed") &&
+           (now.revision != w->own->revision ||
+            strcmp(now.hash, w->own->hash) != 0);
+}
+
+/* Has the cluster yet to confirm what the followers have reported? */
+static bool is_unproven(const struct lenient_wait *w)
+{
+    const char *state =
+        api_str(json_object_get(w->rollout, "release"), "state");
+
+    return has_outcome(w, "open") &&
+           (!api_flag(w->rollout, "confirmed") ||
+            strcmp(state, "running") == 0 || strcmp(state, "halted") == 0);
+}
+
+static enum err read_followers(struct cli *c, const struct opts *o,
+                               struct lenient_wait *w, struct errmsg *em)
+{
+    path_auto_t p = {0};
+    enum err e;
+
+    json_decref(w->list);
+    json_decref(w->rollout);
+    w->list = w->rollout = NULL;
+    e = get_list(c, opts_arg(o, 0), "/followers", &w->list, em);
+    start_rollout_path(&p, o, w->own);
+    path_query(&p, "allow_offline", "true");
+    path_query(&p, "tolerate", "0");
+    return e == ERR_OK && *w->own->hash != '\0'
+               ? rollout_call(c, "GET", &p, NULL, &w->rollout, em)
+               : e;
+}
+
+static enum err poll_followers(struct cli *c, const struct opts *o,
+                               unsigned timeout_s, struct lenient_wait *w,
                                struct errmsg *em)
 {
     uint64_t end_ms = clock_mono_ms() + (uint64_t)timeout_s * 1000;
 
     for (long ms = POLL_FIRST_MS;; ms += ms < POLL_MAX_MS ? POLL_FIRST_MS : 0) {
-        enum err e = get_list(c, name, "/followers", list, em);
+        enum err e = read_followers(c, o, w, em);
+        bool is_open =
+            e != ERR_OK
+                ? w->own->revision != 0 && rollout_may_retry(c, e)
+                : !is_replaced(w) &&
+                      (count_state(w->list, "pending") > 0 || is_unproven(w));
 
-        if (e != ERR_OK || count_state(*list, "pending") == 0 ||
-            clock_mono_ms() >= end_ms)
+        if (!is_open || clock_mono_ms() >= end_ms)
             return e;
-        json_decref(*list);
-        *list = NULL;
+        *em = (struct errmsg){0};
         nanosleep(&(struct timespec){.tv_nsec = ms * 1000000}, NULL);
         if (interrupt_seen())
             return ERR_CANCELLED;
     }
 }
 
-/* The latest earlier revision that a failed follower still has, if the history has it too; else 0. */
+/* The latest earlier revision that a failed follower still has, if the history has it too and no
+ * rollback has undone it; else 0. */
 static uint64_t find_fallback(struct cli *c, const char *name,
                               const json_t *list)
 {
@@ -433,7 +527,8 @@ static uint64_t find_fallback(struct cli *c, const char *name,
         return 0;
     json_array_foreach(json_object_get(history, "items"), i, item)
     {
-        kept += api_u64(item, "revision", 0) == best;
+        kept += api_u64(item, "revision", 0) == best &&
+                !api_flag(item, "rolled_back");
     }
     return kept > 0 ? best : 0;
 }
@@ -468,99 +563,128 @@ static enum err judge(struct cli *c, const char *name, const json_t *list,
     return ERR_TIMEOUT;
 }
 
-enum err publish_wait(struct cli *c, const struct opts *o, bool is_silent,
-                      struct errmsg *em)
+/* The rollout was read after the list, so it can know of a later failure. */
+static enum err judge_release(const struct lenient_wait *w, struct errmsg *em)
+{
+    bool has_failed =
+        has_outcome(w, "impossible") &&
+        (is_replaced(w) ||
+         api_u64(json_object_get(w->rollout, "counts"), "failed", 0) > 0);
+
+    if (!has_failed && !is_unproven(w))
+        return ERR_OK;
+    err_set(em, "%s%s", has_failed ? "" : "The wait has timed out. ",
+            api_str(w->rollout, "message"));
+    return has_failed ? ERR_CONFLICT : ERR_TIMEOUT;
+}
+
+static enum err wait_leniently(struct cli *c, const struct opts *o,
+                               const struct published *own, struct errmsg *em)
 {
     const char *name = opts_arg(o, 0);
-    json_auto_t *list = NULL;
+    struct lenient_wait w = {own};
     unsigned timeout_s;
     enum err e = publish_timeout(o, &timeout_s, em);
 
     if (e == ERR_OK)
-        e = poll_followers(c, name, timeout_s, &list, em);
-    if (e == ERR_OK &&
-        (!is_silent ||
-         count_state(list, "failed") + count_state(list, "pending") > 0))
-        e = print_followers(c, list);
-    if (e == ERR_OK) {
-        note_summary(c, name, list);
-        warn_ignored(list);
-        e = judge(c, name, list, em);
+        e = poll_followers(c, o, timeout_s, &w, em);
+    if (e == ERR_OK && !is_replaced(&w)) {
+        if (opts_has(o, "status") ||
+            count_state(w.list, "failed") + count_state(w.list, "pending") > 0)
+            e = print_followers(c, w.list);
+        note_summary(c, name, w.list);
+        warn_ignored(w.list);
+        if (e == ERR_OK)
+            e = judge(c, name, w.list, em);
     }
+    if (e == ERR_OK)
+        e = judge_release(&w, em);
+    json_decref(w.list);
+    json_decref(w.rollout);
     return e;
 }
 
-/* ---- stages ---- */
-
-static void start_rollout_path(struct path *p, const struct opts *o)
-{
-    path_start(p, CONFIGS_PATH "/");
-    path_segment(p, opts_arg(o, 0));
-    path_fixed(p, "/rollout");
-}
-
-enum err publish_wait_stages(struct cli *c, const struct opts *o,
-                             uint64_t revision, struct errmsg *em)
+static enum err wait_strictly(struct cli *c, const struct opts *o,
+                              const struct published *own, struct errmsg *em)
 {
     struct rollout_wait wait;
-    char number[24];
     path_auto_t p = {0};
     enum err e = rollout_wait_start(o, &wait, em);
 
-    snprintf(number, sizeof number, "%" PRIu64, revision);
-    start_rollout_path(&p, o);
-    path_query(&p, "revision", number);
+    /* Another job may give the release a tolerance that this one does not have. */
+    if (wait.tolerate == NULL && opts_has(o, "stages") && *own->hash != '\0')
+        wait.tolerate = "0";
+    start_rollout_path(&p, o, own);
     return e == ERR_OK ? rollout_wait(c, &p, &wait, em) : e;
 }
+
+enum err publish_wait(struct cli *c, const struct opts *o,
+                      const struct published *own, struct errmsg *em)
+{
+    return publish_is_strict(o) ? wait_strictly(c, o, own, em)
+                                : wait_leniently(c, o, own, em);
+}
+
+/* ---- stages ---- */
 
 enum err publish_pause(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     json_auto_t *body = json_pack("{s:b}", "paused", (int)opts_has(o, "pause"));
     json_auto_t *rollout = NULL;
     path_auto_t p = {0};
+    struct published own;
     enum err e;
 
-    start_rollout_path(&p, o);
+    start_rollout_path(&p, o, NULL);
+    path_query(&p, "tolerate", opts_value(o, "tolerate"));
     e = body != NULL ? rollout_call(c, "PATCH", &p, body, &rollout, em)
                      : ERR_NOMEM;
     if (e != ERR_OK)
         return e;
+    own = published_read(rollout);
     if (opts_has(o, "wait"))
-        return publish_wait_stages(c, o, api_u64(rollout, "revision", 0), em);
+        return wait_strictly(c, o, &own, em);
     if (c->json)
         return cli_print_json(rollout);
     rollout_note_summary(c, rollout);
     return ERR_OK;
 }
 
-/* Returns the rollout if its stages are under way, or else NULL. An older node lacks the route. */
-static json_t *find_staged(const struct cli *c, const struct opts *o)
+/* Returns NULL after an error. An older node lacks the route. */
+static json_t *find_rollout(const struct cli *c, const struct opts *o)
 {
     struct cli quiet = *c;
-    json_auto_t *rollout = NULL;
+    json_t *rollout = NULL;
     path_auto_t p = {0};
 
-    start_rollout_path(&p, o);
+    start_rollout_path(&p, o, NULL);
     (void)!rollout_call(&quiet, "GET", &p, NULL, &rollout, &(struct errmsg){0});
-    return json_is_true(json_object_get(rollout, "staged"))
-               ? json_incref(rollout)
-               : NULL;
+    return rollout;
+}
+
+void publish_warn(const struct cli *c, const struct opts *o)
+{
+    json_auto_t *rollout = find_rollout(c, o);
+
+    rollout_print_warnings(rollout);
 }
 
 enum err publish_status(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    json_auto_t *list = NULL, *staged = find_staged(c, o);
+    json_auto_t *list = NULL, *rollout = find_rollout(c, o);
+    struct published own = published_read(rollout);
+    bool is_staged = api_flag(rollout, "staged");
     enum err e;
 
-    if (opts_has(o, "wait") && staged != NULL)
-        return publish_wait_stages(c, o, api_u64(staged, "revision", 0), em);
     if (opts_has(o, "wait"))
-        return publish_wait(c, o, false, em);
+        return is_staged ? wait_strictly(c, o, &own, em)
+                         : publish_wait(c, o, &own, em);
     e = get_list(c, opts_arg(o, 0), "/followers", &list, em);
     if (e == ERR_OK)
         e = print_followers(c, list);
-    if (e == ERR_OK && staged != NULL)
-        rollout_note_summary(c, staged);
+    if (e == ERR_OK &&
+        (is_staged || json_is_false(json_object_get(rollout, "confirmed"))))
+        rollout_note_summary(c, rollout);
     else if (e == ERR_OK)
         note_summary(c, opts_arg(o, 0), list);
     return e;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "cli/cmd/cmd.h"
+#include "crypto/hash.h"
 
 #define CONFIGS_PATH "/api/v1/configs"
 
@@ -11,16 +12,25 @@
 cmd_fn publish_list, publish_history, publish_status, publish_forget,
     publish_pause;
 
-/* rollout_wait() for this revision of the configuration. */
-ERR_RESULT enum err publish_wait_stages(struct cli *c, const struct opts *o,
-                                        uint64_t revision, struct errmsg *em);
+/* The identity of a release. */
+struct published {
+    uint64_t revision;
+    char hash[HASH_TEXT_SIZE]; /* "": the node predates 0.6.0 */
+};
 
-/* Wait until each running follower on an online node has applied or rejected the current revision,
- * and print the followers unless `is_silent` and all is well.
- *   ERR_CONFLICT  a follower has failed
- *   ERR_TIMEOUT   --timeout has passed */
+/* `v` is a configuration or a rollout, or NULL. */
+struct published published_read(const json_t *v);
+
+/* Do the options ask for a wait that counts offline hosts? */
+bool publish_is_strict(const struct opts *o);
+
+/* Print the node's warnings about the newest release. */
+void publish_warn(const struct cli *c, const struct opts *o);
+
+/* Wait for the release that this command has published. The errors are those of rollout_wait(). */
 ERR_RESULT enum err publish_wait(struct cli *c, const struct opts *o,
-                                 bool is_silent, struct errmsg *em);
+                                 const struct published *own,
+                                 struct errmsg *em);
 
 /* Read --timeout, or its default. ERR_INVALID */
 ERR_RESULT enum err publish_timeout(const struct opts *o, unsigned *out_s,

@@ -3,9 +3,12 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "base/array.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/long_poll.h"
+#include "server/api/rollouts/view.h"
 #include "server/api/routes.h"
 #include "server/api/trust.h"
 #include "server/daemon.h"
@@ -19,7 +22,10 @@
 
 static void config_job_release(void *arg)
 {
-    json_decref(((struct configuration_job *)arg)->result);
+    struct configuration_job *j = arg;
+
+    json_decref(j->result);
+    free(j->tally.list.at);
 }
 
 void *config_job_new(struct call *c, size_t size, job_fn *run)
@@ -120,29 +126,32 @@ void config_job_find_status(struct configuration_job *j, config_found_fn *then)
     config_job_find(j, then);
 }
 
-static bool count_report(struct kv_walk *w, const struct kv_entry *entry)
+static void count_report(const struct config_key *key,
+                         const struct config_report *r, void *arg)
 {
-    struct configuration_job *j =
-        LIST_ENTRY(w, struct configuration_job, reports);
-    struct config_report r;
+    struct configuration_job *j = arg;
+    struct follower_list *l = &j->tally.list;
 
-    if (!job_is_open(&j->job) || j->tally.revision == 0 ||
-        config_report_parse(entry->value, &r) != ERR_OK)
-        return true;
-    if (r.failed == j->tally.revision) {
+    if (!job_is_open(&j->job) || j->tally.revision == 0)
+        return;
+    if (r->failed == j->tally.revision) {
         j->tally.failed++;
-        j->tally.can_retry |= config_report_can_retry(&r);
+        j->tally.can_retry |= config_report_can_retry(r);
     } else {
-        j->tally.applied += r.applied == j->tally.revision;
+        j->tally.applied += r->applied == j->tally.revision;
     }
-    return true;
+    if (ARRAY_GROW(l->at, l->len, l->cap) == ERR_OK)
+        l->at[l->len++] = (struct listed_follower){key->node, *r};
+    else
+        j->tally_err = ERR_NOMEM;
 }
 
-static void end_tally(struct kv_walk *w, enum err e)
+static void end_tally(enum err e, void *arg)
 {
-    struct configuration_job *j =
-        LIST_ENTRY(w, struct configuration_job, reports);
+    struct configuration_job *j = arg;
 
+    if (e == ERR_OK)
+        e = j->tally_err;
     j->tallied(job_is_open(&j->job) ? e : ERR_CLOSED, j);
 }
 
@@ -153,10 +162,12 @@ void config_job_tally(struct configuration_job *j, configs_done_fn *then)
 
     j->tally.revision = c != NULL && c->stored.len > 0 ? c->stored.last : 0;
     j->tallied = then;
-    j->reports = (struct kv_walk){
-        .source = KV_WALK_FRESHEST, .visit = count_report, .done = end_tally};
-    config_report_key(j->name, NULL, NULL, j->reports.prefix);
-    kv_walk_start(&j->reports, node_kv_consensus(j->job.daemon->kv));
+    j->reports = (struct follower_walk){.keys.source = KV_WALK_FRESHEST,
+                                        .visit = count_report,
+                                        .done = end_tally,
+                                        .arg = j};
+    config_followers_walk(j->job.daemon->config_followers, j->name,
+                          &j->reports);
 }
 
 static json_t *json_config_refusal(const struct config_refusal *r)
@@ -277,20 +288,30 @@ static json_t *json_holders(struct node *n, const struct configuration *c,
     return list;
 }
 
-/* A halted rollout offers the revision to no further follower. */
+static json_t *json_fallbacks(const struct config_record *record)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < record->len; i++)
+        if (config_record_is_fallback(record, &record->at[i].hash))
+            list = json_push(list, json_hash(&record->at[i].hash));
+    return list;
+}
+
 static json_t *json_staged(const struct node *n, const struct configuration *c)
 {
     const struct config_revision *r = configuration_staged(c);
-    const struct stages *s = &c->stored.stages;
+    const struct release *s = &c->stored.release;
 
     if (r == NULL)
         return json_null();
-    return json_merge(
-        json_revision(n, r),
-        json_pack("{s:s, s:s, s:o, s:o, s:b}", "stages", s->plan, "state",
-                  stages_state_name(s->state), "cause", json_text(s->cause),
-                  "settle_s", json_u64(s->settle_ms / 1000), "offered",
-                  s->state != STAGES_HALTED && stages_find(s, &n->key.id) > 0));
+    return json_merge(json_revision(n, r),
+                      json_pack("{s:s, s:s, s:o, s:o, s:b}", "stages",
+                                s->plan.stages, "state",
+                                release_state_name(s->state), "cause",
+                                json_text(s->cause), "settle_s",
+                                json_u64(s->plan.settle_ms / 1000), "offered",
+                                (int)release_is_offered(s, &n->key.id)));
 }
 
 json_t *json_configuration(struct daemon *d, const struct configuration *c)
@@ -304,13 +325,15 @@ json_t *json_configuration_at(struct daemon *d, const struct configuration *c,
     struct config_replica_count count =
         config_replicas_count(d->config_replicas, c, &r->hash);
 
-    return json_merge(json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "name",
-                                c->name, "staged", json_staged(d->node, c),
-                                "refused", json_config_refusal(&c->refusal),
-                                "attempt", json_u64(c->record.attempt),
-                                "replicas", json_u64(count.online),
-                                "replicas_wanted", json_u64(count.wanted),
-                                "holders", json_holders(d->node, c, &r->hash)),
+    return json_merge(json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
+                                "name", c->name, "release",
+                                json_release(&c->stored.release), "staged",
+                                json_staged(d->node, c), "refused",
+                                json_config_refusal(&c->refusal), "attempt",
+                                json_u64(c->record.attempt), "replicas",
+                                json_u64(count.online), "replicas_wanted",
+                                json_u64(count.wanted), "holders",
+                                json_holders(d->node, c, &r->hash)),
                       json_revision(d->node, r));
 }
 
@@ -392,8 +415,11 @@ static void take_current(struct long_poll *p)
     get->config.result = json_put(json_configuration(d, c), "confirmed",
                                   json_boolean(get->is_confirmed));
     get->config.result = json_merge(
-        get->config.result, json_pack("{s:o, s:o}", "epoch", json_u64(c->epoch),
-                                      "sequence", json_u64(c->key_revision)));
+        get->config.result,
+        json_pack("{s:s, s:o, s:o, s:o}", "instance",
+                  config_followers_instance(d->config_followers), "fallbacks",
+                  json_fallbacks(&c->record), "epoch", json_u64(c->epoch),
+                  "sequence", json_u64(c->key_revision)));
 }
 
 static void start_poll(enum err e, void *arg)
@@ -489,7 +515,9 @@ static void list_revisions(enum err e, void *arg)
         j->result = json_push(
             j->result,
             json_merge(json_revision(j->job.node, &r),
-                       json_pack("{s:s?, s:o, s:o}", "outcome",
+                       json_pack("{s:b, s:s?, s:o, s:o}", "rolled_back",
+                                 (int)config_record_is_undone(record, r.number),
+                                 "outcome",
                                  i < record->current && !r.is_abandoned
                                      ? "staged"
                                      : name_outcome(&r),

@@ -7,8 +7,7 @@
 #include <stdbool.h>
 
 #include "server/http/call.h"
-#include "server/kv/walk.h"
-#include "server/published/configs.h"
+#include "server/published/followers.h"
 
 struct configuration_job;
 typedef void config_found_fn(struct configuration_job *j,
@@ -26,9 +25,11 @@ struct configuration_job {
     struct {
         uint64_t revision, applied, failed;
         bool can_retry; /* one that has failed would try again */
+        struct follower_list list;
     } tally;
     config_found_fn *found; /* private, as are the following */
-    struct kv_walk reports;
+    struct follower_walk reports;
+    enum err tally_err;
     configs_done_fn *tallied;
     bool accepts_refused;
 };

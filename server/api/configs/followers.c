@@ -1,5 +1,4 @@
-/* The reports of followers, and GET /configs, which counts them. No node keeps the reports in
- * memory: each request walks their keys. */
+/* The reports of followers, and GET /configs, which counts them. Each request walks their keys. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,6 +6,7 @@
 #include "base/minmax.h"
 #include "base/text.h"
 #include "server/api/configs/configs.h"
+#include "server/api/rollouts/view.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
 #include "server/http/items.h"
@@ -16,9 +16,7 @@
 #include "server/kv/walk.h"
 #include "server/published/replicas.h"
 
-#define PATHS_MAX 32 /* of one node, for one configuration */
-/* A report that differs only in the output of a command is stored at most this often. */
-#define OUTPUT_EVERY_MS 3600000
+#define PATHS_MAX 32        /* of one node, for one configuration */
 #define SHORT_ERROR_MAX 200 /* bytes */
 #define PATH_RULE "the path must be one line of 1 to 1024 bytes"
 _Static_assert(CONFIG_PATH_MAX == 1024, "see PATH_RULE");
@@ -26,11 +24,14 @@ _Static_assert(CONFIG_PATH_MAX == 1024, "see PATH_RULE");
 struct followers_job {
     struct configuration_job config;
     struct kv_walk walk;
+    struct follower_walk followers;
     struct config_report report; /* of the request; DELETE: only its path */
     struct node_id node;         /* DELETE */
     bool allows_stale;           /* the list of configurations */
     /* ---- */
     uint64_t current;
+    struct config_change change; /* DELETE, as is the next */
+    struct release_hosts forgotten;
     size_t count; /* of the keys that the walk has matched */
     bool is_known, is_repeated;
 };
@@ -45,11 +46,10 @@ static void finish_walk(struct kv_walk *w, enum err e)
     config_job_finish(&job_of(w)->config, e);
 }
 
-/* `name` and `node` may be NULL, as for config_report_key(). */
-static void start_walk(struct followers_job *j, const char *name,
-                       const struct node_id *node)
+/* Walk the keys of one node's followers. */
+static void start_walk(struct followers_job *j, const struct node_id *node)
 {
-    config_report_key(name, node, NULL, j->walk.prefix);
+    config_report_key(j->config.name, node, NULL, j->walk.prefix);
     kv_walk_start(&j->walk, node_kv_consensus(j->config.job.daemon->kv));
 }
 
@@ -68,44 +68,37 @@ static const char *state_of(const struct config_report *r,
     }
 }
 
-/* The leader deletes the reports of a former member only after a while. */
-static bool read_report(const struct followers_job *j,
-                        const struct kv_entry *entry, struct config_key *key,
-                        struct config_report *out)
+static void finish_reading(enum err e, void *arg)
 {
-    return job_is_open(&j->config.job) &&
-           config_key_parse(entry->key, key) == ERR_OK &&
-           node_is_member(j->config.job.node, &key->node) &&
-           config_report_parse(entry->value, out) == ERR_OK;
+    config_job_finish(arg, e);
 }
 
-static bool add_follower(struct kv_walk *w, const struct kv_entry *entry)
+static void add_follower(const struct config_key *key,
+                         const struct config_report *r, void *arg)
 {
-    struct followers_job *j = job_of(w);
-    struct node *n = j->config.job.node;
-    struct config_key key;
-    struct config_report r;
-    bool online;
+    struct configuration_job *j = arg;
+    struct node *n = j->job.node;
+    bool online = config_node_is_online(n, &key->node);
 
-    if (!read_report(j, entry, &key, &r))
-        return true;
-    online = config_node_is_online(n, &key.node);
-    j->config.result = json_push(
-        j->config.result,
-        json_pack(
-            "{s:o, s:o, s:b, s:s, s:b, s:s, s:o, s:o, s:o, s:o}", "node",
-            json_node_id(&key.node), "node_name",
-            json_text(config_node_name(n, &key.node)), "online", (int)online,
-            "path", r.path, "once", (int)r.is_once, "state",
-            state_of(&r,
-                     configuration_goal(
-                         configs_find(j->config.job.daemon->configs, key.name),
-                         &key.node),
-                     online),
-            "revision", json_revision_number(r.applied), "failed_revision",
-            json_revision_number(r.failed), "error", json_text(r.error),
-            "reported", json_time(r.reported_ms)));
-    return true;
+    if (!job_is_open(&j->job))
+        return;
+    j->result = json_push(
+        j->result,
+        json_merge(
+            json_pack(
+                "{s:o, s:o, s:b, s:s, s:b, s:s, s:o, s:o, s:o, s:o}", "node",
+                json_node_id(&key->node), "node_name",
+                json_text(config_node_name(n, &key->node)), "online",
+                (int)online, "path", r->path, "once", (int)r->is_once, "state",
+                state_of(r,
+                         configuration_goal(
+                             configs_find(j->job.daemon->configs, key->name),
+                             &key->node),
+                         online),
+                "revision", json_revision_number(r->applied), "failed_revision",
+                json_revision_number(r->failed), "error", json_text(r->error),
+                "reported", json_time(r->reported_ms)),
+            json_follower_health(r)));
 }
 
 static void list_followers(struct configuration_job *job,
@@ -118,9 +111,12 @@ static void list_followers(struct configuration_job *job,
     j->current = c->stored.current > 0 ? current->number
                                        : configuration_goal(c, NULL).revision;
     job->result = json_array();
-    j->walk = (struct kv_walk){
-        .source = KV_WALK_FRESHEST, .visit = add_follower, .done = finish_walk};
-    start_walk(j, job->name, NULL);
+    j->followers = (struct follower_walk){.keys.source = KV_WALK_FRESHEST,
+                                          .visit = add_follower,
+                                          .done = finish_reading,
+                                          .arg = j};
+    config_followers_walk(job->job.daemon->config_followers, job->name,
+                          &j->followers);
 }
 
 static void followers_run(void *arg)
@@ -156,26 +152,24 @@ static void increment(json_t *counts, const char *name)
         json_integer_set(count, json_integer_value(count) + 1);
 }
 
-static bool count_follower(struct kv_walk *w, const struct kv_entry *entry)
+static void count_follower(const struct config_key *key,
+                           const struct config_report *r, void *arg)
 {
-    struct followers_job *j = job_of(w);
-    struct config_key key;
-    struct config_report r;
+    struct configuration_job *j = arg;
     const struct configuration *c;
     const char *state;
     json_t *counts;
 
-    if (!read_report(j, entry, &key, &r) ||
-        (c = configs_find(j->config.job.daemon->configs, key.name)) == NULL)
-        return true;
-    counts = json_object_get(json_object_get(j->config.result, key.name),
-                             "followers");
-    state = state_of(&r, configuration_goal(c, &key.node),
-                     config_node_is_online(j->config.job.node, &key.node));
+    if (!job_is_open(&j->job) ||
+        (c = configs_find(j->job.daemon->configs, key->name)) == NULL)
+        return;
+    counts =
+        json_object_get(json_object_get(j->result, key->name), "followers");
+    state = state_of(r, configuration_goal(c, &key->node),
+                     config_node_is_online(j->job.node, &key->node));
     increment(counts, state);
-    if (r.is_once && strcmp(state, "pending") == 0)
+    if (r->is_once && strcmp(state, "pending") == 0)
         increment(counts, "pending_once");
-    return true;
 }
 
 static void list_copy(struct followers_job *j)
@@ -193,9 +187,10 @@ static void list_copy(struct followers_job *j)
                          json_pack("{s:i, s:i, s:i, s:i, s:i}", "applied", 0,
                                    "failed", 0, "pending", 0, "pending_once", 0,
                                    "offline", 0)));
-    j->walk = (struct kv_walk){.visit = count_follower, .done = finish_walk};
+    j->followers = (struct follower_walk){
+        .visit = count_follower, .done = finish_reading, .arg = j};
     if (json_object_size(j->config.result) > 0)
-        start_walk(j, NULL, NULL);
+        config_followers_walk(d->config_followers, NULL, &j->followers);
     else
         job_finish(&j->config.job, ERR_OK);
 }
@@ -273,23 +268,6 @@ void handle_config_list(struct call *c)
 
 /* ---- reporting ------------------------------------------------------------*/
 
-/* The first line of an error is the reason, and the others are the output of a command. That output
- * often contains the time, and each write reaches all members. */
-static bool repeats(const struct config_report *r,
-                    const struct config_report *old)
-{
-    size_t len = strcspn(r->error, "\n");
-
-    if (r->applied != old->applied || r->failed != old->failed ||
-        r->is_once != old->is_once || r->knows_stages != old->knows_stages ||
-        r->counter != old->counter || r->epoch != old->epoch ||
-        (r->failed != 0 && r->attempt != old->attempt))
-        return false;
-    return strcmp(r->error, old->error) == 0 ||
-           (strncmp(r->error, old->error, len + 1) == 0 &&
-            r->reported_ms - old->reported_ms < OUTPUT_EVERY_MS);
-}
-
 /* Reports must leave space for revisions, channels and settings, and not take that of user keys. */
 static bool is_short_of_space(const struct followers_job *j)
 {
@@ -319,7 +297,11 @@ static bool compare_report(struct kv_walk *w, const struct kv_entry *entry)
     if (config_report_parse(entry->value, &old) == ERR_OK &&
         strcmp(old.path, j->report.path) == 0) {
         j->is_known = true;
-        j->is_repeated = repeats(&j->report, &old);
+        j->is_repeated = !config_followers_must_store(
+            j->config.job.daemon->config_followers, &j->report, &old);
+        j->report.is_quiet =
+            j->report.is_stopped || (config_report_is_live(&j->report) &&
+                                     config_report_repeats(&j->report, &old));
     }
     return true;
 }
@@ -329,7 +311,7 @@ static void on_written(enum err e, const struct consensus_result *r,
 {
     struct followers_job *j = arg;
 
-    if (e == ERR_OK && j->report.failed != 0)
+    if (e == ERR_OK && j->report.failed != 0 && !j->report.is_quiet)
         j->config.job.daemon->config_failures++;
     config_job_finish(&j->config, e);
 }
@@ -391,12 +373,20 @@ static void check_report(struct configuration_job *job,
     j->walk = (struct kv_walk){.source = KV_WALK_FRESHEST,
                                .visit = compare_report,
                                .done = write_report};
-    start_walk(j, job->name, &job->job.node->key.id);
+    start_walk(j, &job->job.node->key.id);
 }
 
+/* A heartbeat causes no request to the leader. */
 static void report_run(void *arg)
 {
-    config_job_find_status(arg, check_report);
+    struct followers_job *j = arg;
+
+    j->is_repeated = !config_followers_take(
+        j->config.job.daemon->config_followers, j->config.name, &j->report);
+    if (j->is_repeated)
+        job_finish(&j->config.job, ERR_OK);
+    else
+        config_job_find_status(arg, check_report);
 }
 
 static void write_answered(struct call *c)
@@ -414,6 +404,28 @@ static bool copy_path(const char *path, struct config_report *out)
         return false;
     memcpy(out->path, path, len + 1);
     return true;
+}
+
+static void read_hash_field(struct json_in *in, const char *name,
+                            struct hash *out)
+{
+    const char *text = json_in_text(in, name);
+
+    if (text != NULL && hash_parse(text, out) != ERR_OK)
+        json_in_refuse(in, name, "the value must be a hash");
+}
+
+static void read_health(struct json_in *in, struct config_report *out)
+{
+    const char *health = json_in_text(in, "health");
+
+    out->health = follower_health_parse(health);
+    if (health != NULL && out->health == FOLLOWER_UNREPORTED)
+        json_in_refuse(in, "health",
+                       "the value must be none, unknown, up or down");
+    json_in_flag(in, "trial", &out->is_on_trial);
+    json_in_flag(in, "checked", &out->is_checked);
+    json_in_flag(in, "stopped", &out->is_stopped);
 }
 
 void handle_config_report(struct call *c)
@@ -436,6 +448,9 @@ void handle_config_report(struct call *c)
     json_in_integer(&in, "epoch", 1, CONFIG_REVISION_MAX, &j->report.epoch);
     json_in_flag(&in, "once", &j->report.is_once);
     json_in_flag(&in, "stages", &j->report.knows_stages);
+    read_hash_field(&in, "hash", &j->report.hash);
+    read_hash_field(&in, "failed_hash", &j->report.failed_hash);
+    read_health(&in, &j->report);
     error = json_in_text(&in, "error");
     config_report_set_error(&j->report, error != NULL ? error : "");
     j->report.reported_ms = clock_wall_ms();
@@ -449,13 +464,38 @@ static bool is_other_path(struct kv_walk *w, const struct kv_entry *entry)
 {
     struct followers_job *j = job_of(w);
     struct config_report r;
+    bool is_valid = config_report_parse(entry->value, &r) == ERR_OK;
 
     if (j->report.path[0] != '\0' &&
-        (config_report_parse(entry->value, &r) != ERR_OK ||
-         strcmp(r.path, j->report.path) != 0))
+        (!is_valid || strcmp(r.path, j->report.path) != 0))
         return true;
+    if (is_valid)
+        release_hosts_set(&j->forgotten, release_host_id(&j->node, r.path),
+                          SKIP_FORGOTTEN);
     j->count++;
     return false;
+}
+
+/* A follower that still runs reports again, so the release must remember to skip it. */
+static enum err skip_forgotten(struct config_change *x,
+                               struct config_record *record)
+{
+    const struct followers_job *j = LIST_ENTRY(x, struct followers_job, change);
+    struct release *r = &record->release;
+
+    if (record->len == 0)
+        return ERR_NOT_FOUND;
+    if (r->state == RELEASE_NONE || r->state == RELEASE_COMPLETED)
+        return ERR_OK;
+    for (size_t i = 0; i < j->forgotten.len; i++)
+        release_hosts_set(&r->skipped, j->forgotten.at[i].id, SKIP_FORGOTTEN);
+    return ERR_OK;
+}
+
+static void on_skipped(struct config_change *x, enum err e)
+{
+    config_job_finish(&LIST_ENTRY(x, struct followers_job, change)->config,
+                      e != ERR_NOT_FOUND ? e : ERR_OK);
 }
 
 static void on_forgotten(struct kv_walk *w, enum err e)
@@ -469,7 +509,14 @@ static void on_forgotten(struct kv_walk *w, enum err e)
                 j->config.name, j->config.name);
         e = ERR_NOT_FOUND;
     }
-    finish_walk(w, e);
+    if (e != ERR_OK || !job_is_open(&j->config.job)) {
+        finish_walk(w, e);
+        return;
+    }
+    memcpy(j->change.name, j->config.name, sizeof j->change.name);
+    j->change.edit = skip_forgotten;
+    j->change.done = on_skipped;
+    configs_change(j->config.job.daemon->configs, &j->change);
 }
 
 static void forget_run(void *arg)
@@ -478,7 +525,7 @@ static void forget_run(void *arg)
 
     j->walk = (struct kv_walk){
         .source = KV_WALK_LEADER, .visit = is_other_path, .done = on_forgotten};
-    start_walk(j, j->config.name, &j->node);
+    start_walk(j, &j->node);
 }
 
 void handle_config_forget(struct call *c)

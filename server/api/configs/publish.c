@@ -22,6 +22,7 @@
 #include "server/api/configs/configs.h"
 #include "server/api/folders/tar_upload.h"
 #include "server/api/long_poll.h"
+#include "server/api/rollouts/view.h"
 #include "server/api/routes.h"
 #include "server/api/trust.h"
 #include "server/daemon.h"
@@ -29,6 +30,7 @@
 #include "server/http/reply.h"
 #include "server/published/replicas.h"
 #include "server/published/verify.h"
+#include "server/rollout/config_status.h"
 
 #define DEFAULT_WAIT_MS 30000
 /* By then, the holders of a new revision have reported it. */
@@ -37,6 +39,8 @@
 #define DEFAULT_STAGE_TIMEOUT_MS 300000
 /* Members with an older release hold no staged revision, so it waits only this long for a replica. */
 #define MIXED_WAIT_MS 5000
+/* The counters of twin jobs, which are times, differ by less than this. */
+#define TWIN_MS 60000
 #define MESSAGE_RULE "the message must be one line of at most 200 bytes"
 _Static_assert(CONFIG_MESSAGE_MAX == 200, "see MESSAGE_RULE");
 
@@ -46,7 +50,7 @@ struct revision_job {
     struct long_poll poll;
     /* Receives the number, and for a rollback the content. */
     struct config_revision revision;
-    struct stages stages; /* its plan is "" without stages */
+    struct release_plan plan;
     bool wants_statement; /* and no change */
     /* ---- */
     struct statement statement;
@@ -129,21 +133,43 @@ static bool is_renewal(const struct revision_job *j,
            hash_equal(&current->hash, &j->revision.hash);
 }
 
-/* Without stages, the request releases a staged revision to all followers. With stages, it continues
- * a rollout that has stopped. */
-static void publish_again(struct revision_job *j, struct config_record *record)
+/* Twin jobs sign at the same time, and the lower counter can arrive last. Hosts would refuse it. */
+static bool is_late_twin(const struct revision_job *j,
+                         const struct config_record *record)
+{
+    const struct config_revision *newest = &record->at[0];
+    const struct node *n = j->config.job.node;
+    struct statement s = config_statement(n, j->config.name, &j->revision);
+
+    return is_signed(&j->revision) && is_renewal(j, newest) &&
+           config_revision_same_content(newest, &j->revision) &&
+           s.counter < newest->signature.counter &&
+           newest->signature.counter - s.counter < TWIN_MS &&
+           (!config_is_protected(n, j->config.name)
+                ? record->current > 0
+                : publishers_verify(
+                      &n->trust.publishers, &s, j->revision.signature.text,
+                      &(const struct publisher *){NULL}, NULL) == ERR_OK);
+}
+
+/* The request joins the release of the newest revision. ERR_NOMEM */
+static enum err publish_again(struct revision_job *j,
+                              struct config_record *record, bool renews)
 {
     bool has_failed =
         j->config.tally.revision == record->last && j->config.tally.can_retry;
+    struct rollout_status s = {0};
+    enum err e = config_status_read(j->config.job.daemon->rollouts,
+                                    &j->config.tally.list, find_served(j), &s);
 
-    if (record->current > 0 && *j->stages.plan == '\0')
-        config_record_end_stages(record);
-    else if (record->current > 0 && record->stages.state == STAGES_HALTED)
-        configs_resume_stages(j->config.job.node, record);
-    if (is_signed(&j->revision))
+    if (renews)
         record->at[0].signature = j->revision.signature;
-    if (is_signed(&j->revision) || has_failed)
+    if (e == ERR_OK &&
+        (release_repeat(&record->release, &j->plan, s.targets, s.len) ||
+         renews || has_failed))
         record->attempt++;
+    rollout_status_clear(&s);
+    return e;
 }
 
 static enum err add_revision(struct config_change *x,
@@ -152,6 +178,9 @@ static enum err add_revision(struct config_change *x,
     struct revision_job *j = job_of(x);
     enum err e = check_condition(j);
 
+    j->is_changed = false;
+    if (e == ERR_OK && is_late_twin(j, record))
+        return publish_again(j, record, false);
     if (e == ERR_OK)
         e = check_signature(j);
     if (e != ERR_OK)
@@ -163,36 +192,14 @@ static enum err add_revision(struct config_change *x,
                                  : replaces_lost(j, &record->at[0]));
     j->revision.node = j->config.job.node->key.id;
     j->revision.published_ms = clock_wall_ms();
-    if (!j->is_changed) {
-        publish_again(j, record);
-        return ERR_OK;
-    }
+    if (!j->is_changed)
+        return publish_again(j, record, is_signed(&j->revision));
     if (j->config.tally.revision == record->last) {
         record->at[0].applied = j->config.tally.applied;
         record->at[0].failed = j->config.tally.failed;
     }
-    config_record_add(record, &j->revision,
-                      *j->stages.plan != '\0' ? &j->stages : NULL);
+    config_record_add(record, &j->revision, &j->plan);
     return ERR_OK;
-}
-
-/* The default target of a rollback, or 0. After a rollback it precedes the restored revision, so
- * that repeated rollbacks go further back instead of alternating. During stages it is the current
- * revision. */
-static uint64_t find_previous(const struct config_record *record)
-{
-    const struct config_revision *now = &record->at[0];
-
-    if (record->current > 0 &&
-        !config_revision_is_rejected(&record->at[record->current]))
-        return record->at[record->current].number;
-    for (size_t i = 1; i < record->len; i++)
-        if ((now->rollback_of == 0 ||
-             record->at[i].number < now->rollback_of) &&
-            !config_revision_is_rejected(&record->at[i]) &&
-            !config_revision_same_content(&record->at[i], now))
-            return record->at[i].number;
-    return 0;
 }
 
 static bool has_rejected(const struct config_record *record)
@@ -230,7 +237,7 @@ static enum err roll_back(struct config_change *x, struct config_record *record)
         return ERR_NOT_FOUND;
     }
     if (j->config.revision == 0)
-        j->config.revision = find_previous(served);
+        j->config.revision = config_record_previous(served);
     if (j->config.revision == 0) {
         err_set(&j->config.job.em,
                 "The configuration %s has no earlier revision%s. See `firn "
@@ -269,6 +276,7 @@ static enum err clear_revisions(struct config_change *x,
     if (e == ERR_OK && record->len == 0)
         e = ERR_NOT_FOUND;
     record->len = record->current = 0;
+    record->release = (struct release){0};
     return e;
 }
 
@@ -452,20 +460,20 @@ static void change_answered(struct call *c)
 }
 
 /* False: replied. */
-static bool read_stages(struct call *c, struct stages *out)
+static bool read_plan(struct call *c, struct release_plan *out)
 {
     const char *plan = uri_param(&c->uri, "stages");
     struct errmsg em = {0};
 
-    out->settle_ms = DEFAULT_SETTLE_MS;
+    out->settle_ms = plan != NULL ? DEFAULT_SETTLE_MS : 0;
     out->timeout_ms = DEFAULT_STAGE_TIMEOUT_MS;
     if (plan == NULL && uri_param(&c->uri, "settle") != NULL)
         reply_invalid(c, "?settle", "the parameter needs `stages`");
-    else if (plan != NULL && stages_set_plan(out, plan, &em) != ERR_OK)
+    else if (plan != NULL && plan_set_stages(out, plan, &em) != ERR_OK)
         reply_invalid(c, "?stages", "%s", em.text);
-    return c->response == NULL &&
-           read_seconds(c, "settle", 0, STAGES_TIME_MAX_S, &out->settle_ms) &&
-           read_seconds(c, "stage_timeout", 1, STAGES_TIME_MAX_S,
+    return c->response == NULL && read_tolerance(c, &out->tolerance) &&
+           read_seconds(c, "settle", 0, PLAN_TIME_MAX_S, &out->settle_ms) &&
+           read_seconds(c, "stage_timeout", 1, PLAN_TIME_MAX_S,
                         &out->timeout_ms);
 }
 
@@ -487,8 +495,7 @@ static struct revision_job *make_job(struct call *c, job_fn *run,
                                  .detach = take_result};
     utf8_copy_text(j->revision.by, sizeof j->revision.by, c->caller.name,
                    strlen(c->caller.name));
-    return read_stages(c, &j->stages) && long_poll_prepare(&j->poll, c) ? j
-                                                                        : NULL;
+    return read_plan(c, &j->plan) && long_poll_prepare(&j->poll, c) ? j : NULL;
 }
 
 /* `text` may be NULL. */
@@ -545,7 +552,7 @@ static bool read_put_params(struct call *c, struct config_revision *out)
     else if (read_enum(c, "kind", kinds, 2, &kind) &&
              read_flag(c, "links", &(bool){false}) &&
              read_signing(c, &out->signature) &&
-             read_stages(c, &(struct stages){0}) &&
+             read_plan(c, &(struct release_plan){0}) &&
              long_poll_read_wait(c, &(uint64_t){0}))
         out->is_file = kind == 1;
     return c->response == NULL;

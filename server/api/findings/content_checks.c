@@ -202,37 +202,32 @@ static json_int_t count_of(const json_t *tally, const char *field)
     return json_integer_value(json_object_get(tally, field));
 }
 
-static bool count_follower(struct kv_walk *w, const struct kv_entry *entry)
+static void count_follower(const struct config_key *key,
+                           const struct config_report *r, void *arg)
 {
-    struct findings *f = LIST_ENTRY(w, struct findings, walk);
+    struct findings *f = arg;
     struct node *n = f->stats.job.node;
     enum config_follower_state state;
     const struct configuration *c;
-    struct config_report r;
-    struct config_key key;
     const char *field;
     json_t *tally;
 
     if (!job_is_open(&f->stats.job) ||
-        config_key_parse(entry->key, &key) != ERR_OK ||
-        !node_is_member(n, &key.node) ||
-        config_report_parse(entry->value, &r) != ERR_OK ||
-        (c = configs_find(f->stats.job.daemon->configs, key.name)) == NULL)
-        return true;
-    state = config_report_state(&r, configuration_goal(c, &key.node));
+        (c = configs_find(f->stats.job.daemon->configs, key->name)) == NULL)
+        return;
+    state = config_report_state(r, configuration_goal(c, &key->node));
     /* A follower with --once is pending until its next run. */
     if (state == CONFIG_FOLLOWER_APPLIED ||
         (state == CONFIG_FOLLOWER_PENDING &&
-         (r.is_once || !config_node_is_online(n, &key.node))))
-        return true;
-    tally = json_object_get(f->followers, key.name);
+         (r->is_once || !config_node_is_online(n, &key->node))))
+        return;
+    tally = json_object_get(f->followers, key->name);
     field = state == CONFIG_FOLLOWER_FAILED ? "failed" : "pending";
     if (state == CONFIG_FOLLOWER_PENDING && count_of(tally, field) == 0)
-        finding_set(tally, "example", "%s:%s", config_node_name(n, &key.node),
-                    r.path);
+        finding_set(tally, "example", "%s:%s", config_node_name(n, &key->node),
+                    r->path);
     (void)json_object_set_new(tally, field,
                               json_integer(count_of(tally, field) + 1));
-    return true;
 }
 
 /* Returns whether the configuration has a problem. */
@@ -251,12 +246,12 @@ static bool check_config(struct findings *f, const struct configuration *c)
         configuration_staged(c) != NULL)
         late = 0;
     if (failed > 0)
-        finding_set(
-            findings_add(
-                f, "follower_failed", c->name,
-                "the current revision of %s failed on %lld of its followers",
-                c->name, failed),
-            "page", "configurations/%s", c->name);
+        finding_set(findings_add(
+                        f, "follower_failed", c->name,
+                        "the %s revision of %s failed on %lld of its followers",
+                        configuration_staged(c) != NULL ? "staged" : "current",
+                        c->name, failed),
+                    "page", "configurations/%s", c->name);
     if (count.online < count.wanted)
         findings_add(f, "config_underreplicated", c->name,
                      "%s has %zu of %zu replicas", c->name, count.online,
@@ -272,9 +267,9 @@ static bool check_config(struct findings *f, const struct configuration *c)
     return failed > 0 || late > 0 || count.online < count.wanted;
 }
 
-static void on_followers_counted(struct kv_walk *w, enum err e)
+static void on_followers_counted(enum err e, void *arg)
 {
-    struct findings *f = LIST_ENTRY(w, struct findings, walk);
+    struct findings *f = arg;
     const struct daemon *d = f->stats.job.daemon;
     const struct configuration *c;
     size_t problems = 0;
@@ -305,11 +300,11 @@ static void check_configs(struct findings *f, const struct daemon *d)
     if (json_object_size(f->followers) == 0)
         return;
     f->pending++;
-    f->walk = (struct kv_walk){.timeout_ms = KV_STALE_AFTER_MS,
-                               .visit = count_follower,
-                               .done = on_followers_counted};
-    config_report_key(NULL, NULL, NULL, f->walk.prefix);
-    kv_walk_start(&f->walk, node_kv_consensus(d->kv));
+    f->walk = (struct follower_walk){.keys.timeout_ms = KV_STALE_AFTER_MS,
+                                     .visit = count_follower,
+                                     .done = on_followers_counted,
+                                     .arg = f};
+    config_followers_walk(d->config_followers, NULL, &f->walk);
 }
 
 /* ---- services and signatures ----------------------------------------------*/

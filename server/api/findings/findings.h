@@ -7,7 +7,7 @@
 
 #include "server/api/status/node.h"
 #include "server/auth/tokens.h"
-#include "server/kv/walk.h"
+#include "server/published/followers.h"
 
 /* A notice describes a state that may be intended or temporary. */
 enum severity {
@@ -50,7 +50,7 @@ struct findings {
     uint64_t counts[FINDING_CODES_MAX], omitted;
     bool is_starting; /* members may still be connecting, and none was lost */
     unsigned pending; /* see findings_resume() */
-    struct kv_walk walk;
+    struct follower_walk walk;
     json_t *followers; /* the tally of `walk`, by configuration */
 };
 

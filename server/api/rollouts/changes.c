@@ -182,10 +182,12 @@ static enum err edit_stages(struct config_change *x,
                 x->name, x->name);
         return refuse(j, PROBLEM_ROLLOUT_REFUSED);
     }
+    if (j->view.has_tolerance)
+        record->release.plan.tolerance = j->view.terms.tolerance;
     if (!j->view.rule.is_paused)
         configs_resume_stages(j->job.node, record);
-    else if (record->stages.state == STAGES_RUNNING)
-        record->stages.state = STAGES_PAUSED;
+    else if (record->release.state == RELEASE_RUNNING)
+        record->release.state = RELEASE_PAUSED;
     return ERR_OK;
 }
 

@@ -22,6 +22,7 @@
 #include "server/kv/kv.h"
 #include "server/kv/walk.h"
 #include "server/published/configs.h"
+#include "server/release/reports.h"
 #include "server/rollout/rollouts.h"
 #include "server/rollout/rules.h"
 
@@ -35,8 +36,7 @@ struct status_job {
     struct kv_walk walk;
     struct long_poll poll;
     bool waits, is_stream;
-    bool
-        is_stale; /* ignored: the status of a node without a majority is the best that it has */
+    bool is_stale; /* the leader has not responded */
     /* ---- */
     enum err err; /* of the latest reading */
     struct rollout_reading reading;
@@ -71,6 +71,7 @@ static void start_poll(enum err e, void *arg)
 {
     struct status_job *j = arg;
 
+    j->view.is_confirmed = !j->is_stale;
     if (e != ERR_OK || j->is_stream || !job_is_open(&j->job)) {
         kv_describe_err(&j->job, e, true);
         job_finish(&j->job, e);
@@ -78,6 +79,7 @@ static void start_poll(enum err e, void *arg)
     }
     j->poll.is_ready = has_result;
     j->poll.detach = close_view;
+    j->poll.source = LONG_POLL_CONFIGS;
     if (!j->waits)
         j->poll.wait_ms = READ_MS;
     if (!long_poll_start(&j->poll, &j->job))
@@ -94,6 +96,7 @@ static void on_record(enum err e, void *arg)
 
     if ((e == ERR_OK || e == ERR_AGAIN) && job_is_open(&j->job)) {
         c = configs_find(j->job.daemon->configs, j->view.rule.name);
+        j->is_stale = e == ERR_AGAIN;
         j->view.revision = c != NULL ? c->key_revision : 0;
         e = c != NULL && c->stored.len > 0     ? ERR_OK
             : e == ERR_OK                      ? ERR_NOT_FOUND
@@ -127,11 +130,16 @@ static void on_rule(struct kv_walk *w, enum err e)
         start_poll(e, j);
 }
 
-static void status_run(void *arg)
+/* After an error, the reports that the node has are its best ones. */
+static void read_from_leader(enum err e, void *arg)
 {
     struct status_job *j = arg;
     const struct rollout_rule *rule = &j->view.rule;
 
+    if (!job_is_open(&j->job)) {
+        job_finish(&j->job, ERR_CLOSED);
+        return;
+    }
     if (*rule->channel == '\0') {
         configs_refresh(j->job.daemon->configs, rule->name, true, on_record, j);
         return;
@@ -140,6 +148,13 @@ static void status_run(void *arg)
         .source = KV_WALK_FRESHEST, .visit = take_rule, .done = on_rule};
     rollout_rule_key(rule->name, rule->channel, j->walk.prefix);
     kv_walk_start(&j->walk, node_kv_consensus(j->job.daemon->kv));
+}
+
+static void status_run(void *arg)
+{
+    struct status_job *j = arg;
+
+    host_reports_refresh(j->job.daemon->reports, read_from_leader, j);
 }
 
 static void status_release(void *arg)

@@ -1,12 +1,16 @@
 #include "server/api/rollouts/view.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "images/labels.h"
+#include "server/api/rollouts/warnings.h"
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/kv/kv.h"
+#include "server/release/reports.h"
 #include "server/rollout/config_status.h"
 #include "server/rollout/image_status.h"
 #include "server/rollout/rules.h"
@@ -23,6 +27,33 @@ static json_t *json_count(uint64_t n)
     return n != 0 ? json_u64(n) : json_null();
 }
 
+static json_t *json_known_hash(const struct hash *h)
+{
+    return config_report_names(h) ? json_hash(h) : json_null();
+}
+
+json_t *json_release(const struct release *r)
+{
+    char tolerance[HOST_COUNT_SIZE];
+
+    if (r->id == 0)
+        return json_null();
+    return json_pack(
+        "{s:o, s:o, s:s, s:o, s:o, s:s, s:b, s:b}", "id", json_u64(r->id),
+        "hash", json_hash(&r->hash), "state", release_state_name(r->state),
+        "stages", json_text(r->plan.stages), "settle_s",
+        json_u64(r->plan.settle_ms / 1000), "tolerate",
+        host_count_format(r->plan.tolerance, tolerance), "watch",
+        (int)release_is_watched(r), "heartbeat", r->state == RELEASE_RUNNING);
+}
+
+json_t *json_follower_health(const struct config_report *r)
+{
+    return json_pack("{s:o, s:s?, s:b, s:b}", "hash", json_known_hash(&r->hash),
+                     "health", follower_health_name(r->health), "trial",
+                     (int)r->is_on_trial, "stopped", (int)r->is_stopped);
+}
+
 static json_t *json_target(const struct rollout_status *s,
                            const struct rollout_target *t)
 {
@@ -30,22 +61,31 @@ static json_t *json_target(const struct rollout_status *s,
     uint64_t done = t->state == TARGET_DONE ? s->bytes
                     : t->has_progress       ? p->done
                                             : 0;
-
-    return json_pack(
-        "{s:o, s:o, s:b, s:b, s:s, s:o, s:s?, s:o, s:o, s:o}", "node",
-        json_node_id(&t->node), "name", json_text(t->name), "online",
+    bool is_skipped =
+        t->skip == SKIP_FORGOTTEN ||
+        (t->skip == SKIP_LOST && s->release.state != RELEASE_HALTED);
+    json_t *out = json_pack(
+        "{s:o, s:o, s:b, s:b, s:s, s:o, s:s?, s:o, s:o, s:o, s:o, s:b, s:b}",
+        "node", json_node_id(&t->node), "name", json_text(t->name), "online",
         (int)t->is_online, "consumer", (int)t->is_consumer, "state",
         target_state_name(t->state), "reason", json_text(t->reason), "path",
-        t->path, "stage", json_count(t->stage), "bytes_done",
+        t->path, "stage", json_count(s->release.is_staged ? t->stage : 0),
+        "bytes_done",
         t->path == NULL ? json_u64(done < s->bytes ? done : s->bytes)
                         : json_null(),
         "sources",
         json_list(p->sources, t->has_progress ? p->sources_len : 0,
-                  json_node_id));
+                  json_node_id),
+        "planned_stage", json_count(t->planned_stage), "skipped",
+        (int)is_skipped, "stalled", (int)t->is_stalled);
+
+    return t->report != NULL ? json_merge(out, json_follower_health(t->report))
+                             : out;
 }
 
 static json_t *json_summary(const struct rollout_rule *rule,
-                            const struct rollout_status *s, bool allows_offline,
+                            const struct rollout_status *s,
+                            struct release_terms terms,
                             enum rollout_outcome *outcome)
 {
     static const char *const outcomes[] = {[OUTCOME_OPEN] = "open",
@@ -55,7 +95,7 @@ static json_t *json_summary(const struct rollout_rule *rule,
     json_t *counts = json_pack("{s:o}", "total", json_u64(s->len)), *out;
 
     rollout_summarize(s, summary);
-    *outcome = rollout_judge(s, allows_offline, message);
+    *outcome = rollout_judge(s, terms, message);
     for (enum target_state state = 0; state < TARGET_STATES; state++)
         counts = json_put(counts, target_state_name(state),
                           json_u64(s->counts[state]));
@@ -66,17 +106,23 @@ static json_t *json_summary(const struct rollout_rule *rule,
         (int)s->is_paused, "stuck", (int)rollout_is_stuck(s), "outcome",
         outcomes[*outcome], "summary", summary, "message", message, "counts",
         counts, "remaining_s", json_count(s->remaining_s));
+    out = json_merge(
+        out, json_pack("{s:o, s:o, s:o, s:o}", "hash",
+                       json_known_hash(&s->hash), "size", json_u64(s->bytes),
+                       "release", json_release(&s->release), "tolerated",
+                       json_u64(release_budget(terms.tolerance, s->targets,
+                                               s->len))));
     return json_merge(
         out,
         is_image(rule)
-            ? json_pack("{s:s, s:o, s:o, s:b, s:o}", "channel", rule->channel,
+            ? json_pack("{s:s, s:o, s:o, s:b}", "channel", rule->channel,
                         "where", labels_to_json(rule->where), "version",
-                        json_text(s->version), "preloading", (int)s->is_preload,
-                        "size", json_u64(s->bytes))
-            : json_pack("{s:o, s:b, s:o, s:o, s:o}", "revision",
-                        json_u64(s->revision), "staged", (int)s->is_staged,
-                        "stage", json_count(s->stage), "stages",
-                        json_count(s->stages), "ignored",
+                        json_text(s->version), "preloading", (int)s->is_preload)
+            : json_pack("{s:b, s:o, s:b, s:o, s:o, s:o}", "rollback",
+                        (int)s->is_rollback, "revision", json_u64(s->revision),
+                        "staged", (int)s->release.is_staged, "stage",
+                        json_count(s->release.is_staged ? s->release.stage : 0),
+                        "stages", json_count(s->stages), "ignored",
                         json_u64(s->ignored)));
 }
 
@@ -85,7 +131,9 @@ json_t *json_rollout_rule(struct daemon *d, const struct rollout_rule *rule)
     struct rollout_status s = {0};
     json_t *out =
         image_status_read(d->rollouts, rule, "", &s) == ERR_OK
-            ? json_summary(rule, &s, false, &(enum rollout_outcome){0})
+            ? json_summary(rule, &s,
+                           (struct release_terms){s.release.plan.tolerance},
+                           &(enum rollout_outcome){0})
             : NULL;
 
     rollout_status_clear(&s);
@@ -99,6 +147,44 @@ void rule_etag(const struct rollout_rule *rule, char out[static ETAG_MAX])
     snprintf(text, sizeof text, "%d %s %s", rule->is_paused,
              rule->preload.version, rule->where);
     etag_of_bytes(text, strlen(text), out);
+}
+
+/* ---- the majority ---------------------------------------------------------*/
+
+/* It outlives its view, because a read cannot be cancelled. */
+struct confirmation {
+    struct rollout_view *view; /* NULL: closed */
+};
+
+static void on_confirmed(enum err e, const struct consensus_result *r,
+                         struct slice entries, void *arg)
+{
+    struct rollout_view *v = ((struct confirmation *)arg)->view;
+
+    free(arg);
+    if (v == NULL)
+        return;
+    v->confirmation = NULL;
+    v->is_confirmed =
+        e == ERR_OK && r->revision <= node_kv_revision(v->daemon->kv);
+}
+
+/* A node that was cut off may have missed a rollback, so it must first catch up with the leader. */
+static void confirm_view(struct rollout_view *v)
+{
+    struct consensus *consensus = node_kv_consensus(v->daemon->kv);
+    struct consensus_info info;
+
+    consensus_get_info(consensus, &info);
+    if (info.write == ERR_UNREACHABLE) {
+        v->is_confirmed = false;
+    } else if (!v->is_confirmed && v->confirmation == NULL &&
+               (v->confirmation = malloc(sizeof *v->confirmation)) != NULL) {
+        v->confirmation->view = v;
+        consensus_read(consensus, &(struct consensus_query){.is_strong = true},
+                       slice_of_string(ROLLOUT_KEY_PREFIX), slice_of_string(""),
+                       CONFIGS_KEY_MS, on_confirmed, v->confirmation);
+    }
 }
 
 /* ---- reading --------------------------------------------------------------*/
@@ -132,29 +218,46 @@ static enum err read_config(struct rollout_view *v, struct rollout_status *out)
 {
     const struct configuration *c =
         configs_find(v->daemon->configs, v->rule.name);
+    const struct follower_list *followers =
+        follower_watch_read(v->watch, v->revision);
+    enum err e;
 
     if (c == NULL || c->stored.len == 0)
         return ERR_NOT_FOUND;
-    if (!follower_watch_includes(v->watch, v->revision))
+    if (followers == NULL)
         return ERR_AGAIN;
+    if (v->number == 0 && !v->has_hash) {
+        v->hash = c->stored.at[0].hash;
+        v->has_hash = true;
+    }
     if (v->number == 0)
         v->number = c->stored.last;
-    return config_status_read(v->watch, c, v->number, out);
+    e = config_status_read(v->daemon->rollouts, followers, c, out);
+    config_status_select(c, v->number, v->has_hash ? &v->hash : NULL, out);
+    return e;
 }
 
 enum err view_read(struct rollout_view *v, struct rollout_reading *out)
 {
     struct rollout_status s = {0};
-    enum err e = is_image(&v->rule) ? read_image(v, &s) : read_config(v, &s);
     json_t *targets = json_array();
+    enum err e;
 
+    host_reports_refresh(v->daemon->reports, NULL, NULL);
+    confirm_view(v);
+    e = is_image(&v->rule) ? read_image(v, &s) : read_config(v, &s);
+    s.is_unconfirmed = !v->is_confirmed;
+    if (!v->has_tolerance)
+        v->terms.tolerance = s.release.plan.tolerance;
     out->json = NULL;
     for (size_t i = 0; i < s.len; i++)
         targets = json_push(targets, json_target(&s, &s.targets[i]));
     if (e == ERR_OK)
-        out->json = json_put(
-            json_summary(&v->rule, &s, v->allows_offline, &out->outcome),
-            "targets", json_incref(targets));
+        out->json = json_merge(
+            json_summary(&v->rule, &s, v->terms, &out->outcome),
+            json_pack("{s:O, s:b, s:o}", "targets", targets, "confirmed",
+                      (int)v->is_confirmed, "warnings",
+                      json_rollout_warnings(v->daemon->rollouts, &s)));
     if (is_image(&v->rule))
         rule_etag(&v->rule, out->etag);
     else
@@ -177,6 +280,9 @@ void view_close(struct rollout_view *v)
 {
     follower_watch_free(v->watch);
     v->watch = NULL;
+    if (v->confirmation != NULL)
+        v->confirmation->view = NULL;
+    v->confirmation = NULL;
 }
 
 /* ---- http -----------------------------------------------------------------*/
@@ -193,12 +299,33 @@ static bool read_name(struct call *c, const char *pointer, const char *text,
     return true;
 }
 
+bool read_tolerance(struct call *c, struct host_count *out)
+{
+    const char *text = uri_param(&c->uri, "tolerate");
+
+    if (text == NULL || host_count_parse(text, out))
+        return true;
+    reply_invalid(c, "?tolerate",
+                  "the value must be a number of hosts up to 1000, or a "
+                  "percentage, as in 2 or 10%%");
+    return false;
+}
+
 bool view_read_request(struct call *c, struct rollout_view *out)
 {
+    const char *hash = uri_param(&c->uri, "hash");
+
+    out->has_hash = hash != NULL;
+    out->has_tolerance = uri_param(&c->uri, "tolerate") != NULL;
+    if (hash != NULL && hash_parse(hash, &out->hash) != ERR_OK) {
+        reply_invalid(c, "?hash", "the value must be a hash");
+        return false;
+    }
     return read_name(c, "?name", c->args[0], out->rule.name) &&
            read_name(c, "?channel", c->args[1], out->rule.channel) &&
            read_name(c, "?version", uri_param(&c->uri, "version"),
                      out->version) &&
            read_line_number(c, "revision", &out->number) &&
-           read_flag(c, "allow_offline", &out->allows_offline);
+           read_flag(c, "allow_offline", &out->terms.allows_offline) &&
+           read_tolerance(c, &out->terms.tolerance);
 }

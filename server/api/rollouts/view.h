@@ -19,10 +19,16 @@ struct rollout_view {
     /* What the client waits for. If it names nothing, the first read decides. */
     char version[IMAGE_NAME_SIZE];
     uint64_t number; /* of a configuration's revision */
-    bool allows_offline;
+    bool has_hash,
+        has_tolerance; /* the default tolerance is that of the release */
+    struct hash hash;
+    struct release_terms terms;
+    bool
+        is_confirmed; /* the leader has named `revision`, and has been reachable since */
 
-    struct daemon *daemon;        /* private, as is the next */
-    struct follower_watch *watch; /* only for a configuration */
+    struct daemon *daemon;             /* private, as are the following */
+    struct confirmation *confirmation; /* the running request to the leader */
+    struct follower_watch *watch;      /* only for a configuration */
 };
 
 struct rollout_reading {
@@ -33,6 +39,9 @@ struct rollout_reading {
 
 /* [http] Take the names in the path and the parameters. False: replied. */
 bool view_read_request(struct call *c, struct rollout_view *out);
+
+/* [http] Read the parameter `tolerate`, if the request has it. False: replied. */
+bool read_tolerance(struct call *c, struct host_count *out);
 
 /* `changed` is as for follower_watch_new(). The caller always calls view_close(). ERR_NOMEM */
 ERR_RESULT enum err view_open(struct rollout_view *v, struct daemon *d,
@@ -47,6 +56,10 @@ ERR_RESULT enum err view_read(struct rollout_view *v,
 
 /* The schema Rollout of a rule, without its targets. NULL: out of memory. */
 json_t *json_rollout_rule(struct daemon *d, const struct rollout_rule *rule);
+
+/* [any] The schema Release; the fields of a follower about its health. NULL: out of memory. */
+json_t *json_release(const struct release *r);
+json_t *json_follower_health(const struct config_report *r);
 
 /* [any] The ETag covers what a client can change, and nothing about the targets. */
 void rule_etag(const struct rollout_rule *rule, char out[static ETAG_MAX]);

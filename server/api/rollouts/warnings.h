@@ -1,0 +1,12 @@
+/* The reasons why a release protects the hosts less than its plan suggests.
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <jansson.h>
+
+#include "server/rollout/rollouts.h"
+
+/* The field `warnings` of the schema Rollout. NULL: out of memory. */
+json_t *json_rollout_warnings(const struct rollouts *r,
+                              const struct rollout_status *s);
