@@ -87,7 +87,7 @@ static void on_tick(struct timer *t, void *arg)
     if (d->reports != NULL)
         host_reports_tick(d->reports);
     if (d->rollouts != NULL)
-        rollouts_tick(d->rollouts);
+        rollouts_tick(d->rollouts, events_sinks(d->events) > 0);
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
         history_sample(d);
     if (d->ticks % TICKS_PER_TRIM == 0)

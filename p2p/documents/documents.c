@@ -15,6 +15,7 @@
 #include <time.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "documents/documents_int.h"
 
 const char *doc_news_name(enum doc_news n)
@@ -379,6 +380,26 @@ void docs_check_clock(struct docs *d)
                                             read_us(CLOCK_BOOTTIME), &by);
 
     on_clock_sign(d, sign, by);
+}
+
+uint64_t doc_intake_now_us(const struct doc *doc)
+{
+    uint64_t now_us = docs_now_us(doc->docs);
+
+    return doc->trusted_boot_us != 0
+               ? max_u64(now_us, doc->trusted_boot_us + read_us(CLOCK_BOOTTIME))
+               : now_us;
+}
+
+void doc_trust_clock(struct doc *doc, const struct node_id *peer,
+                     uint64_t wall_ms)
+{
+    uint64_t before_us = doc_intake_now_us(doc);
+    uint64_t wall_us = min_u64(wall_ms, INT64_MAX / 2000) * 1000;
+
+    doc->trusted_boot_us = sub_or_zero(wall_us, read_us(CLOCK_BOOTTIME));
+    if (wall_us > before_us + WRITE_DRIFT_MAX_US / 2)
+        partners_sync(doc, peer); /* entries may have been refused */
 }
 
 bool docs_clock_fault(const struct docs *d, char *out, size_t size)

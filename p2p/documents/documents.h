@@ -244,6 +244,10 @@ void doc_get_info(const struct doc *doc, struct doc_info *out);
 /* Does this node lack entries or values that it could not store because its disk was full? The node
  * keeps requesting them, so the state ends by itself after space is freed. */
 bool doc_is_stale(const struct doc *doc);
+/* From now on, also accept the entries that are not in the future by the clock of `peer`, which
+ * shows `wall_ms`. This replaces the clock of an earlier call. */
+void doc_trust_clock(struct doc *doc, const struct node_id *peer,
+                     uint64_t wall_ms);
 /* Borrowed. */
 const struct node_id *doc_get_id(const struct doc *doc);
 

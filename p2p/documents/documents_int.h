@@ -36,6 +36,7 @@ struct doc {
         shared; /* of the cluster, configured with this name; NULL: it is not */
     bool is_gone; /* deleted, or all documents are being closed */
     size_t holds;
+    uint64_t trusted_boot_us; /* the time of boot by doc_trust_clock(), or 0 */
     struct policy policy;
     struct doc_peer known[DOC_PEERS]; /* nodes that had it, as in the store */
     size_t known_len;
@@ -119,6 +120,8 @@ void docs_notify(struct docs *d, const struct doc_event *e);
 
 /* Wall clock in microseconds. */
 uint64_t docs_now_us(const struct docs *d);
+/* The time with which the dates of received entries are compared. */
+uint64_t doc_intake_now_us(const struct doc *doc);
 /* Was the clock set? Then entries that are dated too far ahead get a new
  * date. */
 void docs_check_clock(struct docs *d);

@@ -692,7 +692,7 @@ static void start_batch(struct doc *doc)
     b->is_system = doc->shared != NULL;
     b->room = (struct doc_room){.few = CLEAR_MAX};
     b->rules = (struct entry_rules){.doc = doc->row.id,
-                                    .now_us = docs_now_us(doc->docs),
+                                    .now_us = doc_intake_now_us(doc),
                                     .max_drift_us = WRITE_DRIFT_MAX_US,
                                     .proofs = &doc->docs->proofs};
     b->latest_us = writer_is_renewed(doc)

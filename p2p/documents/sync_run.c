@@ -174,7 +174,7 @@ static void on_ended(struct session *s, const struct session_result *r,
 
 static uint64_t on_clock(void *arg)
 {
-    return docs_now_us(((const struct sync_run *)arg)->docs);
+    return doc_intake_now_us(((const struct sync_run *)arg)->partner->doc);
 }
 
 static bool on_yields(void *arg)

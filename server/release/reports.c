@@ -12,11 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/feature_level.h"
 #include "base/loop.h"
 #include "base/map.h"
 #include "base/minmax.h"
 #include "base/rng.h"
+#include "documents/documents.h"
 #include "server/kv/kv.h"
 #include "server/node/exchange.h"
 #include "server/node/level.h"
@@ -31,6 +33,7 @@
 #define BATCH_BYTES (128u << 10) /* a message takes no further set */
 #define MESSAGE_MAX (BATCH_BYTES + REPORT_SET_ENCODED_MAX + 64)
 #define PULL_GAP_MS 100
+#define PULL_CURRENT_MS 1000
 #define PULL_WAIT_MS 1500
 /* A starting node sees no better collector than itself, until its peers connect. */
 #define TAKEOVER_MS 2000
@@ -247,13 +250,31 @@ enum err host_reports_put(struct host_reports *k, const char *key,
     return ERR_OK;
 }
 
+void host_reports_update(struct host_reports *k, const char *key,
+                         struct slice value)
+{
+    const struct report_entry *old = report_set_find(&k->own->set, key);
+
+    if ((old == NULL || !slice_equal(old->report.value, value)) &&
+        host_reports_put(k, key, value) != ERR_OK)
+        (void)!host_reports_put(k, key, (struct slice){0});
+}
+
+/* A node that was downgraded cannot withdraw its reports. */
+static bool can_report(const struct node *n, const struct node_id *id)
+{
+    return node_is_member(n, id) &&
+           (node_level_is_reached(n, FEATURE_LEVEL_RELEASES) ||
+            !node_level_is_below(n, id, FEATURE_LEVEL_RELEASES));
+}
+
 const struct host_report *host_reports_find(const struct host_reports *k,
                                             const struct node_id *node,
                                             const char *key)
 {
     const struct stored_set *s = map_get(&k->sets, node);
     const struct report_entry *r =
-        s != NULL && (s == k->own || node_is_member(k->node, node))
+        s != NULL && (s == k->own || can_report(k->node, node))
             ? report_set_find(&s->set, key)
             : NULL;
 
@@ -363,6 +384,20 @@ static bool read_run(struct cursor *c, struct report_peer *p)
     return true;
 }
 
+/* A consumer whose clock is behind would otherwise refuse the entry of each new version. */
+static bool read_response_head(struct cursor *c, struct report_peer *p)
+{
+    struct node *n = p->owner->node;
+    struct doc *catalogue = docs_shared(n->docs, NODE_DOC_IMAGES);
+    uint64_t wall_ms;
+
+    if (!read_run(c, p) || !cursor_varint(c, &wall_ms))
+        return false;
+    if (catalogue != NULL && node_is_consumer(n, &n->key.id))
+        doc_trust_clock(catalogue, &p->id, wall_ms);
+    return true;
+}
+
 static enum err read_sets(struct cursor *c, struct report_peer *from)
 {
     struct node *n = from->owner->node;
@@ -450,7 +485,8 @@ static void serve_request(struct exchange *x, const struct node_id *peer,
     /* A consumer that was removed during its request would pass for a full member. */
     if (p != NULL && node_is_member(k->node, peer) && cursor_u8(&c, &type) &&
         read_run(&c, p))
-        e = buf_add_varint(&response, k->own->set.run);
+        e = buf_add_varints(&response,
+                            (uint64_t[]){k->own->set.run, clock_wall_ms()}, 2);
     if (e == ERR_OK)
         e = type == REQUEST_PUSH   ? read_sets(&c, p)
             : type == REQUEST_PULL ? serve_pull(&c, p, &response)
@@ -477,7 +513,7 @@ static void on_pushed(enum err e, const struct node_id *peer,
     p->is_pushing = false;
     p->owner->pushes--;
     cursor_init(&c, response.ptr, response.len);
-    if (e == ERR_OK && read_run(&c, p)) {
+    if (e == ERR_OK && read_response_head(&c, p)) {
         p->acked = p->sent;
         p->failures = 0;
     } else {
@@ -591,8 +627,8 @@ static void on_pulled(enum err e, const struct node_id *peer,
     k->is_pulling = false;
     cursor_init(&c, response.ptr, response.len);
     if (e == ERR_OK)
-        e = p != NULL && read_run(&c, p) && cursor_varint(&c, &position) &&
-                    cursor_bool(&c, &has_more)
+        e = p != NULL && read_response_head(&c, p) &&
+                    cursor_varint(&c, &position) && cursor_bool(&c, &has_more)
                 ? read_sets(&c, p)
                 : ERR_PROTO;
     if (e == ERR_OK)
@@ -625,12 +661,21 @@ static void start_pull(struct host_reports *k)
         end_waits(k, e, UINT64_MAX);
 }
 
+static bool is_newer_than(const struct host_reports *k, uint64_t age_ms)
+{
+    return !node_is_consumer(k->node, &k->node->key.id) ||
+           (k->pulled_ms != 0 && now_ms(k) < k->pulled_ms + age_ms);
+}
+
+bool host_reports_are_current(const struct host_reports *k)
+{
+    return is_newer_than(k, PULL_CURRENT_MS);
+}
+
 void host_reports_refresh(struct host_reports *k, host_reports_fn *done,
                           void *arg)
 {
-    bool is_current =
-        !node_is_consumer(k->node, &k->node->key.id) ||
-        (k->pulled_ms != 0 && now_ms(k) < k->pulled_ms + PULL_GAP_MS);
+    bool is_current = is_newer_than(k, PULL_GAP_MS);
     struct refresh_wait *w =
         done != NULL && !is_current ? malloc(sizeof *w) : NULL;
 
@@ -675,10 +720,7 @@ void host_reports_tick(struct host_reports *k)
     exchanges_tick(k->exchanges);
     end_waits(k, ERR_TIMEOUT, now_ms(k));
     forget_non_members(k);
-    /* After an error, the next tick tries again. */
-    if (is_full != host_reports_is_disk_full(k, &k->node->key.id))
-        (void)!host_reports_put(k, DISK_FULL_KEY,
-                                slice_of_string(is_full ? "1" : ""));
+    host_reports_update(k, DISK_FULL_KEY, slice_of_string(is_full ? "1" : ""));
     if (k->changes > 0)
         push_changes(k->timer, k);
 }

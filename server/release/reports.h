@@ -49,6 +49,11 @@ struct host_report {
 ERR_RESULT enum err host_reports_put(struct host_reports *k, const char *key,
                                      struct slice value);
 
+/* As host_reports_put(), for a caller that repeats its state periodically. An unchanged value is not
+ * sent, and an error deletes the outdated report. */
+void host_reports_update(struct host_reports *k, const char *key,
+                         struct slice value);
+
 /* The result is valid until the next event of the loop or the next put. NULL: there is none. */
 const struct host_report *host_reports_find(const struct host_reports *k,
                                             const struct node_id *node,
@@ -64,6 +69,9 @@ bool host_reports_is_disk_full(const struct host_reports *k,
 typedef void host_reports_fn(enum err e, void *arg);
 void host_reports_refresh(struct host_reports *k, host_reports_fn *done,
                           void *arg);
+
+/* Does this node receive the reports directly, or has a refresh succeeded in the last second? */
+bool host_reports_are_current(const struct host_reports *k);
 
 /* Embedded in the caller's struct. `fn` runs for each report that is added, changed, renewed or
  * deleted, and must not put one. `old` is the previous value; an absent value is empty. */

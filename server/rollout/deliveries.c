@@ -11,12 +11,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "images/copies.h"
 #include "images/labels.h"
+#include "server/node/level.h"
 #include "server/node/node.h"
 #include "server/rollout/rules.h"
+#include "server/rollout/target_report.h"
 #include "store/store.h"
 #include "transfers/holds/hold.h"
 #include "transfers/transfer.h"
@@ -61,6 +64,7 @@ struct deliveries {
     struct list all; /* struct channel_delivery */
     struct defer pass;
     bool has_tags; /* those of earlier runs have been read */
+    bool has_read_rules;
     bool is_closing;
     size_t calls; /* running */
 };
@@ -201,13 +205,15 @@ static bool free_space(struct delivery_work *w)
 {
     struct channel_delivery *d = w->delivery;
     const struct image *old = find_tagged(d, SLOT_CURRENT);
+    uint64_t room = store_room(d->owner->cfg.node->store);
     bool has_released = false;
 
     LIST_FOREACH (it, tmp, &d->owner->all)
         has_released |= release_slot(
             LIST_ENTRY(it, struct channel_delivery, node), SLOT_PREVIOUS);
+    /* Without any free space, the deficit is unknown, and may absorb all that is released. */
     if (!has_released && w == &d->work[GOAL_CHANNEL] && old != NULL &&
-        store_room(d->owner->cfg.node->store) + old->allocated >= w->bytes)
+        room > 0 && room + old->allocated >= w->bytes)
         has_released = release_slot(d, SLOT_CURRENT);
     return has_released;
 }
@@ -366,16 +372,9 @@ find_or_add(struct deliveries *k, const char *name, const char *channel)
     return d;
 }
 
-static void add_report(struct rollout_reports *l, uint64_t id,
-                       enum progress_state state)
-{
-    assert(l->len < PROGRESS_ROLLOUTS_MAX);
-    l->at[l->len++] = (struct rollout_report){id, state};
-}
-
-static void report_goal(struct delivery_work *w, const struct rollout_rule *r,
+static void report_goal(struct delivery_work *w,
                         const struct rollout_goal *goal,
-                        struct rollout_reports *out)
+                        struct goal_report *out)
 {
     uint64_t now = loop_now_ms(w->delivery->owner->cfg.node->loop);
 
@@ -384,13 +383,49 @@ static void report_goal(struct delivery_work *w, const struct rollout_rule *r,
     else if (w->refused_ms == 0)
         w->refused_ms = now;
     if (w->refused_ms != 0 && now >= w->refused_ms + REFUSAL_MS)
-        add_report(out, rollout_report_id(r, goal->kind, goal->refused, NULL),
-                   PROGRESS_REFUSED);
-    else if (goal->image != NULL && hash_equal(&goal->image->hash, &w->hash) &&
-             w->state >= PROGRESS_COMPLETED)
-        add_report(out,
-                   rollout_report_id(r, goal->kind, goal->version, &w->hash),
-                   w->state);
+        memcpy(out->refused, goal->refused, sizeof out->refused);
+    memcpy(out->version, goal->version, sizeof out->version);
+    if (goal->image != NULL && hash_equal(&goal->image->hash, &w->hash)) {
+        out->hash = w->hash;
+        out->state = w->state;
+    }
+}
+
+/* The form that 0.5.0 reads from the catalogue. */
+static void add_legacy_report(const struct rollout_rule *r, enum goal_kind kind,
+                              const struct goal_report *g,
+                              struct rollout_reports *l)
+{
+    assert(l->len < PROGRESS_ROLLOUTS_MAX);
+    if (*g->refused != '\0')
+        l->at[l->len++] = (struct rollout_report){
+            rollout_report_id(r, kind, g->refused, NULL), PROGRESS_REFUSED};
+    else if (g->state >= PROGRESS_COMPLETED)
+        l->at[l->len++] = (struct rollout_report){
+            rollout_report_id(r, kind, g->version, &g->hash), g->state};
+}
+
+/* A node that starts on a full disk or without a majority has no rules, but still has its copies. */
+static void report_tags(struct deliveries *k)
+{
+    LIST_FOREACH (it, tmp, &k->all) {
+        const struct channel_delivery *d =
+            LIST_ENTRY(it, struct channel_delivery, node);
+        struct target_report report = {0};
+
+        for (enum goal_kind kind = 0; kind < GOAL_KINDS; kind++) {
+            struct goal_report *g = &report.goals[kind];
+            const struct image *im = find_tagged(
+                d, kind == GOAL_PRELOAD ? SLOT_PRELOAD : SLOT_CURRENT);
+
+            if (im == NULL)
+                continue;
+            memcpy(g->version, im->version, sizeof g->version);
+            g->hash = im->hash;
+            g->state = PROGRESS_COMPLETED;
+        }
+        target_report_put(k->cfg.reports, d->name, d->channel, &report);
+    }
 }
 
 static void release_unneeded(struct channel_delivery *d)
@@ -418,8 +453,10 @@ static void release_unneeded(struct channel_delivery *d)
 
 static void follow_rule(struct channel_delivery *d,
                         const struct rollout_rule *r,
-                        struct rollout_reports *reports)
+                        struct rollout_reports *legacy)
 {
+    struct target_report report = {0};
+
     d->has_rule = true;
     for (enum goal_kind kind = 0; kind < GOAL_KINDS; kind++) {
         struct rollout_goal goal =
@@ -430,13 +467,16 @@ static void follow_rule(struct channel_delivery *d,
 
         pursue(&d->work[kind], is_allowed ? goal.image : NULL);
         update_state(&d->work[kind]);
-        report_goal(&d->work[kind], r, &goal, reports);
+        report_goal(&d->work[kind], &goal, &report.goals[kind]);
+        add_legacy_report(r, kind, &report.goals[kind], legacy);
     }
+    target_report_put(d->owner->cfg.reports, d->name, d->channel, &report);
     release_unneeded(d);
 }
 
 static void drop_delivery(struct channel_delivery *d)
 {
+    target_report_put(d->owner->cfg.reports, d->name, d->channel, NULL);
     if (d->work[GOAL_CHANNEL].is_busy || d->work[GOAL_PRELOAD].is_busy)
         return;
     for (size_t i = 0; i < GOAL_KINDS; i++)
@@ -471,16 +511,21 @@ static void on_tags(enum err e, const struct store_tag *tags, size_t len,
 static void run_pass(struct defer *defer)
 {
     struct deliveries *k = LIST_ENTRY(defer, struct deliveries, pass);
-    struct rollout_reports reports = {0};
+    struct rollout_reports legacy = {0};
     const struct rollout_rule *r;
 
     if (!k->has_tags && k->calls == 0) {
         k->calls++;
         store_tag_list(k->cfg.node->store, TAG, TAGS_MAX, on_tags, k);
     }
-    if (!k->has_tags || !rollout_rules_are_current(k->cfg.rules) ||
-        !catalogue_is_read(k->cfg.catalogue))
+    if (!k->has_tags || !catalogue_is_read(k->cfg.catalogue))
         return;
+    if (!rollout_rules_are_current(k->cfg.rules)) {
+        if (!k->has_read_rules)
+            report_tags(k);
+        return;
+    }
+    k->has_read_rules = true;
     for (size_t it = 0; (r = rollout_rules_next(k->cfg.rules, &it)) != NULL;) {
         struct channel_delivery *d =
             labels_have(k->cfg.node->labels.text, r->where)
@@ -488,7 +533,7 @@ static void run_pass(struct defer *defer)
                 : NULL;
 
         if (d != NULL)
-            follow_rule(d, r, &reports);
+            follow_rule(d, r, &legacy);
     }
     LIST_FOREACH (it, tmp, &k->all) {
         struct channel_delivery *d =
@@ -499,7 +544,8 @@ static void run_pass(struct defer *defer)
         else
             drop_delivery(d);
     }
-    copies_report_rollouts(k->cfg.copies, &reports);
+    if (!node_level_is_reached(k->cfg.node, FEATURE_LEVEL_RELEASES))
+        copies_report_rollouts(k->cfg.copies, &legacy);
 }
 
 void deliveries_reconcile(struct deliveries *k)

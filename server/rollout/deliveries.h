@@ -1,5 +1,6 @@
 /* This node as a target: it fetches what the rules for its labels ask for, keeps that content, and
- * reports on it in its entry of the catalogue (images/progress.h).
+ * reports on it (target_report.h). Below feature level 5, it also reports in its entry of the
+ * catalogue (images/progress.h).
  *
  * The copies are not replicas. For each rule, up to three tags keep them:
  *
@@ -21,6 +22,7 @@
 struct catalogue;
 struct copies;
 struct deliveries;
+struct host_reports;
 struct node;
 struct rollout_rules;
 
@@ -29,6 +31,7 @@ struct deliveries_config {
     struct catalogue *catalogue;
     struct copies *copies;
     const struct rollout_rules *rules;
+    struct host_reports *reports;
 };
 
 /* ERR_NOMEM */

@@ -4,13 +4,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "base/minmax.h"
 #include "base/text.h"
 #include "images/labels.h"
+#include "server/node/level.h"
 #include "server/node/node.h"
 #include "server/published/replicas.h"
+#include "server/release/reports.h"
 #include "server/rollout/deliveries.h"
 #include "server/rollout/progress_queries.h"
+#include "server/rollout/target_report.h"
 
 static const struct {
     bool is_final;
@@ -36,20 +40,44 @@ static struct rollout_goal choose_goal(struct catalogue *c,
                : rollout_rule_goal(rule, c, GOAL_CHANNEL);
 }
 
-/* The ids under which the targets report on a goal. */
-struct report_ids {
-    uint64_t content, refusal;
-};
+/* A target of 0.5.0 reports in the catalogue. */
+static enum progress_state find_legacy_state(const struct catalogue *c,
+                                             const struct rollout_rule *rule,
+                                             const struct rollout_goal *goal,
+                                             const struct node_id *node)
+{
+    uint64_t id = rollout_report_id(rule, goal->kind, goal->version, NULL);
 
-static void judge_target(const struct catalogue *c, struct report_ids ids,
+    if (goal->image != NULL &&
+        progress_find_rollout(c, node, id) != PROGRESS_REFUSED)
+        id = rollout_report_id(rule, goal->kind, goal->version,
+                               &goal->image->hash);
+    return progress_find_rollout(c, node, id);
+}
+
+static bool has_content(const struct target_report *report,
+                        const struct rollout_goal *goal)
+{
+    for (size_t i = 0; i < GOAL_KINDS; i++)
+        if (goal_report_state(&report->goals[i], goal) == PROGRESS_COMPLETED)
+            return true;
+    return false;
+}
+
+static void judge_target(const struct rollouts *r,
+                         const struct rollout_rule *rule,
+                         const struct rollout_goal *goal,
                          const struct rollout_status *s,
                          struct rollout_target *t)
 {
-    enum progress_state state = progress_find_rollout(c, &t->node, ids.content);
-    enum node_release release = catalogue_node_release(c, &t->node);
+    struct target_report report;
+    enum node_release release = rollouts_node_release(r, &t->node);
+    enum progress_state state =
+        target_report_find(r->cfg.reports, &t->node, rule, &report) ||
+                node_level_is_reached(r->cfg.node, FEATURE_LEVEL_RELEASES)
+            ? goal_report_state(&report.goals[goal->kind], goal)
+            : find_legacy_state(r->cfg.catalogue, rule, goal, &t->node);
 
-    if (progress_find_rollout(c, &t->node, ids.refusal) == PROGRESS_REFUSED)
-        state = PROGRESS_REFUSED;
     t->state = TARGET_PENDING;
     if (state == PROGRESS_COMPLETED && release == NODE_WITH_ROLLOUTS) {
         t->state = TARGET_DONE;
@@ -64,6 +92,11 @@ static void judge_target(const struct catalogue *c, struct report_ids ids,
         t->reason = "it has not reported its labels yet";
     } else if (*s->version == '\0') {
         t->reason = "the channel has no version yet";
+    } else if (host_reports_is_disk_full(r->cfg.reports, &t->node)) {
+        /* Such a host may be unable to learn of the version at all. */
+        t->is_stalled = goal->image == NULL || has_content(&report, goal);
+        t->state = t->is_stalled ? TARGET_PENDING : TARGET_FAILED;
+        t->reason = "it has no space for the version, because its disk is full";
     } else if (progress_has_failed(state)) {
         t->state = failures[state].is_final ? TARGET_FAILED : TARGET_PENDING;
         t->is_stalled = !failures[state].is_final;
@@ -83,11 +116,10 @@ static enum err is_target(struct rollouts *r, const struct rollout_rule *rule,
 
     buf_init(&labels, SIZE_MAX);
     e = rollouts_node_labels(r, &t->node, &labels);
-    *out =
-        e == ERR_OK &&
-        (labels_have((const char *)labels.ptr, rule->where) ||
-         (t->is_online && catalogue_node_release(r->cfg.catalogue, &t->node) ==
-                              NODE_UNREPORTED));
+    *out = e == ERR_OK &&
+           (labels_have((const char *)labels.ptr, rule->where) ||
+            (t->is_online &&
+             rollouts_node_release(r, &t->node) == NODE_UNREPORTED));
     buf_clear(&labels);
     return e;
 }
@@ -120,10 +152,6 @@ enum err image_status_read(struct rollouts *r, const struct rollout_rule *rule,
 {
     struct node *n = r->cfg.node;
     struct rollout_goal goal = choose_goal(r->cfg.catalogue, rule, version);
-    struct report_ids ids = {
-        rollout_report_id(rule, goal.kind, goal.version,
-                          goal.image != NULL ? &goal.image->hash : NULL),
-        rollout_report_id(rule, goal.kind, goal.version, NULL)};
     const struct cluster_member *m;
     enum err e = ERR_OK;
     size_t it = 0;
@@ -145,7 +173,7 @@ enum err image_status_read(struct rollouts *r, const struct rollout_rule *rule,
         e = is_target(r, rule, &t, &is_selected);
         if (!is_selected)
             continue;
-        judge_target(r->cfg.catalogue, ids, out, &t);
+        judge_target(r, rule, &goal, out, &t);
         e = rollout_status_add(out, &t);
     }
     find_obstacle(rule, version, out);

@@ -7,10 +7,14 @@
 
 #include "base/array.h"
 #include "base/log.h"
+#include "base/loop.h"
 #include "server/kv/kv.h"
 #include "server/published/configs.h"
 #include "server/rollout/image_status.h"
 #include "server/rollout/rules.h"
+
+/* In this time after its start, a node receives the reports about earlier rollouts. */
+#define CATCH_UP_MS 5000
 
 /* What was last reported about a rollout. */
 struct known_rollout {
@@ -19,6 +23,8 @@ struct known_rollout {
     uint64_t revision;
     unsigned stage;
     bool is_preload, is_paused, has_failed, has_ended;
+    bool is_observed;  /* the reports were current at the latest check */
+    bool is_inherited; /* it began before the node started */
 };
 
 struct rollout_monitor {
@@ -27,6 +33,7 @@ struct rollout_monitor {
     size_t len, cap;
     /* What the node finds at its start is no news. */
     bool has_checked_images, has_checked_configs;
+    uint64_t observed_ms; /* when the reports were first current; 0: never */
 };
 
 /* NULL: out of memory. */
@@ -79,7 +86,7 @@ static void report_replacement(const struct rollout_monitor *m,
 {
     char text[ROLLOUT_MESSAGE_SIZE];
 
-    if (*k->version == '\0' || k->has_ended)
+    if (*k->version == '\0' || k->has_ended || !k->is_observed)
         return;
     snprintf(
         text, sizeof text, "The %s of %s:%s ended before all targets had it.",
@@ -92,7 +99,9 @@ static void compare_image(const struct rollout_monitor *m,
                           const struct rollout_status *s)
 {
     enum rollout_state state = rollout_status_state(s);
+    uint64_t now_ms = loop_now_ms(node_kv_loop(m->rollouts->cfg.kv));
     char text[ROLLOUT_MESSAGE_SIZE];
+    bool is_news;
 
     k->summary.state = state;
     k->summary.is_stuck = state != ROLLOUT_IDLE && rollout_is_stuck(s);
@@ -104,22 +113,31 @@ static void compare_image(const struct rollout_monitor *m,
         memcpy(k->version, s->version, sizeof k->version);
         k->is_preload = s->is_preload;
         k->has_failed = k->has_ended = false;
+        k->is_inherited = !m->has_checked_images;
         snprintf(text, sizeof text, "%s %s to %zu target%s.",
                  s->is_preload ? "Preloading" : "Delivering", s->title, s->len,
                  s->len == 1 ? "" : "s");
         report(m, k, "started", text);
     }
-    (void)rollout_judge(s, (struct release_terms){0}, text);
+    k->is_observed = host_reports_are_current(m->rollouts->cfg.reports);
+    if (k->is_observed)
+        (void)rollout_judge(s, (struct release_terms){0}, text);
+    else
+        snprintf(text, sizeof text, "The rollout delivers %s.", s->title);
     if (k->is_paused != s->is_paused)
         report(m, k, s->is_paused ? "paused" : "resumed", text);
-    if (!k->has_failed && s->counts[TARGET_FAILED] > 0)
+    k->is_paused = s->is_paused;
+    if (!k->is_observed)
+        return;
+    is_news = !k->is_inherited || now_ms >= m->observed_ms + CATCH_UP_MS;
+    if (is_news && !k->has_failed && s->counts[TARGET_FAILED] > 0)
         report(m, k, "failed", text);
     if (!k->has_ended && state >= ROLLOUT_WAITING &&
         s->counts[TARGET_DONE] > 0) {
-        report(m, k, "completed", text);
+        if (is_news)
+            report(m, k, "completed", text);
         k->has_ended = true;
     }
-    k->is_paused = s->is_paused;
     k->has_failed = s->counts[TARGET_FAILED] > 0;
 }
 
@@ -132,6 +150,8 @@ void rollout_monitor_check_images(struct rollout_monitor *m)
         rollout_monitor_check_configs(m);
     if (!rollout_rules_are_current(r->rules))
         return;
+    if (m->observed_ms == 0 && host_reports_are_current(r->cfg.reports))
+        m->observed_ms = loop_now_ms(node_kv_loop(r->cfg.kv));
     for (size_t i = m->len; i-- > 0;) {
         const struct rollout_summary *s = &m->at[i].summary;
 
@@ -150,6 +170,14 @@ void rollout_monitor_check_images(struct rollout_monitor *m)
         rollout_status_clear(&s);
     }
     m->has_checked_images = true;
+}
+
+bool rollout_monitor_awaits_reports(const struct rollout_monitor *m)
+{
+    for (size_t i = 0; i < m->len; i++)
+        if (*m->at[i].version != '\0' && !m->at[i].has_ended)
+            return true;
+    return false;
 }
 
 /* ---- configurations -------------------------------------------------------*/

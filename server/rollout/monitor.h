@@ -1,5 +1,6 @@
 /* Turns the changes of rollouts into news, log lines and figures for the metrics. Each node derives
- * them from its own copy of the keys and the catalogue, and sends nothing.
+ * them from its own copy of the keys and the host reports, and sends nothing. A consumer therefore
+ * notices the end of an image's rollout only while something refreshes its reports.
  *
  * Thread: the loop. */
 #pragma once
@@ -21,6 +22,9 @@ void rollout_monitor_free(struct rollout_monitor *m); /* may be NULL */
 /* Call the first function periodically, and the second when a configuration has changed. */
 void rollout_monitor_check_images(struct rollout_monitor *m);
 void rollout_monitor_check_configs(struct rollout_monitor *m);
+
+/* Has the rollout of an image started, and not been seen to end? */
+bool rollout_monitor_awaits_reports(const struct rollout_monitor *m);
 
 /* The rule of an image, or the stages of a configuration, at the latest check. */
 struct rollout_summary {

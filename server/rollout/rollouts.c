@@ -1,17 +1,21 @@
 #include "server/rollout/rollouts.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "images/catalogue.h"
 #include "images/copies.h"
 #include "server/kv/labels.h"
 #include "server/node/node.h"
+#include "server/published/configs.h"
 #include "server/published/replicas.h"
 #include "server/rollout/deliveries.h"
 #include "server/rollout/monitor.h"
 #include "server/rollout/progress_queries.h"
 #include "server/rollout/rules.h"
 #include "server/rollout/stage_driver.h"
+
+#define LABELS_KEY "labels"
 
 const char *rollouts_node_name(const struct rollouts *r,
                                const struct node_id *node)
@@ -38,16 +42,68 @@ struct rollout_target rollouts_make_target(const struct rollouts *r,
         .is_ephemeral = m->is_ephemeral};
 }
 
+static bool has_releases(const struct rollouts *r)
+{
+    return r->rules != NULL &&
+           (rollout_rules_next(r->rules, &(size_t){0}) != NULL ||
+            configs_next(r->cfg.configs, &(size_t){0}) != NULL);
+}
+
+/* The labels in the catalogue depend on the host's disk and clock. */
+static void report_labels(struct rollouts *r)
+{
+    const char *text = r->cfg.node->labels.text;
+
+    host_reports_update(r->cfg.reports, LABELS_KEY,
+                        (struct slice){(const uint8_t *)text,
+                                       has_releases(r) ? strlen(text) + 1 : 0});
+}
+
+/* NULL: the node has no such report, or it is not a string of complete lines. */
+static const char *find_reported_labels(const struct rollouts *r,
+                                        const struct node_id *node)
+{
+    const struct host_report *report =
+        host_reports_find(r->cfg.reports, node, LABELS_KEY);
+    const char *text;
+    size_t len;
+
+    if (report == NULL)
+        return NULL;
+    text = (const char *)report->value.ptr;
+    len = strnlen(text, report->value.len);
+    return len < report->value.len && (len == 0 || text[len - 1] == '\n')
+               ? text
+               : NULL;
+}
+
+enum node_release rollouts_node_release(const struct rollouts *r,
+                                        const struct node_id *node)
+{
+    return find_reported_labels(r, node) != NULL
+               ? NODE_WITH_ROLLOUTS
+               : catalogue_node_release(r->cfg.catalogue, node);
+}
+
 enum err rollouts_node_labels(const struct rollouts *r,
                               const struct node_id *node, struct buf *out)
 {
     const struct node *n = r->cfg.node;
+    const char *labels = node_id_equal(node, &n->key.id)
+                             ? n->labels.text
+                             : find_reported_labels(r, node);
 
     return label_changes_apply(
-        node_id_equal(node, &n->key.id)
-            ? n->labels.text
-            : catalogue_node_labels(r->cfg.catalogue, node),
+        labels != NULL ? labels : catalogue_node_labels(r->cfg.catalogue, node),
         label_keys_find(r->cfg.labels, node), false, out);
+}
+
+void rollouts_refresh(struct rollouts *r, host_reports_fn *done, void *arg)
+{
+    if (r != NULL && has_releases(r))
+        host_reports_refresh(r->cfg.reports, done, arg);
+    else
+        done(ERR_OK, arg);
 }
 
 void rollouts_note_images(struct rollouts *r)
@@ -64,8 +120,11 @@ void rollouts_note_configs(struct rollouts *r)
         rollout_monitor_check_configs(r->monitor);
 }
 
-void rollouts_tick(struct rollouts *r)
+void rollouts_tick(struct rollouts *r, bool has_listeners)
 {
+    report_labels(r);
+    if (has_listeners && rollout_monitor_awaits_reports(r->monitor))
+        host_reports_refresh(r->cfg.reports, NULL, NULL);
     progress_queries_tick(r->progress);
     deliveries_reconcile(r->deliveries);
     stage_driver_reconcile(r->driver);
@@ -100,10 +159,10 @@ enum err rollouts_new(const struct rollouts_config *cfg, struct rollouts **out)
     if (e == ERR_OK)
         e = rollout_rules_new(cfg->kv, on_rules_changed, r, &r->rules);
     if (e == ERR_OK)
-        e = deliveries_new(&(struct deliveries_config){cfg->node,
-                                                       cfg->catalogue,
-                                                       cfg->copies, r->rules},
-                           &r->deliveries);
+        e = deliveries_new(
+            &(struct deliveries_config){cfg->node, cfg->catalogue, cfg->copies,
+                                        r->rules, cfg->reports},
+            &r->deliveries);
     if (e == ERR_OK)
         e = stage_driver_new(r, &r->driver);
     return e == ERR_OK ? rollout_monitor_new(r, &r->monitor) : e;

@@ -11,14 +11,14 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "images/catalogue.h"
+#include "server/release/reports.h"
 #include "server/rollout/status.h"
 
-struct catalogue;
 struct cluster_member;
 struct config_followers;
 struct configs;
 struct copies;
-struct host_reports;
 struct label_keys;
 struct node;
 struct node_kv;
@@ -65,8 +65,11 @@ ERR_RESULT enum err rollouts_new(const struct rollouts_config *cfg,
 void rollouts_close(struct rollouts *r);
 void rollouts_free(struct rollouts *r);
 
-/* Call this twice a second. */
-void rollouts_tick(struct rollouts *r);
+/* Call this twice a second. `has_listeners`: a client receives this node's events. */
+void rollouts_tick(struct rollouts *r, bool has_listeners);
+/* As host_reports_refresh(), if the cluster has a rule or a configuration. `r` may be NULL, but
+ * `done` may not. */
+void rollouts_refresh(struct rollouts *r, host_reports_fn *done, void *arg);
 /* The catalogue or the labels of this node have changed. */
 void rollouts_note_images(struct rollouts *r);
 /* A configuration has changed. */
@@ -78,6 +81,9 @@ const char *rollouts_node_name(const struct rollouts *r,
 /* The fields of a target that describe the member, except for the labels. */
 struct rollout_target rollouts_make_target(const struct rollouts *r,
                                            const struct cluster_member *m);
+/* As catalogue_node_release(), but a host report counts too. */
+enum node_release rollouts_node_release(const struct rollouts *r,
+                                        const struct node_id *node);
 /* Write the labels of a member as a string, including the changes that it has not applied yet. The
  * errors are those of buf_add(). */
 ERR_RESULT enum err rollouts_node_labels(const struct rollouts *r,

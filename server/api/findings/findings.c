@@ -11,9 +11,12 @@
 #include "base/redact.h"
 #include "base/text.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/rollout/monitor.h"
+#include "server/rollout/rollouts.h"
 
 #define LISTED_MAX 100 /* of one code */
 #define NAMES_MAX 4
@@ -163,6 +166,27 @@ void findings_run(void *arg)
     findings_resume(f);
 }
 
+/* If no member responds, the last known reports apply. */
+static void on_refreshed(enum err e, void *arg)
+{
+    struct findings *f = arg;
+    const struct rollouts *r = f->stats.job.daemon->rollouts;
+
+    if (!job_is_open(&f->stats.job)) {
+        job_finish(&f->stats.job, ERR_CLOSED);
+        return;
+    }
+    if (r != NULL)
+        rollout_monitor_check_images(r->monitor);
+    f->run(f);
+}
+
+void findings_refresh(struct findings *f, job_fn *run)
+{
+    f->run = run;
+    rollouts_refresh(f->stats.job.daemon->rollouts, on_refreshed, f);
+}
+
 void findings_release(void *arg)
 {
     struct findings *f = arg;
@@ -196,6 +220,11 @@ static void reply_findings(struct call *c)
                            ITEMS_BY_POSITION);
 }
 
+static void start_findings(void *arg)
+{
+    findings_refresh(arg, findings_run);
+}
+
 void handle_findings(struct call *c)
 {
     struct moment client = {0};
@@ -204,7 +233,7 @@ void handle_findings(struct call *c)
 
     if (!read_flag(c, "passed", &lists_passed) ||
         !read_moment(c, "time", &client) ||
-        (f = call_job(c, sizeof *f, findings_run, findings_release)) == NULL)
+        (f = call_job(c, sizeof *f, start_findings, findings_release)) == NULL)
         return;
     f->depth = FINDINGS_ALL;
     f->lists_passed = lists_passed;

@@ -51,10 +51,14 @@ struct findings {
     bool is_starting; /* members may still be connecting, and none was lost */
     unsigned pending; /* see findings_resume() */
     struct follower_walk walk;
+    job_fn *run;       /* see findings_refresh() */
     json_t *followers; /* the tally of `walk`, by configuration */
 };
 
 job_fn findings_run, findings_release;
+
+/* Call `run` with the job as soon as the states of rollouts are current, also on a consumer. */
+void findings_refresh(struct findings *f, job_fn *run);
 
 /* A check that continues later increments `pending`, and calls this function at its end. It may add
  * findings only while job_is_open(). */

@@ -398,18 +398,29 @@ struct rollout_list_job {
     json_t *items;
 };
 
-static void list_run(void *arg)
+static void list_rules(enum err e, void *arg)
 {
     struct rollout_list_job *j = arg;
     struct daemon *d = j->job.daemon;
     const struct rollout_rule *rule;
 
+    if (!job_is_open(&j->job)) {
+        job_finish(&j->job, ERR_CLOSED);
+        return;
+    }
     j->items = json_array();
     for (size_t it = 0;
          (rule = rollout_rules_next(d->rollouts->rules, &it)) != NULL;)
         if (caller_may_name(&j->job.caller, SCOPE_IMAGES_READ, rule->name))
             j->items = json_push(j->items, json_rollout_rule(d, rule));
     job_finish(&j->job, ERR_OK);
+}
+
+static void list_run(void *arg)
+{
+    struct rollout_list_job *j = arg;
+
+    rollouts_refresh(j->job.daemon->rollouts, list_rules, j);
 }
 
 static void list_release(void *arg)

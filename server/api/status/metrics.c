@@ -1329,6 +1329,11 @@ static void metrics_run(void *arg)
     findings_run(&job->findings);
 }
 
+static void start_metrics(void *arg)
+{
+    findings_refresh(arg, metrics_run);
+}
+
 static void answered(struct call *c)
 {
     const struct metrics_job *job = c->job;
@@ -1377,6 +1382,7 @@ static void answered(struct call *c)
 
 void handle_metrics(struct call *c)
 {
-    if (call_job(c, sizeof(struct metrics_job), metrics_run, findings_release))
+    if (call_job(c, sizeof(struct metrics_job), start_metrics,
+                 findings_release))
         call_run(c, SUBJECT_NODE, answered);
 }
