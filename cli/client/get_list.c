@@ -124,10 +124,9 @@ static bool copy_slice(struct slice from, struct slice *to)
     return to->len == from.len;
 }
 
-/* `hash` is NULL unless the entry is a file. */
-static enum err add_parsed(struct file_list *l,
-                           const struct manifest_entry *parsed,
-                           const struct hash *hash)
+enum err file_list_append(struct file_list *l,
+                          const struct manifest_entry *parsed,
+                          const struct hash *hash)
 {
     struct manifest_entry *entry;
     struct listed_blob *blob;
@@ -164,8 +163,8 @@ enum err file_list_parse(struct file_list *l, struct slice sequence,
     if (e != ERR_OK)
         return e;
     for (size_t i = 0; e == ERR_OK && i < parsed.len; i++)
-        e = add_parsed(l, &parsed.entries[i],
-                       i < parsed.files ? &children[i + 1] : NULL);
+        e = file_list_append(l, &parsed.entries[i],
+                             i < parsed.files ? &children[i + 1] : NULL);
     collection_clear(&parsed);
     return e;
 }

@@ -31,6 +31,10 @@ struct file_list {
 /* Append an item of GET /collections/{hash} to the struct file_list `arg`. This is
  * a pages_fn. ERR_NOMEM */
 ERR_RESULT enum err file_list_add(const json_t *item, void *arg);
+/* Append a copy of `parsed`, without its size. `hash` is NULL unless it is a file. ERR_NOMEM */
+ERR_RESULT enum err file_list_append(struct file_list *l,
+                                     const struct manifest_entry *parsed,
+                                     const struct hash *hash);
 /* Fill an empty list from the hash sequence and the metadata of a collection. No file has a size or
  * is held. After a failure, the caller clears the list. ERR_PARSE, ERR_NOMEM */
 ERR_RESULT enum err file_list_parse(struct file_list *l, struct slice sequence,

@@ -36,6 +36,7 @@
 #define FORWARD_PATH "/api/v1/nodes/"
 
 struct http {
+    const atomic_bool *stop; /* see http_set_stop() */
     CURL *curl;
     struct ca_store authorities;
     char *base;         /* without a slash at the end */
@@ -285,6 +286,7 @@ enum err http_new_worker(const struct http *from, struct http **out,
     if (e != ERR_OK)
         return e;
     (*out)->is_worker = true;
+    (*out)->stop = from->stop;
     if (from->node == NULL)
         return ERR_OK;
     (*out)->node = strdup(from->node);
@@ -304,6 +306,11 @@ enum err http_choose_node(struct http *h, const char *name)
     path_segment(&p, name);
     h->node = path_text(&p) != NULL ? strdup(path_text(&p)) : NULL;
     return h->node != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+void http_set_stop(struct http *h, const atomic_bool *stop)
+{
+    h->stop = stop;
 }
 
 void http_may_change(struct http *h)
@@ -433,7 +440,8 @@ static int on_tick(void *arg, curl_off_t dl_total, curl_off_t dl_now,
 
     if (h->rq->on_tick != NULL)
         h->rq->on_tick(h->rq->arg);
-    if (interrupt_seen() || (h->rq->stop != NULL && atomic_load(h->rq->stop)))
+    if (interrupt_seen() || (h->stop != NULL && atomic_load(h->stop)) ||
+        (h->rq->stop != NULL && atomic_load(h->rq->stop)))
         h->cb_err = ERR_CANCELLED;
     else if (h->is_for_output && output_is_closed())
         h->cb_err = ERR_CLOSED;
@@ -595,7 +603,7 @@ static void set_limits(struct http *h)
     curl_easy_setopt(h->curl, CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
     curl_easy_setopt(h->curl, CURLOPT_OPENSOCKETDATA, h);
     /* libcurl would change the handler of SIGPIPE for all threads. */
-    if (h->is_worker)
+    if (h->is_worker || h->stop != NULL)
         curl_easy_setopt(h->curl, CURLOPT_NOSIGNAL, 1L);
     if (h->rq->stall_s > 0) {
         curl_easy_setopt(h->curl, CURLOPT_LOW_SPEED_LIMIT, 1L);

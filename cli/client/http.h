@@ -129,6 +129,10 @@ ERR_RESULT enum err http_choose_node(struct http *h, const char *name);
 ERR_RESULT enum err http_new_worker(const struct http *from, struct http **out,
                                     struct errmsg *em);
 
+/* As `stop` in struct http_request, for all requests of `h` and of workers that are made from it later.
+ * While it is set, the thread that uses `h` must block SIGPIPE. */
+void http_set_stop(struct http *h, const atomic_bool *stop);
+
 /* Nobody has said which node: where the one of `base` wants a login, use the Unix socket
  * of this machine's node if the user may. To be called before the first request. */
 void http_may_change(struct http *h);

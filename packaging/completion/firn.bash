@@ -104,8 +104,8 @@ _firn()
         kv\ ls) kind=nothing; options=" --local --url --node --json --quiet --verbose --help " ;;
         kv\ watch) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         kv\ lock) kind=nothing; options=" --ttl --timeout --url --node --json --quiet --verbose --help " ;;
-        publish) kind=files; options=" --message --exclude --links --checksum --sign --expires --if-revision --stages --settle --wait --timeout --allow-offline --status --history --rollback --pause --resume --list --delete --forget --url --node --json --quiet --verbose --help " ;;
-        follow) kind=files; options=" --check --exec --health --timeout --once --in-place --links --publisher --force --url --node --json --quiet --verbose --help " ;;
+        publish) kind=files; options=" --message --exclude --links --checksum --sign --expires --if-revision --stages --settle --wait --timeout --tolerate --allow-offline --status --history --rollback --pause --resume --list --delete --forget --url --node --json --quiet --verbose --help " ;;
+        follow) kind=files; options=" --check --exec --health --health-grace --timeout --once --in-place --links --publisher --force --url --node --json --quiet --verbose --help " ;;
         config) kind=config-commands; options=" --url --node --json --quiet --verbose --help " ;;
         config\ ls) kind=nothing; options=" --defaults --shared --url --node --json --quiet --verbose --help " ;;
         config\ set) kind=nothing; options=" --all --label --url --node --json --quiet --verbose --help " ;;
@@ -313,9 +313,11 @@ _firn()
         publish:--stages) kind=nothing ;;
         publish:--settle) kind=nothing ;;
         publish:--timeout) kind=nothing ;;
+        publish:--tolerate) kind=nothing ;;
         follow:--check) kind=nothing ;;
         follow:--exec) kind=nothing ;;
         follow:--health) kind=nothing ;;
+        follow:--health-grace) kind=nothing ;;
         follow:--timeout) kind=nothing ;;
         follow:--publisher) kind=files ;;
         config\ set:--label) kind=nothing ;;

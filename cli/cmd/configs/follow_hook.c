@@ -4,8 +4,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -14,6 +18,7 @@
 #include "base/redact.h"
 #include "base/text.h"
 #include "cli/client/api.h"
+#include "cli/client/signer.h"
 
 enum {
     POLL_MS = 10,
@@ -23,6 +28,9 @@ enum {
 };
 
 struct hook_process {
+    const struct hook_context *context;
+    char variables[3][PATH_MAX + 32];
+    char **environment;
     pid_t pid, guard;
     int lifeline; /* the writing end */
     int pipe;     /* -1 after the end of the output */
@@ -30,6 +38,44 @@ struct hook_process {
     size_t len;
     char tail[TAIL_SIZE + PIPE_SIZE];
 };
+
+/* setenv() would race with the threads that send requests. The signing key is left out, because the
+ * command may run published files, and every member can read its output. */
+static bool make_environment(struct hook_process *p)
+{
+    const char *const replaced[] = {p->variables[0], p->variables[1],
+                                    p->variables[2], (SIGNER_ENV "=")};
+    size_t count = sizeof replaced / sizeof *replaced, len = 0;
+
+    snprintf(p->variables[0], sizeof *p->variables, "FIRN_FOLLOW_NAME=%s",
+             p->context->name);
+    snprintf(p->variables[1], sizeof *p->variables, "FIRN_FOLLOW_PATH=%s",
+             p->context->path);
+    snprintf(p->variables[2], sizeof *p->variables,
+             "FIRN_FOLLOW_REVISION=%" PRIu64, p->context->revision);
+    while (environ[len] != NULL)
+        len++;
+    p->environment = calloc(len + count, sizeof *p->environment);
+    if (p->environment == NULL)
+        return false;
+    for (len = 0; len < count - 1; len++)
+        p->environment[len] = p->variables[len];
+    for (char **v = environ; *v != NULL; v++) {
+        size_t i = 0;
+
+        while (i < count && strncmp(*v, replaced[i], strcspn(*v, "=") + 1) != 0)
+            i++;
+        if (i == count)
+            p->environment[len++] = *v;
+    }
+    return true;
+}
+
+static bool is_cancelled(const struct hook_process *p)
+{
+    return interrupt_seen() ||
+           (p->context->stop != NULL && atomic_load(p->context->stop));
+}
 
 /* The guard is a process that ends the command if the follower is killed. It reads the command's
  * process group from `lifeline`, and then waits for the end of that pipe. */
@@ -55,7 +101,8 @@ static _Noreturn void run_guard(int lifeline)
 }
 
 /* The shell announces itself, so that it never runs without the guard knowing it. */
-static _Noreturn void run_shell(const char *command, int output, int lifeline)
+static _Noreturn void run_shell(const char *command, char **environment,
+                                int output, int lifeline)
 {
     int input = open("/dev/null", O_RDONLY | O_CLOEXEC);
     pid_t group = setsid();
@@ -65,7 +112,7 @@ static _Noreturn void run_shell(const char *command, int output, int lifeline)
     if (group > 0 && write(lifeline, &group, sizeof group) == sizeof group &&
         dup2(input, STDIN_FILENO) >= 0 && dup2(output, STDOUT_FILENO) >= 0 &&
         dup2(output, STDERR_FILENO) >= 0)
-        execl("/bin/sh", "/bin/sh", "-c", command, (char *)NULL);
+        execle("/bin/sh", "/bin/sh", "-c", command, (char *)NULL, environment);
     _exit(127);
 }
 
@@ -76,7 +123,7 @@ static bool start_process(struct hook_process *p, const char *command)
 
     /* If SIGCHLD were ignored, as a parent may arrange, the exit code would be lost. */
     signal(SIGCHLD, SIG_DFL);
-    if (pipe2(lifeline, O_CLOEXEC) != 0)
+    if (!make_environment(p) || pipe2(lifeline, O_CLOEXEC) != 0)
         return false;
     p->lifeline = lifeline[1];
     p->guard = fork();
@@ -88,7 +135,7 @@ static bool start_process(struct hook_process *p, const char *command)
     p->pipe = output[0];
     p->pid = fork();
     if (p->pid == 0)
-        run_shell(command, output[1], p->lifeline);
+        run_shell(command, p->environment, output[1], p->lifeline);
     close(output[1]);
     return p->pid > 0;
 }
@@ -130,6 +177,7 @@ static void release_process(const struct hook_process *p)
         close(p->lifeline);
     if (p->pipe >= 0)
         close(p->pipe);
+    free(p->environment);
 }
 
 static void read_output(struct hook_process *p, int timeout_ms)
@@ -159,7 +207,7 @@ static bool await_shell(struct hook_process *p, uint64_t ms,
 
     while (waitpid(p->pid, &p->status, WNOHANG) != p->pid) {
         if (clock_mono_ms() >= deadline_ms ||
-            (is_interruptible && interrupt_seen()))
+            (is_interruptible && is_cancelled(p)))
             return false;
         read_output(p, POLL_MS);
     }
@@ -171,7 +219,9 @@ static void end_group(struct hook_process *p)
 {
     bool has_ended;
 
-    kill(-p->pid, SIGTERM);
+    /* A shell that has only just been forked has no group yet. */
+    if (kill(-p->pid, SIGTERM) != 0)
+        kill(p->pid, SIGKILL);
     has_ended = await_shell(p, KILL_AFTER_MS, false);
     kill(-p->pid, SIGKILL);
     if (!has_ended)
@@ -219,13 +269,13 @@ static enum err finish_hook(const struct hook *h, struct hook_process *p,
     } else {
         return ERR_OK;
     }
-    return interrupt_seen() ? ERR_CANCELLED : ERR_CONFLICT;
+    return is_cancelled(p) ? ERR_CANCELLED : ERR_CONFLICT;
 }
 
-enum err hook_run(const struct hook *h, char output[static HOOK_OUTPUT_SIZE],
-                  struct errmsg *em)
+enum err hook_run(const struct hook *h, const struct hook_context *context,
+                  char output[static HOOK_OUTPUT_SIZE], struct errmsg *em)
 {
-    struct hook_process p = {.pipe = -1, .lifeline = -1};
+    struct hook_process p = {.context = context, .pipe = -1, .lifeline = -1};
     enum err e = ERR_IO;
 
     output[0] = '\0';

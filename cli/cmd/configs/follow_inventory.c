@@ -73,6 +73,19 @@ static const char *decode_name(const char *key, char name[static NAME_MAX + 1])
     return key;
 }
 
+bool inventory_key_path(const char *key, char *path, size_t size)
+{
+    char name[NAME_MAX + 1];
+    size_t len = 0;
+
+    while (*key == '/' && len < size) {
+        key = decode_name(key + 1, name);
+        len += (size_t)snprintf(path + len, size - len, "%s%s",
+                                len > 0 ? "/" : "", name);
+    }
+    return len > 0 && len < size;
+}
+
 int inventory_open_parent(const char *path, const char *key,
                           char name[static NAME_MAX + 1])
 {

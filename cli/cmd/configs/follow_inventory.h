@@ -9,7 +9,7 @@
  * point. Other errors are ERR_CANCELLED after interrupt_seen(), and those of the file system. The
  * number of open descriptors does not depend on the depth of a folder.
  *
- * Thread: main. */
+ * Thread: any. */
 #pragma once
 
 #include <jansson.h>
@@ -29,6 +29,9 @@ bool inventory_is_folder(const json_t *inventory);
 
 /* Returns whether the parent of `key` is a folder in `inventory`. The key "" is its own parent. */
 bool inventory_has_parent(const json_t *inventory, const char *key);
+
+/* Store the relative path of the entry `key`. Returns false if it is empty or does not fit. */
+bool inventory_key_path(const char *key, char *path, size_t size);
 
 /* Open the folder below `path` that contains the entry `key`, and store the entry's name, which is
  * "." for the key "". Returns -1 and sets errno on failure. */

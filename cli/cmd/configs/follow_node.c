@@ -14,6 +14,9 @@
 #include "cli/util/opts.h"
 #include "formats/file_tree.h"
 
+/* Seconds; a long poll must end before API_STALL_S. */
+#define LONG_POLL "50"
+
 enum { REPORT_PATH_SIZE = 1024 + 1, NUMBER_SIZE = 24 };
 
 static enum err translate(enum err e)
@@ -75,6 +78,7 @@ static void read_revision(const json_t *v, struct revision *r)
     const char *mode = api_str(v, "mode");
 
     r->number = (json_int_t)api_u64(v, "revision", 0);
+    r->is_rollback = api_u64(v, "rollback_of", 0) > 0;
     r->is_file = strcmp(api_str(v, "kind"), "file") == 0;
     r->mode = ((*mode != '\0' ? (unsigned)strtoul(mode, NULL, 8) : ~0u) &
                MANIFEST_FOLDER_MODE) |
@@ -96,33 +100,79 @@ bool revision_of_record(const json_t *record, struct revision *r)
     return r->number > 0 && hash_parse(r->hash, &r->statement.hash) == ERR_OK;
 }
 
-enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
-                       json_int_t attempt, unsigned wait_s,
-                       struct node_refusal *refusal, struct errmsg *em)
+static void read_release(const json_t *v, struct follow_offer *o)
+{
+    const json_t *release = json_object_get(v, "release");
+    const json_t *staged = json_object_get(v, "staged");
+    const json_t *fallbacks = json_object_get(v, "fallbacks");
+    const char *instance = api_str(v, "instance");
+    struct hash digest;
+
+    o->staged = (int64_t)api_u64(staged, "revision", 0);
+    o->settle_ms = api_u64(staged, "settle_s", 0) * 1000;
+    o->wants_watch = json_is_object(release)
+                         ? json_is_true(json_object_get(release, "watch"))
+                         : o->staged > 0;
+    o->wants_heartbeat = json_is_true(json_object_get(release, "heartbeat"));
+    (void)!hash_parse(
+        api_str(json_is_object(release) ? release : staged, "hash"),
+        &o->release);
+    o->has_fallbacks = json_is_array(fallbacks);
+    for (size_t i = 0;
+         i < json_array_size(fallbacks) && i < FOLLOW_FALLBACKS_MAX; i++) {
+        const char *text = json_string_value(json_array_get(fallbacks, i));
+
+        if (text != NULL &&
+            hash_parse(text, &o->fallbacks[o->fallbacks_len]) == ERR_OK)
+            o->fallbacks_len++;
+    }
+    if (*instance != '\0') {
+        hash_bytes(instance, strlen(instance), &digest);
+        memcpy(&o->instance, &digest, sizeof o->instance);
+        o->instance |= 1;
+    }
+}
+
+static void query_number(struct path *p, const char *name, uint64_t value)
 {
     char number[NUMBER_SIZE];
+
+    snprintf(number, sizeof number, "%" PRIu64, value);
+    path_query(p, name, number);
+}
+
+/* An older node refuses the parameters whose fields it does not send. */
+static void query_change(struct path *p, const struct node_response *r)
+{
+    query_number(p, "after", (uint64_t)r->offer.revision.number);
+    path_query(p, "wait", LONG_POLL);
+    if (r->offer.attempt > 0)
+        query_number(p, "attempt", (uint64_t)r->offer.attempt);
+    if (r->refusal.is_supported)
+        query_number(p, "refused", (uint64_t)r->refusal.revision);
+    if (r->refusal.is_supported && r->offer.sequence > 0)
+        query_number(p, "sequence", r->offer.sequence);
+}
+
+enum err revision_read(struct cli *c, const char *name, bool takes_stages,
+                       struct node_response *r, struct errmsg *em)
+{
+    struct follow_offer *o = &r->offer;
     const json_t *staged;
     json_auto_t *v = NULL;
     path_auto_t p = {0};
     enum err e;
 
     path_start(&p, "/api/v1/configs/");
-    path_segment(&p, r->origin.config);
-    if (wait_s > 0) {
-        snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, after);
-        path_query(&p, "after", number);
-        snprintf(number, sizeof number, "%u", wait_s);
-        path_query(&p, "wait", number);
-        snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, attempt);
-        path_query(&p, "attempt", attempt > 0 ? number : NULL);
-        snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT,
-                 refusal->revision);
-        path_query(&p, "refused", refusal->is_supported ? number : NULL);
-        snprintf(number, sizeof number, "%" PRIu64, r->sequence);
-        path_query(&p, "sequence",
-                   r->sequence > 0 && refusal->is_supported ? number : NULL);
-    }
-    e = get_configuration(c, path_text(&p), &v, refusal, em);
+    path_segment(&p, name);
+    if (r->is_long_poll)
+        query_change(&p, r);
+    e = get_configuration(c, path_text(&p), &v, &r->refusal, em);
+    r->revision = (struct revision){.origin.config = name};
+    *o = (struct follow_offer){.refused = r->refusal.revision,
+                               .attempt = r->refusal.attempt};
+    if (e == ERR_NOT_FOUND && o->refused > 0)
+        return ERR_OK;
     if (e != ERR_OK && strcmp(c->problem, "scope_missing") == 0)
         err_set(em,
                 "%s\nTo report its status too, a follower needs the scope "
@@ -131,18 +181,23 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
     if (e != ERR_OK)
         return translate(explain_old_node(c, e, em));
     staged = json_object_get(v, "staged");
-    r->attempt = (json_int_t)api_u64(v, "attempt", 0);
-    r->epoch = api_u64(v, "epoch", 0);
-    r->is_confirmed = json_is_true(json_object_get(v, "confirmed"));
-    r->sequence = api_u64(v, "sequence", 0);
-    r->staged = (json_int_t)api_u64(staged, "revision", 0);
-    r->settle_s = api_u64(staged, "settle_s", 0);
-    read_revision(r->takes_stages &&
+    read_revision(takes_stages &&
                           json_is_true(json_object_get(staged, "offered"))
                       ? staged
                       : v,
-                  r);
-    return r->number > 0 && text_is_hash(r->hash) ? ERR_OK : fail_response(em);
+                  &r->revision);
+    o->revision = (struct follow_revision){r->revision.number,
+                                           r->revision.statement.hash};
+    o->is_rollback = r->revision.is_rollback;
+    o->is_confirmed = json_is_true(json_object_get(v, "confirmed"));
+    o->attempt = (int64_t)api_u64(v, "attempt", 0);
+    o->counter = r->revision.statement.counter;
+    o->epoch = api_u64(v, "epoch", 0);
+    o->sequence = api_u64(v, "sequence", 0);
+    read_release(v, o);
+    return o->revision.number > 0 && text_is_hash(r->revision.hash)
+               ? ERR_OK
+               : fail_response(em);
 }
 
 /* stage_revision() then verifies the written files against the list. A follower without keys also
@@ -218,9 +273,59 @@ void revision_clear(struct revision *r)
     json_decref(r->files);
 }
 
-static json_t *pack_revision(json_int_t number)
+/* These two return NULL for zero. */
+static json_t *pack_number(int64_t number)
 {
-    return number > 0 ? json_integer(number) : json_null();
+    return number > 0 ? json_integer(number) : NULL;
+}
+
+static json_t *pack_hash(const struct hash *hash)
+{
+    char text[HASH_TEXT_SIZE];
+
+    hash_format(hash, text);
+    return follow_has_hash(hash) ? json_string(text) : NULL;
+}
+
+static json_t *pack_outcome(const struct follow_report *r)
+{
+    const struct follow_message *m = &r->message;
+    /* A refusal may come without a configuration, and thus without an epoch. */
+    bool is_refusal = r->status.cause == FOLLOW_CAUSE_REFUSAL;
+    char path[REPORT_PATH_SIZE], reason[ERRMSG_MAX];
+
+    utf8_copy_text(path, sizeof path, r->path, strlen(r->path));
+    utf8_copy_text(reason, sizeof reason, m->reason.text,
+                   strlen(m->reason.text));
+    return json_pack(
+        "{s:s, s:b, s:o?, s:o?, s:o?, s:o*, s:o*, s:o*, s:o*}", "path", path,
+        "once", (int)r->options.is_once, "revision",
+        pack_number(r->status.applied), "failed_revision",
+        pack_number(r->status.failed.number), "error",
+        *reason == '\0'
+            ? NULL
+            : json_sprintf("%s%s%s", reason, *m->output != '\0' ? "\n" : "",
+                           m->output),
+        "stages", r->offer.sequence != 0 ? json_true() : NULL, "attempt",
+        pack_number(r->status.attempt), "counter",
+        pack_number(
+            (int64_t)(is_refusal ? r->refusal.counter : r->status.counter)),
+        "epoch", pack_number(is_refusal ? 0 : (int64_t)r->offer.epoch));
+}
+
+static json_t *pack_health(const struct follow_report *r)
+{
+    static const char *const names[] = {[FOLLOW_UNKNOWN] = "unknown",
+                                        [FOLLOW_UP] = "up",
+                                        [FOLLOW_DOWN] = "down"};
+    const struct follow_status *s = &r->status;
+
+    return json_pack("{s:o*, s:o*, s:s, s:b, s:b, s:b}", "hash",
+                     pack_hash(&s->hash), "failed_hash",
+                     pack_hash(&s->failed.hash), "health",
+                     r->options.has_health ? names[s->health] : "none", "trial",
+                     (int)s->is_on_trial, "checked", (int)s->is_checked,
+                     "stopped", (int)r->is_stopped);
 }
 
 enum err follow_report_send(struct cli *c, const struct follow_report *report,
@@ -230,39 +335,11 @@ enum err follow_report_send(struct cli *c, const struct follow_report *report,
                             .prefix = "/api/v1/configs/",
                             .name = report->name,
                             .suffix = "/followers"};
-    char path[REPORT_PATH_SIZE], reason[ERRMSG_MAX];
-    json_auto_t *body = NULL;
-    enum err e;
+    json_auto_t *body = pack_outcome(report);
 
-    utf8_copy_text(path, sizeof path, report->path, strlen(report->path));
-    utf8_copy_text(reason, sizeof reason, report->reason,
-                   strlen(report->reason));
-    body = json_pack("{s:s, s:b, s:o, s:o, s:o}", "path", path, "once",
-                     (int)report->is_once, "revision",
-                     pack_revision(report->applied), "failed_revision",
-                     pack_revision(report->failed), "error",
-                     *report->reason == '\0'
-                         ? json_null()
-                         : json_sprintf("%s%s%s", reason,
-                                        *report->output != '\0' ? "\n" : "",
-                                        report->output));
-    e = body != NULL ? ERR_OK : ERR_NOMEM;
-    if (e == ERR_OK && report->takes_stages &&
-        json_object_set_new(body, "stages", json_true()) != 0)
-        e = ERR_NOMEM;
-    if (e == ERR_OK && report->attempt > 0 &&
-        json_object_set_new(body, "attempt", json_integer(report->attempt)) !=
-            0)
-        e = ERR_NOMEM;
-    if (e == ERR_OK && report->counter > 0 &&
-        json_object_set_new(body, "counter",
-                            json_integer((json_int_t)report->counter)) != 0)
-        e = ERR_NOMEM;
-    if (e == ERR_OK && report->epoch > 0 &&
-        json_object_set_new(body, "epoch",
-                            json_integer((json_int_t)report->epoch)) != 0)
-        e = ERR_NOMEM;
-    if (e == ERR_OK)
-        e = thing_call(c, &t, body, NULL, em);
-    return translate(e);
+    if (body == NULL ||
+        (report->offer.instance != 0 &&
+         json_object_update_new(body, pack_health(report)) != 0))
+        return ERR_NOMEM;
+    return translate(thing_call(c, &t, body, NULL, em));
 }

@@ -3,7 +3,7 @@
  * Errors are those of api_call(), except that ERR_CONFLICT becomes ERR_AGAIN: for a follower,
  * ERR_CONFLICT means that another attempt would fail too.
  *
- * Thread: main. */
+ * Thread: the one that owns `c->http`. */
 #pragma once
 
 #include <jansson.h>
@@ -12,57 +12,51 @@
 #include "base/err.h"
 #include "cli/client/download.h"
 #include "cli/client/get_list.h"
+#include "cli/cmd/configs/follow_core.h"
+#include "cli/cmd/configs/follow_hook.h"
 #include "trust/minisign.h"
 #include "trust/statement.h"
 
 struct tree_writer;
 
-/* The longest wait of a request, which must end before API_STALL_S. */
-#define REVISION_WAIT_MAX_S 50
-
 struct revision {
     struct blob_origin
         origin; /* the caller sets `config`, and zeroes all else unless stated */
     json_int_t number;
-    json_int_t
-        attempt; /* rises when the publisher asks for a retry; 0: the node predates that */
-    uint64_t epoch; /* rises with each recovery of the cluster; 0: unknown */
     char hash[HASH_TEXT_SIZE];
-    bool is_confirmed; /* by the leader; otherwise a later revision may exist */
-    bool is_file;      /* `list` has one entry, whose path is irrelevant */
-    unsigned mode;     /* of the folder; stage_revision() sets that of a file */
+    bool is_rollback;
+    bool is_file;  /* `list` has one entry, whose path is irrelevant */
+    unsigned mode; /* of the folder; stage_revision() sets that of a file */
     unsigned local_mode; /* from stage_revision(): the path's own mode, or 0 */
     struct file_list list;
     json_t *files;                           /* the inventory of `list` */
     struct statement statement;              /* rebuilt from the same fields */
     char signature[MINISIGN_SIGNATURE_SIZE]; /* "": none */
     bool is_signed;                          /* set by follow_trust_check() */
-
-    bool
-        takes_stages; /* set by the caller: a staged revision may replace the current one */
-    uint64_t
-        sequence; /* of the record; the caller sets the last one; 0: the node predates stages */
-    json_int_t
-        staged; /* the revision whose stages are under way, which may be this one; 0: none */
-    uint64_t settle_s; /* if it is this one */
 };
 
 /* The newest revision of the cluster, if the node does not serve it. */
 struct node_refusal {
     bool is_supported;   /* by the node */
     json_int_t revision; /* 0: none */
-    json_int_t attempt;  /* as in struct revision */
+    json_int_t attempt;  /* as in struct follow_offer */
     uint64_t counter;    /* of its signature; 0: none */
     struct errmsg reason;
 };
 
-/* Read the number, hash, kind and mode of the current revision. Unless `wait_s` is 0, the node first
- * waits that long for a revision above `after` or for another `attempt` (unless that is 0), and
- * reads only its own copy of the keys. A change of `refusal` or `sequence` also ends the wait. `refusal` is updated
- * even if the node serves no revision. */
-ERR_RESULT enum err revision_read(struct cli *c, struct revision *r,
-                                  json_int_t after, json_int_t attempt,
-                                  unsigned wait_s, struct node_refusal *refusal,
+/* Starts zeroed. */
+struct node_response {
+    bool is_long_poll; /* set by the caller */
+    struct follow_offer offer;
+    struct revision revision; /* that is offered; its list is not loaded */
+    struct node_refusal refusal;
+};
+
+/* Replace `r` with the node's next response. In a long poll, the node first waits for a difference
+ * from `r`, and reads only its own copy of the keys. With `takes_stages`, a staged revision may replace
+ * the current one. A node that refuses all revisions offers none, which is not an error. */
+ERR_RESULT enum err revision_read(struct cli *c, const char *name,
+                                  bool takes_stages, struct node_response *r,
                                   struct errmsg *em);
 
 /* Describe the revision of a record (follow_target.h) without a request. Returns false if the record
@@ -81,16 +75,20 @@ ERR_RESULT enum err revision_download(struct cli *c, const struct revision *r,
 
 void revision_clear(struct revision *r);
 
-/* The strings may have any bytes. */
+struct follow_message {
+    enum err error;
+    struct errmsg reason; /* may have any bytes */
+    char output[HOOK_OUTPUT_SIZE];
+};
+
 struct follow_report {
-    const char *name, *path;
-    bool is_once;
-    bool takes_stages;           /* only for a node that knows stages */
-    json_int_t applied, failed;  /* revisions; 0: none */
-    json_int_t attempt;          /* as in struct revision */
-    uint64_t counter;            /* of the signature; 0: none */
-    uint64_t epoch;              /* as in struct revision */
-    const char *reason, *output; /* of the failure, or of a delay; may be "" */
+    const char *name, *path; /* may have any bytes */
+    struct follow_options options;
+    struct follow_offer offer; /* also says which fields the node accepts */
+    struct node_refusal refusal;
+    struct follow_status status;
+    struct follow_message message; /* of the status's cause */
+    bool is_stopped;
 };
 
 /* Send the status that `firn publish --status` shows. */

@@ -11,6 +11,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "cli/cmd/configs/follow_copy.h"
 #include "cli/cmd/configs/follow_inventory.h"
 #include "cli/cmd/configs/follow_node.h"
 #include "cli/cmd/configs/follow_target.h"
@@ -29,6 +30,7 @@ struct stager {
     const json_t *present;
     struct stat top; /* of the path; zeroed if it does not exist */
     bool shares_files;
+    const struct follow_copy *copy;
     struct tree_writer writer;
     size_t fetched;
     atomic_flag has_fault;
@@ -128,6 +130,26 @@ static void reuse_unchanged(struct stager *s)
     tree_cursor_clear(&cursor);
 }
 
+static enum err extract_file(void *arg, size_t i, int fd, struct errmsg *em)
+{
+    const struct stager *s = arg;
+
+    return copy_extract(s->copy, i, s->revision->list.entries[i].size, fd)
+               ? ERR_OK
+               : follow_fail_errno(s->target->work, em);
+}
+
+static enum err extract_wanted(struct stager *s, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    s->writer.config.fetch = extract_file;
+    for (size_t i = 0; e == ERR_OK && i < s->revision->list.len; i++)
+        if (tree_writer_wants(&s->writer, i))
+            e = tree_writer_fetch(&s->writer, i, s, em);
+    return e;
+}
+
 /* This check keeps a retry from filling the disk again. */
 static enum err check_free_space(const struct stager *s, struct errmsg *em)
 {
@@ -176,7 +198,9 @@ static enum err write_entries(struct cli *c, struct stager *s,
     e = check_free_space(s, em);
     if (e == ERR_OK && s->fault.text[0] == '\0') {
         reuse_unchanged(s);
-        e = revision_download(c, s->revision, &s->writer, &s->fetched, em);
+        e = s->copy != NULL ? extract_wanted(s, em)
+                            : revision_download(c, s->revision, &s->writer,
+                                                &s->fetched, em);
     }
     if (e == ERR_OK)
         e = tree_writer_finish(&s->writer, em);
@@ -279,6 +303,7 @@ enum err stage_revision(struct cli *c, const struct target *t,
                        .revision = r,
                        .present = present,
                        .shares_files = options.shares_files,
+                       .copy = options.copy,
                        .has_fault = ATOMIC_FLAG_INIT};
     struct tree_config config = {.target = t->content,
                                  .entries = r->list.entries,

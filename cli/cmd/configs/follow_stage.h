@@ -1,6 +1,6 @@
 /* Writes a complete revision into the private folder of a target.
  *
- * Thread: main, which runs a pool. */
+ * Thread: any; it runs a pool. */
 #pragma once
 
 #include <jansson.h>
@@ -10,6 +10,7 @@
 #include "base/err.h"
 
 struct cli;
+struct follow_copy;
 struct revision;
 struct target;
 
@@ -19,6 +20,7 @@ struct stage_options {
     /* Unchanged files may become hard links to those of the path. The caller must then never
      * restore the previous content after a program has seen the new one. */
     bool shares_files;
+    const struct follow_copy *copy; /* NULL, or replaces the download */
 };
 
 /* Write `r`, whose list is loaded, to `t->content`; verify it and flush it. `present` is the

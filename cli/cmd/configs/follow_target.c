@@ -19,6 +19,7 @@
 #include "cli/client/api.h"
 #include "cli/cmd/configs/follow_inventory.h"
 #include "cli/cmd/configs/follow_moves.h"
+#include "cli/cmd/configs/follow_record.h"
 
 #define OLD "old."
 
@@ -68,6 +69,25 @@ enum err target_save(const struct target *t, const char *name, const json_t *v,
         e = follow_fail_errno(path, em);
     free(text);
     return e;
+}
+
+json_t *target_record_of(const struct target *t, const char *name)
+{
+    return strcmp(api_str(t->record, "name"), name) == 0 ? t->record : NULL;
+}
+
+static void prune_copy(const struct target *t)
+{
+    if (t->unchecked == NULL &&
+        json_object_get(record_fallback(t->record), "copy") == NULL)
+        (void)unlinkat(t->work_fd, TARGET_COPY, 0);
+}
+
+enum err target_save_record(const struct target *t, struct errmsg *em)
+{
+    prune_copy(t);
+    return target_save(t, t->needs_exec ? "accepted" : "current", t->record,
+                       em);
 }
 
 static bool has_inode(const struct target *t, const json_t *record)
@@ -332,6 +352,7 @@ void target_prune(const struct target *t, const struct cli *c)
 
     if (t->unchecked == NULL && retire_next(t, &em) != ERR_OK)
         cli_note(c, "Earlier content remains in %s/next: %s", t->work, em.text);
+    prune_copy(t);
     dir = opendir(t->work);
     if (dir == NULL)
         return;
@@ -420,6 +441,10 @@ enum err target_swap_in(struct target *t, json_t *record,
 enum err target_accept(struct target *t, struct errmsg *em)
 {
     assert(t->unchecked != NULL);
+    /* Without a new copy, the trial has inherited its fallback, or returns through the node. */
+    if (has_file(t, "next/" TARGET_COPY))
+        (void)renameat(t->work_fd, "next/" TARGET_COPY, t->work_fd,
+                       TARGET_COPY);
     if (renameat(t->work_fd, "next/record", t->work_fd, "accepted") != 0)
         return follow_fail_errno(t->work, em);
     json_decref(t->record);
@@ -461,20 +486,4 @@ enum err target_settle(struct target *t, struct errmsg *em)
         return follow_fail_errno(t->work, em);
     t->needs_exec = false;
     return fsync(t->work_fd) == 0 ? ERR_OK : follow_fail_errno(t->work, em);
-}
-
-enum err target_renumber(struct target *t, json_int_t revision,
-                         struct errmsg *em)
-{
-    if (json_object_set_new(t->record, "revision", json_integer(revision)) != 0)
-        return ERR_NOMEM;
-    return target_save(t, t->needs_exec ? "accepted" : "current", t->record,
-                       em);
-}
-
-enum err target_end_trial(struct target *t, struct errmsg *em)
-{
-    assert(!t->needs_exec);
-    json_object_del(t->record, "trial");
-    return target_save(t, "current", t->record, em);
 }

@@ -7,13 +7,15 @@
  *     next/record     the record of the staged revision
  *     next/moves      only with --in-place: the plan of follow_moves.h
  *     next/moving     the name of next/record while that plan is being carried out or undone
+ *     next/fallback   becomes `fallback` when the staged revision is accepted
+ *     fallback        only during a trial: the previous content; see follow_copy.h
  *     old.MS/         a former `next`, which is to be deleted
  *     kept.MS/        an old folder with files that the follower did not write
  *     trust, counters see follow_trust.h
  *
  * A record is a JSON object with `name`, `revision`, `hash`, `mode`, `local_mode`, `was_file`,
- * `signed`, `shared`, `inode` and the inventory `files`. While the content is on trial, the object
- * `trial` has `settle_s`, and in `fallback` the revision to return to, if there is one. All files are flushed before the swap, and each later
+ * `signed`, `shared`, `inode` and the inventory `files`. follow_record.h describes the
+ * fields of a trial. All files are flushed before the swap, and each later
  * step only renames. Thus, a crash leaves one of these states, and a full disk does not prevent a
  * restore:
  *
@@ -26,7 +28,7 @@
  *
  * Errors are ERR_NO_SPACE, ERR_IO and those of follow_inventory.h, unless stated.
  *
- * Thread: main. */
+ * Thread: main. During a fetch, its thread owns `next` and the old folders. */
 #pragma once
 
 #include <jansson.h>
@@ -34,6 +36,8 @@
 #include <stdbool.h>
 
 #include "base/err.h"
+
+#define TARGET_COPY "fallback"
 
 struct cli;
 
@@ -86,12 +90,12 @@ ERR_RESULT enum err target_restore(struct target *t, struct errmsg *em);
 /* --exec has succeeded. */
 ERR_RESULT enum err target_settle(struct target *t, struct errmsg *em);
 
-/* Record that the content at the path is also that of another revision. */
-ERR_RESULT enum err target_renumber(struct target *t, json_int_t revision,
-                                    struct errmsg *em);
+/* The record of the path, or NULL if it is not that of the configuration `name`. */
+json_t *target_record_of(const struct target *t, const char *name);
 
-/* The content at the path has stayed healthy: remove `trial` from its record. */
-ERR_RESULT enum err target_end_trial(struct target *t, struct errmsg *em);
+/* Store `t->record` after a change. If it has no fallback, the copy is deleted even on a full disk. */
+ERR_RESULT enum err target_save_record(const struct target *t,
+                                       struct errmsg *em);
 
 /* Delete all replaced, rejected and staged content, which a recursive reader of the parent folder
  * would find. Only the state UNCHECKED keeps the previous content. A note names each folder that
