@@ -2198,7 +2198,7 @@ paths:
                         reasons:
                           type: array
                           description: Why the version stays. `signed` means that `last` or `latest` applies among the signed versions.
-                          items: {type: string, enum: [last, latest, signed, channel, previous, in_use, overlay]}
+                          items: {type: string, enum: [last, latest, signed, channel, previous, in_use, overlay, preload]}
                         previous_of:
                           type: array
                           description: The channels whose previous version this is.
@@ -3432,6 +3432,7 @@ paths:
       summary: The status of a channel's rollout
       parameters:
         - {$ref: "#/components/parameters/RolloutVersion"}
+        - {$ref: "#/components/parameters/RolloutHash"}
         - {$ref: "#/components/parameters/AllowOffline"}
         - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
@@ -3456,8 +3457,10 @@ paths:
         rollouts. The response is that of `getImageRollout`.
       parameters:
         - {$ref: "#/components/parameters/RolloutVersion"}
+        - {$ref: "#/components/parameters/RolloutHash"}
         - {$ref: "#/components/parameters/AllowOffline"}
         - {$ref: "#/components/parameters/Tolerate"}
+        - {$ref: "#/components/parameters/StageTimeout"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -3497,8 +3500,10 @@ paths:
         move the channel after the status `200`. The response is that of `getImageRollout`.
       parameters:
         - {$ref: "#/components/parameters/RolloutVersion"}
+        - {$ref: "#/components/parameters/RolloutHash"}
         - {$ref: "#/components/parameters/AllowOffline"}
         - {$ref: "#/components/parameters/Tolerate"}
+        - {$ref: "#/components/parameters/StageTimeout"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -3560,6 +3565,7 @@ paths:
         statuses `200`, `424` and `504` of a wait. Without `wait`, the stream has no time limit.
       parameters:
         - {$ref: "#/components/parameters/RolloutVersion"}
+        - {$ref: "#/components/parameters/RolloutHash"}
         - {$ref: "#/components/parameters/AllowOffline"}
         - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
@@ -6990,13 +6996,13 @@ components:
     Channel: {name: channel, in: path, required: true, schema: {$ref: "#/components/schemas/ImageWord"}, example: stable}
     RolloutVersion: {name: version, in: query, description: "The version to report on. The default is the preloaded version, or else that of the channel.", schema: {$ref: "#/components/schemas/ImageWord"}}
     RolloutRevision: {name: revision, in: query, description: The revision to report on. The default is the newest one., schema: {type: integer, minimum: 0}}
-    RolloutHash: {name: hash, in: query, description: "The content that the revision must have. With it, a release that had completed before a later one began is a success.", schema: {$ref: "#/components/schemas/Hash"}}
-    Tolerate: {name: tolerate, in: query, description: "A number or percentage of hosts, as in `2` or `10%`, that may have failed, be offline or make no progress. A request that starts or resumes a release stores it. The default of a wait is that of the release.", schema: {type: string, pattern: "^[0-9]+%?$"}}
+    RolloutHash: {name: hash, in: query, description: "The content that the version or revision must have. With it, a revision whose release had completed before the next one began is a success.", schema: {$ref: "#/components/schemas/Hash"}}
+    Tolerate: {name: tolerate, in: query, description: "A number or percentage of hosts, as in `2` or `10%`, that may have failed, be offline or make no progress. A request that starts or resumes a release stores it. The default of a wait is 0 for an image, and that of the release for a configuration.", schema: {type: string, pattern: "^[0-9]+%?$"}}
     AllowOffline: {name: allow_offline, in: query, description: "Succeed without the offline targets, provided that one target has the content.", schema: {type: boolean, default: false}}
     RolloutWait: {name: wait, in: query, description: "Seconds to wait until there are targets and all of them have the content. The response is `424` as soon as that is impossible, and `504` when the time is over. Both problems have the member `rollout`.", schema: {type: number, minimum: 0, maximum: 600, default: 0}}
     Stages: {name: stages, in: query, description: "Deliver the revision in stages. Commas separate their sizes: a number of hosts, a percentage or a label. The last size repeats.", schema: {type: string, maxLength: 255}}
     Settle: {name: settle, in: query, description: "Seconds for which the followers of a stage must stay healthy. Requires `stages`.", schema: {type: number, minimum: 0, maximum: 86400, default: 10}}
-    StageTimeout: {name: stage_timeout, in: query, description: "Seconds, in addition to `settle`, after which an unfinished stage halts the rollout.", schema: {type: number, minimum: 1, maximum: 86400, default: 300}}
+    StageTimeout: {name: stage_timeout, in: query, description: "Seconds, in addition to `settle`, after which the unfinished hosts of a stage, or of a release without stages, have failed. For an image, the default is 1800.", schema: {type: number, minimum: 1, maximum: 86400, default: 300}}
     ConfigWait: {name: wait, in: query, description: "Seconds to wait for a replica on another member, before the request fails with `config_unreplicated`. 0 does not wait.", schema: {type: number, minimum: 0, maximum: 600, default: 30}, example: 30}
     ImageName:
       name: name
@@ -9713,11 +9719,13 @@ components:
             type: object
             required: [code, text]
             properties:
-              code: {type: string, enum: [no_health_check, too_old_for_stages, older_nodes]}
+              code: {type: string, enum: [no_health_check, too_old_for_stages, older_nodes, unknown_labels]}
               text: {type: string}
         channel: {$ref: "#/components/schemas/ImageWord", readOnly: true}
         where: {type: object, additionalProperties: {type: string}}
         version: {type: [string, "null"], readOnly: true}
+        attended: {type: boolean, readOnly: true, description: "A job has polled the preload in the last five seconds. A job is a `GET` with `version` and without `hash`, or a change with `wait`."}
+        polled_ms: {type: [integer, "null"], readOnly: true, description: The milliseconds since that poll.}
         preloading: {type: boolean, readOnly: true, description: "The channel does not point at `version` yet."}
         rollback: {type: boolean, readOnly: true, description: The revision restores an earlier one.}
         revision: {type: integer, minimum: 1, readOnly: true}

@@ -56,8 +56,11 @@ static void note_progress(const struct cli *c, const json_t *rollout)
     if (api_u64(rollout, "stage", 0) > 0)
         err_set(&line, "Stage %" PRIu64 " of %" PRIu64 ": ",
                 api_u64(rollout, "stage", 0), api_u64(rollout, "stages", 0));
-    else if (json_is_true(json_object_get(rollout, "preloading")))
-        err_set(&line, "Preloading: ");
+    else if (api_flag(rollout, "preloading"))
+        err_set(&line, "Preloading%s: ",
+                json_is_false(json_object_get(rollout, "attended"))
+                    ? ", but no job waits to move the channel"
+                    : "");
     err_set(&line, "%s%s", line.text, api_str(rollout, "summary"));
     if (count(rollout, "offline") > 0)
         err_set(&line, "%s %" PRIu64 " %s offline.", line.text,

@@ -329,23 +329,24 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
 ROUTE("GET", V1 "/rollouts", "listRollouts", "cursor limit", BODY_NONE,
       SCOPE_IMAGES_READ, handle_rollout_list, .rule = RULE_BY_HANDLER)
 ROUTE("GET", V1 "/images/{name}/{channel}/rollout", "getImageRollout",
-      "version allow_offline tolerate wait", BODY_NONE, SCOPE_IMAGES_READ,
+      "version hash allow_offline tolerate wait", BODY_NONE, SCOPE_IMAGES_READ,
       handle_image_rollout_get, .rule = RULE_BY_PATH)
 ROUTE_IF("PUT", V1 "/images/{name}/{channel}/rollout", "putImageRollout",
-         "version allow_offline tolerate wait", BODY_JSON, SCOPE_IMAGES_WRITE,
-         handle_image_rollout_put, .rule = RULE_BY_PATH,
+         "version hash allow_offline tolerate stage_timeout wait", BODY_JSON,
+         SCOPE_IMAGES_WRITE, handle_image_rollout_put, .rule = RULE_BY_PATH,
          .forwarded = WRITE_ALLOWED, .consumer_cannot = "change rollouts")
 ROUTE_IF("PATCH", V1 "/images/{name}/{channel}/rollout", "patchImageRollout",
-         "version allow_offline tolerate wait", BODY_JSON, SCOPE_IMAGES_WRITE,
-         handle_image_rollout_patch, .rule = RULE_BY_PATH,
+         "version hash allow_offline tolerate stage_timeout wait", BODY_JSON,
+         SCOPE_IMAGES_WRITE, handle_image_rollout_patch, .rule = RULE_BY_PATH,
          .forwarded = WRITE_ALLOWED, .consumer_cannot = "change rollouts")
 ROUTE_IF("DELETE", V1 "/images/{name}/{channel}/rollout", "deleteImageRollout",
          "", BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_rollout_delete,
          .rule = RULE_BY_PATH, .forwarded = WRITE_ALLOWED,
          .consumer_cannot = "change rollouts")
 ROUTE("GET", V1 "/images/{name}/{channel}/rollout/events",
-      "getImageRolloutEvents", "version allow_offline tolerate wait", BODY_NONE,
-      SCOPE_IMAGES_READ, handle_image_rollout_events, .rule = RULE_BY_PATH)
+      "getImageRolloutEvents", "version hash allow_offline tolerate wait",
+      BODY_NONE, SCOPE_IMAGES_READ, handle_image_rollout_events,
+      .rule = RULE_BY_PATH)
 
 /* A client with a rule reads the cluster's id before it makes or checks a signature. */
 ROUTE("GET", V1 "/trust", "getTrust", "", BODY_NONE, SCOPE_TRUST_READ,

@@ -112,8 +112,7 @@ static enum standing rate_target(const struct fleet_view *v,
     if (t->state == TARGET_FAILED)
         return HOST_FAILED;
     if (t->state == TARGET_OFFLINE)
-        return is_exposed(r, t) || t->skip == SKIP_LOST ? HOST_LOST
-                                                        : HOST_ABSENT;
+        return is_exposed(r, t) ? HOST_LOST : HOST_ABSENT;
     if (r->is_staged && t->stage == 0)
         return HOST_IGNORED;
     if (t->state == TARGET_DONE)
@@ -412,11 +411,13 @@ static bool conclude(struct release *r, const struct fleet_view *v,
 }
 
 /* After the stages, nothing needs protection, so a release that can end better runs again. */
-static bool reopen(struct release *r, const struct host_tally *t, size_t budget)
+static bool reopen(struct release *r, const struct fleet_view *v,
+                   const struct host_tally *t, size_t budget)
 {
     if (r->is_staged || r->state == RELEASE_PAUSED || !is_ready(t, budget) ||
         find_outcome(t, budget) <= r->state)
         return false;
+    record_lost(r, v);
     r->state = RELEASE_RUNNING;
     r->cause[0] = '\0';
     return true;
@@ -442,7 +443,7 @@ bool release_step(struct release *r, struct release_timer *timer,
         return true;
     }
     if (r->state != RELEASE_RUNNING)
-        return reopen(r, &t, budget);
+        return reopen(r, &v, &t, budget);
     if (r->is_staged && count_hosts(targets, len, true) == 0 &&
         others + count_hosts(targets, len, false) > 0) {
         halt(r, "No follower can take part in stages, because each runs with "

@@ -4,17 +4,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/feature_level.h"
 #include "base/minmax.h"
 #include "base/text.h"
 #include "images/labels.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
-#include "server/published/replicas.h"
 #include "server/release/reports.h"
 #include "server/rollout/deliveries.h"
 #include "server/rollout/progress_queries.h"
 #include "server/rollout/target_report.h"
+
+/* The labels of a member arrive this soon after its admission, or after the start of this node. */
+#define LABELS_MS 30000
 
 static const struct {
     bool is_final;
@@ -27,18 +30,6 @@ static const struct {
     [PROGRESS_NO_SPACE] = {true, "it has no space for the version"},
     [PROGRESS_REFUSED] = {true, "it refuses the version or the move of the "
                                 "channel, which lacks a trusted signature"}};
-
-static struct rollout_goal choose_goal(struct catalogue *c,
-                                       const struct rollout_rule *rule,
-                                       const char *version)
-{
-    struct rollout_goal preload = rollout_rule_goal(rule, c, GOAL_PRELOAD);
-
-    return *preload.version != '\0' &&
-                   (*version == '\0' || strcmp(version, preload.version) == 0)
-               ? preload
-               : rollout_rule_goal(rule, c, GOAL_CHANNEL);
-}
 
 /* A target of 0.5.0 reports in the catalogue. */
 static enum progress_state find_legacy_state(const struct catalogue *c,
@@ -107,21 +98,36 @@ static void judge_target(const struct rollouts *r,
     }
 }
 
-/* A member that has just joined may have the labels, so it counts until its entry has arrived. */
+/* A member without known labels may have them, so it counts for a while. */
 static enum err is_target(struct rollouts *r, const struct rollout_rule *rule,
-                          const struct rollout_target *t, bool *out)
+                          const struct cluster_member *m,
+                          struct rollout_status *s, bool *out)
 {
     struct buf labels;
     enum err e;
 
     buf_init(&labels, SIZE_MAX);
-    e = rollouts_node_labels(r, &t->node, &labels);
-    *out = e == ERR_OK &&
-           (labels_have((const char *)labels.ptr, rule->where) ||
-            (t->is_online &&
-             rollouts_node_release(r, &t->node) == NODE_UNREPORTED));
+    e = rollouts_node_labels(r, &m->id, &labels);
+    *out = e == ERR_OK && labels_have((const char *)labels.ptr, rule->where);
     buf_clear(&labels);
-    return e;
+    if (e != ERR_OK || *out || !node_is_online(r->cfg.node, &m->id) ||
+        rollouts_node_release(r, &m->id) != NODE_UNREPORTED)
+        return e;
+    *out = clock_wall_ms() < m->since_ms + LABELS_MS ||
+           catalogue_age_ms(r->cfg.catalogue) < LABELS_MS;
+    if (!*out)
+        s->unlabelled = rollouts_node_name(r, &m->id);
+    return ERR_OK;
+}
+
+/* Another member may merely not have received the version yet. */
+static bool is_deleted(const struct rollouts *r,
+                       const struct rollout_rule *rule,
+                       const struct rollout_goal *goal)
+{
+    return goal->kind == GOAL_PRELOAD && goal->image == NULL &&
+           *goal->refused == '\0' && catalogue_is_read(r->cfg.catalogue) &&
+           rule->preload.member == release_host_id(&r->cfg.node->key.id, NULL);
 }
 
 static void find_obstacle(const struct rollout_rule *rule, const char *wanted,
@@ -151,7 +157,8 @@ enum err image_status_read(struct rollouts *r, const struct rollout_rule *rule,
                            const char *version, struct rollout_status *out)
 {
     struct node *n = r->cfg.node;
-    struct rollout_goal goal = choose_goal(r->cfg.catalogue, rule, version);
+    struct rollout_goal goal =
+        rollout_rule_choose(rule, r->cfg.catalogue, version);
     const struct cluster_member *m;
     enum err e = ERR_OK;
     size_t it = 0;
@@ -160,23 +167,28 @@ enum err image_status_read(struct rollouts *r, const struct rollout_rule *rule,
     snprintf(out->title, sizeof out->title, "%s:%s", rule->name, goal.version);
     out->is_preload = goal.kind == GOAL_PRELOAD;
     out->is_paused = rule->is_paused;
-    out->bytes = goal.image != NULL ? goal.image->size : 0;
+    if (goal.image != NULL) {
+        out->hash = goal.image->hash;
+        out->bytes = goal.image->size;
+    }
+    if (goal.image != NULL && hash_equal(&out->hash, &rule->release.hash))
+        out->release = rule->release;
     while (e == ERR_OK && n->cluster.now != NULL &&
            (m = members_next(n->cluster.now->members, &it)) != NULL) {
-        struct rollout_target t = {.node = m->id,
-                                   .name = rollouts_node_name(r, &m->id),
-                                   .is_online =
-                                       config_node_is_online(n, &m->id),
-                                   .is_consumer = m->is_consumer};
+        struct rollout_target t = rollouts_make_target(r, m);
         bool is_selected;
 
-        e = is_target(r, rule, &t, &is_selected);
+        e = is_target(r, rule, m, out, &is_selected);
         if (!is_selected)
             continue;
         judge_target(r, rule, &goal, out, &t);
-        e = rollout_status_add(out, &t);
+        if (release_mark(&out->release, &t))
+            e = rollout_status_add(out, &t);
     }
     find_obstacle(rule, version, out);
+    if (is_deleted(r, rule, &goal))
+        snprintf(out->obstacle, sizeof out->obstacle,
+                 "%s was deleted during its preload.", out->title);
     return e;
 }
 
@@ -199,7 +211,7 @@ void image_status_add_progress(struct rollouts *r,
                                struct rollout_status *s)
 {
     const struct image *im =
-        choose_goal(r->cfg.catalogue, rule, s->version).image;
+        rollout_rule_choose(rule, r->cfg.catalogue, s->version).image;
     struct node_id *nodes =
         im != NULL && !s->is_paused ? calloc(s->len + 1, sizeof *nodes) : NULL;
     size_t len = 0;

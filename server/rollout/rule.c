@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "images/labels.h"
+#include "server/release/fields.h"
 
 /* ---- the key --------------------------------------------------------------*/
 
@@ -25,10 +26,9 @@ static bool copy_name(const char *text, char out[static IMAGE_NAME_SIZE])
 }
 
 /* A selector that is read in part would select more nodes than the writer meant. */
-static bool parse_where(json_t *where, struct rollout_rule *out)
+bool rollout_where_is_valid(json_t *where)
 {
-    char *labels = json_is_object(where) ? labels_from_json(where) : NULL;
-    bool is_valid = labels != NULL && strlen(labels) <= ROLLOUT_WHERE_MAX;
+    bool is_valid = json_is_object(where);
     const char *key;
     json_t *value;
 
@@ -39,6 +39,15 @@ static bool parse_where(json_t *where, struct rollout_rule *out)
             utf8_is_text(key, strlen(key)) &&
             utf8_is_text(json_string_value(value), json_string_length(value));
     }
+    return is_valid;
+}
+
+static bool parse_where(json_t *where, struct rollout_rule *out)
+{
+    char *labels =
+        rollout_where_is_valid(where) ? labels_from_json(where) : NULL;
+    bool is_valid = labels != NULL && strlen(labels) <= ROLLOUT_WHERE_MAX;
+
     if (is_valid)
         memcpy(out->where, labels, strlen(labels) + 1);
     free(labels);
@@ -51,6 +60,7 @@ static void parse_preload(const json_t *preload, struct rollout_rule *out)
 
     out->preload.after =
         (uint64_t)json_integer_value(json_object_get(preload, "after"));
+    out->preload.member = (uint32_t)stored_number(preload, "member");
     if (hash == NULL || hash_parse(hash, &out->preload.hash) != ERR_OK ||
         out->preload.after > INT64_MAX ||
         !copy_name(json_string_value(json_object_get(preload, "version")),
@@ -60,10 +70,14 @@ static void parse_preload(const json_t *preload, struct rollout_rule *out)
 
 enum err rollout_rule_parse_value(struct slice value, struct rollout_rule *out)
 {
-    json_auto_t *root =
-        value.len > 0 ? json_loadb((const char *)value.ptr, value.len, 0, NULL)
-                      : NULL;
+    json_auto_t *root = stored_load(value);
+    struct hash digest;
 
+    if (root == NULL)
+        return ERR_PARSE;
+    hash_bytes(value.ptr, value.len, &digest);
+    memcpy(&out->digest, digest.b, sizeof out->digest);
+    (void)release_parse(json_object_get(root, "release"), false, &out->release);
     out->is_paused = json_is_true(json_object_get(root, "paused"));
     parse_preload(json_object_get(root, "preload"), out);
     return parse_where(json_object_get(root, "where"), out) ? ERR_OK
@@ -93,13 +107,15 @@ enum err rollout_rule_format(const struct rollout_rule *r, struct buf *out)
     enum err e;
 
     hash_format(&r->preload.hash, hash);
-    root = json_pack("{s:o, s:b, s:o}", "where", labels_to_json(r->where),
-                     "paused", (int)r->is_paused, "preload",
-                     *r->preload.version == '\0'
-                         ? json_null()
-                         : json_pack("{s:s, s:s, s:I}", "version",
-                                     r->preload.version, "hash", hash, "after",
-                                     (json_int_t)r->preload.after));
+    root = json_pack(
+        "{s:o, s:o, s:b, s:o}", "where", labels_to_json(r->where), "release",
+        r->release.id != 0 ? release_format(&r->release) : json_null(),
+        "paused", (int)r->is_paused, "preload",
+        *r->preload.version == '\0'
+            ? json_null()
+            : json_pack("{s:s, s:s, s:I, s:I}", "version", r->preload.version,
+                        "hash", hash, "after", (json_int_t)r->preload.after,
+                        "member", (json_int_t)r->preload.member));
     text = root != NULL ? json_dumps(root, JSON_COMPACT) : NULL;
     e = text != NULL ? buf_add(out, text, strlen(text)) : ERR_NOMEM;
     free(text);
@@ -143,6 +159,18 @@ struct rollout_goal rollout_rule_goal(const struct rollout_rule *r,
         catalogue_find_refused(c, r->name, goal.version) != NULL)
         memcpy(goal.refused, goal.version, sizeof goal.refused);
     return goal;
+}
+
+struct rollout_goal rollout_rule_choose(const struct rollout_rule *r,
+                                        struct catalogue *c,
+                                        const char *version)
+{
+    struct rollout_goal preload = rollout_rule_goal(r, c, GOAL_PRELOAD);
+
+    return *preload.version != '\0' &&
+                   (*version == '\0' || strcmp(version, preload.version) == 0)
+               ? preload
+               : rollout_rule_goal(r, c, GOAL_CHANNEL);
 }
 
 uint64_t rollout_report_id(const struct rollout_rule *r, enum goal_kind kind,

@@ -15,6 +15,7 @@
 #include "base/err.h"
 #include "images/catalogue.h"
 #include "raft/kv.h"
+#include "server/release/release.h"
 
 #define ROLLOUT_KEY_PREFIX KV_OWN_PREFIX "rollouts/"
 #define ROLLOUT_WHERE_MAX 1000 /* bytes */
@@ -30,11 +31,18 @@ struct rollout_rule {
         char version[IMAGE_NAME_SIZE]; /* "": none */
         struct hash hash;
         uint64_t after;
+        uint32_t
+            member; /* release_host_id() of the member that has found the version */
     } preload;
+    /* The latest one that a job has waited for; zeroed if there was none. */
+    struct release release;
+    uint64_t digest; /* of the parsed value */
 };
 
 void rollout_rule_key(const char *name, const char *channel,
                       char out[static KV_KEY_MAX + 1]);
+/* Would the parsers accept these labels, apart from their length? */
+bool rollout_where_is_valid(json_t *where);
 /* These fail with ERR_PARSE, also if memory runs out. The second keeps the name and the channel. */
 ERR_RESULT enum err rollout_rule_parse(const struct kv_entry *e,
                                        struct rollout_rule *out);
@@ -59,6 +67,11 @@ struct rollout_goal {
 /* What the rule asks for, according to this node's catalogue. */
 struct rollout_goal rollout_rule_goal(const struct rollout_rule *r,
                                       struct catalogue *c, enum goal_kind kind);
+
+/* The preload if there is one and `version` is "" or names it, or else the channel. */
+struct rollout_goal rollout_rule_choose(const struct rollout_rule *r,
+                                        struct catalogue *c,
+                                        const char *version);
 
 /* The id under which a target reports on a goal (images/progress.h). A refusal has no `content`. */
 uint64_t rollout_report_id(const struct rollout_rule *r, enum goal_kind kind,

@@ -1,4 +1,4 @@
-/* Advances the releases of configurations (release/stages.h).
+/* Advances the releases of configurations and images (release/stages.h).
  *
  * The Raft leader drives. If the leader has an older release, the first online full member with this
  * one does. Each step is a conditional write, so two drivers do no harm. The time of a stage is measured

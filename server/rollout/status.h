@@ -48,7 +48,9 @@ struct rollout_status {
     /* A sentence that says why no wait can succeed, apart from the targets; or "". */
     char obstacle[ROLLOUT_MESSAGE_SIZE / 2];
     uint64_t remaining_s; /* an estimate; 0: unknown */
-    size_t ignored;       /* followers that run with --once */
+    const char
+        *unlabelled; /* an online member whose labels are unknown, or NULL */
+    size_t ignored;  /* followers that run with --once */
 
     struct rollout_target *targets;
     size_t len, cap;

@@ -84,6 +84,7 @@ static const struct opt promote_options[] = {
     {"preload", 0, NULL, OPT_NOTHING,
      "move the channel only when all targets have it"},
     {"timeout", 0, "TIME", OPT_NOTHING, "wait at most this long (30m)"},
+    ROLLOUT_OPT_TOLERATE,
     ROLLOUT_OPT_ALLOW_OFFLINE,
     {0},
 };
@@ -98,6 +99,7 @@ static const struct opt rollout_options[] = {
     {"remove", 0, NULL, OPT_NOTHING, "end the rollout"},
     {"wait", 0, NULL, OPT_NOTHING, "wait until all targets have the version"},
     {"timeout", 0, "TIME", OPT_NOTHING, "wait at most this long (30m)"},
+    ROLLOUT_OPT_TOLERATE,
     ROLLOUT_OPT_ALLOW_OFFLINE,
     {0},
 };
@@ -386,7 +388,7 @@ static const struct cmd images_subcommands[] = {
          "A rollback is itself a move, so a second rollback undoes the\n"
          "first. To go further back, use `firn images promote`.\n"
          "\n"
-         "While a version is being preloaded, the command ends that preload\n"
+         "While a job waits for a preload, the command ends that preload\n"
          "instead, unless --from is given.\n"
          "\n"
          "  firn images rollback debian:stable --from 12.5",

@@ -61,6 +61,8 @@ static void add_reason(const json_t *item, const char *reason, unsigned last,
     } else if (strcmp(reason, "overlay") == 0) {
         describe_overlays(item, names, sizeof names);
         snprintf(out + len, left, "%sthe base of %s", gap, names);
+    } else if (strcmp(reason, "preload") == 0) {
+        snprintf(out + len, left, "%spreloaded by a rollout", gap);
     } else {
         snprintf(out + len, left, "%s%s", gap, reason);
     }

@@ -1,5 +1,6 @@
 /* firn images promote and firn images rollback. */
 
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,11 @@
 #include "cli/cmd/rollouts.h"
 
 #define NOTICE_MS 10000
+#define VERSION_SIZE sizeof((struct image_ref){0}.version)
+#define SIGN_ATTEMPTS 5
+#define NODE_TIMEOUT_MAX_S 86400
+#define TWIN_MS 1500   /* a job polls several times in this period */
+#define TRANSIT_MS 250 /* by which a poll on another member can seem younger */
 
 /* Get the ETag of a channel, provided that it points to the version `from`. */
 static enum err check_channel(struct cli *c, const char *name,
@@ -83,14 +89,14 @@ static enum err check_source(const struct image_ref *ref, const json_t *image,
     return ERR_REFUSED;
 }
 
-/* Add the signature to `body`. `path` is that of the channel. */
+/* Add the signature to `body`. `path` is that of the channel, and `etag` receives its ETag. */
 static enum err sign_channel(struct cli *c, const struct signer *signer,
                              const char *path, struct statement *s,
                              const struct image_ref *ref, json_t *body,
-                             struct errmsg *em)
+                             char *etag, struct errmsg *em)
 {
     json_auto_t *now = NULL;
-    enum err e = api_call(c, "GET", path, NULL, &now, em);
+    enum err e = api_read(c, path, etag, &now, em);
     const json_t *item = image_signed_channel(now, s->channel);
     struct statement previous = channel_statement(ref, s->channel, now, item);
 
@@ -99,6 +105,30 @@ static enum err sign_channel(struct cli *c, const struct signer *signer,
         return e;
     *em = (struct errmsg){0};
     return signer_sign_request(signer, s, body, em);
+}
+
+/* Hosts refuse a counter that is lower than that of a concurrent move, so the move is signed again
+ * if the channel has changed meanwhile. `etag` is as for set_channel(). */
+static enum err put_signed(struct cli *c, const struct signer *signer,
+                           const char *path, struct statement *s,
+                           const struct image_ref *ref, json_t *body,
+                           const char *etag, json_t **out, struct errmsg *em)
+{
+    for (unsigned attempt = 1;; attempt++) {
+        char seen[HTTP_ETAG_SIZE] = "";
+        enum err e = sign_channel(c, signer, path, s, ref, body, seen, em);
+
+        if (e != ERR_OK)
+            return e;
+        e = api_replace(c, path,
+                        *etag != '\0' || attempt == SIGN_ATTEMPTS ? etag : seen,
+                        body, out, em);
+        if (e == ERR_OK || *etag != '\0' || attempt == SIGN_ATTEMPTS ||
+            (strcmp(c->problem, "precondition_failed") != 0 &&
+             (attempt > 1 || *seen == '\0' ||
+              strcmp(c->problem, "signature_rejected") != 0)))
+            return e;
+    }
 }
 
 /* Only the refusal of an empty key precedes a move. The warning is the node's. */
@@ -153,8 +183,8 @@ static enum err set_channel(struct cli *c, const struct opts *o,
 
     image_path(&p, ref->name, channel, "");
     if (e == ERR_OK && signer != NULL)
-        e = sign_channel(c, signer, path_text(&p), &s, ref, body, em);
-    if (e == ERR_OK)
+        e = put_signed(c, signer, path_text(&p), &s, ref, body, etag, &now, em);
+    else if (e == ERR_OK)
         e = api_replace(c, path_text(&p), etag, body, &now, em);
     if (e == ERR_OK)
         print_warnings(c, o, now);
@@ -168,35 +198,105 @@ static enum err set_channel(struct cli *c, const struct opts *o,
 
 /* ---- --wait and --preload ---- */
 
-/* Send {"preload": version}. With NULL, `path` names the version whose preload ends. */
-static enum err set_preload(struct cli *c, struct path *path,
-                            const char *version, struct errmsg *em)
+/* Start or join the release of the version that `path` names. `preload` is that version, or NULL. */
+static enum err join_release(struct cli *c, const struct path *path,
+                             const struct rollout_wait *w, const char *preload,
+                             struct errmsg *em)
 {
-    json_auto_t *body = json_pack("{s:s?}", "preload", version);
+    json_auto_t *body = json_pack("{s:s*}", "preload", preload);
+    char timeout[16];
+    path_auto_t p = {0};
 
-    return body != NULL ? rollout_call(c, "PATCH", path, body, NULL, em)
+    snprintf(timeout, sizeof timeout, "%u",
+             (unsigned)min_u64(max_u64(w->timeout_s, 1), NODE_TIMEOUT_MAX_S));
+    path_copy(&p, path);
+    path_query(&p, "tolerate", w->tolerate);
+    path_query(&p, "stage_timeout", w->tolerate != NULL ? timeout : NULL);
+    return body != NULL ? rollout_call(c, "PATCH", &p, body, NULL, em)
                         : ERR_NOMEM;
 }
 
-/* A move ends the preload by itself. This call is for a channel that has not moved. */
-static void end_preload(const struct cli *c, struct path *path)
+static enum err end_preload(struct cli *c, const struct path *rule,
+                            const char *version, struct errmsg *em)
 {
+    json_auto_t *body = json_pack("{s:n}", "preload");
+    path_auto_t p = {0};
+
+    path_copy(&p, rule);
+    path_query(&p, "version", version);
+    return body != NULL ? rollout_call(c, "PATCH", &p, body, NULL, em)
+                        : ERR_NOMEM;
+}
+
+/* Does a job poll the preload within `wait_ms` from now? An earlier poll may have been its last. If the
+ * node cannot know, the result is `if_unknown`. `version` receives the preloaded version, or "". */
+static bool has_waiting_job(const struct cli *c, struct path *rule,
+                            uint64_t wait_ms, bool if_unknown,
+                            char version[static VERSION_SIZE])
+{
+    for (uint64_t began_ms = clock_mono_ms(), waited_ms = 0;;
+         waited_ms = clock_mono_ms() - began_ms) {
+        json_auto_t *v = NULL;
+        struct cli quiet = *c;
+
+        (void)!rollout_call(&quiet, "GET", rule, NULL, &v, &(struct errmsg){0});
+        snprintf(version, VERSION_SIZE, "%s",
+                 api_flag(v, "preloading") ? api_str(v, "version") : "");
+        if (*version == '\0' || waited_ms >= wait_ms ||
+            json_is_false(json_object_get(v, "attended")))
+            return false;
+        if (!json_is_integer(json_object_get(v, "polled_ms")))
+            return if_unknown;
+        if (api_u64(v, "polled_ms", 0) + TRANSIT_MS < waited_ms)
+            return true;
+        (void)poll(NULL, 0, 100);
+    }
+}
+
+/* A move ends the preload by itself. If the channel has not moved, a twin job may still need it. */
+static void leave_preload(const struct cli *c, struct path *rule,
+                          const char *own, bool has_moved)
+{
+    char version[VERSION_SIZE];
     struct cli quiet = *c;
-    json_auto_t *rollout = NULL;
-    struct errmsg em = {0};
 
     interrupt_clear();
-    if (rollout_call(&quiet, "GET", path, NULL, &rollout, &em) == ERR_OK &&
-        api_flag(rollout, "preloading"))
-        (void)!set_preload(&quiet, path, NULL, &em);
+    if (!has_waiting_job(c, rule, has_moved ? 0 : TWIN_MS, false, version) &&
+        strcmp(version, own) == 0)
+        (void)!end_preload(&quiet, rule, own, &(struct errmsg){0});
+}
+
+/* The node checks the rollout and --tolerate before anything changes. */
+static enum err prepare_wait(struct cli *c, const struct opts *o,
+                             const struct path *rule, struct rollout_wait *w,
+                             struct errmsg *em)
+{
+    json_auto_t *rollout = NULL;
+    path_auto_t p = {0};
+    enum err e = rollout_wait_start(o, w, em);
+
+    path_copy(&p, rule);
+    path_query(&p, "tolerate", w->tolerate);
+    if (e == ERR_OK)
+        e = rollout_call(c, "GET", &p, NULL, &rollout, em);
+    rollout_print_warnings(rollout);
+    /* The leader gives up on slow hosts only at the timeout. */
+    if (w->tolerate != NULL)
+        w->end_ms += NOTICE_MS;
+    else if (json_object_get(rollout, "release") != NULL)
+        w->tolerate = "0";
+    return e;
 }
 
 static enum err check_wait_options(const struct opts *o, struct errmsg *em)
 {
     if (opts_has(o, "wait") || opts_has(o, "preload") ||
-        !(opts_has(o, "timeout") || opts_has(o, "allow-offline")))
+        !(opts_has(o, "timeout") || opts_has(o, "allow-offline") ||
+          opts_has(o, "tolerate")))
         return ERR_OK;
-    err_set(em, "--timeout and --allow-offline need --wait or --preload.");
+    err_set(
+        em,
+        "--tolerate, --timeout and --allow-offline need --wait or --preload.");
     return ERR_INVALID;
 }
 
@@ -210,21 +310,22 @@ static enum err move_channel(struct cli *c, const struct opts *o,
     const char *version = api_str(image, "version");
     bool preloads = opts_has(o, "preload");
     struct rollout_wait wait = {0};
-    path_auto_t p = {0};
+    path_auto_t rule = {0}, p = {0};
     enum err e = check_wait_options(o, em);
 
     if (e != ERR_OK || !(preloads || opts_has(o, "wait")))
         return e != ERR_OK
                    ? e
                    : set_channel(c, o, signer, ref, image, channel, etag, em);
-    image_path(&p, ref->name, channel, "/rollout");
+    image_path(&rule, ref->name, channel, "/rollout");
+    path_copy(&p, &rule);
     path_query(&p, "version", version);
-    e = rollout_wait_start(o, &wait, em);
-    if (e == ERR_OK && signer != NULL)
-        e = check_source(ref, image, em);
+    e = signer != NULL ? check_source(ref, image, em) : ERR_OK;
     if (e == ERR_OK)
-        e = preloads ? set_preload(c, &p, version, em)
-                     : rollout_call(c, "GET", &p, NULL, NULL, em);
+        e = prepare_wait(c, o, &rule, &wait, em);
+    preloads &= e == ERR_OK;
+    if (preloads)
+        e = join_release(c, &p, &wait, version, em);
     if (e == ERR_OK && preloads)
         e = rollout_wait(c, &p, &wait, em);
     if (e != ERR_OK && e != ERR_INVALID)
@@ -233,9 +334,12 @@ static enum err move_channel(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = set_channel(c, o, signer, ref, image, channel, etag, em);
     if (preloads) {
-        end_preload(c, &p);
+        leave_preload(c, &rule, version, e == ERR_OK);
         /* The targets only have to notice the move, which the timeout must not cut short. */
         wait.end_ms = max_u64(wait.end_ms, clock_mono_ms() + NOTICE_MS);
+    } else if (e == ERR_OK && wait.tolerate != NULL) {
+        /* The channel has moved, so only the wait decides the result. */
+        (void)!join_release(c, &p, &wait, NULL, &(struct errmsg){0});
     }
     return e == ERR_OK ? rollout_wait(c, &p, &wait, em) : e;
 }
@@ -392,28 +496,17 @@ static enum err roll_back(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* During a preload the channel has not moved, so a move back would undo the release before it.
- * `*has_ended` stays false if no other version than `current` is being preloaded. */
-static enum err cancel_preload(struct cli *c, const struct image_ref *ref,
-                               const char *current, bool *has_ended,
-                               struct errmsg *em)
+/* The job has not moved the channel yet, so a move back would undo the release before it. */
+static enum err cancel_preload(struct cli *c, const struct path *rule,
+                               const struct image_ref *ref, const char *version,
+                               const char *current, struct errmsg *em)
 {
-    json_auto_t *rollout = NULL;
-    struct cli quiet = *c;
-    struct errmsg ignored = {0};
-    const char *version;
-    path_auto_t p = {0};
-    enum err e = ERR_OK;
+    char etag[HTTP_ETAG_SIZE];
+    enum err e = end_preload(c, rule, version, em);
 
-    image_path(&p, ref->name, ref->version, "/rollout");
-    (void)!rollout_call(&quiet, "GET", &p, NULL, &rollout, &ignored);
-    version = api_str(rollout, "version");
-    if (api_flag(rollout, "preloading") && strcmp(version, current) != 0) {
-        path_query(&p, "version", version);
-        e = set_preload(c, &p, NULL, em);
-        *has_ended = e == ERR_OK;
-    }
-    if (*has_ended)
+    if (e == ERR_OK)
+        e = check_channel(c, ref->name, ref->version, current, etag, em);
+    if (e == ERR_OK)
         fprintf(stderr,
                 "Ended the preload of %s:%s. %s:%s still points at %s:%s; a "
                 "second rollback moves it.\n",
@@ -427,7 +520,9 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
 {
     const char *from = opts_value(o, "from");
     struct signer *signer = NULL;
-    bool has_ended_preload = false;
+    char preloaded[VERSION_SIZE] = "";
+    bool has_job = false;
+    path_auto_t rule = {0};
     json_auto_t *current = NULL;
     struct image_ref ref;
     enum err e = image_ref_read(opts_arg(o, 0), NULL, &ref, em);
@@ -439,12 +534,17 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
     }
     if (e == ERR_OK)
         e = open_signer(c, o, ref.name, &signer, em);
+    if (e == ERR_OK && from == NULL) {
+        image_path(&rule, ref.name, ref.version, "/rollout");
+        has_job = has_waiting_job(c, &rule, UINT64_MAX, true, preloaded);
+    }
     if (e == ERR_OK)
         e = image_find(c, &ref, &current, em);
-    if (e == ERR_OK && from == NULL)
-        e = cancel_preload(c, &ref, api_str(current, "version"),
-                           &has_ended_preload, em);
-    if (e == ERR_OK && !has_ended_preload)
+    if (e == ERR_OK && has_job &&
+        strcmp(preloaded, api_str(current, "version")) != 0)
+        e = cancel_preload(c, &rule, &ref, preloaded,
+                           api_str(current, "version"), em);
+    else if (e == ERR_OK)
         e = roll_back(c, o, signer, &ref, current,
                       from != NULL ? from : api_str(current, "version"), em);
     signer_close(signer);

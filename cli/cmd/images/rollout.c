@@ -34,7 +34,9 @@ static void put_rollout(struct table *t, const json_t *rollout)
                 api_str(rollout, "channel"));
     if (t->columns_len == 1)
         return;
-    table_cell(t, *version != '\0' ? version : "-");
+    table_cellf(t, "%s%s", *version != '\0' ? version : "-",
+                t->is_tty && api_flag(rollout, "preloading") ? " (preload)"
+                                                             : "");
     table_cell(t, is_paused ? "paused" : api_str(rollout, "state"));
     table_cellf(t, "%" PRIu64 "/%" PRIu64, api_u64(counts, "done", 0),
                 api_u64(counts, "total", 0));
@@ -88,6 +90,8 @@ static enum err check_options(const struct opts *o, struct errmsg *em)
     else if (!opts_has(o, "wait") &&
              (opts_has(o, "timeout") || opts_has(o, "allow-offline")))
         err_set(em, "--timeout and --allow-offline need --wait.");
+    else if (!opts_has(o, "wait") && opts_has(o, "tolerate"))
+        err_set(em, "--tolerate needs --wait.");
     else if (opts_args(o) == 0 &&
              (changes || opts_has(o, "wait") || opts_has(o, "remove")))
         err_set(em, "The channel is missing: firn images rollout NAME:CHANNEL");
@@ -135,24 +139,62 @@ static void note_rule(struct cli *c, const json_t *rollout)
         labels_warn_unmatched(c, json_object_get(rollout, "where"));
 }
 
+/* A selector that matches no node is a mistake, if the command is to wait for its targets. */
+static void restore_where(const struct cli *c, struct path *p,
+                          const json_t *before, struct errmsg *em)
+{
+    json_auto_t *body =
+        json_pack("{s:O}", "where", json_object_get(before, "where"));
+    struct cli quiet = *c;
+
+    if (body != NULL && rollout_call(&quiet, "PATCH", p, body, NULL,
+                                     &(struct errmsg){0}) == ERR_OK)
+        err_set(em, "%s\nThe rollout keeps its previous targets.", em->text);
+}
+
+/* The node also checks --tolerate here, before anything changes. `*out` stays NULL for a new rule. */
+static enum err read_rule(struct cli *c, const struct path *path,
+                          const struct rollout_wait *w, json_t **out,
+                          struct errmsg *em)
+{
+    path_auto_t p = {0};
+    enum err e;
+
+    path_copy(&p, path);
+    path_query(&p, "tolerate", w->tolerate);
+    e = rollout_call(c, "GET", &p, NULL, out, em);
+    if (e != ERR_NOT_FOUND)
+        return e;
+    *em = (struct errmsg){0};
+    return ERR_OK;
+}
+
 static enum err run_rollout(struct cli *c, const struct opts *o, struct path *p,
                             struct errmsg *em)
 {
-    json_auto_t *rollout = NULL;
+    json_auto_t *before = NULL, *rollout = NULL;
     struct rollout_wait wait;
     enum err e = rollout_wait_start(o, &wait, em);
 
+    if (e == ERR_OK && opts_has(o, "wait"))
+        e = read_rule(c, p, &wait, &before, em);
     if (e == ERR_OK)
         e = send_rule(c, o, p, &rollout, em);
     if (e != ERR_OK)
         return e;
+    rollout_print_warnings(rollout);
     if (opts_has(o, "where") || opts_has(o, "all"))
         note_rule(c, rollout);
     if (!opts_has(o, "wait"))
         return rollout_print(c, rollout);
-    if (*api_str(rollout, "version") != '\0')
-        path_query(p, "version", api_str(rollout, "version"));
-    return rollout_wait(c, p, &wait, em);
+    path_query(p, "version",
+               json_string_value(json_object_get(rollout, "version")));
+    path_query(p, "hash", json_string_value(json_object_get(rollout, "hash")));
+    e = rollout_wait(c, p, &wait, em);
+    if (e == ERR_CONFLICT && opts_has(o, "where") &&
+        api_u64(json_object_get(rollout, "counts"), "total", 0) == 0)
+        restore_where(c, p, before, em);
+    return e;
 }
 
 enum err cmd_images_rollout(struct cli *c, const struct opts *o,

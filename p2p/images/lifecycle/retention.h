@@ -21,6 +21,7 @@ enum retention_reason {
     RETAIN_PREVIOUS, /* a rollback needs it */
     RETAIN_IN_USE,
     RETAIN_OVERLAY,
+    RETAIN_PRELOAD, /* set by the caller, which knows the rollouts */
     RETAIN_REASON_COUNT
 };
 

@@ -22,6 +22,7 @@
 #include "server/kv/channels.h"
 #include "server/kv/histories.h"
 #include "server/kv/kv.h"
+#include "server/rollout/rollouts.h"
 
 #define KEEP_MAX 100000
 
@@ -49,7 +50,7 @@ static json_t *json_reasons(unsigned reasons)
         [RETAIN_LAST] = "last",         [RETAIN_LATEST] = "latest",
         [RETAIN_SIGNED] = "signed",     [RETAIN_CHANNEL] = "channel",
         [RETAIN_PREVIOUS] = "previous", [RETAIN_IN_USE] = "in_use",
-        [RETAIN_OVERLAY] = "overlay"};
+        [RETAIN_OVERLAY] = "overlay",   [RETAIN_PRELOAD] = "preload"};
     json_t *all = json_array();
 
     for (unsigned i = 0; i < RETAIN_REASON_COUNT; i++)
@@ -208,6 +209,9 @@ static void continue_job(enum err e, void *arg)
         return;
     }
     while (judge_next(k)) {
+        if (rollouts_is_preloading(k->job.daemon->rollouts, k->name,
+                                   k->verdict.version))
+            k->verdict.reasons |= 1u << RETAIN_PRELOAD;
         k->items = json_push(k->items, json_verdict(k));
         if (k->items == NULL) {
             job_finish(&k->job, ERR_NOMEM);

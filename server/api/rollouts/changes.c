@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "server/api/auth/login.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
@@ -14,9 +15,12 @@
 #include "server/http/reply.h"
 #include "server/kv/edit.h"
 #include "server/kv/kv.h"
+#include "server/node/level.h"
 #include "server/published/configs.h"
 #include "server/rollout/rollouts.h"
 #include "server/rollout/rules.h"
+
+#define DEFAULT_TIMEOUT_MS 1800000
 
 enum rule_change { RULE_PUT, RULE_PATCH, RULE_DELETE };
 
@@ -26,6 +30,7 @@ struct rollout_change_job {
     struct rollout_view view;
     enum rule_change change;
     bool has_where, has_paused, has_preload;
+    uint64_t timeout_ms; /* of a release */
     struct kv_edit edit;
     struct config_change stages;
     /* ---- */
@@ -66,6 +71,25 @@ static void change_preload(const struct rollout_change_job *j,
     }
 }
 
+/* Jobs for the same content share a release. A leader of 0.5.0 would not record its outcome. */
+static void join_release(const struct rollout_change_job *j,
+                         struct rollout_rule *rule)
+{
+    const struct release_plan plan = {.timeout_ms = j->timeout_ms,
+                                      .tolerance = j->view.terms.tolerance};
+    const struct image *im =
+        rollout_rule_choose(rule, j->job.daemon->images, j->view.version).image;
+    struct release *r = &rule->release;
+
+    if (im == NULL ||
+        !node_level_is_reached(j->job.node, FEATURE_LEVEL_RELEASES))
+        return;
+    if (r->state == RELEASE_RUNNING && hash_equal(&r->hash, &im->hash))
+        (void)release_repeat(r, &plan, NULL, 0);
+    else
+        release_begin(r, r->id + 1, &im->hash, &plan);
+}
+
 static enum err edit_rule(struct kv_edit *x, struct slice old, struct buf *out)
 {
     struct rollout_change_job *j =
@@ -96,6 +120,10 @@ static enum err edit_rule(struct kv_edit *x, struct slice old, struct buf *out)
         rule.is_paused = j->view.rule.is_paused;
     if (j->has_preload)
         change_preload(j, x->revision, &rule);
+    memcpy(rule.name, j->view.rule.name, sizeof rule.name);
+    memcpy(rule.channel, j->view.rule.channel, sizeof rule.channel);
+    if (*j->view.rule.preload.version != '\0' || j->view.has_tolerance)
+        join_release(j, &rule);
     return rollout_rule_format(&rule, out);
 }
 
@@ -130,6 +158,7 @@ static enum err check_names(struct rollout_change_job *j)
         return refuse(j, PROBLEM_IMAGE_NOT_FOUND);
     }
     r->preload.hash = im->hash;
+    r->preload.member = release_host_id(&j->job.node->key.id, NULL);
     return ERR_OK;
 }
 
@@ -240,7 +269,10 @@ static struct rollout_change_job *make_job(struct call *c, job_fn *run,
         return NULL;
     j->job.timeout_ms = 0;
     j->change = change;
-    return j;
+    j->timeout_ms = DEFAULT_TIMEOUT_MS;
+    return read_seconds(c, "stage_timeout", 1, PLAN_TIME_MAX_S, &j->timeout_ms)
+               ? j
+               : NULL;
 }
 
 static void read_paused(struct json_in *in, struct rollout_change_job *j)
@@ -263,6 +295,10 @@ static void read_where(struct json_in *in, struct rollout_change_job *j)
         json_in_refuse(in, "where",
                        "`where` must be an object with the labels of the "
                        "targets; {} selects all nodes");
+    if (j->has_where && !rollout_where_is_valid(json_in_any(in, "where")))
+        json_in_refuse(in, "where",
+                       "a label has an invisible character, as text that was "
+                       "copied from a page can; type it again");
     if (!in->failed)
         memcpy(j->view.rule.where, where.ptr, where.len);
     buf_clear(&where);

@@ -4,13 +4,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "images/labels.h"
 #include "server/api/rollouts/warnings.h"
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/http/routes.h"
 #include "server/kv/kv.h"
+#include "server/node/level.h"
 #include "server/release/reports.h"
+#include "server/rollout/attendance.h"
 #include "server/rollout/config_status.h"
 #include "server/rollout/image_status.h"
 #include "server/rollout/rules.h"
@@ -126,16 +130,31 @@ static json_t *json_summary(const struct rollout_rule *rule,
                         json_u64(s->ignored)));
 }
 
+/* A member of 0.5.0 does not report its jobs. One may be waiting unless the preload has ended. */
+static json_t *json_attendance(const struct rollouts *r,
+                               const struct rollout_rule *rule,
+                               const struct rollout_status *s)
+{
+    uint64_t age_ms = s->is_preload ? attendance_age_ms(r, rule) : UINT64_MAX;
+    bool may_wait =
+        s->is_preload && age_ms == UINT64_MAX &&
+        !node_level_is_reached(r->cfg.node, FEATURE_LEVEL_RELEASES) &&
+        s->counts[TARGET_FAILED] == 0 && s->counts[TARGET_DONE] < s->len;
+
+    return json_pack("{s:b, s:o}", "attended",
+                     age_ms < ATTENDANCE_MS || may_wait, "polled_ms",
+                     age_ms != UINT64_MAX ? json_u64(age_ms) : json_null());
+}
+
 json_t *json_rollout_rule(struct daemon *d, const struct rollout_rule *rule)
 {
     struct rollout_status s = {0};
-    json_t *out =
-        image_status_read(d->rollouts, rule, "", &s) == ERR_OK
-            ? json_summary(rule, &s,
-                           (struct release_terms){s.release.plan.tolerance},
-                           &(enum rollout_outcome){0})
-            : NULL;
+    json_t *out = image_status_read(d->rollouts, rule, "", &s) == ERR_OK
+                      ? json_summary(rule, &s, (struct release_terms){0},
+                                     &(enum rollout_outcome){0})
+                      : NULL;
 
+    out = json_merge(out, json_attendance(d->rollouts, rule, &s));
     rollout_status_clear(&s);
     return out;
 }
@@ -207,8 +226,14 @@ static enum err read_image(struct rollout_view *v, struct rollout_status *out)
         snprintf(out->obstacle, sizeof out->obstacle,
                  "The rollout of %s:%s was removed.", v->rule.name,
                  v->rule.channel);
+    else if (v->has_hash && config_report_names(&out->hash) &&
+             *out->obstacle == '\0' && !hash_equal(&v->hash, &out->hash))
+        snprintf(out->obstacle, sizeof out->obstacle,
+                 "%s has other content now.", out->title);
     else if (e == ERR_OK)
         image_status_add_progress(r, &v->rule, out);
+    if (out->is_preload && v->is_job)
+        attendance_note(r, &v->rule);
     if (*v->version == '\0')
         memcpy(v->version, out->version, sizeof v->version);
     return e;
@@ -247,7 +272,7 @@ enum err view_read(struct rollout_view *v, struct rollout_reading *out)
     confirm_view(v);
     e = is_image(&v->rule) ? read_image(v, &s) : read_config(v, &s);
     s.is_unconfirmed = !v->is_confirmed;
-    if (!v->has_tolerance)
+    if (!v->has_tolerance && !is_image(&v->rule))
         v->terms.tolerance = s.release.plan.tolerance;
     out->json = NULL;
     for (size_t i = 0; i < s.len; i++)
@@ -258,6 +283,9 @@ enum err view_read(struct rollout_view *v, struct rollout_reading *out)
             json_pack("{s:O, s:b, s:o}", "targets", targets, "confirmed",
                       (int)v->is_confirmed, "warnings",
                       json_rollout_warnings(v->daemon->rollouts, &s)));
+    if (is_image(&v->rule))
+        out->json = json_merge(
+            out->json, json_attendance(v->daemon->rollouts, &v->rule, &s));
     if (is_image(&v->rule))
         rule_etag(&v->rule, out->etag);
     else
@@ -315,6 +343,10 @@ bool view_read_request(struct call *c, struct rollout_view *out)
 {
     const char *hash = uri_param(&c->uri, "hash");
 
+    /* A job names its version, or waits in the request that starts the preload. */
+    out->is_job = strcmp(c->route->method, "GET") == 0
+                      ? uri_param(&c->uri, "version") != NULL && hash == NULL
+                      : uri_param(&c->uri, "wait") != NULL;
     out->has_hash = hash != NULL;
     out->has_tolerance = uri_param(&c->uri, "tolerate") != NULL;
     if (hash != NULL && hash_parse(hash, &out->hash) != ERR_OK) {

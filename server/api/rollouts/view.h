@@ -19,10 +19,10 @@ struct rollout_view {
     /* What the client waits for. If it names nothing, the first read decides. */
     char version[IMAGE_NAME_SIZE];
     uint64_t number; /* of a configuration's revision */
-    bool has_hash,
-        has_tolerance; /* the default tolerance is that of the release */
+    bool has_hash, has_tolerance;
     struct hash hash;
     struct release_terms terms;
+    bool is_job; /* the client may move the channel afterwards */
     bool
         is_confirmed; /* the leader has named `revision`, and has been reachable since */
 

@@ -69,6 +69,12 @@ json_t *json_rollout_warnings(const struct rollouts *r,
             json_string(
                 "No follower has a health check, so the stages cannot notice a "
                 "broken service. Give `firn follow` the option --health."));
+    if (s->unlabelled != NULL)
+        list = add_warning(
+            list, "unknown_labels",
+            json_sprintf(
+                "%s has not reported its labels, so it is not a target.",
+                s->unlabelled));
     if (node_level_is_reached(r->cfg.node, FEATURE_LEVEL_RELEASES))
         return list;
     if (has_stages && name_older_members(r, NODE_WITHOUT_ROLLOUTS, &names))

@@ -106,7 +106,8 @@ describe('rollouts', { concurrency: 3 }, () => {
     await job('rollout', 'web:stable', '--resume');
     await job('rollback', 'web:stable', '--wait');
     await job('rollback', 'web:stable', '--wait');
-    assert.match((await job('rollout')).out, /^web:stable\t1\tcompleted\t2\/2\trole=web$/m);
+    // A host of another test is a target until its labels have arrived.
+    await until('the list has the result', async () => /^web:stable\t1\tcompleted\t2\/2\trole=web$/m.test((await job('rollout')).out));
     await hub.untilLogged(/rollout web:stable: started: Delivering web:2 to 2 targets/);
 
     // The hosts have the version, but not the right to use it.
@@ -165,8 +166,11 @@ describe('rollouts', { concurrency: 3 }, () => {
     const types = [];
     for await (const { type } of sseEvents((await fetch(hub.url(`${path}/events?allow_offline=true`))).body)) types.push(type);
     assert.equal(types.at(-1), 'completed');
+    const job = hub.call('GET', `${path}?version=2&wait=40`);
+    await until('the job waits', async () => (await status('db')).attended);
     assert.match((await images('rollback', 'db:stable')).err, /Ended the preload of db:2\. db:stable still points at db:1/);
     assert.deepEqual([await channelOf('db'), (await status('db')).preloading], ['1', false]);
+    assert.equal((await job).status, 424);
     await hub.api('PUT', '/images/db/stable', { json: { version: '2' } });
     assert.equal((await status('db', '?wait=40&allow_offline=true')).state, 'waiting');
     assert.equal((await hub.call('GET', `${path}?wait=40&version=1`)).status, 424);
@@ -174,6 +178,52 @@ describe('rollouts', { concurrency: 3 }, () => {
     await hub.api('PATCH', '/cluster/settings', { json: { label: 'role=db', values: { 'store.quota': '1MiB' } } });
     await good.untilLogged(/shared setting store.quota/);
     await hub.fails(['images', 'promote', 'db:3', 'stable', '--preload', '--allow-offline'], code.failed, /good: it has no space/);
+  });
+
+  test('a preload is shared by twin jobs, holds its version, and yields to a rollback after its job has died', async (t) => {
+    await addHost(t, 'vm', 'vm');
+    for (const version of [1, 2, 3, 4, 5]) await hub.addImage(`vm:${version}`);
+    await images('rollout', 'vm:stable', '--where', 'role=vm');
+    for (const version of [4, 5]) await images('promote', `vm:${version}`, 'stable', '--wait');
+    await images('rollout', 'vm:stable', '--pause');
+    const preload = async (version) => {
+      const job = hub.spawn(['images', 'promote', `vm:${version}`, 'stable', '--preload']);
+      t.after(() => job.kill('SIGKILL'));
+      await until('the job waits', async () => (await status('vm')).attended);
+      return job;
+    };
+
+    const doomed = await preload(3);
+    await images('rm', 'vm:3');
+    assert.match((await doomed.done).err, /vm:3 was deleted during its preload/);
+
+    const job = await preload(2);
+    await hub.fails(['images', 'promote', 'vm:2', 'stable', '--preload', '--timeout', '1s'], code.timeout, /paused/);
+    await images('keep', 'vm', '--last', '1');
+    assert.equal((await hub.call('GET', '/api/v1/images/vm/1')).status, 404);
+    assert.equal((await status('vm')).release.hash, (await hub.api('GET', '/images/vm/2')).hash);
+    job.kill('SIGKILL');
+    await job.done;
+    await images('rollback', 'vm:stable', '--wait', '--tolerate', '0');
+    assert.deepEqual([await channelOf('vm'), (await status('vm')).preloading], ['4', false]);
+
+    await hub.fails(['images', 'rollout', 'vm:stable', '--where', 'role=vm\u200b'], code.usage, /invisible character/);
+    await hub.fails(['images', 'rollout', 'vm:stable', '--all', '--wait', '--tolerate', 'x'], code.usage, /number of hosts/);
+    assert.deepEqual((await status('vm')).where, { role: 'vm' });
+  });
+
+  test('--tolerate finishes without hosts that are full or slow, and names them', async (t) => {
+    const [slow] = await Promise.all([addHost(t, 'lame', 'ci'), addHost(t, 'fit', 'ci'), addHost(t, 'tiny', 'ci', '--store.quota=1MiB')]);
+    await slow.succeed(['limits', '--download', '10kB/s']);
+    const image = await hub.addImage('ci:1', 4 * MIB);
+    await images('rollout', 'ci:stable', '--where', 'role=ci');
+    await hub.fails(['images', 'promote', 'ci:1', 'stable', '--wait', '--tolerate', '30%'], code.failed, /tiny: it has no space/);
+    await until('one host has it', async () => (await status('ci')).counts.done === 1);
+    const { err } = await images('promote', 'ci:1', 'stable', '--wait', '--tolerate', '2', '--timeout', '1s', '-q');
+    assert.match(err, /lame: .*\n.*tiny: it has no space/);
+    await slow.succeed(['limits', '--download', 'none']);
+    await until('the slow host has caught up', () => has(slow, image));
+    await images('rollout', 'ci:stable', '--wait', '--tolerate', '1');
   });
 
   test('a download stops when its rollout is paused, or no longer wants it', async (t) => {

@@ -63,8 +63,7 @@ static void power_off(size_t i)
 static void pass_check(size_t i)
 {
     hosts[i].state = TARGET_DONE;
-    hosts[i].is_live = hosts[i].is_watched = hosts[i].is_checked =
-        hosts[i].is_on_trial = true;
+    hosts[i].is_live = hosts[i].is_watched = hosts[i].is_checked = true;
     hosts[i].seen_ms = ++now_ms;
 }
 
@@ -155,7 +154,7 @@ TEST(stages, the_revision_is_not_released_while_most_hosts_are_offline)
         power_off(i);
     step(0);
     hosts[0].state = TARGET_DONE;
-    CHECK(step(0) == RELEASE_RUNNING && step(TIMEOUT_MS) == RELEASE_HALTED);
+    CHECK(step(TIMEOUT_MS - 1) == RELEASE_RUNNING && step(1) == RELEASE_HALTED);
 }
 
 TEST(stages, followers_that_cannot_take_part_halt_the_rollout)
