@@ -2,9 +2,9 @@
 // stopped. The ports are fixed, because members, invitations and a service have stored them.
 
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -53,6 +53,14 @@ async function checkResponses(node, responses = {}) {
     const { body } = await node.call('GET', `/api/v1${path}`, asOwner(node));
     assert.deepEqual({ [path]: restrict(body, expected) }, { [path]: expected });
   }
+}
+
+/** The same for responses that depend on the reports of other nodes. */
+async function untilResponses(node, responses) {
+  let difference;
+  await until('the responses match', () => checkResponses(node, responses).then(() => true, (error) => {
+    difference = error;
+  })).catch(() => assert.fail(difference));
 }
 
 async function checkAlone(node, name, stored) {
@@ -137,6 +145,7 @@ async function checkCluster(parent, top, stored, checkMore) {
         const level = (await clusterOf(c)).feature_level;
         return level.current === level.supported;
       });
+      for (const name of names) await untilResponses(members[name], stored.eventually?.[name]);
       await checkMore({ t, ...members, out, isRestart });
     });
   }
@@ -321,10 +330,7 @@ async function checkChanges({ a, b, c, d }, cwd) {
   for (const [node, path, expected] of [
     [d, 'debian/stable', { version: '1' }], [d, 'plain/testing', { version: '4' }],
     [b, 'plain/6', { state: 'complete' }], [c, 'plain/6', { state: 'complete' }],
-  ]) {
-    await until(`${path} has changed`, async () => isDeepStrictEqual(expected,
-      restrict((await node.call('GET', `/api/v1/images/${path}`, asOwner(node))).body, expected)));
-  }
+  ]) await untilResponses(node, { [`/images/${path}`]: expected });
 }
 
 // b, c and d trust ci.key. They must keep refusing the unsigned debian:3 and revision 3 of nginx,
@@ -340,5 +346,92 @@ test('a cluster of 0.4.0 has all its data', async (t) => {
     await checkFollowers(start, client);
     if (start.isRestart) await checkChanges(start, client);
     await checkConsumers(start, stored, invitation);
+  });
+});
+
+/** The owner of reports was restored, that of drafts has removed a version, and that of home could not read a folder. */
+async function checkMirrors({ c }, cwd) {
+  for (const [name, succeeds, files] of [
+    ['reports', false, { 'month-1': true }],
+    ['drafts', true, { 'month-0': true, 'month-1': false }],
+    ['home', true, { 'closed/kept': true, dropped: false }],
+  ]) {
+    const done = await c.cli(['get', '--delete', name, '-o', 'mirror'], { cwd });
+    assert.equal(done.code === code.ok, succeeds, `${name}: ${done.err}`);
+    for (const [path, exists] of Object.entries(files))
+      assert.equal(existsSync(join(cwd, 'mirror', name, path)), exists, path);
+  }
+}
+
+/** The stored rules deliver further versions to d and e. */
+async function continueImageRollouts({ a, d, e }, cwd) {
+  const hostsWith = async (version) => (await Promise.all([d, e].map((node) => get(node, `/images/${version}`))))
+    .filter(({ state }) => state === 'complete').length;
+  for (const node of [d, e]) await node.succeed(['prune']);
+  assert.deepEqual(await Promise.all(['web/1', 'web/2', 'next/2', 'held/2'].map(hostsWith)), [2, 2, 2, 0]);
+  await a.addImage('later:1');
+  for (const [version, ...args] of [
+    ['web/3', 'promote', 'web:3', 'stable', '--sign', 'ci.key'], ['next/2', 'promote', 'next:2', 'stable'],
+    ['held/2', 'rollout', 'held:stable', '--resume'], ['later/1', 'promote', 'later:1', 'stable'],
+  ]) {
+    await a.succeed(['images', ...args, '--wait'], { cwd });
+    assert.equal(await hostsWith(version), 2, version);
+  }
+  assert.equal((await get(a, '/images/next/stable/rollout')).preloading, false);
+}
+
+const UNSHARE_MOUNTS = process.getuid() === 0 ? '-m' : '-rm';
+
+/** A follower is known by its absolute path, so this client finds `top` at /media, where the data was written. */
+function clientAtMedia(top) {
+  const path = join(top, 'firn');
+  const script = `mount --bind ${top} /media && cd /media/client && exec /proc/self/fd/3 "$@"`;
+  writeFileSync(path, `#!/bin/sh\nexec unshare ${UNSHARE_MOUNTS} sh -c '${script}' sh "$@" 3<"$FIRN"\n`, { mode: 0o755 });
+  return path;
+}
+
+/** Revision 2 of each configuration has reached d. A service is down with revision N while the file NAME-NODE.N.bad exists. */
+async function continueStages(scope, { a, d, e }, top, publisher) {
+  const [cwd, client] = [join(top, 'client'), clientAtMedia(top)];
+  const loaded = (name) => ['d', 'e'].map((host) => readText(cwd, `${name}-${host}.reloads`).replaceAll('\n', ''));
+  function follow(name, ...flags) {
+    for (const [id, node] of [[`${name}-d`, d], [`${name}-e`, e]]) {
+      const child = node.spawn(['follow', name, `applied/${id}`, ...flags, '--exec', `echo $FIRN_FOLLOW_REVISION >>${id}.reloads`,
+        '--health', `! test -e ${id}.$FIRN_FOLLOW_REVISION.bad`], { client });
+      scope.after(() => child.kill('SIGKILL'));
+    }
+  }
+  rmSync(join(cwd, 'halted-e.2.bad'));
+  writeFileSync(join(cwd, 'running-d.2.bad'), '');
+  follow('paused');
+  follow('halted', '--publisher', publisher);
+  follow('running');
+  await Promise.all(['paused', 'halted'].map((name) => a.succeed(['publish', '--resume', name, '--wait'])));
+  await untilResponses(a, { '/configs/running/rollout': { state: 'failed' } });
+  await until('the follower on trial has returned', () => loaded('running')[0] === '121');
+  assert.deepEqual(['paused', 'halted', 'running'].map(loaded), [['12', '12'], ['12', '1212'], ['121', '1']]);
+}
+
+// d and e are consumers, and the targets of the rollouts. Their followers were killed.
+test('a cluster of 0.5.0 has all its data, and continues its rollouts', async (t) => {
+  const top = unpackReleased(tempDir(t), '0.5.0', 'cluster');
+  const stored = releasedData('0.5.0');
+  const cwd = join(top, 'client');
+  await scoped(async (scope) => checkAlone(await startMember(scope, join(top, 'backup'), 'e', stored), 'e', stored));
+  await checkCluster(t, top, stored, async (start) => {
+    const { a, b, d } = start;
+    await checkMirrors(start, cwd);
+    if (!start.isRestart) return;
+
+    await continueImageRollouts(start, cwd);
+    assert.equal(await a.quiet('images', 'keep', 'base', '--last', '1', '--dry-run'), 'base:2', 'a moved overlay keeps base:1');
+    // d accepts only a counter above the stored one, which lies in the future.
+    await b.succeed(['images', 'promote', 'web:2', 'ahead', '--sign', 'ci.key'], { cwd });
+    await untilResponses(d, { '/images/web/ahead': { version: '2' } });
+    // Revision 3 was abandoned, and all followers rejected revision 4.
+    assert.equal(JSON.parse(await a.output(['publish', '--rollback', 'settled', '--json'])).rollback_of, 2);
+    await start.t.test('the followers continue their stages',
+      { skip: spawnSync('unshare', [UNSHARE_MOUNTS, 'true']).status !== 0 && 'needs a mount namespace' },
+      () => scoped((scope) => continueStages(scope, start, top, stored.publisher)));
   });
 });
