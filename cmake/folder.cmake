@@ -12,6 +12,13 @@ function(firn_folder dir)
   if(sources)
     add_library(${name} STATIC ${sources})
     set(kind PUBLIC)
+    # These folders have few hot loops, and compile a third faster with these options. The
+    # build without sanitizers checks the warnings, some of which depend on the optimiser.
+    if(FIRN_SANITIZE MATCHES address AND CMAKE_C_COMPILER_ID STREQUAL "GNU"
+        AND dir MATCHES "^(server|cli)")
+      target_compile_options(${name} PRIVATE
+        -Og -w --param=asan-instrumentation-with-call-threshold=0)
+    endif()
   else()
     add_library(${name} INTERFACE)
     set(kind INTERFACE)

@@ -8,7 +8,8 @@
 #   quick   scripts/test --quick
 #   rest    scripts/test runs it only with --rest or --all
 #   tsan    runs threads, and so also under ThreadSanitizer
-#   ci      .ci/run runs it under ASan too
+#   ci      .ci/run runs it under ASan
+#   asan_suffices   it checks nothing more without ASan, so .ci/run does not repeat it
 
 # firn_add_test(NAME COMMAND WORD... [NEEDS TARGET...] [LABELS LABEL...] [IN_MEMORY]
 #               [PROPERTIES NAME VALUE...])
@@ -129,6 +130,10 @@ function(firn_test kind folder file)
   set(place IN_MEMORY)
   if(name MATCHES "^unit/(base|formats|store|cli|lib)/|^fault/store/(disk|power)$")
     set(place)
+  endif()
+  # Simulations and injected faults take the same course in each build.
+  if(place AND NOT kind STREQUAL "unit" AND "ci" IN_LIST labels)
+    list(APPEND labels asan_suffices)
   endif()
   set(quarters 4)
   if(folder IN_LIST waiting_folders AND NOT kind STREQUAL "sim"

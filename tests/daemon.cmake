@@ -9,14 +9,15 @@ if(NOT NODE_PROGRAM OR NOT NPM_PROGRAM OR NOT TARGET firnd)
 endif()
 
 # A subject is a folder of tests/node. Each of these two lists names a test of every subject:
-# the one for scripts/test --quick, and those that .ci/run repeats under ASan.
+# the one for scripts/test --quick, and those that .ci/run runs under ASan.
 set(quick auth/audit blobs/folders browser/proxy cli/status cluster/kv_leaders configs/publish
   docs/values http/socket images/formats import/origin_resume network/identity
   programs/process services/registry status/daily_jobs uploads/protocol)
-set(sanitized_in_ci auth/audit blobs/hostile blobs/interop browser/uploads cli/many_files
-  cluster/kv_leaders configs/publish docs/contract docs/hostile http/contract http/malformed
-  images/contract images/nbd import/imports network/relay_hostile programs/process
-  services/calls status/logs uploads/protocol)
+set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/swarm browser/uploads
+  cli/many_files cluster/kv_leaders cluster/retire configs/faults configs/health configs/publish
+  configs/stages docs/contract docs/hostile http/contract http/malformed images/contract
+  images/drain images/nbd images/releases images/rollout import/imports network/relay_hostile
+  programs/process services/calls status/logs uploads/protocol)
 # scripts/test runs these and the quick ones by default, and the others with --rest.
 set(default ${quick} auth/tokens blobs/api blobs/interop browser/tour cli/basics cli/help
   cluster/kv docs/interop http/contract images/images images/nbd import/imports
@@ -46,7 +47,7 @@ set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/source
   cluster/ephemeral cluster/retire status/members programs/weeks images/releases
   configs/stages)
 # These begin first, or they would run alone at the end.
-set(longest blobs/crash images/vm network/mesh network/relay)
+set(longest blobs/crash images/vm network/mesh network/relay released_cluster released_rollouts)
 
 # ---- fixtures ------------------------------------------------------------------
 
@@ -120,6 +121,7 @@ foreach(name ${names})
     endif()
   endif()
 
+  file(READ ${file} text)
   set(labels daemon)
   if(name IN_LIST quick)
     list(APPEND labels quick)
@@ -129,6 +131,10 @@ foreach(name ${names})
   endif()
   if(name IN_LIST sanitized_in_ci)
     list(APPEND labels ci)
+    # Under ASan, files are in memory, and some limits on memory are not checked.
+    if(NOT name IN_LIST default AND NOT name MATCHES ${on_disk} AND NOT text MATCHES isSanitized)
+      list(APPEND labels asan_suffices)
+    endif()
   endif()
   if(name MATCHES ${threaded})
     list(APPEND labels tsan)
@@ -147,7 +153,6 @@ foreach(name ${names})
     set(cost 60)
   endif()
 
-  file(READ ${file} text)
   string(REGEX MATCHALL "releasedPrograms[(]'[0-9.]+" fixtures "${text}")
   list(TRANSFORM fixtures REPLACE ".*'" "")
   list(APPEND fixtures node_packages)
