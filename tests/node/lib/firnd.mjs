@@ -277,9 +277,11 @@ export class Firnd extends Client {
   }
 
   /** Start again over the same folder, after stop() or kill9(). `samePort`:
-   * where others knew it to be, as a node with a fixed port does. */
-  async restart({ samePort = false } = {}) {
+   * where others knew it to be, as a node with a fixed port does. `program`:
+   * another version of the daemon. */
+  async restart({ samePort = false, program = this.#program } = {}) {
     if (this.isRunning) throw new Error('it is running');
+    this.#program = program;
     if (samePort) this.#listen = this.p2p[0];
     await this.#launch();
   }
