@@ -455,7 +455,9 @@ static void follow_rule(struct channel_delivery *d,
                         const struct rollout_rule *r,
                         struct rollout_reports *legacy)
 {
-    struct target_report report = {0};
+    struct target_report report = {
+        .channel_revision = catalogue_agreed_revision(d->owner->cfg.catalogue,
+                                                      d->name, d->channel)};
 
     d->has_rule = true;
     for (enum goal_kind kind = 0; kind < GOAL_KINDS; kind++) {

@@ -29,7 +29,8 @@ static const struct {
     [PROGRESS_DISK_ERROR] = {false, "it cannot write to its disk"},
     [PROGRESS_NO_SPACE] = {true, "it has no space for the version"},
     [PROGRESS_REFUSED] = {true, "it refuses the version or the move of the "
-                                "channel, which lacks a trusted signature"}};
+                                "channel, which lacks a trusted signature or "
+                                "is older than one that it has accepted"}};
 
 /* A target of 0.5.0 reports in the catalogue. */
 static enum progress_state find_legacy_state(const struct catalogue *c,
@@ -69,6 +70,12 @@ static void judge_target(const struct rollouts *r,
             ? goal_report_state(&report.goals[goal->kind], goal)
             : find_legacy_state(r->cfg.catalogue, rule, goal, &t->node);
 
+    /* A new move to the same version may have the signature that was missing. */
+    if (state == PROGRESS_REFUSED && report.channel_revision != 0 &&
+        report.channel_revision < catalogue_agreed_revision(r->cfg.catalogue,
+                                                            rule->name,
+                                                            rule->channel))
+        state = PROGRESS_RUNNING;
     t->state = TARGET_PENDING;
     if (state == PROGRESS_COMPLETED && release == NODE_WITH_ROLLOUTS) {
         t->state = TARGET_DONE;
@@ -88,6 +95,11 @@ static void judge_target(const struct rollouts *r,
         t->is_stalled = goal->image == NULL || has_content(&report, goal);
         t->state = t->is_stalled ? TARGET_PENDING : TARGET_FAILED;
         t->reason = "it has no space for the version, because its disk is full";
+    } else if (*goal->refused != '\0' &&
+               strcmp(goal->refused, goal->version) != 0 &&
+               strcmp(goal->refused, report.goals[goal->kind].version) == 0) {
+        t->is_stalled = true;
+        t->reason = "it follows a move of the channel that this node refuses";
     } else if (progress_has_failed(state)) {
         t->state = failures[state].is_final ? TARGET_FAILED : TARGET_PENDING;
         t->is_stalled = !failures[state].is_final;

@@ -137,7 +137,8 @@ static void find_channel(const struct rollout_rule *r, struct catalogue *c,
     out->image = catalogue_find(c, r->name, r->channel, &is_version);
     if (is_version)
         out->image = NULL;
-    if (*channel->refusal != '\0')
+    /* A recovery can restore an older move, which the catalogue ignores without a refusal. */
+    if (*channel->refusal != '\0' || strcmp(channel->stored, out->version) != 0)
         memcpy(out->refused, channel->stored, sizeof out->refused);
 }
 

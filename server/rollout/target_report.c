@@ -31,6 +31,8 @@ void target_report_put(struct host_reports *k, const char *name,
 
     make_key(name, channel, key);
     buf_init(&value, HOST_REPORT_VALUE_MAX);
+    if (r != NULL)
+        e = buf_add_varint(&value, r->channel_revision);
     for (size_t i = 0; r != NULL && e == ERR_OK && i < GOAL_KINDS; i++)
         e = write_goal(&r->goals[i], &value);
     host_reports_update(k, key,
@@ -55,6 +57,7 @@ bool target_report_parse(struct slice value, struct target_report *out)
     struct cursor c;
 
     cursor_init(&c, value.ptr, value.len);
+    (void)cursor_varint(&c, &out->channel_revision); /* a failure persists */
     for (struct goal_report *g = out->goals; g < out->goals + GOAL_KINDS; g++) {
         if (!cursor_bytes(&c, &g->hash, HASH_SIZE) ||
             !read_word(&c, g->version) || !read_word(&c, state) ||

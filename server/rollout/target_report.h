@@ -18,6 +18,7 @@ struct goal_report {
 
 struct target_report {
     struct goal_report goals[GOAL_KINDS];
+    uint64_t channel_revision; /* of the latest move that the target has seen */
 };
 
 /* Set this node's report, or delete it if `r` is NULL. Without memory, the report is deleted. */

@@ -80,6 +80,7 @@ const TYPES = {
     'iroh-sync': ALLOWED,
     'firn/sync': ALLOWED,
     'firn/progress': ALLOWED,
+    'firn/reports': ALLOWED,
     'firn/join': ALLOWED,
     'firn/relay': ALLOWED,
     'firn/node': ALLOWED,
@@ -336,6 +337,17 @@ test('a consumer cannot call other nodes, read their logs or answer for a name',
   }
   await sendFrames(consumer, follower, ...forbidden(TYPES.frames).map(([, make]) => make()));
   for (const protocol of ['calls', 'services', 'logs', 'peers']) await untilCounted(follower, protocol);
+});
+
+test('a consumer pushes only its own host reports, within their limits', async () => {
+  const request = (from, ...parts) => from.request(follower, '/firn/reports/1', bytes(...parts));
+  const push = async (about, key) =>
+    (await request(consumer, [1, 5], fromHex(about.id), [5, 0, 1, 1], [1, 0], sized(key), sized('1'))).reset;
+  assert.equal(await push(member, 'forged'), 1);
+  assert.equal(await push(consumer, 'excess'.padEnd(256)), 1);
+  await push(consumer, 'genuine');
+  const { received } = await request(member, [2, 6, 0, 0]);
+  assert.deepEqual(['forged', 'excess', 'genuine'].filter((text) => received.includes(text)), ['genuine']);
 });
 
 test('a consumer writes only a bounded number of its own reports', async () => {
