@@ -16,8 +16,8 @@ set(quick auth/audit blobs/folders browser/proxy cli/status cluster/kv_leaders c
 set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/swarm browser/uploads
   cli/many_files cluster/kv_leaders cluster/retire configs/faults configs/health configs/publish
   configs/stages docs/contract docs/hostile http/contract http/malformed images/contract
-  images/drain images/nbd images/releases images/rollout import/imports network/relay_hostile
-  programs/process services/calls status/logs uploads/protocol)
+  images/drain images/host_reports images/nbd images/releases images/rollout import/imports
+  network/relay_hostile programs/process services/calls status/logs uploads/protocol)
 # scripts/test runs these and the quick ones by default, and the others with --rest.
 set(default ${quick} auth/tokens blobs/api blobs/interop browser/tour cli/basics cli/help
   cluster/kv docs/interop http/contract images/images images/nbd import/imports
