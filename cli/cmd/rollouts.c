@@ -213,7 +213,8 @@ enum err rollout_wait_start(const struct opts *o, struct rollout_wait *out,
 bool rollout_may_retry(const struct cli *c, enum err e)
 {
     return e == ERR_TIMEOUT || e == ERR_UNREACHABLE || e == ERR_CLOSED ||
-           e == ERR_IO || strcmp(c->problem, "shutting_down") == 0 ||
+           e == ERR_IO || e == ERR_RESET ||
+           strcmp(c->problem, "shutting_down") == 0 ||
            strcmp(c->problem, "too_busy") == 0 ||
            strcmp(c->problem, "kv_no_majority") == 0;
 }

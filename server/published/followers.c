@@ -222,6 +222,19 @@ static bool hides_staged(const struct config_followers *f)
     return hides;
 }
 
+/* Older members compare no hashes, so a key must not have a number that stands for other content. */
+static uint64_t number_for_older_members(const struct config_followers *f,
+                                         const struct config_record *record,
+                                         const struct config_report *r)
+{
+    if (record->current > 0 && hides_staged(f))
+        return min_u64(r->applied, record->at[record->current].number);
+    return r->applied == record->last && config_report_names(&r->hash) &&
+                   !hash_equal(&r->hash, &record->at[0].hash)
+               ? 0
+               : r->applied;
+}
+
 /* Returns whether the follower has a host report now. */
 static bool send_report(struct config_followers *f, const char *name,
                         const struct config_report *r)
@@ -249,10 +262,9 @@ bool config_followers_take(struct config_followers *f, const char *name,
 
     r->is_checked = false;
     r->is_on_trial &= r->is_stopped;
-    if (config_report_is_live(r) && c != NULL && c->stored.current > 0 &&
-        hides_staged(f))
-        r->applied =
-            min_u64(r->applied, c->stored.at[c->stored.current].number);
+    if (c != NULL && config_report_is_live(r) &&
+        !node_level_is_reached(f->cfg.node, FEATURE_LEVEL_RELEASES))
+        r->applied = number_for_older_members(f, &c->stored, r);
     live.reported_ms = 0;
     live.is_quiet = old == NULL || config_followers_must_store(f, r, old);
     if (send_report(f, name, &live))

@@ -149,7 +149,12 @@ static void refuse_revision(struct node *n, struct configuration *c,
     struct errmsg em = {0};
 
     if (node_trust_check(n, &s, r->signature.text, NULL, &em) == ERR_OK)
-        err_set(&em, "an earlier revision has a higher counter");
+        err_set(&em,
+                c->stored.current > 0 && r->number <= c->record.last &&
+                        r->signature.counter > c->record.at[0].signature.counter
+                    ? "this host has a later revision, which a recovery has "
+                      "undone; publish once without stages"
+                    : "an earlier revision has a higher counter");
     c->refusal.revision = r->number;
     c->refusal.attempt = c->stored.attempt;
     c->refusal.counter = r->signature.counter;

@@ -1,7 +1,8 @@
 // Configurations in stages: the order, the halt, the return of a follower, and the waits.
 
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
@@ -94,6 +95,73 @@ describe('stages', { concurrency: 3 }, () => {
     await hub.fails(publish('six', '--stages', '1,0'), code.usage, /the stage "0" must be/);
   });
 
+  test('a release skips, tolerates and names hosts, and twin jobs share it', async (t) => {
+    const ci = newPublisher(t);
+    const [hub] = await startCluster(t, 1);
+    const publish = (a, ...args) => ['publish', 'app', folderOf({ a }), '--sign', ci.file, ...args];
+    const staged = ['--stages', '1,100%', '--settle', '0', '--wait'];
+    await hub.succeed(publish('one'));
+    const hosts = await Promise.all([0, 1, 2].map((i) => addConsumer(t, hub, `h${i}`, `--trust.publishers=${ci.entry()}`)));
+    const [sick, healthy, gone] = hosts.map((host) => follow(t, host, ['--check', 'test ! -e broken']));
+    await untilTargets(hub, 3);
+
+    for (const { err } of await Promise.all([1, 2, 3].map(() => hub.succeed(publish('two', ...staged)))))
+      assert.match(err, /No follower has a health check[^]*3 of 3 targets have revision 2/);
+
+    // The writes are the revision, its replica and its outcome. The reports reach only the full member.
+    const writes = async () => (await keysOf(hub)).revision;
+    const before = await writes();
+    await hub.succeed(publish('plain', '--wait'));
+    await until('the outcome is recorded', async () => (await rolloutOf(hosts[1])).release.state === 'completed');
+    await untilTargets(hosts[1], 3);
+    await until('there were three writes', async () => await writes() === before + 3);
+    await gone.node.stop();
+    await until('the last report of the offline host is stored', async () => await writes() === before + 4);
+
+    mkdirSync(join(sick.cwd, 'broken'));
+    await hub.fails(publish('three', ...staged), code.failed, /has halted\. h0/);
+    await hub.succeed(['publish', '--forget', 'app', 'h0']);
+    await hub.succeed(['publish', '--resume', 'app', '--wait', '--tolerate', '1']);
+    assert.equal(healthy.runs().at(-1), 'three');
+
+    await hub.restart({ samePort: true });
+    await until('the hosts are back', async () => (await rolloutOf(hub)).targets.some(({ name, online }) => name === 'h1' && online));
+    await hub.succeed(publish('four', '--tolerate', '2'));
+    await until('the forgotten follower takes part again', async () => (await rolloutOf(hub)).counts.failed === 1);
+    assert.match((await hub.succeed(publish('five', ...staged, '--tolerate', '67%'))).err, /1 of 3 targets[^]*h0: --check[^]*h2: it is offline/);
+    assert.match((await hub.succeed(['publish', '--status', 'app'])).out, /^h2\toffline\t3\t/m);
+    await hub.fails(publish('five', ...staged), code.failed, /h0: --check/);
+  });
+
+  test('a wait follows its own release, and a member without a majority confirms nothing', async (t) => {
+    const [a, b, c] = await startCluster(t, 3);
+    const publish = (text, ...args) => ['publish', 'app', folderOf({ a: text }), ...args];
+    await a.succeed(publish('one'));
+    const site = follow(t, a, ['--check', 'while test -e slow; do sleep 0.1; done']);
+    await untilTargets(a, 1);
+    const startJob = async (text, revision) => {
+      const job = b.spawn(publish(text, '--wait'));
+      t.after(() => job.kill('SIGKILL'));
+      await once(job.stdout, 'data');
+      assert.equal((await rolloutOf(a)).revision, revision);
+      return job;
+    };
+
+    mkdirSync(join(site.cwd, 'slow'));
+    const [replaced, job] = [await startJob('two', 2), await startJob('three', 3)];
+    assert.match((await replaced.done).err, /firn: The newest revision of app is 3, not 2/);
+    await b.killAndRestart({ samePort: true });
+    rmdirSync(join(site.cwd, 'slow'));
+    assert.equal((await job.done).code, 0);
+
+    await until('three members vote', async () => (await a.api('GET', '/cluster')).members.every(({ role }) => /leader|voter/.test(role)));
+    await Promise.all([b.kill9(), c.kill9()]);
+    await a.fails(['publish', '--status', 'app', '--wait', '--timeout', '1s'], code.timeout, /does not reach a majority/);
+    const waiting = rolloutOf(a, '?wait=60');
+    await b.restart({ samePort: true });
+    assert.equal((await waiting).confirmed, true);
+  });
+
   test('nginx on eight hosts: a signed revision that serves errors reaches one, although the leader dies', async (t) => {
     const ci = newPublisher(t);
     const members = await startCluster(t, 3);
@@ -168,7 +236,7 @@ describe('stages', { concurrency: 3 }, () => {
     const late = [follow(t, old), follow(t, node, [], { client: released.firn })];
     await untilTargets(node, 3);
 
-    await node.fails(publish('bad', '--stages', '100%', '--settle', '0', '--wait'), code.failed, /has halted/);
+    await node.fails(publish('bad', '--stages', '100%', '--settle', '0', '--wait'), code.failed, /Upgrade .* knows no stages[^]*has halted/);
     await node.succeed(publish('two', '--stages', '100%', '--settle', '0', '--wait'));
     assert.deepEqual(canary.runs(), ['one', 'bad', 'one', 'two']);
     assert.deepEqual(late.map(({ runs }) => runs()), [['one', 'two'], ['one', 'two']]);
