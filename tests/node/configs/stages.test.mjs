@@ -124,7 +124,7 @@ describe('stages', { concurrency: 3 }, () => {
     await hub.succeed(['publish', '--resume', 'app', '--wait', '--tolerate', '1']);
     assert.equal(healthy.runs().at(-1), 'three');
 
-    await hub.restart({ samePort: true });
+    await hub.stopAndRestart({ samePort: true });
     await until('the hosts are back', async () => (await rolloutOf(hub)).targets.some(({ name, online }) => name === 'h1' && online));
     await hub.succeed(publish('four', '--tolerate', '2'));
     await until('the forgotten follower takes part again', async () => (await rolloutOf(hub)).counts.failed === 1);
@@ -134,13 +134,15 @@ describe('stages', { concurrency: 3 }, () => {
   });
 
   test('a wait follows its own release, and a member without a majority confirms nothing', async (t) => {
-    const [a, b, c] = await startCluster(t, 3);
+    const [a, c] = await startCluster(t, 2);
+    const socket = `unix:${join(tempDir(t), 'socket')}`;
+    const b = await addMember(t, a, { name: 'job', args: [`--http.listen=127.0.0.1:0,${socket}`] });
     const publish = (text, ...args) => ['publish', 'app', folderOf({ a: text }), ...args];
     await a.succeed(publish('one'));
     const site = follow(t, a, ['--check', 'while test -e slow; do sleep 0.1; done']);
     await untilTargets(a, 1);
     const startJob = async (text, revision) => {
-      const job = b.spawn(publish(text, '--wait'));
+      const job = b.spawn(publish(text, '--wait', '--url', socket));
       t.after(() => job.kill('SIGKILL'));
       await once(job.stdout, 'data');
       assert.equal((await rolloutOf(a)).revision, revision);
