@@ -16,8 +16,6 @@ enum {
     QUIET_RETRIES = 2,
     /* A longer time between two probes is unchecked. */
     PROBE_GAP_MS = 3000,
-    /* The most that one probe adds to the healthy time; the process may have been suspended. */
-    PROBE_CREDIT_MS = 10000,
 };
 
 static void back_off(struct follow_retry *r, uint64_t first_ms, uint64_t max_ms,
@@ -127,15 +125,18 @@ static void begin_grace(struct follow_core *f, uint64_t grace_ms,
     f->exec = f->back = (struct follow_retry){0};
 }
 
+static void decide_blame(struct follow_core *f, enum follow_proof proof)
+{
+    if (f->content.blamed.number == 0 || f->content.proof != FOLLOW_UNDECIDED)
+        return;
+    f->content.proof = proof;
+    f->needs_save = true;
+}
+
 static void set_health(struct follow_core *f, enum follow_health health)
 {
-    struct follow_content *c = &f->content;
-
     f->health = health;
-    if (c->blamed.number > 0 && c->proof == FOLLOW_UNDECIDED) {
-        c->proof = health == FOLLOW_UP ? FOLLOW_PROVEN : FOLLOW_UNPROVEN;
-        f->needs_save = true;
-    }
+    decide_blame(f, health == FOLLOW_UP ? FOLLOW_PROVEN : FOLLOW_UNPROVEN);
     if (health == FOLLOW_UP) {
         f->is_resumed = false;
         f->grace_end_ms = 1;
@@ -156,17 +157,16 @@ static void retry_service(struct follow_core *f, uint64_t now_ms)
 
 void follow_on_exec(struct follow_core *f, bool is_ok, uint64_t now_ms)
 {
-    bool can_blame =
-        f->content.fallback.number > 0 ||
-        (f->content.blamed.number > 0 && f->content.proof == FOLLOW_UNDECIDED);
-
     if (f->grace_end_ms == 0)
         f->grace_end_ms = now_ms + f->grace_ms;
     back_off(&f->exec, EXEC_FIRST_MS, EXEC_MAX_MS, now_ms);
     /* A reload takes effect after its command has ended. */
     f->probe_due_ms = now_ms + (f->options.has_health ? FOLLOW_PROBE_MS : 0);
+    f->has_skipped_exec = false;
     if (!is_ok) {
-        if (now_ms >= f->grace_end_ms || (can_blame && !f->is_resumed))
+        decide_blame(f, FOLLOW_UNPROVEN);
+        if (now_ms >= f->grace_end_ms ||
+            (f->content.fallback.number > 0 && !f->is_resumed))
             set_health(f, FOLLOW_DOWN);
         return;
     }
@@ -178,6 +178,15 @@ void follow_on_exec(struct follow_core *f, bool is_ok, uint64_t now_ms)
         f->probe_ended_ms = now_ms;
         set_health(f, FOLLOW_UP);
     }
+}
+
+/* Has the service been checked since the previous probe? A command may be slow, but if one run is much
+ * slower than the two before it, the process has probably been suspended. */
+static bool is_continuous(const struct follow_core *f, uint64_t now_ms)
+{
+    return f->probe_began_ms - f->probe_ended_ms <= PROBE_GAP_MS &&
+           now_ms - f->probe_ended_ms <=
+               PROBE_GAP_MS + min_u64(f->probe_took_ms[0], f->probe_took_ms[1]);
 }
 
 void follow_on_probe(struct follow_core *f, enum follow_result result,
@@ -193,19 +202,25 @@ void follow_on_probe(struct follow_core *f, enum follow_result result,
         if (has_passed && !f->has_passed)
             f->exec.due_ms = now_ms;
     } else if (has_passed) {
-        if (f->health == FOLLOW_UP &&
-            f->probe_began_ms - f->probe_ended_ms <= PROBE_GAP_MS)
-            f->healthy_ms +=
-                min_u64(now_ms - f->probe_ended_ms, PROBE_CREDIT_MS);
+        if (f->health == FOLLOW_UP && is_continuous(f, now_ms))
+            f->healthy_ms += now_ms - f->probe_ended_ms;
         if (f->healthy_ms >= FOLLOW_RECOVERY_MS)
             f->exec = (struct follow_retry){0};
         set_health(f, FOLLOW_UP);
+    } else if (f->has_skipped_exec) {
+        f->content.needs_exec = true;
+        begin_grace(f, recovery_grace(f), now_ms);
     } else if (f->probe_began_ms >= f->grace_end_ms) {
         if (f->health == FOLLOW_UP)
             f->exec.due_ms = max_u64(f->exec.due_ms, now_ms + EXEC_FIRST_MS);
         set_health(f, FOLLOW_DOWN);
     }
+    if (!has_passed && f->is_resumed)
+        decide_blame(f, FOLLOW_UNPROVEN);
     f->has_passed = has_passed;
+    f->has_skipped_exec = false;
+    f->probe_took_ms[1] = f->probe_took_ms[0];
+    f->probe_took_ms[0] = now_ms - f->probe_began_ms;
     f->probe_ended_ms = now_ms;
     f->is_probed = f->has_new_probe = true;
 }
@@ -276,6 +291,28 @@ static void want_revision(struct follow_core *f, struct follow_revision r)
     f->change = (struct follow_retry){0};
 }
 
+static void choose_revision(struct follow_core *f)
+{
+    const struct follow_offer *o = &f->offer;
+
+    if (keeps_content(f, o, f->has_keys)) {
+        /* A failure remains the status. */
+        if (f->result != FOLLOW_FAILED)
+            want_revision(f, (struct follow_revision){0});
+        f->needs_verify = false;
+        return;
+    }
+    if (!is_same_revision(&o->revision, &f->wanted) ||
+        (f->attempt != 0 && o->attempt != f->attempt &&
+         (f->result != FOLLOW_OK || blames_wanted(f))))
+        want_revision(f, o->revision);
+    f->attempt = o->attempt;
+    f->needs_report |= o->counter != f->counter;
+    f->counter = o->counter;
+    /* A signature can be renewed or expire, and the keys can change. */
+    f->needs_verify = o->revision.number > 0;
+}
+
 static void update_trial(struct follow_core *f)
 {
     const struct follow_offer *o = &f->offer;
@@ -339,29 +376,18 @@ bool follow_on_offer(struct follow_core *f, const struct follow_offer *o,
     }
     f->offer = *o;
     f->has_offer = true;
+    f->has_keys = has_keys;
     update_trial(f);
-    if (is_watched(f) && !was_watched && f->options.has_health &&
-        f->health == FOLLOW_UP && now_ms - f->probe_ended_ms > PROBE_GAP_MS)
+    /* An old probe says nothing to a new job. */
+    if (((is_watched(f) && !was_watched) ||
+         (is_retry && path_has(f, &o->release))) &&
+        f->options.has_health && f->health == FOLLOW_UP &&
+        now_ms - f->probe_ended_ms > PROBE_GAP_MS)
         f->health = FOLLOW_UNKNOWN;
     if (is_retry && path_has(f, &o->revision.hash) &&
         o->staged <= o->revision.number)
         retry_service(f, now_ms);
-    if (keeps) {
-        /* A failure remains the status. */
-        if (f->result != FOLLOW_FAILED)
-            want_revision(f, (struct follow_revision){0});
-        f->needs_verify = false;
-        return true;
-    }
-    if (!is_same_revision(&o->revision, &f->wanted) ||
-        (f->attempt != 0 && o->attempt != f->attempt &&
-         (f->result != FOLLOW_OK || blames_wanted(f))))
-        want_revision(f, o->revision);
-    f->attempt = o->attempt;
-    f->needs_report |= o->counter != f->counter;
-    f->counter = o->counter;
-    /* A signature can be renewed or expire, and the keys can change. */
-    f->needs_verify = o->revision.number > 0;
+    choose_revision(f);
     return true;
 }
 
@@ -463,10 +489,12 @@ void follow_on_compare(struct follow_core *f, bool is_same, uint64_t now_ms)
     f->content = next;
     f->needs_save = true;
     f->healthy_ms = 0;
-    if (f->health == FOLLOW_DOWN)
+    if (f->health == FOLLOW_DOWN) {
         retry_service(f, now_ms);
-    else if (f->options.has_health && next.fallback.number == 0)
+    } else if (f->options.has_health && next.fallback.number == 0) {
+        f->has_skipped_exec |= f->health == FOLLOW_UP;
         begin_grace(f, recovery_grace(f), now_ms);
+    }
 }
 
 static void fail_files(struct follow_core *f, enum follow_result result,
@@ -508,7 +536,11 @@ void follow_on_install(struct follow_core *f, enum follow_result result,
     if (!f->is_return) {
         f->step = CHANGE_NONE;
         f->result = FOLLOW_OK;
-    } else if (f->result != FOLLOW_FAILED) {
+        return;
+    }
+    if (f->has_offer)
+        choose_revision(f);
+    if (f->result != FOLLOW_FAILED) {
         f->step = f->wanted.number > 0 ? CHANGE_TO_COMPARE : CHANGE_NONE;
         if (blames_wanted(f))
             f->change.due_ms =

@@ -146,7 +146,7 @@ struct follow_core {
 
     /* The node. */
     struct follow_offer offer;
-    bool has_offer;
+    bool has_offer, has_keys;
     bool is_in_step; /* `offer` is from the latest request */
     bool is_reading;
     uint64_t read_began_ms;
@@ -173,10 +173,13 @@ struct follow_core {
     /* The service. */
     enum follow_health health;
     bool is_resumed; /* not UP since the start, so the host may be booting */
-    bool has_passed; /* the latest probe */
+    bool
+        has_skipped_exec; /* for a new number; it runs if the next probe fails */
+    bool has_passed;      /* the latest probe */
     uint64_t grace_ms, grace_end_ms; /* the end is 0 before the first --exec */
     uint64_t healthy_ms;
     uint64_t probe_due_ms, probe_began_ms, probe_ended_ms;
+    uint64_t probe_took_ms[2]; /* the latest first */
     struct follow_retry exec;
 
     /* Reports. */
