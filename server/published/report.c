@@ -79,6 +79,16 @@ enum config_follower_state config_report_state(const struct config_report *r,
                                                      : CONFIG_FOLLOWER_PENDING;
 }
 
+/* A host that was offline during the leader's round returns with a report from before the job. */
+static bool lacks_health(const struct config_report *r,
+                         const struct config_record *record)
+{
+    return config_report_is_live(r) &&
+           (r->health == FOLLOWER_UNKNOWN ||
+            (r->health == FOLLOWER_UP && config_report_can_retry(r) &&
+             r->attempt < record->attempt));
+}
+
 static const char *explain_pending(const struct config_report *r,
                                    const struct config_record *record,
                                    const struct rollout_target *t)
@@ -105,7 +115,8 @@ static const char *explain_pending(const struct config_report *r,
         return "it runs a revision that the cluster no longer has";
     if (t->is_on_trial && r->health == FOLLOWER_DOWN)
         return "it has the revision, and waits for its service";
-    return is_staged || t->is_on_trial
+    return is_staged || t->is_on_trial ||
+                   (r->applied == record->last && lacks_health(r, record))
                ? "it is applying the revision or checking its health"
                : "it has not applied the revision; is `firn follow` running?";
 }
@@ -135,6 +146,8 @@ bool config_report_target(const struct config_report *r,
     /* An earlier attempt may have had a shorter time to settle. */
     t->is_checked = r->is_checked && r->attempt >= record->attempt;
     t->seen_ms = r->seen_ms;
+    if (state == CONFIG_FOLLOWER_APPLIED && lacks_health(r, record))
+        state = CONFIG_FOLLOWER_PENDING;
     if (state == CONFIG_FOLLOWER_APPLIED) {
         t->state = TARGET_DONE;
         t->reason = "";

@@ -94,6 +94,10 @@ static enum standing rate_done(const struct fleet_view *v,
 {
     if (!t->is_watched)
         return HOST_DONE;
+    /* The release may have completed without checking it, and a wait may tolerate less. */
+    if (!t->is_online && t->skip != SKIP_LOST &&
+        v->release->plan.tolerance.number > 0)
+        return HOST_ABSENT;
     if (v->timer == NULL || v->release->state != RELEASE_RUNNING)
         return t->skip == SKIP_LOST && is_silent(v, t) ? HOST_LOST : HOST_DONE;
     if (v->timer->round_ms != 0 && t->is_checked &&
