@@ -194,6 +194,7 @@ void follow_init(struct follow_core *f, struct follow_options options,
 /* Directly after follow_init(): --check has rejected content that an earlier process had left. */
 void follow_on_leftover(struct follow_core *f, const struct follow_revision *r);
 
+/* The action counts as begun. */
 enum follow_action follow_next(struct follow_core *f, uint64_t now_ms);
 
 /* `has_keys`: the follower verifies signatures. Returns false if the offer is ignored as outdated. */
@@ -201,6 +202,7 @@ bool follow_on_offer(struct follow_core *f, const struct follow_offer *offer,
                      bool has_keys, uint64_t now_ms);
 
 enum follow_absence { FOLLOW_NO_NODE, FOLLOW_NO_CLUSTER, FOLLOW_NO_CONFIG };
+/* The request has failed. */
 void follow_on_no_offer(struct follow_core *f, enum follow_absence why);
 
 void follow_on_report(struct follow_core *f, bool is_ok, uint64_t now_ms);
