@@ -18,16 +18,41 @@
 #define DEAD_MS 6000 /* after which the leader takes a node for offline */
 #define NEVER UINT64_MAX
 
-#define EVENTS(X)                                                                   \
-    X(PUBLISH)                                                                      \
-    X(ROLLBACK) X(TWIN) X(OTHER_PLAN) X(KILL_JOB) X(PAUSE) X(RESUME) X(             \
-        FORGET) X(ELECTION) X(OUTAGE) X(CRASH) X(REBOOT) X(VANISH) X(JOIN)          \
-        X(FILL) X(PARTITION) X(HANG_NODE) X(RESTART_NODE) X(KILL_FOLLOWER) X(       \
-            STOP_FOLLOWER)                                                          \
-            X(SUSPEND_FOLLOWER) /* The remaining ones are not drawn, but result. */ \
-        X(SUCCESS) X(LATE_SUCCESS) X(TOLERATED) X(FAILURE) X(NEXT_STAGE)            \
-            X(RETURN) X(RETURN_ALONE) X(DOWN_BEFORE) X(SLOW_START)                  \
-                X(LATE_FAILURE) X(CONVERGED) X(MISLED)
+/* Commands; from ELECTION on, faults; from SUCCESS on, results, which are not drawn. */
+#define EVENTS(X)                                                              \
+    X(PUBLISH)                                                                 \
+    X(ROLLBACK)                                                                \
+    X(TWIN)                                                                    \
+    X(OTHER_PLAN)                                                              \
+    X(KILL_JOB)                                                                \
+    X(PAUSE)                                                                   \
+    X(RESUME)                                                                  \
+    X(FORGET)                                                                  \
+    X(ELECTION)                                                                \
+    X(OUTAGE)                                                                  \
+    X(CRASH)                                                                   \
+    X(REBOOT)                                                                  \
+    X(VANISH)                                                                  \
+    X(JOIN)                                                                    \
+    X(FILL)                                                                    \
+    X(PARTITION)                                                               \
+    X(HANG_NODE)                                                               \
+    X(RESTART_NODE)                                                            \
+    X(KILL_FOLLOWER)                                                           \
+    X(STOP_FOLLOWER)                                                           \
+    X(SUSPEND_FOLLOWER)                                                        \
+    X(SUCCESS)                                                                 \
+    X(LATE_SUCCESS)                                                            \
+    X(TOLERATED)                                                               \
+    X(FAILURE)                                                                 \
+    X(NEXT_STAGE)                                                              \
+    X(RETURN)                                                                  \
+    X(RETURN_ALONE)                                                            \
+    X(DOWN_BEFORE)                                                             \
+    X(SLOW_START)                                                              \
+    X(LATE_FAILURE)                                                            \
+    X(CONVERGED)                                                               \
+    X(MISLED)
 #define AS_ENUM(name) EV_##name,
 #define AS_NAME(name) #name,
 enum event { EVENTS(AS_ENUM) EVENT_KINDS };
