@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { cellsOf, freedText, latestOf, nextVersion, parentsOf, rollbackTargets, whyNotMove }
+import { cellsOf, freedText, isProtected, isSignedChannel, latestOf, nextVersion, parentsOf, rollbackTargets }
   from '../../../web/src/lib/images.js';
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
 import { formCluster } from '../lib/cluster.mjs';
@@ -55,8 +55,15 @@ test('the parents end at a replaced version, and in a cycle', () => {
 
 test('a rollback to a signed move needs a key, even after an unsigned move', () => {
   const history = [{ channel: 'stable', previous: { signatures: [{}] } }, { channel: 'edge', previous: {} }];
-  assert.match(whyNotMove('stable', [], history), /rollback with --sign/);
-  assert.equal(whyNotMove('edge', [], history), '');
+  assert.ok(isSignedChannel('stable', [], history));
+  assert.ok(!isSignedChannel('edge', [], history));
+});
+
+test('the patterns of publishers protect names of their kind, in any case', () => {
+  const publishers = [{ patterns: ['web-*', 'image:c++.1'] }, { patterns: ['config:*'] }];
+  assert.deepEqual(['Web-a', 'web', 'my-web-a', 'c++.1', 'c++x1'].filter((name) => isProtected(publishers, 'image', name)),
+    ['Web-a', 'c++.1']);
+  assert.ok(isProtected(publishers, 'config', 'web'));
 });
 
 test('a replica that will not arrive is flagged', () => {
@@ -337,23 +344,40 @@ test('the page Images', { skip: missing }, async (t) => {
     assertCalm(page);
   });
 
-  await t.test('signers and refusals are shown, and a signed channel is not moved without a key', async () => {
+  await t.test('signers and refusals are shown, and each action that needs a key shows its command', async () => {
     const env = { FIRN_SIGNING_KEY: ci.file };
     for (const ref of ['signed:0', 'signed:1']) await attic.succeed(['images', 'add', ref, '-'], { env, input: randomBytes(1000) });
     await attic.succeed(['images', 'promote', 'signed:1', 'stable'], { env });
     await page.goto(attic.url('/#/images/signed'));
     await fact('Signed by', `(${ci.id}, trusted by this node)`).waitFor();
-    assert.match(await page.getByRole('button', { name: 'Roll back stable' }).getAttribute('aria-description'), /rollback with --sign/);
+    const runShown = async (command) => {
+      await dialog.getByText(`firn images ${command} --sign KEYFILE`, { exact: true }).waitFor();
+      await dialog.locator('[type=submit]').waitFor({ state: 'hidden' });
+      await confirm('Cancel');
+      await attic.succeed(['images', ...command.split(' '), '--sign', ci.file]);
+    };
     await press('Promote 0');
-    await dialog.getByLabel('Channel').fill('edge');
-    await dialog.getByText('signed was signed before, but this move is not.').waitFor();
-    await dialog.getByLabel('Channel').fill('stable');
-    await press('Promote');
-    await dialog.getByRole('alert').getByText('The channel stable is signed').waitFor();
+    await dialog.getByLabel('Channel').press('Enter');
+    await runShown('promote signed:0 stable');
+    await page.getByText('stable → 0').waitFor();
+    await page.getByRole('table', { name: 'Channel history' }).getByText('1 → 0').waitFor();
+    await press('Roll back stable');
+    await runShown('rollback signed:stable --from 0');
+    await press('Add version');
+    await dialog.getByLabel('Import from a URL').check();
+    await dialog.getByLabel('URL', { exact: true }).fill('https://example.org/a?b&c');
+    await dialog.getByLabel('Description').fill("it's $HOME");
+    await dialog.getByText("firn images add signed:2 'https://example.org/a?b&c' '--description=it'\\''s $HOME' --sign KEYFILE").waitFor();
+    await dialog.locator('[type=submit]').waitFor({ state: 'hidden' });
     await confirm('Cancel');
-    assert.deepEqual((await attic.api('GET', '/image-history/signed')).channels[0].moves.map((it) => it.to), ['1']);
     const other = await openPage(context, barn.url('/#/images/signed/1'));
     await other.getByText(`stable → 1, signed by ${ci.id} (unverified)`).waitFor();
+    // This node does not protect the name, so only the signed channel needs the key.
+    await other.getByRole('button', { name: 'Promote 0' }).click();
+    await other.getByText('This action needs a signature').waitFor();
+    await other.locator('dialog').getByLabel('Channel').fill('edge');
+    await other.getByText('signed was signed before, but this move is not.').waitFor();
+    await other.locator('dialog [type=submit]').waitFor();
     await other.close();
     await barn.addImage('signed:2', 1000);
     await barn.succeed(['images', 'promote', 'signed:2', 'stable']);

@@ -263,8 +263,10 @@ test('doctor, the page, the gauge and the route report the same findings', { ski
     const context = await (await openBrowser(t)).newContext();
     await context.clock.install({ time: Date.now() - 60_000 });
     const page = await openPage(context, atlas.url('/'));
-    for (const { text, remedy } of findings)
-      await page.locator('.issue', { hasText: text }).filter({ hasText: remedy }).waitFor();
+    // The card of a halted rollout replaces its findings.
+    for (const { text, remedy, subject } of findings)
+      await page.locator('.issue', { hasText: text }).filter({ hasText: remedy })
+        .or(page.locator('.rollout', { hasText: new RegExp(`^Rollout of ${subject}.*Halted`) })).first().waitFor();
     await page.locator('.issue', { hasText: /clock is \d+\.\d s ahead/ }).waitFor();
     assertCalm(page);
   });

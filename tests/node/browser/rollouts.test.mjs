@@ -55,7 +55,7 @@ test('rollouts', { skip: missing }, async (t) => {
     await dialog.getByLabel('Image').fill('web');
     await dialog.getByLabel('Labels of the targets').fill('role=hv');
     await confirm('Add');
-    await shows(page.getByRole('table', { name: 'Rollouts' }), /web:stable role=hv completed 2 of 2 targets have web:1\./);
+    await shows(page.getByRole('table', { name: 'Rollouts' }), /web:stable role=hv Completed 2 of 2 targets have web:1\./);
     await assertFits('list');
 
     await press(page, 'Add rollout');
@@ -85,7 +85,8 @@ test('rollouts', { skip: missing }, async (t) => {
 
     await open('images/web');
     await shows(card, progress);
-    await shows(card, /slow \d+ % it has not reported the version yet/);
+    await card.getByRole('radio', { name: /^slow/ }).click();
+    await shows(card.getByRole('status'), /slow: pending · \d+ % · /);
     await assertAccessible(page);
     await assertFits('image');
   });
@@ -102,23 +103,45 @@ test('rollouts', { skip: missing }, async (t) => {
     await open('');
     await page.getByRole('heading', { name: 'Overview' }).waitFor();
     await press(card, 'Pause');
-    await shows(card, /paused 1 of 2/);
+    await shows(card, /Paused 1 of 2/);
     await press(card, 'Resume');
-    await shows(card, /running 1 of 2/);
+    await shows(card, /Running 1 of 2/);
     await press(card, 'Roll back');
     await confirm('Roll back');
     await card.waitFor({ state: 'detached' });
     assert.equal((await atlas.api('GET', '/images/web/stable')).version, '1');
   });
 
-  await t.test('the rollback of a preload leaves the channel alone', async () => {
+  await t.test('ending a preload leaves the channel alone', async () => {
     await atlas.api('PATCH', '/images/web/stable/rollout', { json: { preload: '3' } });
     await shows(card, /web:3\. The channel has not moved yet/);
-    await press(card, 'Roll back');
+    await choose(card, 'End preload…');
     await confirm('End preload');
     await card.waitFor({ state: 'detached' });
     const { version, preloading } = await atlas.api('GET', '/images/web/stable/rollout');
     assert.deepEqual([version, preloading], ['1', false]);
+  });
+
+  await t.test('a rollback only ends a preload for which a job waits', async () => {
+    const job = atlas.cli(['images', 'promote', 'web:3', 'stable', '--preload']);
+    await until('the job waits', async () => (await atlas.api('GET', '/images/web/stable/rollout')).attended);
+    await press(card, 'Roll back');
+    await confirm('End preload');
+    assert.equal((await job).code, 1);
+    assert.equal((await atlas.api('GET', '/images/web/stable')).version, '1');
+  });
+
+  await t.test('a preload without a job does not absorb a rollback, even if the map has shown it', async () => {
+    await atlas.quiet('images', 'promote', 'web:2', 'stable');
+    await atlas.api('PATCH', '/images/web/stable/rollout', { json: { preload: '3' } });
+    await open('nodes/image/web/stable');
+    await shows(page.locator('.map-summary'), /web:3/);
+    await until('no job waits', async () => !(await atlas.api('GET', '/images/web/stable/rollout')).attended);
+    await open('images/web');
+    await press(page, 'Roll back stable');
+    await shows(dialog, /The preload of 3 also ends/);
+    await confirm('Roll back');
+    await shows(card, /Completed 2 of 2 targets have web:1/);
   });
 
   await t.test('standing rules are changed and removed', async () => {
@@ -156,7 +179,8 @@ test('rollouts', { skip: missing }, async (t) => {
     await open('configurations/nginx');
     await shows(page.getByRole('navigation', { name: 'Followers by state' }), /Applied 2/);
     await atlas.quiet('publish', 'nginx', folderOf({ a: 'bad' }), '--stages', '1,100%', '--settle', '1s');
-    await shows(card, /failed The rollout of revision 2 has halted\. .*(fast|slow).* Stage 1 of 2\./);
+    await shows(card, /Halted Revision 2 · .*(fast|slow).* Stage 1 of 2\./);
+    await shows(card, /Stage 1 0\/1 \w+ failed Stage 2 0\/1 \w+ waiting/);
     await card.getByRole('button', { name: 'Resume' }).waitFor();
     await shows(page.locator('.page-title'), /Revision 1 is current/);
     await shows(page.getByRole('table', { name: 'Followers' }), / 1 failed .* later pending its stage has not started/);
@@ -168,7 +192,8 @@ test('rollouts', { skip: missing }, async (t) => {
     await assertFits('stages');
 
     await open('');
-    await shows(page.locator('.verdict'), /The rollout of a configuration is stuck: nginx[.,]/);
+    await shows(page.locator('.verdict'), /The rollout of nginx awaits a decision/);
+    assert.deepEqual((await page.locator('main').innerText()).match(/halted|stuck|could not apply|revision 2 failed/gi), ['Halted']);
     await shows(page.locator('.tiles'), /Files 5/);
     assert.doesNotMatch(await page.locator('.happened').innerText(), /was added|read \d+ B/);
     await assertFits('halt');
@@ -177,7 +202,9 @@ test('rollouts', { skip: missing }, async (t) => {
     await confirm('Roll back');
     await card.waitFor({ state: 'detached' });
     await open('configurations/nginx');
-    await shows(page.getByRole('table', { name: 'Revisions' }), /3 current applied Rollback to 1 .* 2 abandoned .* 1 applied/);
+    await shows(page.getByRole('table', { name: 'Revisions' }), /3 current applied Rollback to 1 .* 2 rolled back abandoned .* 1 applied/);
+    await page.getByRole('link', { name: 'Changes in revision 3' }).click();
+    await shows(page.locator('main'), /0 paths differ/);
   });
 
   await t.test('the audit log names the changes', async () => {

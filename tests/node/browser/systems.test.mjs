@@ -65,7 +65,9 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await goTo(page, 'Files');
     await page.getByText('configuration nginx').first().waitFor();
     await goTo(page, 'Overview');
-    await page.locator('.issue', { hasText: 'Followers could not apply a configuration: nginx.' }).getByRole('link').click();
+    // The report halts the release, unless the release has already ended without followers.
+    await page.locator('.issue', { hasText: 'Followers could not apply a configuration: nginx.' })
+      .or(page.locator('.rollout', { hasText: /Halted.*birch: failed/ })).getByRole('link').first().click();
     await row('Followers', 'birch').getByText(`Revision 2: check failed ${evil}`).waitFor();
     assert.deepEqual(await page.locator('.followers tbody th').allInnerTexts(), ['birch', 'atlas']);
     await assertUsable();
@@ -99,8 +101,9 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
   });
 
   await t.test('a rollback does not overwrite a revision that was published meanwhile', async () => {
-    await button('Roll back').click();
-    await dialog.getByText('Roll back nginx to revision 2?').waitFor();
+    assert.match(await button('Roll back').getAttribute('aria-description'), /No earlier revision/);
+    await button('Roll back to revision 2').click();
+    await dialog.getByText('This revision was rolled back.').waitFor();
     await publish('fourth');
     await confirm('Roll back');
     await page.getByText('Someone else changed it first').waitFor();
@@ -177,7 +180,10 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await goTo(page, 'Configurations');
     await row('Configurations', `signed by ${ci.id} (unverified)`).getByRole('link', { name: 'signed' }).click();
     await row('Revisions', /^2 current .* signed by/).waitFor();
-    assert.match(await button('Roll back to revision 1').getAttribute('aria-description'), /--sign/);
+    await button('Roll back to revision 1').click();
+    await dialog.getByText('firn publish --rollback signed 1 --sign KEYFILE').waitFor();
+    assert.equal(await button('Roll back', dialog).count(), 0);
+    await confirm('Cancel');
     await atlas.succeed(['publish', '--delete', 'signed'], options);
   });
 

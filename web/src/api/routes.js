@@ -285,8 +285,8 @@ export const routes = /** @type {Routes} */ ({
 
 // ---- curl -------------------------------------------------------------------
 
-/** @type {(text: string) => string} */
-const quote = (text) =>
+/** One word for a POSIX shell. @type {(text: string) => string} */
+export const quote = (text) =>
   /^[\w./:=@%?&+,-]+$/.test(text) && !/[?&]/.test(text)
     ? text
     : `'${text.replaceAll("'", "'\\''")}'`;

@@ -1,6 +1,7 @@
 // The difference between two revisions of a configuration.
 import { useMemo } from 'preact/hooks';
 import { html } from 'htm/preact';
+import { currentOf } from '../lib/configs.js';
 import { byteString, changesOf, contentOf, rowsOf, unifiedDiff } from '../lib/diff.js';
 import { keyText } from '../lib/documents.js';
 import { count, size, visible } from '../lib/format.js';
@@ -65,12 +66,12 @@ function FileChange({ name, path, before, after, rows, note }) {
 }
 
 /**
- * `numbers` is [TO] or [FROM, TO], from the address. TO is the current revision by default, and FROM
- * the one before TO; "0" stands for no content.
+ * `numbers` is [TO] or [FROM, TO], from the address. TO is the newest revision by default, and FROM
+ * the one that was current when TO was published; "0" stands for no content.
  * @param {{ name: string, revisions: Rest.Revision[], numbers: string[] }} props
  */
 export function ConfigDiff({ name, revisions, numbers }) {
-  const [to = `${revisions[0].revision}`, from = `${revisions.find((it) => it.revision < Number(to))?.revision ?? 0}`] = numbers.toReversed();
+  const [to = `${revisions[0].revision}`, from = `${currentOf(revisions, Number(to))?.revision ?? 0}`] = numbers.toReversed();
   const pair = [from, to].map((number) => revisions.find((it) => `${it.revision}` === number));
   const isKnown = Boolean(pair[1] && (pair[0] || from === '0'));
   // Revisions never change, so they are read once.
@@ -88,7 +89,8 @@ export function ConfigDiff({ name, revisions, numbers }) {
   }, [from, to, isKnown]);
   const items = list.items.value;
   const problem = list.problem.value;
-  const options = revisions.map((it) => [`${it.revision}`, `Revision ${it.revision}${it.message ? `: ${visible(it.message)}` : ''}`]);
+  const options = revisions.map((it) => [`${it.revision}`, `Revision ${it.revision}${
+    it === currentOf(revisions) ? ' (current)' : ''}${it.message ? `: ${visible(it.message)}` : ''}`]);
   return html`
     <${Card}>
       <div class="image-fields">

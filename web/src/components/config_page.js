@@ -1,6 +1,6 @@
 // The page of one configuration: its followers and its revisions, or the difference between two revisions.
 import { html } from 'htm/preact';
-import { byUrgency, countsOf, followerTones, progressOf, withStages } from '../lib/configs.js';
+import { byUrgency, countsOf, currentOf, followerTones, isSame, previousOf, progressOf, withStages } from '../lib/configs.js';
 import { count, signersText, size, visible } from '../lib/format.js';
 import { changedElsewhere } from '../lib/problems.js';
 import { pollMs } from '../lib/rollouts.js';
@@ -15,6 +15,7 @@ import { ask, Badge, Button, Command, confirmLoss, Field } from './controls.js';
 import { NodeLink, nodeNameOf, useFew, When } from './lists.js';
 import { Card, Empty, Page, Pending, Table, Tabs, useFocusAfterLink } from './page.js';
 import { RolloutCard } from './rollouts.js';
+import { readIsProtected, SignedCommand } from './signing.js';
 /** @import { Columns } from './lists.js' */
 /** @import { Counts, Follower } from '../lib/configs.js' */
 
@@ -36,25 +37,11 @@ export const contentText = (it) => `${count(it.files, 'file')}, ${size(it.bytes)
 /** @param {Rest.Revision} it */
 export const signerLine = (it) => it.signatures && html`<span class="sub muted">signed by ${signersText(it.signatures)}</span>`;
 
-/** @type {(a: Rest.Revision, b: Rest.Revision) => boolean} */
-const isSame = (a, b) => a.hash === b.hash && a.kind === b.kind && a.mode === b.mode;
-
-/** @type {(name: string, ...revisions: Rest.Revision[]) => string} */
-const needsKey = (name, ...revisions) =>
-  (revisions.some((it) => it.signatures) ? `Run “firn publish --rollback ${name}” with --sign.` : '');
-
 /** @type {Record<string, string>} by the outcome of a revision */
 const outcomeTones = { applied: 'good', partial: 'warn', rejected: 'bad', staged: 'busy' };
 
 /** @param {string} name */
 const readRevisions = (name) => callAll((filter) => routes.configRevisions(name, filter));
-
-/** The revision that followers outside the stages have. @param {Rest.Revision[]} revisions */
-const currentOf = (revisions) => revisions.find((it) => !/staged|abandoned/.test(it.outcome ?? ''));
-
-/** The default target of a rollback. During stages, it is the current revision. @param {Rest.Revision[]} revisions */
-const previousOf = ([newest, ...older]) => older.find((it) =>
-  !/abandoned|rejected/.test(it.outcome ?? '') && (newest.outcome === 'staged' || !isSame(it, newest)));
 
 // ---- actions ----------------------------------------------------------------
 
@@ -70,26 +57,29 @@ const changeIfCurrent = (method, path, current, body) =>
     return false;
   });
 
-/** @type {(name: string, to: Rest.Revision, current: Rest.Revision) => unknown} */
-const rollBack = (name, { revision }, current) => ask({
+/** @type {(name: string, to: Rest.Revision, current: Rest.Revision) => Promise<unknown>} */
+const rollBack = async (name, { revision, signatures, rolled_back: isUndone }, current) => ask({
   title: `Roll back ${name} to revision ${revision}?`, confirm: 'Roll back',
   body: html`
     <p>The content of revision ${revision} is published again as a new revision. Every follower applies it
       immediately, and runs its commands.</p>
-    <${Field} label="Message (optional)" name="message" />`,
+    ${isUndone && html`<p class="note warn">This revision was rolled back.</p>`}
+    ${signatures || current.signatures || await readIsProtected('config', name)
+      ? html`<${SignedCommand} words=${['publish', '--rollback', name, `${revision}`]} />`
+      : html`<${Field} label="Message (optional)" name="message" />`}`,
   async run({ message }) {
     if (await changeIfCurrent('POST', routes.configRollback(name), current, { revision, message: message || undefined }))
       say(`${name} was rolled back to revision ${revision}`);
   },
 });
 
+const noPrevious = 'No earlier revision is known to work.';
+
 /** @param {{ name: string }} rollout */
 export async function rollBackConfig({ name }) {
   const revisions = await readRevisions(name);
   const previous = previousOf(revisions);
-  if (!previous) throw new Error('No earlier revision was applied.');
-  const why = needsKey(name, previous, revisions[0]);
-  if (why) throw new Error(why);
+  if (!previous) throw new Error(noPrevious);
   return rollBack(name, previous, revisions[0]);
 }
 
@@ -105,8 +95,8 @@ const deleteConfig = (name, current) => confirmLoss({
 /** @type {(name: string, follower: Rest.Follower) => unknown} */
 const forget = (name, follower) => ask({
   title: `Forget the follower on ${nodeNameOf(follower)}?`, confirm: 'Forget',
-  body: html`<p class="wrap">Only the status of ${visible(follower.path)} is removed; its files stay. A follower
-    that is still running appears again with its next report.</p>`,
+  body: html`<p class="wrap">The status of ${visible(follower.path)} is removed, and an open release skips it; its files stay.
+    A follower that is still running appears again with its next report.</p>`,
   run: () => edit(call('DELETE', routes.configFollowers(name, { node: follower.node, path: follower.path }))),
 });
 
@@ -116,9 +106,11 @@ const forget = (name, follower) => ask({
 const stateOf = (it) => html`
   <${Badge} tone=${followerTones[it.state]}>${it.state}<//>
   ${!it.online && it.state !== 'offline' && html` <${Badge} tone="warn">node offline<//>`}
+  ${it.health === 'down' && html` <${Badge} tone="bad">service down<//>`}
   ${it.once && html` <span class="tag" title="This follower applies a revision only when it is run again.">--once</span>`}
   ${it.state === 'pending' && html` <span class="muted">${visible(it.reason)}</span>`}
-  ${it.error && (it.failed_revision || !it.reason) && html`<pre class="follower-error" tabindex="0">Revision ${it.failed_revision}: ${
+  ${it.error && (it.failed_revision || !it.reason) && html`<pre class="follower-error" tabindex="0">${
+    it.failed_revision && `Revision ${it.failed_revision}: `}${
     it.error.trim().split('\n').map((line) => visible(line.replaceAll('\t', ' '))).join('\n')}</pre>`}`;
 
 /** `view` is a part of the address. If it names a state, only the followers in that state are listed.
@@ -158,7 +150,8 @@ function Revisions({ name, revisions }) {
   const current = currentOf(revisions);
   /** @type {Columns<Rest.Revision>} */
   const columns = [
-    { title: 'Revision', cell: (it) => html`${it.revision}${it === current && html` <span class="tag">current</span>`}` },
+    { title: 'Revision', cell: (it) => html`${it.revision}${it === current && html` <span class="tag">current</span>`}${
+      it.rolled_back && html` <span class="tag">rolled back</span>`}` },
     { title: 'Outcome', cell: (it) => (it.outcome ? html`<${Badge} tone=${outcomeTones[it.outcome]}>${it.outcome}<//>` : '–') },
     { title: 'Message', className: 'wrap', cell: (it) => [it.rollback_of && `Rollback to ${it.rollback_of}`,
       visible(it.message)].filter(Boolean).join(': ') || '–' },
@@ -167,7 +160,7 @@ function Revisions({ name, revisions }) {
     { title: 'Publisher', cell: (it) => html`${it.by && `${visible(it.by)} on `}${nodeNameOf(it)}${signerLine(it)}` },
     { title: 'Published', cell: (it) => html`<${When} time=${it.published} />` },
     { cell: (it) => html`${it !== newest && html`<${Button} kind="small" scope=${scope}
-      why=${newest === current && isSame(it, current) ? 'The current revision has the same content.' : needsKey(name, it, newest)}
+      why=${newest === current && isSame(it, current) && 'The current revision has the same content.'}
       aria-label=${`Roll back to revision ${it.revision}`} onClick=${() => rollBack(name, it, newest)}>Roll back<//>`}
       <${Button} kind="small" href=${hrefOf('configurations', name, 'diff', `${it.revision}`)}
         aria-label=${`Changes in revision ${it.revision}`}>Changes<//>` },
@@ -180,13 +173,15 @@ function Revisions({ name, revisions }) {
 
 /** @param {{ name: string }} props */
 export function ConfigPage({ name }) {
-  const loaded = useLoad(async () => {
-    const [revisions, followers] = await Promise.all([readRevisions(name), callAll((filter) => routes.configFollowers(name, filter))]);
-    return { revisions, followers, rollouts: await withTargets(revisions[0].outcome === 'staged' ? [{ name }] : []) };
-  }, { on: configEvents, everyMs: (it) => pollMs(it?.rollouts) });
+  const loaded = useLoad(() => Promise.all([readRevisions(name), callAll((filter) => routes.configFollowers(name, filter))]),
+    { on: configEvents });
   const isAbsent = loaded.problem?.code === 'config_not_found';
-  const { revisions = [], followers = [], rollouts: [rollout] = [] } = (!isAbsent && loaded.data) || {};
+  const [revisions = [], followers = []] = (!isAbsent && loaded.data) || [];
   const [newest] = revisions;
+  // A node before 0.5.0 has neither outcomes nor rollouts.
+  const hasRollout = newest?.outcome === 'staged' || (newest?.outcome !== undefined && followers.some((it) => !it.once));
+  const [rollout] = useLoad(() => withTargets(hasRollout ? [{ name }] : []),
+    { on: configEvents, everyMs: pollMs, keys: [hasRollout] }).data ?? [];
   const current = currentOf(revisions) ?? newest;
   const previous = previousOf(revisions);
   const [, view, ...numbers] = route.value.parts;
@@ -198,14 +193,13 @@ export function ConfigPage({ name }) {
       about=${current && `Revision ${current.revision} is current: ${contentText(current)}.`}
       actions=${current && !isDiff && html`
         <${Button} icon="trash" scope=${scope} onClick=${() => deleteConfig(name, newest)}>Delete<//>
-        ${previous && !rollout && html`<${Button} scope=${scope} why=${needsKey(name, previous, newest)}
-          onClick=${() => rollBack(name, previous, newest)}>Roll back<//>`}`}>
+        ${previous && !rollout && html`<${Button} scope=${scope} onClick=${() => rollBack(name, previous, newest)}>Roll back<//>`}`}>
       ${isAbsent ? html`<${Card}><${Empty} icon="configurations" title="No configuration has this name.">
           It may have been deleted.<//><//>`
         : (!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the configuration" />`}
+      ${rollout && !isDiff && html`<${RolloutCard} of=${rollout} onRollBack=${rollBackConfig} why=${!previous && noPrevious} />`}
       ${current && (isDiff ? html`<${ConfigDiff} name=${name} revisions=${revisions} numbers=${numbers} />`
-        : html`${rollout && html`<${RolloutCard} of=${rollout} onRollBack=${rollBackConfig} />`}
-          <${Followers} name=${name} followers=${withStages(followers, rollout)} view=${view} />
+        : html`<${Followers} name=${name} followers=${withStages(followers, rollout)} view=${view} />
           <${Revisions} name=${name} revisions=${revisions} />`)}
     <//>`;
 }

@@ -47,6 +47,8 @@ const paths = {
   edit: 'M2.5 13.5l1-3.5L11 2.5 13.5 5 6 12.5z',
   play: 'M5 3l8 5-8 5z',
   pause: 'M5.5 3.5v9M10.5 3.5v9',
+  offline: 'M8 2.5a5.5 5.5 0 100 11 5.5 5.5 0 000-11zM4 12l8-8',
+  dot: 'M8 8h.1',
   warn: 'M8 2.5L14 13H2zM8 6.5v3M8 11.3h.1',
 };
 
@@ -315,7 +317,8 @@ export function Menu({ label, items, face, icon = 'more', onOpen }) {
 /**
  * @typedef {object} Question
  * @property {string} title
- * @property {unknown} body fields with a `name` form the answer
+ * @property {unknown} body fields with a `name` form the answer; an element of the class `no-submit`
+ *   removes the submit button
  * @property {string} [confirm] the label of the submit button; without it, there is only Close
  * @property {boolean} [danger]
  * @property {boolean} [isWide]
@@ -368,7 +371,7 @@ function OpenDialog({ q }) {
   /** @param {SubmitEvent & { currentTarget: HTMLFormElement }} event */
   const submit = async (event) => {
     event.preventDefault();
-    if (isBusy || !q.confirm) return;
+    if (isBusy || !q.confirm || event.currentTarget.querySelector('.no-submit')) return;
     const form = new FormData(event.currentTarget);
     const answer = Object.fromEntries([...form].map(([name, value]) => [name, String(value)]));
     setBusy(true);

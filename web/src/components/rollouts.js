@@ -1,10 +1,8 @@
 // The card of a rollout with its actions, and the list of the rules of images.
 import { html } from 'htm/preact';
-import { followerTones, urgencyOf } from '../lib/configs.js';
-import { percent, visible } from '../lib/format.js';
-import { nodeName } from '../lib/images.js';
+import { visible } from '../lib/format.js';
 import { parseLabels } from '../lib/input.js';
-import { pollMs, progressText, rolloutName, rolloutTones } from '../lib/rollouts.js';
+import { bytesOf, pollMs, progressText, rolloutName, rolloutTones, stateOf } from '../lib/rollouts.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { edit } from '../state/lists.js';
@@ -12,13 +10,11 @@ import { useLoad } from '../state/loading.js';
 import { hrefOf } from '../state/page.js';
 import { readRules, rolloutEvents } from '../state/rollouts.js';
 import { ask, Badge, Bar, Button, confirmLoss, Field, Menu } from './controls.js';
-import { pairsOf, rollBack } from './images/image_actions.js';
+import { endPreload, pairsOf, rollBack } from './images/image_actions.js';
 import { word } from './images/image_add.js';
-import { useFew } from './lists.js';
 import { Card, Table } from './page.js';
-/** @import { ComponentChildren } from 'preact' */
+import { Release } from './release.js';
 /** @import { Columns } from './lists.js' */
-/** @import { Target } from '../lib/rollouts.js' */
 
 const scope = 'images:write';
 
@@ -47,6 +43,7 @@ const ruleMenu = (it) => html`<${Menu} label=${`More for the rollout of ${rollou
     title: `Rollout of ${rolloutName(it)}`, confirm: 'Save', body: whereField(it),
     run: ({ where }) => edit(call('PATCH', routes.rollout(it), { where: parseLabels(where) })),
   }) },
+  ...it.preloading ? [{ label: 'End preload…', scope, run: () => endPreload(it) }] : [],
   { label: 'Remove…', scope, danger: true, run: () => confirmLoss({
     title: `Remove the rollout of ${rolloutName(it)}?`, confirm: 'Remove',
     lost: 'Its downloads stop, and its copies become cached files. The channel stays.',
@@ -57,8 +54,12 @@ const ruleMenu = (it) => html`<${Menu} label=${`More for the rollout of ${rollou
 /** @param {Rest.Rollout} it */
 const targetsText = (it) => pairsOf(it.where).join(', ') || 'all nodes';
 
-/** @param {Rest.Rollout} it */
-const stateBadge = (it) => html`<${Badge} tone=${rolloutTones[it.state]}>${it.state}<//>`;
+/** @param {keyof typeof rolloutTones} state */
+export const stateBadge = (state) => html`<${Badge} tone=${rolloutTones[state]}>${state[0].toUpperCase() + state.slice(1)}<//>`;
+
+/** Without a majority the outcome is unknown, so only a recorded halt is shown. @param {Rest.Rollout} it */
+export const rolloutBadges = (it) => (it.confirmed === false
+  ? html`${stateOf(it) === 'halted' && stateBadge('halted')} <${Badge} tone="warn">Unconfirmed<//>` : stateBadge(stateOf(it)));
 
 /** @param {Rest.Rollout} it */
 function pauseButton(it) {
@@ -73,7 +74,7 @@ export function Rules() {
   const columns = [
     { title: 'Channel', cell: (it) => html`<a href=${hrefOf('images', it.name)}>${rolloutName(it)}</a>` },
     { title: 'Targets', className: 'wrap', cell: targetsText },
-    { title: 'State', cell: stateBadge },
+    { title: 'State', cell: rolloutBadges },
     { title: 'Progress', className: 'wrap', cell: progressText },
     { cell: (it) => [pauseButton(it), ' ', ruleMenu(it)] },
   ];
@@ -85,44 +86,29 @@ export function Rules() {
 
 // ---- the card ---------------------------------------------------------------
 
-/** During a preload the channel has not moved, so ending the preload is the rollback. @param {Rest.Rollout} it */
-export const rollBackImage = (it) => (it.preloading ? ask({
-  title: `End the preload of ${it.name}:${it.version}?`, confirm: 'End preload',
-  body: html`<p>The targets stop fetching this version. The channel ${it.channel} stays as it is.</p>`,
-  run: () => edit(call('PATCH', routes.rollout(it, { version: it.version }), { preload: null })),
-}) : rollBack(it.name, it.channel ?? ''));
+/** @param {Rest.Rollout} it */
+export const rollBackImage = (it) => rollBack(it.name, it.channel ?? '');
 
-/** @param {{ of: Rest.Rollout, onRollBack: (it: Rest.Rollout) => unknown, children?: ComponentChildren }} props */
-export function RolloutCard({ of, onRollBack, children }) {
-  const { name, channel, counts } = of;
+/** `why` disables the rollback. @param {{ of: Rest.Rollout, onRollBack: (it: Rest.Rollout) => unknown, why?: string }} props */
+export function RolloutCard({ of, onRollBack, why }) {
+  const { name, channel } = of;
+  const bytes = bytesOf(of);
   const title = `Rollout of ${rolloutName(of)}`;
   return html`
     <${Card} title=${html`<a href=${hrefOf(channel ? 'images' : 'configurations', name)}>${title}</a>`} className="rollout" actions=${html`
       <div class="action-row">
         ${of.state !== 'idle' && html`<${Button} kind="small"
           href=${hrefOf('nodes', channel ? 'image' : 'configuration', name, channel)}>Watch<//>`}
-        ${pauseButton(of)}
+        ${(channel || of.staged) && pauseButton(of)}
         <${Button} kind="small" scope=${channel ? scope : 'configs:publish'} doing="The rollback"
-          why=${of.version === null && 'The channel has no version.'} onClick=${() => onRollBack(of)}>Roll back<//>
+          why=${of.version === null ? 'The channel has no version.' : why} onClick=${() => onRollBack(of)}>Roll back<//>
         ${channel && ruleMenu(of)}</div>`}>
-      <p class="wrap">${stateBadge(of)} <strong>${progressText(of)}</strong>
+      <p class="wrap">${rolloutBadges(of)} <strong>${progressText(of)}</strong>
         ${channel && html` <span class="muted">Targets: ${targetsText(of)}.</span>`}</p>
-      <${Bar} percent=${counts.total && percent(counts.done, counts.total)} label=${title} tone=${of.stuck ? 'bad' : ''} />
-      ${children}
+      <div><${Bar} percent=${bytes.percent} label=${title} tone=${rolloutTones[stateOf(of)] === 'bad' ? 'bad' : ''} />
+        <span class="hint num">${bytes.text}</span></div>
+      ${of.warnings?.map((it) => html`<p class="note warn">${
+        visible(it.text).split('`').map((part, i) => (i % 2 ? html`<code>${part}</code>` : part))}</p>`)}
+      <${Release} of=${of} />
     <//>`;
-}
-
-/** The targets of an image, the most urgent first. @param {{ of: Rest.Rollout }} props */
-export function Targets({ of: { targets = [], size } }) {
-  const { few, toggle } = useFew(targets.filter((it) => it.state !== 'done')
-    .sort((a, b) => urgencyOf(a.state) - urgencyOf(b.state)), 6);
-  /** @type {Columns<Target>} */
-  const columns = [
-    { title: 'Target', cell: (it) => html`<a href=${hrefOf('nodes', it.node)}>${nodeName(it)}</a>` },
-    { title: 'State', cell: ({ state, bytes_done: done }) => state !== 'done' &&
-      html`<${Badge} tone=${followerTones[state]}>${done ? `${percent(done, size)} %` : state}<//>` },
-    { title: 'Reason', className: 'wrap', cell: (it) => visible(it.reason) },
-  ];
-  return few.length > 0 && html`<${Table} label="Targets without the version" columns=${columns} rows=${few}
-    keyOf=${(/** @type {Target} */ it) => it.node} />${toggle}`;
 }

@@ -14,6 +14,7 @@ import { loadSubject, nodesHref, shown, subject, titleOf, watchSubject } from '.
 import { isFrozen, loadTopology, nodes, setFrozen, topologyProblem, watchTopology } from '../state/topology.js';
 import { Button, withText } from './controls.js';
 import { Pending } from './page.js';
+import { rolloutBadges } from './rollouts.js';
 import { Legend } from './topology_legend.js';
 import { TopologyPicture } from './topology_picture.js';
 
@@ -48,7 +49,7 @@ export function MapTools() {
             <option value=${it}>${visible(titleOf(it))}</option>`)}</optgroup>`)}
       </select>
       <p class="map-summary">${summary && html`<a href=${hrefOf(`${kind}s`, ...names)}>${visible(titleOf(path))}</a> · ${
-        rollouts?.map(progressText).join(' ') || summary}`}</p>
+        rollouts?.length ? rollouts.map((it) => html`${rolloutBadges(it)} ${progressText(it)} `) : summary}`}</p>
       <${Button} kind="small" onClick=${() => setFrozen(!isFrozen.value)}>${isFrozen.value ? 'Unfreeze' : 'Freeze'} map</${Button}>
     </div>
     ${problem && html`<${Pending} of=${{ problem, reload: loadSubject }} what=${visible(titleOf(path))} />`}`;

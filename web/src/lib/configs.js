@@ -1,4 +1,4 @@
-// The followers of a configuration, in words.
+// The followers and revisions of a configuration.
 
 /** @typedef {{ applied: number, failed: number, pending: number, offline: number }} Counts */
 /** @typedef {Rest.Follower & { stage?: number | null, reason?: string | null }} Follower */
@@ -31,7 +31,7 @@ export function progressOf(counts) {
  * @type {(followers: Rest.Follower[], rollout?: Rest.Rollout) => Follower[]}
  */
 export function withStages(followers, rollout) {
-  if (!rollout) return followers;
+  if (!rollout?.staged) return followers;
   const targets = new Map(rollout.targets?.map((it) => [it.node + it.path, it]));
   return followers.map((it) => {
     const { state = 'pending', stage = null, reason } = targets.get(it.node + it.path) ?? {};
@@ -45,3 +45,17 @@ export const urgencyOf = (state) => states.findIndex((it) => it === state);
 /** @type {(a: Rest.Follower, b: Rest.Follower) => number} */
 export const byUrgency = (a, b) => urgencyOf(a.state) - urgencyOf(b.state) ||
   `${a.node_name} ${a.path}`.localeCompare(`${b.node_name} ${b.path}`, 'en', { numeric: true });
+
+// ---- revisions, newest first ------------------------------------------------
+
+/** @type {(a: Rest.Revision, b: Rest.Revision) => boolean} */
+export const isSame = (a, b) => a.hash === b.hash && a.kind === b.kind && a.mode === b.mode;
+
+/** The revision that followers outside the stages have, or had when revision `before` was published.
+ * @type {(revisions: Rest.Revision[], before?: number) => Rest.Revision | undefined} */
+export const currentOf = (revisions, before = Infinity) =>
+  revisions.find((it) => it.revision < before && !/staged|abandoned/.test(it.outcome ?? ''));
+
+/** The default target of a rollback. During stages, it is the current revision. @param {Rest.Revision[]} revisions */
+export const previousOf = ([newest, ...older]) => older.find((it) => !it.rolled_back &&
+  !/abandoned|rejected/.test(it.outcome ?? '') && (newest.outcome === 'staged' || !isSame(it, newest)));

@@ -3,7 +3,7 @@
 // exception: the node has no local history of them, so they come from the events that this tab has received.
 import { shortHash, size, visible } from './format.js';
 import { configOf, titleOf } from './names.js';
-import { rolloutName } from './rollouts.js';
+import { newsOf, rolloutName } from './rollouts.js';
 import { reasonOf } from './verdict.js';
 
 /**
@@ -89,7 +89,7 @@ function ofChannel({ n, at, data: { name, channel, version, previous } }, images
 /** @type {(event: ChannelEvent) => Happening} */
 const ofRollout = ({ n, at, data }) => ({
   key: `${n}`, at, tone: data.news === 'failed' ? 'bad' : '', who: rolloutName(data),
-  text: `${data.preloading ? 'preload' : 'rollout'} of ${data.version ? `version ${data.version}` : `revision ${data.revision}`} ${data.news}`,
+  text: `${data.preloading ? 'preload' : 'rollout'} of ${data.version ? `version ${data.version}` : `revision ${data.revision}`} ${newsOf(data)}`,
   href: `#/${data.channel ? 'images' : 'configurations'}/${data.name}`,
 });
 

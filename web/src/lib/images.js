@@ -165,12 +165,14 @@ export function freedText(doomed, all, places) {
 }
 
 /**
- * Why the dashboard does not move a channel; '' if it may. It has no key, and hosts would ignore an
- * unsigned move. As for `firn images rollback`, a signed previous move counts for a rollback.
- * @type {(channel: string, versions: Rest.Image[], history?: Rest.ChannelHistory[]) => string}
+ * Hosts would ignore an unsigned move of such a channel. As for `firn images rollback`, a signed previous
+ * move counts for a rollback.
+ * @type {(channel: string, versions: Rest.Image[], history?: Rest.ChannelHistory[]) => boolean}
  */
-export const whyNotMove = (channel, versions, history) =>
-  (versions.some((im) => im.signed_channels?.some((it) => it.channel === channel)) ||
-    history?.some((it) => it.channel === channel && it.previous?.signatures)
-    ? `The channel ${channel} is signed, so hosts would ignore an unsigned move. Run firn images ${
-      history ? 'rollback' : 'promote'} with --sign.` : '');
+export const isSignedChannel = (channel, versions, history = []) =>
+  versions.some((im) => im.signed_channels?.some((it) => it.channel === channel)) ||
+  history.some((it) => it.channel === channel && it.previous?.signatures);
+
+/** As publishers_protect() in the daemon. @type {(publishers: { patterns: string[] }[], kind: string, name: string) => boolean} */
+export const isProtected = (publishers, kind, name) => publishers.flatMap((it) => it.patterns).some((pattern) =>
+  new RegExp(`^${pattern.replace(`${kind}:`, '').replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`, 'i').test(name));

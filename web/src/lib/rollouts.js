@@ -1,22 +1,37 @@
 // Rollouts in words. The node decides their states and counts.
-import { duration, visible } from './format.js';
+import { duration, percent, size, visible } from './format.js';
+import { nodeName } from './images.js';
 
 /** @typedef {NonNullable<Rest.Rollout['targets']>[number]} Target */
 
 /** By the state of a rollout. */
 export const rolloutTones = /** @type {const} */ ({
-  idle: '', running: 'busy', paused: 'warn', failed: 'bad', waiting: 'warn', completed: 'good',
+  idle: '', running: 'busy', paused: 'warn', halted: 'bad', failed: 'bad', waiting: 'warn', completed: 'good',
 });
 
 /** "web:stable" or "nginx". @param {{ name: string, channel?: string | null }} it */
 export const rolloutName = ({ name, channel }) => (channel ? `${name}:${channel}` : name);
 
-/** A rollout that only waits for offline targets needs no decision. @param {Rest.Rollout} it */
-export const isUnderWay = (it) => it.preloading || /running|paused|failed/.test(it.state);
+/** The field `state` is "failed" also after a halt, and after tolerated failures. @param {Rest.Rollout} it */
+export const stateOf = ({ state, staged, release, outcome }) =>
+  (release?.state === 'completed' && outcome === 'success' ? 'completed'
+    : state === 'failed' && (staged || release?.state === 'halted') ? 'halted' : state);
 
-/** The sentences that every page shows for a rollout. @param {Rest.Rollout} it */
+/** A rollout that only waits for offline targets needs no decision. @param {Rest.Rollout} it */
+export const isUnderWay = (it) => it.preloading || /running|paused|halted|failed/.test(stateOf(it));
+
+/** The node's sentence before the cause of a halt. The page has the word "Halted" in its place. */
+const haltSentence = /^The rollout of revision (\d+) has halted\./;
+
+/** @param {{ news: string, text?: string }} event */
+export const newsOf = ({ news, text = '' }) => (news === 'failed' && haltSentence.test(text) ? 'halted' : news);
+
+/** @param {string} text */
+export const withoutHalt = (text) => text.replace(haltSentence, 'Revision $1 ·');
+
+/** The sentences that every page shows after the state of a rollout. @param {Rest.Rollout} it */
 export const progressText = (it) => [
-  visible(it.summary),
+  visible(withoutHalt(it.summary)).replace(/\.?$/, '.'),
   it.stage && `Stage ${it.stage} of ${it.stages}.`,
   it.preloading && 'The channel has not moved yet.',
   it.remaining_s && `About ${duration(it.remaining_s)} left.`,
@@ -24,3 +39,67 @@ export const progressText = (it) => [
 
 /** Poll each second only while a rollout is running. @type {(rollouts?: Rest.Rollout[] | null, otherMs?: number) => number} */
 export const pollMs = (rollouts, otherMs = 10_000) => (rollouts?.some((it) => it.state === 'running') ? 1000 : otherMs);
+
+/**
+ * The bytes that the targets have received, without those of skipped targets. A follower has all or none.
+ * A node before 0.6.0 omits the size of a configuration, so each target then counts equally.
+ * @param {Rest.Rollout} of
+ */
+export function bytesOf({ targets, counts, hash, size: bytes }) {
+  const each = bytes || 1;
+  const parts = targets?.filter((it) => it.state === 'done' || !it.skipped)
+    .map((it) => (it.state === 'done' || (hash && it.hash === hash) ? each : it.bytes_done ?? 0));
+  const done = parts?.reduce((sum, it) => sum + it, 0) ?? counts.done * each;
+  const total = (parts?.length ?? counts.total) * each;
+  return { percent: total && percent(done, total), text: bytes && total ? `${size(done)} of ${size(total)} delivered` : '' };
+}
+
+// ---- hosts ------------------------------------------------------------------
+
+/** The tone and icon of each state of a host, the most urgent first. @type {Record<string, [string, string]>} */
+export const hostStates = {
+  failed: ['bad', 'close'], stalled: ['warn', 'warn'], offline: ['warn', 'offline'], skipped: ['warn', 'minus'],
+  pending: ['busy', 'download'], testing: ['busy', 'search'], waiting: ['', 'dot'], done: ['good', 'check'],
+};
+
+/** @type {(it: Target, of: Rest.Rollout) => string} */
+function targetState(it, of) {
+  if (it.skipped && it.state !== 'done') return 'skipped';
+  if (it.state !== 'pending') return it.state;
+  if (it.stalled) return 'stalled';
+  if (of.staged ? !it.stage : of.paused) return 'waiting';
+  return it.trial ? 'testing' : 'pending';
+}
+
+/**
+ * `text` has a line for each follower, and `done` is the percentage of an unfinished download.
+ * @typedef {{ node: string, name: string, stage: number, state: string, text: string, done: number }} Host
+ */
+
+/** In the order of the stages. The most urgent follower of a host decides its state. @type {(of: Rest.Rollout) => Host[]} */
+export function hostsOf(of) {
+  /** @type {Map<string, Host>} */
+  const hosts = new Map();
+  for (const it of of.targets ?? []) {
+    const other = hosts.get(it.node);
+    const state = targetState(it, of);
+    const done = (state === 'pending' && it.bytes_done && percent(it.bytes_done, of.size)) || 0;
+    const text = visible([state, done && `${done} %`, it.path, /^(up|down)/.test(it.health ?? '') && it.online && `service ${it.health}`,
+      it.reason?.trim().replace(/\s+/g, ' ')].filter(Boolean).join(' · '));
+    hosts.set(it.node, {
+      node: it.node, name: nodeName(it), stage: it.planned_stage ?? it.stage ?? Infinity, done,
+      state: Object.keys(hostStates).find((word) => word === state || word === other?.state) ?? 'pending',
+      text: other ? `${other.text}\n${text}` : text,
+    });
+  }
+  return [...hosts.values()].sort((a, b) => a.stage - b.stage);
+}
+
+/**
+ * Hosts without a stage come last. A node before 0.6.0 names only the stages that have started.
+ * @type {(of: Rest.Rollout, hosts: Host[]) => { title: string, isCurrent: boolean, members: Host[] }[]}
+ */
+export const stagesOf = (of, hosts) => [...new Set(hosts.map((it) => it.stage))].map((stage, i) => ({
+  title: stage < Infinity ? `Stage ${stage}` : of.staged ? 'Later' : i ? 'Other hosts' : 'All hosts',
+  isCurrent: stage === of.stage, members: hosts.filter((it) => it.stage === stage),
+}));

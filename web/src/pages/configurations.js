@@ -10,6 +10,7 @@ import { configEvents, ConfigPage, contentText, progressBadge, signerLine } from
 import { Badge, Command, CopyButton, withText } from '../components/controls.js';
 import { When } from '../components/lists.js';
 import { Card, Empty, Page, Pending, Table, useFocusAfterLink } from '../components/page.js';
+import { stateBadge } from '../components/rollouts.js';
 /** @import { Columns } from '../components/lists.js' */
 
 /** @type {Columns<Rest.Configuration>} */
@@ -19,7 +20,7 @@ const columns = [
   { title: 'Revision', cell: (it) => html`${it.revision}${it.refused && html`
     ${' '}<${Badge} tone="bad">${it.refused.revision} refused<//>`}${signerLine(it)}` },
   { title: 'Followers', cell: ({ staged, followers }) => (staged
-    ? html`<${Badge} tone=${staged.state === 'halted' ? 'bad' : 'busy'}>Stages of revision ${staged.revision}: ${staged.state}<//>`
+    ? html`${stateBadge(staged.state)} in the stages of revision ${staged.revision}`
     : followers && progressBadge(followers)) },
   { title: 'Content', cell: contentText },
   { title: 'Replicas', cell: ({ replicas, replicas_wanted: wanted }) => html`

@@ -5,7 +5,7 @@ import { call, callAll } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
-import { isUnderWay, pollMs, rolloutName } from '../lib/rollouts.js';
+import { isUnderWay, pollMs, rolloutName, stateOf } from '../lib/rollouts.js';
 import { summaryOf, issuesOf } from '../lib/verdict.js';
 import { eventLog, lostAt } from '../state/events.js';
 import { onEvents, useLoad } from '../state/loading.js';
@@ -37,7 +37,7 @@ import { UploadButtons, UploadList } from '../components/uploads.js';
 
 /**
  * The page claims health only when it has all data that could show a problem.
- * @param {{ known: Known | null, issues: Issue[] }} props
+ * @param {{ known: Known | null, issues: Pick<Issue, 'tone' | 'text'>[] }} props
  */
 function Verdict({ known, issues: [worst, ...others] }) {
   if (lostAt.value || nodeProblem.value || (healthProblem.value && !worst))
@@ -94,12 +94,13 @@ const FirstSteps = ({ hasImages, hasFiles }) => html`
 
 const mostHappenings = 8;
 
-/** @param {{ files: (Rest.File | Rest.Blob)[], images: Rest.Image[], configs: Rest.Configuration[] }} props */
-function Happened({ files, images, configs }) {
+/** @param {{ files: (Rest.File | Rest.Blob)[], images: Rest.Image[], configs: Rest.Configuration[], halted: string[] }} props */
+function Happened({ files, images, configs, halted }) {
   useEffect(watchUploadsTo, []);
   const list = happenings({
     transfers: transfers.value ?? [], uploads: uploadsTo.value ?? [], peers: peers.value ?? [],
-    members: machines.value ?? [], blobs: files, images, configs, events: eventLog.value, nameOf,
+    members: machines.value ?? [], blobs: files, images, configs, nameOf,
+    events: eventLog.value.filter(({ data }) => data.news !== 'failed' || !halted.includes(rolloutName(data))),
   }, mostHappenings);
   return html`
     <${Card} title="Recent events" actions=${html`<a href=${hrefOf('events')}>All events</a>`}>
@@ -140,8 +141,8 @@ const readImages = async () => (whyNot('images:read') ? [] : callAll(routes.imag
 
 const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
 
-/** @param {Rest.Configuration[]} staged */
-const readUnderWay = async (staged) => withTargets([...staged, ...(await readRules()).filter(isUnderWay)]);
+/** @param {Rest.Configuration[]} configs */
+const readUnderWay = async (configs) => (await withTargets([...configs, ...(await readRules()).filter(isUnderWay)])).filter(isUnderWay);
 
 const mostOpen = 2; // of more problems, only the first shows its remedy at once
 const mostBeside = 60; // the topology of more nodes needs the full width
@@ -152,10 +153,12 @@ export function Overview() {
   useEffect(() => onEvents(['image', 'config', 'rollout'], healthChanged), []);
   const { data: images } = useLoad(readImages, { on: ['peer', 'tag', 'image', 'replicas'] });
   const { data: configs } = useLoad(readConfigs, { on: ['config', 'rollout'], keys: [!node.value] });
-  const staged = configs?.filter((it) => it.staged) ?? [];
-  const underWay = useLoad(() => readUnderWay(staged),
-    { on: rolloutEvents, everyMs: pollMs, keys: [staged.map(rolloutName).join()] }).data ?? [];
+  const open = configs?.filter((it) => it.staged || /running|halted/.test(it.release?.state ?? '')) ?? [];
+  const underWay = useLoad(() => readUnderWay(open),
+    { on: rolloutEvents, everyMs: pollMs, keys: [open.map(rolloutName).join()] }).data ?? [];
   const { few, toggle } = useFew(underWay, 3);
+  // The card shows a halt, so neither the problems nor the events repeat it.
+  const halted = few.filter((it) => stateOf(it) === 'halted').map(rolloutName);
   const { data: files } = useLoad(readNewestFiles,
     { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], keys: [!node.value] });
   const failedHashes = isOlderNode() ? ''
@@ -163,16 +166,19 @@ export function Overview() {
   const { data: failedFiles } = useLoad(() => readFailedFiles(failedHashes),
     { on: ['blob_added', 'blob_state'], keys: [failedHashes] });
   const known = node.value && {
-    node: node.value, findings: findings.value, storage: storage.value, machines: expected.value, images,
+    node: node.value, storage: storage.value, machines: expected.value, images,
     transfers: transfers.value, files: failedFiles, dismissed: dismissed.value, now: now.value,
     host: location.hostname,
+    findings: findings.value && findings.value.filter((it) =>
+      !(/rollout_stuck|follower_failed/.test(it.code) && halted.includes(it.subject ?? ''))),
   };
   const all = known && !lostAt.value ? issuesOf(known) : [];
   const [issues, notes] = [false, true].map((isNote) => all.filter((it) => (it.tone === 'note') === isNote));
   const isAlone = expected.value?.length === 1 && !peers.value?.length;
   return html`
     <${Page} title="Overview" className="overview" actions=${html`<${UploadButtons} />`}
-      about=${html`<${Verdict} known=${known} issues=${issues} />`}>
+      about=${html`<${Verdict} known=${known} issues=${[...issues.filter((it) => it.tone === 'bad'),
+        ...halted.map((name) => ({ tone: 'warn', text: `The rollout of ${name} awaits a decision.` })), ...issues.filter((it) => it.tone !== 'bad')]} />`}>
       ${!known && nodeProblem.value && html`
         <${ProblemBox} problem=${nodeProblem.value} doing="Loading the node" onRetry=${loadNode} />`}
       ${few.map((it) => html`
@@ -187,7 +193,7 @@ export function Overview() {
         ${isAlone ? html`<${FirstSteps} hasImages=${images?.length} hasFiles=${files?.items.length} />`
           : html`<${Card} title="Topology" actions=${html`<a href=${hrefOf('nodes')}>All nodes</a>`}>
             ${expected.value && html`<${LiveTopology} />`}</${Card}>`}
-        <${Happened} files=${files?.items ?? []} images=${images ?? []} configs=${configs ?? []} />
+        <${Happened} files=${files?.items ?? []} images=${images ?? []} configs=${configs ?? []} halted=${halted} />
         <${Card} title="Active transfers" className="transfers-card"
           actions=${html`<${PauseAll} /><a href=${hrefOf('transfers')}>All transfers</a>`}>
           <${Replications} images=${images ?? []} />

@@ -18,8 +18,10 @@ export const readRules = async () => (await mayLoad('images:read') ? callAll(rou
 const mostDetailed = 8; // each costs a request, and makes the node query the targets
 
 /**
- * Adds the targets and the remaining time to the first rollouts of a list.
- * @type {(list: (Rest.Rollout | { name: string })[], version?: string) => Promise<Rest.Rollout[]>}
+ * Adds the targets and the remaining time to the first rollouts of a list. The request omits the
+ * rollout's own version, because the node takes a reader of a preloaded version for a waiting job.
+ * @type {(list: (Rest.Rollout | { name: string, version?: undefined })[], version?: string) => Promise<Rest.Rollout[]>}
  */
 export const withTargets = async (list, version) => (await Promise.all(list.map((it, i) =>
-  (i >= mostDetailed && 'counts' in it ? it : call('GET', routes.rollout(it, { version })).catch(noneIfAbsent))))).flat();
+  (i >= mostDetailed && 'counts' in it ? it
+    : call('GET', routes.rollout(it, version === it.version ? {} : { version })).catch(noneIfAbsent))))).flat();

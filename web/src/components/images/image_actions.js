@@ -2,18 +2,21 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, visible } from '../../lib/format.js';
-import { nodeName, overlaysOf, refOf, rollbackTargets, someOf, whyNotMove } from '../../lib/images.js';
+import { isSignedChannel, nodeName, overlaysOf, refOf, rollbackTargets, someOf } from '../../lib/images.js';
 import { parseLabels } from '../../lib/input.js';
 import { asProblem, call, callVersion } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { changeImages, inTurn } from '../../state/images.js';
+import { edit } from '../../state/lists.js';
 import { useLoad } from '../../state/loading.js';
 import { go, say } from '../../state/page.js';
-import { ask, Command, confirmLoss, Field, withText } from '../controls.js';
+import { readRules, withTargets } from '../../state/rollouts.js';
+import { ask, confirmLoss, Field, withText } from '../controls.js';
 import { readVersions, word } from './image_add.js';
 import { Freed } from './image_freed.js';
 import { Choices } from '../lists.js';
 import { Pending } from '../page.js';
+import { readIsProtected, SignedCommand } from '../signing.js';
 
 // ---- placement --------------------------------------------------------------
 
@@ -114,58 +117,70 @@ function MoveWarnings({ name, version, channel }) {
     <p class="note warn" role="status">${text}${code === 'few_replicas' && ' To add replicas, use “Change placement”.'}</p>`);
 }
 
-/** @param {{ im: Rest.Image, versions: Rest.Image[] }} props */
-function PromoteForm({ im, versions }) {
+/** @param {{ im: Rest.Image, versions: Rest.Image[], isProtected: boolean }} props */
+function PromoteForm({ im, versions, isProtected }) {
   const [channel, setName] = useState('stable');
-  const why = whyNotMove(channel, versions);
+  const needsKey = isProtected || isSignedChannel(channel, versions);
   const others = versions.filter((it) => it !== im).flatMap((it) => it.channels.map((name) => [name, it.version]));
   return html`<p>A channel is a name for one version. Promoting creates the channel, or moves it to ${im.version}. ${vmsStay}</p>
     <${Field} label="Channel" name="channel" ...${word} list="channels" value=${channel} onInput=${withText(setName)}
       hint=${others.map((it) => `${it.join(' points to ')}.`).join(' ')} />
     <datalist id="channels">${others.map(([name]) => html`<option value=${name} />`)}</datalist>
-    ${why ? html`<p class="note warn" role="status">${why}</p>`
-      : html`<${MoveWarnings} name=${im.name} version=${im.version} channel=${channel} />`}`;
+    ${!needsKey && html`<${MoveWarnings} name=${im.name} version=${im.version} channel=${channel} />`}
+    ${(needsKey || im.signatures) && html`<${SignedCommand} words=${['images', 'promote', refOf(im), channel]} isOptional=${!needsKey} />`}`;
 }
 
 /** @type {(im: Rest.Image, versions: Rest.Image[]) => Promise<unknown>} */
-export function promote(im, versions) {
+export async function promote(im, versions) {
   return ask({
     title: `Promote ${refOf(im)}`, confirm: 'Promote',
-    body: html`<${PromoteForm} im=${im} versions=${versions} />`,
+    body: html`<${PromoteForm} im=${im} versions=${versions} isProtected=${await readIsProtected('image', im.name)} />`,
     async run({ channel }) {
       if (channel === 'latest' || versions.some((it) => it.version === channel))
         throw new Error(`“${channel}” names a version. Choose another name for the channel.`);
       // The channel may have been signed since the dialog was opened.
-      const why = whyNotMove(channel, await readVersions(im.name));
-      if (why) throw new Error(why);
+      const latest = await readVersions(im.name);
+      if (isSignedChannel(channel, latest)) throw new Error(`The channel ${channel} is signed. Open this dialog again.`);
       return setChannel(im.name, channel, im.version);
     },
   });
 }
 
-/** @param {{ im: Rest.Image, channel: string } & ReturnType<typeof rollbackTargets>} props */
-function RollBackForm({ im, channel, previous, choices }) {
+/** @param {{ im: Rest.Image, channel: string, needsKey: boolean } & ReturnType<typeof rollbackTargets>} props */
+function RollBackForm({ im, channel, needsKey, previous, choices }) {
   const [version, setVersion] = useState(choices[0]);
   return html`<p>The channel points to ${im.version}. ${vmsStay}</p>
     <${Field} label="Version" name="version" options=${choices.map((it) => [it, it === previous ? `${it} (previous)` : it])}
       value=${version} onChange=${withText(setVersion)}
       hint=${!previous && 'The previous version is unknown, or was deleted or replaced. The list has the lower versions.'} />
-    <${MoveWarnings} name=${im.name} version=${version} channel=${channel} />`;
+    ${needsKey ? html`<${SignedCommand} words=${['images', ...version === previous ? ['rollback', `${im.name}:${channel}`]
+      : ['promote', `${im.name}:${version}`, channel], '--from', im.version]} />`
+      : html`<${MoveWarnings} name=${im.name} version=${version} channel=${channel} />`}`;
 }
+
+/** @param {Rest.Rollout} it */
+export const endPreload = (it) => ask({
+  title: `End the preload of ${it.name}:${it.version}?`, confirm: 'End preload',
+  body: html`<p>The targets stop fetching this version. The channel ${it.channel} stays as it is.</p>`,
+  run: () => edit(call('PATCH', routes.rollout(it, { version: it.version }), { preload: null })),
+});
 
 /** @type {(name: string, channel: string) => Promise<unknown>} */
 export async function rollBack(name, channel) {
+  const [preload] = await withTargets((await readRules()).filter((it) => it.name === name && it.channel === channel && it.preloading));
+  // A job that is waiting has not moved the channel yet, so ending its preload is the rollback.
+  if (preload?.preloading && preload.attended) return endPreload(preload);
   // The ETag is read before the history, so the move fails if the channel has moved since either.
   const { json, version: etag } = await callVersion('GET', routes.image(name, channel));
   const im = /** @type {Rest.Image} */ (json);
   const [versions, history] = await Promise.all([readVersions(name), readHistory(name)]);
   const targets = rollbackTargets(channel, im.version, versions, history);
   if (!targets.choices.length) throw new Error('No earlier version exists.');
-  const title = `Roll back ${name}:${channel}`;
-  const why = whyNotMove(channel, versions, history);
-  return ask(why ? { title, body: html`<p>${why}</p><${Command} text=${`firn images rollback ${name}:${channel} --sign KEYFILE`} />` } : {
-    title, confirm: 'Roll back',
-    body: html`<${RollBackForm} im=${im} channel=${channel} ...${targets} />`,
+  const needsKey = isSignedChannel(channel, versions, history) || await readIsProtected('image', name);
+  return ask({
+    title: `Roll back ${name}:${channel}`, confirm: 'Roll back',
+    body: html`<${RollBackForm} im=${im} channel=${channel} needsKey=${needsKey} ...${targets} />
+      ${preload && html`<p>The preload of ${preload.version} also ends.</p>`}`,
     run: ({ version }) => setChannel(name, channel, version, etag).catch((error) => {
       throw error.status === 412
         ? new Error('The channel has moved since this dialog was opened, so it was not rolled back. Cancel, and check its history.') : error;

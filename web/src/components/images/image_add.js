@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { percent, size, visible } from '../../lib/format.js';
-import { nextVersion, refOf, wordPattern } from '../../lib/images.js';
+import { isProtected, nextVersion, refOf, wordPattern } from '../../lib/images.js';
 import { isSuperseded } from '../../lib/verdict.js';
 import { asProblem, call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
@@ -14,6 +14,7 @@ import { go } from '../../state/page.js';
 import { dismiss, dismissed, isOver, loadTransfers, transfers, watchTransfers } from '../../state/transfers.js';
 import { ask, Bar, Button, Field, FormErrorText, withText } from '../controls.js';
 import { Card } from '../page.js';
+import { readTrust, SignedCommand } from '../signing.js';
 
 /** The attributes of a field for a name, a version or a channel. */
 export const word = { required: true, pattern: wordPattern, title: 'Use letters, digits and . _ - + ~' };
@@ -30,7 +31,7 @@ async function readPrevious(name) {
   const versions = await readVersions(name);
   const last = versions.at(-1)?.version;
   return {
-    last, description: versions.findLast((im) => im.description)?.description,
+    last, isSigned: versions.some((im) => im.signatures), description: versions.findLast((im) => im.description)?.description,
     placement: last ? await call('GET', routes.placement(name, last)) : null,
   };
 }
@@ -44,38 +45,51 @@ function AddForm({ given }) {
   const [typedReplicas, setReplicas] = useState(/** @type {string | null} */ (null));
   const [typedDescription, setDescription] = useState(/** @type {string | null} */ (null));
   const name = typedName ?? nameOfFile(path);
-  const { last, description, placement } = useLoad(() => readPrevious(name), { keys: [name] }).data ?? {};
+  const [checksum, setChecksum] = useState('');
+  const [then, setThen] = useState('unpack');
+  const needsKey = isProtected(useLoad(readTrust).data?.publishers ?? [], 'image', name || 'NAME');
+  const { last, isSigned, description, placement } = useLoad(() => readPrevious(name), { keys: [name] }).data ?? {};
   // Placement by usage already applies to every version of the name.
   const inherited = placement?.replicas === 'auto' ? '' : `${placement?.replicas ?? ''}`;
   const replicas = typedReplicas ?? inherited;
   const numbers = [...new Set([2, 3, Number(inherited) || 2])].sort((a, b) => a - b).map((n) => [`${n}`]);
   const { where = null, spread = null } = placement ?? {};
   const hasRules = Boolean(inherited && replicas && (spread || Object.keys(where ?? {}).length));
+  const version = typedVersion ?? nextVersion(last);
+  const text = typedDescription ?? description ?? '';
+  const isUrl = source === 'URL';
+  // A browser reveals only the name of a file.
+  const words = ['images', 'add', `${name || 'NAME'}:${version}`, path.replace(/^C:.fakepath./, './') || source.toUpperCase(),
+    replicas && `--copies=${replicas}`, text && `--description=${text}`, isUrl && checksum && `--checksum=${checksum.trim()}`,
+    isUrl && { raw: '--convert=raw', keep: '--no-unpack' }[then]].filter(Boolean);
   return html`
     ${isOlderNode() ? html`<p class="muted">This node runs an older version, which cannot import from a URL.</p>` : html`
     <div class="image-choice" role="radiogroup" aria-label="Source">${['File', 'URL'].map((it) => html`
       <label class="check"><input type="radio" name="source" value=${it} checked=${source === it}
-        onChange=${withText(setSource)} />${it === 'URL' ? 'Import from a URL' : 'Upload a file'}</label>`)}</div>`}
+        onChange=${() => { setSource(it); setPath(''); }} />${it === 'URL' ? 'Import from a URL' : 'Upload a file'}</label>`)}</div>`}
     ${source === 'File' ? html`
       <${Field} key="file" label="File" name="file" type="file" class="image-file" required onChange=${withText(setPath)}
         hint="A raw, qcow2, VMDK, VHDX or ISO file. An interrupted upload continues where it stopped." />` : html`
       <${Field} label="URL" name="url" type="url" required onInput=${withText(setPath)}
         placeholder="The HTTP or HTTPS address of the disk image" hint=${whyNot('import') &&
           'With this login, the node downloads only from the hosts in its setting import.allowed_hosts.'} />
-      <${Field} label="Checksum (optional)" name="checksum" placeholder="sha256:…, sha512:…, or the address of a sums file" />
-      <${Field} label="After the download" name="then" options=${[['unpack', 'Unpack, and extract the disk'],
+      <${Field} label="Checksum (optional)" name="checksum" value=${checksum} onInput=${withText(setChecksum)}
+        placeholder="sha256:…, sha512:…, or the address of a sums file" />
+      <${Field} label="After the download" name="then" value=${then} onChange=${withText(setThen)}
+        options=${[['unpack', 'Unpack, and extract the disk'],
         ['raw', 'Unpack, and convert the disk to raw'], ['keep', 'Keep the file as it is']]} />`}
     <div class="image-fields">
       <${Field} label="Name" name="name" ...${word} value=${name} onInput=${withText(setName)} placeholder="debian" />
-      <${Field} label="Version" name="version" ...${word} value=${typedVersion ?? nextVersion(last)}
+      <${Field} label="Version" name="version" ...${word} value=${version}
         onInput=${withText(setVersion)} hint=${last && `The highest version is ${last}.`} />
       <${Field} label="Replicas" name="replicas" value=${replicas} onChange=${withText(setReplicas)}
         options=${[['', placement?.auto ? 'By usage (auto)' : 'No fixed number'], ...numbers, ['all', 'All nodes']]}
         hint=${inherited && replicas === inherited && `The same as version ${last}.`} />
       <${Field} label="Description (optional)" name="description" maxlength="1000"
-        value=${typedDescription ?? description ?? ''} onInput=${withText(setDescription)} />
+        value=${text} onInput=${withText(setDescription)} />
     </div>
-    ${hasRules && (source === 'File' ? html`<input type="hidden" name="rules" value=${JSON.stringify({ where, spread })} />
+    ${(needsKey || isSigned) && html`<${SignedCommand} words=${words} isOptional=${!needsKey} />`}
+    ${hasRules && !needsKey && (source === 'File' ? html`<input type="hidden" name="rules" value=${JSON.stringify({ where, spread })} />
       <p class="note">The replicas are placed by the same labels as those of version ${last}.</p>`
       : html`<p class="note warn">Version ${last} places its replicas by labels, but an import places them on any node.
         Use “Change placement” after the import.</p>`)}`;

@@ -2,8 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, onDisk, signersText, size, visible } from '../../lib/format.js';
-import { descriptionOf, latestOf, missingOf, nodeName, parentsOf, refOf, rollbackTargets, someOf, usersOf, whyNotMove }
-  from '../../lib/images.js';
+import { descriptionOf, latestOf, missingOf, nodeName, parentsOf, refOf, rollbackTargets, someOf, usersOf } from '../../lib/images.js';
 import { pollMs } from '../../lib/rollouts.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
@@ -21,7 +20,8 @@ import { History } from './image_history.js';
 import { Replicas } from './image_replicas.js';
 import { useFew } from '../lists.js';
 import { Card, Empty, Page, Pending, Table } from '../page.js';
-import { AddRollout, rollBackImage, RolloutCard, Targets } from '../rollouts.js';
+import { AddRollout, rollBackImage, RolloutCard } from '../rollouts.js';
+import { readTrust } from '../signing.js';
 
 /** @typedef {{ title?: string, className?: string, cell: (im: Rest.Image) => unknown }} Column */
 
@@ -117,7 +117,7 @@ function Channels({ versions, history }) {
           <div class="image-channel" key=${channel}>
             <span class="spring wrap"><strong>${channel}</strong> → ${im.version}${signers && `, signed by ${signers}`}</span>
             <${Button} kind="small" scope=${scope} doing="The rollback"
-              why=${choices.length ? whyNotMove(channel, versions, history) : 'No earlier version exists.'}
+              why=${!choices.length && 'No earlier version exists.'}
               aria-label=${`Roll back ${channel}`} onClick=${() => rollBack(im.name, channel)}>Roll back<//>
             <${Button} kind="bare" icon="trash" scope=${scope} aria-label=${`Delete the channel ${channel}`}
               onClick=${() => deleteChannel(im, channel)} /></div>`;
@@ -175,7 +175,7 @@ export function ImagePage({ name, word = '' }) {
     const [, asked = 'latest'] = route.value.parts; // `word` is that of the first render
     const found = versions.find((it) => it.version === asked || it.channels.includes(asked));
     const im = found ?? latestOf(versions);
-    const trust = await call('GET', routes.trust()).catch(() => null); // released nodes lack it
+    const trust = await readTrust();
     return { refusals: trust?.refusals.filter((it) => it.name === name && it.kind !== 'config'),
       versions, im, absent: !found && asked !== 'latest' && asked,
       history: im && await readHistory(name).catch(() => []), // the rest of the page is useful without it
@@ -195,7 +195,7 @@ export function ImagePage({ name, word = '' }) {
           it.claimed_writer ? ` Claimed writer: ${it.claimed_writer}.` : ''}`)}</p>`)}
       ${im && absent === word && !additions.length && html`<p>${name} has no version “${visible(word)}”. The latest one is shown.</p>`}
       ${rollouts?.map((it) => html`
-        <${RolloutCard} key=${it.channel} of=${it} onRollBack=${rollBackImage}><${Targets} of=${it} /><//>`)}
+        <${RolloutCard} key=${it.channel} of=${it} onRollBack=${rollBackImage} />`)}
       ${im && placement ? html`
         <div class="image-cards">
           <${Versions} versions=${versions} shown=${im} /><${Channels} versions=${versions} history=${history} />

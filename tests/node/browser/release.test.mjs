@@ -1,0 +1,122 @@
+// The stages and hosts of a release, with simulated responses.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { currentOf, previousOf } from '../../../web/src/lib/configs.js';
+import { bytesOf, hostsOf, stateOf } from '../../../web/src/lib/rollouts.js';
+import { assertAccessible, assertCalm, missing, openBrowser, openContext, openPage, overflow, poorContrast, press }
+  from '../lib/browser.mjs';
+import { fakeCluster } from '../lib/fake_cluster.mjs';
+import { until } from '../lib/wait.mjs';
+
+const evil = '<img src=x onerror=alert(1)>';
+
+test('the bar counts the bytes of the targets that are not skipped', () => {
+  const targets = [{ state: 'done' }, { state: 'pending', bytes_done: 500 }, { state: 'offline', skipped: true }];
+  assert.equal(bytesOf({ size: 1000, targets }).percent, 75);
+  assert.equal(bytesOf({ size: 1000, hash: 'b', targets: [{ hash: 'a' }, { hash: 'b' }] }).percent, 50);
+  assert.deepEqual(bytesOf({ counts: { done: 1, total: 4 } }), { percent: 25, text: '' });
+  assert.equal(bytesOf({ size: 1000, targets: [] }).percent, 0);
+});
+
+test('a host with several followers has one cell, in the most urgent state', () => {
+  const targets = [{ node: 'a', path: '/a', state: 'failed', reason: 'no' }, { node: 'a', path: '/b', state: 'done' }];
+  assert.deepEqual(hostsOf({ targets }).map((it) => [it.state, it.text]), [['failed', 'failed · /a · no\ndone · /b']]);
+});
+
+test('tolerated failures leave a release completed, and later ones do not', () => {
+  const rollout = { state: 'failed', release: { state: 'completed' } };
+  assert.deepEqual(['success', 'impossible'].map((outcome) => stateOf({ ...rollout, outcome })), ['completed', 'failed']);
+});
+
+test('abandoned and rolled back revisions are no defaults', () => {
+  const history = (...all) => all.map((it, i) => ({ revision: all.length - i, hash: `${i}`, ...it }));
+  assert.equal(currentOf(history({ outcome: 'staged' }, { outcome: 'abandoned' }, {}), 3).revision, 1);
+  assert.equal(previousOf(history({ hash: 'a' }, { rolled_back: true }, { hash: 'a' }, {})).revision, 1);
+});
+
+/** Revision 2 of nginx has halted in the third of four stages. */
+function haltedRollout(members) {
+  const exceptions = {
+    7: { state: 'offline', online: false, skipped: true, reason: 'it is offline' },
+    40: { state: 'failed', health: 'down', reason: `${evil}\u202e` },
+    50: { state: 'failed', reason: 'The check failed.' },
+    60: { state: 'pending', stalled: true, reason: 'its disk is full' },
+    70: { state: 'pending', trial: true },
+    71: { state: 'pending' },
+    200: { state: 'offline', online: false },
+  };
+  const targets = members.map(({ id, name }, i) => {
+    const stage = [1, 31, 106, Infinity].findIndex((end) => i < end) + 1;
+    return { node: id, name, online: true, path: '/etc/nginx', planned_stage: stage, stage: stage < 4 ? stage : null,
+      state: stage < 4 ? 'done' : 'pending', ...exceptions[i] };
+  });
+  return {
+    kind: 'config', name: 'nginx', state: 'failed', staged: true, stage: 3, stages: 4, targets,
+    summary: 'The rollout of revision 2 has halted. 2 hosts have failed.', size: 2400, tolerated: 1, confirmed: false,
+    release: { state: 'halted' }, warnings: [{ code: 'older_nodes', text: 'Upgrade oslo-03.' }],
+  };
+}
+
+test('a release to 300 hosts', { skip: missing }, async (t) => {
+  const response = {};
+  const fake = await fakeCluster(t, { nodes: 300 }, {
+    'GET /api/v1/configs/nginx/rollout': response,
+    'GET /api/v1/configs/nginx/revisions': (_, to) => {
+      const json = fake.cluster.responses()['/configs/nginx/revisions']();
+      json.items[0].outcome = 'staged';
+      fake.answer(to, { json });
+    },
+  });
+  response.json = haltedRollout(fake.cluster.members);
+  const page = await openPage(await openContext(t, await openBrowser(t)), `${fake.url}/#/configurations/nginx`);
+  const card = page.getByRole('region', { name: 'Rollout of nginx' });
+  const details = card.getByRole('status');
+  await card.waitFor();
+
+  await t.test('each host is in its stage, and the exceptions are named', async () => {
+    assert.deepEqual(await card.locator('legend').allInnerTexts(), ['Stage 1 1/1', 'Stage 2 29/30', 'Stage 3 70/75', 'Stage 4 0/194']);
+    assert.equal(await card.getByRole('radio').count(), 300);
+    assert.match(await card.innerText(), /Unconfirmed.*Upgrade oslo-03.*tolerates 1 missing host\. Skipped: berlin-08\./s);
+    assert.deepEqual((await page.locator('main').innerText()).match(/halted/gi), ['Halted']);
+    const symbols = await card.locator('.stages path').evaluateAll((all) => all.map((it) => it.getAttribute('d')));
+    assert.equal(new Set(symbols).size, 8, 'each state has its own symbol');
+  });
+
+  await t.test('the keyboard reaches each host and its reason', async () => {
+    await card.getByRole('button', { name: '2 failed' }).press('Enter');
+    await details.getByText(`berlin-41: failed · /etc/nginx · service down · ${evil}`).waitFor();
+    assert.doesNotMatch(await details.innerText(), /\u202e/);
+    await page.keyboard.press('Enter');
+    await details.getByText('berlin-51: failed').waitFor();
+    await card.getByRole('button', { name: '100 done' }).press('Tab');
+    await page.keyboard.press('ArrowRight');
+    await details.getByText('berlin-52: done').waitFor();
+    await page.keyboard.press('Tab');
+    assert.equal(await page.locator(':focus').innerText(), 'berlin-52');
+  });
+
+  await t.test('it is legible in both schemes, and on a phone', async () => {
+    await press(card, '1 stalled');
+    for (const [colorScheme, width] of [['dark', 360], ['light', 1280]]) {
+      await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
+      await page.setViewportSize({ width, height: 900 });
+      await until(`the page fits into ${width} pixels`, async () => await overflow(page) <= 0);
+      if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `release-${width}.png`) });
+      assert.deepEqual(await poorContrast(page), []);
+    }
+    await assertAccessible(page);
+  });
+
+  await t.test('a node of 0.5.0 shows the stages that have started', async () => {
+    const added = /^(size|release|tolerated|confirmed|warnings|planned_stage|skipped|stalled|health|trial)$/;
+    response.json = JSON.parse(JSON.stringify(response.json, (key, value) => (added.test(key) ? undefined : value)));
+    await page.reload();
+    await card.getByRole('group', { name: 'Later 0/194' }).waitFor();
+    assert.deepEqual((await card.innerText()).match(/Halted|Unconfirmed|undefined|NaN/g), ['Halted']);
+    assert.equal(await card.getByRole('progressbar').getAttribute('value'), '33');
+  });
+
+  assertCalm(page);
+});

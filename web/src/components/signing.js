@@ -1,0 +1,21 @@
+// Actions that need a signature. The dashboard has no key, so it shows their commands.
+import { html } from 'htm/preact';
+import { isProtected } from '../lib/images.js';
+import { call } from '../api/client.js';
+import { quote, routes } from '../api/routes.js';
+import { Command } from './controls.js';
+
+/** An older node lacks the route. */
+export const readTrust = () => call('GET', routes.trust()).catch(() => null);
+
+/** Whether this node rejects unsigned changes. @type {(kind: 'image' | 'config', name: string) => Promise<boolean>} */
+export const readIsProtected = async (kind, name) => isProtected((await readTrust())?.publishers ?? [], kind, name);
+
+/**
+ * `words` are the arguments of `firn`. Unless `isOptional`, the command replaces the submit button of its dialog.
+ * @param {{ words: string[], isOptional?: boolean }} props
+ */
+export const SignedCommand = ({ words, isOptional }) => html`
+  <p class=${`note warn ${isOptional ? '' : 'no-submit'}`} role="status">${isOptional ? 'Hosts may require' : 'This action needs'} a
+    signature, and the dashboard has no key. Run this command with the path of your key:</p>
+  <${Command} text=${`firn ${words.map(quote).join(' ')} --sign KEYFILE`} />`;
