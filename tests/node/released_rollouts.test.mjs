@@ -107,7 +107,8 @@ async function releaseConfigurations(scope, jobs, hosts) {
     const [ring, others] = i < 2 ? ['old', followers.slice(2)] : ['new', followers.slice(0, 2)];
     const stages = ['--stages', `ring=${ring}`, '--settle', '0', ...WAIT];
     await untilRollout(node, 'configs/app', 'completed', followers.length);
-    await node.succeed(publish('app', `good${i}`, ...stages), options);
+    const { err } = await node.succeed(publish('app', `good${i}`, ...stages), options);
+    if (node.cliOptions.client === current.firn && options.client === current.firn) assert.match(err, /Upgrade .*\bold\b.*0\.5\.0/);
     checkAll(`good${i}`);
 
     followers[i].failWith(`bad${i}`);
@@ -131,6 +132,13 @@ async function releaseInMixedCluster(scope, leading, other) {
   const jobs = [old, current].flatMap(({ firn }) => members.map((node) => [node, { client: firn }]));
   await releaseImages(jobs, hosts);
   await releaseConfigurations(scope, jobs, hosts);
+
+  const [older, newer] = leading === old ? members : [...members].reverse();
+  await hosts[0].stop();
+  await newer.addImage('web:last');
+  await older.fails(publish('app', 'last', '--tolerate', '1', ...WAIT), code.usage, /too old/, { client: current.firn });
+  for (const args of [['images', 'promote', 'web:last', 'stable', '--preload'], publish('app', 'last')])
+    assert.match((await newer.succeed([...args, '--tolerate', '1', ...WAIT])).err, /\bold: it is offline/);
 }
 
 /** Begin four staged releases. Returns the followers of each, in the order of `hosts`. */
