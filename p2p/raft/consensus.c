@@ -18,6 +18,7 @@
 
 #include <assert.h>
 #include <dirent.h>
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -218,6 +219,7 @@ static void delete_files(const char *path, bool keeps_state)
     while ((x = readdir(dir)) != NULL)
         if (is_member_file(x->d_name) &&
             !(keeps_state && (strcmp(x->d_name, STATE_FILE) == 0 ||
+                              strcmp(x->d_name, PROCESS_RECOVERY_FILE) == 0 ||
                               strcmp(x->d_name, ASIDE_FILE) == 0)))
             (void)unlinkat(dirfd(dir), x->d_name, 0);
     closedir(dir);
@@ -297,14 +299,15 @@ static enum err move_data_aside(const struct consensus *c)
  * otherwise they are moved aside. */
 static void prepare_raft_dir(const struct consensus *c, bool is_first)
 {
-    char state[PATH_MAX + 16], aside[PATH_MAX + 16];
+    char state[PATH_MAX + 16], aside[PATH_MAX + 16], recovery[PATH_MAX + 16];
 
     file_path(c, STATE_FILE, state);
     file_path(c, ASIDE_FILE, aside);
+    file_path(c, PROCESS_RECOVERY_FILE, recovery);
     delete_files(c->dir, true);
     if (!is_first)
         (void)rename(state, aside);
-    else if (!has_file(c, STATE_FILE))
+    else if (rename(recovery, state) != 0 && !has_file(c, STATE_FILE))
         (void)rename(aside, state);
 }
 
@@ -525,8 +528,9 @@ static void on_socket_lost(void *arg)
 static void request_close(struct consensus *c)
 {
     if (c->frames != NULL)
-        (void)!frames_send(c->frames, FRAME_CLOSE, (struct slice){0},
-                           (struct slice){0});
+        (void)!frames_send(c->frames,
+                           c->next_epoch != 0 ? FRAME_RECOVER : FRAME_CLOSE,
+                           (struct slice){0}, (struct slice){0});
 }
 
 static enum err spawn_process(struct consensus *c, int fd)
@@ -591,9 +595,13 @@ static enum err open_process(struct consensus *c)
 
 static void start_process(struct consensus *c)
 {
+    char recovery[PATH_MAX + 16];
     enum err e;
 
     assert(c->member.id != 0 && c->pid == 0);
+    /* The file of an interrupted recovery becomes outdated when the log continues. */
+    file_path(c, PROCESS_RECOVERY_FILE, recovery);
+    (void)unlink(recovery);
     c->run = rng_u64();
     c->has_started = false;
     c->exit_reason[0] = '\0';
@@ -654,10 +662,11 @@ void consensus_begin_epoch(struct consensus *c, uint64_t epoch)
  * prepare_raft_dir() chooses. */
 uint64_t consensus_saved_revision(const struct consensus *c)
 {
+    uint64_t revision = max_u64(c->state.revision, c->state.tail_revision);
     char path[PATH_MAX + 16];
 
-    if (c->state.revision > 0 || c->has_former_data)
-        return c->state.revision;
+    if (revision > 0 || c->has_former_data)
+        return revision;
     file_path(c, has_file(c, STATE_FILE) ? STATE_FILE : ASIDE_FILE, path);
     return process_read_revision(path);
 }
@@ -680,6 +689,12 @@ static void on_exit_code(struct consensus *c, int status)
 {
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 
+    if (c->next_epoch != 0 && code != PROCESS_OK && c->has_started &&
+        c->member.id != 0) {
+        log_error(LOG_CLUSTER, "the recovery has failed, because the keys were "
+                               "not saved; the Raft log is unchanged");
+        c->next_epoch = 0;
+    }
     if (c->next_epoch != 0) {
         consensus_begin_epoch(c, max_u64(c->next_epoch, c->member.epoch + 1));
         return;
@@ -1611,7 +1626,7 @@ static void serve_request(struct consensus *c, struct stream *s,
     struct node_id left;
     struct cursor in;
     uint64_t id;
-    uint8_t flags;
+    uint8_t trailer[1 + sizeof(uint64_t)]; /* flags; the log term in a survey */
 
     cursor_init(&in, content.ptr, content.len);
     switch (kind) {
@@ -1647,15 +1662,23 @@ static void serve_request(struct consensus *c, struct stream *s,
     }
     if (c->frames == NULL || !c->state.is_leader)
         a.result.status = ERR_UNREACHABLE;
-    flags = response_flags(c, m);
-    a.entries = (struct slice){&flags, sizeof flags};
+    trailer[0] = response_flags(c, m);
+    a.entries = (struct slice){trailer, 1};
     a.result.revision = c->state.revision;
     if (status_is_permanent(m) && status_has_flag(m, RAFT_FLAG_SURVEY)) {
+        uint64_t term = htole64(recovery_log_term(c));
+
+        if (recovery_is_loading(c)) {
+            stream_reset(s, 0); /* the member repeats its poll */
+            return;
+        }
         log_info(LOG_CLUSTER, "another member prepares a recovery");
+        memcpy(trailer + 1, &term, sizeof term);
+        a.entries.len = sizeof trailer;
         a.result.revision = consensus_saved_revision(c);
         a.result.key_revision = recovery_known_epoch(c);
         if (recovery_can_serve(c))
-            flags |= RAFT_FLAG_CAN_RECOVER;
+            trailer[0] |= RAFT_FLAG_CAN_RECOVER;
     }
     send_response(c, s, &a);
     if (kind == RAFT_REQUEST_LEADER)

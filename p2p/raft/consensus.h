@@ -112,8 +112,12 @@ void consensus_leave(struct consensus *c, const struct node_id *id,
 
 struct consensus_keys {
     struct node_id node;
-    uint64_t revision; /* 0: there are no such keys */
+    uint64_t revision;        /* 0: there are no such keys */
+    uint64_t epoch, log_term; /* of the last log entry; 0: unknown */
 };
+/* Does a recovery prefer `a` to `b`? */
+bool consensus_keys_are_newer(const struct consensus_keys *a,
+                              const struct consensus_keys *b);
 
 struct consensus_recovery {
     /* For ERR_UNSUPPORTED, ERR_ACCESS, ERR_EXISTS, ERR_IO and ERR_BUSY. */

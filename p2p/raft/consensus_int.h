@@ -82,6 +82,7 @@ struct member_status {
     /* The latest response to a request with RAFT_FLAG_SURVEY: when that request was sent, the
      * revision from which the member would recover, and its recovery_known_epoch(). */
     uint64_t surveyed_ms, saved_revision, known_epoch;
+    uint64_t log_term; /* its recovery_log_term() */
     bool can_recover;  /* that response had RAFT_FLAG_CAN_RECOVER */
     bool is_surveying; /* `request` has that flag */
     /* Since when this node, as the leader, has seen the member without interruption; 0: absent. */
@@ -109,6 +110,7 @@ struct key_recovery {
     bool is_forced;
     uint64_t began_ms;
     struct raft_request *request; /* to the member that has newer keys */
+    uint64_t epoch;               /* that this node is beginning; 0: none yet */
     struct consensus_recovery outcome;
 };
 
@@ -319,6 +321,10 @@ void recovery_finish(struct consensus *c, enum err e);
 ERR_RESULT enum err recovery_serve(struct consensus *c,
                                    const struct member_status *from,
                                    struct slice content);
+/* Is the process about to report what its log contains? */
+bool recovery_is_loading(const struct consensus *c);
+/* The term of the last log entry; 0 if a recovery would not take the keys from the log. */
+uint64_t recovery_log_term(const struct consensus *c);
 /* Can this node create the log on the request of another member? */
 bool recovery_can_serve(const struct consensus *c);
 /* The highest epoch that this node has been in, is about to begin, or has delegated. */

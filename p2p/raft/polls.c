@@ -48,6 +48,12 @@ static void on_poll_response(enum err e, const struct raft_response *a,
     s->revision = a->result.revision;
     s->flags = a->entries.len > 0 ? a->entries.ptr[0] : 0;
     if (s->is_surveying) {
+        struct cursor in;
+        uint8_t flags;
+
+        cursor_init(&in, a->entries.ptr, a->entries.len);
+        if (!cursor_u8(&in, &flags) || !cursor_u64le(&in, &s->log_term))
+            s->log_term = 0;
         s->known_epoch = a->result.key_revision;
         s->can_recover = (s->flags & RAFT_FLAG_CAN_RECOVER) != 0;
         s->surveyed_ms = s->requested_ms;

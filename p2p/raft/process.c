@@ -19,6 +19,7 @@
 #include "base/heap.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/workers.h"
 #include "crypto/hash.h"
 #include "raft/consumer_keys.h"
@@ -183,6 +184,20 @@ static void prune_pacings(struct raft_process *proc)
     }
 }
 
+/* This copies the keys. Only a leader changes the log, so the result lasts until there is one. */
+static uint64_t tail_revision(struct raft_process *proc)
+{
+    uint64_t revision = proc->reported.tail_revision;
+    struct kv *kv;
+
+    if (revision != 0 || proc->old != NULL || list_is_empty(&proc->tail))
+        return revision;
+    kv = process_keys_with_tail(proc);
+    revision = kv_revision(kv);
+    kv_free(kv);
+    return revision;
+}
+
 /* Send the state to the node if it has changed. */
 static void report_state(struct raft_process *proc)
 {
@@ -197,6 +212,7 @@ static void report_state(struct raft_process *proc)
         process_fail(proc, PROCESS_INCAPABLE, PROCESS_NO_SNAPSHOTS);
     raft_leader(r, &leader, &address);
     s.term = r->current_term;
+    s.log_term = max_u64(proc->tail_term, r->trail.snapshot.term);
     s.is_complete = proc->old == NULL;
     s.is_leader = raft_state(r) == RAFT_LEADER && leader == r->id;
     s.has_leader = leader != 0 && is_leader_alive(proc, leader) &&
@@ -207,6 +223,7 @@ static void report_state(struct raft_process *proc)
     if (s.is_leader && !proc->reported.is_leader)
         begin_leadership(proc);
     if (s.term == proc->reported.term &&
+        s.log_term == proc->reported.log_term &&
         s.is_complete == proc->reported.is_complete &&
         s.is_leader == proc->reported.is_leader &&
         s.is_full == proc->reported.is_full &&
@@ -219,6 +236,7 @@ static void report_state(struct raft_process *proc)
     adapt_timer(proc);
     prune_pacings(proc);
     s.revision = kv_revision(proc->kv);
+    s.tail_revision = s.has_leader ? 0 : tail_revision(proc);
     s.usage = kv_get_usage(proc->kv);
     proc->reported = s;
     send_state(proc, &s);
@@ -781,6 +799,7 @@ void process_apply(struct raft_process *proc, uint64_t index,
                  &result) != ERR_OK)
         process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
     proc->applied = index;
+    process_trim_tail(proc);
     if (w != NULL)
         w->result = result;
     if (result.status != ERR_OK)
@@ -970,6 +989,7 @@ enum err process_restore(struct raft_process *proc, struct slice bytes)
     if (e != ERR_OK)
         return e;
     proc->applied = applied;
+    process_trim_tail(proc);
     rebuild_leases(proc);
     report_reset(proc);
     return ERR_OK;
@@ -1055,19 +1075,25 @@ static enum err load_saved_keys(struct raft_process *proc)
     return e;
 }
 
+/* `bytes` begins with space for the hash. */
+static enum err write_state(struct buf *bytes, const char *path)
+{
+    struct hash h;
+
+    hash_bytes(bytes->ptr + HASH_SIZE, bytes->len - HASH_SIZE, &h);
+    memcpy(bytes->ptr, h.b, HASH_SIZE);
+    return buf_save(bytes, path);
+}
+
 /* Runs on a worker thread, because the disk may be slow. */
 static void write_dump(struct work *w)
 {
     struct raft_process *proc = LIST_ENTRY(w, struct raft_process, dump);
     char path[PATH_MAX + 8];
-    struct hash h;
 
-    hash_bytes(proc->dump_bytes.ptr + HASH_SIZE,
-               proc->dump_bytes.len - HASH_SIZE, &h);
-    memcpy(proc->dump_bytes.ptr, h.b, HASH_SIZE);
     state_path(proc, path);
     /* A failure is harmless: the file is soon written again. */
-    (void)!buf_save(&proc->dump_bytes, path);
+    (void)!write_state(&proc->dump_bytes, path);
 }
 
 static void on_dumped(struct work *w)
@@ -1113,6 +1139,30 @@ static void dump_before_exit(struct raft_process *proc)
         loop_run_once(proc->loop, PROCESS_TIMER_MS);
     if (prepare_dump(proc))
         write_dump(&proc->dump);
+}
+
+/* Without keys, or during an import, a recovery uses the saved keys of the earlier log. */
+static void save_for_recovery(struct raft_process *proc)
+{
+    struct kv *kv = process_keys_with_tail(proc);
+    char path[PATH_MAX + 16];
+    struct buf out;
+    enum err e;
+
+    snprintf(path, sizeof path, "%s/" PROCESS_RECOVERY_FILE, proc->cfg.dir);
+    buf_init(&out, STATE_BYTES_MAX);
+    e = buf_add(&out, &(struct hash){0}, HASH_SIZE);
+    if (e == ERR_OK)
+        e = buf_add_u64le(&out, raft_last_index(&proc->raft));
+    if (e == ERR_OK)
+        e = kv_save(kv, &out);
+    if (e == ERR_OK && proc->old == NULL && kv_revision(kv) > 0)
+        e = write_state(&out, path);
+    if (e != ERR_OK)
+        process_fail(proc, PROCESS_FAILED, "Raft cannot write %s: %s", path,
+                     err_text(e));
+    buf_clear(&out);
+    kv_free(kv);
 }
 
 /* ---- the timer ------------------------------------------------------------*/
@@ -1237,6 +1287,7 @@ static int start_raft(struct raft_process *proc)
     raft_uv_set_disk_retry(&proc->io, DISK_RETRY_MS);
     process_guard_snapshots(proc);
     process_guard_metadata(proc);
+    process_track_tail(proc);
     proc->start = proc->io.start;
     proc->io.start = on_start;
     proc->io.send = on_send;
@@ -1435,6 +1486,7 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         rest = process_bytes(content.ptr + sizeof number,
                              content.len - sizeof number);
     }
+    proc->is_recovering |= type == FRAME_RECOVER;
     if (type == FRAME_OPEN)
         on_open(proc, content);
     else if (type == FRAME_RECEIVE)
@@ -1455,7 +1507,7 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         memcpy(&proc->cfg.level, content.ptr, sizeof proc->cfg.level);
     else if (type == FRAME_ELECTION)
         set_election_timeout(proc, content);
-    else if (type == FRAME_CLOSE)
+    else if (type == FRAME_CLOSE || type == FRAME_RECOVER)
         on_close(proc);
 }
 
@@ -1470,6 +1522,7 @@ static enum err init_process(struct raft_process *proc, int fd)
 
     map_init(&proc->writes, sizeof(uint64_t), SIZE_MAX);
     list_init(&proc->reads);
+    list_init(&proc->tail);
     list_init(&proc->leases);
     map_init(&proc->snapshots, sizeof(uint64_t), RAFT_MAX_SERVERS);
     map_init(&proc->pacings, sizeof(uint64_t), SIZE_MAX);
@@ -1501,8 +1554,11 @@ enum process_exit process_run(int fd)
         return PROCESS_FAILED;
     log_divert(on_log, proc);
     loop_run(proc->loop);
-    if (proc->is_started && proc->exit == PROCESS_OK)
+    if (proc->is_started && proc->exit == PROCESS_OK) {
         dump_before_exit(proc);
+        if (proc->is_recovering)
+            save_for_recovery(proc);
+    }
     (void)frames_flush(proc->frames);
     /* No cleanup is needed: acknowledged entries are on disk, and the kernel frees all memory. */
     return proc->exit;

@@ -13,7 +13,7 @@
  *
  * The directory contains libraft's files and the file "state", a copy of the keys that is a few
  * seconds old. That copy lets the node serve local reads before it reaches other members. The node
- * also uses the copy to detect a truncated log, and to recover after the majority is lost.
+ * also uses the copy to detect a truncated log, and to recover if the log is lost.
  *
  * The node and the Raft process run the same program, so frames contain structs in their memory
  * layout. */
@@ -30,6 +30,10 @@
 
 #define PROCESS_MAX_WRITES 1024 /* pending at a time */
 #define PROCESS_MAX_READS 4096
+
+/* The keys with all commands of the log applied, committed or not, in the format of "state". The
+ * file may replace "state" only after the log is deleted. */
+#define PROCESS_RECOVERY_FILE "state.recovery"
 
 #define FRAME_MAX (128u << 20) /* bytes of the content */
 
@@ -48,6 +52,7 @@
     X(9, RESUME)    /* id: this server is reachable again; see pacing.h */     \
     X(10, ELECTION) /* uint64_t: a new value of election_ms */                 \
     X(11, REPORT)   /* as WRITE, for a consumer; see consumer_keys.h */        \
+    X(12, RECOVER)  /* as CLOSE, and write PROCESS_RECOVERY_FILE */            \
     /* from the process */                                                     \
     X(20, SEND)    /* id, node, message */                                     \
     X(21, RESULT)  /* struct consensus_result, entries */                      \
@@ -81,6 +86,9 @@ struct process_state {
     uint64_t last_index; /* the last log index when the process started */
     uint64_t revision;   /* of the keys */
     struct kv_usage usage;
+    uint64_t log_term; /* of the last log entry */
+    /* The revision with the unapplied commands of the log; 0 if there are none, or with a leader. */
+    uint64_t tail_revision;
     bool is_complete; /* all keys of an earlier log are imported */
     bool is_leader;
     bool has_leader; /* a leader has sent a message recently */

@@ -53,6 +53,9 @@ struct raft_process {
                         raft_io_snapshot_get_cb done);
     int (*set_term)(struct raft_io *io, raft_term term);
     int (*set_vote)(struct raft_io *io, raft_id id);
+    int (*append)(struct raft_io *io, struct raft_io_append *req,
+                  const struct raft_entry entries[], unsigned len,
+                  raft_io_append_cb done);
     raft_io_tick_cb tick;
     raft_io_recv_cb receive;
     struct buf message;   /* being sent */
@@ -95,6 +98,10 @@ struct raft_process {
     struct map by_revision;
     size_t log_bytes, log_entries; /* recent totals, for the mean size */
 
+    struct list tail;               /* struct tail_command, by index */
+    uint64_t tail_index, tail_term; /* of the last loaded or appended entry */
+    bool is_recovering;             /* FRAME_RECOVER has arrived */
+
     struct kv *old;  /* keys to import from an earlier log, or NULL */
     size_t old_next; /* 1 + the next index in `old`; 0: not started */
 
@@ -129,6 +136,18 @@ ERR_RESULT enum err process_save(const struct raft_process *proc,
 /* Restore the output of process_save(), unless that output is older than the current state. */
 ERR_RESULT enum err process_restore(struct raft_process *proc,
                                     struct slice bytes);
+
+/* ---- commands that are not applied yet (process_tail.c) --------------------*/
+
+/* Record the entries that libraft appends. Call this before raft_init(). */
+void process_track_tail(struct raft_process *proc);
+/* Record log entries, which replace all those from the index `begin` on. */
+void process_extend_tail(struct raft_process *proc, raft_index begin,
+                         const struct raft_entry *entries, size_t len);
+/* Call this whenever `applied` has risen. */
+void process_trim_tail(struct raft_process *proc);
+/* A copy of the keys with the tail applied, which the caller frees. May call process_fail(). */
+struct kv *process_keys_with_tail(struct raft_process *proc);
 
 /* ---- the disk (process_disk.c) ---------------------------------------------*/
 

@@ -150,6 +150,8 @@ static int load_log(struct raft_io *io, raft_term *term, raft_id *voted_for,
     struct slice bytes;
     enum err e;
 
+    if (rc == 0)
+        process_extend_tail(proc, *begin, *entries, *len);
     if (rc != 0 || *snapshot == NULL)
         return rc;
     bytes = slice_of_buffer(&(*snapshot)->bufs[0]);

@@ -37,6 +37,21 @@ uint64_t recovery_known_epoch(const struct consensus *c)
                    c->member.delegated_epoch);
 }
 
+bool recovery_is_loading(const struct consensus *c)
+{
+    return c->member.id != 0 && c->failure == PROCESS_OK &&
+           (c->frames == NULL || !c->has_started);
+}
+
+uint64_t recovery_log_term(const struct consensus *c)
+{
+    const struct process_state *s = &c->state;
+
+    return s->is_complete && max_u64(s->revision, s->tail_revision) > 0
+               ? s->log_term
+               : 0;
+}
+
 static enum err check_recovery(const struct consensus *c, struct errmsg *em)
 {
     struct consensus_info info;
@@ -99,7 +114,18 @@ static bool is_survey_complete(const struct consensus *c)
         if (!is_surveyed(c, s) && !status_is_consumer(s) &&
             !node_id_equal(&s->node, &c->cfg.self))
             return false;
-    return true;
+    return !recovery_is_loading(c);
+}
+
+/* The term comes first, as in an election: a deposed leader may have many commands that were never
+ * committed, and lack acknowledged ones. */
+bool consensus_keys_are_newer(const struct consensus_keys *a,
+                              const struct consensus_keys *b)
+{
+    if (a->epoch == b->epoch && a->log_term != 0 && b->log_term != 0 &&
+        a->log_term != b->log_term)
+        return a->log_term > b->log_term;
+    return a->revision > b->revision;
 }
 
 static void note_keys(struct consensus_recovery *out,
@@ -108,9 +134,11 @@ static void note_keys(struct consensus_recovery *out,
     struct consensus_keys *keys = s->member.is_ephemeral ? &out->ephemeral
                                   : s->can_recover       ? &out->usable
                                                          : &out->permanent;
+    struct consensus_keys offered = {s->node, s->saved_revision, s->epoch,
+                                     s->log_term};
 
-    if (s->saved_revision > keys->revision)
-        *keys = (struct consensus_keys){s->node, s->saved_revision};
+    if (consensus_keys_are_newer(&offered, keys))
+        *keys = offered;
 }
 
 static void on_delegated(enum err e, const struct raft_response *a, void *arg)
@@ -164,7 +192,8 @@ static void choose_keys(struct consensus *c)
     enum err e = ERR_OK;
 
     out->usable =
-        (struct consensus_keys){c->cfg.self, consensus_saved_revision(c)};
+        (struct consensus_keys){c->cfg.self, consensus_saved_revision(c),
+                                c->member.epoch, recovery_log_term(c)};
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
         if (!is_surveyed(c, s))
             continue;
@@ -181,17 +210,33 @@ static void choose_keys(struct consensus *c)
         err_set(&out->em, "a member reports the highest possible Raft epoch");
         e = ERR_IO;
     } else if (!c->recovery.is_forced &&
-               max_u64(out->ephemeral.revision, out->permanent.revision) >
-                   out->usable.revision) {
+               (consensus_keys_are_newer(&out->ephemeral, &out->usable) ||
+                consensus_keys_are_newer(&out->permanent, &out->usable))) {
         e = ERR_CONFLICT;
     } else if (node_id_equal(&out->usable.node, &c->cfg.self)) {
+        c->recovery.epoch = epoch + 1;
         recover_here(c, epoch);
+        return;
     } else {
         e = delegate_recovery(c, epoch);
         if (e == ERR_OK)
             return;
     }
     recovery_finish(c, e);
+}
+
+static void await_new_log(struct consensus *c)
+{
+    if (c->next_epoch != 0)
+        return;
+    if (c->member.epoch >= c->recovery.epoch) {
+        recovery_finish(c, ERR_OK);
+        return;
+    }
+    err_set(&c->recovery.outcome.em,
+            "this node cannot save its keys, so nothing was changed; its log "
+            "gives the reason");
+    recovery_finish(c, ERR_IO);
 }
 
 void recovery_advance(struct consensus *c)
@@ -202,6 +247,10 @@ void recovery_advance(struct consensus *c)
 
     if (r->done == NULL || r->request != NULL)
         return;
+    if (r->epoch != 0) {
+        await_new_log(c);
+        return;
+    }
     e = check_recovery(c, &r->outcome.em);
     if (e != ERR_OK) {
         recovery_finish(c, e);

@@ -1,7 +1,6 @@
 /* The consistent keys of the cluster: reads, writes, the feed of changes, and recovery
  * after the majority is lost. */
 #include "server/api/cluster/kv.h"
-#include "base/minmax.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -590,13 +589,13 @@ static void describe_newer_keys(struct http_job *job,
     char id[NODE_ID_SHORT_SIZE];
 
     err_set(&job->em, "%s", "");
-    if (r->ephemeral.revision >
-        max_u64(r->usable.revision, r->permanent.revision))
+    if (consensus_keys_are_newer(&r->ephemeral, &r->usable) &&
+        consensus_keys_are_newer(&r->ephemeral, &r->permanent))
         err_append(&job->em,
                    "%s has revision %" PRIu64
                    ", but is ephemeral and cannot lead a recovery. ",
                    name_keys(job, &r->ephemeral, id), r->ephemeral.revision);
-    if (r->permanent.revision > r->usable.revision)
+    if (consensus_keys_are_newer(&r->permanent, &r->usable))
         err_append(&job->em,
                    "%s has revision %" PRIu64
                    "; to keep it, run `firn cluster recover` there. ",

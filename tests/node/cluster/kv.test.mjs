@@ -1,13 +1,13 @@
 // The consistent keys of a cluster.
 
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { succeed } from '../lib/cli.mjs';
-import { admit, keysOf, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
-import { callKey, raftProcess } from '../lib/kv.mjs';
+import { addMember, admit, keysOf, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
+import { callKey, leaderOf, raftProcess } from '../lib/kv.mjs';
 import { raftMember } from '../lib/raw_peer.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -325,6 +325,52 @@ test('after two of three members are lost, the third recovers on request', async
   await b.restart({ samePort: true });
   await until('one comes back, and has the new keys', async () =>
     (await get(b, 'k2', { query: '?consistency=local' }).catch(() => ({}))).value === 'new');
+});
+
+/** Kill the node, and leave its keys only in its log, as an early power cut does. */
+async function cutPower(node) {
+  process.kill(raftProcess(node), 'SIGKILL');
+  await node.kill9();
+  rmSync(join(node.dir, 'raft/state'), { force: true });
+}
+
+test('a recovery after a power cut includes the log, which a failed recovery keeps hidden', async (t) => {
+  const [a, b, c] = await startCluster(t, 3);
+  await put(a, 'k', 'kept');
+  await untilValue([b], 'kept');
+  await Promise.all([a, b, c].map(cutPower));
+  await b.restart({ samePort: true });
+  const obstacle = join(b.dir, 'raft/state.recovery');
+  mkdirSync(obstacle);
+  await b.fails(['cluster', 'recover', '--yes'], 1, /cannot save its keys/);
+  assert.equal((await get(b, 'k', { query: '?consistency=local' })).code, 'kv_not_found');
+  rmSync(obstacle, { recursive: true });
+  await b.quiet('cluster', 'recover', '--yes');
+  await until('it writes again', async () => (await put(b, 'after', 'recovery')).status === 200);
+  assert.equal((await get(b, 'k')).value, 'kept');
+});
+
+test('a recovery prefers an acknowledged write in a log to the longer log of a deposed leader', async (t) => {
+  const voters = await startCluster(t, 3);
+  const standby = await addMember(t, voters[0]);
+  await put(standby, 'k', 'old');
+  await standby.stop();
+  const deposed = await leaderOf(voters);
+  const others = voters.filter((node) => node !== deposed);
+  await Promise.all(others.map((node) => node.kill9()));
+  const writes = Promise.allSettled([1, 2, 3].map(() => put(deposed, 'k', 'uncommitted')));
+  await until('the majority is missing', async () => (await keysOf(deposed)).state === 'no_leader');
+  await deposed.kill9();
+  await writes;
+  for (const node of [...others, standby]) await node.restart({ samePort: true });
+  await until('the key is written', async () => (await put(standby, 'k', 'new')).status === 200);
+  await untilValue([standby], 'new');
+  await Promise.all([...others, standby].map(cutPower));
+  for (const node of [deposed, standby]) await node.restart({ samePort: true });
+  await untilLinked(deposed, standby);
+  await deposed.quiet('cluster', 'recover', '--yes');
+  await until('it writes again', async () => (await put(deposed, 'after', 'recovery')).status === 200);
+  assert.equal((await get(deposed, 'k')).value, 'new');
 });
 
 test('when the only voter leaves, the other member keeps the keys', async (t) => {

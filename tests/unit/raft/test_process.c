@@ -370,3 +370,41 @@ TEST(process, a_failure_to_store_the_vote_is_reported)
 {
     check_failure_to_store("metadata2", "cannot store its vote");
 }
+
+/* Send commands that follow the entry 2 of term 1, and do not commit them. */
+static void send_uncommitted(raft_term term, unsigned len)
+{
+    struct raft_entry entries[4];
+    struct buf put;
+
+    make_command(KV_PUT, &put);
+    for (unsigned i = 0; i < len; i++)
+        entries[i] = (struct raft_entry){
+            .term = term, .type = RAFT_COMMAND, .buf = {put.ptr, put.len}};
+    send_message(&(struct raft_message){.type = RAFT_APPEND_ENTRIES,
+                                        .append_entries = {.term = term,
+                                                           .prev_log_index = 2,
+                                                           .prev_log_term = 1,
+                                                           .leader_commit = 2,
+                                                           .entries = entries,
+                                                           .n_entries = len}});
+    buf_clear(&put);
+}
+
+TEST(process, a_recovery_includes_uncommitted_commands_unless_replaced)
+{
+    char path[PATH_MAX];
+
+    start_process(FEATURE_LEVEL_MAX);
+    send_lists(2, 2);
+    send_uncommitted(1, 4);
+    send_uncommitted(2, 2);
+    send_frame(FRAME_RECOVER, "", 0, &(struct buf){0});
+    while (recv(process_fd, frame, 1, MSG_PEEK) > 0)
+        CHECK(receive_any_frame() != FRAME_CHANGE);
+    CHECK_EQ_U64(end_process(), PROCESS_OK);
+    snprintf(path, sizeof path, "%s/" PROCESS_RECOVERY_FILE, test_dir());
+    CHECK_EQ_U64(process_read_revision(path), 2);
+    snprintf(path, sizeof path, "%s/state", test_dir());
+    CHECK_EQ_U64(process_read_revision(path), 0);
+}
