@@ -15,6 +15,7 @@ const { values } = parseArgs({
     only: { type: 'string' },
     round: { type: 'string' },
     nodes: { type: 'string' },
+    prefer: { type: 'string' },
     rate: { type: 'string' },
     timeout: { type: 'string', default: '120' },
     continue: { type: 'boolean' },
@@ -47,7 +48,7 @@ async function routine() {
 async function model() {
   const print = ({ text }) => console.error(`${text}\n`);
   const result = await scoped((scope) => liveThroughRounds(scope, seed, seconds,
-    { round, nodes, rate, timeoutMs: 1000 * timeout, isVerbose: values.verbose,
+    { round, nodes, rate, timeoutMs: 1000 * timeout, isVerbose: values.verbose, required: values.prefer?.split(','),
       onFailure: values.continue ? print : undefined }));
   if (!result) return 2;
   const { counts, failures } = result;

@@ -170,19 +170,22 @@ export class Cluster {
     return this.finish(line, node.spawn(args.map(String), { input }), interruptMs);
   }
 
-  /** The Raft term; undefined if `node` misses the leader or a member. */
+  /** The Raft term; undefined if `node` misses the leader, or a member that is not part of the outage. */
   async #stableTerm(node) {
     const { keys, members } = await clusterOf(node);
-    return keys.state === 'ready' && members.every(({ state }) => state !== 'offline') ? keys.term : undefined;
+    const isOut = (id) => this.outage.some((each) => each.id === id);
+    return keys.state === 'ready' && !isOut(keys.leader) && members.every(({ id, state }) => state !== 'offline' || isOut(id))
+      ? keys.term : undefined;
   }
 
   /**
    * Run a command of the sequence, which must succeed on a healthy cluster. `mayFail` is true if the
    * model's state allows any failure, or a function that accepts the allowed ones. `interruptMs`:
-   * kill the command after this time, which is not a failure.
+   * kill the command after this time, which is not a failure. `despiteOutage`: it must also succeed
+   * during the outage, if its node has a leader.
    */
-  async run(node, args, { mayFail = false, interruptMs, input } = {}) {
-    const isStrict = this.isHealthy && mayFail !== true;
+  async run(node, args, { mayFail = false, despiteOutage = false, interruptMs, input } = {}) {
+    const isStrict = (this.isHealthy || despiteOutage) && mayFail !== true;
     const term = isStrict && await this.#stableTerm(node);
     const done = await this.#firn(node, args, interruptMs, input);
     this.note(done.summary);
@@ -290,6 +293,11 @@ export class Cluster {
 
   async hasLeader(node) {
     return (await keysOf(node)).state === 'ready';
+  }
+
+  /** Whether only one node is down, and `node` has a leader without it. */
+  async survivesOutage(node) {
+    return this.outage.length === 1 && this.outage[0].isDown && await this.#stableTerm(node) !== undefined;
   }
 
   /** Whether `node` has the complete content. `blob`: its entry in the node's list, which omits values. */

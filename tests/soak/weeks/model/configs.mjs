@@ -1,10 +1,10 @@
-// A configuration: its revisions, rollbacks and followers.
+// A configuration: its revisions, rollbacks and followers that run once.
 
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 
+import { code } from '../../../node/lib/cli.mjs';
 import { writeFiles } from '../../../node/lib/content.mjs';
-import { until } from '../../../node/lib/wait.mjs';
 import { digests, digestsIn } from '../content.mjs';
 import { isNotFound } from './cluster.mjs';
 import { Content } from './content.mjs';
@@ -12,15 +12,14 @@ import { Register } from './register.mjs';
 import { withEviction } from './space.mjs';
 import { Violation } from './violation.mjs';
 
-const NAME = 'webconf';
+export const NAME = 'webconf';
 const FILE_SIZE = 60_000;
 const HISTORY = 10;
 
 export class Configs {
   commands = {
-    publish: [8, (draw) => this.#publish(draw)],
+    publish: [8, (draw) => this.#publishChange(draw)],
     'publish --rollback': [2, (draw) => this.#rollBack(draw)],
-    'publish --stages': [2, (draw) => this.#publishInStages(draw)],
     'publish --pause': [0.5, (draw) => this.#steer(draw, '--pause')],
     'publish --resume': [1, (draw) => this.#steer(draw, '--resume')],
     'publish --delete': [0.3, (draw) => this.#delete(draw)],
@@ -31,8 +30,6 @@ export class Configs {
   #history = new Map();
   /** The contents whose stages may be under way. */
   #staged = [];
-  /** The nodes that may still be listed with a follower that has ended. */
-  #formerHosts = new Set();
 
   constructor(cluster) {
     this.cluster = cluster;
@@ -42,7 +39,7 @@ export class Configs {
     return [...new Set([...this.#history.values(), ...this.#current.possible])].filter(Boolean);
   }
 
-  #record(content, done, isStaged = false) {
+  #record(content, done, isStaged) {
     this.#current.write(content, done.isOk && !isStaged);
     if (isStaged) this.#staged.push(content);
     else if (done.isOk) this.#staged = [];
@@ -53,12 +50,13 @@ export class Configs {
     }
     const { revision, hash } = JSON.parse(done.out);
     content.hash ??= hash;
+    if (hash !== content.hash) throw new Violation(2, 'a revision has other content than was chosen', done.summary + done.out);
     this.#history.set(revision, content);
     for (const number of this.#history.keys()) if (number <= revision - HISTORY) this.#history.delete(number);
   }
 
   /** Returns the content, and the path of its files. */
-  #change(draw) {
+  change(draw) {
     const { cluster } = this;
     const files = { ...this.contents().at(-1)?.data, [`f${draw.between(1, 2)}`]: draw.bytes(FILE_SIZE) };
     const content = new Content(NAME, files, (copy) => !copy.node.isConsumer &&
@@ -68,49 +66,37 @@ export class Configs {
     return [content, path];
   }
 
-  /** A publication waits for a second replica, for which a member with a quota may lack the space. */
-  #runPublish(node, args, canSucceed = true) {
+  /** Run `firn publish` with `args`, which make `content` a revision. `canSucceed`: nothing but the cluster
+   * can prevent that. `willFail`: a follower fails, so the command must not wait for its timeout. */
+  async publish(node, content, args, { canSucceed = true, willFail = false } = {}) {
     const { cluster } = this;
-    const mustSucceed = canSucceed && cluster.isHealthy && cluster.members.every(({ quota }) => quota === 0);
-    return cluster.run(node, ['publish', ...args, ...cluster.timeout(mustSucceed), '--json'], { mayFail: !mustSucceed });
+    const endsByItself = cluster.isHealthy && (canSucceed || willFail);
+    // The command waits for a second replica.
+    const mayLackSpace = cluster.members.some(({ quota }) => quota > 0);
+    const isExplained = (done) => (willFail && done.code === code.failed) || (mayLackSpace && /other member|replica/.test(done.err));
+    const done = await cluster.run(node, ['publish', ...args, ...cluster.timeout(endsByItself), '--json'],
+      { mayFail: !endsByItself || isExplained });
+    // A wait can fail after the publication, which the output then shows.
+    this.#record(content, { ...done, isOk: done.isOk || done.out !== '' },
+      args.includes('--stages') && !(done.isOk && args.includes('--wait')));
+    return done;
   }
 
-  async #publish(draw) {
-    const { cluster } = this;
-    const node = cluster.pick(draw, cluster.members);
-    if (!node) return false;
-    const [content, path] = this.#change(draw);
-    this.#record(content, await this.#runPublish(node, [NAME, path]));
-    return true;
+  #publishChange(draw) {
+    const node = this.cluster.pick(draw, this.cluster.members);
+    const [content, path] = this.change(draw);
+    return node && this.publish(node, content, [NAME, path]);
   }
 
-  /** A follower runs for the duration of the command. Its --exec may reject the new content. */
-  async #publishInStages(draw) {
-    const { cluster } = this;
-    const [node, host] = [cluster.pick(draw, cluster.members), cluster.pick(draw)];
-    if (!node || this.#history.size === 0) return false;
-    const [[content, path], applied] = [this.#change(draw), cluster.newPath('staged')];
-    const isRejected = draw.chance(0.4);
-    const follower = host.spawn(['follow', NAME, applied, ...isRejected ? ['--exec', `! diff -r ${path} ${applied}`] : []]);
-    const hasReported = () => host.api('GET', `/configs/${NAME}/followers`)
-      .then(({ items }) => items.some((item) => item.path.endsWith(applied) && item.state === 'applied'), () => false);
-    const isTarget = await until('the follower has reported', hasReported, 2000).catch(() => false);
-    const done = await this.#runPublish(node, [NAME, path, '--stages', '1,100%', '--settle', 0, '--wait'],
-      isTarget && !isRejected && host.quota === 0 && this.#formerHosts.size === 0);
-    await cluster.finish(`${host.name}: firn follow`, follower, 0);
-    this.#record(content, { ...done, isOk: done.out !== '' }, !done.isOk);
-    if (done.isOk && isTarget && isRejected) throw new Violation(8, 'stages succeed although a follower failed', done.summary);
-    if (done.isOk && isTarget) this.#verify(applied, [content], done);
-    const forgotten = await cluster.run(node, ['publish', '--forget', NAME, host.name], { mayFail: !isTarget && isNotFound });
-    if (forgotten.isOk && done.isOk) this.#formerHosts.delete(host);
-    else this.#formerHosts.add(host);
-    return true;
+  /** A command may let unfinished stages continue. */
+  recordSteering() {
+    for (const content of this.#staged) this.#current.write(content, false);
   }
 
   async #steer(draw, option) {
     const node = this.cluster.pick(draw, this.cluster.members);
     if (!node || this.#staged.length === 0) return false;
-    for (const content of this.#staged) this.#current.write(content, false);
+    this.recordSteering();
     return this.cluster.run(node, ['publish', option, NAME],
       { mayFail: (done) => /no stages under way/.test(done.err) || (this.#history.size === 0 && isNotFound(done)) });
   }
@@ -120,8 +106,7 @@ export class Configs {
     const [node, revision] = [cluster.pick(draw, cluster.members), draw.pick([...this.#history.keys()].slice(0, -1))];
     if (!node || !revision) return false;
     const content = this.#history.get(revision);
-    this.#record(content, await this.#runPublish(node, ['--rollback', NAME, revision], content.isIntact));
-    return true;
+    return this.publish(node, content, ['--rollback', NAME, revision], { canSucceed: content.isIntact });
   }
 
   async #delete(draw) {
@@ -132,10 +117,13 @@ export class Configs {
     return true;
   }
 
+  isAt(path, content) {
+    return isDeepStrictEqual(digests(content.data), digestsIn(this.cluster.resolve(path)));
+  }
+
   /** Throws unless `path` has one of `allowed`. */
   #verify(path, allowed, done) {
-    const found = digestsIn(this.cluster.resolve(path));
-    if (!allowed.some((content) => content && isDeepStrictEqual(digests(content.data), found)))
+    if (!allowed.some((content) => content && this.isAt(path, content)))
       throw new Violation(2, 'a follower applies an outdated or unknown revision', done.summary);
   }
 

@@ -1,5 +1,8 @@
 // Something that the cluster has stored: an image, a file, a folder, a revision or a value.
 
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
 import { mentions } from './violation.mjs';
 
 export class Content {
@@ -24,6 +27,15 @@ export class Content {
   /** A read must succeed at once: it cannot meet a damaged copy. */
   get isIntact() {
     return !this.mayBeLost && this.damagedOn.size === 0;
+  }
+
+  /** The file of single-file content in the data directory or backup `dir`. */
+  fileIn(dir) {
+    return join(dir, 'blobs', this.hash.slice(0, 2), `${this.hash}.data`);
+  }
+
+  isStoredIn(dir) {
+    return existsSync(this.fileIn(dir)) && readFileSync(this.fileIn(dir)).equals(this.data);
   }
 
   isNamedIn(text) {

@@ -46,7 +46,9 @@ export class Images {
     'images add': [10, (draw) => this.#add(draw)],
     'images add --copies': [3, (draw) => this.#add(draw, draw.pick([2, 'all']))],
     'images promote': [8, (draw) => this.#promote(draw)],
-    'images promote --wait': [4, (draw) => this.#promoteAndWait(draw)],
+    'images promote --wait': [4, (draw) => this.#promoteAndWait(draw, 1)],
+    'twin promotions': [2, (draw) => this.cluster.isHealthy && this.#promoteAndWait(draw, 2)],
+    'roll back after a killed preload': [2, (draw) => this.#rollBackAfterPreload(draw)],
     'images rollback': [2, (draw) => this.#rollBack(draw)],
     'images rm': [3, (draw) => this.#remove(draw)],
     'images rm CHANNEL': [0.5, (draw) => this.#removeChannel(draw)],
@@ -145,9 +147,9 @@ export class Images {
   }
 
   /** A build job takes the next number that its node knows, which may exist elsewhere. */
-  async #add(draw, copies) {
+  async #add(draw, copies, name = draw.pick(this.names)) {
     const { cluster } = this;
-    const [node, name] = [cluster.pick(draw, cluster.members), draw.pick(this.names)];
+    const node = cluster.pick(draw, cluster.members);
     if (!node) return false;
     const latest = this.versions.findLast((version) => version.name === name);
     const isUnknown = latest?.contents.length < 2 && !latest.isListed &&
@@ -192,40 +194,71 @@ export class Images {
     if (!content.version.isRequired) register.write(null, false);
   }
 
-  async #promote(draw) {
+  async #promote(draw, version = draw.recent(this.required.slice(-3)), channel = draw.pick(CHANNELS)) {
     const { cluster } = this;
-    const [node, version] = [cluster.pick(draw, cluster.members), draw.recent(this.required.slice(-3))];
+    const node = cluster.pick(draw, cluster.members);
     if (!node || !version) return false;
-    const channel = draw.pick(CHANNELS);
     this.#recordMove(this.channel(`${version.name}:${channel}`), version.contents, await cluster.run(node,
       ['images', 'promote', version.ref, channel, '--json', ...this.signing(version.name)], this.accessTo(version, node)));
     return true;
   }
 
-  async #promoteAndWait(draw) {
+  /** A wait can fail after the move, which the output then shows. */
+  #recordWait(register, candidates, done) {
+    if (!/was not moved/.test(done.err)) this.#recordMove(register, candidates, { ...done, isOk: done.isOk || done.out !== '' });
+  }
+
+  /** `jobs` commands run at the same time. */
+  async #promoteAndWait(draw, jobs) {
     const { cluster, rollouts } = this;
-    const node = cluster.pick(draw, cluster.members);
+    const nodes = Array.from({ length: jobs }, () => cluster.pick(draw, cluster.members));
     const version = draw.recent(this.required.filter(({ name }) => rollouts.names.includes(name)).slice(-3));
-    if (!node || !version) return false;
+    if (!nodes[0] || !version) return false;
     if (cluster.isHealthy && draw.chance(0.7)) await cluster.converge();
-    const done = await rollouts.runWait(node, version.name, ['images', 'promote', version.ref, 'stable', '--json',
-      draw.pick(['--wait', '--preload']), ...this.signing(version.name)], version.contents);
-    // A wait can fail after the move, which the output then shows.
-    if (!/was not moved/.test(done.err))
-      this.#recordMove(this.channel(`${version.name}:stable`), version.contents, { ...done, isOk: done.isOk || done.out !== '' });
+    const args = ['images', 'promote', version.ref, 'stable', '--json', draw.pick(['--wait', '--preload']),
+      ...this.signing(version.name)];
+    const results = await Promise.all(nodes.map((node) => rollouts.runWait(draw, node, version.name, args, version.contents)));
+    // Twins make one move, so a rollback undoes both.
+    for (const done of results.every(({ isOk }) => isOk) ? [results[0]] : results)
+      this.#recordWait(this.channel(`${version.name}:stable`), version.contents, done);
     return true;
   }
 
-  async #rollBack(draw) {
-    const { cluster } = this;
-    const [node, [ref, register] = []] = [cluster.pick(draw, cluster.members), draw.pick(this.#channelsOf())];
+  /** The content to which a rollback must move a channel; undefined if the rollback may fail. */
+  #rollbackTarget({ previous }) {
+    return previous?.version.isReadable && previous.version.content === previous ? previous : undefined;
+  }
+
+  async #rollBack(draw, [ref, register] = draw.pick(this.#channelsOf()) ?? []) {
+    const { cluster, rollouts } = this;
+    const node = cluster.pick(draw, cluster.members);
     if (!node || !ref) return false;
-    const { previous } = register;
-    const isCertain = previous?.version.isReadable && previous.version.content === previous;
-    const done = await cluster.run(node, ['images', 'rollback', ref, '--json', ...this.signing(ref.split(':')[0])],
-      isCertain ? this.accessTo(previous.version, node) : { mayFail: true });
-    this.#recordMove(register, isCertain ? [previous] : register.since(0).filter(Boolean), done);
+    const [[name, channel], target] = [ref.split(':'), this.#rollbackTarget(register)];
+    const args = ['images', 'rollback', ref, '--json', ...this.signing(name)];
+    const done = target && channel === 'stable' && rollouts.names.includes(name) && draw.chance(0.7)
+      ? await rollouts.runWait(draw, node, name, [...args, draw.pick(['--wait', '--wait', '--preload'])], [target])
+      : await cluster.run(node, args, target ? this.accessTo(target.version, node) : { mayFail: true });
+    if (done.isOk && done.out === '') throw new Violation(8, 'a rollback does not move its channel', done.summary);
+    this.#recordWait(register, target ? [target] : register.since(0).filter(Boolean), done);
     return true;
+  }
+
+  /** The step adds the versions that it needs: up to two for the channel's history, and one for the preload. */
+  async #rollBackAfterPreload(draw) {
+    const { cluster, rollouts } = this;
+    const name = draw.pick(rollouts.names);
+    if (!name || !cluster.isHealthy || rollouts.targetsOf(name).certain.length < 2) return false;
+    const [ref, register] = [`${name}:stable`, this.channel(`${name}:stable`)];
+    for (let moves = 0; moves <= 2; moves++) {
+      await this.#add(draw, undefined, name);
+      const version = this.versions.findLast((each) => each.name === name);
+      if (!version.isReadable) return false;
+      await cluster.converge();
+      if (this.#rollbackTarget(register))
+        return await rollouts.killPreload(draw.pick(cluster.members), version) && this.#rollBack(draw, [ref, register]);
+      await this.#promote(draw, version, 'stable');
+    }
+    return false;
   }
 
   #recordDeletion(version) {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, openSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { clusterOf, keysOf } from '../../../node/lib/cluster.mjs';
@@ -13,12 +13,6 @@ import { mentions, Violation } from './violation.mjs';
 const MAX_NODES = 5;
 /** An operator interrupts a drain that may be blocked after this time. */
 const DRAIN_MS = 20_000;
-
-const fileOf = (dir, { hash }) => join(dir, 'blobs', hash.slice(0, 2), `${hash}.data`);
-
-function hasGoodCopy(dir, content) {
-  return existsSync(fileOf(dir, content)) && readFileSync(fileOf(dir, content)).equals(content.data);
-}
 
 export class Machines {
   commands = {
@@ -301,9 +295,9 @@ export class Machines {
     if (!done.isOk && !earlier) return;
     const after = await tagged();
     const erased = earlier?.contents.find((content) => content.damagedOn.has(node) &&
-      before.includes(content.hash) && after.includes(content.hash) && !hasGoodCopy(dir, content));
+      before.includes(content.hash) && after.includes(content.hash) && !content.isStoredIn(dir));
     if (erased) cluster.report(new Violation(1, 'a backup erases its good copy', `${erased}; ${done.summary}`));
-    this.#backups.set(node, { dir, contents: this.#singleFiles().filter((content) => hasGoodCopy(dir, content)) });
+    this.#backups.set(node, { dir, contents: this.#singleFiles().filter((content) => content.isStoredIn(dir)) });
   }
 
   /** One node, or all of them as in a nightly job. */
@@ -328,11 +322,11 @@ export class Machines {
     const { node } = draw.pick(copies.filter((copy) => content.isKept(copy))) ?? {};
     const [isDeleted, isVerified] = [draw.chance(0.4), draw.chance(0.5)];
     const offset = draw.between(0, content.data.length - 1);
-    if (!node || !existsSync(fileOf(node.dir, content))) return false;
+    if (!node || !existsSync(content.fileIn(node.dir))) return false;
     if (isDeleted) {
-      rmSync(fileOf(node.dir, content));
+      rmSync(content.fileIn(node.dir));
     } else {
-      const fd = openSync(fileOf(node.dir, content), 'r+');
+      const fd = openSync(content.fileIn(node.dir), 'r+');
       writeSync(fd, Buffer.from([content.data[offset] ^ 1]), 0, 1, offset);
       closeSync(fd);
     }

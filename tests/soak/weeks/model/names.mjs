@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 
 import { writeFiles } from '../../../node/lib/content.mjs';
 import { digest, digests, digestsIn } from '../content.mjs';
+import { isNotFound } from './cluster.mjs';
 import { Content } from './content.mjs';
 import { withEviction } from './space.mjs';
 import { Violation } from './violation.mjs';
@@ -27,7 +28,8 @@ export class Names {
     untag: [0.5, (draw) => this.#untag(draw)],
     'prune --untagged': [0.5, (draw) => this.#pruneUntagged(draw)],
   };
-  /** Oldest first. Each is a Content with `owner`, `begin` and `end` (of its command), and `isDeleted`. */
+  /** Oldest first. Each is a Content with `owner`, `begin` and `end` (of its command), `isDeleted`,
+   * and `mayPostdateBackup`, if its owner has been restored since. */
   #versions = [];
   /** The version that each mirror has. */
   #mirrors = new Map();
@@ -132,14 +134,15 @@ export class Names {
     const version = this.#pickOwned(draw, this.contents());
     if (!version) return false;
     version.isDeleted = true;
-    return this.cluster.run(version.owner, ['rm', '--force', version.hash]);
+    return this.cluster.run(version.owner, ['rm', '--force', version.hash],
+      { mayFail: (version.mayPostdateBackup || version.damagedOn.has(version.owner)) && isNotFound });
   }
 
   async #untag(draw) {
     const version = this.#pickOwned(draw, this.contents().filter(({ name }) => name === TAG));
     if (!version) return false;
     version.isDeleted = true;
-    return this.cluster.run(version.owner, ['untag', TAG]);
+    return this.cluster.run(version.owner, ['untag', TAG], { mayFail: version.mayPostdateBackup && isNotFound });
   }
 
   async #pruneUntagged(draw) {
@@ -153,6 +156,10 @@ export class Names {
         version.isDeleted = !done.isOk || done.out.includes(version.hash);
     }
     return true;
+  }
+
+  forgetNode(node) {
+    for (const version of this.#versions) if (version.owner === node) version.mayPostdateBackup = true;
   }
 
   /** Another node may have given the tag to other content. */

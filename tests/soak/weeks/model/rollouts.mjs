@@ -4,13 +4,13 @@ import assert from 'node:assert/strict';
 
 import { isNotFound } from './cluster.mjs';
 import { Register } from './register.mjs';
-import { Violation } from './violation.mjs';
+import { Tolerance } from './tolerance.mjs';
 
 const TAG = 'image-rollout:';
 
 export class Rollouts {
   commands = {
-    'images rollout': [3, (draw) => this.#create(draw)],
+    'images rollout': [6, (draw) => this.#create(draw)],
     'images rollout --pause': [1, (draw) => this.#change(draw, '--pause', { paused: true })],
     'images rollout --resume': [2, (draw) => this.#change(draw, '--resume', { paused: null })],
     'images rollout --remove': [0.5, (draw) => this.#change(draw, '--remove', { role: null, paused: null })],
@@ -35,7 +35,7 @@ export class Rollouts {
 
   async #create(draw) {
     const { cluster } = this;
-    const [node, name, role] = [cluster.pick(draw, cluster.members), draw.pick(this.images.names), draw.pick(['all', 'hv'])];
+    const [node, name, role] = [cluster.pick(draw, cluster.members), draw.pick(this.images.names), draw.pick(['all', 'all', 'hv'])];
     if (!node) return false;
     const done = await cluster.run(node,
       ['images', 'rollout', `${name}:stable`, ...role === 'all' ? ['--all'] : ['--where', 'role=hv']]);
@@ -55,7 +55,7 @@ export class Rollouts {
   }
 
   /** The nodes that each node must regard as targets, and those that some node may regard as targets. */
-  #targetsOf(name) {
+  targetsOf(name) {
     const { nodes, convergedAt } = this.cluster;
     const matches = (node) => this.#rules.get(name).role.since(convergedAt).flatMap((role) =>
       this.labels.roleOf(node).since(convergedAt).map((own) => role === 'all' || (role !== null && role === own)));
@@ -67,20 +67,56 @@ export class Rollouts {
     return this.#rules.get(name).paused.since(this.cluster.convergedAt).includes(true);
   }
 
+  /** Whether `node` can wait successfully until the targets of `name` have one of `contents`. */
+  async #canDeliver(node, name, contents, tolerance) {
+    const { cluster, images } = this;
+    const { certain, possible } = this.targetsOf(name);
+    const doubtful = possible.filter((target) => target.quota > 0 || target.isDown);
+    if (certain.length === 0 || this.#mayBePaused(name) || doubtful.length > tolerance.among(certain.length) ||
+      !contents.every((content) => content?.isIntact && content.version.isReadable && images.isKnown(content.version, node)))
+      return false;
+    return cluster.isHealthy || (await cluster.survivesOutage(node) &&
+      [...await cluster.survey(contents)].every(([content, copies]) => copies.some(content.isKept)));
+  }
+
   /** Run the command `args`, which waits until the targets of `name` have one of `contents`. */
-  async runWait(node, name, args, contents) {
+  async runWait(draw, node, name, args, contents) {
     const { cluster } = this;
-    const { certain, possible } = this.#targetsOf(name);
-    const mustSucceed = cluster.isHealthy && certain.length > 0 && !this.#mayBePaused(name) &&
-      possible.every(({ quota }) => quota === 0) &&
-      contents.every((content) => content?.isIntact && content.version.isReadable && this.images.isKnown(content.version, node));
-    const done = await cluster.run(node, [...args, ...cluster.timeout(mustSucceed)], { mayFail: !mustSucceed });
+    const tolerance = draw.chance(cluster.isHealthy ? 0.3 : 0.7) ? Tolerance.draw(draw) : new Tolerance();
+    const mustSucceed = await this.#canDeliver(node, name, contents, tolerance);
+    const done = await cluster.run(node, [...args, ...tolerance.args, ...cluster.timeout(mustSucceed)],
+      { mayFail: !mustSucceed, despiteOutage: true });
     if (!done.isOk || contents.some((content) => content && !(content.isIntact && content.version.isReadable))) return done;
+    const { certain, possible } = this.targetsOf(name);
     const holders = [...(await cluster.survey(contents.filter(Boolean))).values()].flat().map((copy) => copy.node);
-    const lacking = certain.filter((target) => !target.isDown && !holders.includes(target));
-    if (lacking.length > 0)
-      throw new Violation(8, 'a wait succeeds without all targets', `${lacking.map((each) => each.name)}; ${done.summary}`);
+    const hasContent = (target) => target.isDown ? contents.some((content) => content?.isStoredIn(target.dir)) : holders.includes(target);
+    tolerance.verify(done, certain.filter((target) => !hasContent(target)), possible.length);
     return done;
+  }
+
+  /** Kill a job while it preloads `version`, which a pause keeps from some target. Returns false if the job
+   * could finish, and is therefore not started. */
+  async killPreload(node, version) {
+    const { cluster, images } = this;
+    const { name, content } = version;
+    const rule = this.#rules.get(name);
+    const isLacking = () => this.targetsOf(name).certain.some((target) => target.quota === 0 && !content.isStoredIn(target.dir));
+    const steer = async (option, paused) => {
+      await cluster.enforce(node, ['images', 'rollout', `${name}:stable`, option]);
+      rule.paused.write(paused, true);
+      await cluster.converge();
+    };
+    if (!isLacking()) return false;
+    await steer('--pause', true);
+    const args = ['images', 'promote', version.ref, 'stable', '--preload', ...images.signing(name)];
+    const job = node.spawn(args);
+    await cluster.eventually(6, 'a preload does not start', async () =>
+      assert.ok(job.exitCode !== null || (await node.api('GET', `/images/${name}/stable/rollout`)).preloading));
+    cluster.note((await cluster.finish(`${node.name}: firn ${args.join(' ')}`, job, 0)).summary);
+    // The targets may have fetched the version as a replica meanwhile.
+    if (!isLacking()) images.channel(`${name}:stable`).write(content, false);
+    await steer('--resume', null);
+    return true;
   }
 
   async #wait(draw) {
@@ -88,7 +124,7 @@ export class Rollouts {
     const [node, name] = [cluster.pick(draw), draw.pick(this.names)];
     if (!name) return false;
     if (cluster.isHealthy && draw.chance(0.7)) await cluster.converge();
-    return this.runWait(node, name, ['images', 'rollout', `${name}:stable`, '--wait'],
+    return this.runWait(draw, node, name, ['images', 'rollout', `${name}:stable`, '--wait'],
       this.images.channel(`${name}:stable`).since(cluster.convergedAt));
   }
 
@@ -108,7 +144,7 @@ export class Rollouts {
 
   /** A target with a quota may lack the space. */
   async #checkTargets(name) {
-    const { certain, possible } = this.#targetsOf(name);
+    const { certain, possible } = this.targetsOf(name);
     const contents = this.images.channel(`${name}:stable`).possible;
     const isDue = !this.#mayBePaused(name) && contents.every((content) => content?.version.isReadable && !content.mayBeLost);
     for (const node of this.cluster.nodes) {

@@ -1,5 +1,6 @@
 // One round of the model: a new cluster, a drawn sequence of steps, and the deletion of everything.
 
+import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,6 +16,7 @@ import { Machines } from './machines.mjs';
 import { Names } from './names.mjs';
 import { Outages } from './outages.mjs';
 import { Overlays } from './overlays.mjs';
+import { Releases } from './releases.mjs';
 import { Replicas } from './replicas.mjs';
 import { Rollouts } from './rollouts.mjs';
 import { Space } from './space.mjs';
@@ -63,23 +65,24 @@ class Round {
     const images = this.#images = new Images(cluster, draw.pick([['os'], ['os'], ['signed'], ['os', 'signed']]),
       () => this.outages.restartAll());
     images.overlays = new Overlays(cluster, images);
-    const labels = new Labels(cluster);
+    const [labels, configs] = [new Labels(cluster), new Configs(cluster)];
     images.replicas = new Replicas(cluster, images);
     images.rollouts = new Rollouts(cluster, images, labels);
     const loads = [[0.8, images, images.replicas], [0.5, images, images.overlays], [0.4, new Names(cluster)],
-      [0.4, new Configs(cluster)], [0.3, new Keys(cluster)], [0.3, new Documents(cluster)],
-      [0.5, images, images.rollouts, labels]];
+      [0.5, configs, new Releases(cluster, configs)], [0.3, new Keys(cluster)], [0.3, new Documents(cluster)],
+      [0.7, images, images.rollouts, labels]];
     const subjectsOf = (list) => [...new Set(list.flatMap(([, ...subjects]) => subjects))];
     // Most faults need a few particular commands in a row. A round therefore omits some subjects and
     // commands, and favours others. The first command of a load creates its content.
     const isRequired = ({ commands }) => run.required.some((name) => name in commands);
-    const drawn = subjectsOf(loads.filter((load) => draw.chance(load[0]) || isRequired(load.at(-1))));
-    const used = drawn.length > 0 ? drawn : [images];
+    const drawn = subjectsOf(loads.filter(([chance]) => draw.chance(chance)));
+    const used = subjectsOf(loads).filter((load) => (drawn.length > 0 ? drawn : [images]).includes(load) || isRequired(load));
     this.subjects = [...subjectsOf(loads), this.space, this.machines];
     this.commands = [...used, this.space, this.outages, this.machines].flatMap((subject) =>
       Object.entries(subject.commands).map(([name, [weight, action]], i) => ({ name, action,
         isLoad: used.includes(subject),
         weight: weight * draw.pick((i === 0 && used.includes(subject)) || run.required.includes(name) ? [1] : [0, 1, 1, 3]) })));
+    for (const kind of run.required) assert.ok(this.commands.some(({ name }) => name === kind), `no step is named "${kind}"`);
   }
 
   #draw(...path) {
@@ -107,7 +110,7 @@ class Round {
     await cluster.converge();
     if (isPruned) await this.space.pruneAll();
     const serial = this.#checks++;
-    await allOf(this.subjects.map((subject, i) => subject.check(this.#draw('check', serial, i), isFinal)));
+    await allOf(this.subjects.map((subject, i) => subject.check?.(this.#draw('check', serial, i), isFinal)));
     cluster.note('the check passes');
     this.#count('checks');
   }

@@ -9,7 +9,7 @@ const INVARIANTS = {
   5: 'When everything is deleted, all space returns.',
   6: 'A valid command succeeds on a healthy cluster. The client never crashes or hangs.',
   7: 'Replicas, rollouts and labels are as the commands have requested.',
-  8: 'A release succeeds only if its hosts have the content.',
+  8: 'A release succeeds only if its hosts have the content, except for tolerated ones. A rollback wins.',
 };
 
 export class Violation extends Error {
