@@ -227,8 +227,11 @@ static enum err sign_target(const struct signer *signer, const char *name,
     if (target == NULL) {
         err_set(em,
                 "The configuration %s has no %s revision with a trusted "
-                "signature. See `firn publish --history %s`.",
-                name, revision != 0 ? "such" : "earlier", name);
+                "signature%s. See `firn publish --history %s`.",
+                name, revision != 0 ? "such" : "earlier",
+                revision != 0 ? ""
+                              : ", except for rejected or rolled back ones",
+                name);
         return ERR_NOT_FOUND;
     }
     if (!signer_recognizes(signer, &s, target)) {
