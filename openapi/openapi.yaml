@@ -9681,7 +9681,7 @@ components:
         failed: {type: integer, minimum: 0}
     Rollout:
       type: object
-      description: The delivery of a channel or a revision. The fields from `channel` to `preloading` are those of an image, and the next six those of a configuration.
+      description: The delivery of a channel or a revision. The fields from `channel` to `preloading` are those of an image, and the next seven those of a configuration.
       required: [kind, name, state, paused, stuck, outcome, summary, message, counts, remaining_s]
       properties:
         kind: {type: string, enum: [image, config], readOnly: true}
@@ -9727,6 +9727,7 @@ components:
         attended: {type: boolean, readOnly: true, description: "A job has polled the preload in the last five seconds. A job is a `GET` with `version` and without `hash`, or a change with `wait`."}
         polled_ms: {type: [integer, "null"], readOnly: true, description: The milliseconds since that poll.}
         preloading: {type: boolean, readOnly: true, description: "The channel does not point at `version` yet."}
+        rollback_to: {type: [integer, "null"], readOnly: true, description: The revision that a rollback would restore by default.}
         rollback: {type: boolean, readOnly: true, description: The revision restores an earlier one.}
         revision: {type: integer, minimum: 1, readOnly: true}
         staged: {type: boolean, readOnly: true, description: The revision is not the current one yet.}

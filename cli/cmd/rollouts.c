@@ -90,10 +90,14 @@ static void add_next_steps(const json_t *rollout, struct errmsg *em)
     if (json_is_true(json_object_get(rollout, "staged")))
         err_set(em, "%s\nTo continue:  firn publish --resume %s", em->text,
                 name);
-    /* A second rollback would go further back. */
-    if (api_flag(rollout, "staged") || !api_flag(rollout, "rollback"))
-        err_set(em, "%s\nTo roll back: firn publish --rollback %s", em->text,
-                name);
+    /* A second rollback would go further back, unless it names its revision. */
+    if (json_is_null(json_object_get(rollout, "rollback_to")) ||
+        (api_flag(rollout, "rollback") && !api_flag(rollout, "staged")))
+        return;
+    err_set(em, "%s\nTo roll back: firn publish --rollback %s", em->text, name);
+    if (api_u64(rollout, "rollback_to", 0) > 0)
+        err_set(em, "%s %" PRIu64, em->text,
+                api_u64(rollout, "rollback_to", 0));
 }
 
 void rollout_print_warnings(const json_t *rollout)
@@ -111,10 +115,20 @@ void rollout_note_summary(const struct cli *c, const json_t *rollout)
 {
     struct errmsg steps = {0};
     char *rest = steps.text;
+    const json_t *target;
     const char *line;
+    size_t i;
 
     fflush(stdout);
     note_progress(c, rollout);
+    json_array_foreach(json_object_get(rollout, "targets"), i, target)
+    {
+        const char *reason = api_str(target, "reason");
+
+        if (api_flag(target, "stalled") && has(rollout, "kind", "config"))
+            cli_note(c, "%s: %.*s", name_of(target), (int)strcspn(reason, "\n"),
+                     reason);
+    }
     add_next_steps(rollout, &steps);
     while ((line = strsep(&rest, "\n")) != NULL)
         if (*line != '\0')
@@ -279,6 +293,15 @@ static void note_success(const struct cli *c, const json_t *rollout)
             ignored, ignored == 1 ? "follower runs" : "followers run");
 }
 
+/* Only a preload ends with its job. */
+static void add_continuation(const json_t *rollout, struct errmsg *em)
+{
+    if (rollout != NULL && !api_flag(rollout, "preloading") &&
+        !api_flag(rollout, "paused"))
+        err_set(em, "%s%sThe rollout continues without this command.", em->text,
+                *em->text != '\0' ? "\n" : "");
+}
+
 enum err rollout_wait(struct cli *c, const struct path *path,
                       struct rollout_wait *w, struct errmsg *em)
 {
@@ -290,6 +313,8 @@ enum err rollout_wait(struct cli *c, const struct path *path,
     path_query(&p, "allow_offline", w->allows_offline ? "true" : NULL);
     path_query(&p, "tolerate", w->tolerate);
     e = poll_rollout(c, &p, w, &rollout, em);
+    if (e == ERR_CANCELLED)
+        add_continuation(rollout, em);
     if (e != ERR_OK)
         return e;
     if (has(rollout, "outcome", "success")) {
@@ -300,11 +325,19 @@ enum err rollout_wait(struct cli *c, const struct path *path,
     e = has(rollout, "outcome", "open") ? ERR_TIMEOUT : ERR_CONFLICT;
     err_set(em, "%s%s", e == ERR_TIMEOUT ? "The wait has timed out. " : "",
             api_str(rollout, "summary"));
+    if (e == ERR_TIMEOUT)
+        add_continuation(rollout, em);
     if (e == ERR_TIMEOUT && count(rollout, "offline") > 0 && !w->allows_offline)
-        err_set(em,
-                "%s\n--allow-offline does not wait for offline targets, and "
-                "--tolerate N not for N hosts.",
+        err_set(em, "%s\n--allow-offline does not wait for offline targets.",
                 em->text);
+    if (count(rollout, "done") > 0 &&
+        json_object_get(rollout, "tolerated") != NULL &&
+        count(rollout, "offline") + count(rollout, "failed") > 0 &&
+        !api_flag(rollout, "staged"))
+        err_set(em,
+                "%s\nThe wait tolerates %" PRIu64
+                " of the hosts; see --tolerate.",
+                em->text, api_u64(rollout, "tolerated", 0));
     add_next_steps(rollout, em);
     return e;
 }

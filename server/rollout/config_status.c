@@ -211,6 +211,7 @@ enum err config_status_read(struct rollouts *r, const struct follower_list *l,
 
     out->revision = newest->number;
     out->is_rollback = newest->rollback_of != 0;
+    out->rollback_to = config_record_previous(&c->record);
     out->hash = newest->hash;
     out->bytes = newest->bytes;
     out->release = c->stored.release;

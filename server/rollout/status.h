@@ -38,6 +38,7 @@ struct rollout_status {
     struct hash hash; /* of the content; zero: unknown */
     uint64_t bytes;
     uint64_t revision;      /* of a configuration */
+    uint64_t rollback_to;   /* config_record_previous() */
     struct release release; /* zeroed if the content has none */
     unsigned stages;        /* as expected; 0 unless the release is staged */
     /* The client waits for an earlier release, which has ended in this state. */

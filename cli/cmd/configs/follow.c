@@ -110,7 +110,7 @@ static const struct opt follow_options[] = {
     {"exec", 0, "COMMAND", OPT_NOTHING, "run this after the check has passed"},
     {"health", 0, "COMMAND", OPT_NOTHING,
      "test the service before and after a change"},
-    {"health-grace", 0, "DURATION", OPT_NOTHING,
+    {"health-grace", 0, "TIME", OPT_NOTHING,
      "let the service take this long to start (0)"},
     {"timeout", 0, "SECONDS", OPT_NOTHING,
      "end a command that has run this long (60)"},

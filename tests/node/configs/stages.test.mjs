@@ -54,7 +54,7 @@ describe('stages', { concurrency: 3 }, () => {
     await untilTargets(hub, 3);
     const { err } = await hub.fails(publish('bad', ...staged, '--wait'), code.failed,
       /has halted\. h0: .*--health.*returned to revision 1/);
-    assert.match(err, /h1: its stage has not started[^]*--resume app[^]*--rollback app/);
+    assert.match(err, /h1: its stage has not started[^]*--resume app[^]*--rollback app 1/);
     assert.deepEqual(followers.map(({ runs }) => runs()), [['one', 'bad', 'one'], ['one'], ['one']]);
     assert.equal(await readAt(hub, 'app'), 'one', 'late followers get the completed revision');
     assert.match((await hub.succeed(['publish', '--status', 'app'])).err, /has halted[^]*--resume/);
