@@ -6,6 +6,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 
+import { succeed } from '../lib/cli.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
 const INSTALLER = fs.readFileSync(new URL('../../../packaging/bundle/install', import.meta.url));
@@ -20,7 +21,7 @@ case $* in
 *is-enabled*) test -e "$STATE/enabled" ;;
 *is-active*) for unit; do :; done; grep -qsx "$unit" "$STATE/active" ;;
 *StatusText*) cat "$STATE/status" ;;
-*show-environment*) ;;
+*show-environment* | *reset-failed*) ;;
 *" enable "*) touch "$STATE/enabled"; echo "$*" >>"$STATE/calls" ;;
 *) echo "$*" >>"$STATE/calls" ;;
 esac
@@ -76,6 +77,7 @@ function busyboxRoot(t, { systemd = true } = {}) {
   const libraries = spawnSync('ldd', [busybox], { encoding: 'utf8' }).stdout.match(/\/\S+/g) ?? [];
   for (const path of libraries) write(dir, { [path]: fs.readFileSync(path) });
   write(dir, { 'bin/busybox': fs.readFileSync(busybox), 'dev/null': '', 'usr/local/bin/other': '' });
+  fs.mkdirSync(join(dir, 'tmp'));
   for (const name of execFileSync(busybox, ['--list'], { encoding: 'utf8' }).match(/.+/g)) {
     if (name !== 'busybox') fs.symlinkSync('busybox', join(dir, 'bin', name));
   }
@@ -129,6 +131,67 @@ test('the installer creates the settings directory, and an upgrade keeps its mod
   root.run('chmod 700 /etc/firn; /2/install');
   assert.equal(root.mode('etc/firn'), 0o700);
 });
+
+test('one command sets up a host with its followers, and waits for the join', asRoot, (t) => {
+  const root = busyboxRoot(t);
+  const client = (state) => ({ '1/bin/firn': `#!/bin/sh\necho '{"join":{"state":"${state}"}}'` });
+  write(root.dir, { ...client('joined'), '1/share/firn/follow/nginx.env': 'FOLLOW_PATH=/a\n',
+    'my files/app.env': 'FOLLOW_PATH=/b\n', 'empty.env': '' });
+  const command = '/1/install --join - --wait --label a=b --follow nginx --follow "my files/app.env" <invitation';
+  for (const [option, message] of [['other', /not a file/], ['empty.env', /FOLLOW_PATH/], ['a@b', /name of/]]) {
+    assert.match(root.run(`${command} --follow ${option}`, 1), message);
+  }
+  assert.match(root.run(`${command} --no-start`, 2), /--wait needs/);
+  root.run('test ! -e /etc/firn');
+
+  assert.match(root.run(command), /has joined/);
+  assert.deepEqual(root.calls().slice(3), ['enable', 'restart'].flatMap((verb) =>
+    ['firnd', 'firn-follow@nginx', 'firn-follow@app'].map((unit) => `--system ${verb} ${unit}.service`)));
+  const followers = () => ['nginx', 'app'].map((name) => root.read(`etc/firn/follow/${name}.env`));
+  assert.deepEqual(followers(), ['FOLLOW_PATH=/a\n', 'FOLLOW_PATH=/b\n']);
+  assert.equal(root.read('etc/firn/join'), INVITATION);
+  assert.match(root.read('etc/firn/firn.yaml'), /^node.labels: \['a=b'\]/);
+
+  write(root.dir, { ...client('ignored'), 'etc/firn/follow/nginx.env': 'FOLLOW_PATH=/own\n',
+    'my files/app.env': 'FOLLOW_PATH=/c\n' });
+  assert.match(root.run(command, 1), /has not joined/);
+  assert.deepEqual(followers(), ['FOLLOW_PATH=/own\n', 'FOLLOW_PATH=/c\n']);
+});
+
+test('labels and publishers are validated, and the settings of the administrator remain',
+  { skip: fs.existsSync('/usr/bin/firnd') && 'the package is installed' }, async (t) => {
+    const dir = tempDir(t);
+    const env = { ...process.env, HOME: dir, STATE: `${dir}/state`, PATH: `${dir}/tools:/usr/bin:/bin` };
+    const user = host(dir, (command) => spawnSync('sh', ['-c', command], { cwd: dir, env, encoding: 'utf8' }));
+    const own = 'node:\n  name: attic\n# no line feed';
+    // With this `id`, root too installs into the home directory.
+    write(dir, { 'tools/systemctl': SYSTEMCTL, 'tools/id': `#!/bin/sh\necho ${NOBODY}`, 'own.yaml': own,
+      '1/bin/firnd': '#!/bin/sh\nexec "$FIRND" "$@"' });
+    user.run('mkdir -p .config/firn; ln -s ~/own.yaml .config/firn/firn.yaml');
+    const key = (await succeed(['publisher', 'new', 'ci.key'], { cwd: dir })).out.trim();
+    await succeed(['cluster', 'prepare', 'fleet'], { cwd: dir });
+    const invitation = user.read('fleet/invitation').trim();
+    const command = `1/install --join ${invitation} --label role=hv --label=site=a --publisher 'ci ${key} *'`;
+    const state = () => [user.read('own.yaml'), user.mode('own.yaml'), user.read('.config/firn/join')];
+    const trust = `trust.publishers: ['ci ${key} *'] # set by the installer\n`;
+    const expected = [`${own}\nnode.labels: ['role=hv', 'site=a'] # set by the installer\n${trust}`, 0o600,
+      `${invitation}\n`];
+
+    for (const again of [command, command, '1/install']) {
+      user.run(again);
+      assert.deepEqual(state(), expected);
+    }
+    for (const [option, message] of [['--label "it\'s"', /not a label/], ['--publisher "ci KEY *"', /public key/],
+      [`--label a=b --join ${invitation.slice(0, 40)}`, /not a complete invitation/]]) {
+      assert.match(user.run(`1/install ${option}`, 1), message);
+      assert.deepEqual([state(), user.calls()], [expected, []]);
+    }
+    user.run('1/install --label role=web');
+    assert.equal(user.read('own.yaml'), `${own}\n${trust}node.labels: ['role=web'] # set by the installer\n`);
+    write(dir, { 'own.yaml': 'node: {labels: {rack: b}}' });
+    assert.match(user.run(command, 1), /node.labels is set twice. Remove it/);
+    assert.equal(user.read('own.yaml'), 'node: {labels: {rack: b}}');
+  });
 
 test('an upgrade restarts neither a disabled service nor the mount of 0.3.0', asRoot, (t) => {
   const root = busyboxRoot(t);
