@@ -99,7 +99,10 @@ describe('host reports', { concurrency: 2 }, () => {
 
   test('a host with a full disk fails the release, serves its version, and catches up', async (t) => {
     const disk = SmallDisk.create(t, 128 << 20);
-    if (!disk) return t.skip('nothing can be mounted here');
+    if (!disk) {
+      t.skip('nothing can be mounted here');
+      return;
+    }
     const ci = newPublisher(t);
     const env = { FIRN_SIGNING_KEY: ci.text };
     const [hub] = await startCluster(t, 1);
