@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 
-import { code } from '../../../node/lib/cli.mjs';
+import { code, lines } from '../../../node/lib/cli.mjs';
 import { writeFiles } from '../../../node/lib/content.mjs';
 import { digests, digestsIn } from '../content.mjs';
 import { isNotFound } from './cluster.mjs';
@@ -48,7 +48,7 @@ export class Configs {
       this.#history.delete(Math.min(...this.#history.keys()));
       return;
     }
-    const { revision, hash } = JSON.parse(done.out);
+    const [{ revision, hash }] = lines(done.out);
     content.hash ??= hash;
     if (hash !== content.hash) throw new Violation(2, 'a revision has other content than was chosen', done.summary + done.out);
     this.#history.set(revision, content);
