@@ -24,7 +24,7 @@ export class Overlays {
     'rename an overlay': [2, (draw) => this.#onOverlay(draw, (overlay) => this.#rename(draw, overlay))],
     'delete an overlay': [1, (draw) => this.#onOverlay(draw, (overlay) => this.#delete(overlay))],
   };
-  /** Each is { node, path, base, bytes, isKnown, isAtRisk }. `isKnown`: all members have learnt of the
+  /** Each is { node, path, base, bytes, isKnown, isAtRisk, isMoved }. `isKnown`: all members have learnt of the
    * registration. `isAtRisk`: the base was deleted before that. */
   #overlays = [];
   #bases = new Set(); // the hashes of all bases so far
@@ -114,11 +114,16 @@ export class Overlays {
   }
 
   /** The new version must have the bytes that the VM sees. */
-  async #publish({ node, path, base, bytes }, mayFail = !base.isIntact) {
+  async #publish({ node, path, base, bytes, isMoved }, mayFail = !base.isIntact) {
     const { cluster, images } = this;
     const version = images.nextVersion(base.version.name);
-    const done = await cluster.run(node,
-      ['images', 'commit', path, version.ref, '--json', ...images.signing(version.name)], { mayFail });
+    const args = ['images', 'commit', path, version.ref, '--json', ...images.signing(version.name)];
+    let done = await cluster.run(node, args, { mayFail: mayFail || (isMoved && isNotFound) });
+    // A node finds a renamed file only at its next check, and never in another folder. The error advises this remedy.
+    if (isMoved && isNotFound(done) && base.version.isReadable && base.version.content === base) {
+      await cluster.run(node, ['images', 'overlay', '--register', base.name, path], { mayFail });
+      done = await cluster.run(node, args, { mayFail });
+    }
     const content = images.recordAdd(version, bytes, done);
     if (!done.isOk) return;
     const out = cluster.newPath('out');
@@ -161,7 +166,7 @@ export class Overlays {
     mkdirSync(cluster.resolve(folder), { recursive: true });
     renameSync(cluster.resolve(overlay.path), cluster.resolve(path));
     cluster.note(`mv ${overlay.path} ${path}`);
-    overlay.path = path;
+    Object.assign(overlay, { path, isMoved: true });
     return true;
   }
 
