@@ -178,6 +178,17 @@ static enum stdin_use find_stdin_use(const struct opts *o)
     return STDIN_FREE;
 }
 
+enum err signer_derive_public(const char *path, struct minisign_public *out,
+                              struct errmsg *em)
+{
+    struct minisign_secret key = {0};
+    enum err e = load_key(path, STDIN_FREE, &key, em);
+
+    *out = key.public;
+    minisign_secret_wipe(&key);
+    return e;
+}
+
 enum err signer_load_public(const char *source, struct minisign_public *out)
 {
     char text[KEY_FILE_SIZE];

@@ -34,6 +34,12 @@ void signer_close(struct signer *s); /* wipes the key; may be NULL */
 ERR_RESULT enum err signer_load_public(const char *source,
                                        struct minisign_public *out);
 
+/* Load the public part of the secret key in the file `path`. Prompts for the password of an
+ * encrypted key. ERR_INVALID */
+ERR_RESULT enum err signer_derive_public(const char *path,
+                                         struct minisign_public *out,
+                                         struct errmsg *em);
+
 /* Was a key given? For commands that must refuse an option in combination with signing. */
 bool signer_is_requested(const struct opts *o);
 

@@ -1,9 +1,11 @@
 /* firn publisher: keys for signing, and what the node trusts and refuses. */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/io.h"
 #include "base/text.h"
+#include "cli/client/signer.h"
 #include "cli/cmd/cmd.h"
 #include "cli/util/table.h"
 #include "trust/publishers.h"
@@ -38,7 +40,10 @@ static enum err save_new_key(const char *path, struct minisign_public *out,
     if (e == ERR_OK)
         return ERR_OK;
     if (e == ERR_EXISTS)
-        err_set(em, "%s already exists. Choose another file name.", path);
+        err_set(em,
+                "%s already exists. Choose another file name, or keep that key "
+                "with --if-needed.",
+                path);
     else
         err_set(em, "Cannot write %s: %s.", path, err_text(e));
     return ERR_IO;
@@ -51,7 +56,9 @@ static enum err cmd_publisher_new(struct cli *c, const struct opts *o,
     char label[PUBLISHER_LABEL_SIZE], entry[sizeof label + sizeof key + 2];
     const char *path = opts_arg(o, 0);
     struct minisign_public public;
-    enum err e = save_new_key(path, &public, em);
+    bool is_kept = opts_has(o, "if-needed") && access(path, F_OK) == 0;
+    enum err e = is_kept ? signer_derive_public(path, &public, em)
+                         : save_new_key(path, &public, em);
     json_auto_t *result = NULL;
 
     if (e != ERR_OK)
@@ -67,12 +74,14 @@ static enum err cmd_publisher_new(struct cli *c, const struct opts *o,
                  "The secret key %s is in %s. Keep it away from the nodes.\n"
                  "To require its signature for all names, add this to "
                  "/etc/firn/firn.yaml\non each node, and restart firnd:\n"
-                 "  trust.publishers: [\"%s\"]",
-                 id, path, entry);
+                 "  trust.publishers: [\"%s\"]\n"
+                 "Or give this option to the installer:\n"
+                 "  --publisher '%s'",
+                 id, path, entry, entry);
         return ERR_OK;
     }
-    result =
-        json_pack("{s:s, s:s, s:s}", "key", key, "key_id", id, "entry", entry);
+    result = json_pack("{s:s, s:s, s:s, s:b}", "key", key, "key_id", id,
+                       "entry", entry, "changed", (int)!is_kept);
     e = result != NULL ? cli_print_json(result) : ERR_NOMEM;
     return e;
 }
@@ -178,14 +187,20 @@ static enum err cmd_publisher_refusals(struct cli *c, const struct opts *o,
 
 /* ---- options and help ---- */
 
+static const struct opt new_options[] = {
+    {"if-needed", 0, NULL, OPT_NOTHING, "if FILE exists, print its public key"},
+    {0},
+};
+
 static const struct cmd publisher_subcommands[] = {
     {.name = "publisher new",
      .synopsis = "FILE",
      .summary = "create a key for signing",
      .help =
          "Write a new secret key to FILE, and print its public key. FILE must\n"
-         "not exist. The key has the format of minisign, and no password. The\n"
-         "command needs no node.",
+         "not exist, unless --if-needed is given. The key has the format of\n"
+         "minisign, and no password. The command needs no node.",
+     .options = new_options,
      .min_args = 1,
      .max_args = 1,
      .complete = OPT_FILES,

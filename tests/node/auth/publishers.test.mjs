@@ -47,12 +47,14 @@ test('publisher new writes a private key file, and never replaces one', { skip }
   const text = readFileSync(join(dir, 'ci.key'), 'utf8');
   assert.equal(statSync(join(dir, 'ci.key')).mode & 0o777, 0o600);
   await fails(['publisher', 'new', 'ci.key'], code.failed, /already exists/, { cwd: dir });
+  assert.equal((await succeed(['publisher', 'new', 'ci.key', '--if-needed'], { cwd: dir })).out, created.out);
+  await fails(['publisher', 'new', 'stock.pub', '--if-needed'], code.usage, /contains a public key/, { cwd: dir });
   assert.equal(readFileSync(join(dir, 'ci.key'), 'utf8'), text);
   minisign('-R', '-s', 'ci.key', '-p', 'ci.pub');
   assert.equal(created.out, `${publicKey('ci.pub')}\n`);
   assert.match(await host.output(['publisher', 'ls']), /^ci\t[0-9A-F]{16}\tRW\S+\t\*\nstock\t.*\tconfig:\*$/);
 
-  const [{ key, entry }] = lines((await succeed(['publisher', 'new', '@.key', '--json'], { cwd: dir })).out);
+  const [{ key, entry }] = lines((await succeed(['publisher', 'new', '@.key', '--if-needed', '--json'], { cwd: dir })).out);
   assert.equal(entry, `publisher ${key} *`);
 });
 
