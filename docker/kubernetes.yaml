@@ -20,6 +20,17 @@ spec:
     - {name: p2p, port: 8421, protocol: UDP}
     - {name: p2p-tcp, port: 8421, protocol: TCP}
 ---
+# Evictions, as by `kubectl drain`, leave a majority of the voters running.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: firn
+  labels: {app: firn}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: firn}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -27,6 +38,8 @@ metadata:
   labels: {app: firn}
 spec:
   serviceName: firn
+  # A volume holds a member's identity, so a pod that returns is the same member.
+  # docs/containers.md shows how to remove one permanently.
   replicas: 3
   podManagementPolicy: Parallel
   selector:
@@ -38,6 +51,15 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "8420"
     spec:
+      # A preference, so that the pods also start on fewer than three machines.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app: firn}
       # Else FIRN_PORT and others are set, which are no settings of the node.
       enableServiceLinks: false
       automountServiceAccountToken: false

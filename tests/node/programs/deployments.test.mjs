@@ -8,9 +8,10 @@ import { describe, test } from 'node:test';
 
 import YAML from 'yaml';
 
-import { clusterOf } from '../lib/cluster.mjs';
+import { clusterOf, untilVoters } from '../lib/cluster.mjs';
 import { allHaveKeys, prepare, startWithFlags } from '../lib/provision.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
 
 const read = (path) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
@@ -59,6 +60,37 @@ describe('deployments', { concurrency: 3 }, () => {
       assert.equal((await clusterOf(one)).state, 'secret');
     });
   }
+
+  test('the pods of Kubernetes scale down and up again', async (t) => {
+    const { invitation, secret } = await prepare(t);
+    const pods = [];
+    const startPod = async (i) => {
+      const service = i ? `localhost:${pods[0].p2p[0].split(':')[1]}` : '';
+      pods[i] = await startWithFlags(t, [`--node.name=firn-${i}`, `--discovery.static=${service}`],
+        kubernetesNode(i, { FIRN_INVITATION: invitation, FIRN_FOUNDER: secret }, i === 0));
+    };
+    const allWork = async () => {
+      await allHaveKeys(pods);
+      for (const pod of pods) await until('the pod is ready', async () => (await pod.call('GET', '/readyz')).status === 200);
+      assert.equal(await pods.at(-1).output(['kv', 'get', 'kept']), 'yes');
+    };
+    for (const i of [0, 1, 2]) await startPod(i);
+    await untilVoters(pods, 3);
+    await pods[0].succeed(['kv', 'set', 'kept', 'yes']);
+
+    // To zero, with the volumes. Only the first pod keeps its address, which stands for the Service.
+    await Promise.all(pods.map((pod) => pod.stop()));
+    for (const [i, pod] of pods.entries()) await pod.restart({ samePort: i === 0 });
+    await allWork();
+
+    const [, removal] = /kubectl exec firn-0 -- firn (.*) firn-3/.exec(read('docs/containers.md'));
+    await pods[0].succeed([...removal.split(' '), 'firn-2']);
+    await pods.pop().stop();
+    await allWork();
+    await startPod(2);
+    await allWork();
+    await untilVoters(pods, 3);
+  });
 
   test('a machine from cloud-init joins with the credentials of the unit', async (t) => {
     const member = await startWithFlags(t);
