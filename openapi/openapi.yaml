@@ -3046,6 +3046,7 @@ paths:
         - {name: attempt, in: query, description: "The `attempt` of that revision. Unless it is 0, another attempt also ends the wait.", schema: {type: integer, minimum: 0, default: 0}, example: 1}
         - {name: refused, in: query, description: "The refused revision that the client knows, or 0. The wait also ends if the node refuses another one, or none. The default is the one at the start of the request.", schema: {type: integer, minimum: 0}, example: 0}
         - {name: sequence, in: query, description: "The `sequence` that the client knows. Unless it is 0, any change of the configuration ends the wait.", schema: {type: integer, minimum: 0, default: 0}}
+        - {name: presence, in: query, description: "The path of a follower, which counts as running during the wait if the caller has `configs:follow`. No change ends such a wait.", schema: {type: string, minLength: 1, maxLength: 1024}, example: /etc/nginx/conf.d}
         - {name: wait, in: query, description: Seconds to wait for a later revision., schema: {type: number, minimum: 0, maximum: 600, default: 0}, example: 30}
         - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
@@ -3365,6 +3366,7 @@ paths:
                 health: {$ref: "#/components/schemas/FollowerHealth"}
                 trial: {type: boolean, description: The follower is still testing that content.}
                 stopped: {type: boolean, description: The follower has exited in an orderly way.}
+                presence: {type: boolean, description: "The follower keeps a request with the parameter `presence` of `getConfiguration` open. After 15 seconds without one, it counts as stopped. Requires `health`."}
                 checked: {type: boolean, description: "A health check has just passed. A follower that gives `health` must report each check while `release.heartbeat` is true."}
                 attempt: {type: [integer, "null"], minimum: 1, description: "The `attempt` of the configuration that the follower has seen. If it is given and a later one exists, a failure counts as `pending`."}
                 counter: {type: [integer, "null"], minimum: 1, description: "The `counter` of the signature that the follower has seen. If it is given and the revision was signed again since, the follower counts as `pending`."}
@@ -9755,7 +9757,8 @@ components:
               hash: {type: [string, "null"], description: "Of the content at a follower's path, even if it has not settled."}
               health: {$ref: "#/components/schemas/FollowerHealth"}
               trial: {type: boolean, description: The follower is still testing that content.}
-              stopped: {type: boolean, description: The follower has exited in an orderly way.}
+              stopped: {type: boolean, description: "The follower has exited, or has been disconnected from its node for 15 seconds."}
+              outdated: {type: boolean, description: The follower runs an older version of Firn than its node.}
               bytes_done: {type: [integer, "null"], description: Of an image.}
               sources: {type: array, maxItems: 3, items: {$ref: "#/components/schemas/NodeId"}, description: The nodes that deliver most of a running download.}
     Configuration:
@@ -9880,7 +9883,8 @@ components:
         hash: {type: [string, "null"], description: "Of the content at a follower's path, even if it has not settled."}
         health: {$ref: "#/components/schemas/FollowerHealth"}
         trial: {type: boolean, description: The follower is still testing that content.}
-        stopped: {type: boolean, description: The follower has exited in an orderly way.}
+        stopped: {type: boolean, description: "The follower has exited, or has been disconnected from its node for 15 seconds."}
+        outdated: {type: boolean, description: The follower runs an older version of Firn than its node.}
         error: {type: [string, "null"]}
         reported: {$ref: "#/components/schemas/Time"}
     Tag:

@@ -79,6 +79,8 @@ static void on_tick(struct timer *t, void *arg)
     atomic_store(&d->last_tick_ms, clock_mono_ms());
     job_queue_expire(d->jobs);
     long_polls_check(d, false);
+    if (d->config_followers != NULL)
+        config_followers_tick(d->config_followers, TICK_MS);
     tick_logs(d);
     if (d->holds != NULL)
         holds_tick(d->holds);

@@ -368,8 +368,8 @@ ROUTE("GET", V1 "/configs", "listConfigurations", "allow_stale cursor limit",
       BODY_NONE, SCOPE_CONFIGS_READ, handle_config_list,
       .rule = RULE_BY_HANDLER)
 ROUTE("GET", V1 "/configs/{name}", "getConfiguration",
-      "after attempt refused sequence wait", BODY_NONE, SCOPE_CONFIGS_READ,
-      handle_config_get, .rule = RULE_BY_PATH)
+      "after attempt refused sequence presence wait", BODY_NONE,
+      SCOPE_CONFIGS_READ, handle_config_get, .rule = RULE_BY_PATH)
 ROUTE_IF("PUT", V1 "/configs/{name}", "publishConfiguration",
          "kind links message wait hash reuse signature_b64 counter expires "
          "statement stages settle stage_timeout tolerate",

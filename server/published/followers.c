@@ -15,6 +15,7 @@
 #include "server/node/level.h"
 #include "server/node/node.h"
 #include "server/release/reports.h"
+#include "server/release/stages.h"
 
 /* A report that differs only in the output of a command is stored at most this often. That output
  * often contains the time. */
@@ -23,6 +24,8 @@
 struct own_report {
     char name[IMAGE_NAME_SIZE];
     struct config_report report;
+    uint64_t absent_ms;
+    bool is_presumed_stopped;
 };
 
 struct own_reports {
@@ -52,9 +55,12 @@ bool config_followers_update(const struct config_followers *f, const char *name,
 
     config_report_key(name, node, r->path, key);
     found = host_reports_find(f->cfg.reports, node, key);
-    if (found == NULL || !config_report_is_live(r) ||
-        config_report_parse(found->value, &live) != ERR_OK ||
+    if (found == NULL || config_report_parse(found->value, &live) != ERR_OK ||
         strcmp(live.path, r->path) != 0)
+        return false;
+    r->is_outdated |=
+        r->is_legacy && live.is_legacy && !config_report_is_live(r);
+    if (!config_report_is_live(r))
         return false;
     live.seen_ms = found->made_ms;
     live.reported_ms =
@@ -147,6 +153,16 @@ static void begin_reports(void *arg)
     ((struct config_followers *)arg)->next.len = 0;
 }
 
+static struct own_report *find_own(const struct config_followers *f,
+                                   const char *name, const char *path)
+{
+    for (size_t i = 0; i < f->current.len; i++)
+        if (strcmp(f->current.at[i].name, name) == 0 &&
+            strcmp(f->current.at[i].report.path, path) == 0)
+            return &f->current.at[i];
+    return NULL;
+}
+
 /* If memory runs out, the follower is not counted. */
 static void take_report(const struct kv_entry *e, void *arg)
 {
@@ -164,20 +180,16 @@ static void end_reports(void *arg)
 {
     struct config_followers *f = arg;
 
+    for (size_t i = 0; i < f->next.len; i++) {
+        struct own_report *own = &f->next.at[i];
+        const struct own_report *old = find_own(f, own->name, own->report.path);
+
+        own->absent_ms = old != NULL ? old->absent_ms : 0;
+        own->is_presumed_stopped = old != NULL && old->is_presumed_stopped;
+    }
     free(f->current.at);
     f->current = f->next;
     f->next = (struct own_reports){0};
-}
-
-static const struct config_report *find_stored(const struct config_followers *f,
-                                               const char *name,
-                                               const char *path)
-{
-    for (size_t i = 0; i < f->current.len; i++)
-        if (strcmp(f->current.at[i].name, name) == 0 &&
-            strcmp(f->current.at[i].report.path, path) == 0)
-            return &f->current.at[i].report;
-    return NULL;
 }
 
 bool config_followers_must_store(const struct config_followers *f,
@@ -187,7 +199,9 @@ bool config_followers_must_store(const struct config_followers *f,
     const struct node *n = f->cfg.node;
 
     if (r->is_once != old->is_once || r->knows_stages != old->knows_stages ||
-        r->is_stopped != old->is_stopped ||
+        r->is_stopped != old->is_stopped || old->is_legacy ||
+        r->is_outdated != old->is_outdated ||
+        r->has_presence != old->has_presence ||
         r->is_on_trial != old->is_on_trial ||
         config_report_is_live(r) != config_report_is_live(old))
         return true;
@@ -240,7 +254,9 @@ static bool send_report(struct config_followers *f, const char *name,
                         const struct config_report *r)
 {
     char key[CONFIG_KEY_SIZE];
-    char *value = config_report_is_live(r) ? config_report_format(r) : NULL;
+    char *value = config_report_is_live(r) || r->is_legacy
+                      ? config_report_format(r)
+                      : NULL;
     bool is_sent;
 
     config_report_key(name, &f->self, r->path, key);
@@ -257,21 +273,80 @@ bool config_followers_take(struct config_followers *f, const char *name,
                            struct config_report *r)
 {
     const struct configuration *c = configs_find(f->cfg.configs, name);
-    const struct config_report *old = find_stored(f, name, r->path);
+    struct own_report *own = find_own(f, name, r->path);
     struct config_report live = *r;
 
+    if (own != NULL) {
+        own->absent_ms = 0;
+        own->is_presumed_stopped = false;
+    }
     r->is_checked = false;
     r->is_on_trial &= r->is_stopped;
     if (c != NULL && config_report_is_live(r) &&
         !node_level_is_reached(f->cfg.node, FEATURE_LEVEL_RELEASES))
         r->applied = number_for_older_members(f, &c->stored, r);
     live.reported_ms = 0;
-    live.is_quiet = old == NULL || config_followers_must_store(f, r, old);
+    live.is_quiet =
+        own == NULL || config_followers_must_store(f, r, &own->report);
     if (send_report(f, name, &live))
         return live.is_quiet;
     if (config_report_is_live(r))
         r->health = FOLLOWER_UNREPORTED;
     return true;
+}
+
+static void presume_stopped(struct config_followers *f, struct own_report *own,
+                            bool is_stopped)
+{
+    struct config_report r = own->report;
+
+    (void)config_followers_update(f, own->name, &f->self, &r);
+    if (!r.has_presence || r.is_stopped == is_stopped)
+        return;
+    own->is_presumed_stopped = r.is_stopped = is_stopped;
+    r.is_checked = false;
+    (void)send_report(f, own->name, &r);
+}
+
+void config_followers_note_presence(struct config_followers *f,
+                                    const char *name, const char *path)
+{
+    struct own_report *own = find_own(f, name, path);
+
+    if (own == NULL)
+        return;
+    own->absent_ms = 0;
+    if (own->is_presumed_stopped)
+        presume_stopped(f, own, false);
+}
+
+/* A host report for a legacy key shows the members that the node has been upgraded. */
+static void report_legacy(struct config_followers *f,
+                          const struct own_report *own)
+{
+    char key[CONFIG_KEY_SIZE];
+
+    config_report_key(own->name, &f->self, own->report.path, key);
+    if (host_reports_find(f->cfg.reports, &f->self, key) == NULL)
+        (void)send_report(f, own->name, &own->report);
+}
+
+void config_followers_tick(struct config_followers *f, uint64_t period_ms)
+{
+    for (size_t i = 0; f->keys != NULL && i < f->current.len; i++) {
+        struct own_report *own = &f->current.at[i];
+
+        if (own->report.is_once || own->absent_ms >= RELEASE_SILENCE_MS)
+            continue;
+        own->absent_ms += period_ms;
+        if (own->absent_ms < RELEASE_SILENCE_MS)
+            continue;
+        /* A follower of this version would have replaced that key. */
+        if (own->report.is_legacy)
+            report_legacy(f, own);
+        else
+            presume_stopped(f, own, true);
+    }
 }
 
 const char *config_followers_instance(const struct config_followers *f)

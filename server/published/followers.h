@@ -4,6 +4,9 @@
  * its key only if a follower appears, stops, fails or recovers. Its other reports reach only the full
  * members, and the leader stores the last one when the consumer goes offline (cleanup.h).
  *
+ * A follower with `has_presence` keeps a request to its node open. If that request is missing for
+ * RELEASE_SILENCE_MS, the node sends one host report that the follower has stopped.
+ *
  * Thread: the loop. */
 #pragma once
 
@@ -80,6 +83,13 @@ bool config_followers_take(struct config_followers *f, const char *name,
 bool config_followers_must_store(const struct config_followers *f,
                                  const struct config_report *r,
                                  const struct config_report *old);
+
+/* Call this at each tick while the follower's request is open. Unknown followers are ignored. */
+void config_followers_note_presence(struct config_followers *f,
+                                    const char *name, const char *path);
+/* Report the followers that are absent, or have not reported since the node's upgrade. `period_ms`
+ * is the nominal time between two calls, so a pause of the node does not count as an absence. */
+void config_followers_tick(struct config_followers *f, uint64_t period_ms);
 
 /* With regard to the current revision of each follower's configuration. */
 struct config_follower_counts {

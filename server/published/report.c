@@ -208,6 +208,9 @@ enum err config_report_parse(struct slice value, struct config_report *out)
         .is_on_trial = stored_flag(root, "trial"),
         .is_checked = stored_flag(root, "checked"),
         .is_stopped = stored_flag(root, "stopped"),
+        .has_presence = stored_flag(root, "presence"),
+        .is_outdated = stored_flag(root, "outdated"),
+        .is_legacy = json_object_get(root, "outdated") == NULL,
         .is_quiet = stored_flag(root, "quiet"),
         .reported_ms = stored_number(root, "time")};
     stored_line(root, "path", out->path, sizeof out->path);
@@ -233,7 +236,7 @@ char *config_report_format(const struct config_report *r)
 
     return stored_dump(json_pack(
         "{s:s, s:b, s:b, s:I, s:I, s:I, s:I, s:I, s:s, s:I, s:s*, s:s*, s:s*, "
-        "s:o*, s:o*, s:o*, s:o*}",
+        "s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
         "path", r->path, "stages", (int)r->knows_stages, "once",
         (int)r->is_once, "applied", (json_int_t)r->applied, "failed",
         (json_int_t)r->failed, "attempt", (json_int_t)r->attempt, "counter",
@@ -243,5 +246,7 @@ char *config_report_format(const struct config_report *r)
         format_hash(&r->failed_hash, failed_hash), "health",
         follower_health_name(r->health), "trial", format_flag(r->is_on_trial),
         "checked", format_flag(r->is_checked), "stopped",
-        format_flag(r->is_stopped), "quiet", format_flag(r->is_quiet)));
+        format_flag(r->is_stopped), "quiet", format_flag(r->is_quiet),
+        "presence", format_flag(r->has_presence), "outdated",
+        r->is_legacy ? NULL : json_boolean(r->is_outdated)));
 }

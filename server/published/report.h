@@ -37,6 +37,11 @@ struct config_report {
     uint64_t epoch;   /* of the keys that it has seen; 0: it does not say */
     enum follower_health health;
     bool is_on_trial, is_checked, is_stopped; /* as in struct rollout_target */
+    bool
+        has_presence; /* it keeps a request open while it runs; see followers.h */
+    bool is_outdated; /* its program is older than its node */
+    bool
+        is_legacy; /* stored by a node before 0.6.0, so without `is_outdated` */
     bool is_quiet; /* another copy of the report has caused its event */
     char error[CONFIG_ERROR_MAX + 1];
     uint64_t reported_ms; /* wall clock */

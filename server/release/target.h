@@ -40,7 +40,7 @@ struct rollout_target {
     bool takes_stages;
     bool is_affected; /* it has tried a staged revision, so it goes first */
     bool is_on_trial; /* with this content */
-    bool is_stopped;  /* in an orderly way */
+    bool is_stopped;  /* its follower has exited or was killed */
     bool is_live;     /* it reports each step, so its silence is a fault */
     bool is_watched;  /* it must pass a check before each decision */
     bool is_checked;  /* its latest report is that of a passed check */

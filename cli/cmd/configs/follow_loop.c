@@ -15,7 +15,7 @@
 #include "cli/util/output.h"
 #include "cli/util/table.h"
 
-enum { LAST_REPORT_MS = 1000, WAIT_MAX_MS = 1000 };
+enum { PRESENCE_PAUSE_MS = 3000, LAST_REPORT_MS = 1000, WAIT_MAX_MS = 1000 };
 
 struct follower {
     struct cli *c;
@@ -34,6 +34,8 @@ struct follower {
     struct follow_report report;
     struct follow_job fetcher;
     struct follow_change change;
+    struct follow_job presence;
+    atomic_bool has_presence_failed;
     struct http *node;        /* the model for connections; it sends nothing */
     atomic_bool has_rollback; /* a job ends a probe, which may hang */
 
@@ -428,6 +430,34 @@ static enum err choose_node(struct follower *f, struct errmsg *em)
     return http_new_worker(f->c->http, &f->node, em);
 }
 
+/* Unlike the reader, this job continues while a command blocks the loop. */
+static enum err hold_presence(struct cli *c, void *arg, struct errmsg *em)
+{
+    struct follower *f = arg;
+
+    while (!atomic_load(&f->presence.stop)) {
+        if (follow_presence_send(c, f->name, f->target->path, em) != ERR_OK)
+            atomic_store(&f->has_presence_failed, true);
+        (void)poll(NULL, 0, PRESENCE_PAUSE_MS); /* job_stop() interrupts it */
+    }
+    return ERR_CANCELLED;
+}
+
+/* After a failure, the job takes the reader's address and login. A node without `instance` is too old. */
+static void renew_presence(struct follower *f)
+{
+    bool is_wanted =
+        !f->core.options.is_once && f->response.offer.instance != 0;
+
+    if (atomic_load(&f->has_presence_failed) || !is_wanted)
+        job_stop(&f->presence, 0);
+    if (is_wanted && !f->presence.has_thread) {
+        (void)job_join(&f->presence);
+        atomic_store(&f->has_presence_failed, false);
+        job_start(&f->presence, f->node);
+    }
+}
+
 /* An error ends the follower. */
 static enum err end_read(struct follower *f, struct errmsg *em)
 {
@@ -460,7 +490,10 @@ static enum err end_read(struct follower *f, struct errmsg *em)
         complain_once(f, FOLLOW_NO_CAUSE, e, &j->em);
     f->is_admitted |= e == ERR_OK || is_missing;
     f->is_missing = is_missing;
-    return choose_node(f, em);
+    e = choose_node(f, em);
+    if (e == ERR_OK && j->result == ERR_OK)
+        renew_presence(f);
+    return e;
 }
 
 static enum err send_report(struct cli *c, void *report, struct errmsg *em)
@@ -607,12 +640,16 @@ enum err follow_run(struct cli *c, const struct follow_config *config,
                     .arg = &f,
                     .wake_fd = wake_fd,
                     .cli = *c},
+        .presence = {.run = hold_presence,
+                     .arg = &f,
+                     .wake_fd = wake_fd,
+                     .cli = *c},
         .change.options = config->change};
     enum err e;
 
     if (wake_fd < 0)
         return follow_fail_errno("eventfd", em);
-    f.reporter.cli.http = f.fetcher.cli.http = NULL;
+    f.reporter.cli.http = f.fetcher.cli.http = f.presence.cli.http = NULL;
     if (getcwd(f.cwd, sizeof f.cwd) == NULL)
         memcpy(f.cwd, "/", sizeof "/");
     start_core(&f);
@@ -620,6 +657,7 @@ enum err follow_run(struct cli *c, const struct follow_config *config,
     job_stop(&f.reader, 0);
     job_stop(&f.reporter, 0);
     job_stop(&f.fetcher, 0);
+    job_stop(&f.presence, 0);
     /* A signal has also interrupted the deletion of rejected or staged content. */
     interrupt_clear();
     discard_files(&f);
@@ -627,6 +665,7 @@ enum err follow_run(struct cli *c, const struct follow_config *config,
         report_stop(&f);
     http_free(f.reporter.cli.http);
     http_free(f.fetcher.cli.http);
+    http_free(f.presence.cli.http);
     http_free(f.node);
     close(wake_fd);
     return e;

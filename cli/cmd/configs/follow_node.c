@@ -320,12 +320,12 @@ static json_t *pack_health(const struct follow_report *r)
                                         [FOLLOW_DOWN] = "down"};
     const struct follow_status *s = &r->status;
 
-    return json_pack("{s:o*, s:o*, s:s, s:b, s:b, s:b}", "hash",
-                     pack_hash(&s->hash), "failed_hash",
-                     pack_hash(&s->failed.hash), "health",
-                     r->options.has_health ? names[s->health] : "none", "trial",
-                     (int)s->is_on_trial, "checked", (int)s->is_checked,
-                     "stopped", (int)r->is_stopped);
+    return json_pack(
+        "{s:o*, s:o*, s:s, s:b, s:b, s:b, s:b}", "hash", pack_hash(&s->hash),
+        "failed_hash", pack_hash(&s->failed.hash), "health",
+        r->options.has_health ? names[s->health] : "none", "trial",
+        (int)s->is_on_trial, "checked", (int)s->is_checked, "stopped",
+        (int)r->is_stopped, "presence", (int)!r->options.is_once);
 }
 
 enum err follow_report_send(struct cli *c, const struct follow_report *report,
@@ -342,4 +342,20 @@ enum err follow_report_send(struct cli *c, const struct follow_report *report,
          json_object_update_new(body, pack_health(report)) != 0))
         return ERR_NOMEM;
     return translate(thing_call(c, &t, body, NULL, em));
+}
+
+enum err follow_presence_send(struct cli *c, const char *name, const char *path,
+                              struct errmsg *em)
+{
+    char text[REPORT_PATH_SIZE];
+    json_auto_t *v = NULL;
+    path_auto_t p = {0};
+
+    utf8_copy_text(text, sizeof text, path, strlen(path));
+    path_start(&p, "/api/v1/configs/");
+    path_segment(&p, name);
+    path_query(&p, "presence", text);
+    path_query(&p, "wait", LONG_POLL);
+    return get_configuration(c, path_text(&p), &v, &(struct node_refusal){0},
+                             em);
 }

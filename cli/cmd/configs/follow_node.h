@@ -95,3 +95,7 @@ struct follow_report {
 ERR_RESULT enum err follow_report_send(struct cli *c,
                                        const struct follow_report *report,
                                        struct errmsg *em);
+
+/* Hold one long poll, which shows the node that the follower of `path` is running. */
+ERR_RESULT enum err follow_presence_send(struct cli *c, const char *name,
+                                         const char *path, struct errmsg *em);

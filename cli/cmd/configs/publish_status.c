@@ -280,6 +280,8 @@ static const char *remark_on(const json_t *item)
         return " (stopped)";
     if (strcmp(api_str(item, "health"), "down") == 0)
         return " (service down)";
+    if (api_flag(item, "outdated"))
+        return " (outdated)";
     return api_flag(item, "trial") ? " (on trial)" : "";
 }
 

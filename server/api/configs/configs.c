@@ -353,7 +353,8 @@ struct current_job {
     uint64_t seen_number;
     struct hash seen_hash;
     uint64_t seen_epoch;
-    bool is_confirmed; /* by the leader */
+    char presence[CONFIG_PATH_MAX + 1]; /* the path of a follower, or "" */
+    bool is_confirmed;                  /* by the leader */
     /* ---- */
     uint64_t current; /* 0: there is none */
     enum err absence; /* config_copy_fault() in that case */
@@ -391,6 +392,16 @@ static bool has_news(struct long_poll *p)
     get->seen_epoch = c->epoch;
     get->seen_number = r->number;
     get->seen_hash = r->hash;
+    return false;
+}
+
+/* Only the end of the wait ends this poll. */
+static bool note_presence(struct long_poll *p)
+{
+    struct current_job *get = LIST_ENTRY(p, struct current_job, poll);
+
+    config_followers_note_presence(get->config.job.daemon->config_followers,
+                                   get->config.name, get->presence);
     return false;
 }
 
@@ -432,7 +443,7 @@ static void start_poll(enum err e, void *arg)
     if ((e != ERR_OK && e != ERR_AGAIN) || !job_is_open(&get->config.job))
         config_job_finish(&get->config, e);
     else if (long_poll_start(&get->poll, &get->config.job) &&
-             has_news(&get->poll))
+             get->poll.is_ready(&get->poll))
         long_poll_end(&get->poll, ERR_OK);
 }
 
@@ -464,6 +475,25 @@ static void get_answered(struct call *c)
     reply_etag(c, revision_etag(get->current, etag), ETAG_PARTIAL);
 }
 
+/* False: an error was replied. */
+static bool read_presence(struct call *c, struct current_job *get)
+{
+    const char *path = uri_param(&c->uri, "presence");
+
+    if (path == NULL)
+        return true;
+    if (*path == '\0' || strlen(path) > CONFIG_PATH_MAX) {
+        reply_invalid(c, "?presence",
+                      "the value must be the path of a follower");
+        return false;
+    }
+    if (caller_may_name(&c->caller, SCOPE_CONFIGS_FOLLOW, get->config.name))
+        memcpy(get->presence, path, strlen(path) + 1);
+    get->poll.source = LONG_POLL_OTHER;
+    get->poll.is_ready = note_presence;
+    return true;
+}
+
 void handle_config_get(struct call *c)
 {
     struct current_job *get = config_job_new(c, sizeof *get, get_run);
@@ -478,7 +508,7 @@ void handle_config_get(struct call *c)
         read_line_number(c, "refused", &get->refused) &&
         read_line_number(c, "sequence", &get->sequence) &&
         read_line_number(c, "attempt", &get->attempt) &&
-        long_poll_prepare(&get->poll, c))
+        read_presence(c, get) && long_poll_prepare(&get->poll, c))
         call_run_any(c, get_answered);
 }
 

@@ -300,8 +300,9 @@ static bool compare_report(struct kv_walk *w, const struct kv_entry *entry)
         j->is_repeated = !config_followers_must_store(
             j->config.job.daemon->config_followers, &j->report, &old);
         j->report.is_quiet =
-            j->report.is_stopped || (config_report_is_live(&j->report) &&
-                                     config_report_repeats(&j->report, &old));
+            j->report.is_stopped ||
+            ((config_report_is_live(&j->report) || old.is_legacy) &&
+             config_report_repeats(&j->report, &old));
     }
     return true;
 }
@@ -426,6 +427,15 @@ static void read_health(struct json_in *in, struct config_report *out)
     json_in_flag(in, "trial", &out->is_on_trial);
     json_in_flag(in, "checked", &out->is_checked);
     json_in_flag(in, "stopped", &out->is_stopped);
+    json_in_flag(in, "presence", &out->has_presence);
+}
+
+static bool is_older_client(const struct call *c)
+{
+    const char *agent = call_header(c, "User-Agent");
+
+    return agent != NULL && strncmp(agent, "firn/", strlen("firn/")) == 0 &&
+           strverscmp(agent, "firn/" FIRN_VERSION) < 0;
 }
 
 void handle_config_report(struct call *c)
@@ -451,6 +461,7 @@ void handle_config_report(struct call *c)
     read_hash_field(&in, "hash", &j->report.hash);
     read_hash_field(&in, "failed_hash", &j->report.failed_hash);
     read_health(&in, &j->report);
+    j->report.is_outdated = !j->report.is_once && is_older_client(c);
     error = json_in_text(&in, "error");
     config_report_set_error(&j->report, error != NULL ? error : "");
     j->report.reported_ms = clock_wall_ms();

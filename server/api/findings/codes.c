@@ -268,6 +268,15 @@ const struct finding_code finding_codes[] = {
      .cli = "Start each follower that `firn publish --status NAME` lists as "
             "pending, or remove it with `firn publish --forget NAME NODE`.",
      .page = "configurations", .scope = SCOPE_CONFIGS_READ},
+    {"follower_stopped", SEVERITY_WARNING, "configs", "Followers have stopped",
+     "Start each stopped follower, or forget it.",
+     .cli = "Run `sudo systemctl start firn-follow@NAME` on that node, or "
+            "remove the follower with `firn publish --forget NAME NODE`.",
+     .page = "configurations", .scope = SCOPE_CONFIGS_READ},
+    {"follower_outdated", SEVERITY_WARNING, "configs",
+     "Followers are older than their nodes", "Restart each outdated follower.",
+     .cli = "Run `sudo systemctl restart firn-follow@NAME` on that node.",
+     .page = "configurations", .scope = SCOPE_CONFIGS_READ},
     {"signature_refused", SEVERITY_WARNING, "signing",
      "This node refuses content without a trusted signature",
      "Sign it with a key in trust.publishers.",

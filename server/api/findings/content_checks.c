@@ -197,37 +197,71 @@ static void check_drains(struct findings *f, struct daemon *d)
 
 /* ---- configurations -------------------------------------------------------*/
 
-static json_int_t count_of(const json_t *tally, const char *field)
+static json_int_t count_of(const json_t *tally, const char *kind)
 {
-    return json_integer_value(json_object_get(tally, field));
+    return json_integer_value(
+        json_object_get(json_object_get(tally, kind), "count"));
+}
+
+static const char *example_of(const json_t *tally, const char *kind)
+{
+    return json_string_value(
+        json_object_get(json_object_get(tally, kind), "example"));
+}
+
+/* The tally of a configuration has {"count", "example"} for each kind of problem. */
+static void tally_follower(struct findings *f, const char *kind,
+                           const struct config_key *key,
+                           const struct config_report *r)
+{
+    json_t *tally = json_object_get(f->followers, key->name), *entry;
+
+    if (json_object_get(tally, kind) == NULL)
+        (void)json_object_set_new(tally, kind, json_object());
+    entry = json_object_get(tally, kind);
+    if (count_of(tally, kind) == 0)
+        finding_set(entry, "example", "%s:%s",
+                    config_node_name(f->stats.job.node, &key->node), r->path);
+    (void)json_object_set_new(entry, "count",
+                              json_integer(count_of(tally, kind) + 1));
 }
 
 static void count_follower(const struct config_key *key,
                            const struct config_report *r, void *arg)
 {
     struct findings *f = arg;
-    struct node *n = f->stats.job.node;
     enum config_follower_state state;
     const struct configuration *c;
-    const char *field;
-    json_t *tally;
 
     if (!job_is_open(&f->stats.job) ||
         (c = configs_find(f->stats.job.daemon->configs, key->name)) == NULL)
         return;
     state = config_report_state(r, configuration_goal(c, &key->node));
+    if (state == CONFIG_FOLLOWER_FAILED)
+        tally_follower(f, "failed", key, r);
     /* A follower with --once is pending until its next run. */
-    if (state == CONFIG_FOLLOWER_APPLIED ||
-        (state == CONFIG_FOLLOWER_PENDING &&
-         (r->is_once || !config_node_is_online(n, &key->node))))
+    if (r->is_once || !config_node_is_online(f->stats.job.node, &key->node))
         return;
-    tally = json_object_get(f->followers, key->name);
-    field = state == CONFIG_FOLLOWER_FAILED ? "failed" : "pending";
-    if (state == CONFIG_FOLLOWER_PENDING && count_of(tally, field) == 0)
-        finding_set(tally, "example", "%s:%s", config_node_name(n, &key->node),
-                    r->path);
-    (void)json_object_set_new(tally, field,
-                              json_integer(count_of(tally, field) + 1));
+    if (state == CONFIG_FOLLOWER_PENDING)
+        tally_follower(f, "pending", key, r);
+    if (r->is_stopped || r->is_outdated)
+        tally_follower(f, r->is_stopped ? "stopped" : "outdated", key, r);
+}
+
+/* Returns whether the configuration has followers of that kind. */
+static bool check_followers(struct findings *f, const char *name,
+                            const char *code, const char *kind)
+{
+    const json_t *tally = json_object_get(f->followers, name);
+    long long count = count_of(tally, kind);
+
+    if (count > 0)
+        finding_set(
+            findings_add(f, code, name, "%s has %lld %s %s %s", name, count,
+                         kind, count == 1 ? "follower:" : "followers, such as",
+                         example_of(tally, kind)),
+            "page", "configurations/%s", name);
+    return count > 0;
 }
 
 /* Returns whether the configuration has a problem. */
@@ -239,6 +273,10 @@ static bool check_config(struct findings *f, const struct configuration *c)
     const json_t *tally = json_object_get(f->followers, c->name);
     long long failed = count_of(tally, "failed"),
               late = count_of(tally, "pending");
+    bool has_stopped =
+        check_followers(f, c->name, "follower_stopped", "stopped");
+    bool has_outdated =
+        check_followers(f, c->name, "follower_outdated", "outdated");
 
     /* The followers of a staged revision wait for their stage. */
     if (clock_wall_ms() - (uint64_t)f->clock_lead_ms <
@@ -261,10 +299,10 @@ static bool check_config(struct findings *f, const struct configuration *c)
             findings_add(f, "follower_late", c->name,
                          "the current revision of %s has not reached %lld of "
                          "its followers on online nodes, such as %s",
-                         c->name, late,
-                         json_string_value(json_object_get(tally, "example"))),
+                         c->name, late, example_of(tally, "pending")),
             "page", "configurations/%s", c->name);
-    return failed > 0 || late > 0 || count.online < count.wanted;
+    return has_stopped || has_outdated || failed > 0 || late > 0 ||
+           count.online < count.wanted;
 }
 
 static void on_followers_counted(enum err e, void *arg)

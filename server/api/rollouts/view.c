@@ -53,9 +53,10 @@ json_t *json_release(const struct release *r)
 
 json_t *json_follower_health(const struct config_report *r)
 {
-    return json_pack("{s:o, s:s?, s:b, s:b}", "hash", json_known_hash(&r->hash),
-                     "health", follower_health_name(r->health), "trial",
-                     (int)r->is_on_trial, "stopped", (int)r->is_stopped);
+    return json_pack(
+        "{s:o, s:s?, s:b, s:b, s:b}", "hash", json_known_hash(&r->hash),
+        "health", follower_health_name(r->health), "trial", (int)r->is_on_trial,
+        "stopped", (int)r->is_stopped, "outdated", (int)r->is_outdated);
 }
 
 static json_t *json_target(const struct rollout_status *s,

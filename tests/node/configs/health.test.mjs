@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { addMember, startCluster } from '../lib/cluster.mjs';
+import { addMember, startCluster, startNode } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
@@ -70,7 +70,42 @@ class Service {
   }
 }
 
-describe('health', { concurrency: 6 }, () => {
+describe('health', { concurrency: 8 }, () => {
+  const findingsOf = async (node, name) => (await node.api('GET', '/findings')).items
+    .filter((it) => it.subject === name && it.code.startsWith('follower_')).map((it) => it.code);
+
+  test('a killed follower is shown as stopped, and one that runs a long command is not', async (t) => {
+    const busy = await new Service(t, 'busy').begin(['--check', 'test ! -e slow || { touch checking; sleep 600; }']);
+    busy.set('slow');
+    await busy.publish('two');
+    await until('the command runs', () => existsSync(busy.path('checking')));
+    await busy.publish('three');
+
+    const s = await new Service(t, 'killed').begin();
+    s.child.kill('SIGKILL');
+    await s.reported({ state: 'applied', stopped: true, outdated: false });
+    assert.deepEqual([await findingsOf(hub, 'killed'), (await busy.reported({})).stopped], [['follower_stopped'], false]);
+    assert.match(await hub.output(['publish', '--status', 'killed']), /^\S+\tapplied\t1\t/);
+    s.follow();
+    await s.reported({ stopped: false });
+    assert.deepEqual(await findingsOf(hub, 'killed'), []);
+  });
+
+  test('a follower is outdated from the upgrade of its node until its restart', { skip: released.skip }, async (t) => {
+    const url = `unix:${tempDir(t)}/api`;
+    const node = await startNode(t, { program: released.firnd, args: [`--http.listen=127.0.0.1:0,${url}`], cli: { url } });
+    await node.succeed(['cluster', 'new']);
+    const s = await new Service(t, 'outdated', node).begin([], { client: released.firn });
+    await node.stopAndRestart({ program: process.env.FIRND });
+    await s.reported({ outdated: true });
+    assert.deepEqual(await findingsOf(node, s.name), ['follower_outdated']);
+    await s.publish('two');
+    await s.reported({ revision: 2, outdated: true });
+    await s.stop();
+    s.follow();
+    await s.reported({ outdated: false });
+  });
+
   test('a service that was down keeps the new revision, and its failure ends when it recovers', async (t) => {
     const s = await new Service(t, 'down').begin();
     s.set('down');
