@@ -183,7 +183,7 @@ test('rollouts', { skip: missing }, async (t) => {
     await shows(card, /Stage 1 0\/1 \w+ failed Stage 2 0\/1 \w+ waiting/);
     await card.getByRole('button', { name: 'Resume' }).waitFor();
     await shows(page.locator('.page-title'), /Revision 1 is current/);
-    await shows(page.getByRole('table', { name: 'Followers' }), / 1 failed .* later pending its stage has not started/);
+    await shows(page.getByRole('table', { name: 'Followers' }), / 1 failed .* 2 pending its stage has not started/);
     await assertFits('configuration');
 
     await card.getByRole('link', { name: 'Watch' }).click();

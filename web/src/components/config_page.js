@@ -106,6 +106,7 @@ const forget = (name, follower) => ask({
 const stateOf = (it) => html`
   <${Badge} tone=${followerTones[it.state]}>${it.state}<//>
   ${!it.online && it.state !== 'offline' && html` <${Badge} tone="warn">node offline<//>`}
+  ${it.online && (it.stopped || it.outdated) && html` <${Badge} tone="warn">${it.stopped ? 'stopped' : 'outdated'}<//>`}
   ${it.health === 'down' && html` <${Badge} tone="bad">service down<//>`}
   ${it.once && html` <span class="tag" title="This follower applies a revision only when it is run again.">--once</span>`}
   ${it.state === 'pending' && html` <span class="muted">${visible(it.reason)}</span>`}
@@ -126,7 +127,7 @@ function Followers({ name, followers, view }) {
     { title: 'Node', className: 'cell-roomy', cell: (it) => html`<${NodeLink} ...${it} />` },
     { title: 'Path', className: 'cell-roomy', cell: (it) => html`<code class="wrap">${visible(it.path)}</code>` },
     { title: 'Revision', cell: (it) => it.revision ?? 'none' },
-    ...followers[0]?.stage === undefined ? [] : [{ title: 'Stage', cell: (/** @type {Follower} */ it) => it.stage ?? 'later' }],
+    ...followers[0]?.stage === undefined ? [] : [{ title: 'Stage', cell: (/** @type {Follower} */ it) => it.planned ?? it.stage ?? 'later' }],
     { title: 'State', cell: stateOf },
     { title: 'Reported', className: 'extra', cell: (it) => html`<${When} time=${it.reported} />` },
     { cell: (it) => html`<${Button} kind="small" scope=${scope} onClick=${() => forget(name, it)}

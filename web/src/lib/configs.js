@@ -1,7 +1,7 @@
 // The followers and revisions of a configuration.
 
 /** @typedef {{ applied: number, failed: number, pending: number, offline: number }} Counts */
-/** @typedef {Rest.Follower & { stage?: number | null, reason?: string | null }} Follower */
+/** @typedef {Rest.Follower & { stage?: number | null, planned?: number | null, reason?: string | null }} Follower */
 
 /** By the state of a follower, the most urgent first. */
 export const followerTones = /** @type {const} */ ({ failed: 'bad', pending: 'busy', offline: 'warn', applied: 'good' });
@@ -34,8 +34,8 @@ export function withStages(followers, rollout) {
   if (!rollout?.staged) return followers;
   const targets = new Map(rollout.targets?.map((it) => [it.node + it.path, it]));
   return followers.map((it) => {
-    const { state = 'pending', stage = null, reason } = targets.get(it.node + it.path) ?? {};
-    return { ...it, state: state === 'done' ? 'applied' : state, stage, reason };
+    const { state = 'pending', stage = null, planned_stage: planned, reason } = targets.get(it.node + it.path) ?? {};
+    return { ...it, state: state === 'done' ? 'applied' : state, stage, planned, reason };
   });
 }
 

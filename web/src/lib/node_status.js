@@ -7,7 +7,7 @@ import { cellsOf, isHolder, someOf } from './images.js';
 
 /** The tone of each kind of state, in the order of the legend. */
 export const statusTones = /** @type {const} */ ({
-  offline: 'bad', failed: 'bad', refused: 'warn', missing: 'warn', arriving: 'busy', waiting: '', used: 'good',
+  failed: 'bad', offline: 'warn', refused: 'warn', missing: 'warn', arriving: 'busy', waiting: '', used: 'good',
   complete: 'good', none: '',
 });
 
@@ -73,6 +73,7 @@ export function configStatus(followers) {
     const reason = visible([it?.path, it?.reason ?? it?.error].filter(Boolean).join(': ').replaceAll('\n', ' '));
     if (isOffline) return statusOf('offline', 'offline', has, reason);
     if (!it) return statusOf('none', 'no follower');
+    if (it.stopped && it.state !== 'failed') return statusOf('missing', 'stopped', has, reason);
     const stage = it.stage && `stage ${it.stage}`;
     if (it.state === 'applied') return statusOf('complete', 'applied', stage || has, reason);
     if (it.state === 'pending' && it.stage === null) return statusOf('waiting', 'in a later stage', '', reason);
