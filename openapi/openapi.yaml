@@ -5828,7 +5828,7 @@ paths:
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {type: object, required: [id, code, expires, reusable, ephemeral], properties: {id: {type: string}, code: {type: string}, expires: {type: string, format: date-time}, reusable: {type: boolean}, ephemeral: {type: boolean}, consumer: {type: boolean}}}
+              schema: {type: object, required: [id, code, expires, reusable, ephemeral], properties: {id: {type: string}, code: {type: string}, expires: {type: string, format: date-time}, reusable: {type: boolean}, ephemeral: {type: boolean}, consumer: {type: boolean}, replace: {type: boolean}}}
               example: {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, code: joinafcxd..., expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false, consumer: false}
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
@@ -7676,6 +7676,7 @@ components:
         last_seen: {$ref: "#/components/schemas/MemberLastSeen"}
         role: {$ref: "#/components/schemas/MemberRole"}
         consumer: {$ref: "#/components/schemas/MemberConsumer"}
+        replace: {type: boolean, description: The member was admitted by an invitation with `replace`.}
     MemberState:
       type: string
       enum: [online, draining, offline]
@@ -7720,6 +7721,7 @@ components:
         reusable: {type: boolean}
         ephemeral: {type: boolean}
         consumer: {type: boolean}
+        replace: {type: boolean}
         used_by: {type: [string, "null"]}
     InvitationAdd:
       type: object
@@ -7733,6 +7735,12 @@ components:
           description: |
             Admit ephemeral members. They are removed after `cluster.expire_after` offline, and
             they neither vote, invite, admit nor remove other nodes. Needs feature level 3.
+        replace:
+          type: boolean
+          default: false
+          description: |
+            Each admitted node takes the place and labels of an offline consumer with the same name.
+            Needs `consumer` and feature level 5.
         consumer:
           type: boolean
           default: false

@@ -48,6 +48,7 @@
 #include "server/published/followers.h"
 #include "server/published/replicas.h"
 #include "server/release/reports.h"
+#include "server/replacement.h"
 #include "server/rollout/progress_queries.h"
 #include "server/rollout/rollouts.h"
 #include "server/services/directory.h"
@@ -114,9 +115,11 @@ static void on_tick(struct timer *t, void *arg)
         config_replicas_tick(d->config_replicas);
         config_cleanup_tick(d->config_cleanup);
     }
-    if (d->expiry != NULL)
+    if (d->expiry != NULL) {
         member_expiry_tick(
             d->expiry, node_settings_now(d->settings)->cluster_expire_after_ms);
+        replacement_tick(d);
+    }
     if (d->api != NULL)
         api_sweep(d->api);
 }

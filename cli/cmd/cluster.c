@@ -20,6 +20,7 @@
 #define ACCESS_PATH "/api/v1/access"
 #define DEFAULT_NAME "firn" /* of a cluster */
 #define MAX_ADDRESSES 3     /* in an invitation */
+#define MAX_NAMESAKES 3     /* that a join names */
 
 /* NULL if the request fails; the result only selects a message. */
 static json_t *get_cluster(struct cli *c)
@@ -150,6 +151,16 @@ static enum err add_addresses(const struct opts *o, json_t *body,
     return ERR_OK;
 }
 
+enum err cluster_check_replace(const struct opts *o, struct errmsg *em)
+{
+    if (!opts_has(o, "replace") || opts_has(o, "consumer"))
+        return ERR_OK;
+    err_set(
+        em,
+        "--replace needs --consumer, because only consumers can be replaced.");
+    return ERR_INVALID;
+}
+
 /* The request for an invitation. The caller frees *out, also after an error. */
 static enum err read_invitation(const struct opts *o, json_t **out,
                                 struct errmsg *em)
@@ -166,19 +177,50 @@ static enum err read_invitation(const struct opts *o, json_t **out,
     if (opts_has(o, "consumer") &&
         json_object_set_new(*out, "consumer", json_true()) != 0)
         return ERR_NOMEM;
+    if (opts_has(o, "replace") &&
+        json_object_set_new(*out, "replace", json_true()) != 0)
+        return ERR_NOMEM;
+    if (e == ERR_OK)
+        e = cluster_check_replace(o, em);
     return e == ERR_OK ? add_addresses(o, *out, em) : e;
 }
 
-static enum err invite(struct cli *c, const json_t *body, struct errmsg *em)
+static void note_terms(const struct cli *c, const json_t *code)
+{
+    const char *expires = api_str(code, "expires"),
+               *time = strchr(expires, 'T');
+    bool is_reusable = api_flag(code, "reusable");
+
+    cli_note(
+        c, "The invitation admits %s%s%s%s, and expires on %.10s at %.5s UTC.",
+        is_reusable ? "" : "one ",
+        api_flag(code, "ephemeral") ? "ephemeral " : "",
+        api_flag(code, "consumer") ? "consumer" : "full member",
+        is_reusable ? "s" : "", expires, time != NULL ? time + 1 : "");
+    if (api_flag(code, "replace"))
+        cli_note(
+            c,
+            "A node that joins replaces an offline consumer of the same name.");
+}
+
+/* `created` is added to the JSON output, and may be NULL. */
+static enum err invite(struct cli *c, const json_t *body, json_t *created,
+                       struct errmsg *em)
 {
     bool is_reusable = api_flag(body, "reusable");
     json_auto_t *code = NULL;
     enum err e = api_call(c, "POST", CODES_PATH, body, &code, em);
 
-    if (e != ERR_OK && json_object_get(body, "consumer") != NULL &&
-        problem_is_too_old(em))
+    if (e != ERR_OK && api_flag(body, "replace") && problem_is_too_old(em))
+        problem_reword(em, "The node is too old for --replace.\nUpgrade all "
+                           "members to Firn 0.6.0 or later.");
+    else if (e != ERR_OK && json_object_get(body, "consumer") != NULL &&
+             problem_is_too_old(em))
         problem_reword(em, "The node is too old for --consumer.\nUpgrade all "
                            "members to Firn 0.4.0 or later.");
+    if (e == ERR_OK && created != NULL &&
+        json_object_set(code, "created", created) != 0)
+        e = ERR_NOMEM;
     if (e == ERR_OK && c->json) {
         e = cli_print_json(code);
     } else if (e == ERR_OK) {
@@ -190,6 +232,7 @@ static enum err invite(struct cli *c, const json_t *body, struct errmsg *em)
                 ? "Run this command on each node that should join."
                 : "Run this command on the other node. The invitation works "
                   "once; `firn cluster invite` creates another invitation.");
+        note_terms(c, code);
     }
     return explain_no_cluster(c, e, em);
 }
@@ -200,7 +243,7 @@ static enum err cmd_cluster_invite(struct cli *c, const struct opts *o,
     json_auto_t *invitation = NULL;
     enum err e = read_invitation(o, &invitation, em);
 
-    return e == ERR_OK ? invite(c, invitation, em) : e;
+    return e == ERR_OK ? invite(c, invitation, NULL, em) : e;
 }
 
 /* `firn access anyone` outlasts a change of cluster. */
@@ -215,19 +258,32 @@ static void warn_if_open(struct cli *c)
               stderr);
 }
 
+/* `name` may be NULL for any cluster. */
+static bool is_member_of(struct cli *c, const char *name)
+{
+    json_auto_t *cluster = get_cluster(c);
+
+    return strcmp(api_str(cluster, "state"), "member") == 0 &&
+           (name == NULL || strcmp(api_str(cluster, "name"), name) == 0);
+}
+
 static enum err cmd_cluster_new(struct cli *c, const struct opts *o,
                                 struct errmsg *em)
 {
     json_auto_t *body = json_object(), *invitation = NULL;
     /* A wrong command line must not leave a cluster behind. */
     enum err e = read_invitation(o, &invitation, em);
+    bool may_exist = opts_has(o, "if-needed");
+    bool exists = e == ERR_OK && may_exist && is_member_of(c, opts_arg(o, 0));
 
     if (opts_arg(o, 0) != NULL)
         json_object_set_new(body, "name", json_string(opts_arg(o, 0)));
-    if (e == ERR_OK)
+    if (exists)
+        cli_note(c, "This node is already a member of the cluster.");
+    else if (e == ERR_OK)
         e = api_call(c, "POST", CLUSTER_PATH, body, NULL, em);
     if (e == ERR_OK)
-        e = invite(c, invitation, em);
+        e = invite(c, invitation, may_exist ? json_boolean(!exists) : NULL, em);
     if (e == ERR_OK)
         warn_if_open(c);
     return e;
@@ -237,6 +293,9 @@ static const char *format_limits(const json_t *invitation)
 {
     bool is_ephemeral = api_flag(invitation, "ephemeral");
 
+    if (api_flag(invitation, "replace"))
+        return is_ephemeral ? ", ephemeral, consumer, replace"
+                            : ", consumer, replace";
     if (api_flag(invitation, "consumer"))
         return is_ephemeral ? ", ephemeral, consumer" : ", consumer";
     return is_ephemeral ? ", ephemeral" : "";
@@ -302,6 +361,47 @@ static enum err cmd_cluster_withdraw(struct cli *c, const struct opts *o,
 
 /* ---- members ------------------------------------------------------------*/
 
+static const json_t *find_self(const json_t *cluster)
+{
+    const json_t *m;
+    size_t i;
+
+    json_array_foreach(json_object_get(cluster, "members"), i, m)
+    {
+        if (api_flag(m, "self"))
+            return m;
+    }
+    return NULL;
+}
+
+/* A node that has just joined cannot know yet which members are online. */
+static void report_namesakes(const struct cli *c, const json_t *cluster)
+{
+    const json_t *self = find_self(cluster), *m;
+    const char *name = api_str(self, "name");
+    size_t i, named = 0;
+
+    json_array_foreach(json_object_get(cluster, "members"), i, m)
+    {
+        const char *id = api_str(m, "id");
+
+        if (m == self || *name == '\0' ||
+            strcmp(api_str(m, "name"), name) != 0 || ++named > MAX_NAMESAKES)
+            continue;
+        if (api_flag(self, "replace") && api_flag(m, "consumer"))
+            cli_note(c,
+                     "This node replaces the earlier %s (%.10s), unless that "
+                     "node is still running.",
+                     name, id);
+        else
+            cli_note(c,
+                     "The member %.10s is also named %s. If this host was "
+                     "reinstalled, run `firn cluster remove --keep-invitations "
+                     "%.10s` on a full member.",
+                     id, name, id);
+    }
+}
+
 static void report_join(struct cli *c, bool was_member)
 {
     json_auto_t *cluster = get_cluster(c);
@@ -332,6 +432,8 @@ static void report_join(struct cli *c, bool was_member)
                  "This node is already a member of %s, and is connected to %zu "
                  "of its other nodes.",
                  name, connected);
+    if (!was_member)
+        report_namesakes(c, cluster);
 }
 
 /* The input may also be the complete command that `firn cluster invite` prints. */
@@ -856,13 +958,18 @@ static enum err cmd_access(struct cli *c, const struct opts *o,
 
 /* ---- options and help ---- */
 
+/* `cluster invite` takes all but the first. */
 static const struct opt code_options[] = {
+    {"if-needed", 0, NULL, OPT_NOTHING,
+     "only invite if the cluster exists already"},
     {"reusable", 'r', NULL, OPT_NOTHING,
      "admit any number of nodes, through any member"},
     {"ephemeral", 0, NULL, OPT_NOTHING,
      "admit nodes that expire when they stay offline"},
     {"consumer", 0, NULL, OPT_NOTHING,
      "admit nodes that cannot change the cluster"},
+    {"replace", 0, NULL, OPT_NOTHING,
+     "replace offline consumers of the same name"},
     {"expires", 0, "TIME", OPT_NOTHING,
      "lifetime of the invitation (default 1h)"},
     {"address", 0, "HOST[:PORT]", OPT_NOTHING,
@@ -885,6 +992,10 @@ static const struct opt prepare_options[] = {
      "lifetime of the invitations (default 365d)"},
     {"ephemeral", 0, NULL, OPT_NOTHING,
      "also write an invitation for ephemeral members"},
+    {"consumer", 0, NULL, OPT_NOTHING,
+     "also write an invitation for consumers"},
+    {"replace", 0, NULL, OPT_NOTHING,
+     "replace offline consumers of the same name"},
     {0},
 };
 
@@ -966,8 +1077,12 @@ static const struct cmd cluster_subcommands[] = {
          "\n"
          "With --consumer, each admitted node downloads, caches and serves\n"
          "files and follows configurations, but cannot publish or change\n"
-         "anything in the cluster. Use both options for workers.",
-     .options = code_options,
+         "anything in the cluster. Use both options for workers.\n"
+         "\n"
+         "With --consumer --replace, a reinstalled host takes the place and\n"
+         "labels of the offline consumer that has its name. A running node or\n"
+         "a full member is never replaced.",
+     .options = code_options + 1,
      .exec = cmd_cluster_invite},
     {.name = "cluster prepare",
      .synopsis = "FOLDER",

@@ -18,16 +18,21 @@
 #define EXPIRES_MAX_S (3650 * DAY_S)
 #define DEFAULT_PORT 8421
 
-enum { FOUNDER, INVITATION, EPHEMERAL, FILES };
-static const char *const file_names[FILES] = {"founder", "invitation",
-                                              "invitation-ephemeral"};
+enum { FOUNDER, INVITATION, EPHEMERAL, CONSUMER, FILES };
+static const char *const file_names[FILES] = {
+    "founder", "invitation", "invitation-ephemeral", "invitation-consumer"};
 
 struct prepared {
     struct founder_secret secret;
-    size_t len; /* of the files */
     char texts[FILES][FOUNDER_SECRET_SIZE];
     char paths[FILES][PATH_MAX];
 };
+
+static bool has_file(const struct prepared *p, size_t file)
+{
+    return (file != EPHEMERAL || p->secret.has_ephemeral) &&
+           (file != CONSUMER || p->secret.has_consumer);
+}
 
 /* ---- options ------------------------------------------------------------*/
 
@@ -99,6 +104,10 @@ static enum err read_options(const struct opts *o, struct founder_secret *f,
     snprintf(f->name, sizeof f->name, "%s", name);
     f->expires_ms = clock_wall_ms() + seconds * 1000;
     f->has_ephemeral = opts_has(o, "ephemeral");
+    f->has_consumer = opts_has(o, "consumer");
+    f->consumer_replaces = opts_has(o, "replace");
+    if (cluster_check_replace(o, em) != ERR_OK)
+        return ERR_INVALID;
     return read_addresses(o, &f->code, em);
 }
 
@@ -106,16 +115,18 @@ static enum err read_options(const struct opts *o, struct founder_secret *f,
 
 static enum err format_secrets(struct prepared *p, struct errmsg *em)
 {
-    struct join_code ephemeral;
+    struct join_code ephemeral, consumer;
     bool fits;
 
     founder_secret_generate(&p->secret);
     founder_secret_ephemeral_code(&p->secret, &ephemeral);
+    founder_secret_consumer_code(&p->secret, &consumer);
     fits = join_code_format(&p->secret.code, p->texts[INVITATION]) &&
            join_code_format(&ephemeral, p->texts[EPHEMERAL]) &&
+           join_code_format(&consumer, p->texts[CONSUMER]) &&
            founder_secret_format(&p->secret, p->texts[FOUNDER]);
     explicit_bzero(&ephemeral, sizeof ephemeral);
-    p->len = p->secret.has_ephemeral ? FILES : EPHEMERAL;
+    explicit_bzero(&consumer, sizeof consumer);
     if (fits)
         return ERR_OK;
     err_set(em, "The addresses are too long for an invitation. Put some of "
@@ -165,8 +176,9 @@ static enum err save_secret(const char *path, const char *text)
 
 static enum err save_files(const struct prepared *p, struct errmsg *em)
 {
-    for (size_t i = 0; i < p->len; i++) {
-        enum err e = save_secret(p->paths[i], p->texts[i]);
+    for (size_t i = 0; i < FILES; i++) {
+        enum err e =
+            has_file(p, i) ? save_secret(p->paths[i], p->texts[i]) : ERR_OK;
 
         if (e == ERR_OK)
             continue;
@@ -185,23 +197,35 @@ static enum err print_json(const struct prepared *p, const char *expires)
 
     node_id_hex(&p->secret.code.founder, id);
     result =
-        json_pack("{s:s, s:s, s:s, s:s, s:s?}", "founder", id, "expires",
+        json_pack("{s:s, s:s, s:s, s:s, s:s?, s:s*}", "founder", id, "expires",
                   expires, "founder_file", p->paths[FOUNDER], "invitation_file",
                   p->paths[INVITATION], "ephemeral_invitation_file",
-                  p->len > EPHEMERAL ? p->paths[EPHEMERAL] : NULL);
+                  has_file(p, EPHEMERAL) ? p->paths[EPHEMERAL] : NULL,
+                  "consumer_invitation_file",
+                  has_file(p, CONSUMER) ? p->paths[CONSUMER] : NULL);
     return result != NULL ? cli_print_json(result) : ERR_NOMEM;
 }
 
 static enum err print_files(const struct cli *c, const struct prepared *p)
 {
+    const char *const roles[FILES] = {
+        [INVITATION] = "full members",
+        [EPHEMERAL] = "ephemeral full members",
+        [CONSUMER] = p->secret.consumer_replaces
+                         ? "consumers, which replace offline ones of their name"
+                         : "consumers"};
     const struct join_code *code = &p->secret.code;
     char expires[CLOCK_RFC3339_SIZE];
 
     clock_rfc3339(p->secret.expires_ms, expires);
     if (c->json)
         return print_json(p, expires);
-    for (size_t i = 0; i < p->len; i++)
-        puts(p->paths[i]);
+    for (size_t i = 0; i < FILES; i++)
+        if (has_file(p, i))
+            puts(p->paths[i]);
+    for (size_t i = INVITATION; i < FILES; i++)
+        if (has_file(p, i))
+            cli_note(c, "\"%s\" admits %s.", file_names[i], roles[i]);
     cli_note(c,
              "On one node, set cluster.founder_file to the founder secret, and "
              "set\ncluster.bootstrap=true for its first start. On the other "

@@ -67,5 +67,8 @@ extern const struct cmd uploads_commands[];
 /* These commands are outside the file that has their table. */
 cmd_fn cmd_cluster_label;
 cmd_fn cmd_cluster_prepare;
+/* Returns ERR_INVALID for --replace without --consumer. */
+ERR_RESULT enum err cluster_check_replace(const struct opts *o,
+                                          struct errmsg *em);
 cmd_fn cmd_docs_export;
 cmd_fn cmd_docs_import;

@@ -21,7 +21,7 @@ enum feature_level {
     /* The member list has consumers, and all members enforce their limits. */
     FEATURE_LEVEL_CONSUMERS,
     /* The leader records the outcome of each release, and hosts report only to
-     * the full members. */
+     * the full members. A consumer can replace an offline one. */
     FEATURE_LEVEL_RELEASES,
 
     FEATURE_LEVEL_MAX = FEATURE_LEVEL_RELEASES

@@ -244,11 +244,14 @@ static struct node_id founder_id(const struct founder_secret *f)
     return id;
 }
 
+enum { HAS_EPHEMERAL = 1, HAS_CONSUMER = 2, CONSUMER_REPLACES = 4 };
+
 void founder_secret_generate(struct founder_secret *f)
 {
     rng_bytes(f->key_seed, sizeof f->key_seed);
     rng_bytes(f->code.seed, sizeof f->code.seed);
     rng_bytes(f->ephemeral_seed, sizeof f->ephemeral_seed);
+    rng_bytes(f->consumer_seed, sizeof f->consumer_seed);
     f->code.founder = founder_id(f);
 }
 
@@ -259,35 +262,50 @@ void founder_secret_ephemeral_code(const struct founder_secret *f,
     memcpy(out->seed, f->ephemeral_seed, JOIN_SEED_LEN);
 }
 
+void founder_secret_consumer_code(const struct founder_secret *f,
+                                  struct join_code *out)
+{
+    *out = f->code;
+    memcpy(out->seed, f->consumer_seed, JOIN_SEED_LEN);
+}
+
 bool founder_secret_format(const struct founder_secret *f,
                            char out[static FOUNDER_SECRET_SIZE])
 {
     struct buf b;
-    bool ok = begin_text(&b, founder_prefix, FOUNDER_SECRET_SIZE) &&
-              put_number(&b, FOUNDER_VERSION) &&
-              put(&b, f->key_seed, KEY_SEED_LEN) && put_code(&b, &f->code) &&
-              put_number(&b, f->has_ephemeral) &&
-              put(&b, f->ephemeral_seed, JOIN_SEED_LEN) &&
-              put_number(&b, f->expires_ms) && put_text(&b, f->name);
+    bool ok =
+        begin_text(&b, founder_prefix, FOUNDER_SECRET_SIZE) &&
+        put_number(&b, FOUNDER_VERSION) && put(&b, f->key_seed, KEY_SEED_LEN) &&
+        put_code(&b, &f->code) &&
+        put_number(&b, (f->has_ephemeral ? HAS_EPHEMERAL : 0) |
+                           (f->has_consumer ? HAS_CONSUMER : 0) |
+                           (f->consumer_replaces ? CONSUMER_REPLACES : 0)) &&
+        put(&b, f->ephemeral_seed, JOIN_SEED_LEN) &&
+        (!f->has_consumer || put(&b, f->consumer_seed, JOIN_SEED_LEN)) &&
+        put_number(&b, f->expires_ms) && put_text(&b, f->name);
 
     return end_text(&b, ok, founder_prefix, out);
 }
 
 static bool read_founder(struct cursor *c, struct founder_secret *out)
 {
-    uint8_t version, has_ephemeral, len;
+    uint8_t version, flags, len;
     struct node_id id;
 
     if (!cursor_u8(c, &version) || version != FOUNDER_VERSION ||
         !cursor_bytes(c, out->key_seed, KEY_SEED_LEN) ||
-        !read_code(c, &out->code) || !cursor_u8(c, &has_ephemeral) ||
-        has_ephemeral > 1 ||
+        !read_code(c, &out->code) || !cursor_u8(c, &flags) ||
+        flags > (HAS_EPHEMERAL | HAS_CONSUMER | CONSUMER_REPLACES) ||
         !cursor_bytes(c, out->ephemeral_seed, JOIN_SEED_LEN) ||
+        ((flags & HAS_CONSUMER) != 0 &&
+         !cursor_bytes(c, out->consumer_seed, JOIN_SEED_LEN)) ||
         !cursor_varint(c, &out->expires_ms) || !cursor_u8(c, &len) ||
         len > CLUSTER_NAME_MAX || !cursor_bytes(c, out->name, len) ||
         !utf8_is_text(out->name, len) || cursor_left(c) > 0)
         return false;
-    out->has_ephemeral = has_ephemeral == 1;
+    out->has_ephemeral = (flags & HAS_EPHEMERAL) != 0;
+    out->has_consumer = (flags & HAS_CONSUMER) != 0;
+    out->consumer_replaces = (flags & CONSUMER_REPLACES) != 0;
     id = founder_id(out);
     return node_id_equal(&id, &out->code.founder);
 }

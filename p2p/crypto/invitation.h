@@ -59,8 +59,10 @@ struct founder_secret {
     uint8_t key_seed[KEY_SEED_LEN]; /* of the node `code.founder` */
     struct join_code code;          /* admits permanent members */
     bool has_ephemeral;
-    uint8_t ephemeral_seed[JOIN_SEED_LEN];
-    uint64_t expires_ms; /* of both invitations; wall clock */
+    bool has_consumer,
+        consumer_replaces; /* releases before 0.6.0 reject these */
+    uint8_t ephemeral_seed[JOIN_SEED_LEN], consumer_seed[JOIN_SEED_LEN];
+    uint64_t expires_ms; /* of all invitations; wall clock */
     char name[CLUSTER_NAME_MAX + 1];
 };
 
@@ -69,6 +71,9 @@ void founder_secret_generate(struct founder_secret *f);
 /* The invitation for ephemeral members. */
 void founder_secret_ephemeral_code(const struct founder_secret *f,
                                    struct join_code *out);
+/* The invitation for consumers. */
+void founder_secret_consumer_code(const struct founder_secret *f,
+                                  struct join_code *out);
 /* These behave like their counterparts for a code. */
 bool founder_secret_format(const struct founder_secret *f,
                            char out[static FOUNDER_SECRET_SIZE]);

@@ -65,7 +65,8 @@ enum loss_confirmation {
     LOSS_AS_KNOWN
 };
 
-/* Make a report. `done` owns it, and may run inside the call. ERR_NOMEM, ERR_CLOSED */
+/* Make a report. `done` owns it, and may run inside the call. It always does for a consumer with
+ * LOSS_AS_KNOWN. ERR_NOMEM, ERR_CLOSED */
 typedef void loss_report_fn(enum err e, struct loss_report *report, void *arg);
 void loss_report(struct holds *h, const struct node_id *node,
                  enum loss_confirmation confirmation, loss_report_fn *done,

@@ -12,6 +12,7 @@
 
 #define PREFIX KV_OWN_PREFIX "labels/"
 #define KEYS_MAX 4096
+#define WRITE_MS 5000
 /* The key of a new member can reach the leader before the member list does. */
 #define CLEANUP_MS 60000
 
@@ -134,6 +135,47 @@ static void delete_former_members(struct label_keys *k)
                                              .revision = key->revision},
                         CLEANUP_MS, ignore_result, NULL);
     }
+}
+
+/* Put `defaults` below `changes`, if the result is valid. */
+static enum err add_defaults(char changes[static LABEL_CHANGES_MAX + 1],
+                             const char *defaults)
+{
+    struct buf all;
+    enum err e;
+
+    buf_init(&all, SIZE_MAX);
+    e = label_changes_apply(defaults, changes, true, &all);
+    if (e == ERR_OK &&
+        label_changes_are_valid((struct slice){all.ptr, all.len - 1}))
+        memcpy(changes, all.ptr, all.len);
+    buf_clear(&all);
+    return e;
+}
+
+bool label_keys_inherit(struct label_keys *k, const struct node_id *from,
+                        const struct node_id *to, const char *labels)
+{
+    const struct label_key *key = map_get(&k->current, to);
+    char changes[LABEL_CHANGES_MAX + 1], name[KV_KEY_MAX + 1];
+
+    snprintf(changes, sizeof changes, "%s", label_keys_find(k, to));
+    if (k->is_incomplete || !kv_follow_is_current(k->keys) ||
+        add_defaults(changes, label_keys_find(k, from)) != ERR_OK ||
+        add_defaults(changes, labels) != ERR_OK)
+        return false;
+    if (strcmp(changes, label_keys_find(k, to)) == 0)
+        return true;
+    label_keys_format(to, name);
+    consensus_write(
+        node_kv_consensus(k->cfg.kv),
+        &(struct kv_command){.kind = KV_PUT,
+                             .key = slice_of_string(name),
+                             .value = slice_of_string(changes),
+                             .condition = key != NULL ? KV_REVISION : KV_ABSENT,
+                             .revision = key != NULL ? key->revision : 0},
+        WRITE_MS, ignore_result, NULL);
+    return false;
 }
 
 void label_keys_tick(struct label_keys *k)

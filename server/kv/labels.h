@@ -41,3 +41,9 @@ void label_keys_format(const struct node_id *node,
  * until the next event of the loop. */
 const char *label_keys_find(const struct label_keys *k,
                             const struct node_id *node);
+
+/* Give the member `to` the changes of `from`, and the further `labels`. Its own changes take precedence.
+ * Returns true once its key has them; until then, repeat the call. Labels that are invalid or do not fit are
+ * omitted. */
+bool label_keys_inherit(struct label_keys *k, const struct node_id *from,
+                        const struct node_id *to, const char *labels);

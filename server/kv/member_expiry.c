@@ -15,7 +15,7 @@
 #define BATCH_MAX 64
 #define RETRY_MS 60000
 
-/* An ephemeral member that was offline at the latest tick. */
+/* An ephemeral member or a consumer that was offline at the latest tick. */
 struct absent_member {
     uint32_t epoch; /* a node that has rejoined starts from zero */
     uint64_t offline_ms;
@@ -26,6 +26,7 @@ struct member_expiry {
     const struct consensus *consensus;
     struct map absent; /* node id -> struct absent_member */
     uint64_t tick_ms, retry_ms;
+    bool is_counting; /* at the latest tick */
 };
 
 static void forget_all(struct member_expiry *x)
@@ -100,8 +101,9 @@ static void expire_overdue(struct member_expiry *x, uint64_t step_ms,
     enum err e;
 
     while ((m = members_next(n->cluster.now->members, &it)) != NULL)
-        if (m->is_ephemeral && !node_is_online(n, &m->id) &&
-            count_absence(x, m, step_ms) >= after_ms && len < BATCH_MAX)
+        if (!member_can_sign(m) && !node_is_online(n, &m->id) &&
+            count_absence(x, m, step_ms) >= after_ms && m->is_ephemeral &&
+            len < BATCH_MAX)
             due[len++] = m->id;
     if (len == 0 || x->tick_ms < x->retry_ms)
         return;
@@ -130,8 +132,17 @@ void member_expiry_tick(struct member_expiry *x, uint64_t after_ms)
         return;
     }
     forget_returned(x);
-    if (step_ms <= STEP_MAX_MS && has_majority(x, &raft))
+    x->is_counting = step_ms <= STEP_MAX_MS && has_majority(x, &raft);
+    if (x->is_counting)
         expire_overdue(x, step_ms, after_ms);
+}
+
+uint64_t member_expiry_offline_ms(const struct member_expiry *x,
+                                  const struct node_id *id)
+{
+    const struct absent_member *a = map_get(&x->absent, id);
+
+    return a != NULL && x->is_counting ? a->offline_ms : 0;
 }
 
 enum err member_expiry_new(struct node *n, const struct consensus *c,

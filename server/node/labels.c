@@ -55,8 +55,8 @@ static bool has_key(const char *lines, const char *line)
     return false;
 }
 
-enum err label_changes_apply(const char *labels, const char *changes,
-                             bool keeps_removals, struct buf *out)
+static enum err add_unless_listed(const char *labels, const char *changes,
+                                  struct buf *out)
 {
     enum err e = ERR_OK;
 
@@ -64,10 +64,26 @@ enum err label_changes_apply(const char *labels, const char *changes,
          at += line_len(at))
         if (!has_key(changes, at))
             e = buf_add(out, at, line_len(at));
+    return e;
+}
+
+enum err label_changes_apply(const char *labels, const char *changes,
+                             bool keeps_removals, struct buf *out)
+{
+    enum err e = add_unless_listed(labels, changes, out);
+
     for (const char *at = changes; e == ERR_OK && *at != '\0';
          at += line_len(at))
         if (keeps_removals || at[key_len(at)] == '=')
             e = buf_add(out, at, line_len(at));
+    return e == ERR_OK ? buf_add_u8(out, '\0') : e;
+}
+
+enum err labels_subtract(const char *labels, const char *others,
+                         struct buf *out)
+{
+    enum err e = add_unless_listed(labels, others, out);
+
     return e == ERR_OK ? buf_add_u8(out, '\0') : e;
 }
 

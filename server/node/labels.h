@@ -42,3 +42,6 @@ bool label_changes_are_valid(struct slice changes);
  * the result are lists of changes too. The errors are those of buf_add(). */
 ERR_RESULT enum err label_changes_apply(const char *labels, const char *changes,
                                         bool keeps_removals, struct buf *out);
+/* [any] Likewise, append the `labels` whose keys are not among the `others`. */
+ERR_RESULT enum err labels_subtract(const char *labels, const char *others,
+                                    struct buf *out);

@@ -509,6 +509,13 @@ static enum err add_prepared_codes(const struct node *n,
         e = members_invite_ephemeral(m, &n->key, &key.id, f->expires_ms, true,
                                      clock_wall_ms());
     }
+    if (e == ERR_OK && f->has_consumer) {
+        founder_secret_consumer_code(f, &code);
+        join_code_key(&code, &key);
+        e = members_invite_consumer(m, &n->key, &key.id, f->expires_ms, true,
+                                    false, f->consumer_replaces,
+                                    clock_wall_ms());
+    }
     key_wipe(&key);
     explicit_bzero(&code, sizeof code);
     return e;
@@ -1002,12 +1009,15 @@ static enum err announce_code(struct node *n, const struct node_id *code,
     if (t->is_consumer)
         e = members_invite_consumer(m, &n->key, code, t->expires_ms,
                                     t->is_reusable, t->is_ephemeral,
-                                    clock_wall_ms());
+                                    t->replaces, clock_wall_ms());
     else
         e = (t->is_ephemeral ? members_invite_ephemeral : members_invite)(
             m, &n->key, code, t->expires_ms, t->is_reusable, clock_wall_ms());
     if (e != ERR_UNSUPPORTED)
         return e;
+    if (t->replaces)
+        return refuse_level(m, "Invitations that replace hosts",
+                            FEATURE_LEVEL_RELEASES, em);
     return t->is_consumer
                ? refuse_level(m, "Consumers", FEATURE_LEVEL_CONSUMERS, em)
                : refuse_level(m, "Ephemeral members", FEATURE_LEVEL_FLEET, em);

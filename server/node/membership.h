@@ -81,7 +81,7 @@ void cluster_new(struct node *n, const char *name, cluster_done_fn *done,
 
 /* As cluster_new(), with the name and the invitations of a founder secret. The cluster secret is
  * random, so founding twice creates two separate clusters, never two Raft logs of one cluster.
- * Fails with ERR_UNSUPPORTED if the feature level does not allow an ephemeral invitation. */
+ * Fails with ERR_UNSUPPORTED if the feature level does not allow one of the invitations. */
 void cluster_new_prepared(struct node *n, const struct founder_secret *f,
                           cluster_done_fn *done, void *arg);
 
@@ -107,6 +107,7 @@ void cluster_leave(struct node *n, cluster_done_fn *done, void *arg);
 struct invitation_terms {
     uint64_t expires_ms; /* wall clock */
     bool is_reusable, is_ephemeral, is_consumer;
+    bool replaces; /* only with `is_consumer` */
 };
 
 /* Create an invitation. It contains the `chosen` addresses or, if there are none, this node's

@@ -248,7 +248,7 @@ static void on_entered(enum err e, const struct errmsg *em, void *arg)
         return;
     }
     if (e == ERR_UNSUPPORTED)
-        err_set(&why, "The founder secret has an ephemeral invitation, which "
+        err_set(&why, "The founder secret has an invitation that "
                       "cluster.max_feature_level does not allow.");
     else
         err_set(&why, "Cannot switch to the cluster: %.400s",

@@ -31,6 +31,7 @@ struct rollout_target {
     enum target_state state;
     bool is_stalled;    /* PENDING: its latest attempt has failed */
     const char *reason; /* a clause, or the error of a follower; "" if DONE */
+    char *own_reason;   /* NULL, or memory for `reason`, which a status frees */
     bool has_progress;
     struct progress_report progress;
 

@@ -12,6 +12,7 @@
 #include "server/kv/kv.h"
 #include "server/node/node.h"
 #include "server/release/reports.h"
+#include "server/rollout/identities.h"
 
 /* Followers that were waiting for the first revision have reported by then. */
 #define EARLY_MS 5000
@@ -179,7 +180,7 @@ static enum err add_follower(struct rollouts *r, const struct configuration *c,
     e = rollouts_node_labels(r, &m->id, &labels);
     t.labels = (const char *)labels.ptr;
     if (e == ERR_OK)
-        e = rollout_status_add(out, &t);
+        e = identities_add_target(r, out, &t);
     buf_clear(&labels);
     return e;
 }

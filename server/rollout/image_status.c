@@ -13,6 +13,7 @@
 #include "server/node/node.h"
 #include "server/release/reports.h"
 #include "server/rollout/deliveries.h"
+#include "server/rollout/identities.h"
 #include "server/rollout/progress_queries.h"
 #include "server/rollout/target_report.h"
 
@@ -195,7 +196,7 @@ enum err image_status_read(struct rollouts *r, const struct rollout_rule *rule,
             continue;
         judge_target(r, rule, &goal, out, &t);
         if (release_mark(&out->release, &t))
-            e = rollout_status_add(out, &t);
+            e = identities_add_target(r, out, &t);
     }
     find_obstacle(rule, version, out);
     if (is_deleted(r, rule, &goal))

@@ -32,8 +32,10 @@ const char *rollout_state_name(enum rollout_state s)
 
 void rollout_status_clear(struct rollout_status *s)
 {
-    for (size_t i = 0; i < s->len; i++)
+    for (size_t i = 0; i < s->len; i++) {
         free((char *)s->targets[i].labels);
+        free(s->targets[i].own_reason);
+    }
     free(s->targets);
     memset(s, 0, sizeof *s);
 }
@@ -46,8 +48,10 @@ enum err rollout_status_add(struct rollout_status *s,
     char *labels = NULL;
 
     if (e != ERR_OK ||
-        (t->labels != NULL && (labels = strdup(t->labels)) == NULL))
+        (t->labels != NULL && (labels = strdup(t->labels)) == NULL)) {
+        free(t->own_reason);
         return ERR_NOMEM;
+    }
     for (; at > 0 && strverscmp(s->targets[at - 1].name, t->name) > 0; at--)
         s->targets[at] = s->targets[at - 1];
     s->targets[at] = *t;

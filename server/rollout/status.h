@@ -60,7 +60,7 @@ struct rollout_status {
 };
 
 void rollout_status_clear(struct rollout_status *s);
-/* The function copies the labels, if `t` has them. ERR_NOMEM */
+/* The function copies the labels, if `t` has them, and always takes `own_reason`. ERR_NOMEM */
 ERR_RESULT enum err rollout_status_add(struct rollout_status *s,
                                        const struct rollout_target *t);
 

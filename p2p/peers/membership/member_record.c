@@ -86,12 +86,14 @@ static bool read_flags(struct cursor *c, bool *first, struct member_record *r)
 {
     uint8_t v;
 
-    if (!cursor_u8(c, &v) || v > (1 | MEMBER_IS_EPHEMERAL | MEMBER_IS_CONSUMER))
+    if (!cursor_u8(c, &v) ||
+        v > (1 | MEMBER_IS_EPHEMERAL | MEMBER_IS_CONSUMER | MEMBER_REPLACES))
         return false;
     *first = (v & 1) != 0;
     r->is_ephemeral = (v & MEMBER_IS_EPHEMERAL) != 0;
     r->is_consumer = (v & MEMBER_IS_CONSUMER) != 0;
-    return true;
+    r->replaces = (v & MEMBER_REPLACES) != 0;
+    return r->is_consumer || !r->replaces;
 }
 
 static bool read_add(struct cursor *c, struct member_record *r)

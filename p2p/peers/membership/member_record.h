@@ -49,6 +49,7 @@ struct member_ended {
 #define MEMBER_IS_REUSABLE 1  /* INVITE */
 #define MEMBER_IS_EPHEMERAL 2 /* requires FEATURE_LEVEL_FLEET */
 #define MEMBER_IS_CONSUMER 4  /* requires FEATURE_LEVEL_CONSUMERS */
+#define MEMBER_REPLACES 8 /* of consumers; requires FEATURE_LEVEL_RELEASES */
 
 /* If only some kinds of record use a field, the field's comment names those kinds. */
 struct member_record {
@@ -73,6 +74,7 @@ struct member_record {
     bool is_reusable;       /* INVITE */
     bool is_ephemeral;      /* ADD, INVITE */
     bool is_consumer;       /* ADD, INVITE */
+    bool replaces;          /* ADD, INVITE */
     enum member_ending how; /* REMOVE */
     uint32_t level;         /* LEVEL */
 

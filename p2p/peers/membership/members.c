@@ -397,7 +397,8 @@ static void list_member(struct members *m, const struct member_record *add)
                                    .by = add->by,
                                    .since_ms = add->at_ms,
                                    .is_ephemeral = add->is_ephemeral,
-                                   .is_consumer = add->is_consumer};
+                                   .is_consumer = add->is_consumer,
+                                   .replaces = add->replaces};
     memcpy(one->name, add->name.ptr, add->name.len);
     demotion = members_find_demotion(m, &add->subject, add->epoch);
     if (demotion != NULL) {
@@ -931,6 +932,20 @@ bool member_can_sign(const struct cluster_member *one)
     return member_rank(one->is_consumer, one->is_ephemeral) == 0;
 }
 
+bool member_is_namesake(const struct cluster_member *newer,
+                        const struct cluster_member *old)
+{
+    return newer->since_ms > old->since_ms && *old->name != '\0' &&
+           strcmp(newer->name, old->name) == 0;
+}
+
+bool member_may_replace(const struct cluster_member *newer,
+                        const struct cluster_member *old)
+{
+    return newer->replaces && old->is_consumer &&
+           old->demoted_ms < newer->since_ms && member_is_namesake(newer, old);
+}
+
 bool members_was_removed(const struct members *m, const struct node_id *id)
 {
     return !members_has(m, id) && admitted_epoch(m, id) > 0;
@@ -1026,7 +1041,8 @@ static bool read_code(const struct members *m, const struct member_record *r,
                                  .expires_ms = r->expires_ms,
                                  .is_reusable = r->is_reusable,
                                  .is_ephemeral = r->is_ephemeral,
-                                 .is_consumer = r->is_consumer};
+                                 .is_consumer = r->is_consumer,
+                                 .replaces = r->replaces};
     find_use(m, out);
     return true;
 }
@@ -1122,7 +1138,8 @@ enum err members_add(struct members *m, const struct key *key,
     field_put_u8(
         &w, (code != NULL ? MEMBER_HAS_CODE : 0) |
                 (is_known && known.is_ephemeral ? MEMBER_IS_EPHEMERAL : 0) |
-                (is_known && known.is_consumer ? MEMBER_IS_CONSUMER : 0));
+                (is_known && known.is_consumer ? MEMBER_IS_CONSUMER : 0) |
+                (is_known && known.replaces ? MEMBER_REPLACES : 0));
     if (code != NULL)
         field_put_bytes(&w, code->b, NODE_ID_LEN);
     field_put_text(&w, name, strlen(name));
@@ -1277,12 +1294,14 @@ enum err members_invite_ephemeral(struct members *m, const struct key *key,
 enum err members_invite_consumer(struct members *m, const struct key *key,
                                  const struct node_id *code,
                                  uint64_t expires_ms, bool is_reusable,
-                                 bool is_ephemeral, uint64_t now_ms)
+                                 bool is_ephemeral, bool replaces,
+                                 uint64_t now_ms)
 {
-    if (m->level < FEATURE_LEVEL_CONSUMERS)
+    if (m->level <
+        (replaces ? FEATURE_LEVEL_RELEASES : FEATURE_LEVEL_CONSUMERS))
         return ERR_UNSUPPORTED;
     return invite(m, key, code, expires_ms,
-                  MEMBER_IS_CONSUMER |
+                  MEMBER_IS_CONSUMER | (replaces ? MEMBER_REPLACES : 0) |
                       (is_ephemeral ? MEMBER_IS_EPHEMERAL : 0) |
                       (is_reusable ? MEMBER_IS_REUSABLE : 0),
                   now_ms);

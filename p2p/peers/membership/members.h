@@ -56,6 +56,7 @@ struct cluster_member {
     uint64_t since_ms; /* time of admission, by the wall clock of `by` */
     bool is_ephemeral; /* admitted with an ephemeral invitation */
     bool is_consumer;  /* admitted with a consumer invitation, or demoted */
+    bool replaces;     /* admitted with an invitation that replaces */
     /* By the demoting node's wall clock; 0 if the member was not demoted. */
     uint64_t demoted_ms;
     char name[NODE_NAME_MAX + 1]; /* name at admission; "" if unknown */
@@ -68,6 +69,7 @@ struct members_code {
     bool is_reusable;  /* any member accepts it, from any number of nodes */
     bool is_ephemeral; /* the nodes that it admits are ephemeral members */
     bool is_consumer;  /* the nodes that it admits are consumers */
+    bool replaces;     /* they may replace offline consumers of their name */
     bool is_used;
     struct node_id used_by; /* the first node that used it */
 };
@@ -94,6 +96,12 @@ size_t members_len(const struct members *m);
 bool members_is_consumer(const struct members *m, const struct node_id *id);
 /* True if the member may change the list: it is neither ephemeral nor a consumer. */
 bool member_can_sign(const struct cluster_member *one);
+/* True if `newer` was admitted after `old`, under the same name. */
+bool member_is_namesake(const struct cluster_member *newer,
+                        const struct cluster_member *old);
+/* True if the records allow `newer` to replace `old`. The caller checks that `old` has stopped. */
+bool member_may_replace(const struct cluster_member *newer,
+                        const struct cluster_member *old);
 /* True if `id` was a member and no longer is. */
 bool members_was_removed(const struct members *m, const struct node_id *id);
 /* As members_was_removed(), but false for a node that left voluntarily or expired. */
@@ -173,11 +181,13 @@ ERR_RESULT enum err members_invite_ephemeral(struct members *m,
                                              uint64_t expires_ms,
                                              bool is_reusable, uint64_t now_ms);
 /* As members_invite(), for consumers. Returns ERR_UNSUPPORTED if the cluster is below
- * FEATURE_LEVEL_CONSUMERS. */
-ERR_RESULT enum err
-members_invite_consumer(struct members *m, const struct key *key,
-                        const struct node_id *code, uint64_t expires_ms,
-                        bool is_reusable, bool is_ephemeral, uint64_t now_ms);
+ * FEATURE_LEVEL_CONSUMERS, or with `replaces` below FEATURE_LEVEL_RELEASES. */
+ERR_RESULT enum err members_invite_consumer(struct members *m,
+                                            const struct key *key,
+                                            const struct node_id *code,
+                                            uint64_t expires_ms,
+                                            bool is_reusable, bool is_ephemeral,
+                                            bool replaces, uint64_t now_ms);
 /* Revoke an invitation. Returns ERR_NOT_FOUND if members_code() does not find it. */
 ERR_RESULT enum err members_revoke(struct members *m, const struct key *key,
                                    const struct node_id *code, uint64_t now_ms);

@@ -536,11 +536,12 @@ static json_t *json_member(const struct member_view *v)
     const struct cluster_member *m = &v->member;
 
     return json_merge(
-        json_pack("{s:o, s:o, s:o, s:o, s:b, s:b}", "id", json_node_id(&m->id),
-                  "name", json_text(m->name), "since", json_time(m->since_ms),
-                  "added_by", m->epoch > 0 ? json_node_id(&m->by) : json_null(),
+        json_pack("{s:o, s:o, s:o, s:o, s:b, s:b, s:b}", "id",
+                  json_node_id(&m->id), "name", json_text(m->name), "since",
+                  json_time(m->since_ms), "added_by",
+                  m->epoch > 0 ? json_node_id(&m->by) : json_null(),
                   "connected", (int)v->report.is_linked, "self",
-                  (int)v->report.is_self),
+                  (int)v->report.is_self, "replace", (int)m->replaces),
         json_member_state(&v->report));
 }
 
@@ -741,11 +742,12 @@ void handle_cluster_leave(struct call *c)
 static json_t *json_code(const struct members_code *code)
 {
     return json_pack(
-        "{s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:o}", "id",
+        "{s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:b, s:o}", "id",
         json_node_id(&code->id), "made_by", json_node_id(&code->by), "created",
         json_time(code->made_ms), "expires", json_time(code->expires_ms),
         "reusable", (int)code->is_reusable, "ephemeral",
-        (int)code->is_ephemeral, "consumer", (int)code->is_consumer, "used_by",
+        (int)code->is_ephemeral, "consumer", (int)code->is_consumer, "replace",
+        (int)code->replaces, "used_by",
         code->is_used ? json_node_id(&code->used_by) : json_null());
 }
 
@@ -779,12 +781,13 @@ static void invite_answered(struct call *c)
     }
     join_code_key(&code, &key);
     reply_json(c, 201,
-               json_pack("{s:o, s:s, s:o, s:b, s:b, s:b}", "id",
+               json_pack("{s:o, s:s, s:o, s:b, s:b, s:b, s:b}", "id",
                          json_node_id(&key.id), "code", job->code, "expires",
                          json_time(job->terms.expires_ms), "reusable",
                          (int)job->terms.is_reusable, "ephemeral",
                          (int)job->terms.is_ephemeral, "consumer",
-                         (int)job->terms.is_consumer));
+                         (int)job->terms.is_consumer, "replace",
+                         (int)job->terms.replaces));
     key_wipe(&key);
     explicit_bzero(&code, sizeof code);
 }
@@ -810,6 +813,10 @@ void handle_invitation_add(struct call *c)
     job->terms.is_reusable = read_boolean(&in, "reusable");
     job->terms.is_ephemeral = read_boolean(&in, "ephemeral");
     job->terms.is_consumer = read_boolean(&in, "consumer");
+    job->terms.replaces = read_boolean(&in, "replace");
+    if (job->terms.replaces && !job->terms.is_consumer)
+        json_in_refuse(&in, "replace",
+                       "only an invitation for consumers can replace hosts");
     read_addresses(&in, &job->addrs);
     job->terms.expires_ms = clock_wall_ms() + seconds * 1000;
     if (json_in_end(&in))

@@ -17,6 +17,7 @@ export async function prepare(t, ...options) {
     secret: read(files.founder_file),
     invitation: read(files.invitation_file),
     ephemeral: read(files.ephemeral_invitation_file),
+    consumer: read(files.consumer_invitation_file),
   };
 }
 

@@ -431,7 +431,7 @@ static struct members *create_with_consumer(void)
     CHECK_ERR(members_demote(m, &key[0], &key[1].id, 1000), ERR_UNSUPPORTED);
     CHECK_OK(members_raise_level(m, &key[0], FEATURE_LEVEL_CONSUMERS, 1000));
     CHECK_OK(members_invite_consumer(m, &key[1], &key[7].id, 9000, true, false,
-                                     1000));
+                                     false, 1000));
     CHECK_OK(members_add(m, &key[0], &key[2].id, &key[7].id, "", 1000));
     return m;
 }
