@@ -248,20 +248,26 @@ static void count_follower(const struct config_key *key,
         tally_follower(f, r->is_stopped ? "stopped" : "outdated", key, r);
 }
 
-/* Returns whether the configuration has followers of that kind. */
-static bool check_followers(struct findings *f, const char *name,
-                            const char *code, const char *kind)
+/* Returns whether a follower of the configuration needs a start or a restart. */
+static bool check_processes(struct findings *f, const char *name)
 {
     const json_t *tally = json_object_get(f->followers, name);
-    long long count = count_of(tally, kind);
+    long long stopped = count_of(tally, "stopped"),
+              outdated = count_of(tally, "outdated");
 
-    if (count > 0)
-        finding_set(
-            findings_add(f, code, name, "%s has %lld %s %s %s", name, count,
-                         kind, count == 1 ? "follower:" : "followers, such as",
-                         example_of(tally, kind)),
-            "page", "configurations/%s", name);
-    return count > 0;
+    if (stopped > 0)
+        finding_set(findings_add(f, "follower_stopped", name,
+                                 "%s has %lld stopped follower%s %s", name,
+                                 stopped, stopped == 1 ? ":" : "s, such as",
+                                 example_of(tally, "stopped")),
+                    "page", "configurations/%s", name);
+    if (outdated > 0)
+        finding_set(findings_add(f, "follower_outdated", name,
+                                 "%s has %lld outdated follower%s %s", name,
+                                 outdated, outdated == 1 ? ":" : "s, such as",
+                                 example_of(tally, "outdated")),
+                    "page", "configurations/%s", name);
+    return stopped > 0 || outdated > 0;
 }
 
 /* Returns whether the configuration has a problem. */
@@ -273,10 +279,7 @@ static bool check_config(struct findings *f, const struct configuration *c)
     const json_t *tally = json_object_get(f->followers, c->name);
     long long failed = count_of(tally, "failed"),
               late = count_of(tally, "pending");
-    bool has_stopped =
-        check_followers(f, c->name, "follower_stopped", "stopped");
-    bool has_outdated =
-        check_followers(f, c->name, "follower_outdated", "outdated");
+    bool needs_start = check_processes(f, c->name);
 
     /* The followers of a staged revision wait for their stage. */
     if (clock_wall_ms() - (uint64_t)f->clock_lead_ms <
@@ -301,8 +304,7 @@ static bool check_config(struct findings *f, const struct configuration *c)
                          "its followers on online nodes, such as %s",
                          c->name, late, example_of(tally, "pending")),
             "page", "configurations/%s", c->name);
-    return has_stopped || has_outdated || failed > 0 || late > 0 ||
-           count.online < count.wanted;
+    return needs_start || failed > 0 || late > 0 || count.online < count.wanted;
 }
 
 static void on_followers_counted(enum err e, void *arg)
