@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/units.h"
+#include "cli/client/failover.h"
 #include "cli/client/logins.h"
 #include "cli/client/summary.h"
 #include "cli/commands.h"
@@ -63,8 +64,8 @@ static const char *node_url(const struct line *l)
     return url != NULL && *url != '\0' ? url : NULL;
 }
 
-static enum err choose_node(const struct line *l, struct http **out,
-                            struct errmsg *em)
+static enum err choose_node(const struct cmd *cmd, const struct line *l,
+                            struct http **out, struct errmsg *em)
 {
     const char *url = node_url(l);
     char remembered[LOGIN_LINE_SIZE];
@@ -73,7 +74,11 @@ static enum err choose_node(const struct line *l, struct http **out,
 
     if (is_remembered)
         url = remembered;
-    e = http_new(url != NULL ? url : HTTP_LOCAL_URL, out, em);
+    e = failover_connect(url != NULL ? url : HTTP_LOCAL_URL,
+                         cmd->can_fail_over && !any_has(l, "node")
+                             ? FAILOVER_REQUEST
+                             : FAILOVER_NEVER,
+                         out, em);
     if (e != ERR_OK)
         return e;
     if (is_remembered)
@@ -140,6 +145,16 @@ static void note_bare_durations(const struct cli *c, const struct cmd *cmd,
     }
 }
 
+/* The command's own message is printed first, because it may fill `em`. */
+static void report_doubt(struct cli *c, enum err e, struct errmsg *em)
+{
+    if (*em->text != '\0')
+        cli_complain(e, em);
+    err_set(em, "The outcome is unknown: a member may have applied the change. "
+                "Check its effect before you repeat the command.");
+    c->exit_code = EXIT_OUTCOME_UNKNOWN;
+}
+
 static enum err run_command(const struct cmd *cmd, struct line *l,
                             struct errmsg *em)
 {
@@ -159,12 +174,15 @@ static enum err run_command(const struct cmd *cmd, struct line *l,
         return e;
     note_bare_durations(&c, cmd, o);
     if (!cmd->is_local)
-        e = choose_node(l, &c.http, em);
+        e = choose_node(cmd, l, &c.http, em);
     summary_start();
     if (e == ERR_OK)
         e = cmd->exec(&c, o, em);
     if (e == ERR_OK)
         summary_print(&c);
+    else if (e != ERR_CANCELLED && c.exit_code == 0 && c.http != NULL &&
+             failover_is_in_doubt(c.http))
+        report_doubt(&c, e, em);
     l->exit_code = c.exit_code;
     http_free(c.http);
     return e;

@@ -164,6 +164,9 @@ paths:
         and each discovery source. The response is `503` if a component that is not excluded has
         failed.
 
+        The header `X-Firn-Member` is `ready`, `no_majority`, `consumer` or `none`.
+        `X-Firn-Idempotent: true` means that the node recognizes an `Idempotency-Key`.
+
         | Line prefix | State of the component |
         |---|---|
         | `[+]` | healthy |
@@ -2314,6 +2317,7 @@ paths:
           schema: {type: string}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
@@ -3098,6 +3102,7 @@ paths:
         - {$ref: "#/components/parameters/ConfigWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
@@ -3134,6 +3139,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3160,6 +3166,7 @@ paths:
         - {$ref: "#/components/parameters/ConfigWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: false
@@ -3466,6 +3473,7 @@ paths:
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
@@ -3509,6 +3517,7 @@ paths:
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
@@ -3544,6 +3553,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3622,6 +3632,7 @@ paths:
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
@@ -7018,6 +7029,14 @@ components:
       required: true
       schema: {$ref: "#/components/schemas/ImageWord"}
       example: "12.4"
+    IdempotencyKey:
+      name: Idempotency-Key
+      in: header
+      description: |
+        A random value for this change. For one hour after the change, a request with the same method,
+        path and value succeeds on any member without changing anything. The header is ignored below
+        feature level 5, in a forwarded request, and for a version of an image.
+      schema: {type: string, minLength: 16, maxLength: 128}
     IfMatch:
       name: If-Match
       in: header

@@ -7,6 +7,7 @@
  *
  * `cb_err` keeps the error of a callback, because libcurl only reports "aborted
  * by callback". */
+#include <assert.h>
 #include <curl/curl.h>
 #include <errno.h>
 #include <stdatomic.h>
@@ -20,6 +21,7 @@
 #include "base/proxy_env.h"
 #include "base/redact.h"
 #include "cli/client/api.h"
+#include "cli/client/failover.h"
 #include "cli/client/http.h"
 #include "cli/client/logins.h"
 #include "cli/util/output.h"
@@ -36,7 +38,8 @@
 #define FORWARD_PATH "/api/v1/nodes/"
 
 struct http {
-    const atomic_bool *stop; /* see http_set_stop() */
+    const atomic_bool *stop;   /* see http_set_stop() */
+    struct failover *failover; /* NULL: a single URL */
     CURL *curl;
     struct ca_store authorities;
     char *base;         /* without a slash at the end */
@@ -293,6 +296,34 @@ enum err http_new_worker(const struct http *from, struct http **out,
     return (*out)->node != NULL ? ERR_OK : ERR_NOMEM;
 }
 
+void http_set_failover(struct http *h, struct failover *f)
+{
+    h->failover = f;
+}
+
+struct failover *http_failover(const struct http *h)
+{
+    return h->failover;
+}
+
+enum err http_change_node(struct http *h, const char *base, struct errmsg *em)
+{
+    struct http *other, old = *h;
+    enum err e = http_new(base, &other, em);
+
+    assert(h->node == NULL && !h->is_worker);
+    if (e != ERR_OK)
+        return e;
+    *h = *other;
+    h->stop = old.stop;
+    h->is_for_output = old.is_for_output;
+    h->failover = old.failover;
+    *other = old;
+    other->failover = NULL;
+    http_free(other);
+    return ERR_OK;
+}
+
 enum err http_choose_node(struct http *h, const char *name)
 {
     path_auto_t p = {0};
@@ -345,6 +376,7 @@ void http_free(struct http *h)
 {
     if (h == NULL)
         return;
+    failover_free(h->failover);
     curl_easy_cleanup(h->curl);
     curl_slist_free_all(h->connect_to);
     curl_global_cleanup();
@@ -447,6 +479,9 @@ static int on_tick(void *arg, curl_off_t dl_total, curl_off_t dl_now,
         h->cb_err = ERR_CLOSED;
     else if (h->rq->deadline_ms != 0 && clock_mono_ms() >= h->rq->deadline_ms)
         h->cb_err = ERR_TIMEOUT;
+    else if (h->failover != NULL &&
+             failover_should_abort(h->failover, (uint64_t)(dl_now + ul_now)))
+        return 1;
     return h->cb_err == ERR_OK ? 0 : 1;
 }
 
@@ -554,6 +589,9 @@ static enum err set_headers(struct http *h, struct curl_slist **list)
     if (rq->range != NULL && !add_header(list, "Range", rq->range))
         return ERR_NOMEM;
     if (rq->is_continued && !add_header(list, "X-Firn-Continued", "true"))
+        return ERR_NOMEM;
+    if (rq->idempotency_key != NULL &&
+        !add_header(list, "Idempotency-Key", rq->idempotency_key))
         return ERR_NOMEM;
     if (rq->if_match != NULL && !add_header(list, "If-Match", rq->if_match))
         return ERR_NOMEM;
@@ -705,6 +743,7 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
     case CURLE_COULDNT_RESOLVE_HOST:
     case CURLE_COULDNT_RESOLVE_PROXY:
         return say_unreachable(h, em);
+    case CURLE_ABORTED_BY_CALLBACK: /* see failover_should_abort() */
     case CURLE_OPERATION_TIMEDOUT:
         if (never_connected(h->curl))
             return say_unreachable(h, em);
@@ -802,7 +841,13 @@ static void note_reply(struct http *h)
     h->reply->was_sent = sent > 0;
     h->reply->is_from_service = *reply_header(h, "X-Firn-Service-Node") != '\0';
     if (!h->reply->is_from_service)
-        warn_of_stale_reply(reply_header(h, "X-Firn-Stale"));
+        snprintf(h->reply->stale, sizeof h->reply->stale, "%s",
+                 reply_header(h, "X-Firn-Stale"));
+    if (h->failover == NULL)
+        warn_of_stale_reply(h->reply->stale);
+    snprintf(h->reply->member, sizeof h->reply->member, "%s",
+             reply_header(h, "X-Firn-Member"));
+    h->reply->is_idempotent = *reply_header(h, "X-Firn-Idempotent") != '\0';
     h->reply->used_stored_login = h->login.is_stored;
     snprintf(h->reply->date, sizeof h->reply->date, "%s",
              reply_header(h, "Date"));
@@ -932,13 +977,14 @@ enum err http_end(struct http *h, int result, struct errmsg *em)
     curl_slist_free_all(h->headers);
     h->headers = NULL;
     e = h->cb_err != ERR_OK ? say_callback(h, em) : translate(h, rc, em);
+    h->reply->is_broken = e != ERR_OK && h->cb_err == ERR_OK;
     if (e != ERR_OK && em != NULL)
         redact(em->text, sizeof em->text); /* the URL may contain a password */
     return e;
 }
 
-enum err http_send(struct http *h, const struct http_request *rq,
-                   struct http_reply *out, struct errmsg *em)
+enum err http_attempt(struct http *h, const struct http_request *rq,
+                      struct http_reply *out, struct errmsg *em)
 {
     CURL *curl;
     int result;
@@ -950,6 +996,18 @@ enum err http_send(struct http *h, const struct http_request *rq,
         result = (int)curl_easy_perform(curl);
     while (http_must_repeat(h, result));
     return http_end(h, result, em);
+}
+
+enum err http_send(struct http *h, const struct http_request *rq,
+                   struct http_reply *out, struct errmsg *em)
+{
+    enum err e;
+
+    if (h->failover == NULL)
+        return http_attempt(h, rq, out, em);
+    e = failover_send(h->failover, rq, out, em);
+    warn_of_stale_reply(out->stale);
+    return e;
 }
 
 /* ---- calls with JSON ---- */

@@ -14,6 +14,7 @@
 
 #define HTTP_LOCAL_URL "http://127.0.0.1:8420"
 
+struct failover;
 struct http;
 
 /* Up to `cap` bytes of the body to send; *len_out = 0 at its end. */
@@ -36,22 +37,24 @@ struct http_request {
 
     const char *json; /* body, or NULL */
 
-    http_read_fn *read;  /* body as a stream, or NULL */
-    uint64_t size;       /* of that stream, or HTTP_SIZE_UNKNOWN */
-    const char *type;    /* of that stream; NULL: application/octet-stream */
-    const char *coding;  /* its Content-Encoding, or NULL */
-    bool awaits_consent; /* `read` runs only after "100 Continue" */
+    http_read_fn *read; /* body as a stream, or NULL */
+    uint64_t size;      /* of that stream, or HTTP_SIZE_UNKNOWN */
+    const char *type;   /* of that stream; NULL: application/octet-stream */
+    const char *coding; /* its Content-Encoding, or NULL */
+    void (*rewind)(void *arg); /* restarts the stream; NULL: impossible */
+    bool awaits_consent;       /* `read` runs only after "100 Continue" */
 
     http_write_fn *write;       /* takes the body of a 2xx answer, or NULL */
     http_size_fn *on_size;      /* before the first `write`; may be NULL */
     void (*on_tick)(void *arg); /* at least once a second; may be NULL */
-    void *arg;                  /* for the four */
+    void *arg;                  /* for all callbacks */
 
     const char *accept;        /* NULL: application/json */
     const char *last_event_id; /* NULL or "": not sent, as the next two */
     const char *if_match, *if_none_match;
-    const char *const *headers; /* further lines, ended by NULL; may be NULL */
-    const char *range;          /* "bytes=0-99", or NULL */
+    const char *idempotency_key; /* set by failover.c */
+    const char *const *headers;  /* further lines, ended by NULL; may be NULL */
+    const char *range;           /* "bytes=0-99", or NULL */
     uint32_t stall_s;     /* give up after so long without a byte; 0: never */
     uint64_t deadline_ms; /* on clock_mono_ms(); 0: none */
     const atomic_bool *stop; /* NULL, or ends the request when it is true */
@@ -75,7 +78,10 @@ struct http_reply {
     bool used_stored_login;    /* see `is_stored` below */
     bool was_sent;             /* bytes of the request have left this process */
     bool is_from_service;      /* a service has responded, and not the node */
-    struct buf body;           /* what `write` did not take; at most 64 MiB */
+    bool is_broken; /* the connection has failed, and not a callback */
+    char stale[16], member[16]; /* X-Firn-Stale and X-Firn-Member, or "" */
+    bool is_idempotent;         /* X-Firn-Idempotent */
+    struct buf body;            /* what `write` did not take; at most 64 MiB */
 };
 
 /* How this program shows a node who it is, and the node shows it. */
@@ -190,3 +196,15 @@ ERR_RESULT enum err http_begin(struct http *h, const struct http_request *rq,
                                struct http_reply *out, void **curl);
 bool http_must_repeat(struct http *h, int result);
 ERR_RESULT enum err http_end(struct http *h, int result, struct errmsg *em);
+
+/* ---- for failover.c ---- */
+
+/* `h` takes over `f`, which then handles http_send(). */
+void http_set_failover(struct http *h, struct failover *f);
+struct failover *http_failover(const struct http *h); /* NULL: a single URL */
+/* Use another node and its login. This invalidates http_base(). Errors as for http_new(). */
+ERR_RESULT enum err http_change_node(struct http *h, const char *base,
+                                     struct errmsg *em);
+/* http_send() for the present node only. */
+ERR_RESULT enum err http_attempt(struct http *h, const struct http_request *rq,
+                                 struct http_reply *out, struct errmsg *em);

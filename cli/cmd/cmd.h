@@ -24,6 +24,7 @@ struct cmd {
     enum opt_complete complete; /* what its arguments are */
     bool is_local;              /* needs no node: exec gets http NULL */
     bool is_hidden;
+    bool can_fail_over; /* any member can serve each request; see failover.h */
     cmd_fn *exec;
     const struct cmd *group; /* the commands of a group, else NULL */
 };

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
+#include "cli/client/failover.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 
@@ -241,6 +242,31 @@ static bool has_advanced(const json_t *before, const json_t *now)
            !has(before, "state", api_str(now, "state"));
 }
 
+/* Only the member that accepted a preload knows that its version was deleted, and that member may
+ * have failed. A query of the version goes to all listed members. */
+static bool has_lost_version(struct cli *c, const json_t *rollout,
+                             struct errmsg *em)
+{
+    const char *name = api_str(rollout, "name"),
+               *version = api_str(rollout, "version");
+    path_auto_t p = {0};
+
+    if (!failover_is_enabled(c->http) || !api_flag(rollout, "preloading") ||
+        !has(rollout, "hash", ""))
+        return false;
+    path_start(&p, "/api/v1/images/");
+    path_segment(&p, name);
+    path_fixed(&p, "/");
+    path_segment(&p, version);
+    if (api_call(c, "GET", path_text(&p), NULL, NULL, em) != ERR_NOT_FOUND)
+        return false;
+    err_set(
+        em,
+        "%s:%s was deleted during its preload, or only a failed member has it.",
+        name, version);
+    return true;
+}
+
 /* `*last` receives each response. Returns ERR_OK also at the end of the time. */
 static enum err poll_rollout(struct cli *c, struct path *path,
                              struct rollout_wait *w, json_t **last,
@@ -265,6 +291,8 @@ static enum err poll_rollout(struct cli *c, struct path *path,
         if (now >= w->end_ms || (e == ERR_OK ? !has(rollout, "outcome", "open")
                                              : !rollout_may_retry(c, e)))
             return e;
+        if (e == ERR_OK && has_lost_version(c, rollout, em))
+            return ERR_CONFLICT;
         if (e == ERR_OK &&
             now >= noted_ms + (has_advanced(noted, rollout) ? NOTE_MIN_MS
                                                             : NOTE_MAX_MS)) {

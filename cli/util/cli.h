@@ -87,7 +87,8 @@ ERR_RESULT enum err cli_each(struct cli *c, const struct opts *o, size_t from,
     X(TIMEOUT, 6, "the operation timed out")                                   \
     X(CANCELLED, 7, "the operation was interrupted or cancelled")              \
     X(NOT_DELIVERED, 8, "the call of a service was not delivered")             \
-    X(OUTCOME_UNKNOWN, 9, "the call of a service may have been delivered")
+    X(OUTCOME_UNKNOWN, 9,                                                      \
+      "a change or the call of a service has an unknown outcome")
 
 enum exit_code {
 #define EXIT_ENUM(name, number, text) EXIT_##name = number,

@@ -79,7 +79,8 @@ static const struct message_rule {
     {MESSAGES_RAFT_COMMAND, 4, "expire", DENY},
     {MESSAGES_RAFT_COMMAND, 5, "begin", DENY},
     {MESSAGES_RAFT_COMMAND, 6, "load", DENY},
-    {MESSAGES_RAFT_COMMAND, 7, "txn", DENY}};
+    {MESSAGES_RAFT_COMMAND, 7, "txn", DENY},
+    {MESSAGES_RAFT_COMMAND, 8, "own_txn", DENY}};
 
 bool consumer_may_connect(const char *alpn)
 {

@@ -150,6 +150,9 @@ void channel_history_add(struct channel_history *h,
     bool sets_previous = !keeps_version(move);
     bool is_connected;
 
+    for (const struct channel_move *m = at; m < end; m++)
+        if (m->from_revision < move->revision && move->revision <= m->revision)
+            return;
     for (; at < end && at->revision > move->revision; at++)
         sets_previous &= keeps_version(at);
     if (at == h->moves + CHANNEL_HISTORY_MAX)

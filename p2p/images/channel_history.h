@@ -48,7 +48,8 @@ void channel_history_read(struct slice text, struct channel_history *out);
 json_t *channel_history_format(const struct channel_history *h);
 
 /* Insert a move in the order of revisions. `left` is the target before the move. Consecutive moves
- * that keep the version become one, so that renewals of a signature displace no other moves. */
+ * that keep the version become one, so that renewals of a signature displace no other moves.
+ * A move whose revision is recorded already is ignored. */
 void channel_history_add(struct channel_history *h,
                          const struct channel_move *move,
                          const struct channel_target *left);

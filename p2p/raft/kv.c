@@ -69,14 +69,19 @@ bool kv_decode_status(uint64_t number, enum err *out)
     return true;
 }
 
+static bool is_txn(enum kv_kind kind)
+{
+    return kind == KV_TXN || kind == KV_OWN_TXN;
+}
+
 static bool has_key(enum kv_kind kind)
 {
-    return kind != KV_BEGIN && kind != KV_TXN;
+    return kind != KV_BEGIN && !is_txn(kind);
 }
 
 static size_t value_max(enum kv_kind kind)
 {
-    return kind == KV_TXN ? KV_TXN_ENCODED_MAX : KV_VALUE_MAX;
+    return is_txn(kind) ? KV_TXN_ENCODED_MAX : KV_VALUE_MAX;
 }
 
 enum err kv_put_command(struct buf *out, const struct kv_command *c)
@@ -119,7 +124,7 @@ static enum err read_command(const uint8_t *bytes, size_t len,
         return ERR_PROTO;
     c.has_reserve = kind >= HAS_RESERVE;
     kind %= HAS_RESERVE;
-    if (kind < KV_PUT || kind > (c.has_reserve ? KV_TXN : KV_LOAD))
+    if (kind < KV_PUT || kind > (c.has_reserve ? KV_OWN_TXN : KV_LOAD))
         return ERR_PROTO;
     c.kind = (enum kv_kind)kind;
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
@@ -133,7 +138,8 @@ static enum err read_command(const uint8_t *bytes, size_t len,
         (c.session != 0 && (numbers[0] == 0 || numbers[1] > numbers[0] ||
                             numbers[0] - numbers[1] >= KV_WINDOW)))
         return ERR_PROTO;
-    if (c.kind == KV_TXN && kv_txn_decode(c.value, txn) != ERR_OK)
+    if (is_txn(c.kind) &&
+        kv_txn_decode(c.value, c.kind == KV_OWN_TXN, txn) != ERR_OK)
         return ERR_PROTO;
     c.number = numbers[0];
     c.answered = numbers[1];
@@ -557,13 +563,13 @@ static bool deletes_index(const struct kv_deletions *d, size_t at)
     return false;
 }
 
-/* Would the user keys be within their limits after the transaction? Also counts the changes. */
+/* Would the keys be within their limits after the transaction? Also counts the changes. */
 static bool has_space_for_txn(const struct kv *kv, const struct kv_txn *txn,
                               const struct kv_deletions *d, size_t *deletions,
                               size_t *writes)
 {
-    struct kv_quota q = kv_quota_of(&kv->usage, false, true);
-    struct kv_amount after = kv->usage.user;
+    struct kv_quota q = kv_quota_of(&kv->usage, txn->is_own, true);
+    struct kv_amount after = {q.keys, q.bytes};
     bool is_found;
 
     for (size_t i = 0; i < d->len; i++)
@@ -681,7 +687,7 @@ enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
         *out = (struct kv_result){.status = ERR_OK, .revision = kv->revision};
         return ERR_OK;
     }
-    e = c.kind == KV_TXN ? apply_txn(&s, &txn, out) : apply_to_key(&s, out);
+    e = is_txn(c.kind) ? apply_txn(&s, &txn, out) : apply_to_key(&s, out);
     if (e == ERR_OK && session != NULL) {
         /* A command is applied once, and its result can be stored. */
         assert(!session->is_known[c.number % KV_WINDOW]);

@@ -71,9 +71,10 @@ enum kv_kind {
     KV_RENEW = 3,  /* extend the life of a key with a ttl */
     KV_EXPIRE = 4, /* delete the key if `renewals` still matches */
     /* KV_BEGIN and KV_LOAD copy the keys of an earlier log into a new log: */
-    KV_BEGIN = 5, /* has no key; later revisions exceed `revision` */
-    KV_LOAD = 6,  /* restore an entry with its revision */
-    KV_TXN = 7    /* has no key; the value is that of kv_txn_encode() */
+    KV_BEGIN = 5,  /* has no key; later revisions exceed `revision` */
+    KV_LOAD = 6,   /* restore an entry with its revision */
+    KV_TXN = 7,    /* has no key; the value is that of kv_txn_encode() */
+    KV_OWN_TXN = 8 /* the same for own keys; requires FEATURE_LEVEL_RELEASES */
 };
 
 enum kv_condition {

@@ -27,7 +27,7 @@ enum err kv_txn_add(struct kv_txn *txn, const struct kv_op *op)
         (txn->len > 0 &&
          phase_of(op->kind) < phase_of(txn->ops[txn->len - 1].kind)))
         return ERR_INVALID;
-    if (kv_is_own(op->key))
+    if (kv_is_own(op->key) != txn->is_own)
         return ERR_ACCESS;
     for (size_t i = 0; i < txn->len; i++)
         if (txn->ops[i].kind == KV_OP_PUT &&
@@ -60,11 +60,12 @@ enum err kv_txn_encode(const struct kv_txn *txn, struct buf *out)
     return e;
 }
 
-enum err kv_txn_decode(struct slice bytes, struct kv_txn *out)
+enum err kv_txn_decode(struct slice bytes, bool is_own, struct kv_txn *out)
 {
     struct cursor in;
 
     out->len = out->bytes = 0;
+    out->is_own = is_own;
     cursor_init(&in, bytes.ptr, bytes.len);
     while (cursor_left(&in) > 0) {
         struct kv_op op;

@@ -1,4 +1,4 @@
-/* The operations of a transaction, which are the value of the command KV_TXN.
+/* The operations of a transaction, which are the value of the commands KV_TXN and KV_OWN_TXN.
  *
  * A transaction lists its conditions, then its deletions, then its writes. kv_apply() executes
  * them in that order. docs/protocol.md, "Consensus", specifies the encoding.
@@ -27,7 +27,7 @@ enum kv_op_kind {
 
 struct kv_op {
     enum kv_op_kind kind;
-    struct slice key;   /* never begins with KV_OWN_PREFIX */
+    struct slice key;   /* see `is_own` below */
     struct slice value; /* for KV_OP_IF_VALUE and KV_OP_PUT */
     uint64_t
         number; /* the revision of KV_OP_IF_REVISION; the ttl in ms of KV_OP_PUT */
@@ -37,11 +37,12 @@ struct kv_txn {
     struct kv_op ops[KV_TXN_OPS_MAX];
     size_t len;
     size_t bytes; /* of keys and values */
+    bool is_own;  /* all keys begin with KV_OWN_PREFIX; otherwise none does */
 };
 
 /* Append an operation, whose key and value stay borrowed. `txn` must be zeroed at first.
  *   ERR_INVALID    the operation is malformed or out of order
- *   ERR_ACCESS     the key begins with KV_OWN_PREFIX
+ *   ERR_ACCESS     the key does not match `is_own`
  *   ERR_EXISTS     the transaction already writes this key
  *   ERR_LIMIT      KV_TXN_OPS_MAX would be exceeded
  *   ERR_TOO_LARGE  KV_TXN_BYTES_MAX would be exceeded */
@@ -50,4 +51,5 @@ ERR_RESULT enum err kv_txn_add(struct kv_txn *txn, const struct kv_op *op);
 /* Append the encoded operations. ERR_TOO_LARGE, ERR_NOMEM */
 ERR_RESULT enum err kv_txn_encode(const struct kv_txn *txn, struct buf *out);
 /* The keys and values of `out` point into `bytes`. ERR_PROTO */
-ERR_RESULT enum err kv_txn_decode(struct slice bytes, struct kv_txn *out);
+ERR_RESULT enum err kv_txn_decode(struct slice bytes, bool is_own,
+                                  struct kv_txn *out);

@@ -74,6 +74,14 @@ bool job_check(struct http_job *job, const char *etag)
     return false;
 }
 
+void job_waive_check(struct http_job *job)
+{
+    if (!job_is_open(job))
+        return;
+    job->is_checked = true;
+    job->has_failed_check = false;
+}
+
 static void complete_job(struct http_job *job, enum err e)
 {
     if (job->is_complete)

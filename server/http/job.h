@@ -84,6 +84,9 @@ bool job_may(struct http_job *job, enum acl_action action, enum acl_kind kind);
  * If the result is false, finish the job with any error; the call then replies with 412
  * instead of running its `finish` function. */
 bool job_check(struct http_job *job, const char *etag);
+/* [loop] Discard the result of job_check(), because an earlier attempt of the request may have met
+ * the condition. */
+void job_waive_check(struct http_job *job);
 
 /* [loop] The request's condition, or NULL, for a job that must evaluate it elsewhere, such
  * as in a database transaction. Any thread may read it while the job exists. */

@@ -11,6 +11,7 @@
 #include "server/kv/follow.h"
 #include "server/kv/histories.h"
 #include "server/kv/kv.h"
+#include "server/kv/receipts.h"
 #include "server/kv/settlement.h"
 #include "server/kv/walk.h"
 #include "server/node/node.h"
@@ -530,6 +531,7 @@ struct channel_change {
     struct list node;      /* in node_channels.changes */
     bool is_image_deleted; /* since the change began */
     uint64_t *revision;
+    const struct kv_receipt *receipt; /* or NULL */
     catalogue_done_fn *done;
     void *arg;
 };
@@ -545,7 +547,7 @@ static void end_change(struct channel_change *x, enum err e)
         e = ERR_TIMEOUT;
     else if (e == ERR_UNSUPPORTED)
         e = ERR_NOT_FOUND;
-    else if (e == ERR_CONFLICT)
+    else if (e == ERR_CONFLICT || e == ERR_EXISTS)
         e = ERR_MISMATCH;
     x->done(e, x->arg);
     free(x);
@@ -636,7 +638,7 @@ static void write_channel(struct channel_change *x)
     command.key = slice_of_string(key);
     command.condition = x->target.revision != 0 ? KV_REVISION : KV_ABSENT;
     command.revision = x->target.revision;
-    consensus_write(x->consensus, &command, WRITE_MS, on_agreed, x);
+    receipt_write(x->consensus, x->receipt, &command, WRITE_MS, on_agreed, x);
 }
 
 static void on_signature_written(enum err e, const struct consensus_result *r,
@@ -706,9 +708,36 @@ static void set_entry(struct catalogue *c, const char *name,
     json_decref(history);
 }
 
+/* The note of a receipt is a history with only this move. */
+static json_t *format_note(const struct history_update *u)
+{
+    return channel_history_format(&(struct channel_history){
+        .moves = {u->move}, .len = 1, .previous = u->left});
+}
+
+void node_channels_record(struct node_channels *ch, const char *name,
+                          const char *channel, const struct kv_receipt *receipt,
+                          catalogue_done_fn *done, void *arg)
+{
+    struct channel_history note;
+    struct history_update u;
+
+    channel_history_parse(receipt->note, &note);
+    if (note.len == 0) {
+        done(ERR_OK, arg);
+        return;
+    }
+    history_prepare(ch->catalogue, name, channel, "", &note.moves[0].by, &u);
+    u.move = note.moves[0];
+    u.move.revision = receipt->revision;
+    u.left = note.previous;
+    history_write(node_kv_consensus(ch->kv), &u, done, arg);
+}
+
 void node_channels_set(struct node_channels *ch, const char *name,
                        const char *channel, const struct channel_mover *by,
-                       struct channel_target *target, catalogue_done_fn *done,
+                       struct channel_target *target,
+                       struct kv_receipt *receipt, catalogue_done_fn *done,
                        void *arg)
 {
     struct channel_change *x;
@@ -732,6 +761,10 @@ void node_channels_set(struct node_channels *ch, const char *name,
                     &x->history);
     /* A record with another `from` than the key's would lead a rollback to the wrong version. */
     x->is_recorded = x->history.move.from_revision == target->revision;
+    if (receipt != NULL)
+        receipt_set_note(receipt,
+                         x->is_recorded ? format_note(&x->history) : NULL);
+    x->receipt = receipt;
     x->target = *target;
     x->revision = &target->revision;
     x->done = done;

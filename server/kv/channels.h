@@ -30,6 +30,7 @@
 struct node;
 struct node_channels;
 struct node_kv;
+struct kv_receipt;
 struct survey;
 
 /* The arguments and the survey's catalogue are borrowed, and must outlive the result. ERR_NOMEM */
@@ -65,11 +66,18 @@ void node_channels_get(struct node_channels *ch, const char *name,
  *   ERR_MISMATCH     the key has another revision; nothing has changed
  *   ERR_TOO_LARGE    the key store is full; nothing has changed
  *   ERR_UNREACHABLE  a majority of the voters is offline; nothing has changed
- *   ERR_TIMEOUT      the change may have been applied, or may still be applied */
+ *   ERR_TIMEOUT      the change may have been applied, or may still be applied
+ * `receipt` is for receipt_write(), may be NULL, and is borrowed until `done`. */
 void node_channels_set(struct node_channels *ch, const char *name,
                        const char *channel, const struct channel_mover *by,
-                       struct channel_target *target, catalogue_done_fn *done,
+                       struct channel_target *target,
+                       struct kv_receipt *receipt, catalogue_done_fn *done,
                        void *arg);
+/* Add the move of a receipt from receipt_find() to the history, because its member may have failed
+ * before that step. The errors are those of consensus_write(). `done` may run inside the call. */
+void node_channels_record(struct node_channels *ch, const char *name,
+                          const char *channel, const struct kv_receipt *receipt,
+                          catalogue_done_fn *done, void *arg);
 /* Read the channels of one image from the leader into the catalogue. `is_stale` and the errors are
  * as for node_channels_get(). `done` may run inside the call. */
 void node_channels_refresh(struct node_channels *ch, const char *name,

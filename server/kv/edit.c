@@ -1,6 +1,7 @@
 #include "server/kv/edit.h"
 
 #include "raft/consensus.h"
+#include "server/kv/receipts.h"
 
 #define ATTEMPTS_MAX 50
 #define TIMEOUT_MS 10000 /* of each read and write */
@@ -40,7 +41,11 @@ static void on_read(enum err e, const struct consensus_result *r,
     command.condition = old.revision != 0 ? KV_REVISION : KV_ABSENT;
     command.revision = old.revision;
     if (e == ERR_OK && slice_compare(command.value, old.value) != 0)
-        consensus_write(x->consensus, &command, TIMEOUT_MS, on_written, x);
+        receipt_write(x->consensus, x->receipt, &command, TIMEOUT_MS,
+                      on_written, x);
+    else if (e == ERR_OK && x->receipt != NULL)
+        receipt_write(x->consensus, x->receipt, NULL, TIMEOUT_MS, on_written,
+                      x);
     else
         x->done(x, e);
     buf_clear(&value);

@@ -11,6 +11,7 @@
 #include "raft/kv.h"
 
 struct consensus;
+struct kv_receipt;
 
 /* In the caller's memory, until `done` runs. */
 struct kv_edit {
@@ -23,6 +24,7 @@ struct kv_edit {
     void (*done)(struct kv_edit *x, enum err e);
     /* Of all keys: in `edit`, at the time of the read; in `done`, including the write. */
     uint64_t revision;
+    const struct kv_receipt *receipt; /* for receipt_write(); may be NULL */
 
     struct consensus *consensus; /* private, as is the next */
     unsigned attempts;

@@ -74,7 +74,7 @@ static bool delete_known_channel(struct settlement *s)
         s->target = (struct channel_target){
             .revision = catalogue_agreed_revision(c, s->id.name, channel)};
         node_channels_set(s->channels, s->id.name, s->channel, &by, &s->target,
-                          end_step, s);
+                          NULL, end_step, s);
         return true;
     }
     return false;

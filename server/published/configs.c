@@ -9,6 +9,7 @@
 #include "base/map.h"
 #include "server/kv/follow.h"
 #include "server/kv/kv.h"
+#include "server/kv/receipts.h"
 #include "server/kv/walk.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
@@ -382,6 +383,14 @@ static void on_written(enum err e, const struct consensus_result *r,
     x->done(x, e == ERR_CONFLICT ? ERR_BUSY : e);
 }
 
+static void on_receipt_written(enum err e, const struct consensus_result *r,
+                               struct slice entries, void *arg)
+{
+    struct config_change *x = arg;
+
+    x->done(x, e);
+}
+
 static size_t count_configurations(const struct configs *k)
 {
     const struct configuration *c;
@@ -433,18 +442,22 @@ static void write_record(enum err e, void *arg)
     if (e == ERR_OK)
         e = format_change(&c->stored, &x->record, &value);
     if (value == NULL) {
-        x->done(x, e);
+        if (e == ERR_OK && x->receipt != NULL)
+            receipt_write(node_kv_consensus(x->configs->cfg.kv), x->receipt,
+                          NULL, CONFIGS_KEY_MS, on_receipt_written, x);
+        else
+            x->done(x, e);
         return;
     }
-    consensus_write(node_kv_consensus(x->configs->cfg.kv),
-                    &(struct kv_command){.kind = KV_PUT,
-                                         .key = config_key(x->name, NULL, key),
-                                         .value = slice_of_string(value),
-                                         .condition = c->key_revision != 0
-                                                          ? KV_REVISION
-                                                          : KV_ABSENT,
-                                         .revision = c->key_revision},
-                    CONFIGS_KEY_MS, on_written, x);
+    receipt_write(node_kv_consensus(x->configs->cfg.kv), x->receipt,
+                  &(struct kv_command){.kind = KV_PUT,
+                                       .key = config_key(x->name, NULL, key),
+                                       .value = slice_of_string(value),
+                                       .condition = c->key_revision != 0
+                                                        ? KV_REVISION
+                                                        : KV_ABSENT,
+                                       .revision = c->key_revision},
+                  CONFIGS_KEY_MS, on_written, x);
     free(value);
 }
 

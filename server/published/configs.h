@@ -23,6 +23,7 @@
 
 struct configs;
 struct node;
+struct kv_receipt;
 struct node_kv;
 
 struct config_holder {
@@ -134,6 +135,7 @@ struct config_change {
      *   ERR_BUSY     other writers were always faster
      *   ERR_REFUSED  the cluster already has CONFIGS_MAX configurations */
     void (*done)(struct config_change *x, enum err e);
+    const struct kv_receipt *receipt; /* for receipt_write(); may be NULL */
 
     struct configs *configs; /* private, as are the next two */
     struct config_record record;

@@ -52,7 +52,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     struct kv_result r;
     struct kv_txn txn;
     struct kv *kv;
-    bool is_valid = kv_txn_decode(bytes, &txn) == ERR_OK;
+    bool is_valid = kv_txn_decode(bytes, false, &txn) == ERR_OK;
 
     if (len > KV_TXN_ENCODED_MAX || kv_new(&kv) != ERR_OK)
         return 0;

@@ -105,7 +105,7 @@ FOREIGN = [
     ("microhttpd.h", r"server/(http|forward|api)/"),
     ("archive", r"server/api/|p2p/unpack/"),
     ("jansson.h",
-     r"server/(release|published|rollout|http|import|origin|uploads|api)/|cli/"
+     r"server/(kv|release|published|rollout|http|import|origin|uploads|api)/|cli/"
      r"|p2p/images/"),
     ("fuse", r"cli/cmd/mount/"),
     ("ldns/", r"server/nat/"),

@@ -236,3 +236,11 @@ void tar_source_clear(struct tar_source *s)
         close(s->fd);
     buf_clear(&s->pending);
 }
+
+void tar_source_rewind(void *arg)
+{
+    struct tar_source *s = arg;
+
+    tar_source_clear(s);
+    tar_source_init(s, s->list, s->cache, s->reuses, s->em);
+}

@@ -41,6 +41,8 @@ void tar_source_init(struct tar_source *s, const struct tree_list *list,
                      struct stat_cache *cache, bool may_reuse,
                      struct errmsg *em);
 void tar_source_clear(struct tar_source *s);
+/* Start the stream of the struct tar_source `arg` again. */
+void tar_source_rewind(void *arg);
 
 /* An http_read_fn. The errors are those of the file system, and ERR_CONFLICT if a file has changed
  * its size. The stream then lacks its end, so the node publishes nothing. */

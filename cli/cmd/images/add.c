@@ -8,15 +8,18 @@
  * A signature is sent with the request that publishes the version, so no node sees the version
  * unsigned. It never covers a hash that another node has named. */
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "cli/client/device.h"
 #include "cli/client/download.h"
+#include "cli/client/failover.h"
 #include "cli/client/infile.h"
 #include "cli/client/infile_unpack.h"
 #include "cli/client/resolve.h"
@@ -30,6 +33,8 @@
 #include "cli/util/table.h"
 
 #define SIZE_UNKNOWN UINT64_MAX
+#define REPLICA_POLL_MS 200
+#define REPLICA_STALL_MS 60000
 
 /* ---- the arguments of add ---- */
 
@@ -801,6 +806,123 @@ enum err image_add_derived(struct cli *c, const struct opts *o,
     return e;
 }
 
+/* ---- several members ---- */
+
+static enum err read_placement(struct cli *c, const struct add_request *w,
+                               json_t **out, struct errmsg *em)
+{
+    path_auto_t p = {0};
+
+    image_path(&p, w->ref.name, w->ref.version, "/placement");
+    return api_call(c, "GET", path_text(&p), NULL, out, em);
+}
+
+/* A policy has no receipt, so a repetition must not replace one that another job has set since. */
+static enum err check_policy(struct cli *c, const struct add_request *w,
+                             struct errmsg *em)
+{
+    json_auto_t *placement = NULL;
+    enum err e = read_placement(c, w, &placement, em);
+    const json_t *replicas = json_object_get(placement, "replicas");
+
+    if (e != ERR_OK || json_is_null(replicas) ||
+        (json_equal(replicas, w->replicas) &&
+         json_object_size(json_object_get(placement, "where")) == 0))
+        return e;
+    err_set(em,
+            "The version was added, but the outcome of --copies is unknown: "
+            "the version has another policy, which may be newer. See `firn "
+            "images copies %s:%s`.",
+            w->ref.name, w->ref.version);
+    c->exit_code = EXIT_OUTCOME_UNKNOWN;
+    return ERR_CONFLICT;
+}
+
+/* Is an online member about to get a replica? `*bytes` receives the progress of all such members. */
+static bool expects_replica(const json_t *placement, uint64_t *bytes)
+{
+    const json_t *item;
+    bool expects = false;
+    size_t i;
+
+    *bytes = 0;
+    json_array_foreach(json_object_get(placement, "items"), i, item)
+    {
+        expects |= strcmp(api_str(item, "state"), "wanted") == 0 &&
+                   api_flag(item, "connected") && !api_flag(item, "refused");
+        *bytes += api_u64(json_object_get(item, "progress"), "bytes_done", 0);
+    }
+    return expects;
+}
+
+/* The job's next command cannot upload the file again if its only copy is lost. */
+static enum err await_second_replica(struct cli *c, const struct add_request *w,
+                                     struct errmsg *em)
+{
+    uint64_t before = UINT64_MAX, bytes, end_ms = 0;
+
+    while (!interrupt_seen()) {
+        json_auto_t *placement = NULL;
+        enum err e = read_placement(c, w, &placement, em);
+
+        if (e != ERR_OK || api_u64(placement, "wanted", 0) < 2 ||
+            api_u64(placement, "online", 0) >= 2)
+            return e;
+        if (!expects_replica(placement, &bytes) ||
+            (bytes == before && clock_mono_ms() >= end_ms)) {
+            cli_warn("no second member has a replica of %s:%s yet.",
+                     w->ref.name, w->ref.version);
+            return ERR_OK;
+        }
+        if (bytes != before)
+            end_ms = clock_mono_ms() + REPLICA_STALL_MS;
+        before = bytes;
+        (void)poll(NULL, 0, REPLICA_POLL_MS);
+    }
+    return ERR_CANCELLED;
+}
+
+/* Would a second attempt add the same content? A URL or a name can change, and a pipe is consumed. */
+static bool is_repeatable(const struct add_request *w)
+{
+    struct stat st;
+
+    return w->is_file ? strcmp(w->file, "-") != 0 && stat(w->file, &st) == 0 &&
+                            S_ISREG(st.st_mode)
+                      : text_is_hash(w->file);
+}
+
+/* An upload and its blob exist on one member, so all steps start again on the next one. A version
+ * is immutable, which makes that safe. */
+static enum err add_with_copies(struct cli *c, const struct opts *o,
+                                struct add_request *w, json_t **out,
+                                struct errmsg *em)
+{
+    bool sets_copies = w->replicas != NULL && w->url == NULL;
+    bool has_sent_policy = false;
+
+    failover_set_mode(c->http, FAILOVER_SEQUENCE);
+    for (;;) {
+        enum err e = add_image(c, o, w, out, em);
+
+        if (e == ERR_OK && has_sent_policy)
+            e = check_policy(c, w, em);
+        if (e == ERR_OK && sets_copies) {
+            has_sent_policy = true;
+            e = set_copies(c, w, em);
+        }
+        if (e == ERR_OK && failover_is_enabled(c->http) &&
+            !opts_has(o, "detach") && !api_flag(*out, "unchanged"))
+            e = await_second_replica(c, w, em);
+        if (e == ERR_OK || !is_repeatable(w) || !failover_restart(c->http))
+            return e;
+        *em = (struct errmsg){0};
+        json_decref(*out);
+        json_decref(w->resolved.peers);
+        *out = w->resolved.peers = NULL;
+    }
+}
+
 enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     struct add_request w = {.is_unpacked = infile_unpack_is_wanted(o)};
@@ -816,10 +938,8 @@ enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = signer_open(c, o, &w.signer, em);
     if (e == ERR_OK)
-        e = add_image(c, o, &w, &image, em);
+        e = add_with_copies(c, o, &w, &image, em);
     signer_close(w.signer);
-    if (e == ERR_OK && w.replicas != NULL && w.url == NULL)
-        e = set_copies(c, &w, em);
     if (e == ERR_OK)
         e = opts_has(o, "detach") ? import_print_started(c, image)
                                   : print_added(c, &w, image);

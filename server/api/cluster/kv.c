@@ -26,6 +26,8 @@
 #include "server/published/record.h"
 
 #define TTL_MAX_S ((double)KV_TTL_MAX_MS / 1000)
+#define IDEMPOTENCY_KEY_MIN 16
+#define IDEMPOTENCY_KEY_MAX 128
 #define SCAN_KEYS 1000 /* read at once for a list that rules filter */
 
 /* ---- on the loop: keys --------------------------------------------------*/
@@ -53,6 +55,7 @@ static bool is_hidden(const uint8_t *key, size_t len)
 
     return slice_has_prefix(all, slice_of_string(IMPORT_KEY_PREFIX)) ||
            slice_has_prefix(all, slice_of_string(CONFIG_KEY_PREFIX)) ||
+           slice_has_prefix(all, slice_of_string(RECEIPT_PREFIX)) ||
            slice_has_prefix(all, slice_of_string(CONFIG_FOLLOWER_PREFIX));
 }
 
@@ -175,6 +178,16 @@ void kv_describe_err(struct http_job *job, enum err e, bool is_own)
         describe_full(job, is_own);
 }
 
+void kv_find_receipt(struct http_job *job, struct kv_receipt *r,
+                     enum err otherwise, receipt_done_fn *done)
+{
+    if (otherwise == ERR_CLOSED || !job_is_open(job))
+        done(ERR_CLOSED, job);
+    else
+        receipt_find(node_kv_consensus(job->daemon->kv), r, otherwise, done,
+                     job);
+}
+
 /* A Raft command compares only one revision, so begin with the first that the request names.
  * If the command fails, its result has the key's revision; see on_kv_done(). */
 static void guess_condition(const struct condition *k, struct kv_command *out)
@@ -294,6 +307,27 @@ static void put_revision(struct call *c, uint64_t revision)
 }
 
 /* ---- http: parameters ---------------------------------------------------*/
+
+/* The caller is not part of a receipt, because it may have another login on each member. */
+bool read_receipt(struct call *c, struct kv_receipt *out)
+{
+    const char *key = call_header(c, "Idempotency-Key");
+    char request[1024];
+
+    if (key == NULL)
+        return true;
+    if (strlen(key) < IDEMPOTENCY_KEY_MIN ||
+        strlen(key) > IDEMPOTENCY_KEY_MAX) {
+        reply_problem(c, PROBLEM_INVALID_REQUEST,
+                      "Idempotency-Key must have %d to %d characters",
+                      IDEMPOTENCY_KEY_MIN, IDEMPOTENCY_KEY_MAX);
+        return false;
+    }
+    snprintf(request, sizeof request, "%s\n%s\n%.*s", key, c->route->method,
+             (int)strcspn(c->target, "?"), c->target);
+    receipt_init(out, request);
+    return true;
+}
 
 bool read_key_text(struct call *c, const char *name, const char *text,
                    char *out)

@@ -10,6 +10,7 @@
 #include "raft/kv.h"
 #include "server/http/call.h"
 #include "server/http/job.h"
+#include "server/kv/receipts.h"
 
 #define KV_WRITE_MS 10000 /* the timeout of a read or write */
 #define KV_RESERVED_MESSAGE                                                    \
@@ -37,6 +38,14 @@ void kv_describe_level(const struct node *n, const char *subject,
 /* [loop] If the job is open, explain the result `e` of consensus.h in its `em`. `is_own` is true
  * for a write below KV_OWN_PREFIX. */
 void kv_describe_err(struct http_job *job, enum err e, bool is_own);
+
+/* Initialize the zeroed `out` if the request has an Idempotency-Key. False: an error was replied. */
+bool read_receipt(struct call *c, struct kv_receipt *out);
+
+/* [loop] receipt_find() for a job that may have been closed. `done` receives the job, and must call
+ * job_waive_check() unless its error is `otherwise`. */
+void kv_find_receipt(struct http_job *job, struct kv_receipt *r,
+                     enum err otherwise, receipt_done_fn *done);
 
 /* Reply with the job's error, which comes from consensus.h. */
 void reply_kv_err(struct call *c, const struct http_job *job);

@@ -200,7 +200,7 @@ static struct txn_job *new_txn_job(struct call *c, const struct kv_txn *txn)
     e = kv_txn_encode(txn, &job->encoded);
     if (e == ERR_OK)
         e = kv_txn_decode((struct slice){job->encoded.ptr, job->encoded.len},
-                          &job->txn);
+                          false, &job->txn);
     if (e == ERR_OK)
         return job;
     reply_err(c, e, SUBJECT_NODE, NULL);

@@ -25,6 +25,7 @@ static void config_job_release(void *arg)
     struct configuration_job *j = arg;
 
     json_decref(j->result);
+    receipt_clear(&j->receipt);
     free(j->tally.list.at);
 }
 
@@ -97,8 +98,10 @@ static void on_refreshed(enum err e, void *arg)
                                           j->revision)
                   : NULL;
 
-    if (is_usable)
+    if (is_usable) {
         j->refusal = find_refusal(j);
+        j->is_unconfirmed = e == ERR_AGAIN;
+    }
     if (r != NULL)
         j->found(j, r);
     else if (is_usable && j->accepts_refused && j->refusal.revision != 0)
@@ -570,8 +573,14 @@ static void revisions_run(void *arg)
 
 static void revisions_answered(struct call *c)
 {
-    if (config_job_succeeded(c))
-        reply_items(c, config_job_take(c->job), "-revision");
+    struct configuration_job *j = c->job;
+
+    if (!config_job_succeeded(c))
+        return;
+    reply_items(c, config_job_take(j), "-revision");
+    /* A client chooses the target of a signed rollback from this list. */
+    if (j->is_unconfirmed)
+        reply_header(c, "X-Firn-Stale", "unconfirmed");
 }
 
 void handle_config_revisions(struct call *c)

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 
 #include "server/http/call.h"
+#include "server/kv/receipts.h"
 #include "server/published/followers.h"
 
 struct configuration_job;
@@ -17,8 +18,10 @@ typedef void config_found_fn(struct configuration_job *j,
 struct configuration_job {
     struct http_job job;
     char name[IMAGE_NAME_SIZE];
-    uint64_t revision; /* that the request names; 0: none */
+    uint64_t revision;         /* that the request names; 0: none */
+    struct kv_receipt receipt; /* of a change */
     /* ---- */
+    bool is_unconfirmed; /* config_job_find() has not reached the leader */
     json_t *result;
     struct config_refusal refusal; /* explains ERR_NOT_FOUND */
     /* From config_job_tally(): the followers of the newest revision. */

@@ -19,6 +19,7 @@
 #include "images/catalogue.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/collection_open.h"
+#include "server/api/cluster/kv.h"
 #include "server/api/configs/configs.h"
 #include "server/api/folders/tar_upload.h"
 #include "server/api/long_poll.h"
@@ -47,6 +48,7 @@ _Static_assert(CONFIG_MESSAGE_MAX == 200, "see MESSAGE_RULE");
 struct revision_job {
     struct configuration_job config;
     struct config_change change;
+    enum err (*edit)(struct config_change *x, struct config_record *record);
     struct long_poll poll;
     /* Receives the number, and for a rollback the content. */
     struct config_revision revision;
@@ -62,6 +64,11 @@ struct revision_job {
 static struct revision_job *job_of(struct config_change *x)
 {
     return LIST_ENTRY(x, struct revision_job, change);
+}
+
+static uint64_t get_count(const json_t *object, const char *name)
+{
+    return (uint64_t)json_integer_value(json_object_get(object, name));
 }
 
 /* ---- editing the record ---------------------------------------------------*/
@@ -353,6 +360,76 @@ static void await_replica(struct config_change *x, enum err e)
         long_poll_end(&j->poll, ERR_OK);
 }
 
+/* ---- repeated requests ----------------------------------------------------*/
+
+static enum err edit_with_note(struct config_change *x,
+                               struct config_record *record)
+{
+    struct revision_job *j = job_of(x);
+    enum err e = j->edit(x, record);
+
+    if (e != ERR_OK || x->receipt == NULL)
+        return e;
+    receipt_set_note(&j->config.receipt,
+                     json_pack("{s:o, s:b}", "revision", json_u64(record->last),
+                               "changed", (int)j->is_changed));
+    return j->config.receipt.note != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+/* Restore the result of the attempt that wrote the receipt. ERR_RANGE: it has left the history. */
+static enum err restore_result(struct revision_job *j)
+{
+    const struct config_record *now = &find_served(j)->stored;
+    const json_t *note = j->config.receipt.note;
+    uint64_t number = get_count(note, "revision");
+    const struct config_revision *own = config_record_find(now, number);
+    struct config_record *record = &j->change.record;
+
+    *record = (struct config_record){.last = number - 1};
+    if (j->edit == clear_revisions)
+        return ERR_OK;
+    if (number == 0 || own == NULL)
+        return ERR_RANGE;
+    j->is_changed = json_is_true(json_object_get(note, "changed"));
+    if (number == now->last)
+        *record = *now;
+    else
+        config_record_add(record, own, &j->plan);
+    return ERR_OK;
+}
+
+static void repeat_result(enum err e, void *arg)
+{
+    struct revision_job *j = arg;
+
+    if (e == ERR_OK && job_is_open(&j->config.job))
+        e = restore_result(j);
+    await_replica(&j->change, e);
+}
+
+static void on_receipt_read(enum err e, void *arg)
+{
+    struct revision_job *j = arg;
+
+    if (e != ERR_MISMATCH)
+        job_waive_check(&j->config.job);
+    if (e == ERR_OK && job_is_open(&j->config.job))
+        configs_refresh(j->config.job.daemon->configs, j->config.name, false,
+                        repeat_result, j);
+    else
+        await_replica(&j->change, e);
+}
+
+static void on_changed(struct config_change *x, enum err e)
+{
+    struct revision_job *j = job_of(x);
+
+    if (e == ERR_OK)
+        await_replica(x, e);
+    else
+        kv_find_receipt(&j->config.job, &j->config.receipt, e, on_receipt_read);
+}
+
 /* ---- starting the change --------------------------------------------------*/
 
 static void on_tallied(enum err e, void *arg)
@@ -379,6 +456,7 @@ static void change_run(void *arg)
 {
     struct revision_job *j = arg;
 
+    j->change.receipt = receipt_prepare(&j->config.receipt, j->config.job.node);
     configs_refresh(j->config.job.daemon->configs, j->config.name, false,
                     on_refreshed, j);
 }
@@ -487,15 +565,19 @@ static struct revision_job *make_job(struct call *c, job_fn *run,
     if (j == NULL)
         return NULL;
     memcpy(j->change.name, j->config.name, sizeof j->change.name);
-    j->change.edit = edit;
-    j->change.done = await_replica;
+    j->edit = edit;
+    j->change.edit = edit_with_note;
+    j->change.done = on_changed;
     j->poll = (struct long_poll){.wait_ms = DEFAULT_WAIT_MS,
                                  .source = LONG_POLL_CONFIGS,
                                  .is_ready = is_settled,
                                  .detach = take_result};
     utf8_copy_text(j->revision.by, sizeof j->revision.by, c->caller.name,
                    strlen(c->caller.name));
-    return read_plan(c, &j->plan) && long_poll_prepare(&j->poll, c) ? j : NULL;
+    return read_plan(c, &j->plan) && read_receipt(c, &j->config.receipt) &&
+                   long_poll_prepare(&j->poll, c)
+               ? j
+               : NULL;
 }
 
 /* `text` may be NULL. */
@@ -594,11 +676,6 @@ static bool is_publishable(struct call *c, const struct tar_list *l)
         return false;
     }
     return true;
-}
-
-static uint64_t get_count(const json_t *object, const char *name)
-{
-    return (uint64_t)json_integer_value(json_object_get(object, name));
 }
 
 static void publish_collection(struct call *c, const struct tar_list *l,

@@ -67,10 +67,29 @@ static void write_channel(struct image_job *job)
     job->before = job->channel;
     job->channel = job->wanted;
     node_channels_set(job->job.daemon->channels, job->name, job->word,
-                      image_get_mover(job), &job->channel, on_channel_set, job);
+                      image_get_mover(job), &job->channel,
+                      receipt_prepare(&job->receipt, job->job.node),
+                      on_channel_set, job);
 }
 
-static void on_channel_read(enum err e, void *arg)
+/* The move is committed, so the error must not claim that nothing was written. */
+static void on_move_recorded(enum err e, void *arg)
+{
+    on_channel_set(e == ERR_OK || e == ERR_CLOSED ? e : ERR_TIMEOUT, arg);
+}
+
+/* The response describes the request's move, even if the channel has moved again. */
+static void repeat_result(struct image_job *job)
+{
+    job_waive_check(&job->job);
+    job->is_new = false;
+    job->before = job->channel = job->wanted;
+    job->channel.revision = job->receipt.revision;
+    node_channels_record(job->job.daemon->channels, job->name, job->word,
+                         &job->receipt, on_move_recorded, job);
+}
+
+static void on_receipt_read(enum err e, void *arg)
 {
     struct image_job *job = arg;
 
@@ -79,12 +98,28 @@ static void on_channel_read(enum err e, void *arg)
         on_channel_set(e == ERR_TIMEOUT ? ERR_UNREACHABLE : e, job);
         return;
     }
+    if (job->receipt.revision != 0) {
+        repeat_result(job);
+        return;
+    }
     job->is_new = job->channel.version[0] == '\0';
     image_channel_etag(&job->channel, job->etag);
     if (job_check(&job->job, job->is_new ? NULL : job->etag))
         write_channel(job);
     else
         job_finish(&job->job, ERR_MISMATCH);
+}
+
+/* A repetition must not write its signature either, so the receipt is read before the move. */
+static void on_channel_read(enum err e, void *arg)
+{
+    struct image_job *job = arg;
+
+    if (e == ERR_OK && job_is_open(&job->job) &&
+        receipt_prepare(&job->receipt, job->job.node) != NULL)
+        kv_find_receipt(&job->job, &job->receipt, ERR_OK, on_receipt_read);
+    else
+        on_receipt_read(e, job);
 }
 
 void image_set_channel(struct image_job *job)

@@ -129,8 +129,8 @@ static void delete_dependent_channel(struct image_deletion_job *del,
     job->channel = (struct channel_target){
         .revision = catalogue_agreed_revision(d->images, job->name, channel)};
     node_channels_set(d->channels, job->name, del->channel,
-                      image_get_mover(job), &job->channel, on_channel_deleted,
-                      del);
+                      image_get_mover(job), &job->channel, NULL,
+                      on_channel_deleted, del);
 }
 
 static void on_overlays_ended(enum err e, void *arg)

@@ -15,6 +15,7 @@
 #include "images/copies.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/api/trust.h"
@@ -645,7 +646,8 @@ static void run_channel(struct call *c, const char *version,
 {
     struct image_job *put = image_job_new(c, put_run);
 
-    if (put == NULL || !image_check_name(c, "/version", version))
+    if (put == NULL || !image_check_name(c, "/version", version) ||
+        !read_receipt(c, &put->receipt))
         return;
     image_identify_caller(c, &put->mover);
     put->is_channel = true;

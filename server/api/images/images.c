@@ -536,6 +536,7 @@ void image_job_release(void *arg)
     struct image_job *job = arg;
 
     free(job->json);
+    receipt_clear(&job->receipt);
     buf_clear(&job->text);
 }
 

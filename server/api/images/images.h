@@ -11,6 +11,7 @@
 #include "images/catalogue.h"
 #include "server/http/call.h"
 #include "server/kv/channels.h"
+#include "server/kv/receipts.h"
 #include "store/store.h"
 
 struct json_in;
@@ -25,6 +26,7 @@ struct image_job {
     char version[IMAGE_NAME_SIZE]; /* patch: the channel's target */
     struct channel_target wanted;  /* put, delete: of a channel */
     struct channel_mover mover;    /* put, delete */
+    struct kv_receipt receipt;     /* put: of a channel */
     char *json;                    /* put, patch */
     char moved[IMAGE_NAME_SIZE];   /* get: the channel of `warnings`, or "" */
     bool has_moved;                /* get: a PUT has moved that channel */

@@ -33,6 +33,7 @@ struct rollout_change_job {
     uint64_t timeout_ms; /* of a release */
     struct kv_edit edit;
     struct config_change stages;
+    struct kv_receipt receipt;
     /* ---- */
     enum problem problem; /* for ERR_REFUSED, with the text in `job.em` */
 };
@@ -43,10 +44,27 @@ static enum err refuse(struct rollout_change_job *j, enum problem problem)
     return ERR_REFUSED;
 }
 
-static void finish_change(struct rollout_change_job *j, enum err e)
+static void on_receipt_read(enum err e, void *arg)
 {
+    struct rollout_change_job *j = arg;
+
+    if (e != ERR_MISMATCH)
+        job_waive_check(&j->job);
     kv_describe_err(&j->job, e, true);
     job_finish(&j->job, e);
+}
+
+static void finish_change(struct rollout_change_job *j, enum err e)
+{
+    if (e == ERR_OK)
+        job_finish(&j->job, e);
+    else
+        kv_find_receipt(&j->job, &j->receipt, e, on_receipt_read);
+}
+
+static void change_release(void *arg)
+{
+    receipt_clear(&((struct rollout_change_job *)arg)->receipt);
 }
 
 /* ---- images ---------------------------------------------------------------*/
@@ -172,7 +190,10 @@ static void on_synced(enum err e, void *arg)
         job_finish(&j->job, e);
         return;
     }
-    j->edit = (struct kv_edit){.edit = edit_rule, .done = on_rule_changed};
+    j->edit =
+        (struct kv_edit){.edit = edit_rule,
+                         .done = on_rule_changed,
+                         .receipt = receipt_prepare(&j->receipt, j->job.node)};
     rollout_rule_key(j->view.rule.name, j->view.rule.channel, j->edit.key);
     kv_edit_start(&j->edit, node_kv_consensus(j->job.daemon->kv));
 }
@@ -231,6 +252,7 @@ static void stages_run(void *arg)
 
     j->stages.edit = edit_stages;
     j->stages.done = on_stages_changed;
+    j->stages.receipt = receipt_prepare(&j->receipt, j->job.node);
     memcpy(j->stages.name, j->view.rule.name, sizeof j->stages.name);
     configs_change(j->job.daemon->configs, &j->stages);
 }
@@ -262,9 +284,10 @@ static void change_answered(struct call *c)
 static struct rollout_change_job *make_job(struct call *c, job_fn *run,
                                            enum rule_change change)
 {
-    struct rollout_change_job *j = call_job(c, sizeof *j, run, NULL);
+    struct rollout_change_job *j = call_job(c, sizeof *j, run, change_release);
 
     if (j == NULL || !view_read_request(c, &j->view) ||
+        !read_receipt(c, &j->receipt) ||
         !long_poll_read_wait(c, &(uint64_t){0}))
         return NULL;
     j->job.timeout_ms = 0;

@@ -19,6 +19,8 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "server/kv/receipts.h"
+#include "server/node/consumers.h"
 #include "server/services/registry.h"
 #include "transfers/transfers.h"
 
@@ -494,6 +496,35 @@ static void report_docs(struct health_report *r, const struct stats_job *s)
     report_running(r, "docs", trouble);
 }
 
+struct ready_job {
+    struct findings findings;
+    bool has_cluster, is_consumer, has_receipts;
+};
+
+static void ready_run(void *arg)
+{
+    struct ready_job *j = arg;
+    const struct node *n = j->findings.stats.job.node;
+
+    j->has_cluster = node_has_cluster(n);
+    j->is_consumer = node_is_consumer(n, &n->key.id);
+    j->has_receipts = receipts_are_supported(n);
+    findings_run(&j->findings);
+}
+
+/* A client with several URLs chooses a member by these headers, before it sends its token. */
+static void add_member_headers(struct call *c, const struct ready_job *j)
+{
+    reply_header(c, "X-Firn-Member",
+                 !j->has_cluster  ? "none"
+                 : j->is_consumer ? "consumer"
+                 : j->findings.stats.keys.write == ERR_UNREACHABLE
+                     ? "no_majority"
+                     : "ready");
+    if (j->has_receipts)
+        reply_header(c, "X-Firn-Idempotent", "true");
+}
+
 static void ready_answered(struct call *c)
 {
     const struct stats_job *s = c->job;
@@ -527,6 +558,8 @@ static void ready_answered(struct call *c)
     else
         report_component(&r, "http", true);
     report_reply(&r, "readyz");
+    if (e == ERR_OK)
+        add_member_headers(c, c->job);
 }
 
 void handle_readyz(struct call *c)
@@ -536,7 +569,7 @@ void handle_readyz(struct call *c)
     if (!check_params(c))
         return;
     call_find_caller(c); /* the names of images need a login */
-    f = call_job(c, sizeof *f, findings_run, findings_release);
+    f = call_job(c, sizeof(struct ready_job), ready_run, findings_release);
     if (f == NULL)
         return;
     f->stats.job.timeout_ms = READY_TIMEOUT_MS;

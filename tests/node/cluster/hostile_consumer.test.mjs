@@ -156,6 +156,7 @@ const TYPES = {
     LOAD: (revision) => command(6, { key: 'k', value: 'forged', revision, ttl: 600_000 }),
     EXPIRE: () => command(4, { key: 'k' }),
     TXN: () => command(7, { value: bytes(varints(7, 0, 1, 6), 'k', 'forged') }),
+    OWN_TXN: () => command(8, { value: bytes(varints(7, 0, 6, 6), 'firn/k', 'forged') }),
     BEGIN: (revision) => command(5, { revision: revision + FAR_AHEAD }),
   },
 };

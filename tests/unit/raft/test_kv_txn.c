@@ -152,6 +152,20 @@ TEST(kv_txn, a_malformed_transaction_changes_nothing)
     kv_free(kv);
 }
 
+static enum err put_in_own_txn(const char *key)
+{
+    const struct kv_txn txn = {.ops = {{KV_OP_PUT, text(key)}}, .len = 1};
+    struct kv_result r;
+    struct buf b;
+
+    buf_init(&b, KV_TXN_ENCODED_MAX);
+    CHECK_OK(kv_txn_encode(&txn, &b));
+    r = apply((struct kv_command){
+        .kind = KV_OWN_TXN, .has_reserve = true, .value = {b.ptr, b.len}});
+    buf_clear(&b);
+    return r.status;
+}
+
 TEST(kv_txn, only_commands_with_the_flag_use_the_reserve_of_keys)
 {
     CHECK_OK(kv_new(&kv));
@@ -162,6 +176,9 @@ TEST(kv_txn, only_commands_with_the_flag_use_the_reserve_of_keys)
     CHECK_EQ_U64(fill("firn/c", 0, true), KV_RESERVE_KEYS - 1);
     save_and_restore();
     CHECK_OK(put("firn/a", 1, true));
+    CHECK_OK(put_in_own_txn("firn/a"));
+    CHECK_ERR(put_in_own_txn("firn/d"), ERR_TOO_LARGE);
+    CHECK_ERR(put_in_own_txn("a000000"), ERR_PARSE);
     CHECK_ERR(
         TRANSACT(0, OP(DELETE, "b000000"), OP(PUT, "b000000"), OP(PUT, "c"))
             .status,
