@@ -5501,6 +5501,13 @@ paths:
             schema: {$ref: "#/components/schemas/TokenAdd"}
             example: {name: prometheus, scopes: ["metrics:read"]}
       responses:
+        "200":
+          description: With `if_needed`, the token already exists.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ClusterAccessChange"}
+              example: {changed: false, cluster: {login_required: true, has_users: true, remote: false, urls: [], nodes: []}}
         "201":
           description: The token. This is the only time that its secret is returned.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
@@ -5513,12 +5520,15 @@ paths:
                   name: {type: string}
                   scopes: {type: array, items: {$ref: "#/components/schemas/Scope"}}
                   rules: {$ref: "#/components/schemas/NameRules"}
+                  changed: {type: boolean, description: Only for a token of the cluster.}
+                  cluster: {$ref: "#/components/schemas/ClusterAccess"}
+                  urls: {type: array, items: {type: string}, description: As in `cluster`.}
                   token:
                     type: string
                     description: |
                       The secret. If the node uses its self-signed certificate, the secret is
                       followed by a dot and the base64 SHA-256 of the certificate's public key.
-                      Clients may include or omit this suffix.
+                      Clients may include or omit this suffix. A token of the cluster has none; see `getSession`.
               example: {name: prometheus, scopes: ["metrics:read"], token: firn_vZ0Z3p9WqJx7c1kq2mB8rYt5uQ4sD6fG0hJ2kL4mN6p}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -5534,6 +5544,13 @@ paths:
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: prometheus}
       responses:
+        "200":
+          description: A token of the cluster was revoked.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ClusterAccessChange"}
+              example: {changed: true, cluster: {login_required: true, has_users: true, remote: false, urls: [], nodes: []}}
         "204": {$ref: "#/components/responses/Done"}
         "404": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -6686,6 +6703,8 @@ paths:
       security: []
       tags: [users]
       summary: Identify the caller and the available login method
+      parameters:
+        - {name: token_id, in: query, schema: {type: string}, description: "Requests `token_proof` for this token of the cluster; see docs/protocol.md."}
       responses:
         "200":
           description: The login of this request.
@@ -6816,6 +6835,8 @@ paths:
       security: [{token: [admin]}]
       tags: [users]
       summary: Show where other machines reach the API
+      parameters:
+        - {name: cluster, in: query, schema: {type: boolean, default: false}, description: "Add the field `cluster`. Only a full, permanent member can."}
       responses:
         "200":
           description: The state of remote access.
@@ -6847,6 +6868,7 @@ paths:
               type: object
               properties:
                 enabled: {type: boolean, description: "`false` has the effect of `disableRemote`."}
+                cluster: {type: boolean, description: "Change all full, permanent members, including later ones. `listen` must then be a wildcard."}
                 listen:
                   type: [string, "null"]
                   description: |
@@ -6958,6 +6980,13 @@ paths:
             schema: {$ref: "#/components/schemas/UserPut"}
             example: {password: correct horse battery staple, role: operator}
       responses:
+        "200":
+          description: A user of the cluster was set.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ClusterAccessChange"}
+              example: {changed: true, cluster: {login_required: true, has_users: true, remote: false, urls: [], nodes: []}}
         "204": {$ref: "#/components/responses/Changed"}
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
@@ -6974,6 +7003,13 @@ paths:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
+        "200":
+          description: A user of the cluster was removed.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ClusterAccessChange"}
+              example: {changed: true, cluster: {login_required: true, has_users: true, remote: false, urls: [], nodes: []}}
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
@@ -7838,6 +7874,46 @@ components:
           description: SHA-256 of the public key of the node's own certificate, in base64.
         may_forward: {type: boolean, description: The caller counts as logged in for requests to other nodes.}
         may_set_passwords: {type: boolean, description: The caller may add users and set their passwords.}
+        cluster_login:
+          type: string
+          enum: [accepted, elsewhere]
+          description: "Present if the cluster requires a login. `elsewhere`: this node has none of the cluster's users, so do not send it their passwords."
+        token_proof:
+          type: object
+          description: Present if the node knows the token of `token_id`.
+          required: [proof, fingerprint]
+          properties:
+            proof: {type: string}
+            fingerprint: {type: string, description: Of the TLS key at this address; empty without TLS.}
+
+    ClusterAccess:
+      type: object
+      required: [login_required, has_users, remote, urls, nodes]
+      properties:
+        login_required: {type: boolean, description: The cluster has had a user.}
+        has_users: {type: boolean}
+        remote: {type: boolean, description: Remote access is enabled for the cluster.}
+        urls: {type: array, items: {type: string}, description: "Of up to eight full, permanent members."}
+        nodes:
+          type: array
+          items:
+            type: object
+            required: [id, name, has_logins, current, open, url, tokens_to_review]
+            properties:
+              id: {type: string}
+              name: {type: string}
+              has_logins: {type: boolean, description: "It is a full, permanent member."}
+              current: {type: boolean, description: It has confirmed all changes that concern it.}
+              open: {type: [boolean, "null"], description: Its local accounts need no login; null if unknown.}
+              url: {type: [string, "null"]}
+              tokens_to_review: {type: [string, "null"], description: "The names of its tokens whose `anonymous` is not false, as text that may be shortened."}
+
+    ClusterAccessChange:
+      type: object
+      required: [changed, cluster]
+      properties:
+        changed: {type: boolean}
+        cluster: {$ref: "#/components/schemas/ClusterAccess"}
     Remote:
       type: object
       required: [enabled, listen, configured, urls, fingerprint, problem]
@@ -7848,6 +7924,8 @@ components:
         urls: {type: array, items: {type: string}, description: Where other machines reach the node., readOnly: true}
         fingerprint: {type: [string, "null"], description: "As in `Session`; null with `http.tls_cert`.", readOnly: true}
         problem: {type: [string, "null"], description: Why the stored address could not be opened at startup., readOnly: true}
+        cluster: {$ref: "#/components/schemas/ClusterAccess"}
+        changed: {type: boolean, description: The request has changed the cluster. Only beside `cluster`., readOnly: true}
     Login:
       type: object
       additionalProperties: false
@@ -7866,6 +7944,7 @@ components:
         role: {$ref: "#/components/schemas/Role"}
         rules: {$ref: "#/components/schemas/NameRules"}
         changed: {$ref: "#/components/schemas/Time", readOnly: true}
+        cluster: {type: boolean, description: The user belongs to the cluster.}
     Role: {type: string, enum: [limited, viewer, operator, admin], description: "`limited` has only `node:read`, and is meant for users with `rules`."}
     NameRules:
       type: array
@@ -7880,6 +7959,7 @@ components:
       type: object
       properties:
         password: {type: string, minLength: 8, maxLength: 256, description: Required for a new user.}
+        cluster: {type: boolean, description: "Set a user of the cluster. All nodes then require a login. An unchanged user keeps its logins."}
         role: {$ref: "#/components/schemas/Role"}
         rules: {$ref: "#/components/schemas/NameRules", description: "If absent, the rules stay unless the role changes. A new user with rules has the default role `limited`."}
     Scope:
@@ -7939,6 +8019,8 @@ components:
         created: {$ref: "#/components/schemas/Time"}
         expires: {type: [string, "null"], format: date-time}
         used: {type: [string, "null"], format: date-time, description: When it was last used.}
+        cluster: {type: boolean, description: The token belongs to the cluster.}
+        anonymous: {type: [boolean, "null"], description: It was created without a login; null if an older version has created it.}
     TokenAdd:
       type: object
       required: [name, scopes]
@@ -7954,6 +8036,8 @@ components:
               - {$ref: "#/components/schemas/Scope"}
               - {enum: [viewer, operator, admin], description: "viewer: all read scopes; operator: all read and write scopes; admin: all scopes."}
         expires_s: {type: integer, minimum: 1, description: "Seconds until the token expires. If absent, the token never expires."}
+        cluster: {type: boolean, description: "Valid on all full, permanent members, or on all nodes if its only scope is `metrics:read`."}
+        if_needed: {type: boolean, description: "With `cluster`, succeed if a valid token with this name and these rights exists."}
     AuditLine:
       type: object
       required: [id, time]
@@ -10412,6 +10496,7 @@ components:
         - cluster_ephemeral
         - cluster_consumer
         - cluster_level
+        - cluster_access
         - cluster_not_drained
         - login_ends_here
         - cannot_listen

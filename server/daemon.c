@@ -13,6 +13,7 @@
 #include "images/holders.h"
 #include "images/leases.h"
 #include "images/overlays.h"
+#include "server/access/cluster_access.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/collection_open.h"
 #include "server/api/blobs/hits.h"
@@ -87,6 +88,8 @@ static void on_tick(struct timer *t, void *arg)
         holds_tick(d->holds);
     if (d->label_keys != NULL)
         label_keys_tick(d->label_keys);
+    if (d->access != NULL)
+        cluster_access_tick(d->access);
     if (d->reports != NULL)
         host_reports_tick(d->reports);
     if (d->rollouts != NULL)
@@ -345,6 +348,8 @@ static void on_members_changed(void *arg)
 {
     struct daemon *d = arg;
 
+    if (d->access != NULL)
+        cluster_access_note_members(d->access);
     if (d->copies != NULL)
         copies_note_members(d->copies);
     if (d->fleet_events != NULL)
@@ -675,6 +680,8 @@ enum err daemon_serve(struct daemon *d, struct errmsg *em)
                                         .hooks = &hooks};
     enum err e = api_new(&context, &d->api, em);
 
+    if (e == ERR_OK && d->reports != NULL)
+        e = cluster_access_new(d->api, d->reports, &d->access, em);
     if (e == ERR_OK)
         e = forward_server_new(d->api, d->node, d->registry,
                                &d->forward_server);
@@ -735,7 +742,8 @@ static void prepare_login(const struct daemon *d)
                  d->node->data_dir, err_text(e));
     if (*pin != '\0')
         log_info(LOG_HTTP, "fingerprint of the certificate: %s", pin);
-    if (open.sa.sa_family == AF_UNSPEC || users_any(access_users(access)))
+    if (open.sa.sa_family == AF_UNSPEC ||
+        users_require_login(access_users(access)))
         return;
     addr_format(&open, text);
     users_make_code(access_users(access), code);
@@ -789,6 +797,9 @@ void daemon_free(struct daemon *d)
     timer_free(d->tick);
     stop_stage_set("log shipping");
     shipper_flush(d->shipper);
+    stop_stage_set("the cluster's logins");
+    cluster_access_free(d->access);
+    d->access = NULL;
     stop_stage_set("forwarded requests");
     forward_server_free(d->forward_server);
     forwards_free(d->forwards);

@@ -84,6 +84,7 @@ struct daemon {
 
     /* Set by daemon_serve(). */
     struct api *api;
+    struct cluster_access *access; /* NULL without the services */
     struct forwards *forwards;
     struct forward_server *forward_server;
 };

@@ -14,6 +14,7 @@
 #include "base/minmax.h"
 #include "base/redact.h"
 #include "raft/process.h"
+#include "server/auth/credentials.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
 #include "server/check.h"
@@ -222,7 +223,8 @@ static enum err read_settings(struct config *c, struct options *o, int argc,
     if (e == ERR_OK)
         e = node_data_dir(c, dir, em);
     if (e == ERR_OK) {
-        c->has_tokens = access_has_tokens(dir) || users_exist(dir);
+        c->has_tokens = access_has_tokens(dir) || users_exist(dir) ||
+                        credentials_exist(dir);
         e = read_shared(c, dir, warnings);
     }
     if (e == ERR_OK) {

@@ -14,7 +14,7 @@ set(quick auth/audit blobs/folders browser/proxy cli/status cluster/kv_leaders c
   docs/values http/socket images/formats import/origin_resume network/identity
   programs/process services/registry status/daily_jobs uploads/protocol)
 set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/swarm browser/uploads
-  cli/failover cli/many_files cluster/kv_leaders cluster/retire
+  auth/cluster_logins cli/failover cli/many_files cluster/kv_leaders cluster/retire
   configs/faults configs/health configs/publish
   configs/stages docs/contract docs/hostile http/contract http/malformed images/contract
   images/drain images/host_reports images/nbd images/releases images/rollout import/imports

@@ -26,6 +26,7 @@
 #include "cli/client/logins.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
+#include "crypto/token_proof.h"
 #include "formats/sparse_stream.h"
 
 #define REPLY_MAX (64 * 1024 * 1024)
@@ -917,11 +918,83 @@ void http_choose_again(struct http *h)
         try_socket(h);
 }
 
+/* Pins the key that the proof covers. A proof without a key comes through a proxy, whose certificate
+ * must be trusted, or from this machine. */
+static bool accept_proof(struct http_login *login, const struct hash *token,
+                         const struct http_reply *reply)
+{
+    json_auto_t *session = NULL;
+    const json_t *answer = api_parse(reply, &session, NULL) == ERR_OK
+                               ? json_object_get(session, "token_proof")
+                               : NULL;
+    const char *pin = api_str(answer, "fingerprint");
+    struct hash given, expected;
+
+    token_proof_make(token, pin, &expected);
+    login->pin[0] = '\0';
+    return hash_parse(api_str(answer, "proof"), &given) == ERR_OK &&
+           hash_equal_secret(&given, &expected) &&
+           (*pin == '\0' || login_pin(pin, login->pin) == ERR_OK);
+}
+
+/* A token of the cluster goes only to a node that knows it already. After an error, `out` is that of
+ * a request that was not sent. */
+static enum err verify_node(struct http *h, const struct http_request *next,
+                            struct http_reply *out, struct errmsg *em)
+{
+    char path[64 + HASH_TEXT_SIZE] = "/api/v1/session?token_id=",
+                   *node = h->node;
+    const struct http_request rq = {.method = "GET",
+                                    .path = path,
+                                    .stall_s = next->stall_s > 0 ? next->stall_s
+                                                                 : API_STALL_S,
+                                    .deadline_ms = next->deadline_ms,
+                                    .stop = next->stop};
+    const struct http_login login = h->login;
+    struct hash token, id;
+    CURL *curl;
+    enum err e;
+
+    if (!login.is_cluster || login.is_proven || login.token[0] == '\0')
+        return ERR_OK;
+    hash_bytes(login.token, strlen(login.token), &token);
+    token_proof_id(&token, &id);
+    hash_format(&id, path + strlen(path));
+    h->login = (struct http_login){.pin = LOGIN_ANY_PIN};
+    h->node = NULL;
+    e = http_begin(h, &rq, out, &curl);
+    if (e == ERR_OK)
+        e = http_end(h, (int)curl_easy_perform(curl), em);
+    h->rq = next;
+    h->node = node;
+    h->login = login;
+    if (e == ERR_OK && out->status >= 500) {
+        e = say_unreachable(h, em);
+    } else if (e == ERR_OK && !accept_proof(&h->login, &token, out)) {
+        err_set(em,
+                "The node at %s does not know this token, so the token was not "
+                "sent.\n"
+                "The token was revoked, or that node is not a full, permanent "
+                "member of its cluster.",
+                h->base);
+        e = ERR_AUTH;
+    }
+    if (e != ERR_OK && em != NULL)
+        redact(em->text, sizeof em->text);
+    h->login.is_proven = e == ERR_OK;
+    buf_clear(&out->body);
+    out->status = 0;
+    out->was_sent = false;
+    return e;
+}
+
 enum err http_begin(struct http *h, const struct http_request *rq,
                     struct http_reply *out, void **curl)
 {
-    enum err e;
+    enum err e = verify_node(h, rq, out, NULL);
 
+    if (e != ERR_OK)
+        return e;
     if (rq->path != NULL &&
         strncmp(rq->path, FORWARD_PATH, strlen(FORWARD_PATH)) == 0)
         http_prefer_socket(h);
@@ -954,7 +1027,8 @@ enum err http_begin(struct http *h, const struct http_request *rq,
  * failed before the request was sent, so the body is still unread. */
 bool http_must_repeat(struct http *h, int result)
 {
-    if (result != CURLE_SSL_PINNEDPUBKEYNOTMATCH || h->is_unpinned)
+    if (result != CURLE_SSL_PINNEDPUBKEYNOTMATCH || h->is_unpinned ||
+        h->login.is_cluster)
         return false;
     h->is_unpinned = true;
     curl_easy_setopt(h->curl, CURLOPT_PINNEDPUBLICKEY, NULL);
@@ -969,6 +1043,7 @@ enum err http_end(struct http *h, int result, struct errmsg *em)
     CURLcode rc = (CURLcode)result;
     enum err e;
 
+    h->login.is_proven &= rc == CURLE_OK; /* another node may respond next */
     if (h->is_unpinned && rc == CURLE_PEER_FAILED_VERIFICATION)
         rc = CURLE_SSL_PINNEDPUBKEYNOTMATCH;
     if (h->is_unpinned && rc == CURLE_OK)
@@ -988,8 +1063,10 @@ enum err http_attempt(struct http *h, const struct http_request *rq,
 {
     CURL *curl;
     int result;
-    enum err e = http_begin(h, rq, out, &curl);
+    enum err e = verify_node(h, rq, out, em);
 
+    if (e == ERR_OK)
+        e = http_begin(h, rq, out, &curl);
     if (e != ERR_OK)
         return e;
     do

@@ -91,6 +91,8 @@ struct http_login {
                         that an authority has signed is accepted as well */
     bool is_stored;  /* by `firn login` */
     bool is_owner;   /* from the file `owner` of a data directory */
+    bool is_cluster; /* a token of the cluster; see crypto/token_proof.h */
+    bool is_proven;  /* the node has proved that it knows that token */
 };
 
 /* In `pin`: any certificate will do. */
@@ -189,7 +191,8 @@ ERR_RESULT enum err http_send(struct http *h, const struct http_request *rq,
 void http_reply_clear(struct http_reply *r);
 
 /* The steps of http_send(), for a caller that runs many requests in a multi handle of libcurl.
- * http_begin() prepares the easy handle `*curl`, and can fail with ERR_NOMEM. The caller performs
+ * http_begin() prepares the easy handle `*curl`, and can fail with ERR_NOMEM. It first verifies the
+ * node for a token of the cluster, which blocks and can fail like http_send(). The caller performs
  * the handle, and does so again if http_must_repeat() is true for the CURLcode `result`.
  * http_end() returns the result of http_send(), and must also follow an abandoned request. */
 ERR_RESULT enum err http_begin(struct http *h, const struct http_request *rq,

@@ -145,6 +145,8 @@ static const struct advice {
     {"cluster_consumer", SHOW,
      "Run the command on a member that is not a consumer. `firn nodes` shows "
      "the roles."},
+    {"cluster_access", SHOW,
+     "`firn remote status --cluster` shows the state of each node."},
     {"cluster_not_drained", SHOW,
      "`firn cluster drain NAME --status` shows what depends on the node. "
      "Without --drain, the node is removed in any case."},

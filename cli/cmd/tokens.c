@@ -4,9 +4,11 @@
 
 #include "base/base64.h"
 #include "base/text.h"
+#include "cli/cmd/access/cluster_logins.h"
 #include "cli/cmd/access/login.h"
 #include "cli/cmd/cmd.h"
 #include "cli/util/table.h"
+#include "crypto/token_proof.h"
 
 #define TOKENS_PATH "/api/v1/tokens"
 #define DAY_S 86400
@@ -52,6 +54,8 @@ enum err login_read(const char *text, bool is_private, struct http_login *out,
         return ERR_INVALID;
     }
     memcpy(out->token, text, len);
+    out->is_cluster =
+        strncmp(text, CLUSTER_TOKEN_PREFIX, strlen(CLUSTER_TOKEN_PREFIX)) == 0;
     return ERR_OK;
 }
 
@@ -141,11 +145,24 @@ static enum err cmd_token_new(struct cli *c, const struct opts *o,
     if (days > 0)
         json_object_set_new(body, "expires_s",
                             json_integer((json_int_t)days * DAY_S));
+    if (opts_has(o, "if-needed"))
+        json_object_set_new(body, "if_needed", json_true());
+    if (opts_has(o, "cluster")) {
+        json_object_set_new(body, "cluster", json_true());
+        http_prefer_socket(c->http);
+    }
     e = login_add_rules(c, body, opts_value(o, "rule"), em);
     if (e == ERR_OK)
         e = api_call(c, "POST", TOKENS_PATH, body, &token, em);
+    cluster_logins_warn(token);
     if (e == ERR_OK && c->json) {
         e = cli_print_json(token);
+    } else if (json_is_false(json_object_get(token, "changed"))) {
+        cli_note(c, "The token already exists, and cannot be shown again.");
+    } else if (e == ERR_OK && opts_has(o, "cluster")) {
+        term_line(stdout, api_str(token, "token"));
+        fflush(stdout);
+        cluster_logins_note_urls(c, token);
     } else if (e == ERR_OK) {
         term_put(stdout, api_str(token, "token"));
         putchar('\n');
@@ -181,6 +198,8 @@ void login_put_rights(struct table *t, const json_t *holder)
     snprintf(text, sizeof text, "%s", api_str(holder, "role"));
     append_words(text, json_object_get(holder, "scopes"));
     append_words(text, json_object_get(holder, "rules"));
+    if (json_is_true(json_object_get(holder, "cluster")))
+        snprintf(text + strlen(text), sizeof text - strlen(text), " (cluster)");
     table_cell(t, text);
 }
 
@@ -227,8 +246,11 @@ static enum err remove_one(struct cli *c, const struct opts *o,
 {
     struct thing t = {
         .method = "DELETE", .prefix = TOKENS_PATH "/", .name = name};
+    json_auto_t *reply = NULL;
+    enum err e = thing_call(c, &t, NULL, &reply, em);
 
-    return thing_call(c, &t, NULL, NULL, em);
+    cluster_logins_warn(reply);
+    return e;
 }
 
 static enum err cmd_token_rm(struct cli *c, const struct opts *o,
@@ -245,6 +267,9 @@ static const struct opt new_options[] = {
     {"rule", 0, "RULE,...", OPT_NOTHING,
      "allow only these names, as in 'images:write=ci-*'", .is_list = true},
     {"days", 0, "N", OPT_NOTHING, "expire after N days"},
+    {"cluster", 0, NULL, OPT_NOTHING, "for all full, permanent members"},
+    {"if-needed", 0, NULL, OPT_NOTHING,
+     "with --cluster, succeed if the token exists"},
     {0},
 };
 
@@ -255,7 +280,10 @@ static const struct cmd token_subcommands[] = {
      .help =
          "Create a token and print it. NAME identifies its holder. The token\n"
          "is shown only once. With --rule, the token has no other scopes than\n"
-         "those of --scope.",
+         "those of --scope.\n"
+         "\n"
+         "With --cluster, every full, permanent member accepts the token. If\n"
+         "its only scope is metrics:read, all nodes accept it.",
      .options = new_options,
      .min_args = 1,
      .max_args = 1,
@@ -268,7 +296,8 @@ static const struct cmd token_subcommands[] = {
     {.name = "token rm",
      .synopsis = "NAME...",
      .summary = "revoke tokens",
-     .help = "Revoke tokens. The node rejects them immediately.",
+     .help = "Revoke tokens. The node rejects them immediately, and so do all\n"
+             "connected members for a token of the cluster.",
      .min_args = 1,
      .max_args = CMD_MANY,
      .exec = cmd_token_rm},

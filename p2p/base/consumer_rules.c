@@ -27,6 +27,7 @@ static const struct {
     {"/firn/logs/", ALLOW},
     {"/firn/raft/", ALLOW},
 
+    {"/firn/access/", DENY},
     {"/firn/drain/", DENY},
     {"/firn/http/", DENY},
     {"/firn/service/", DENY}};

@@ -19,7 +19,7 @@
 #define CALL "/call"
 
 /* A credential inside a string: `len` bytes after `skip`. `len` 0: there is none. */
-struct credential {
+struct url_secret {
     size_t skip, len;
 };
 
@@ -41,15 +41,15 @@ size_t redact_login_len(const char *start, size_t len)
     return (size_t)(at - start) + 1;
 }
 
-static struct credential match_userinfo(const char *p)
+static struct url_secret match_userinfo(const char *p)
 {
     size_t len;
 
     if (strncmp(p, "://", 3) != 0)
-        return (struct credential){0};
+        return (struct url_secret){0};
     p += 3;
     len = redact_login_len(p, strcspn(p, END_OF_URL));
-    return (struct credential){3, len > 0 ? len - 1 : 0};
+    return (struct url_secret){3, len > 0 ? len - 1 : 0};
 }
 
 static bool ends_with(const char *name, size_t len, const char *end)
@@ -58,7 +58,7 @@ static bool ends_with(const char *name, size_t len, const char *end)
            strncasecmp(name + len - strlen(end), end, strlen(end)) == 0;
 }
 
-static struct credential match_parameter(const char *p)
+static struct url_secret match_parameter(const char *p)
 {
     static const char *const names[] = {"token",  "password", "secret",
                                         "ticket", "code",     "api_key"};
@@ -66,36 +66,36 @@ static struct credential match_parameter(const char *p)
     const char *value;
 
     if (*p != '?' && *p != '&')
-        return (struct credential){0};
+        return (struct url_secret){0};
     name_len = strspn(p + 1, BASE64);
     if (p[1 + name_len] != '=')
-        return (struct credential){0};
+        return (struct url_secret){0};
     value = p + name_len + 2;
     len = strcspn(value, "&" END_OF_URL);
     /* "?secret=true" requests a secret, and the audit log must show that. */
     if (strncmp(value, "true", 4) == 0 &&
         (len == 4 || (len == 5 && value[4] == ':')))
-        return (struct credential){0};
+        return (struct url_secret){0};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (ends_with(p + 1, name_len, names[i]))
-            return (struct credential){name_len + 2, len};
-    return (struct credential){0};
+            return (struct url_secret){name_len + 2, len};
+    return (struct url_secret){0};
 }
 
 /* Only a service knows which of its parameters are credentials. */
-static struct credential match_service_query(const char *text, const char *p)
+static struct url_secret match_service_query(const char *text, const char *p)
 {
     const char *path = p, *service;
 
     if (*p != '?')
-        return (struct credential){0};
+        return (struct url_secret){0};
     while (path > text && strchr("?" SPACES, path[-1]) == NULL)
         path--;
     service = memmem(path, (size_t)(p - path), SERVICES, strlen(SERVICES));
     if (service == NULL ||
         memmem(service, (size_t)(p - service), CALL, strlen(CALL)) == NULL)
-        return (struct credential){0};
-    return (struct credential){1, strcspn(p + 1, SPACES)};
+        return (struct url_secret){0};
+    return (struct url_secret){1, strcspn(p + 1, SPACES)};
 }
 
 static bool begins_word(const char *text, const char *p)
@@ -106,7 +106,7 @@ static bool begins_word(const char *text, const char *p)
 
 /* The lengths are those of a key of 32 bytes. A node id in base32 has 52 characters,
  * so one that begins with "doc" is too short to match. */
-static struct credential match_word(const char *p)
+static struct url_secret match_word(const char *p)
 {
     static const struct {
         const char *prefix, *alphabet;
@@ -121,9 +121,9 @@ static struct credential match_word(const char *p)
             continue;
         len = strspn(p + skip, kinds[i].alphabet);
         if (len >= kinds[i].min_len)
-            return (struct credential){skip, len};
+            return (struct url_secret){skip, len};
     }
-    return (struct credential){0};
+    return (struct url_secret){0};
 }
 
 /* Replaces `len` bytes at `p`, which has `capacity` bytes up to the end of the buffer.
@@ -146,7 +146,7 @@ static char *put_mask(char *p, size_t len, size_t capacity)
 void redact_logins(char *text, size_t size)
 {
     for (char *p = text; (p = strstr(p, "://")) != NULL;) {
-        struct credential c = match_userinfo(p);
+        struct url_secret c = match_userinfo(p);
 
         p += c.skip;
         if (c.len > 0)
@@ -159,7 +159,7 @@ void redact(char *text, size_t size)
     char *p = text;
 
     while (*p != '\0') {
-        struct credential c = match_userinfo(p);
+        struct url_secret c = match_userinfo(p);
 
         if (c.len == 0)
             c = match_service_query(text, p);

@@ -79,6 +79,7 @@ static const struct {
 
     {"access", DATA_COPIED},
     {"cluster", DATA_COPIED},
+    {"cluster-access", DATA_COPIED},
     {"counters", DATA_COPIED},
     {"disk-leases", DATA_COPIED},
     {"http.crt", DATA_COPIED},

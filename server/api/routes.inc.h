@@ -576,7 +576,7 @@ ROUTE_IF("DELETE", V1 "/services/{name}/call/{+path}", "deleteFromService", "*",
          BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call,
          .consumer_cannot = "offer or call services")
 
-ROUTE("GET", V1 "/session", "getSession", "", BODY_NONE, SCOPE_NONE,
+ROUTE("GET", V1 "/session", "getSession", "token_id", BODY_NONE, SCOPE_NONE,
       handle_session_get)
 ROUTE("POST", V1 "/session", "login", "", BODY_JSON, SCOPE_NONE, handle_login)
 ROUTE("DELETE", V1 "/session", "logout", "", BODY_NONE, SCOPE_NONE,
@@ -585,7 +585,7 @@ ROUTE("POST", V1 "/session/links", "addLoginLink", "", BODY_NONE, SCOPE_ADMIN,
       handle_link_add)
 ROUTE("POST", V1 "/session/owner", "redeemLoginLink", "", BODY_JSON, SCOPE_NONE,
       handle_link_redeem)
-ROUTE("GET", V1 "/remote", "getRemote", "", BODY_NONE, SCOPE_ADMIN,
+ROUTE("GET", V1 "/remote", "getRemote", "cluster", BODY_NONE, SCOPE_ADMIN,
       handle_remote)
 ROUTE_IF("PUT", V1 "/remote", "enableRemote", "", BODY_JSON_OPTIONAL,
          SCOPE_ADMIN, handle_remote_enable)

@@ -1,6 +1,8 @@
 #include "server/auth/remote.h"
 
+#include <ifaddrs.h>
 #include <limits.h>
+#include <net/if.h>
 #include <stdio.h>
 
 #include "base/statefile.h"
@@ -47,4 +49,30 @@ enum err remote_save(const char *data_dir, const struct addr *at)
         e = buf_save(&text, path);
     buf_clear(&text);
     return e;
+}
+
+static bool is_reachable(const struct ifaddrs *it, const struct addr *listen,
+                         struct addr *out)
+{
+    return it->ifa_addr != NULL && (it->ifa_flags & IFF_UP) != 0 &&
+           addr_from_sockaddr(it->ifa_addr, out) == ERR_OK &&
+           addr_is_v6(out) == addr_is_v6(listen) && !addr_is_loopback(out) &&
+           !(addr_is_v6(out) && IN6_IS_ADDR_LINKLOCAL(&out->in6.sin6_addr));
+}
+
+size_t remote_expand(const struct addr *listen,
+                     struct addr out[static REMOTE_ADDRS_MAX])
+{
+    struct ifaddrs *all;
+    size_t len = 0;
+
+    out[0] = *listen;
+    if (!addr_is_wildcard(listen) || getifaddrs(&all) != 0)
+        return 1;
+    for (const struct ifaddrs *it = all; it != NULL && len < REMOTE_ADDRS_MAX;
+         it = it->ifa_next)
+        if (is_reachable(it, listen, &out[len]))
+            addr_set_port(&out[len++], addr_port(listen));
+    freeifaddrs(all);
+    return len;
 }

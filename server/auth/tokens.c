@@ -18,6 +18,7 @@
 #include "base/statefile.h"
 #include "base/text.h"
 #include "crypto/hash.h"
+#include "crypto/token_proof.h"
 #include "server/auth/throttle.h"
 #include "server/auth/users.h"
 
@@ -27,7 +28,8 @@
  *     HASH SCOPES CREATED EXPIRES USED NAME
  *
  * Times are in milliseconds, and scopes are separated by commas. A login token has
- * "login" among its scopes.
+ * "login" among its scopes, and other words there name the creator. A token of the cluster has the
+ * scopes "none,cluster": its line only keeps the time of its last use.
  *
  * The name rules are in the file "token-rules", which an older version neither reads nor rewrites:
  *
@@ -37,17 +39,15 @@
  * That file is saved first, when a token with rules is added. Lines without a token are ignored. */
 #define FILE_MAX (1u << 20)
 #define LOGIN "login"
+#define CLUSTER "cluster"
+#define BY_LOGIN "known"
+#define BY_ANONYMOUS "anon"
 #define PREFIX "firn_"
 #define SECRET_BYTES 32
 
 /* A token's time of last use is saved with the next change to the file, or after this
  * interval. */
 #define SAVE_USE_MS 3600000
-
-struct entry {
-    struct access_token token;
-    struct hash hash; /* hash of the secret, including its prefix */
-};
 
 struct access {
     char dir[PATH_MAX];
@@ -56,9 +56,10 @@ struct access {
     struct attempts attempts;
     pthread_mutex_t lock; /* protects the fields below */
     struct hash owner;    /* hash of the owner token */
-    struct entry *at;
+    struct token_record *at;
     size_t len;
     uint64_t saved_ms;
+    bool is_unsaved; /* see access_set_cluster() */
 };
 
 /* ---- scopes -------------------------------------------------------------*/
@@ -104,7 +105,7 @@ static void path_of(const char *data_dir, char out[static PATH_MAX + 16])
     snprintf(out, PATH_MAX + 16, "%s/tokens", data_dir);
 }
 
-static enum err put_entry(struct buf *out, const struct entry *e)
+static enum err put_entry(struct buf *out, const struct token_record *e)
 {
     const struct access_token *t = &e->token;
     char hash[HASH_TEXT_SIZE], scopes[200] = "";
@@ -112,15 +113,19 @@ static enum err put_entry(struct buf *out, const struct entry *e)
 
     hash_format(&e->hash, hash);
     for (size_t i = 0; i < SCOPES; i++)
-        if ((t->scopes & 1u << i) != 0)
+        if (!t->is_cluster && (t->scopes & 1u << i) != 0)
             len += (size_t)snprintf(scopes + len, sizeof scopes - len, "%s%s",
                                     len > 0 ? "," : "", scope_names[i]);
     /* The SCOPES field must not be empty, even if this version of Firn recognizes none of the
      * token's scopes. */
     if (len == 0)
         len = (size_t)snprintf(scopes, sizeof scopes, "none");
-    if (t->is_login)
-        snprintf(scopes + len, sizeof scopes - len, ",%s", LOGIN);
+    if (t->is_login || t->creator != TOKEN_BY_UNKNOWN)
+        snprintf(scopes + len, sizeof scopes - len, ",%s",
+                 t->is_login                    ? LOGIN
+                 : t->is_cluster                ? CLUSTER
+                 : t->creator == TOKEN_BY_LOGIN ? BY_LOGIN
+                                                : BY_ANONYMOUS);
     return buf_printf(out, "%s %s %" PRIu64 " %" PRIu64 " %" PRIu64 " %s\n",
                       hash, scopes, t->created_ms, t->expires_ms, t->used_ms,
                       t->name);
@@ -131,7 +136,8 @@ static void parse_scopes(char *list, struct access_token *t)
     char *rest = NULL;
 
     t->scopes = 0;
-    t->is_login = false;
+    t->is_login = t->is_cluster = false;
+    t->creator = TOKEN_BY_UNKNOWN;
 
     for (char *w = strtok_r(list, ",", &rest); w != NULL;
          w = strtok_r(NULL, ",", &rest)) {
@@ -140,10 +146,15 @@ static void parse_scopes(char *list, struct access_token *t)
             if (strcmp(w, scope_names[i]) == 0)
                 t->scopes |= 1u << i;
         t->is_login |= strcmp(w, LOGIN) == 0;
+        t->is_cluster |= strcmp(w, CLUSTER) == 0;
+        if (t->is_cluster || strcmp(w, BY_LOGIN) == 0)
+            t->creator = TOKEN_BY_LOGIN;
+        else if (strcmp(w, BY_ANONYMOUS) == 0)
+            t->creator = TOKEN_BY_ANONYMOUS;
     }
 }
 
-static bool parse_entry(char *line, struct entry *out)
+static bool parse_entry(char *line, struct token_record *out)
 {
     struct access_token *t = &out->token;
     char hash[HASH_TEXT_SIZE], scopes[201];
@@ -162,7 +173,7 @@ static bool parse_entry(char *line, struct entry *out)
 
 static enum err grow_entries(struct access *a)
 {
-    struct entry *more = reallocarray(a->at, a->len + 1, sizeof *more);
+    struct token_record *more = reallocarray(a->at, a->len + 1, sizeof *more);
 
     if (more == NULL)
         return ERR_NOMEM;
@@ -173,7 +184,9 @@ static enum err grow_entries(struct access *a)
 static enum err parse_token(char *line, void *arg)
 {
     struct access *a = arg;
-    enum err e = a->len < ACCESS_MAX_TOKENS ? grow_entries(a) : ERR_CORRUPT;
+    enum err e = a->len < ACCESS_MAX_TOKENS + ACCESS_MAX_MERGED_TOKENS
+                     ? grow_entries(a)
+                     : ERR_CORRUPT;
 
     if (e == ERR_OK && !parse_entry(line, &a->at[a->len]))
         e = ERR_CORRUPT;
@@ -230,18 +243,19 @@ static const struct statefile rules_file = {
     .needs_final_newline = true,
 };
 
-static enum err put_rules(struct buf *out, const struct entry *e)
+static enum err put_rules(struct buf *out, const struct token_record *e)
 {
     char hash[HASH_TEXT_SIZE];
 
-    if (!rules_any(&e->token.rules))
+    if (e->token.is_cluster || !rules_any(&e->token.rules))
         return ERR_OK;
     hash_format(&e->hash, hash);
     return buf_printf(out, "%s %s\n", hash, e->token.rules.text);
 }
 
 /* [lock] Save the rules of all tokens, and those of `new`, which is not yet among them. */
-static enum err save_rules(const struct access *a, const struct entry *new)
+static enum err save_rules(const struct access *a,
+                           const struct token_record *new)
 {
     struct buf text;
     enum err e;
@@ -323,16 +337,18 @@ struct attempts *access_attempts(struct access *a)
 
 /* ---- changes ------------------------------------------------------------*/
 
-static size_t find_name(const struct access *a, const char *name)
+static size_t find_name(const struct access *a, const char *name,
+                        bool is_cluster)
 {
     size_t i = 0;
 
-    while (i < a->len && strcmp(a->at[i].token.name, name) != 0)
+    while (i < a->len && (a->at[i].token.is_cluster != is_cluster ||
+                          strcmp(a->at[i].token.name, name) != 0))
         i++;
     return i;
 }
 
-static bool is_name(const char *name)
+bool access_is_name(const char *name)
 {
     size_t len = strlen(name);
 
@@ -342,10 +358,10 @@ static bool is_name(const char *name)
 }
 
 /* A new login replaces the user's previous login from that machine. */
-static enum err replace_entry(struct access *a, struct entry *at,
-                              const struct entry *new)
+static enum err replace_entry(struct access *a, struct token_record *at,
+                              const struct token_record *new)
 {
-    struct entry old = *at;
+    struct token_record old = *at;
     enum err e;
 
     if (!old.token.is_login || !new->token.is_login)
@@ -357,14 +373,18 @@ static enum err replace_entry(struct access *a, struct entry *at,
     return e;
 }
 
-static enum err add_entry(struct access *a, const struct entry *new)
+static enum err add_entry(struct access *a, const struct token_record *new)
 {
-    size_t i = find_name(a, new->token.name);
+    size_t i = find_name(a, new->token.name, false), local = 0;
     enum err e;
 
     if (i < a->len)
         return replace_entry(a, &a->at[i], new);
-    if (a->len == ACCESS_MAX_TOKENS)
+    if (find_name(a, new->token.name, true) < a->len)
+        return ERR_EXISTS;
+    for (i = 0; i < a->len; i++)
+        local += !a->at[i].token.is_cluster;
+    if (local >= ACCESS_MAX_TOKENS)
         return ERR_LIMIT;
     e = grow_entries(a);
     if (e != ERR_OK)
@@ -375,13 +395,14 @@ static enum err add_entry(struct access *a, const struct entry *new)
     return e;
 }
 
-static void make_secret(char out[static ACCESS_SECRET_SIZE], struct hash *hash)
+static void make_secret(const char *prefix, char out[static ACCESS_SECRET_SIZE],
+                        struct hash *hash)
 {
     uint8_t bytes[SECRET_BYTES];
 
     rng_bytes(bytes, sizeof bytes);
-    memcpy(out, PREFIX, strlen(PREFIX));
-    base64_format(bytes, sizeof bytes, out + strlen(PREFIX));
+    snprintf(out, ACCESS_SECRET_SIZE, "%s", prefix);
+    base64_format(bytes, sizeof bytes, out + strlen(prefix));
     explicit_bzero(bytes, sizeof bytes);
     hash_bytes(out, strlen(out), hash);
 }
@@ -389,12 +410,12 @@ static void make_secret(char out[static ACCESS_SECRET_SIZE], struct hash *hash)
 enum err access_add(struct access *a, const struct access_token *t,
                     char secret[static ACCESS_SECRET_SIZE])
 {
-    struct entry new = {.token = *t};
+    struct token_record new = {.token = *t};
     enum err e;
 
-    if (!is_name(t->name))
+    if (!access_is_name(t->name))
         return ERR_INVALID;
-    make_secret(secret, &new.hash);
+    make_secret(PREFIX, secret, &new.hash);
     new.token.created_ms = clock_wall_ms();
     new.token.used_ms = 0;
     pthread_mutex_lock(&a->lock);
@@ -407,7 +428,7 @@ enum err access_add(struct access *a, const struct access_token *t,
 
 static enum err remove_entry(struct access *a, size_t i)
 {
-    struct entry removed;
+    struct token_record removed;
     enum err e;
 
     if (i == a->len)
@@ -429,7 +450,7 @@ enum err access_remove(struct access *a, const char *name)
     enum err e;
 
     pthread_mutex_lock(&a->lock);
-    e = remove_entry(a, find_name(a, name));
+    e = remove_entry(a, find_name(a, name, false));
     pthread_mutex_unlock(&a->lock);
     return e;
 }
@@ -509,9 +530,9 @@ static size_t without_pin(const char *text, size_t len)
 }
 
 /* [lock] Compares every entry, so that the timing reveals nothing. */
-static struct entry *find_hash(struct access *a, const struct hash *h)
+static struct token_record *find_hash(struct access *a, const struct hash *h)
 {
-    struct entry *found = NULL;
+    struct token_record *found = NULL;
 
     for (size_t i = 0; i < a->len; i++)
         if (hash_equal_secret(&a->at[i].hash, h))
@@ -525,7 +546,7 @@ static bool has_expired(const struct access_token *t)
 }
 
 /* [lock] */
-static void record_use(struct access *a, struct entry *e)
+static void record_use(struct access *a, struct token_record *e)
 {
     e->token.used_ms = clock_wall_ms();
     if (clock_mono_ms() - a->saved_ms > SAVE_USE_MS) {
@@ -553,7 +574,7 @@ unsigned access_check(struct access *a, const char *authorization,
                       char name[static ACCESS_NAME_SIZE], struct rules *rules)
 {
     struct hash h;
-    struct entry *found;
+    struct token_record *found;
     unsigned scopes = 0;
 
     name[0] = '\0';
@@ -585,6 +606,116 @@ bool access_is_valid(struct access *a, const struct hash *id)
     return is_valid;
 }
 
+/* ---- the cluster --------------------------------------------------------*/
+
+/* [lock] */
+static void drop_entry(struct access *a, size_t i)
+{
+    memmove(&a->at[i], &a->at[i + 1], (--a->len - i) * sizeof *a->at);
+    a->is_unsaved = true;
+}
+
+/* [lock] */
+static void drop_logins(const char *user, void *arg)
+{
+    struct access *a = arg;
+
+    for (size_t i = a->len; i-- > 0;)
+        if (is_login_of(&a->at[i].token, user))
+            drop_entry(a, i);
+}
+
+/* Is it the login of a user that this node no longer has, as after http.cluster_logins was turned off? */
+static bool is_orphan(struct access *a, const struct access_token *t)
+{
+    char name[USER_NAME_SIZE];
+    struct user_record found;
+
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(t->name, "@"), t->name);
+    return t->is_login && !users_find(a->users, name, &found.user, found.hash);
+}
+
+static bool lists_token(const struct cluster_logins *logins,
+                        const struct hash *hash)
+{
+    for (size_t i = 0; i < logins->tokens_len; i++)
+        if (hash_equal(&logins->tokens[i]->hash, hash))
+            return true;
+    return false;
+}
+
+/* [lock] */
+static enum err put_cluster_token(struct access *a, struct token_record new)
+{
+    size_t i = 0;
+
+    while (i < a->len && !hash_equal(&a->at[i].hash, &new.hash))
+        i++;
+    if (i == a->len && grow_entries(a) != ERR_OK)
+        return ERR_NOMEM;
+    new.token.used_ms = i < a->len ? a->at[i].token.used_ms : 0;
+    new.token.is_cluster = true;
+    new.token.creator = TOKEN_BY_LOGIN;
+    a->at[i] = new;
+    a->len += i == a->len;
+    return ERR_OK;
+}
+
+enum err access_set_cluster(struct access *a,
+                            const struct cluster_logins *logins)
+{
+    enum err e = ERR_OK, of_users;
+
+    pthread_mutex_lock(&a->lock);
+    of_users = users_set_cluster(a->users, logins, drop_logins, a);
+    for (size_t i = a->len; i-- > 0;)
+        if (a->at[i].token.is_cluster ? !lists_token(logins, &a->at[i].hash)
+                                      : is_orphan(a, &a->at[i].token))
+            drop_entry(a, i);
+    for (size_t i = 0; i < logins->tokens_len && e == ERR_OK; i++)
+        e = put_cluster_token(a, *logins->tokens[i]);
+    if (e == ERR_OK && a->is_unsaved)
+        e = save_tokens(a);
+    a->is_unsaved &= e != ERR_OK;
+    pthread_mutex_unlock(&a->lock);
+    return e != ERR_OK ? e : of_users;
+}
+
+bool access_has_name(struct access *a, const char *name, bool is_cluster)
+{
+    bool has;
+
+    pthread_mutex_lock(&a->lock);
+    has = find_name(a, name, is_cluster) < a->len;
+    pthread_mutex_unlock(&a->lock);
+    return has;
+}
+
+void access_make_cluster_secret(char out[static ACCESS_SECRET_SIZE],
+                                struct hash *hash)
+{
+    make_secret(CLUSTER_TOKEN_PREFIX, out, hash);
+}
+
+bool access_prove(struct access *a, const struct hash *id,
+                  const char *fingerprint, struct hash *out)
+{
+    bool is_found = false;
+    struct hash own;
+
+    pthread_mutex_lock(&a->lock);
+    for (size_t i = 0; i < a->len && !is_found; i++) {
+        if (!a->at[i].token.is_cluster)
+            continue;
+        token_proof_id(&a->at[i].hash, &own);
+        is_found = hash_equal_secret(&own, id);
+        if (is_found)
+            token_proof_make(&a->at[i].hash, fingerprint, out);
+    }
+    pthread_mutex_unlock(&a->lock);
+    return is_found;
+}
+
 /* ---- the owner of the node ----------------------------------------------*/
 
 enum err access_open_owner(struct access *a, const struct addr *at, size_t len,
@@ -596,7 +727,7 @@ enum err access_open_owner(struct access *a, const struct addr *at, size_t len,
     enum err e;
 
     snprintf(path, sizeof path, "%s/" ACCESS_OWNER_FILE, a->dir);
-    make_secret(secret, &owner);
+    make_secret(PREFIX, secret, &owner);
     pthread_mutex_lock(&a->lock);
     a->owner = owner;
     pthread_mutex_unlock(&a->lock);

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "crypto/hash.h"
 #include "server/auth/rules.h"
 
 /* X(NAME, name in the API, what the scope allows). Each scope is one bit. */
@@ -73,12 +74,22 @@ struct access_token {
     uint64_t expires_ms; /* 0: never */
     uint64_t used_ms;    /* 0: never used; saved lazily */
     bool is_login;       /* created by `firn login`; named USER@MACHINE */
+    bool is_cluster;     /* from access_set_cluster() */
+    /* Versions up to 0.5.0 did not record the creator. */
+    enum { TOKEN_BY_UNKNOWN, TOKEN_BY_LOGIN, TOKEN_BY_ANONYMOUS } creator;
 };
+
+struct token_record {
+    struct access_token token;
+    struct hash hash; /* of the secret, including its prefix */
+};
+
+bool access_is_name(const char *name);
 
 struct access;
 struct addr;
 struct attempts;
-struct hash;
+struct user_record;
 struct users;
 
 /* True if a token was ever created in this data directory. The result stays true after all
@@ -96,8 +107,8 @@ void access_free(struct access *a); /* may be NULL */
 struct users *access_users(struct access *a);
 struct attempts *access_attempts(struct access *a);
 
-/* A secret consists of "firn_" and 43 characters. */
-#define ACCESS_SECRET_SIZE 49
+/* A secret consists of "firn_" or CLUSTER_TOKEN_PREFIX, and 43 characters. */
+#define ACCESS_SECRET_SIZE 57
 
 /* Create a token with the name, scopes, rules and expiry time in `t`, and save it.
  *   ERR_EXISTS   the name is in use (but a login token replaces an earlier one)
@@ -108,7 +119,7 @@ struct attempts *access_attempts(struct access *a);
 ERR_RESULT enum err access_add(struct access *a, const struct access_token *t,
                                char secret[static ACCESS_SECRET_SIZE]);
 
-/* Revoke a token at once. ERR_NOT_FOUND, ERR_IO, ERR_NO_SPACE */
+/* Revoke a local token at once. ERR_NOT_FOUND, ERR_IO, ERR_NO_SPACE */
 ERR_RESULT enum err access_remove(struct access *a, const char *name);
 
 /* Revoke all login tokens of `user`. If `name` is not NULL, revoke only the login token
@@ -132,6 +143,35 @@ bool access_token_id(const char *authorization, struct hash *out);
 
 /* Returns false once the token is revoked or has expired. */
 bool access_is_valid(struct access *a, const struct hash *id);
+
+/* ---- the cluster ----------------------------------------------------------*/
+
+/* Members that add tokens concurrently can exceed ACCESS_MAX_TOKENS. */
+#define ACCESS_MAX_MERGED_TOKENS 2000
+
+struct cluster_logins {
+    const struct user_record *const *users;
+    const struct token_record *const *tokens;
+    size_t users_len, tokens_len;
+    bool requires_login;
+    bool is_saved; /* the caller has all of this on disk */
+};
+
+/* Replace the cluster's users and tokens by copies of these, and end the logins of changed users.
+ * Revocations take effect even after an error. ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
+ERR_RESULT enum err access_set_cluster(struct access *a,
+                                       const struct cluster_logins *logins);
+
+/* Does the cluster, or else this node itself, have a token of that name? */
+bool access_has_name(struct access *a, const char *name, bool is_cluster);
+
+/* Create the secret of a token for the cluster. Stores nothing. */
+void access_make_cluster_secret(char out[static ACCESS_SECRET_SIZE],
+                                struct hash *hash);
+
+/* See crypto/token_proof.h. Returns false if no token of the cluster has this id. */
+bool access_prove(struct access *a, const struct hash *id,
+                  const char *fingerprint, struct hash *out);
 
 /* ---- the owner of the node ------------------------------------------------*/
 

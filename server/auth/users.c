@@ -1,5 +1,6 @@
 #include "server/auth/users.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <pthread.h>
@@ -15,6 +16,7 @@
 #include "base/rng.h"
 #include "base/statefile.h"
 #include "crypto/hash.h"
+#include "server/auth/tokens.h"
 
 /* The file has a version line, then one line for each user:
  *
@@ -38,11 +40,6 @@
     "$argon2id$v=19$m=32768,t=3,p=1$AAAAAAAAAAAAAAAAAAAAAA"                    \
     "$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 
-struct user_record {
-    struct user user;
-    char hash[PASSWORD_HASH_SIZE];
-};
-
 struct login_session {
     struct hash id; /* hash of the cookie value */
     char user[USER_NAME_SIZE];
@@ -56,11 +53,12 @@ struct login_link {
 
 struct users {
     char path[PATH_MAX + 16];
-    atomic_bool any;
+    atomic_bool any, cluster_requires_login;
     atomic_int checks;    /* password checks in progress */
     pthread_mutex_t lock; /* protects the fields below */
-    struct user_record at[USERS_MAX];
-    size_t len;
+    struct user_record at[2 * USERS_MAX];
+    size_t len, cluster_len; /* `len` includes the cluster's users */
+    bool is_unsaved;         /* the file still has a replaced user */
     struct login_session sessions[SESSIONS_MAX];
     size_t sessions_len;
     struct login_link links[LINKS_MAX]; /* a ring */
@@ -75,7 +73,7 @@ static void path_of(const char *data_dir, char out[static PATH_MAX + 16])
     snprintf(out, PATH_MAX + 16, "%s/users", data_dir);
 }
 
-static bool is_user_name(const char *name)
+bool users_is_name(const char *name)
 {
     size_t len = strlen(name);
 
@@ -98,7 +96,7 @@ static enum err parse_user(char *line, void *arg)
     if (u->len == USERS_MAX ||
         sscanf(line, "%32s %11s %" SCNu64 " %127s %n", p->user.name,
                p->user.role, &p->user.changed_ms, p->hash, &at) != 4 ||
-        !is_user_name(p->user.name) || !users_is_role(p->user.role))
+        !users_is_name(p->user.name) || !users_is_role(p->user.role))
         return ERR_CORRUPT;
     if (strcmp(p->hash, USERS_LIMITED) == 0) {
         snprintf(p->user.role, sizeof p->user.role, USERS_LIMITED);
@@ -128,6 +126,8 @@ static enum err save_users(struct users *u)
         const struct user_record *p = &u->at[i];
         bool is_limited = strcmp(p->user.role, USERS_LIMITED) == 0;
 
+        if (p->user.is_cluster)
+            continue;
         e = buf_printf(&text, "%s %s %" PRIu64 " %s%s%s%s\n", p->user.name,
                        is_limited ? "viewer" : p->user.role, p->user.changed_ms,
                        is_limited ? USERS_LIMITED " " : "", p->hash,
@@ -182,6 +182,26 @@ bool users_any(const struct users *u)
     return u->any;
 }
 
+bool users_cluster_requires_login(const struct users *u)
+{
+    return u->cluster_requires_login;
+}
+
+bool users_require_login(const struct users *u)
+{
+    return u->cluster_requires_login || u->any;
+}
+
+bool users_any_of_cluster(struct users *u)
+{
+    bool any;
+
+    pthread_mutex_lock(&u->lock);
+    any = u->cluster_len > 0;
+    pthread_mutex_unlock(&u->lock);
+    return any;
+}
+
 /* ---- users --------------------------------------------------------------*/
 
 /* [lock] Returns NULL for an unknown user. */
@@ -214,7 +234,9 @@ static enum err set_record(struct users *u, const struct user_record *new)
     bool is_new = p == NULL;
     enum err e;
 
-    if (is_new && u->len == USERS_MAX)
+    if (!is_new && p->user.is_cluster)
+        return ERR_EXISTS;
+    if (is_new && u->len - u->cluster_len == USERS_MAX)
         return ERR_LIMIT;
     if (is_new)
         p = &u->at[u->len++];
@@ -239,7 +261,7 @@ enum err users_set(struct users *u, const char *name, const char *role,
         .user = {.changed_ms = clock_wall_ms(), .rules = *rules}};
     enum err e;
 
-    if (!is_user_name(name) || !users_is_role(role))
+    if (!users_is_name(name) || !users_is_role(role))
         return ERR_INVALID;
     snprintf(new.user.name, sizeof new.user.name, "%s", name);
     snprintf(new.user.role, sizeof new.user.role, "%s", role);
@@ -256,7 +278,7 @@ static enum err remove_record(struct users *u, struct user_record *p)
     struct user_record removed;
     enum err e;
 
-    if (p == NULL)
+    if (p == NULL || p->user.is_cluster)
         return ERR_NOT_FOUND;
     removed = *p;
     *p = u->at[--u->len];
@@ -279,6 +301,72 @@ enum err users_remove(struct users *u, const char *name)
     e = remove_record(u, find_record(u, name));
     pthread_mutex_unlock(&u->lock);
     return e;
+}
+
+bool user_records_match(const struct user_record *a,
+                        const struct user_record *b)
+{
+    return strcmp(a->hash, b->hash) == 0 &&
+           strcmp(a->user.role, b->user.role) == 0 &&
+           strcmp(a->user.rules.text, b->user.rules.text) == 0;
+}
+
+static bool is_superseded(const struct user_record *p,
+                          const struct cluster_logins *logins)
+{
+    for (size_t i = 0; i < logins->users_len; i++) {
+        const struct user_record *new = logins->users[i];
+
+        if (strcmp(p->user.name, new->user.name) == 0)
+            return !p->user.is_cluster || !user_records_match(p, new) ||
+                   p->user.changed_ms != new->user.changed_ms;
+    }
+    return p->user.is_cluster;
+}
+
+enum err users_set_cluster(struct users *u, const struct cluster_logins *logins,
+                           void (*changed)(const char *name, void *arg),
+                           void *arg)
+{
+    size_t kept = 0;
+    enum err e;
+
+    assert(logins->users_len <= USERS_MAX);
+    pthread_mutex_lock(&u->lock);
+    for (size_t i = 0; i < u->len; i++) {
+        const struct user *old = &u->at[i].user;
+
+        if (is_superseded(&u->at[i], logins)) {
+            u->is_unsaved |= !old->is_cluster;
+            end_sessions_of(u, old->name);
+            changed(old->name, arg);
+        } else if (!old->is_cluster) {
+            u->at[kept++] = u->at[i];
+        }
+    }
+    explicit_bzero(&u->at[kept], (u->len - kept) * sizeof *u->at);
+    for (size_t i = 0; i < logins->users_len; i++) {
+        u->at[kept] = *logins->users[i];
+        u->at[kept++].user.is_cluster = true;
+    }
+    u->len = kept;
+    u->cluster_len = logins->users_len;
+    u->cluster_requires_login = logins->requires_login;
+    u->any = u->len > 0;
+    if (logins->requires_login)
+        explicit_bzero(u->code, sizeof u->code);
+    /* After a crash before the cluster's users were saved, the replaced user keeps the node closed. */
+    e = u->is_unsaved && logins->is_saved ? save_users(u) : ERR_OK;
+    u->is_unsaved &= e != ERR_OK || !logins->is_saved;
+    pthread_mutex_unlock(&u->lock);
+    return e;
+}
+
+enum err users_lock(struct users *u)
+{
+    return u->any ? ERR_OK
+                  : users_set(u, USERS_FIRST, "admin", &(struct rules){0},
+                              DUMMY_HASH);
 }
 
 bool users_find(struct users *u, const char *name, struct user *out,

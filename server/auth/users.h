@@ -27,7 +27,17 @@ struct user {
     char role[12];             /* see scope_parse() */
     uint64_t changed_ms;       /* wall clock; of the latest change */
     struct rules rules;
+    bool is_cluster; /* from users_set_cluster(); not in the file */
 };
+
+struct user_record {
+    struct user user;
+    char hash[PASSWORD_HASH_SIZE];
+};
+
+/* Do both have the same password hash, role and rules? */
+bool user_records_match(const struct user_record *a,
+                        const struct user_record *b);
 
 struct users;
 
@@ -42,19 +52,41 @@ void users_free(struct users *u); /* may be NULL */
 /* Does any user exist? Takes no lock. */
 bool users_any(const struct users *u);
 
+/* Has the cluster ever had a user? Takes no lock. */
+bool users_cluster_requires_login(const struct users *u);
+/* Is either of the above true? */
+bool users_require_login(const struct users *u);
+
+/* Does this node have one of the cluster's users? */
+bool users_any_of_cluster(struct users *u);
+
+bool users_is_name(const char *name);
 bool users_is_role(const char *role);
 
 /* Add a user, or change a user's password, role and rules, and save the file. A change ends all
  * sessions of that user.
  *   ERR_INVALID  the name or the role is invalid
+ *   ERR_EXISTS   the cluster has a user of that name
  *   ERR_LIMIT    the node already has USERS_MAX users
  *   ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
 ERR_RESULT enum err users_set(struct users *u, const char *name,
                               const char *role, const struct rules *rules,
                               const char *password_hash);
 
-/* Remove a user and the user's sessions. ERR_NOT_FOUND, ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
+/* Remove a local user and the user's sessions. ERR_NOT_FOUND, ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
 ERR_RESULT enum err users_remove(struct users *u, const char *name);
+
+/* Replace the cluster's users by at most USERS_MAX others, which also replace local users of the same
+ * names. `changed` runs under the lock for each user that is changed or removed. The change takes effect
+ * even if the file cannot be saved. ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
+struct cluster_logins;
+ERR_RESULT enum err
+users_set_cluster(struct users *u, const struct cluster_logins *logins,
+                  void (*changed)(const char *name, void *arg), void *arg);
+
+/* If there is no user, add USERS_FIRST without a valid password, so that a login stays required.
+ * Errors as for users_set(). */
+ERR_RESULT enum err users_lock(struct users *u);
 
 /* Returns false for an unknown user. In that case, `hash` receives a dummy hash that matches
  * no password, so that the password check takes the usual time. */

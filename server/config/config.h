@@ -74,6 +74,7 @@ struct config {
     struct config_addrs http_listen;
     bool http_insecure;
     bool http_local_trust;
+    bool http_cluster_logins;
     bool http_local_forwarding;
     bool http_anonymous_bootstrap;
     uint64_t http_session_timeout_ms;

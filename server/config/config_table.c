@@ -88,6 +88,10 @@ const struct setting config_settings[] = {
          "allow access to the loopback addresses in http.listen without a "
          "login, even if a password is set. If a proxy runs on the same "
          "machine, all of its clients also get this access"),
+    BOOL("http.cluster_logins", http_cluster_logins, "true",
+         "accept the users and tokens of the cluster, and its remote access. "
+         "If false, other members cannot make themselves administrators of "
+         "this node; tokens for metrics still work"),
     BOOL("http.local_forwarding", http_local_forwarding, "false",
          "let clients that need no login at a loopback address also send "
          "requests to the other nodes of the cluster, as an operator"),

@@ -194,6 +194,9 @@
       "The feature level of the cluster is too low",                           \
       "`feature_level` of GET /api/v1/cluster names the members that hold "    \
       "the level back.")                                                       \
+    X(CLUSTER_ACCESS, "cluster_access", 409, false,                            \
+      "The cluster's users, tokens and remote access were not changed",        \
+      "See `detail` for the reason.")                                          \
     X(CLUSTER_NOT_DRAINED, "cluster_not_drained", 409, false,                  \
       "The removal could lose content",                                        \
       "GET /api/v1/cluster/members/{id}/drain has the loss report. Without "   \

@@ -37,6 +37,7 @@
 #include "server/http/plain_text.h"
 
 #define BACKLOG 1024
+#define DEFAULT_PORT 8420
 
 enum state { SERVING, DRAINING, CLOSING, STOPPED };
 
@@ -56,6 +57,10 @@ struct remote {
     struct acceptor *acceptor;   /* under `change_lock`; NULL: closed */
     struct addr bound;           /* changed under both locks; zero: closed */
     struct errmsg problem;       /* likewise */
+    /* Under `change_lock`. */
+    struct addr
+        of_cluster; /* applies unless an address is stored; zero: none */
+    bool has_started;
 };
 
 struct api {
@@ -700,6 +705,28 @@ static enum err listen_on_all(struct api *api, struct errmsg *em)
 
 /* ---- remote access ------------------------------------------------------*/
 
+size_t api_external(const struct api *api,
+                    struct addr out[static CONFIG_MAX_ADDRS])
+{
+    size_t bound = api_bound(api, out, CONFIG_MAX_ADDRS), len = 0;
+
+    for (size_t i = 0; i < bound; i++)
+        if (!addr_is_loopback(&out[i]))
+            out[len++] = out[i];
+    return len;
+}
+
+/* All IPv4 addresses, at the port of the loopback address. The IPv6 wildcard would include ::1,
+ * where browsers look for http://localhost first. */
+struct addr api_default_remote(const struct api *api)
+{
+    struct addr a = {.in.sin_family = AF_INET}, local;
+
+    addr_set_port(&a, api_bound(api, &local, 1) == 1 ? addr_port(&local)
+                                                     : DEFAULT_PORT);
+    return a;
+}
+
 /* [change_lock] */
 static void note_remote(struct api *api, struct addr bound,
                         struct errmsg problem)
@@ -774,6 +801,11 @@ static void restore_remote(struct api *api)
     struct addr at;
     enum err e = remote_load(api->context.node->data_dir, &at, &why);
 
+    if (e == ERR_NOT_FOUND &&
+        api->remote.of_cluster.sa.sa_family != AF_UNSPEC) {
+        at = api->remote.of_cluster;
+        e = ERR_OK;
+    }
     if (e == ERR_NOT_FOUND)
         return;
     if (e == ERR_OK)
@@ -782,7 +814,8 @@ static void restore_remote(struct api *api)
         return;
     if (why.text[0] == '\0')
         err_set(&why, "%s", err_text(e));
-    log_warn(LOG_HTTP, "remote access is not available: %s", why.text);
+    if (strcmp(why.text, api->remote.problem.text) != 0)
+        log_warn(LOG_HTTP, "remote access is not available: %s", why.text);
     note_remote(api, (struct addr){0}, why);
 }
 
@@ -824,10 +857,35 @@ enum err api_set_remote(struct api *api, const struct addr *at,
     enum err e = ERR_CLOSED;
 
     pthread_mutex_lock(&api->remote.change_lock);
-    if (!api_is_stopping(api))
+    if (at == NULL && api->remote.of_cluster.sa.sa_family != AF_UNSPEC)
+        e = ERR_CONFLICT;
+    else if (!api_is_stopping(api))
         e = replace_remote(api, at, em);
     pthread_mutex_unlock(&api->remote.change_lock);
     return e;
+}
+
+void api_set_cluster_remote(struct api *api, const struct addr *at)
+{
+    struct addr wanted = {0}, unused[CONFIG_MAX_ADDRS];
+    struct remote *r = &api->remote;
+    bool is_wanted = at != NULL && api_external(api, unused) == 0, is_changed;
+
+    if (is_wanted)
+        wanted = at->sa.sa_family != AF_UNSPEC ? *at : api_default_remote(api);
+    pthread_mutex_lock(&r->change_lock);
+    is_changed = wanted.sa.sa_family != r->of_cluster.sa.sa_family ||
+                 (is_wanted && !addr_equal(&wanted, &r->of_cluster));
+    r->of_cluster = wanted;
+    if (r->has_started && !api_is_stopping(api) &&
+        (is_changed || (is_wanted && r->acceptor == NULL))) {
+        if (is_changed)
+            close_remote(api);
+        restore_remote(api);
+        if (r->acceptor == NULL && r->listener.clients != NULL)
+            clients_admit(r->listener.clients, false);
+    }
+    pthread_mutex_unlock(&r->change_lock);
 }
 
 bool api_remote(struct api *api, struct addr *out, struct errmsg *problem)
@@ -890,6 +948,7 @@ enum err api_start(struct api *api, struct errmsg *em)
     enum err e = ERR_OK;
 
     pthread_mutex_lock(&api->remote.change_lock);
+    api->remote.has_started = true;
     restore_remote(api);
     pthread_mutex_unlock(&api->remote.change_lock);
     for (size_t i = 0; i < api->listeners_len && e == ERR_OK; i++)

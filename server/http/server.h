@@ -138,6 +138,18 @@ ERR_RESULT enum err api_set_remote(struct api *api, const struct addr *at,
  * address is not open, or "". */
 bool api_remote(struct api *api, struct addr *out, struct errmsg *problem);
 
+/* [any] Open `at` for the cluster, unless the node has an external address of its own. A zeroed address
+ * means the default, and NULL closes it. While it is set, api_set_remote() refuses to disable remote
+ * access with ERR_CONFLICT. api_remote() reports a failure, and another call tries again. */
+void api_set_cluster_remote(struct api *api, const struct addr *at);
+
+/* [any] The address of remote access if none is given. */
+struct addr api_default_remote(const struct api *api);
+
+/* [any] The bound addresses of http.listen that are not loopback addresses. */
+size_t api_external(const struct api *api,
+                    struct addr out[static CONFIG_MAX_ADDRS]);
+
 /* ---- for the calls ------------------------------------------------------*/
 
 /* [any] The context that api_new() received, and two shortcuts into it. */
@@ -219,6 +231,10 @@ void http_tls_free(struct http_tls *t); /* may be NULL */
 /* The SHA-256 hash of the public key in base64url, or "" if the certificate comes from
  * http.tls_cert. */
 const char *http_tls_pin(const struct http_tls *t);
+
+/* The same hash for the key that is in use, also if it comes from http.tls_cert. */
+#define HTTP_PIN_SIZE 44
+void http_tls_current_pin(struct http_tls *t, char out[static HTTP_PIN_SIZE]);
 
 /* Get the expiry time (wall clock) and the error of the latest reload, or "". */
 void http_tls_state(struct http_tls *t, uint64_t *expires_ms,

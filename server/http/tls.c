@@ -36,6 +36,7 @@ struct tls_keys {
     unsigned certs_len;
     gnutls_privkey_t key;
     uint64_t expires_ms;
+    char pin[HTTP_PIN_SIZE];
 };
 
 /* Identifies one version of the certificate file and the key file. */
@@ -49,7 +50,7 @@ struct tls_files {
 
 struct http_tls {
     const struct config *config;
-    char pin[44];
+    char pin[HTTP_PIN_SIZE];
     pthread_mutex_t lock; /* protects the fields below */
     struct tls_keys *keys;
     struct tls_files files;   /* the source of `keys` */
@@ -230,6 +231,8 @@ static enum err use_identity(struct http_tls *t,
     if (k == NULL)
         return ERR_NOMEM;
     rc = import_keys(k, from);
+    if (rc == 0 && make_pin(from, k->pin) != ERR_OK)
+        rc = GNUTLS_E_CERTIFICATE_ERROR;
     if (rc != 0) {
         free_keys(k);
         err_set(em, "the certificate is invalid: %s", gnutls_strerror(rc));
@@ -390,6 +393,13 @@ void http_tls_free(struct http_tls *t)
 const char *http_tls_pin(const struct http_tls *t)
 {
     return t->pin;
+}
+
+void http_tls_current_pin(struct http_tls *t, char out[static HTTP_PIN_SIZE])
+{
+    pthread_mutex_lock(&t->lock);
+    memcpy(out, t->keys->pin, HTTP_PIN_SIZE);
+    pthread_mutex_unlock(&t->lock);
 }
 
 void http_tls_state(struct http_tls *t, uint64_t *expires_ms,

@@ -673,6 +673,7 @@ static bool is_cluster_protocol(const char *alpn)
            strcmp(alpn, NODE_DRAIN_ALPN) == 0 ||
            strcmp(alpn, NODE_PROGRESS_ALPN) == 0 ||
            strcmp(alpn, NODE_REPORTS_ALPN) == 0 ||
+           strcmp(alpn, NODE_ACCESS_ALPN) == 0 ||
            strcmp(alpn, NODE_LOGS_ALPN) == 0;
 }
 

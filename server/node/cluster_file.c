@@ -83,6 +83,8 @@ static enum err replace_file(struct cluster_file *f, const char *path,
     node_id_hex(members_founder(c->members), founder);
     e = buf_printf(&text, "%s %u\nname %s\nsecret %s\nfounder %s\n", MAGIC,
                    members_level(c->members), c->name, c->secret, founder);
+    if (e == ERR_OK && c->requires_login)
+        e = buf_printf(&text, "login required\n");
     if (e == ERR_OK)
         e = put_records(&text, c->members, 0);
     if (e == ERR_OK)
@@ -225,7 +227,9 @@ static enum err parse_line(char *line, void *arg)
     }
     if (strcmp(line, "founder") == 0 && *c->secret != '\0')
         return parse_founder(c, value);
-    if (strcmp(line, "name") == 0 && strlen(value) <= CLUSTER_NAME_MAX)
+    if (strcmp(line, "login") == 0)
+        c->requires_login = true;
+    else if (strcmp(line, "name") == 0 && strlen(value) <= CLUSTER_NAME_MAX)
         utf8_copy_text(c->name, sizeof c->name, value, strlen(value));
     else if (strcmp(line, "secret") == 0 && c->members == NULL &&
              strlen(value) <= CLUSTER_SECRET_MAX)

@@ -4,6 +4,7 @@
  *     name NAME
  *     secret SECRET
  *     founder ID
+ *     login required         optional; closes a new member until it has saved "cluster-access"
  *     record BASE64          a member record, whose signature is verified at each start
  *     verified CHECK BASE64  from FEATURE_LEVEL_FLEET: a record with a checksum instead
  *     accepted CHECK BASE64  the same for a checkpoint that is in effect

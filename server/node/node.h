@@ -212,6 +212,7 @@ struct node_watch {
     "/firn/drain/1" /* likewise; see server/holds/drain_wire.h */
 #define NODE_PROGRESS_ALPN "/firn/progress/1" /* likewise; see server/rollout */
 #define NODE_REPORTS_ALPN "/firn/reports/1"   /* likewise; see server/release */
+#define NODE_ACCESS_ALPN "/firn/access/1"     /* likewise; see server/access */
 struct node_calls {
     void (*accept)(struct conn *c, void *arg); /* as quic_protocol.accept */
     void *arg;
@@ -291,7 +292,7 @@ struct node {
     struct node_repair repair;
     struct node_relays relays;
     struct node_watch watch;
-    struct node_calls calls, logs, drains, progress, reports;
+    struct node_calls calls, logs, drains, progress, reports, logins;
     struct node_raft raft;
     struct node_images images;
     struct node_tunnels tunnels;

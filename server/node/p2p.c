@@ -92,7 +92,7 @@ static void set_advertised(const struct config_texts *t,
 static enum err open_endpoint(struct node *n, struct errmsg *em)
 {
     static const char *const raft_alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
-    struct quic_protocol protocols[11 + NODE_DOCS_PROTOCOLS +
+    struct quic_protocol protocols[12 + NODE_DOCS_PROTOCOLS +
                                    FEATURE_LEVEL_MAX] = {
         transfers_protocol(n->transfers),
         transfers_trees_protocol(n->transfers),
@@ -113,6 +113,10 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
          .is_low_volume = true,
          .accept = accept_call,
          .arg = &n->reports},
+        {.alpn = NODE_ACCESS_ALPN,
+         .is_low_volume = true,
+         .accept = accept_call,
+         .arg = &n->logins},
         {.alpn = NODE_LOGS_ALPN,
          .is_low_volume = true,
          .accept = accept_call,
@@ -121,9 +125,9 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
     struct quic_config cfg = n->config->quic;
     enum err e;
 
-    node_docs_protocols(n, protocols + 11);
+    node_docs_protocols(n, protocols + 12);
     for (size_t i = 0; i < FEATURE_LEVEL_MAX; i++)
-        protocols[11 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
+        protocols[12 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
             .alpn = raft_alpns[i], .accept = accept_raft, .arg = n};
     cfg.listen = n->config->p2p_listen.at;
     cfg.listen_len = n->config->p2p_listen.len;

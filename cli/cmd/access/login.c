@@ -6,6 +6,7 @@
 
 #include "base/addr.h"
 #include "cli/client/logins.h"
+#include "cli/cmd/access/cluster_logins.h"
 #include "cli/cmd/access/login.h"
 #include "cli/util/secret.h"
 #include "cli/util/table.h"
@@ -68,7 +69,8 @@ static enum err check_may_set_password(struct cli *c, struct errmsg *em)
 }
 
 enum err password_set(struct cli *c, const char *user, const char *role,
-                      const char *rules, struct errmsg *em)
+                      const char *rules, json_t **cluster_reply,
+                      struct errmsg *em)
 {
     struct thing t = {.method = "PUT", .prefix = USERS_PATH "/", .name = user};
     char password[PASSWORD_SIZE];
@@ -85,10 +87,38 @@ enum err password_set(struct cli *c, const char *user, const char *role,
     }
     if (role != NULL)
         json_object_set_new(body, "role", json_string(role));
+    if (cluster_reply != NULL)
+        json_object_set_new(body, "cluster", json_true());
     e = login_add_rules(c, body, rules, em);
     if (e == ERR_OK)
-        e = thing_call(c, &t, body, NULL, em);
+        e = thing_call(c, &t, body, cluster_reply, em);
     return e;
+}
+
+static enum err set_cluster_password(struct cli *c, const struct opts *o,
+                                     const char *user, struct errmsg *em)
+{
+    json_auto_t *before = NULL, *reply = NULL;
+    enum err e = cluster_logins_get(c, &before, em);
+
+    if (e != ERR_OK)
+        return e;
+    cluster_logins_announce(c, before);
+    e = password_set(c, user, opts_value(o, "role"), opts_value(o, "rule"),
+                     &reply, em);
+    if (e != ERR_OK)
+        return e;
+    cluster_logins_warn(reply);
+    if (c->json)
+        return cli_print_json(reply);
+    if (json_is_true(json_object_get(reply, "changed")))
+        cli_note(c,
+                 "The password of %s is set for all full, permanent members. "
+                 "Tokens stay valid.",
+                 user);
+    else
+        cli_note(c, "The user %s already has this password.", user);
+    return ERR_OK;
 }
 
 static enum err cmd_passwd(struct cli *c, const struct opts *o,
@@ -99,9 +129,11 @@ static enum err cmd_passwd(struct cli *c, const struct opts *o,
 
     http_prefer_socket(c->http);
     e = check_may_set_password(c, em);
+    if (e == ERR_OK && opts_has(o, "cluster"))
+        return set_cluster_password(c, o, user, em);
     if (e == ERR_OK)
         e = password_set(c, user, opts_value(o, "role"), opts_value(o, "rule"),
-                         em);
+                         NULL, em);
     if (e == ERR_OK)
         cli_note(c, "This node now requires a login. Log in with a browser or "
                     "with\n`firn login URL`. Tokens stay valid; "
@@ -199,13 +231,23 @@ static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
     return e;
 }
 
-/* The user should not type a password for a node that has none. */
-static enum err check_has_password(struct cli *c, struct errmsg *em)
+/* The user should not type a password for a node that has none, and must not give the cluster's
+ * password to a consumer. */
+static enum err check_has_password(struct cli *c, const struct opts *o,
+                                   struct errmsg *em)
 {
     json_auto_t *session = NULL;
     enum err e = api_call(c, "GET", SESSION_PATH, NULL, &session, em);
 
-    if (e == ERR_OK && strcmp(api_str(session, "login"), "password") != 0) {
+    if (e == ERR_OK && !opts_has(o, "local-user") &&
+        strcmp(api_str(session, "cluster_login"), "elsewhere") == 0) {
+        err_set(em, "This node does not have the cluster's users, so no "
+                    "password was sent.\n"
+                    "Log in to a full, permanent member, or use sudo on this "
+                    "node. For a user of this node only, add --local-user.");
+        e = ERR_CONFLICT;
+    } else if (e == ERR_OK &&
+               strcmp(api_str(session, "login"), "password") != 0) {
         err_set(em, "No password is set on this node.\nRun `sudo firn passwd` "
                     "on the node's machine.");
         e = ERR_CONFLICT;
@@ -232,7 +274,7 @@ static enum err log_in(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_AUTH)
         e = pin_node(c, o, pin, em);
     if (e == ERR_OK)
-        e = check_has_password(c, em);
+        e = check_has_password(c, o, em);
     if (e == ERR_OK)
         e = send_password(c, o, &made, em);
     if (e != ERR_OK)
@@ -347,8 +389,11 @@ static enum err remove_user(struct cli *c, const struct opts *o,
 {
     struct thing t = {
         .method = "DELETE", .prefix = USERS_PATH "/", .name = name};
+    json_auto_t *reply = NULL;
+    enum err e = thing_call(c, &t, NULL, &reply, em);
 
-    return thing_call(c, &t, NULL, NULL, em);
+    cluster_logins_warn(reply);
+    return e;
 }
 
 static enum err cmd_user_rm(struct cli *c, const struct opts *o,
@@ -364,6 +409,8 @@ static const struct opt login_options[] = {
     {"fingerprint", 0, "TEXT", OPT_NOTHING,
      "accept only this certificate, without a prompt"},
     {"default", 0, NULL, OPT_NOTHING, "send later commands to this node"},
+    {"local-user", 0, NULL, OPT_NOTHING,
+     "on a consumer, log in as one of its own users"},
     {0},
 };
 
@@ -371,6 +418,7 @@ static const struct opt passwd_options[] = {
     {"role", 0, "ROLE", OPT_NOTHING, "limited, viewer, operator or admin"},
     {"rule", 0, "RULE,...", OPT_NOTHING,
      "also allow these names; see `firn help token`", .is_list = true},
+    {"cluster", 0, NULL, OPT_NOTHING, "for all full, permanent members"},
     {0},
 };
 
@@ -383,8 +431,10 @@ static const struct cmd user_subcommands[] = {
     {.name = "user rm",
      .synopsis = "NAME...",
      .summary = "remove users",
-     .help = "Remove users and end their logins immediately. When no user is\n"
-             "left, local access no longer requires a login.",
+     .help =
+         "Remove users and end their logins immediately. When no user is\n"
+         "left, local access no longer requires a login, unless the cluster\n"
+         "has had a user.",
      .min_args = 1,
      .max_args = CMD_MANY,
      .exec = cmd_user_rm},
@@ -444,7 +494,11 @@ const struct cmd login_commands[] = {
          "full access without a login. Setting the first password requires\n"
          "root or the account that runs the node:\n"
          "\n"
-         "  sudo firn passwd",
+         "  sudo firn passwd\n"
+         "\n"
+         "With --cluster, the user is valid on every full, permanent member,\n"
+         "and all nodes require a login from then on. Setting the same\n"
+         "password again changes nothing.",
      .options = passwd_options,
      .max_args = 1,
      .exec = cmd_passwd},

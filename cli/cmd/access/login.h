@@ -8,10 +8,11 @@
 struct table;
 
 /* Read a new password from the terminal or standard input, and set it for `user`. `role` and
- * `rules` may be NULL. ERR_INVALID: no valid password was given. Other errors as for api_call(). */
+ * `rules` may be NULL. If `cluster_reply` is not NULL, the user belongs to the cluster, and the caller
+ * frees that response. ERR_INVALID: no valid password was given. Other errors as for api_call(). */
 ERR_RESULT enum err password_set(struct cli *c, const char *user,
                                  const char *role, const char *rules,
-                                 struct errmsg *em);
+                                 json_t **cluster_reply, struct errmsg *em);
 
 /* Set the field "rules" to the comma-separated `list`. NULL adds no field, because an older node
  * refuses it. ERR_INVALID, ERR_UNSUPPORTED (such a node), and the errors of api_call(). */

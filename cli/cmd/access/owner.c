@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/cmd/access/cluster_logins.h"
 #include "cli/cmd/access/login.h"
 #include "cli/util/table.h"
 
@@ -65,7 +66,8 @@ static enum err require_owner(struct cli *c, const char *command,
     if (e == ERR_OK && strcmp(api_str(session, "kind"), "owner") != 0)
         e = refuse_non_owner(c->http, command, em);
     if (has_password != NULL)
-        *has_password = strcmp(api_str(session, "login"), "password") == 0;
+        *has_password = strcmp(api_str(session, "login"), "password") == 0 ||
+                        *api_str(session, "cluster_login") != '\0';
     return e;
 }
 
@@ -145,6 +147,7 @@ static enum err print_remote(const struct cli *c, const json_t *remote)
 {
     bool is_enabled = json_is_true(json_object_get(remote, "enabled"));
     const json_t *url;
+    enum err e = ERR_OK;
     size_t i;
 
     if (c->json)
@@ -157,29 +160,46 @@ static enum err print_remote(const struct cli *c, const json_t *remote)
     if (is_enabled)
         print_field("Fingerprint", api_str(remote, "fingerprint"));
     print_field("Problem", api_str(remote, "problem"));
+    if (json_object_get(remote, "cluster") != NULL) {
+        print_field("Cluster", cluster_logins_have(remote, "remote")
+                                   ? "enabled"
+                                   : "disabled");
+        putchar('\n');
+        e = cluster_logins_print(remote);
+    }
     fflush(stdout);
     if (is_enabled)
         note_next_step(c, remote);
     else
         cli_note(c, "`sudo firn remote enable` enables it.");
-    return ERR_OK;
+    return e;
 }
 
 static enum err cmd_remote_status(struct cli *c, const struct opts *o,
                                   struct errmsg *em)
 {
     json_auto_t *remote = NULL;
-    enum err e = api_call(c, "GET", REMOTE_PATH, NULL, &remote, em);
+    enum err e = opts_has(o, "cluster")
+                     ? cluster_logins_get(c, &remote, em)
+                     : api_call(c, "GET", REMOTE_PATH, NULL, &remote, em);
 
     if (e == ERR_OK)
         e = print_remote(c, remote);
     return e;
 }
 
-static enum err check_listen(const char *text, struct errmsg *em)
+static enum err check_listen(const char *text, bool is_cluster,
+                             struct errmsg *em)
 {
     struct addr a;
 
+    if (text != NULL && is_cluster &&
+        (addr_parse(text, &a, NULL) != ERR_OK || !addr_is_wildcard(&a) ||
+         addr_port(&a) == 0)) {
+        err_set(em,
+                "With --cluster, --listen must be 0.0.0.0:PORT or [::]:PORT.");
+        return ERR_INVALID;
+    }
     if (text == NULL ||
         (addr_parse(text, &a, NULL) == ERR_OK && !addr_is_loopback(&a)))
         return ERR_OK;
@@ -188,21 +208,57 @@ static enum err check_listen(const char *text, struct errmsg *em)
     return ERR_INVALID;
 }
 
+/* `listen` may be NULL. */
+static enum err set_cluster_remote(struct cli *c, bool is_enabled,
+                                   const char *listen, struct errmsg *em)
+{
+    json_auto_t *body = json_pack("{s:b, s:b, s:s*}", "cluster", true,
+                                  "enabled", is_enabled, "listen", listen);
+    json_auto_t *before = NULL, *user = NULL, *remote = NULL;
+    enum err e = body != NULL ? cluster_logins_get(c, &before, em) : ERR_NOMEM;
+
+    if (e == ERR_OK && is_enabled &&
+        !cluster_logins_have(before, "has_users")) {
+        cluster_logins_announce(c, before);
+        e = password_set(c, "admin", "admin", NULL, &user, em);
+    }
+    if (e == ERR_OK)
+        e = api_call(c, "PUT", REMOTE_PATH, body, &remote, em);
+    if (e != ERR_OK)
+        return e;
+    if (user != NULL)
+        json_object_set_new(remote, "changed", json_true());
+    cluster_logins_warn(remote);
+    e = print_remote(c, remote);
+    if (!is_enabled && json_array_size(json_object_get(
+                           json_object_get(remote, "cluster"), "urls")) > 0)
+        cli_warn("The members with an address are still open. Run `sudo firn "
+                 "remote disable` on those that have enabled it themselves.");
+    if (e == ERR_OK && is_enabled && *api_str(remote, "problem") != '\0') {
+        err_set(em, "Remote access is enabled for the cluster, but this node "
+                    "cannot open its port. It keeps trying.");
+        e = ERR_CONFLICT;
+    }
+    return e;
+}
+
 static enum err cmd_remote_enable(struct cli *c, const struct opts *o,
                                   struct errmsg *em)
 {
     const char *listen = opts_value(o, "listen");
     json_auto_t *body = json_pack("{s:s*}", "listen", listen), *remote = NULL;
     bool has_password = false;
-    enum err e = check_listen(listen, em);
+    enum err e = check_listen(listen, opts_has(o, "cluster"), em);
 
     if (e == ERR_OK)
         e = require_owner(c, "remote enable", &has_password, em);
+    if (e == ERR_OK && opts_has(o, "cluster"))
+        return set_cluster_remote(c, true, listen, em);
     /* An older node lacks the route, and must not be left with only a new password. */
     if (e == ERR_OK)
         e = api_call(c, "GET", REMOTE_PATH, NULL, NULL, em);
     if (e == ERR_OK && !has_password)
-        e = password_set(c, "admin", NULL, NULL, em);
+        e = password_set(c, "admin", NULL, NULL, NULL, em);
     if (e == ERR_OK) {
         cli_note(c, has_password ? "The existing passwords stay valid."
                                  : "The password of admin is set. Local users "
@@ -221,6 +277,8 @@ static enum err cmd_remote_disable(struct cli *c, const struct opts *o,
     const char *open;
     enum err e = require_owner(c, "remote disable", NULL, em);
 
+    if (e == ERR_OK && opts_has(o, "cluster"))
+        return set_cluster_remote(c, false, NULL, em);
     if (e == ERR_OK)
         e = api_call(c, "DELETE", REMOTE_PATH, NULL, &remote, em);
     open = json_string_value(
@@ -245,6 +303,13 @@ static enum err cmd_remote_disable(struct cli *c, const struct opts *o,
 static const struct opt enable_options[] = {
     {"listen", 0, "IP:PORT", OPT_NOTHING,
      "address to open (default 0.0.0.0:8420)"},
+    {"cluster", 0, NULL, OPT_NOTHING,
+     "on all full, permanent members, with one password"},
+    {0},
+};
+
+static const struct opt cluster_options[] = {
+    {"cluster", 0, NULL, OPT_NOTHING, "for the whole cluster"},
     {0},
 };
 
@@ -260,7 +325,10 @@ static const struct cmd remote_subcommands[] = {
          "persists across restarts. It requires root or the account that runs\n"
          "the node:\n"
          "\n"
-         "  sudo firn remote enable",
+         "  sudo firn remote enable\n"
+         "\n"
+         "With --cluster, later members open the port too, and all nodes\n"
+         "require a login from then on.",
      .options = enable_options,
      .exec = cmd_remote_enable},
     {.name = "remote status",
@@ -268,12 +336,14 @@ static const struct cmd remote_subcommands[] = {
      .summary = "show the address and the fingerprint",
      .help = "Show whether other machines can log in, at which addresses, and\n"
              "the fingerprint of the node's self-signed certificate.",
+     .options = cluster_options,
      .exec = cmd_remote_status},
     {.name = "remote disable",
      .synopsis = "",
      .summary = "close the port again",
      .help = "Close the address that `firn remote enable` opened, and end its\n"
              "connections. Users and tokens are kept.",
+     .options = cluster_options,
      .exec = cmd_remote_disable},
     {0},
 };

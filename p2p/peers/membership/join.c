@@ -31,6 +31,8 @@ static const char domain[] = "firn join 1";
 /* The first byte of a response. The last two verdicts are sent only in response to a request that
  * names the founder, because released versions reject them. */
 enum verdict { REFUSED, WELCOME, REFUSED_WITH_REASON, WELCOME_WITH_HINTS };
+/* A flag in the verdict of a welcome, from FEATURE_LEVEL_RELEASES on. */
+#define REQUIRES_LOGIN 0x40
 
 void join_cluster_id(const char *secret, struct hash *out)
 {
@@ -229,7 +231,8 @@ static enum err write_cluster(const struct join_cluster *c,
 {
     struct field_writer w = field_begin(out);
 
-    field_put_u8(&w, hints != NULL ? WELCOME_WITH_HINTS : WELCOME);
+    field_put_u8(&w, (hints != NULL ? WELCOME_WITH_HINTS : WELCOME) |
+                         (c->requires_login ? REQUIRES_LOGIN : 0));
     field_put_text(&w, c->name, strlen(c->name));
     field_put_varint(&w, strlen(c->secret));
     field_put_bytes(&w, c->secret, strlen(c->secret));
@@ -653,10 +656,12 @@ static void read_refusal(struct join_attempt *a, struct cursor *c,
 }
 
 static void read_welcome(struct join_attempt *a, struct cursor *c,
-                         bool has_hints)
+                         uint8_t verdict)
 {
+    bool has_hints = (verdict & ~REQUIRES_LOGIN) == WELCOME_WITH_HINTS;
     struct join_hints *hints = calloc(1, sizeof *hints);
-    struct join_cluster cluster = {0};
+    struct join_cluster cluster = {.requires_login =
+                                       (verdict & REQUIRES_LOGIN) != 0};
     struct join_result r = {.err = ERR_NOMEM};
 
     if (hints != NULL)
@@ -684,12 +689,13 @@ static void read_response(struct join_attempt *a)
     struct cursor c;
 
     cursor_init(&c, a->response.ptr, a->response.len);
-    if (!cursor_u8(&c, &verdict) || verdict > WELCOME_WITH_HINTS)
+    if (!cursor_u8(&c, &verdict) ||
+        (verdict & ~REQUIRES_LOGIN) > WELCOME_WITH_HINTS)
         fail_attempt(a, ERR_PROTO);
     else if (verdict == REFUSED || verdict == REFUSED_WITH_REASON)
         read_refusal(a, &c, verdict == REFUSED_WITH_REASON);
     else
-        read_welcome(a, &c, verdict == WELCOME_WITH_HINTS);
+        read_welcome(a, &c, verdict);
 }
 
 static void on_response(struct stream *s, const uint8_t *bytes, size_t len,

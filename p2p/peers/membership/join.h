@@ -44,6 +44,7 @@ struct join_cluster {
     char name[CLUSTER_NAME_MAX + 1]; /* printable text */
     char secret[CLUSTER_SECRET_MAX + 1];
     struct members *members; /* owned */
+    bool requires_login;     /* from the local accounts of every node */
 };
 
 /* Shorten and clean a node name for a record; see utf8_copy_text(). */

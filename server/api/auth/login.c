@@ -61,7 +61,7 @@ static bool needs_no_login(struct api *api, const struct addr *listen)
     if (addr_is_loopback(listen) && config->http_local_trust)
         return true;
     return !api_is_guarded(api, listen) &&
-           !users_any(access_users(api_access(api)));
+           !users_require_login(access_users(api_access(api)));
 }
 
 bool caller_is_valid(struct api *api, const struct addr *listen,

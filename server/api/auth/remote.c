@@ -1,16 +1,15 @@
 /* /remote: the addresses at which other machines reach the API. */
-#include <ifaddrs.h>
-#include <net/if.h>
 #include <pthread.h>
 #include <string.h>
 
+#include "server/api/auth/cluster.h"
 #include "server/api/auth/login.h"
 #include "server/api/routes.h"
+#include "server/auth/remote.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
 
-#define DEFAULT_PORT 8420
 #define URLS_MAX 16
 
 /* Makes the check of a condition and the change one step among the HTTP threads. */
@@ -26,44 +25,15 @@ json_t *json_listener_url(const struct api *api, const struct addr *listen,
                         text);
 }
 
-static bool is_reachable(const struct ifaddrs *it, const struct addr *listen,
-                         struct addr *out)
-{
-    return it->ifa_addr != NULL && (it->ifa_flags & IFF_UP) != 0 &&
-           addr_from_sockaddr(it->ifa_addr, out) == ERR_OK &&
-           addr_is_v6(out) == addr_is_v6(listen) && !addr_is_loopback(out) &&
-           !(addr_is_v6(out) && IN6_IS_ADDR_LINKLOCAL(&out->in6.sin6_addr));
-}
-
-/* A wildcard stands for the addresses of the machine's interfaces. */
 static json_t *push_urls(const struct api *api, json_t *urls,
                          const struct addr *listen)
 {
-    struct ifaddrs *all;
-    struct addr a;
+    struct addr all[REMOTE_ADDRS_MAX];
+    size_t len = remote_expand(listen, all);
 
-    if (!addr_is_wildcard(listen) || getifaddrs(&all) != 0)
-        return json_push(urls, json_listener_url(api, listen, listen));
-    for (const struct ifaddrs *it = all; it != NULL; it = it->ifa_next) {
-        if (!is_reachable(it, listen, &a) || json_array_size(urls) >= URLS_MAX)
-            continue;
-        addr_set_port(&a, addr_port(listen));
-        urls = json_push(urls, json_listener_url(api, listen, &a));
-    }
-    freeifaddrs(all);
+    for (size_t i = 0; i < len && json_array_size(urls) < URLS_MAX; i++)
+        urls = json_push(urls, json_listener_url(api, listen, &all[i]));
     return urls;
-}
-
-/* The bound addresses of http.listen that are not loopback addresses. */
-static size_t find_configured(const struct api *api,
-                              struct addr out[static CONFIG_MAX_ADDRS])
-{
-    size_t bound = api_bound(api, out, CONFIG_MAX_ADDRS), len = 0;
-
-    for (size_t i = 0; i < bound; i++)
-        if (!addr_is_loopback(&out[i]))
-            out[len++] = out[i];
-    return len;
 }
 
 /* The ETag covers the address that a client has set, which is NULL if remote access is off. */
@@ -91,10 +61,12 @@ static void change_if(struct call *c,
     pthread_mutex_unlock(&change_lock);
 }
 
-static void reply_remote(struct call *c)
+/* Takes `more`, an object with further fields. */
+static void reply_remote_with(struct call *c,
+                              const struct access_change *change, json_t *more)
 {
     struct addr configured[CONFIG_MAX_ADDRS], opened;
-    size_t len = find_configured(c->api, configured);
+    size_t len = api_external(c->api, configured);
     struct errmsg problem;
     bool is_open = api_remote(c->api, &opened, &problem);
     struct http_tls *tls = api_tls(c->api);
@@ -105,36 +77,42 @@ static void reply_remote(struct call *c)
         urls = push_urls(c->api, urls, &opened);
     for (size_t i = 0; i < len; i++)
         urls = push_urls(c->api, urls, &configured[i]);
-    reply_json(c, 200,
-               json_pack("{s:b, s:o, s:o, s:o, s:o, s:o}", "enabled",
-                         is_open || len > 0, "listen",
-                         is_open ? json_address(&opened) : json_null(),
-                         "configured", json_addresses(configured, len), "urls",
-                         urls, "fingerprint",
-                         json_text(tls != NULL ? http_tls_pin(tls) : ""),
-                         "problem", json_text(problem.text)));
+    reply_json(
+        c, 200,
+        json_merge(json_pack("{s:b, s:o, s:o, s:o, s:o, s:o}", "enabled",
+                             is_open || len > 0, "listen",
+                             is_open ? json_address(&opened) : json_null(),
+                             "configured", json_addresses(configured, len),
+                             "urls", urls, "fingerprint",
+                             json_text(tls != NULL ? http_tls_pin(tls) : ""),
+                             "problem", json_text(problem.text)),
+                   more));
     remote_etag(is_open ? &opened : NULL, etag);
     reply_etag(c, etag, ETAG_PARTIAL);
 }
 
-void handle_remote(struct call *c)
+static void reply_remote(struct call *c)
 {
-    reply_remote(c);
+    reply_remote_with(c, NULL, json_object());
 }
 
-/* All IPv4 addresses, at the port of the loopback address. The IPv6 wildcard would include ::1,
- * where browsers look for http://localhost first. */
-static struct addr default_address(const struct api *api)
+void handle_remote(struct call *c)
 {
-    struct addr a = {.in.sin_family = AF_INET}, local;
+    bool is_cluster = false;
 
-    addr_set_port(&a, api_bound(api, &local, 1) == 1 ? addr_port(&local)
-                                                     : DEFAULT_PORT);
-    return a;
+    if (!read_flag(c, "cluster", &is_cluster))
+        return;
+    if (is_cluster)
+        call_change_access(
+            c, &(struct access_change){.action = ACCESS_READ,
+                                       .finish = reply_remote_with});
+    else
+        reply_remote(c);
 }
 
 /* `*out` is unchanged if the request names no address. */
-static bool read_remote(struct call *c, bool *is_enabled, struct addr *out)
+static bool read_remote(struct call *c, bool *is_enabled, bool *is_cluster,
+                        struct addr *out)
 {
     struct json_in in;
     const json_t *enabled;
@@ -152,6 +130,12 @@ static bool read_remote(struct call *c, bool *is_enabled, struct addr *out)
         json_in_refuse(&in, "listen",
                        "the address must be IP:PORT, such as 0.0.0.0:8420, and "
                        "not a loopback address");
+    json_in_flag(&in, "cluster", is_cluster);
+    if (*is_cluster && text != NULL &&
+        (!addr_is_wildcard(out) || addr_port(out) == 0))
+        json_in_refuse(&in, "listen",
+                       "the address for all members must be a wildcard with a "
+                       "port, such as 0.0.0.0:8420");
     return json_in_end(&in);
 }
 
@@ -160,7 +144,11 @@ static void change_remote(struct call *c, const struct addr *at)
     struct errmsg em = {0};
     enum err e = api_set_remote(c->api, at, &em);
 
-    if (e == ERR_BUSY || e == ERR_INVALID || e == ERR_ACCESS)
+    if (e == ERR_CONFLICT)
+        reply_problem(c, PROBLEM_CLUSTER_ACCESS,
+                      "Remote access is enabled for the whole cluster. To "
+                      "disable it, run `sudo firn remote disable --cluster`.");
+    else if (e == ERR_BUSY || e == ERR_INVALID || e == ERR_ACCESS)
         reply_problem(c, PROBLEM_CANNOT_LISTEN, "%s", em.text);
     else if (e != ERR_OK)
         reply_err(c, e, SUBJECT_NODE, &em);
@@ -175,25 +163,40 @@ static void enable_remote(struct call *c, const struct addr *at)
     if (at->sa.sa_family != AF_UNSPEC) {
         change_remote(c, at);
     } else if (api_remote(c->api, unused, NULL) ||
-               find_configured(c->api, unused) > 0) {
+               api_external(c->api, unused) > 0) {
         reply_remote(c);
     } else {
-        usual = default_address(c->api);
+        usual = api_default_remote(c->api);
         change_remote(c, &usual);
     }
+}
+
+static void change_cluster_remote(struct call *c, const struct addr *at)
+{
+    struct access_change change = {.action =
+                                       at != NULL ? ACCESS_PUT : ACCESS_REVOKE,
+                                   .value.kind = CREDENTIAL_REMOTE,
+                                   .finish = reply_remote_with};
+
+    if (at != NULL)
+        change.value.listen = *at;
+    call_name_change(c, "cluster enabled=%s", at != NULL ? "true" : "false");
+    call_change_access(c, &change);
 }
 
 void handle_remote_enable(struct call *c)
 {
     struct addr at = {0};
-    bool is_enabled;
+    bool is_enabled, is_cluster = false;
 
     if (!call_check_owner(c, "change remote access") ||
-        !read_remote(c, &is_enabled, &at))
+        !read_remote(c, &is_enabled, &is_cluster, &at))
         return;
-    if (!is_enabled)
+    if (is_cluster)
+        change_if(c, change_cluster_remote, is_enabled ? &at : NULL);
+    else if (!is_enabled)
         change_if(c, change_remote, NULL);
-    else if (users_any(access_users(api_access(c->api))))
+    else if (users_require_login(access_users(api_access(c->api))))
         change_if(c, enable_remote, &at);
     else
         reply_problem(c, PROBLEM_NO_PASSWORD,

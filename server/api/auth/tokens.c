@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "server/api/auth/cluster.h"
 #include "server/api/auth/login.h"
 #include "server/api/auth/name_rules.h"
 #include "server/api/routes.h"
@@ -28,11 +29,14 @@ json_t *json_scopes(unsigned scopes)
 
 static json_t *json_token(const struct access_token *t)
 {
-    return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "name", t->name,
-                     "scopes", json_scopes(t->scopes), "rules",
-                     json_rules(&t->rules), "created", json_time(t->created_ms),
-                     "expires", json_time(t->expires_ms), "used",
-                     json_time(t->used_ms));
+    return json_pack(
+        "{s:s, s:o, s:o, s:o, s:o, s:o, s:b, s:o}", "name", t->name, "scopes",
+        json_scopes(t->scopes), "rules", json_rules(&t->rules), "created",
+        json_time(t->created_ms), "expires", json_time(t->expires_ms), "used",
+        json_time(t->used_ms), "cluster", t->is_cluster, "anonymous",
+        t->creator == TOKEN_BY_UNKNOWN && !t->is_login
+            ? json_null()
+            : json_boolean(t->creator == TOKEN_BY_ANONYMOUS));
 }
 
 void handle_token_list(struct call *c)
@@ -123,9 +127,53 @@ static void add_token(struct call *c, const struct access_token *t)
     explicit_bzero(text, sizeof text);
 }
 
+static void reply_cluster_token(struct call *c,
+                                const struct access_change *change,
+                                json_t *result)
+{
+    const struct access_token *t = &change->value.token.token;
+    bool is_new = json_is_true(json_object_get(result, "changed"));
+    json_t *urls = json_object_get(json_object_get(result, "cluster"), "urls");
+
+    if (is_new)
+        log_info(LOG_HTTP, "token \"%s\" was created for the cluster", t->name);
+    reply_json(c, is_new ? 201 : 200,
+               json_merge(json_pack("{s:s, s:o, s:o, s:s*, s:O}", "name",
+                                    t->name, "scopes", json_scopes(t->scopes),
+                                    "rules", json_rules(&t->rules), "token",
+                                    is_new ? change->text : NULL, "urls", urls),
+                          result));
+}
+
+static void add_cluster_token(struct call *c, const struct access_token *t,
+                              bool may_exist)
+{
+    struct access_change change = {
+        .action = ACCESS_PUT,
+        .value = {CREDENTIAL_TOKEN, .token.token = *t},
+        .may_exist = may_exist,
+        .finish = reply_cluster_token};
+
+    if (!access_is_name(t->name)) {
+        reply_failure(c, ERR_INVALID, t);
+    } else if (access_has_name(api_access(c->api), t->name, false)) {
+        reply_failure(c, ERR_EXISTS, t);
+    } else if (call_check_cluster_login(c)) {
+        change.value.token.token.created_ms = clock_wall_ms();
+        access_make_cluster_secret(change.text, &change.value.token.hash);
+        call_name_object(c, t->name);
+        call_name_change(c, "cluster");
+        call_change_access(c, &change);
+        explicit_bzero(&change, sizeof change);
+    }
+}
+
 void handle_token_add(struct call *c)
 {
-    struct access_token t = {0};
+    struct access_token t = {.creator = c->caller.kind == CALLER_HERE
+                                            ? TOKEN_BY_ANONYMOUS
+                                            : TOKEN_BY_LOGIN};
+    bool may_exist = false;
     uint64_t seconds = 0;
     struct json_in in;
     const char *name;
@@ -141,7 +189,16 @@ void handle_token_add(struct call *c)
     read_rights(&in, &t);
     if (seconds > 0)
         t.expires_ms = clock_wall_ms() + seconds * 1000;
-    if (json_in_end(&in))
+    json_in_flag(&in, "cluster", &t.is_cluster);
+    json_in_flag(&in, "if_needed", &may_exist);
+    if (may_exist && !t.is_cluster)
+        json_in_refuse(&in, "if_needed",
+                       "this applies only to a token of the cluster");
+    if (!json_in_end(&in))
+        return;
+    if (t.is_cluster)
+        add_cluster_token(c, &t, may_exist);
+    else
         add_token(c, &t);
 }
 
@@ -153,6 +210,17 @@ void handle_token_delete(struct call *c)
     if (strlen(c->args[0]) < sizeof t.name) {
         snprintf(t.name, sizeof t.name, "%s", c->args[0]);
         e = access_remove(api_access(c->api), t.name);
+    }
+    if ((e == ERR_OK || e == ERR_NOT_FOUND) &&
+        access_has_name(api_access(c->api), t.name, true)) {
+        call_name_change(c, "cluster");
+        if (call_check_cluster_login(c))
+            call_change_access(
+                c, &(struct access_change){
+                       .action = ACCESS_REVOKE,
+                       .value = {CREDENTIAL_TOKEN, .token.token = t},
+                       .finish = reply_access_change});
+        return;
     }
     if (e != ERR_OK) {
         reply_failure(c, e, &t);

@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/workers.h"
+#include "server/api/auth/cluster.h"
 #include "server/api/auth/login.h"
 #include "server/api/auth/name_rules.h"
 #include "server/api/routes.h"
@@ -36,6 +37,8 @@ struct password_job {
     char role[12];
     struct rules rules;
     uint64_t changed_ms; /* of the user, when the login began */
+    bool is_cluster;     /* the user belongs to the cluster */
+    bool keeps_hash;     /* in: if it matches `new_password`; out: it does */
     bool is_checked;     /* check `password` against `hash` */
     char password[PASSWORD_MAX + 1];
     char hash[PASSWORD_HASH_SIZE];
@@ -52,9 +55,12 @@ static void compare_password(struct work *w)
     struct password_job *p = LIST_ENTRY(w, struct password_job, work);
 
     p->result = p->is_checked ? password_check(p->password, p->hash) : ERR_OK;
+    p->keeps_hash =
+        p->keeps_hash && (p->new_password[0] == '\0' ||
+                          password_check(p->new_password, p->hash) == ERR_OK);
     /* Overwrite p->hash with the hash of the new password, because session_new() needs the
      * user's current hash. */
-    if (p->result == ERR_OK && p->new_password[0] != '\0')
+    if (p->result == ERR_OK && p->new_password[0] != '\0' && !p->keeps_hash)
         p->result = password_hash(p->new_password, p->hash);
 }
 
@@ -279,6 +285,33 @@ static bool may_forward(struct call *c)
     return may;
 }
 
+/* Does the cluster require a login, and can this node check the cluster's passwords? */
+static const char *cluster_login(const struct call *c)
+{
+    struct users *users = access_users(api_access(c->api));
+
+    return !users_cluster_requires_login(users) ? NULL
+           : users_any_of_cluster(users)        ? "accepted"
+                                                : "elsewhere";
+}
+
+/* NULL unless the query has the id of one of the cluster's tokens. */
+static json_t *json_token_proof(struct call *c)
+{
+    const char *text = uri_param(&c->uri, "token_id");
+    char pin[HTTP_PIN_SIZE] = "";
+    struct hash id, proof;
+
+    if (text == NULL || c->is_forwarded || hash_parse(text, &id) != ERR_OK)
+        return NULL;
+    if (api_is_guarded(c->api, c->listen))
+        http_tls_current_pin(api_tls(c->api), pin);
+    return access_prove(api_access(c->api), &id, pin, &proof)
+               ? json_pack("{s:o, s:s}", "proof", json_hash(&proof),
+                           "fingerprint", pin)
+               : NULL;
+}
+
 static void reply_caller(struct call *c)
 {
     static const char *const kinds[] = {
@@ -293,14 +326,15 @@ static void reply_caller(struct call *c)
     if (api_is_guarded(c->api, c->listen) &&
         api_tls_pin(c->api, &pin, NULL) != ERR_OK)
         pin = "";
-    reply_json(c, 200,
-               json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:b, s:b}", "kind",
-                         kinds[who->kind], "name", json_text(who->name),
-                         "scopes", json_scopes(who->scopes), "rules",
-                         json_rules(&who->rules), "login",
-                         json_text(login_method(c)), "fingerprint",
-                         json_text(pin), "may_forward", forwards,
-                         "may_set_passwords", may_set_passwords(c)));
+    reply_json(
+        c, 200,
+        json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:b, s:b, s:s*, s:o*}",
+                  "kind", kinds[who->kind], "name", json_text(who->name),
+                  "scopes", json_scopes(who->scopes), "rules",
+                  json_rules(&who->rules), "login", json_text(login_method(c)),
+                  "fingerprint", json_text(pin), "may_forward", forwards,
+                  "may_set_passwords", may_set_passwords(c), "cluster_login",
+                  cluster_login(c), "token_proof", json_token_proof(c)));
 }
 
 void handle_session_get(struct call *c)
@@ -336,18 +370,31 @@ void handle_session_end(struct call *c)
 
 /* Reply to `firn login` with a token. The token is valid until it is deleted or the user's
  * password changes. */
-static void reply_token(struct call *c, const struct password_job *p,
-                        const struct user *user)
+static void reply_token(struct call *c, const char *machine,
+                        const struct user_record *checked)
 {
+    const struct user *user = &checked->user;
+    struct access *access = api_access(c->api);
+    struct user_record now;
     struct access_token t = {.scopes = scope_parse(user->role),
                              .rules = user->rules,
                              .is_login = true};
     char secret[ACCESS_SECRET_SIZE];
     enum err e;
 
-    snprintf(t.name, sizeof t.name, "%s@%s", user->name, p->machine);
-    e = access_add(api_access(c->api), &t, secret);
-    if (e == ERR_EXISTS)
+    snprintf(t.name, sizeof t.name, "%s@%s", user->name, machine);
+    e = access_add(access, &t, secret);
+    /* Another member can change the user at any time. */
+    if (e == ERR_OK &&
+        (!users_find(access_users(access), user->name, &now.user, now.hash) ||
+         !user_records_match(&now, checked))) {
+        (void)!access_end_logins(access, "", t.name);
+        e = ERR_AUTH;
+    }
+    if (e == ERR_AUTH)
+        reply_problem(c, PROBLEM_LOGIN_FAILED,
+                      "the user was changed during the login");
+    else if (e == ERR_EXISTS)
         reply_problem(c, PROBLEM_TOKEN_NAME_TAKEN, "%s", t.name);
     else if (e == ERR_INVALID)
         reply_invalid(c, "/machine",
@@ -362,12 +409,13 @@ static void reply_token(struct call *c, const struct password_job *p,
     explicit_bzero(secret, sizeof secret);
 }
 
-static void reply_session(struct call *c, const struct password_job *p,
-                          const struct user *user)
+static void reply_session(struct call *c, const struct user_record *checked)
 {
+    const struct user *user = &checked->user;
     char id[SESSION_ID_SIZE];
 
-    if (session_new(p->users, user->name, p->hash, id) != ERR_OK) {
+    if (session_new(access_users(api_access(c->api)), user->name, checked->hash,
+                    id) != ERR_OK) {
         reply_problem(c, PROBLEM_LOGIN_FAILED,
                       "the password was changed during the login");
         return;
@@ -379,6 +427,54 @@ static void reply_session(struct call *c, const struct password_job *p,
     reply_caller(c);
     set_cookie(c, id);
     explicit_bzero(id, sizeof id);
+}
+
+static void reply_login(struct call *c, const char *machine,
+                        const struct user_record *checked)
+{
+    char client[CALL_CLIENT_SIZE];
+
+    call_client(c, client);
+    call_name_object(c, checked->user.name);
+    log_info(LOG_HTTP, "login of \"%s\" from %s", checked->user.name, client);
+    if (*machine != '\0')
+        reply_token(c, machine, checked);
+    else
+        reply_session(c, checked);
+}
+
+static void reply_cluster_login(struct call *c,
+                                const struct access_change *change,
+                                json_t *result)
+{
+    json_decref(result);
+    reply_login(c, change->text, &change->value.user);
+}
+
+static struct user_record record_of(const struct password_job *p)
+{
+    struct user_record r = {
+        .user = {.changed_ms = clock_wall_ms(), .rules = p->rules}};
+
+    memcpy(r.user.name, p->name, sizeof p->name);
+    memcpy(r.user.role, p->role, sizeof p->role);
+    memcpy(r.hash, p->hash, sizeof p->hash);
+    return r;
+}
+
+/* Without a new password, a member that is cut off would copy a hash that may have been revoked. */
+static void save_cluster_user(struct call *c, const struct password_job *p)
+{
+    struct access_change change = {
+        .action = ACCESS_PUT,
+        .value = {CREDENTIAL_USER, .user = record_of(p)},
+        .base_ms = p->changed_ms,
+        .needs_majority = p->new_password[0] == '\0',
+        .is_by_password = p->is_checked,
+        .finish = p->is_checked ? reply_cluster_login : reply_access_change};
+
+    memcpy(change.text, p->machine, sizeof p->machine);
+    call_change_access(c, &change);
 }
 
 /* Saving a password ends all logins of the user. */
@@ -411,8 +507,8 @@ static bool was_changed(const struct password_job *p)
 static void finish_login(struct call *c)
 {
     const struct password_job *p = c->job;
-    char client[CALL_CLIENT_SIZE], hash[PASSWORD_HASH_SIZE];
-    struct user user;
+    const struct user_record checked = record_of(p);
+    char client[CALL_CLIENT_SIZE];
     enum err e = ERR_OK;
 
     call_client(c, client);
@@ -434,22 +530,16 @@ static void finish_login(struct call *c)
                       "the user was changed during the login");
         return;
     }
+    if (p->new_password[0] != '\0' && p->is_cluster) {
+        save_cluster_user(c, p);
+        return;
+    }
     if (p->new_password[0] != '\0')
         e = save_password(c, p);
-    if (e != ERR_OK) {
-        reply_err(c, e, SUBJECT_NODE, NULL);
-        return;
-    }
-    if (!users_find(p->users, p->name, &user, hash)) {
-        reply_problem(c, PROBLEM_LOGIN_FAILED, "the user was removed");
-        return;
-    }
-    call_name_object(c, user.name);
-    log_info(LOG_HTTP, "login of \"%s\" from %s", user.name, client);
-    if (p->machine[0] != '\0')
-        reply_token(c, p, &user);
+    if (e == ERR_OK)
+        reply_login(c, p->machine, &checked);
     else
-        reply_session(c, p, &user);
+        reply_err(c, e, SUBJECT_NODE, NULL);
 }
 
 static void login_finished(struct call *c)
@@ -502,6 +592,7 @@ static bool find_user(struct call *c, struct password_job *p)
     memcpy(p->role, user.role, sizeof p->role);
     p->rules = user.rules;
     p->changed_ms = user.changed_ms;
+    p->is_cluster = user.is_cluster;
     return true;
 }
 
@@ -601,9 +692,9 @@ void handle_link_redeem(struct call *c)
 
 static json_t *json_user(const struct user *u)
 {
-    return json_pack("{s:s, s:s, s:o, s:o}", "name", u->name, "role", u->role,
-                     "rules", json_rules(&u->rules), "changed",
-                     json_time(u->changed_ms));
+    return json_pack("{s:s, s:s, s:o, s:o, s:b}", "name", u->name, "role",
+                     u->role, "rules", json_rules(&u->rules), "changed",
+                     json_time(u->changed_ms), "cluster", u->is_cluster);
 }
 
 void handle_user_list(struct call *c)
@@ -652,7 +743,7 @@ static void change_user_if(struct call *c, call_fn *change)
     pthread_mutex_lock(&change_lock);
     if (call_check(c, find_user_etag(c, &u, etag))) {
         change(c);
-        if (find_user_etag(c, &u, etag) != NULL)
+        if (!c->is_waiting && find_user_etag(c, &u, etag) != NULL)
             reply_etag(c, etag, ETAG_COMPLETE);
     }
     pthread_mutex_unlock(&change_lock);
@@ -674,9 +765,20 @@ static bool check_may_set_passwords(struct call *c)
 static void save_user(struct call *c)
 {
     const struct password_job *p = c->job;
-    enum err e = p->result == ERR_OK ? save_password(c, p) : p->result;
+    enum err e = users_is_name(p->name) ? p->result : ERR_INVALID;
 
-    if (e == ERR_INVALID)
+    if (e == ERR_OK && p->is_cluster) {
+        save_cluster_user(c, p);
+        return;
+    }
+    if (e == ERR_OK)
+        e = save_password(c, p);
+    if (e == ERR_EXISTS)
+        reply_problem(c, PROBLEM_CLUSTER_ACCESS,
+                      "The user %s belongs to the cluster. To change it, run "
+                      "`firn passwd %s --cluster`.",
+                      p->name, p->name);
+    else if (e == ERR_INVALID)
         reply_invalid(
             c, "?name",
             "the name must be 1 to 32 characters from a-z, 0-9, \".\", \"_\" "
@@ -742,6 +844,9 @@ void handle_user_put(struct call *c)
                users_find(p->users, p->name, &old, p->hash);
     read_text(&in, "password", PASSWORD_MIN, PASSWORD_MAX, p->new_password);
     read_rights(&in, p, &old);
+    json_in_flag(&in, "cluster", &p->is_cluster);
+    p->keeps_hash = p->is_cluster && old.is_cluster;
+    p->changed_ms = old.is_cluster ? old.changed_ms : 0;
     if (!is_known && p->new_password[0] == '\0')
         json_in_refuse(&in, "password", "a new user needs a password");
     if (!json_in_end(&in))
@@ -749,9 +854,11 @@ void handle_user_put(struct call *c)
     if (is_known && strcmp(p->role, old.role) == 0 &&
         strcmp(p->rules.text, old.rules.text) == 0 &&
         p->new_password[0] != '\0')
-        call_name_change(c, "password");
+        call_name_change(c, "%spassword", p->is_cluster ? "cluster " : "");
     else
-        call_name_change(c, "%s%srole=%s%s%s", is_known ? "" : "new ",
+        call_name_change(c, "%s%s%srole=%s%s%s",
+                         p->is_cluster ? "cluster " : "",
+                         is_known ? "" : "new ",
                          p->new_password[0] != '\0' ? "password " : "", p->role,
                          rules_any(&p->rules) ? " rules=" : "", p->rules.text);
     if (strlen(c->args[0]) >= sizeof p->name)
@@ -763,8 +870,18 @@ void handle_user_put(struct call *c)
 static void remove_user(struct call *c)
 {
     struct access *access = api_access(c->api);
+    struct access_change change = {.action = ACCESS_REVOKE,
+                                   .value.kind = CREDENTIAL_USER,
+                                   .finish = reply_access_change};
+    struct user_record *old = &change.value.user;
     enum err e;
 
+    if (users_find(access_users(access), c->args[0], &old->user, old->hash) &&
+        old->user.is_cluster) {
+        call_name_change(c, "cluster");
+        call_change_access(c, &change);
+        return;
+    }
     e = users_remove(access_users(access), c->args[0]);
     if (e == ERR_OK)
         e = access_end_logins(access, c->args[0], NULL);

@@ -155,6 +155,15 @@ const struct finding_code finding_codes[] = {
     {"pinned_peers_offline", SEVERITY_WARNING, "peers",
      "Pinned peers are offline", "Start them, or forget them.",
      .page = "nodes"},
+    {"member_open", SEVERITY_WARNING, "logins", "A member requires no login",
+     "Set a password for the whole cluster on a full member, and do not set "
+     "http.local_trust.",
+     .command = "sudo firn passwd --cluster", .page = "access"},
+    {"anonymous_tokens", SEVERITY_WARNING, "logins",
+     "Tokens were created without a login",
+     "Any local account may have created them. Revoke them on their nodes, and "
+     "replace those that you need.",
+     .command = "sudo firn remote status --cluster", .page = "access"},
     {"http_open", SEVERITY_WARNING, "http", "No password is set",
      "Anyone who reaches the node has full access. Set a password.",
      .cli = "Anyone who can reach this address has full control: set "

@@ -88,4 +88,4 @@ const char *name_list_end(struct name_list *l);
 typedef void findings_check_fn(struct findings *f);
 findings_check_fn check_replicas, check_components, check_http, check_sockets,
     check_members, check_addresses, check_discovery, check_peers, check_node,
-    check_content, check_sites;
+    check_content, check_logins, check_sites;

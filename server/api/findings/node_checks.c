@@ -120,7 +120,7 @@ void check_http(struct findings *f)
 {
     struct api *api = f->stats.job.daemon->api;
     bool is_protected = !f->stats.job.node->config->http_insecure ||
-                        users_any(access_users(api_access(api)));
+                        users_require_login(access_users(api_access(api)));
     struct addr bound[CONFIG_MAX_ADDRS + 1];
     size_t len = api_bound(api, bound, CONFIG_MAX_ADDRS), open = 0;
     char at[ADDR_TEXT_SIZE];

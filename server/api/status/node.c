@@ -394,7 +394,7 @@ static json_t *network_info(const struct call *c, const struct node_job *job)
         json_text(api_socket(c->api)), "http_certificate",
         http_certificate(c->api), "http_protected",
         !c->config->http_insecure ||
-            users_any(access_users(api_access(c->api))),
+            users_require_login(access_users(api_access(c->api))),
         "http_not_bound", http_not_bound(c->api), "ticket",
         json_node_ticket(&job->node, TICKET_NODE), "endpoint_ticket",
         json_node_ticket(&job->node, TICKET_ENDPOINT));

@@ -62,9 +62,9 @@ import { machinePath } from '../lib/machine.js';
  *     total: { items: number, bytes: number | null } }>} fileEntries
  * @property {(isImage: boolean, id?: string) => Path<{ items: Rest.ResumableUpload[] }>} unfinished
  * @property {() => Path<{ items: Rest.User[] }>} users
- * @property {(name: string) => Path<never, null>} user
- * @property {() => Path<{ items: Rest.Token[] }, { token: string, scopes: string[] }>} tokens
- * @property {(name: string) => Path<never, null>} token
+ * @property {(name: string) => Path<never, Rest.ClusterAccessChange | null>} user
+ * @property {() => Path<{ items: Rest.Token[] }, { token: string, scopes: string[], urls?: string[] }>} tokens
+ * @property {(name: string) => Path<never, Rest.ClusterAccessChange | null>} token
  * @property {() => Path<{ items: Rest.Invitation[] }, Rest.Invitation & { code: string }>} invitations
  * @property {(id: string) => Path<never, null>} invitation
  * @property {() => Path<Rest.Access, null>} access

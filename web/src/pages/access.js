@@ -14,7 +14,7 @@ import { Card, Denied, Page, Tabs } from '../components/page.js';
 
 const tabs = [
   { name: 'users', title: 'Users', view: Users, action: AddUser,
-    about: 'Users log in to this node with a password. Each node has its own users.' },
+    about: 'Users log in with a password. A user belongs to this node or to the cluster.' },
   { name: 'tokens', title: 'Tokens', view: Tokens, action: CreateToken,
     about: 'Scripts and services use tokens. “firn login” creates one named USER@MACHINE.' },
   { name: 'invitations', title: 'Invitations', view: Invitations, action: AddNode,

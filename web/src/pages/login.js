@@ -63,13 +63,16 @@ export function Login() {
     }
   };
 
+  const isElsewhere = wantedLogin.value?.cluster_login === 'elsewhere';
   return html`
     <main id="main" class="login">
       <form class="card" onSubmit=${submit}>
         <h1 class="brand"><${Logo} />Firn</h1>
         ${method === 'password' && html`<${PasswordFields} />`}
         ${method === 'code' && html`<${FirstFields} />`}
-        ${!method && html`<p>This node has no password. Run <code>sudo firn passwd</code>
+        ${isElsewhere && html`<p>Do not enter the cluster’s password on this node. Log in to a full member, or
+          run <code>sudo firn dashboard</code> on this node’s machine.</p>`}
+        ${!method && !isElsewhere && html`<p>This node has no password. Run <code>sudo firn passwd</code>
           on its machine, then reload this page.</p>`}
         <${FormErrorText} error=${error} />
         ${method && html`

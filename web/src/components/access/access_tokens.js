@@ -1,4 +1,4 @@
-// The tokens of this node.
+// The tokens of this node and of its cluster.
 import { html } from 'htm/preact';
 import { visible } from '../../lib/format.js';
 import { call } from '../../api/client.js';
@@ -7,8 +7,7 @@ import { edit } from '../../state/lists.js';
 import { useLoad } from '../../state/loading.js';
 import { session } from '../../state/login.js';
 import { now } from '../../state/node.js';
-import { say } from '../../state/page.js';
-import { RoleFields, roles, splitRules } from './access_users.js';
+import { clusterBadge, ClusterField, RoleFields, roles, sayChanged, splitRules } from './access_users.js';
 import { ask, Badge, Button, Command, confirmLoss, Field } from '../controls.js';
 import { Choices, lifetimes, When } from '../lists.js';
 import { Card, Empty, Pending, Table } from '../page.js';
@@ -39,13 +38,14 @@ const TokenFields = () => html`
   <${Field} label="Name" name="name" required maxlength="64" hint="Who or what will use the token." />
   <${RoleFields} options=${tokenRoles} role="viewer" withRules="rules" more=${scopeChoices} />
   <${Field} label="Expires after" name="expires" options=${[...lifetimes, ['', 'Never']]}
-    defaultValue="2592000" />`;
+    defaultValue="2592000" />
+  <${ClusterField} />`;
 
-/** A command that works with the token. @type {(token: string, scopes: string[]) => string} */
-function exampleOf(token, scopes) {
+/** A command that works with the token. @type {(token: string, scopes: string[], urls?: string[]) => string} */
+function exampleOf(token, scopes, urls) {
   const url = new URL('.', location.href).href;
   if (scopes.includes('node:read') && scopes.includes('blobs:read'))
-    return `FIRN_URL=${url.slice(0, -1)} FIRN_TOKEN=${token} firn status`;
+    return `FIRN_URL=${urls?.join() || url.slice(0, -1)} FIRN_TOKEN=${token} firn status`;
   // curl verifies a self-signed certificate by its key.
   const pin = session.value?.fingerprint;
   return `curl ${pin ? `-k --pinnedpubkey sha256//${pin} ` : ''}--oauth2-bearer ${token} ${url}${
@@ -55,22 +55,23 @@ function exampleOf(token, scopes) {
 /** @param {Rest.Token[]} tokens */
 const createToken = (tokens) => ask({
   title: 'Create a token', confirm: 'Create token', body: html`<${TokenFields} />`,
-  async run({ name, role, rules, expires }, form) {
+  async run({ name, role, rules, expires, cluster }, form) {
     const wanted = role === 'rules' ? [] : role ? [role] : form.getAll('scope');
     if (!wanted.length && !splitRules(rules).length)
       throw new Error(role ? 'Enter at least one rule.' : 'Select at least one scope.');
     // Browsers resolve these names in a path, so the page could not revoke such a token.
     if (/^\.\.?$/.test(name)) throw new Error('Choose a name that is not only dots.');
     if (tokens.some((it) => it.name === name)) throw new Error(`A token named ${name} already exists.`);
-    const { token, scopes } = await edit(call('POST', routes.tokens(),
-      { name, scopes: wanted, rules: splitRules(rules), expires_s: Number(expires) || undefined }));
+    const { token, scopes, urls } = await edit(call('POST', routes.tokens(),
+      { name, scopes: wanted, rules: splitRules(rules), expires_s: Number(expires) || undefined,
+        cluster: cluster ? true : undefined }));
     ask({
       title: `The token ${visible(name)} was created`, isWide: true,
       body: html`
         <p>Copy the token now. The node stores only its hash, and cannot show it again.</p>
         <${Command} text=${token} what="Token" />
         <p>For example:</p>
-        <${Command} text=${exampleOf(token, scopes)} />`,
+        <${Command} text=${exampleOf(token, scopes, urls)} />`,
     });
   },
 });
@@ -81,14 +82,14 @@ const revokeToken = ({ name }) => confirmLoss({
   lost: 'Every client that uses this token loses access immediately, and its running downloads and ' +
     'uploads end. The token cannot be restored.',
   async run() {
-    await edit(call('DELETE', routes.token(name)));
-    say(`The token ${visible(name)} was revoked`);
+    sayChanged(`The token ${visible(name)} was revoked`, await edit(call('DELETE', routes.token(name))));
   },
 });
 
 /** @type {Columns<Rest.Token>} */
 const columns = [
-  { title: 'Name', cell: (t) => visible(t.name) },
+  { title: 'Name', cell: (t) => html`${visible(t.name)} ${clusterBadge(t)}${t.anonymous && session.value?.cluster_login
+    && html`<${Badge} tone="warn">created without a login<//>`}` },
   { title: 'Access', cell: (t) => visible([accessOf(t.scopes), ...t.rules ?? []].filter(Boolean).join(', ')) },
   { title: 'Created', className: 'extra', cell: (t) => html`<${When} time=${t.created} />` },
   { title: 'Last used', cell: (t) => html`<${When} time=${t.used} />` },
@@ -111,7 +112,7 @@ export function Tokens() {
     <${Card}>
       ${tokens.length ? html`
         <${Table} label="Tokens" rows=${tokens} columns=${columns}
-        keyOf=${(/** @type {Rest.Token} */ t) => t.name} />` : html`
+        keyOf=${(/** @type {Rest.Token} */ t) => t.name + t.created} />` : html`
         <${Empty} icon="keys" title="No tokens yet.">
           A token lets a script or a service such as Prometheus use this node without a password.<//>`}
     <//>`;

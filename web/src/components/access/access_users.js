@@ -1,4 +1,4 @@
-// The users of this node.
+// The users of this node and of its cluster.
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { visible } from '../../lib/format.js';
@@ -7,9 +7,11 @@ import { routes } from '../../api/routes.js';
 import { edit } from '../../state/lists.js';
 import { useLoad } from '../../state/loading.js';
 import { session } from '../../state/login.js';
+import { hasMemberList } from '../../state/nodes.js';
 import { say } from '../../state/page.js';
 import { ask, Badge, Button, Command, confirmLoss, Field, Menu, withText } from '../controls.js';
 import { When } from '../lists.js';
+import { Check } from '../nodes/nodes_join.js';
 import { Card, Empty, Pending, Table } from '../page.js';
 /** @import { Columns } from '../lists.js' */
 
@@ -38,14 +40,27 @@ export function RoleFields({ options = userRoles, role, withRules = role, rules 
       hint="Optional. A rule gives a scope for some names, as in images:write=ci-* docs:read=ci/*. The role still applies to all names." />`;
 }
 
+/** The first user of a cluster is left to the command, which says what will stop working. */
+export const ClusterField = () => session.value?.cluster_login === 'accepted' && html`
+  <${Check} name="cluster" checked>Valid on all full, permanent members<//>`;
+
+/** @type {(it: { cluster?: boolean }) => unknown} */
+export const clusterBadge = (it) => it.cluster && html`<${Badge}>cluster<//>`;
+
+/** Report a change, and the nodes that lack it. @type {(done: string, result: Rest.ClusterAccessChange | null) => void} */
+export function sayChanged(done, result) {
+  const names = result?.cluster?.nodes.filter((it) => !it.current).map((it) => visible(it.name));
+  say(names?.length ? `${done}, but not yet on ${names.join(', ')}` : done);
+}
+
 /** @type {(name: string) => boolean} */
 const isMe = (name) => session.value?.kind === 'session' && session.value.name === name;
 
 /** @type {(method: string, name: string, done: string, fields?: Rest.UserPut) => Promise<void>} */
 async function change(method, name, done, fields) {
-  await edit(call(method, routes.user(name), fields));
+  const result = await edit(call(method, routes.user(name), fields));
   if (isMe(name)) location.reload(); // the change has ended this login
-  else say(done);
+  else sayChanged(done, result);
 }
 
 /** @type {(name: string) => string} */
@@ -62,18 +77,20 @@ const addUser = (users) => ask({
     <${Field} label="User name" name="name" required maxlength="32" autocapitalize="none"
       hint="Lowercase letters, digits, dots, hyphens and underscores." />
     <${RoleFields} role=${users.length ? 'viewer' : 'admin'} withRules=${users.length ? 'limited' : 'admin'} />
-    <${PasswordField} />`,
-  run({ name, ...fields }) {
+    <${PasswordField} />
+    <${ClusterField} />`,
+  run({ name, cluster, ...fields }) {
     if (!/^(?!\.+$)[a-z0-9._-]+$/.test(name))
       throw new Error('The name may contain only lowercase letters, digits, dots, hyphens and underscores.');
     // The same request would replace the password of an existing user.
     if (users.some((user) => user.name === name)) throw new Error(`The user ${name} already exists.`);
-    return change('PUT', name, `${name} was added`, { ...fields, rules: splitRules(fields.rules) });
+    return change('PUT', name, `${name} was added`,
+      { ...fields, rules: splitRules(fields.rules), cluster: cluster ? true : undefined });
   },
 });
 
 /** @type {(user: Rest.User, users: Rest.User[], why: string) => unknown} */
-function menuOf({ name, role, rules }, users, why) {
+function menuOf({ name, role, rules, cluster }, users, why) {
   const whyLast = why || (role === 'admin' && users.filter((it) => it.role === role).length === 1
     ? 'This is the only admin. Add another admin first.' : '');
   return html`<${Menu} label=${`More for ${name}`} items=${[
@@ -81,12 +98,12 @@ function menuOf({ name, role, rules }, users, why) {
       title: `Change the role of ${name}`, confirm: 'Change role',
       body: html`<${RoleFields} role=${role} rules=${rules} /><p>${loginsEnd(name)}</p>`,
       run: (fields) => change('PUT', name, `${name} now has the role ${fields.role}`,
-        { ...fields, rules: splitRules(fields.rules) }),
+        { ...fields, rules: splitRules(fields.rules), cluster }),
     }) },
     { label: 'Set password…', why, run: () => ask({
       title: `Set the password of ${name}`, confirm: 'Set password',
       body: html`<${PasswordField} /><p>${loginsEnd(name)}</p>`,
-      run: (fields) => change('PUT', name, `${name} has a new password`, fields),
+      run: (fields) => change('PUT', name, `${name} has a new password`, { ...fields, cluster }),
     }) },
     { label: 'Remove…', danger: true, why: whyLast, run: () => confirmLoss({
       title: `Remove ${name}?`, confirm: 'Remove user',
@@ -113,13 +130,16 @@ export function Users() {
       ${users.length ? html`
         <${Table} label="Users" rows=${users} keyOf=${(/** @type {Rest.User} */ u) => u.name}
         columns=${/** @type {Columns<Rest.User>} */ ([
-          { title: 'Name', cell: (u) => html`${u.name} ${isMe(u.name) && html`<${Badge}>you<//>`}` },
+          { title: 'Name', cell: (u) => html`${u.name} ${isMe(u.name) && html`<${Badge}>you<//>`} ${clusterBadge(u)}` },
           { title: 'Role', cell: (u) => visible([userRoles.find(([role]) => role === u.role)?.[1],
             ...u.rules ?? []].join(', ')) },
           { title: 'Changed', cell: (u) => html`<${When} time=${u.changed} />` },
           { cell: (u) => menuOf(u, users, whyNoPasswords()) },
-        ])} />` : html`
-        <${Empty} icon="access" title="No users yet." actions=${html`<${Command} text="sudo firn passwd" />`}>
+        ])} />` : session.value?.cluster_login ? html`
+        <${Empty} icon="access" title="This node has no users.">
+          The cluster requires a login. Only full, permanent members have its users.<//>` : html`
+        <${Empty} icon="access" title="No users yet."
+          actions=${html`<${Command} text=${`sudo firn passwd${hasMemberList.value ? ' --cluster' : ''}`} />`}>
           Until a password is set, everyone on this node’s machine has full access. This command
           creates the user admin.<//>`}
     <//>`;
