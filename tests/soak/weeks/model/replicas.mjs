@@ -11,15 +11,20 @@ const matching = ({ site }, nodes) => nodes.filter((node) => !site || node.site 
 const sitesOf = (nodes) => new Set(nodes.map(({ site }) => site)).size;
 const hasCount = ({ count }) => count !== 'none' && count !== 'auto';
 
+function assertPolicy(owner, found, policy) {
+  assert.ok(found?.replicas === policy.count && found.where.site === policy.site && (!policy.isSpread || found.spread === 'site'),
+    `${owner} has the policy ${JSON.stringify([found?.replicas, found?.where, found?.spread])} instead of ${argumentsOf(policy).join(' ')}`);
+}
+
 export class Replicas {
   commands = {
     'images copies': [3, (draw) => this.#change(draw, draw.pick([...POLICIES, { count: 1, site: draw.pick(this.cluster.nodes).site }]))],
     'images copies none': [0.4, (draw) => this.#change(draw, { count: 'none' })],
     'images copies auto': [0.4, (draw) => this.#change(draw, { count: 'auto' })],
   };
-  /** The policy of each content that certainly has one with a count. An inherited one has `isInherited`. */
+  /** The policy of each content that certainly has one with a count. */
   #policies = new Map();
-  /** Likewise, the policy for the later versions of each name. */
+  /** Likewise, the policy for the later versions of each name. A version gets a copy of it when it is added. */
   #later = new Map();
   /** Each policy that a command has tried to set. */
   #issued = [];
@@ -64,12 +69,16 @@ export class Replicas {
     const versions = images.versions.filter((version) => version.name === name && !version.isAbsent);
     const latest = versions.at(-1);
     const isCertain = done.isOk && cluster.isHealthy && latest.isRequired && hasCount(policy);
-    this.#later.set(name, isCertain ? { ...policy, isInherited: true } : undefined);
-    for (const { content } of versions) {
-      if (!isCertain) this.#policies.delete(content);
-      else if (content === latest.content) this.#policies.set(content, policy);
-      else if (this.#policies.get(content)?.isInherited) this.#policies.set(content, this.#later.get(name));
+    this.#later.set(name, isCertain ? policy : undefined);
+    if (!isCertain) {
+      for (const { content } of versions) this.#policies.delete(content);
+      return true;
     }
+    this.#policies.set(latest.content, policy);
+    await cluster.eventually(7, 'a member lacks the policy for later versions', async () => {
+      for (const member of cluster.members)
+        assertPolicy(member.name, (await member.api('GET', `/images/${name}/latest/placement`)).later, policy);
+    });
     return true;
   }
 
@@ -102,9 +111,7 @@ export class Replicas {
       for (const [content, copies] of await cluster.survey(contents)) {
         const policy = this.#policies.get(content);
         this.#checkHolders(content, policy, copies);
-        const { replicas, where } = await cluster.members[0].api('GET', `/images/${content.name.replace(':', '/')}/placement`);
-        assert.ok(replicas === policy.count && where.site === policy.site,
-          `${content} has the policy ${replicas} ${JSON.stringify(where)} instead of ${argumentsOf(policy).join(' ')}`);
+        assertPolicy(content, await cluster.members[0].api('GET', `/images/${content.name.replace(':', '/')}/placement`), policy);
       }
     });
   }
