@@ -193,6 +193,19 @@ test('labels and publishers are validated, and the settings of the administrator
     assert.equal(user.read('own.yaml'), 'node: {labels: {rack: b}}');
   });
 
+test('the upgrade command of the manual chooses the newest of several bundles', asRoot, (t) => {
+  const root = busyboxRoot(t);
+  for (const version of ['0.9.0', '0.10.0']) {
+    const name = `firn-${version}-linux-amd64`;
+    writeBundle(join(root.dir, name), version);
+    root.run(`tar -czf ${name}.tar.gz ${name}`);
+  }
+  const page = fs.readFileSync(new URL('../../../docs/upgrade.md', import.meta.url), 'utf8');
+  const [command] = /^(?: {7}.*\n)+/m.exec(page);
+  assert.match(root.run(`rm -r firn-0.10*/; sudo() { "$@"; }; ${command}`), /Installed Firn 0\.10\.0/);
+  assert.equal(root.calls().at(-1), 'try-restart firn-follow@*');
+});
+
 test('an upgrade restarts neither a disabled service nor the mount of 0.3.0', asRoot, (t) => {
   const root = busyboxRoot(t);
   root.run('/1/install --no-start');

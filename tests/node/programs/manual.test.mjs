@@ -66,7 +66,7 @@ class Reader {
     [reader.birch, reader.cedar, reader.atlas] = await Promise.all(
       [['birch', 'a', socket], ['cedar', 'b'], ['atlas', 'c']].map(([name, rack, ...args]) =>
         Firnd.start(t, { cluster: '', discovery: ['exchange'],
-          args: [`--node.name=${name}`, `--node.labels=site=berlin,rack=${rack}`, ...args] })));
+          args: [`--node.name=${name}`, `--node.labels=site=berlin,rack=${rack}${name === 'cedar' ? ',role=hv' : ''}`, ...args] })));
     await reader.#makePlaceholders();
     return reader;
   }
@@ -173,12 +173,13 @@ class Reader {
     const ticket = /\b(blob|doc)[a-z2-7]{60,}/.exec(got.output)?.[0];
     if (ticket) this.sent.TICKET = ticket;
     if (text.includes('firn token new')) this.placeholders.TOKEN = /\bfirn_\S+/.exec(got.output)?.[0];
+    this.placeholders.URLS ??= /FIRN_URL=(https:\S+)/.exec(got.output)?.[1];
     if (isClusterNew({ text }))
       await this.completeCluster(/\bjoin[a-z2-7]{20,}/.exec(got.output)[0]);
   }
 }
 
-const isClusterNew = ({ text }) => text.startsWith('firn cluster new');
+const isClusterNew = ({ text }) => /^(sudo )?firn cluster new/.test(text);
 
 /** Why these commands cannot run here, or false. */
 function obstacle(commands) {
