@@ -9991,6 +9991,7 @@ components:
         state: {type: string, enum: [applied, failed, pending, offline], description: "With regard to the current revision. `offline` is `pending` on a node that is offline."}
         revision: {type: [integer, "null"], description: The revision that is at the path.}
         failed_revision: {type: [integer, "null"]}
+        forgotten: {type: boolean, description: "The follower was forgotten and has reported again, so no wait for the newest revision counts it."}
         hash: {type: [string, "null"], description: "Of the content at a follower's path, even if it has not settled."}
         health: {$ref: "#/components/schemas/FollowerHealth"}
         trial: {type: boolean, description: The follower is still testing that content.}

@@ -101,6 +101,14 @@ unsigned release_stage_of(const struct release *r, const struct node_id *node)
     return release_hosts_get(&r->admitted, release_host_id(node, NULL));
 }
 
+bool release_has_forgotten(const struct release *r, const struct node_id *node,
+                           const char *path)
+{
+    return r->skipped.len > 0 &&
+           release_hosts_get(&r->skipped, release_host_id(node, path)) ==
+               SKIP_FORGOTTEN;
+}
+
 bool release_is_offered(const struct release *r, const struct node_id *node)
 {
     return r->state != RELEASE_HALTED && release_stage_of(r, node) > 0;

@@ -87,6 +87,9 @@ void release_withdraw(struct release *r, uint32_t id);
 
 /* The stage that has admitted the node, or 0. */
 unsigned release_stage_of(const struct release *r, const struct node_id *node);
+/* Has the operator told the release to skip this follower? */
+bool release_has_forgotten(const struct release *r, const struct node_id *node,
+                           const char *path);
 /* May the node install staged content? A halted release offers it to no further host. */
 bool release_is_offered(const struct release *r, const struct node_id *node);
 /* Must the hosts that have the content keep checking their health? */

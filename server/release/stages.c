@@ -61,9 +61,7 @@ bool release_mark(const struct release *r, struct rollout_target *t)
 
     t->stage = t->planned_stage = release_stage_of(r, &t->node);
     t->skip = release_hosts_get(&r->skipped, release_host_id(&t->node, NULL));
-    if (r->skipped.len > 0 &&
-        release_hosts_get(&r->skipped, release_host_id(&t->node, t->path)) ==
-            SKIP_FORGOTTEN)
+    if (release_has_forgotten(r, &t->node, t->path))
         t->skip = SKIP_FORGOTTEN;
     if (t->state == TARGET_DONE &&
         ((is_open && t->is_watched && (!t->is_online || t->is_stopped)) ||

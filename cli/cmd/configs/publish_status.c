@@ -248,6 +248,15 @@ static bool runs_once(const json_t *item)
 
 /* A pending follower that runs with --once counts as "once", because it applies nothing until its
  * next run. */
+static const char *counted_state(const json_t *item)
+{
+    const char *state = api_str(item, "state");
+
+    if (api_flag(item, "forgotten") && strcmp(state, "applied") != 0)
+        return "forgotten";
+    return runs_once(item) && strcmp(state, "pending") == 0 ? "once" : state;
+}
+
 static size_t count_state(const json_t *list, const char *state)
 {
     const json_t *item;
@@ -255,11 +264,7 @@ static size_t count_state(const json_t *list, const char *state)
 
     json_array_foreach(json_object_get(list, "items"), i, item)
     {
-        const char *own = api_str(item, "state");
-
-        if (runs_once(item) && strcmp(own, "pending") == 0)
-            own = "once";
-        count += strcmp(own, state) == 0;
+        count += strcmp(counted_state(item), state) == 0;
     }
     return count;
 }
@@ -357,13 +362,14 @@ static void warn_ignored(const json_t *list)
 
     json_array_foreach(json_object_get(list, "items"), i, item)
     {
-        bool is_offline = strcmp(api_str(item, "state"), "offline") == 0;
+        const char *state = counted_state(item);
+        bool is_once = strcmp(state, "once") == 0;
 
-        if ((is_offline || (runs_once(item) &&
-                            strcmp(api_str(item, "state"), "pending") == 0)) &&
+        if ((is_once || strcmp(state, "offline") == 0 ||
+             strcmp(state, "forgotten") == 0) &&
             ++count <= NAMED_MAX)
             err_set(&names, "%s%s%.40s (%s)", names.text, count > 1 ? ", " : "",
-                    node_label(item), is_offline ? "offline" : "--once");
+                    node_label(item), is_once ? "--once" : state);
     }
     if (count > NAMED_MAX)
         err_set(&names, "%s and %zu more", names.text, count - NAMED_MAX);

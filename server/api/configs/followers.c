@@ -79,25 +79,25 @@ static void add_follower(const struct config_key *key,
     struct configuration_job *j = arg;
     struct node *n = j->job.node;
     bool online = config_node_is_online(n, &key->node);
+    const struct configuration *c;
 
     if (!job_is_open(&j->job))
         return;
+    c = configs_find(j->job.daemon->configs, key->name);
     j->result = json_push(
         j->result,
         json_merge(
             json_pack(
-                "{s:o, s:o, s:b, s:s, s:b, s:s, s:o, s:o, s:o, s:o}", "node",
-                json_node_id(&key->node), "node_name",
+                "{s:o, s:o, s:b, s:s, s:b, s:s, s:o, s:o, s:o, s:o, s:b}",
+                "node", json_node_id(&key->node), "node_name",
                 json_text(config_node_name(n, &key->node)), "online",
                 (int)online, "path", r->path, "once", (int)r->is_once, "state",
-                state_of(r,
-                         configuration_goal(
-                             configs_find(j->job.daemon->configs, key->name),
-                             &key->node),
-                         online),
+                state_of(r, configuration_goal(c, &key->node), online),
                 "revision", json_revision_number(r->applied), "failed_revision",
                 json_revision_number(r->failed), "error", json_text(r->error),
-                "reported", json_time(r->reported_ms)),
+                "reported", json_time(r->reported_ms), "forgotten",
+                (int)release_has_forgotten(&c->stored.release, &key->node,
+                                           r->path)),
             json_follower_health(r)));
 }
 

@@ -122,6 +122,8 @@ describe('stages', { concurrency: 3 }, () => {
     await hub.fails(publish('three', ...staged), code.failed, /has halted\. h0/);
     await hub.succeed(['publish', '--forget', 'app', 'h0']);
     await hub.succeed(['publish', '--resume', 'app', '--wait', '--tolerate', '1']);
+    await until('the forgotten follower has reported again', async () => (await rolloutOf(hub)).counts.failed === 1);
+    assert.match((await hub.succeed(publish('three', '--wait'))).err, /h0 \(forgotten\)/);
     assert.equal(healthy.runs().at(-1), 'three');
 
     await hub.stopAndRestart({ samePort: true });
