@@ -1,28 +1,30 @@
+- name: Require one member at a time
+  ansible.builtin.fail:
+    msg: "A play for the group firn_members needs `serial: 1`."
+  when: ansible_play_batch | intersect(groups.firn_members | default([])) | length > 1
+
 - name: Create the directories
   ansible.builtin.file:
     path: "{{ item }}"
     state: directory
     mode: "0755"
-  loop: [/etc/firn, "{{ firn_cache }}"]
+  loop: [/etc/firn/follow, "{{ firn_cache }}/staged"]
 
-# The settings and the invitation come first, because a node outside a cluster serves any peer.
-- name: Write the settings
+- name: Copy the settings
   ansible.builtin.copy:
-    content: "{{ firn_settings | to_nice_yaml }}"
-    dest: /etc/firn/firn.yaml
+    content: "{{ firn_all_settings | to_nice_yaml }}"
+    dest: "{{ firn_cache }}/staged/firn.yaml"
     mode: "0600"
   diff: false # they can contain secrets
-  when: firn_settings | length > 0
-  register: firn_settings_file
+  when: firn_all_settings | length > 0
 
-- name: Write the invitation
+- name: Copy the invitation
   ansible.builtin.copy:
     content: "{{ firn_invitation | trim }}\n"
-    dest: /etc/firn/join
+    dest: "{{ firn_cache }}/staged/join"
     mode: "0600"
   no_log: true
   when: firn_invitation | length > 0
-  register: firn_invitation_file
 
 - name: Copy the bundle
   ansible.builtin.copy:
@@ -30,37 +32,22 @@
     dest: "{{ firn_cache }}/firn.tar.gz"
     mode: "0644"
 
-# The checksums are written last, so that the next run repeats a failed installation.
-- name: Install the bundle, unless it is installed
-  ansible.builtin.shell:
-    chdir: "{{ firn_cache }}"
-    cmd: |
-      set -e
-      if sha256sum --status -c installed.sha256 2>/dev/null; then exit; fi
-      rm -rf tree
-      mkdir tree
-      tar -xzf firn.tar.gz -C tree --strip-components=1 --no-same-owner
-      tree/install
-      rm -r tree
-      sha256sum firn.tar.gz /usr/local/bin/firnd >installed.sha256
-  register: firn_installer
-  changed_when: firn_installer.stdout | length > 0
-
-# The service reads both files only when it starts, and the installer has restarted it.
-- name: Run the service
-  ansible.builtin.systemd:
-    name: firnd
-    enabled: true
-    state: "{{ 'restarted' if firn_files_changed and firn_installer is not changed else 'started' }}"
-  vars:
-    firn_files_changed: "{{ firn_settings_file is changed or firn_invitation_file is changed }}"
+- name: Run the node
+  ansible.builtin.import_tasks: node.yaml
   when: not ansible_check_mode
 
-- name: Wait until the node has joined
-  ansible.builtin.command: /usr/local/bin/firn --url unix:/run/firn/firn.sock cluster ls --json
-  register: firn_cluster
-  until: firn_cluster.rc == 0 and (firn_cluster.stdout | from_json).join.state == 'joined'
-  retries: "{{ firn_join_timeout | int // 2 }}"
-  delay: 2
-  changed_when: false
-  when: firn_invitation | length > 0 and not ansible_check_mode
+- name: Configure the followers
+  ansible.builtin.template:
+    src: follower.env.j2
+    dest: /etc/firn/follow/{{ item }}.env
+    mode: "0600"
+  diff: false # their commands can contain secrets
+  loop: "{{ firn_followers | list }}"
+
+- name: Start new and outdated followers
+  ansible.builtin.command:
+    argv: "{{ ['sh', '-s', 'follow'] + firn_followers | list }}"
+    stdin: "{{ firn_script }}"
+  register: firn_started
+  changed_when: firn_started.stdout | length > 0
+  when: not ansible_check_mode
