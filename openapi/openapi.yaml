@@ -5609,6 +5609,13 @@ paths:
             members after it joins one again. A list of nodes in `peers` and existing shares
             remain in effect. `PUT /api/v1/access` clears this state.
           schema: {type: boolean, default: false}
+        - name: new_identity
+          in: query
+          description: |
+            For a cloned machine: leave the membership to the other machine, and restart with a new
+            node key. The node keeps its data and its access rule, and can then join. The other
+            parameters are ignored. A full member refuses with `403` unless it knows of a clone.
+          schema: {type: boolean, default: false}
         - {name: report, in: query, description: "Respond with `200` and the loss report.", schema: {type: boolean, default: false}}
       responses:
         "200":

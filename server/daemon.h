@@ -56,6 +56,9 @@ struct daemon {
     atomic_ullong last_tick_ms; /* monotonic clock */
     /* Six random hex digits; the prefix of ids that are valid in this process only. */
     char boot[DAEMON_BOOT_SIZE];
+    /* [loop] Stop, and start again with a new node key. NULL: the program cannot. */
+    void (*renew_identity)(struct daemon *d);
+    bool is_stopping, is_renewing;
 
     /* Set by daemon_open_services(). */
     struct tunnels *tunnels;

@@ -1,5 +1,6 @@
 /* firnd: the command line and the exit code. */
 #include <fcntl.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -290,9 +291,25 @@ static void print_ready(const struct daemon *d)
 
 static void on_signal(int signum, void *arg)
 {
-    log_lifecycle(LOG_NODE, "stop: %s", strsignal(signum));
-    (void)sd_notify(0, "STOPPING=1");
-    daemon_stop(arg);
+    struct daemon *d = arg;
+
+    log_lifecycle(LOG_NODE, "stop: %s",
+                  d->is_renewing ? "the node gets a new identity"
+                                 : strsignal(signum));
+    /* systemd would end a process that continues after this notification. */
+    if (!d->is_renewing)
+        (void)sd_notify(0, "STOPPING=1");
+    d->is_stopping = true;
+    daemon_stop(d);
+}
+
+/* The signal gives this stop the same timeout as any other. */
+static void request_renewal(struct daemon *d)
+{
+    if (d->is_stopping || d->is_renewing)
+        return;
+    d->is_renewing = true;
+    kill(getpid(), SIGTERM);
 }
 
 /* Just below TimeoutStopSec of packaging/firnd.service, so that a slow disk gets all the time that
@@ -302,15 +319,29 @@ static uint64_t stop_timeout_ms(const struct config *c)
     return max_u64(STOP_MS, c->http_drain_timeout_ms + STOP_AFTER_DRAIN_MS);
 }
 
-static enum exit_code run(const struct config *c, const struct options *o)
+/* After a failure, the node continues with its old key. */
+static void replace_identity(const struct config *c)
+{
+    char kept[IDENTITY_OLD_SIZE];
+    struct node_id old_id, new_id;
+    struct errmsg em = {0};
+
+    if (identity_renew(c, &old_id, &new_id, kept, &em) == ERR_OK)
+        log_warn(LOG_NODE,
+                 "this node has a new identity; its old key is in the file %s",
+                 kept);
+    else
+        log_error(LOG_NODE, "cannot create a new identity: %s", em.text);
+}
+
+static enum err run_daemon(const struct config *c, const struct options *o,
+                           bool *is_renewing)
 {
     struct daemon *d = NULL;
     struct signals *signals = NULL;
     struct errmsg em = {0};
-    enum err e = log_start();
+    enum err e = daemon_new(c, &d, &em);
 
-    if (e == ERR_OK)
-        e = daemon_new(c, &d, &em);
     if (e == ERR_OK)
         e = daemon_open_services(d, &em);
     if (e == ERR_OK)
@@ -319,6 +350,7 @@ static enum exit_code run(const struct config *c, const struct options *o)
         e = signals_start(d->node->loop, stop_timeout_ms(c), on_signal, d,
                           &signals);
     if (e == ERR_OK) {
+        d->renew_identity = request_renewal;
         daemon_announce(d);
         if (o->print_ready)
             print_ready(d);
@@ -328,8 +360,22 @@ static enum exit_code run(const struct config *c, const struct options *o)
         log_error(LOG_NODE, "cannot start: %s",
                   em.text[0] != '\0' ? em.text : err_text(e));
     }
+    *is_renewing = e == ERR_OK && d->is_renewing;
     daemon_free(d);
     signals_stop(signals);
+    return e;
+}
+
+static enum exit_code run(const struct config *c, const struct options *o)
+{
+    bool is_renewing = false;
+    enum err e = log_start();
+
+    if (e != ERR_OK)
+        log_error(LOG_NODE, "cannot start: %s", err_text(e));
+    while (e == ERR_OK && (e = run_daemon(c, o, &is_renewing)) == ERR_OK &&
+           is_renewing)
+        replace_identity(c);
     if (e == ERR_OK)
         log_info(LOG_NODE, "stopped");
     log_stop();

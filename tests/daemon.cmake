@@ -45,6 +45,7 @@ set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/source
   network/avahi network/discovery network/lan network/limits network/mesh network/mtu
   network/nat network/p2p network/peers network/relay_hostile network/transfers
   network/transfers_queue network/wan programs/examples status/diag status/prometheus
+  cluster/clones cluster/replacement
   cluster/ephemeral cluster/retire status/members programs/weeks images/releases
   configs/stages images/host_reports)
 # These begin first, or they would run alone at the end.

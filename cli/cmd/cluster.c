@@ -5,8 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/units.h"
 #include "cli/client/peer.h"
+#include "cli/cmd/clones.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/drain.h"
 #include "cli/cmd/files/files.h"
@@ -464,16 +466,25 @@ static enum err read_code(const struct opts *o, json_t **body,
     return ERR_INVALID;
 }
 
-static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
-                                 struct errmsg *em)
+/* A membership that is older than the join suggests that another machine has obtained it. */
+static bool was_admitted_before(struct cli *c, uint64_t wall_ms)
 {
-    json_auto_t *body = NULL;
-    enum err e = read_code(o, &body, em);
-    json_auto_t *before = e == ERR_OK ? get_cluster(c) : NULL;
-    bool was_member = strcmp(api_str(before, "state"), "member") == 0;
+    json_auto_t *cluster = get_cluster(c);
+    const char *since = api_str(find_self(cluster), "since");
+    char time[CLOCK_RFC3339_SIZE];
 
-    if (e == ERR_OK)
-        e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
+    clock_rfc3339(wall_ms, time);
+    return *since != '\0' && strcmp(since, time) < 0;
+}
+
+static enum err join(struct cli *c, const struct opts *o, const json_t *body,
+                     struct errmsg *em)
+{
+    uint64_t start_ms = clock_wall_ms();
+    json_auto_t *before = get_cluster(c);
+    bool was_member = strcmp(api_str(before, "state"), "member") == 0;
+    enum err e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
+
     if (e != ERR_OK && opts_has(o, "address") && problem_is_too_old(em))
         problem_reword(
             em, was_member
@@ -488,11 +499,25 @@ static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
         problem_reword(
             em, "No member responds at the addresses in the invitation.\nIf a "
                 "member has another address, give it with --address.");
+    if (e == ERR_OK)
+        e = clones_refuse(c, !was_member && was_admitted_before(c, start_ms),
+                          em);
     if (e == ERR_OK) {
         report_join(c, was_member);
         warn_if_open(c);
     }
     return e;
+}
+
+static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
+                                 struct errmsg *em)
+{
+    json_auto_t *body = NULL;
+    enum err e = read_code(o, &body, em);
+
+    if (e == ERR_OK && opts_has(o, "new-identity"))
+        e = clones_renew_identity(c, api_str(body, "code"), em);
+    return e == ERR_OK ? join(c, o, body, em) : e;
 }
 
 bool cluster_confirm(const char *question)
@@ -981,6 +1006,8 @@ static const struct opt join_options[] = {
     {"address", 0, "HOST[:PORT]", OPT_NOTHING,
      "use this address instead of the invitation's"},
     {"code-file", 0, "FILE", OPT_FILES, "read the invitation from FILE"},
+    {"new-identity", 0, NULL, OPT_NOTHING,
+     "first give a cloned machine its own node key"},
     {0},
 };
 
@@ -1059,7 +1086,11 @@ static const struct cmd cluster_subcommands[] = {
          "\n"
          "Other users of this machine can see command arguments. To keep the\n"
          "invitation private, give \"-\" as CODE; the invitation is then read\n"
-         "from standard input.",
+         "from standard input.\n"
+         "\n"
+         "With --new-identity, the node first restarts with a new key. It "
+         "keeps\n"
+         "its data, and the machine from which it was cloned keeps the old id.",
      .options = join_options,
      .max_args = 1,
      .exec = cmd_cluster_join},

@@ -20,7 +20,9 @@
 #include "quic/conn.h"
 
 #define PAUSE_MS 10000 /* between two dials of our own id */
-#define AGAIN_MS 60000 /* until a known clone is dialled again */
+/* Until a known clone is dialled again. Releases fail until a dial shows that it was repaired. */
+#define AGAIN_MS 2000
+#define RUNNING_MS 10000 /* how long a refused clone counts as running */
 
 /* ---- clones of this node ------------------------------------------------*/
 
@@ -68,13 +70,6 @@ bool clones_suspect(struct peers *p, const struct addr *addrs, size_t len,
     return cl->is_dialling;
 }
 
-void clones_check_known(struct peers *p)
-{
-    if (p->clones.seen_ms != 0 &&
-        peers_now(p) >= p->clones.next_ms + AGAIN_MS - PAUSE_MS)
-        (void)clones_suspect(p, &p->clones.at, 1, false);
-}
-
 void peers_seen_self(struct peers *p, const struct node_addr *node)
 {
     (void)clones_suspect(p, node->addrs, node->len, false);
@@ -119,7 +114,7 @@ static void on_clone_found(struct peers *p, const struct addr *at)
 }
 
 /* The side that dialled closes the connection, so that the other side gets
- * its HELLO. */
+ * its HELLO. If the address is silent, a relay can lead the dial back to this process. */
 void clones_hear(struct link *l, const struct node_frame *f)
 {
     struct peers *p = l->peers;
@@ -130,7 +125,8 @@ void clones_hear(struct link *l, const struct node_frame *f)
     if (h.session != p->clones.session)
         on_clone_found(p, &l->remote);
     else if (conn_was_dialled(l->conn) && p->clones.seen_ms != 0 &&
-             addr_equal(&p->clones.at, &l->remote))
+             (addr_equal(&p->clones.at, &l->remote) ||
+              quic_detour_id(&l->remote) != NULL))
         on_clone_gone(p);
     if (!conn_was_dialled(l->conn))
         return;
@@ -143,15 +139,24 @@ void clones_hear(struct link *l, const struct node_frame *f)
 struct clone_check {
     struct peers *peers;
     struct node_id id;
+    struct addr at; /* the first address */
 };
 
 static void on_checked(struct conn *c, enum err e, const struct errmsg *em,
                        void *arg)
 {
     struct clone_check *ch = arg;
+    struct addr responder = {0};
+    struct core_peer *cp;
 
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        conn_remote(c, &responder);
         (void)link_dialled(ch->peers, c);
+    }
+    cp = e != ERR_CLOSED ? core_find(ch->peers->core, &ch->id) : NULL;
+    if (cp != NULL && !addr_equal(&responder, &ch->at) &&
+        addr_equal(&cp->p.clones.at[1], &ch->at))
+        cp->p.clones.running_until_ms = 0;
     conn_unref(c);
     adds_checked(ch->peers, &ch->id, e == ERR_OK);
     free(ch);
@@ -166,10 +171,42 @@ void clones_check(struct peers *p, const struct core_action *a)
     ch = calloc(1, sizeof *ch);
     if (ch == NULL)
         return;
-    *ch = (struct clone_check){.peers = p, .id = a->id};
+    *ch = (struct clone_check){.peers = p, .id = a->id, .at = a->addrs[0]};
     if (quic_dial_fresh(p->quic, &a->id, a->addrs, a->addrs_len, NODE_ALPN,
                         p->cfg.dial_ms, on_checked, ch, NULL) != ERR_OK)
         free(ch);
+}
+
+static bool has_running_clone(const struct peers *p, const struct peer *peer)
+{
+    return peer->conn != 0 && peers_now(p) < peer->clones.running_until_ms;
+}
+
+bool peers_running_clone(const struct peers *p, const struct node_id *id,
+                         struct addr *out)
+{
+    const struct peer *peer = peers_get(p, id);
+
+    if (peer == NULL || !has_running_clone(p, peer))
+        return false;
+    *out = peer->clones.at[1];
+    return true;
+}
+
+void clones_check_known(struct peers *p)
+{
+    const struct peer *peer;
+
+    if (peers_now(p) < p->clones.again_ms)
+        return;
+    p->clones.again_ms = peers_now(p) + AGAIN_MS;
+    if (p->clones.seen_ms != 0)
+        (void)clones_suspect(p, &p->clones.at, 1, true);
+    for (size_t it = 0; (peer = peers_next(p, &it)) != NULL;)
+        if (peer->is_member && has_running_clone(p, peer))
+            clones_check(p, &(struct core_action){.id = peer->id,
+                                                  .addrs = {peer->clones.at[1]},
+                                                  .addrs_len = 1});
 }
 
 /* ---- clones of peers, in the core ---------------------------------------*/
@@ -237,6 +274,7 @@ bool core_meet_process(struct core *c, struct core_conn *conn)
     if (is_back) {
         note_clones(c, cp, &conn->remote);
         if (cp->p.conn != 0) {
+            cp->p.clones.running_until_ms = c->now + RUNNING_MS;
             core_close(c, conn, NODE_CLOSE_CLONE);
             return false;
         }

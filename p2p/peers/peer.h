@@ -95,6 +95,8 @@ struct peer_quality {
 struct peer_clones {
     struct addr at[2];
     uint64_t seen_ms; /* wall clock; 0: never */
+    /* Both count as running until then, by the loop's clock; see peers_running_clone(). */
+    uint64_t running_until_ms;
 };
 #define PEER_CLONES_MS 600000 /* how long a proof counts */
 

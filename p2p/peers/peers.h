@@ -310,6 +310,10 @@ size_t peers_observed(const struct peers *p, struct addr *out, size_t max);
 
 /* The address of another running node with our key. False: none is known. */
 bool peers_clone(const struct peers *p, struct addr *out);
+/* Likewise for the key of a connected peer. Unlike peer_has_clones(), the result turns false within seconds
+ * of a repair. */
+bool peers_running_clone(const struct peers *p, const struct node_id *id,
+                         struct addr *out);
 
 /* Discovery found our own id at these addresses, which may be ours. */
 void peers_seen_self(struct peers *p, const struct node_addr *node);

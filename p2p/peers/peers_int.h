@@ -49,10 +49,11 @@ struct stream;
  * address that an operator gave. Both HELLOs name the session of their process,
  * so another interface of this machine or a forwarded port is no clone. */
 struct clones {
-    uint64_t session; /* ours */
-    struct addr at;   /* of the other node with our key */
-    uint64_t seen_ms; /* wall clock; 0: there is none */
-    uint64_t next_ms; /* no dial before, except for an operator */
+    uint64_t session;  /* ours */
+    struct addr at;    /* of the other node with our key */
+    uint64_t seen_ms;  /* wall clock; 0: there is none */
+    uint64_t next_ms;  /* no dial before, except for an operator */
+    uint64_t again_ms; /* the next check of all known clones */
     bool is_dialling;
 };
 

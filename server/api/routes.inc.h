@@ -490,8 +490,9 @@ ROUTE("GET", V1 "/cluster", "getCluster", "", BODY_NONE, SCOPE_NODE_READ,
       handle_cluster)
 ROUTE("POST", V1 "/cluster", "newCluster", "", BODY_JSON_OPTIONAL, SCOPE_ADMIN,
       handle_cluster_new)
-ROUTE("DELETE", V1 "/cluster", "leaveCluster", "stay_closed report", BODY_NONE,
-      SCOPE_ADMIN, handle_cluster_leave)
+ROUTE("DELETE", V1 "/cluster", "leaveCluster",
+      "stay_closed report new_identity", BODY_NONE, SCOPE_ADMIN,
+      handle_cluster_leave)
 ROUTE("POST", V1 "/cluster/join", "joinCluster", "", BODY_JSON, SCOPE_ADMIN,
       handle_cluster_join)
 ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember",

@@ -2,7 +2,45 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "server/node/node.h"
+#include "server/release/reports.h"
+
+#define CLONE_KEY "clone"
+
+void identities_report(struct rollouts *r)
+{
+    const struct peers *peers = r->cfg.node->peers;
+    char text[ADDR_TEXT_SIZE] = "";
+    struct addr at;
+
+    if (peers != NULL && peers_clone(peers, &at))
+        addr_format(&at, text);
+    host_reports_update(r->cfg.reports, CLONE_KEY, slice_of_string(text));
+}
+
+static bool explain_clone(const struct rollouts *r,
+                          const struct rollout_target *t, struct errmsg *out)
+{
+    const struct host_report *report =
+        host_reports_find(r->cfg.reports, &t->node, CLONE_KEY);
+    const struct peers *peers = r->cfg.node->peers;
+    char text[ADDR_TEXT_SIZE];
+    struct addr at;
+
+    if (peers != NULL && peers_running_clone(peers, &t->node, &at))
+        addr_format(&at, text);
+    else if (report != NULL)
+        utf8_copy_text(text, sizeof text, (const char *)report->value.ptr,
+                       report->value.len);
+    else
+        return false;
+    err_set(out,
+            "several machines use its identity, one of them at %s; on each "
+            "copy, run `sudo firn cluster join --new-identity INVITATION`",
+            text);
+    return true;
+}
 
 static bool explain_namesake(const struct rollouts *r,
                              const struct rollout_target *t, struct errmsg *out)
@@ -30,8 +68,12 @@ enum err identities_add_target(const struct rollouts *r,
 {
     struct errmsg reason;
 
-    if (t->state != TARGET_OFFLINE || !explain_namesake(r, t, &reason))
+    if (t->is_online && explain_clone(r, t, &reason)) {
+        t->state = TARGET_FAILED;
+        t->is_stalled = false;
+    } else if (t->state != TARGET_OFFLINE || !explain_namesake(r, t, &reason)) {
         return rollout_status_add(s, t);
+    }
     t->reason = t->own_reason = strdup(reason.text);
     return t->reason != NULL ? rollout_status_add(s, t) : ERR_NOMEM;
 }

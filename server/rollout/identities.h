@@ -7,7 +7,11 @@
 #include "server/rollout/rollouts.h"
 #include "server/rollout/status.h"
 
-/* As rollout_status_add(). The reason of such a target names the command that repairs it. */
+/* Report a clone of this node, because the full members may have a link to neither. Call this at each tick. */
+void identities_report(struct rollouts *r);
+
+/* As rollout_status_add(). A target with a clone has failed, because only one machine can report.
+ * The reason of such a target names the command that repairs it. */
 ERR_RESULT enum err identities_add_target(const struct rollouts *r,
                                           struct rollout_status *s,
                                           struct rollout_target *t);

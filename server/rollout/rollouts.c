@@ -10,6 +10,7 @@
 #include "server/published/configs.h"
 #include "server/published/replicas.h"
 #include "server/rollout/deliveries.h"
+#include "server/rollout/identities.h"
 #include "server/rollout/monitor.h"
 #include "server/rollout/progress_queries.h"
 #include "server/rollout/rules.h"
@@ -136,6 +137,7 @@ void rollouts_note_configs(struct rollouts *r)
 void rollouts_tick(struct rollouts *r, bool has_listeners)
 {
     report_labels(r);
+    identities_report(r);
     if (has_listeners && rollout_monitor_awaits_reports(r->monitor))
         host_reports_refresh(r->cfg.reports, NULL, NULL);
     progress_queries_tick(r->progress);

@@ -35,6 +35,7 @@ struct cluster_job {
     bool needs_drain;        /* input of remove */
     bool returns_report;     /* input of leave */
     bool stays_closed;       /* input of leave */
+    bool renews_identity;    /* input of leave */
     struct join_addrs addrs; /* for join and invite */
     struct node_id id;       /* of a member or an invitation */
     /* ---- */
@@ -179,12 +180,33 @@ static void begin_leaving(void *arg)
         job_finish(&job->job, e);
 }
 
+/* The membership stays with the other machine. A full member without a clone would abandon its vote. */
+static enum err renew_identity(struct daemon *d, struct errmsg *em)
+{
+    const struct node *n = d->node;
+    struct addr at;
+
+    if (d->renew_identity == NULL || n->peers == NULL)
+        return ERR_CLOSED;
+    if (n->cluster.now != NULL && node_is_member(n, &n->key.id) &&
+        !node_is_consumer(n, &n->key.id) && !peers_clone(n->peers, &at)) {
+        err_set(em, "This node is a full member, and knows of no other machine "
+                    "with its identity. If it is a copy, stop it and run "
+                    "`firnd --new-identity`.");
+        return ERR_ACCESS;
+    }
+    d->renew_identity(d);
+    return ERR_OK;
+}
+
 static void leave_run(void *arg)
 {
     struct cluster_job *job = arg;
 
     job->id = job->job.node->key.id;
-    if (job->returns_report)
+    if (job->renews_identity)
+        job_finish(&job->job, renew_identity(job->job.daemon, &job->job.em));
+    else if (job->returns_report)
         report_loss(job, begin_leaving);
     else
         begin_leaving(job);
@@ -722,7 +744,7 @@ static void reply_left(struct call *c)
 {
     const struct cluster_job *job = c->job;
 
-    if (job->job.err == ERR_OK && job->returns_report)
+    if (job->job.err == ERR_OK && job->returns_report && !job->renews_identity)
         reply_json(c, 200, json_pack("{s:o}", "loss", json_loss(c)));
     else
         changed_answered(c);
@@ -733,6 +755,7 @@ void handle_cluster_leave(struct call *c)
     struct cluster_job *job = new_job(c, leave_run);
 
     if (job != NULL && read_flag(c, "stay_closed", &job->stays_closed) &&
+        read_flag(c, "new_identity", &job->renews_identity) &&
         read_flag(c, "report", &job->returns_report))
         call_run_any(c, reply_left);
 }

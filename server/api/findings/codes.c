@@ -6,7 +6,8 @@
     "why the others have none."
 #define CLONE                                                                  \
     "One node is a clone of the other. Stop one, run `firnd --new-identity` "  \
-    "with its settings, and start it again."
+    "with its settings, and start it again. In a cluster, run `sudo firn "     \
+    "cluster join --new-identity INVITATION` on the copy instead."
 #define OFFLINE                                                                \
     "`firn nodes` shows when they were last seen. Start them, or remove them " \
     "with `firn cluster remove`."

@@ -49,7 +49,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await shows(page.locator('.map-site'), 'oslo');
   });
 
-  await t.test('loading an address creates no invitation', async () => {
+  await t.test('loading an address creates no invitation, and the dialog creates one that replaces hosts', async () => {
     const count = async () => (await atlas.api('GET', '/cluster/invitations')).items.length;
     const before = await count();
     const visitor = await context.newPage();
@@ -59,6 +59,11 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await visitor.goto(atlas.url('/#/nodes/add'));
     await visitor.getByRole('button', { name: 'Create invitation' }).waitFor();
     assert.equal(await count(), before);
+    await dialog(visitor).getByLabel('Replace:').check();
+    await press(dialog(visitor), 'Create invitation');
+    await shows(dialog(visitor), 'admits one consumer until');
+    const { id } = (await atlas.api('GET', '/cluster/invitations')).items.find((it) => it.replace);
+    await atlas.api('DELETE', `/cluster/invitations/${id}`);
     await visitor.close();
   });
 

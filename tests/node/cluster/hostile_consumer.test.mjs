@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
-import { admit, clusterOf, keysOf, startNodes, untilLinked, untilVoters } from '../lib/cluster.mjs';
+import { admit, clusterOf, keysOf, startCluster, startNodes, untilLinked, untilVoters } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { callKey, raftProcess, untilLocal } from '../lib/kv.mjs';
 import {
@@ -380,6 +380,39 @@ test('the member records of a consumer have no effect, unlike those of a full me
     await until(`${kind} changes the member list`, async () => await memberList(leader) !== earlier);
   }
   await untilCounted(leader, 'members');
+});
+
+/** For the name of each victim: the flags of its invitation, whether it runs, and the flags of the claimant's. */
+const REPLACEMENTS = {
+  'running-consumer': [['--consumer'], true, ['--replace']],
+  'offline-member': [[], false, ['--replace']],
+  'offline-ephemeral': [['--ephemeral'], false, ['--replace']],
+  'plain-invitation': [['--consumer'], false, []],
+  control: [['--consumer'], false, ['--replace']],
+};
+
+test('a consumer replaces only an offline consumer, and only with an invitation that allows it', async (t) => {
+  const options = { args: ['--cluster.voters=1', '--peers.dead_after=4s', '--peers.ping_interval=1s'] };
+  const [voter] = await startCluster(t, 1, { options });
+  const victims = [];
+  for (const [name, [flags, isRunning, claim]] of Object.entries(REPLACEMENTS)) {
+    const [victim, claimant] = await startNodes(t, [name, name]);
+    await admit(voter, victim, ...flags);
+    if (!isRunning) await victim.stop();
+    await admit(voter, claimant, '--consumer', ...claim);
+    victims.push(victim.id);
+  }
+  await until('the control is replaced', async () => !(await memberList(voter)).includes(victims.at(-1)));
+  const list = await memberList(voter);
+  assert.deepEqual(victims.filter((id) => list.includes(id)), victims.slice(0, -1));
+});
+
+test('a consumer cannot give itself the right to replace', async () => {
+  const earlier = await memberList(leader);
+  await sendFrames(consumer, leader, await memberRecord(consumer, 1, fromHex(consumer.id), bytes([2, 12], sized('member'))),
+    await memberRecord(consumer, 3, newId(), varints(Date.now() + 600_000, 13)));
+  assert.equal(await memberList(leader), earlier);
+  assert.ok((await clusterOf(leader)).members.every(({ replace }) => replace === false));
 });
 
 // ---- the control --------------------------------------------------------------

@@ -58,6 +58,7 @@ const phrases = Object.fromEntries(Object.entries({
   'leave the cluster': 'leaveCluster',
   'remove the node $': 'removeMember expireMember',
   'change the labels of $': 'changeMemberLabels',
+  'replace the node $': 'replaceMember',
   'demote $': 'demoteMember',
   'drain $': 'startDrain',
   'stop draining $': 'endDrain',

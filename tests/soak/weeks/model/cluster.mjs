@@ -91,10 +91,11 @@ export class Cluster {
     writeFileSync(this.resolve(`${name}.yaml`), `trust.publishers: ${JSON.stringify(entries)}\n`);
   }
 
-  /** Start a node, and let it join through `member`. Without a member, it creates the cluster. */
-  async add({ site, quota = 0, isConsumer = false }, member) {
+  /** Start a node, and let it join through `member`. Without a member, it creates the cluster.
+   * `replaces`: the consumer whose name and place it takes. */
+  async add({ site, quota = 0, isConsumer = false, replaces }, member) {
     const serial = this.#started++;
-    const name = `${NAMES[serial % NAMES.length]}${Math.floor(serial / NAMES.length) || ''}`;
+    const name = replaces?.name ?? `${NAMES[serial % NAMES.length]}${Math.floor(serial / NAMES.length) || ''}`;
     const socket = `unix:${this.resolve(name)}.sock`;
     this.writeSettings(name);
     const node = await startNode(this.#scope, {
@@ -108,7 +109,7 @@ export class Cluster {
     Object.assign(node, { name, site, quota, isConsumer, isDown: false, currentAt: this.convergedAt });
     this.note(`${name} starts in site ${site}${quota ? ` with a quota of ${quota >> 10} KiB` : ''}`);
     await this.eventually(1, 'a node cannot join', async () => {
-      const invite = ['cluster', 'invite', '-q', ...isConsumer ? ['--consumer'] : []];
+      const invite = ['cluster', 'invite', '-q', ...isConsumer ? ['--consumer'] : [], ...replaces ? ['--replace'] : []];
       const invitation = member && (await this.succeed(member, invite)).out.trim();
       await this.succeed(node, member ? ['cluster', 'join', invitation, '-q'] : ['cluster', 'new', '-q']);
     });

@@ -26,6 +26,10 @@ export class Labels {
     return this.#roles.get(node);
   }
 
+  inherit(old, node) {
+    this.#roles.set(node, this.roleOf(old));
+  }
+
   async #change(draw, argument, role) {
     const { cluster } = this;
     const [admin, node] = [cluster.pick(draw, cluster.members), draw.pick(cluster.nodes)];

@@ -22,6 +22,7 @@ export class Machines {
     'cluster remove': [1, (draw) => this.#removeUndrained(draw)],
     'cluster demote': [0.7, (draw) => this.#demote(draw)],
     'lose a machine': [0.5, (draw) => this.#loseMachine(draw)],
+    'reinstall a host': [2, (draw) => this.#reinstall(draw)],
     backup: [2.5, (draw) => this.#backUp(draw)],
     restore: [2, (draw) => this.#restoreOne(draw)],
     'cluster recover': [1, (draw) => this.#loseMajority(draw)],
@@ -265,6 +266,22 @@ export class Machines {
   #loseMachine(draw) {
     const node = this.#pickDispensable(draw);
     return node && this.cluster.isHealthy && this.#disaster(draw, [node], false);
+  }
+
+  /** No command removes the old identity, and the new one must get its labels. */
+  async #reinstall(draw) {
+    const { cluster, round } = this;
+    const old = draw.pick(cluster.nodes.filter((node) => node.isConsumer));
+    if (!old || !cluster.isHealthy) return false;
+    await round.check();
+    await this.#destroyDisks([old]);
+    cluster.note(`${old.name} is wiped`);
+    cluster.nodes = cluster.nodes.filter((node) => node !== old);
+    this.#backups.delete(old);
+    round.labels.inherit(old,
+      await cluster.add({ site: old.site, quota: old.quota, isConsumer: true, replaces: old }, draw.pick(cluster.members)));
+    await round.check();
+    return true;
   }
 
   #restoreOne(draw) {

@@ -67,6 +67,7 @@ class Round {
     images.overlays = new Overlays(cluster, images);
     const [labels, configs] = [new Labels(cluster), new Configs(cluster)];
     images.replicas = new Replicas(cluster, images);
+    this.labels = labels;
     images.rollouts = new Rollouts(cluster, images, labels);
     const loads = [[0.8, images, images.replicas], [0.5, images, images.overlays], [0.4, new Names(cluster)],
       [0.5, configs, new Releases(cluster, configs)], [0.3, new Keys(cluster)], [0.3, new Documents(cluster)],

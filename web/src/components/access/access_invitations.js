@@ -25,7 +25,7 @@ const revoke = ({ id }) => confirmLoss({
 const columns = [
   { title: 'Admits', cell: (it) =>
     `${it.reusable ? 'Any number of' : 'One'} ${it.ephemeral ? 'ephemeral ' : ''}${
-      it.consumer ? 'consumer' : 'node'}${it.reusable ? 's' : ''}` },
+      it.consumer ? 'consumer' : 'node'}${it.reusable ? 's' : ''}${it.replace ? ', replacing offline ones' : ''}` },
   { title: 'State', cell: (it) => (it.used_by && !it.reusable ? `Used by ${nodeName(it.used_by)}`
     : html`<${Badge} tone="good">Valid<//>`) },
   { title: 'Created by', cell: (it) => nodeName(it.made_by) },

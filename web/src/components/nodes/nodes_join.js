@@ -46,8 +46,8 @@ const JoinHelp = () => html`
     </ul>
   </details>`;
 
-/** @param {{ invitation: { id: string, code: string, expires: string, reusable: boolean } }} props */
-function Waiting({ invitation: { id, code, expires, reusable } }) {
+/** @param {{ invitation: { id: string, code: string, expires: string, reusable: boolean, consumer?: boolean } }} props */
+function Waiting({ invitation: { id, code, expires, reusable, consumer } }) {
   const [before] = useState(() => new Set(machines.value?.map((m) => m.id)));
   const { data, problem } = useLoad(async () => {
     const { items } = await call('GET', routes.invitations());
@@ -56,12 +56,13 @@ function Waiting({ invitation: { id, code, expires, reusable } }) {
   }, { on: ['peer', 'member'], everyMs: 1500 });
   // The member list records only the first node that used an invitation.
   const joined = (machines.value ?? []).filter((m) => m.id === data?.own?.used_by || (reusable && !before.has(m.id)));
+  const role = consumer ? 'consumer' : 'full member';
   const isOver = data && !data.own && !joined.length;
   return html`
     <p>Install Firn on the new node and run this command there. Or paste the command into
       ${' '}<strong>Join cluster</strong> in the dashboard of that node.</p>
     <${Command} text=${`firn cluster join ${code}`} what="Join command" />
-    <p class="hint">The invitation admits ${reusable ? 'any number of nodes' : 'one node'} until
+    <p class="hint">The invitation admits ${reusable ? `any number of ${role}s` : `one ${role}`} until
       ${' '}${timeText(expires)}. Keep it secret.
       ${' '}<button type="button" class="link-button" onClick=${chooseInvitation}>Other options…</button></p>
     <p class=${`join-status ${joined.length ? 'good' : isOver ? 'bad' : 'waiting'}`} role="status">
@@ -92,10 +93,12 @@ export const chooseInvitation = () => ask({
       hint="Needed if the new node reaches this node through NAT." />
     <${Check} name="reusable">Admit any number of nodes</${Check}>
     <${Check} name="ephemeral">Ephemeral: remove the nodes when they stay offline</${Check}>
-    <${Check} name="consumer">Consumer: the nodes cannot change the cluster</${Check}>`,
-  run: ({ seconds, address, reusable, ephemeral, consumer }) => addNode({
+    <${Check} name="consumer">Consumer: the nodes cannot change the cluster</${Check}>
+    <${Check} name="replace">Replace: each node is a consumer, and replaces an offline one of the same name</${Check}>`,
+  run: ({ seconds, address, reusable, ephemeral, consumer, replace }) => addNode({
     expires_s: Number(seconds), reusable: Boolean(reusable), ephemeral: Boolean(ephemeral), ...addressesOf(address),
-    ...(consumer ? { consumer: true } : {}), // older nodes refuse the field
+    ...(consumer ? { consumer: true } : {}), // older nodes refuse these fields
+    ...(replace ? { consumer: true, replace: true } : {}),
   }),
 });
 

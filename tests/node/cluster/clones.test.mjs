@@ -1,0 +1,94 @@
+// Machines of a cluster that share one identity, and what must not be mistaken for them.
+
+import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+
+import { code } from '../lib/cli.mjs';
+import { startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
+import { follow, releaseConfig, releaseImage } from '../lib/hosts.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const REPAIR = /`sudo firn cluster join --new-identity INVITATION`/;
+
+/** The client uses a socket, because the port changes when the node restarts itself. */
+function startHost(t, name, dir) {
+  const url = `unix:${join(tempDir(t), 'socket')}`;
+  return startNode(t, { name, dir, discovery: ['exchange'], cli: { url },
+    args: ['--node.labels=role=hv', `--http.listen=127.0.0.1:0,${url}`] });
+}
+
+async function copyData(t, node) {
+  const dir = join(tempDir(t), 'copy');
+  await node.stop();
+  cpSync(node.dir, dir, { recursive: true });
+  await node.restart();
+  return dir;
+}
+
+async function setUp(t) {
+  const [member] = await startCluster(t, 1);
+  await member.quiet('images', 'rollout', 'web:stable', '--where', 'role=hv');
+  return { member, host: await startHost(t, 'web1'),
+    joining: ['cluster', 'join', await member.quiet('cluster', 'invite', '--consumer', '--reusable')] };
+}
+
+const rolloutOf = (member) => member.api('GET', '/images/web/stable/rollout');
+
+describe('clones', { concurrency: true }, () => {
+  test('the join of a copy fails, and one command repairs the copy', async (t) => {
+    const { member, host, joining } = await setUp(t);
+    const copy = await startHost(t, 'web2', await copyData(t, host));
+    await host.succeed(joining);
+    await untilLinked(member, host);
+    await copy.fails(joining, code.failed, REPAIR);
+    await copy.succeed([...joining, '--new-identity']);
+    await until('the member knows of the repair', async () => (await rolloutOf(member)).counts.failed === 0);
+    await member.succeed(await releaseImage(member, 1));
+    assert.deepEqual((await rolloutOf(member)).targets.map(({ name, state }) => `${name} ${state}`), ['web1 done', 'web2 done']);
+  });
+
+  test('a copy of a member fails every wait until it is repaired', async (t) => {
+    const { member, host, joining } = await setUp(t);
+    await host.succeed(joining);
+    await untilLinked(member, host);
+    const dir = await copyData(t, host);
+    const content = await follow(t, member, host);
+    const copy = await startHost(t, 'web2', dir);
+    await until('the member knows of the clone', async () => (await rolloutOf(member)).counts.failed);
+    const releases = [await releaseImage(member, 1), releaseConfig(t, 'second')];
+    for (const release of releases) await member.fails(release, code.failed, REPAIR);
+
+    await copy.succeed([...joining, '--new-identity']);
+    await until('the member knows of the repair', async () => (await rolloutOf(member)).counts.failed === 0);
+    for (const release of releases) await member.succeed(release);
+    assert.equal(content(), 'second');
+    assert.equal((await rolloutOf(member)).counts.done, 2);
+  });
+
+  test('a restart, a new address and a restored backup are no clones', async (t) => {
+    const { member, host, joining } = await setUp(t);
+    await host.succeed(joining);
+    const backup = join(tempDir(t), 'backup');
+    await host.succeed(['backup', backup]);
+    for (const samePort of [true, false]) {
+      await host.killAndRestart({ samePort });
+      await host.succeed(joining);
+      await member.succeed(await releaseImage(member, Number(samePort)));
+    }
+    await host.kill9();
+    await (await startHost(t, 'web1', backup)).succeed(joining);
+    await member.succeed(await releaseImage(member, 2));
+    assert.deepEqual((await rolloutOf(member)).targets.map(({ node }) => node), [host.id]);
+    assert.deepEqual((await member.peerNamed(host.id)).clones, []);
+  });
+
+  test('neither a mistyped invitation nor a full member without a clone gets a new identity', async (t) => {
+    const { member, host, joining } = await setUp(t);
+    await host.fails(['cluster', 'join', '--new-identity', 'INVITATION'], code.usage, /invitation/);
+    await member.fails([...joining, '--new-identity'], code.failed, /knows of no other machine/);
+    for (const node of [member, host]) assert.equal((await node.node()).id, node.id);
+  });
+});
