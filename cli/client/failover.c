@@ -71,6 +71,7 @@ struct failover {
 
     char doubtful
         [1024]; /* the target of a write with an unknown outcome, or "" */
+    bool has_earlier_doubt; /* another target has replaced `doubtful` */
     char key[33];
     uint64_t key_ms; /* when the key was created */
 };
@@ -342,11 +343,13 @@ static enum err attempt(struct failover *f, struct http_request rq,
     rq.idempotency_key = has_key ? f->key : NULL;
     rq.is_sent_once |= !is_read(&rq);
     e = http_attempt(f->http, &rq, out, em);
-    if (!is_read(&rq) && judge_attempt(e, out) == ATTEMPT_LOST)
+    if (!is_read(&rq) && judge_attempt(e, out) == ATTEMPT_LOST) {
+        f->has_earlier_doubt |= *f->doubtful != '\0' && !is_target_in_doubt(f);
         memcpy(f->doubtful, f->target, sizeof f->doubtful);
+    }
     /* The member looks for the key before it reports a failed condition. */
-    else if (e == ERR_OK && is_target_in_doubt(f) &&
-             (out->status < 300 || (has_key && out->status == 412)))
+    if (e == ERR_OK && is_target_in_doubt(f) &&
+        (out->status < 300 || (has_key && out->status == 412)))
         *f->doubtful = '\0';
     return e;
 }
@@ -498,5 +501,7 @@ bool failover_restart(struct http *h)
 
 bool failover_is_in_doubt(const struct http *h)
 {
-    return http_failover(h) != NULL && *http_failover(h)->doubtful != '\0';
+    const struct failover *f = http_failover(h);
+
+    return f != NULL && (*f->doubtful != '\0' || f->has_earlier_doubt);
 }
