@@ -49,7 +49,7 @@ static const char *const reasons[] = {
     [MEMBER_READY] = "has not completed the request"};
 
 struct listed_member {
-    struct http *probe; /* has no token */
+    struct http *probe; /* see add_member() */
     enum member_state state;
     uint64_t probed_ms;
     bool is_idempotent; /* it recognizes an Idempotency-Key */
@@ -183,7 +183,9 @@ static enum err add_member(struct failover *f, const char *url,
     e = http_new(url, &h, em);
     if (e != ERR_OK)
         return e;
-    explicit_bzero(http_login(h)->token, sizeof http_login(h)->token);
+    /* A token of the cluster is sent only after the node has proved that it knows it. */
+    if (!http_login(h)->is_cluster)
+        explicit_bzero(http_login(h)->token, sizeof http_login(h)->token);
     f->members[f->len++].probe = h;
     return ERR_OK;
 }

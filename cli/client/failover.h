@@ -1,6 +1,6 @@
 /* Chooses among several members, and repeats a request on another one if that is safe.
  *
- * A member is probed without the token before it is used, and again while it is silent. A request is
+ * A member is verified and probed before it is used, and again while it is silent. A request is
  * repeated if it is a read, if the member has certainly not applied it, or if the cluster recognizes
  * its Idempotency-Key. Any other write whose response is lost has an unknown outcome.
  *

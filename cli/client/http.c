@@ -985,6 +985,7 @@ static enum err verify_node(struct http *h, const struct http_request *next,
     buf_clear(&out->body);
     out->status = 0;
     out->was_sent = false;
+    out->is_broken = e != ERR_OK && h->cb_err == ERR_OK;
     return e;
 }
 

@@ -157,6 +157,8 @@ test('several members in one URL', async (t) => {
     await admit(a, host, '--consumer');
     assert.match((await succeed(['publish', '--list'], list)).err, /is a consumer/);
     await fails(['publish', '--list'], code.noNode, /None of the listed members/, { ...list, url: urlOf(proxy, proxy) });
+    const env = { FIRN_TOKEN: await b.output(['token', 'new', 'ci', '--cluster'], { env: { FIRN_TOKEN: await b.untilOwnerToken() } }) };
+    assert.match((await succeed(['publish', '--list'], { ...list, env })).err, /cannot be verified with the token/);
     assert.deepEqual(proxy.requests.filter((req) => req.headers.authorization), []);
   });
 
