@@ -757,6 +757,14 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
         err_set(em, "the node at %s closed the connection too early", h->base);
         return ERR_RESET;
     case CURLE_SSL_PINNEDPUBKEYNOTMATCH:
+        if (h->login.is_cluster) {
+            err_set(em,
+                    "the server at %s is not the one that knows the token, so "
+                    "the token was not sent; a proxy must forward to the "
+                    "member's loopback address",
+                    h->base);
+            return ERR_AUTH;
+        }
         err_set(
             em,
             "the node at %s is not the one that issued the token, or it has a "
