@@ -31,6 +31,8 @@ test('audit lines become sentences with names', () => {
     [anna('putUser', 'users/vera', { change: 'new password role=viewer' }), 'anna added the user vera as viewer'],
     [anna('putUser', 'users/vera', { change: 'role=admin' }), 'anna changed the role of vera to admin'],
     [anna('putUser', 'users/vera', { change: 'password' }), 'anna set the password of vera'],
+    [anna('putUser', 'users/vera', { change: 'cluster password' }), 'anna set the password of vera for the cluster'],
+    [anna('enableRemote', 'remote', { change: 'cluster enabled=false' }), 'anna disabled remote access for the cluster'],
     [anna('redeemLoginLink', 'session/owner'), 'anna logged in with a login link'],
     [anna('putKey', 'cluster/kv/app/$&'), 'anna set the key app/$&'],
     [anna('putDocValue', 'docs/notes/entries/a/b'), 'anna set the key a/b in notes'],
@@ -243,4 +245,35 @@ test('the page Access', { skip: missing }, async (t) => {
     }
     assertCalm(page);
   });
+});
+
+test('the page creates and changes users and tokens of the cluster', { skip: missing }, async (t) => {
+  const node = await startNode(t);
+  await node.api('POST', '/cluster');
+  await node.succeed(['passwd', '--cluster'], { env: { FIRN_DATA_DIR: node.dir }, input: `${PASSWORD}\n` });
+  const context = await (await openBrowser(t)).newContext();
+  await context.request.post(node.url('/api/v1/session'), { data: { password: PASSWORD } });
+  const page = await openPage(context, node.url('/#/access'));
+  const press = (name, within = page) => within.getByRole('button', { name, exact: true }).click();
+  const dialog = page.locator('dialog');
+  const untilRow = (hasText) => page.locator('tbody tr', { hasText }).waitFor();
+
+  await press('Add user');
+  await dialog.getByLabel('User name').fill('anna');
+  await dialog.getByLabel('New password').fill(PASSWORD);
+  assert.ok(await dialog.getByLabel('Valid on all').isChecked());
+  await press('Add user', dialog);
+  await press('More for anna');
+  await page.getByRole('menuitem', { name: 'Change role…' }).click();
+  await dialog.getByLabel('Role').selectOption('operator');
+  await press('Change role', dialog);
+  await untilRow(/anna\s*cluster.*Operator/);
+
+  await page.locator('.tabs').getByRole('link', { name: 'Tokens' }).click();
+  await press('Create token');
+  await dialog.getByLabel('Name').fill('ci');
+  await press('Create token', dialog);
+  await dialog.getByText(/FIRN_TOKEN=firn_cluster_/).waitFor();
+  await untilRow(/ci\s*cluster/);
+  assertCalm(page);
 });

@@ -95,8 +95,11 @@ const forwarded = {
 };
 
 /** @type {(line: Rest.AuditLine) => string} */
-function phraseOf({ action, method, target = '', change = '' }) {
+function phraseOf(line) {
+  const { action, method, target = '', change = '' } = line;
   if (!action) return 'send a request';
+  if (change === 'cluster enabled=false') return 'disable remote access for the cluster';
+  if (/^cluster( |$)/.test(change)) return `${phraseOf({ ...line, change: change.slice('cluster '.length) })} for the cluster`;
   const [, path, resource] = /^\/api\/v1\/nodes\/[^/]+(\/(?:api\/v1\/)?([^/?]*)[^?]*)/.exec(target) ?? [];
   // A "$" in the path must not be taken for the object, so the node comes first.
   if (path) return forwarded[`${method} ${resource}`] ?? `send $ the request ${method} ${path}`;
