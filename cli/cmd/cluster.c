@@ -376,7 +376,7 @@ static const json_t *find_self(const json_t *cluster)
     return NULL;
 }
 
-/* A node that has just joined cannot know yet which members are online. */
+/* A node that has just joined knows only of a few members that they are running. */
 static void report_namesakes(const struct cli *c, const json_t *cluster)
 {
     const json_t *self = find_self(cluster), *m;
@@ -388,7 +388,9 @@ static void report_namesakes(const struct cli *c, const json_t *cluster)
         const char *id = api_str(m, "id");
 
         if (m == self || *name == '\0' ||
-            strcmp(api_str(m, "name"), name) != 0 || ++named > MAX_NAMESAKES)
+            strcmp(api_str(m, "name"), name) != 0 || api_flag(m, "connected") ||
+            strcmp(id, api_str(self, "added_by")) == 0 ||
+            ++named > MAX_NAMESAKES)
             continue;
         if (api_flag(self, "replace") && api_flag(m, "consumer"))
             cli_note(c,
