@@ -173,7 +173,6 @@ class Reader {
     const ticket = /\b(blob|doc)[a-z2-7]{60,}/.exec(got.output)?.[0];
     if (ticket) this.sent.TICKET = ticket;
     if (text.includes('firn token new')) this.placeholders.TOKEN = /\bfirn_\S+/.exec(got.output)?.[0];
-    this.placeholders.URLS ??= /FIRN_URL=(https:\S+)/.exec(got.output)?.[1];
     if (isClusterNew({ text }))
       await this.completeCluster(/\bjoin[a-z2-7]{20,}/.exec(got.output)[0]);
   }
