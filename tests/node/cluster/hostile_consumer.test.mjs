@@ -89,7 +89,7 @@ const TYPES = {
     'firn/http': () => bytes(sized(sized('POST'), sized('/api/v1/blobs?tag=planted'), sized('admin'),
       sized('blobs:read blobs:write'), varints(2)), 'x'),
     'firn/service': () => bytes('echo\n'),
-    'firn/access': () => bytes(cluster, [1]),
+    'firn/access': () => bytes(Buffer.alloc(32), [1]),
     'firn/drain': () => bytes([1]),
   },
   frames: {
