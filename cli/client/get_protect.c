@@ -6,41 +6,17 @@
 
 #include "cli/client/get_list.h"
 #include "cli/util/cli.h"
-#include "cli/util/exclude.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 
-/* Does the pattern match `path` with the folder `base` before it? No other pattern is compared with
- * the target, whose folders have no meaning to the sender. */
-static bool matches_below(const char *base, const char *pattern,
-                          const char *path, bool is_folder)
-{
-    size_t len = strlen(base), top_len = strcspn(path, "/");
-
-    while (len > 0 && base[len - 1] == '/')
-        len--;
-    return strncmp(pattern, base, len) == 0 && pattern[len] == '/' &&
-           strncmp(pattern + len + 1, path, top_len + 1) == 0 &&
-           exclude_matches(pattern + len + 1, path, 0, is_folder);
-}
-
-/* A pattern may also begin with the target, as a shell completes it, or with a slash and the received
- * folder, as for rsync. */
+/* A pattern may also begin with the target, as a shell completes it. */
 static bool is_excluded(struct protection *p, const char *path, bool is_folder)
 {
-    bool is_match = false;
-    const char *pattern;
+    const char *const targets[] = {p->target, p->real_target, NULL};
+    const struct exclude_path received = {
+        .source = path, .is_folder = is_folder, .targets = targets};
 
-    for (size_t i = 0; (pattern = opts_nth(p->opts, "exclude", i)) != NULL;
-         i++) {
-        if (!exclude_matches(pattern, path, 0, is_folder) &&
-            !matches_below("", pattern, path, is_folder) &&
-            !matches_below(p->target, pattern, path, is_folder) &&
-            !matches_below(p->real_target, pattern, path, is_folder))
-            continue;
-        is_match = p->is_used[i] = true;
-    }
-    return is_match;
+    return exclude_matches(&p->excludes, &received);
 }
 
 /* The list omits most folders, so the folders above an entry are judged with it. */
@@ -81,22 +57,56 @@ static void mark_excluded(struct protection *p, const struct file_list *list)
     }
 }
 
-enum err protection_init(struct protection *p, const struct opts *o,
-                         const char *target, const struct file_list *list)
+static bool is_in_namesake(const struct manifest_entry *entry, struct slice top)
 {
-    size_t patterns = 0;
+    struct slice inner;
+
+    if (entry->path.len <= top.len + 1)
+        return false;
+    inner =
+        (struct slice){top.ptr + top.len + 1, entry->path.len - top.len - 1};
+    return slice_equal(manifest_top(&inner), top) &&
+           (inner.len > top.len || entry->kind == MANIFEST_FOLDER);
+}
+
+static enum err check_rules(const struct protection *p,
+                            const struct file_list *list, struct errmsg *em)
+{
+    struct slice last = {0};
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; e == ERR_OK && i < list->len; i++) {
+        struct slice top = manifest_top(&list->entries[i].path);
+
+        /* A peer's name may contain any byte. */
+        if (manifest_path_fault(&top) != NULL)
+            continue;
+        if (is_in_namesake(&list->entries[i], top) ||
+            (!slice_equal(top, last) &&
+             exclude_has_namesake(slice_of_string(p->target), top)))
+            e = exclude_check_namesake(&p->excludes, top, em);
+        last = top;
+    }
+    return e;
+}
+
+enum err protection_init(struct protection *p, const struct opts *o,
+                         const char *target, const struct file_list *list,
+                         struct errmsg *em)
+{
+    enum err e;
 
     *p = (struct protection){.opts = o, .target = target};
     buf_init(&p->metadata, FILE_LIST_PART_MAX_BYTES);
-    while (opts_nth(o, "exclude", patterns) != NULL)
-        patterns++;
-    if (patterns == 0)
-        return ERR_OK;
+    e = exclude_load(&p->excludes, o, em);
+    if (e == ERR_OK && p->excludes.filters.len > 0)
+        e = check_rules(p, list, em);
+    if (e != ERR_OK || p->excludes.patterns.len + p->excludes.filters.len == 0)
+        return e;
     if (realpath(target, p->real_target) == NULL)
         p->real_target[0] = '\0';
     p->excluded = calloc(list->len + 1, sizeof *p->excluded);
-    p->is_used = calloc(patterns, sizeof *p->is_used);
-    if (p->excluded == NULL || p->is_used == NULL)
+    if (p->excluded == NULL)
         return ERR_NOMEM;
     mark_excluded(p, list);
     return ERR_OK;
@@ -104,16 +114,14 @@ enum err protection_init(struct protection *p, const struct opts *o,
 
 void protection_note_unused(const struct protection *p, const struct cli *c)
 {
-    const char *pattern;
-
-    for (size_t i = 0; (pattern = opts_nth(p->opts, "exclude", i)) != NULL;
-         i++) {
+    for (size_t i = 0; i < p->excludes.patterns.len; i++) {
+        const struct exclude_rule *r = &p->excludes.patterns.at[i];
         char shown[ERRMSG_MAX / 2];
 
-        term_clean(pattern, shown, sizeof shown);
+        term_clean(r->text, shown, sizeof shown);
         /* A wildcard often has nothing to match. */
-        if (!p->is_used[i] &&
-            (strchr(pattern, '*') == NULL || opts_has(p->opts, "dry-run")))
+        if (!r->is_used && !r->is_incidental &&
+            (strchr(r->text, '*') == NULL || opts_has(p->opts, "dry-run")))
             cli_note(c, "--exclude \"%s\" protects nothing here.", shown);
     }
 }
@@ -154,6 +162,6 @@ void protection_clear(struct protection *p)
     free(p->excluded);
     collection_clear(&p->sent);
     buf_clear(&p->metadata);
-    free(p->is_used);
-    p->excluded = p->is_used = NULL;
+    exclude_clear(&p->excludes);
+    p->excluded = NULL;
 }

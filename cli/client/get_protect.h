@@ -9,6 +9,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "cli/util/exclude.h"
 #include "formats/collection.h"
 
 struct cli;
@@ -18,18 +19,19 @@ struct opts;
 struct protection {
     const struct opts *opts; /* borrowed */
     const char *target;      /* borrowed */
-    bool *excluded;          /* per entry of the list; NULL without --exclude */
-    bool *is_used;           /* per pattern */
+    bool *excluded;          /* per entry of the list; NULL without rules */
+    struct exclude_list excludes;
     char real_target[PATH_MAX]; /* "" if it does not exist */
     struct buf metadata;        /* of the collection */
     struct collection sent;     /* parsed from `metadata` */
     size_t kept; /* local entries that remain because the sender skipped them */
 };
 
-/* The caller always clears `p`. ERR_NOMEM */
+/* The caller always clears `p`. Errors are those of exclude_load() and exclude_check_namesake(). */
 ERR_RESULT enum err protection_init(struct protection *p, const struct opts *o,
                                     const char *target,
-                                    const struct file_list *list);
+                                    const struct file_list *list,
+                                    struct errmsg *em);
 
 /* Name each pattern that has matched neither an entry of the list nor a local one so far. */
 void protection_note_unused(const struct protection *p, const struct cli *c);

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "cli/client/infile.h"
 #include "cli/client/infile_unpack.h"
 #include "cli/client/peer.h"
@@ -21,9 +22,9 @@
 #include "cli/cmd/get.h"
 #include "cli/cmd/import.h"
 #include "cli/cmd/verify.h"
+#include "cli/util/exclude.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
-#include "cli/util/tree_read.h"
 #include "cli/util/when.h"
 
 /* ---- firn add ---- */
@@ -100,13 +101,18 @@ enum add_method { ADD_BLOB, ADD_COLLECTION, ADD_EXCLUDED, ADD_UNREADABLE };
 
 /* Choose how an argument is stored. For ADD_UNREADABLE, errno has the
  * reason. */
-static enum add_method choose_method(const struct opts *o, const char *name)
+static enum add_method choose_method(const struct opts *o,
+                                     struct exclude_list *excludes,
+                                     const char *name)
 {
+    struct exclude_path path = {
+        .source = name, .name_at = (size_t)(path_last_part(name) - name)};
     struct stat st;
 
     if (strcmp(name, "-") == 0 || stat(name, &st) != 0)
         return ADD_BLOB;
-    if (tree_is_excluded(o, name, strlen(name), S_ISDIR(st.st_mode)))
+    path.is_folder = S_ISDIR(st.st_mode);
+    if (exclude_matches(excludes, &path))
         return ADD_EXCLUDED;
     if (opts_has(o, "skip-unreadable") &&
         faccessat(AT_FDCWD, name, R_OK, AT_EACCESS) != 0)
@@ -136,9 +142,10 @@ static enum err add_url(struct cli *c, const struct opts *o, const char *url)
     return e;
 }
 
-static enum err add_one(struct cli *c, const struct opts *o, const char *name)
+static enum err add_one(struct cli *c, const struct opts *o,
+                        struct exclude_list *excludes, const char *name)
 {
-    enum add_method method = choose_method(o, name);
+    enum add_method method = choose_method(o, excludes, name);
     struct errmsg em = {0};
     json_auto_t *v = NULL;
     enum err e;
@@ -150,7 +157,7 @@ static enum err add_one(struct cli *c, const struct opts *o, const char *name)
     if (method == ADD_UNREADABLE || method == ADD_EXCLUDED)
         return ERR_OK;
     if (method == ADD_COLLECTION)
-        e = collection_add(c, o, &name, 1, &v, &em);
+        e = collection_add(c, o, &name, 1, excludes, &v, &em);
     else if (infile_unpack_is_wanted(o))
         e = add_unpacked(c, o, name, &v, &em);
     else
@@ -292,7 +299,8 @@ static enum err add_files(struct cli *c, const struct opts *o, size_t first,
 
 /* Count the consecutive arguments from `first` that are plain files. A missing
  * file is counted too, and fails later. */
-static size_t count_files(const struct opts *o, size_t first, uint64_t *bytes)
+static size_t count_files(const struct opts *o, struct exclude_list *excludes,
+                          size_t first, uint64_t *bytes)
 {
     size_t i = first;
 
@@ -302,18 +310,19 @@ static size_t count_files(const struct opts *o, size_t first, uint64_t *bytes)
 
         if ((stat(opts_arg(o, i), &st) == 0 && !S_ISREG(st.st_mode)) ||
             import_is_url(opts_arg(o, i)) || infile_unpack_is_wanted(o) ||
-            choose_method(o, opts_arg(o, i)) != ADD_BLOB)
+            choose_method(o, excludes, opts_arg(o, i)) != ADD_BLOB)
             break;
         *bytes += (uint64_t)st.st_size;
     }
     return i - first;
 }
 
-static enum err check_path_options(const struct opts *o, const char *name,
-                                   struct errmsg *em)
+static enum err check_path_options(const struct opts *o,
+                                   struct exclude_list *excludes,
+                                   const char *name, struct errmsg *em)
 {
     if (infile_unpack_is_wanted(o) &&
-        choose_method(o, name) == ADD_COLLECTION) {
+        choose_method(o, excludes, name) == ADD_COLLECTION) {
         err_set(em,
                 "--unpack, --member and --convert apply only to single files, "
                 "without --times");
@@ -322,7 +331,8 @@ static enum err check_path_options(const struct opts *o, const char *name,
     return import_refuse_options(o, em);
 }
 
-static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err add_arguments(struct cli *c, const struct opts *o,
+                              struct exclude_list *excludes, struct errmsg *em)
 {
     enum err first = ERR_OK, e = ERR_OK;
     size_t len;
@@ -341,24 +351,37 @@ static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
                         "sha512:HEX, or the URL of a sums file");
             return ERR_INVALID;
         }
-        if (!import_is_url(arg) && check_path_options(o, arg, em) != ERR_OK)
+        if (!import_is_url(arg) &&
+            check_path_options(o, excludes, arg, em) != ERR_OK)
             return cli_result(ERR_INVALID, em, "add %s", arg);
     }
     for (size_t i = 0; i < opts_args(o) && !is_fatal(e); i += len) {
         uint64_t bytes;
 
-        len = count_files(o, i, &bytes);
+        len = count_files(o, excludes, i, &bytes);
         if (len > 1) {
             e = add_files(c, o, i, len, bytes);
         } else {
             len = 1;
-            e = import_is_url(opts_arg(o, i)) ? add_url(c, o, opts_arg(o, i))
-                                              : add_one(c, o, opts_arg(o, i));
+            e = import_is_url(opts_arg(o, i))
+                    ? add_url(c, o, opts_arg(o, i))
+                    : add_one(c, o, excludes, opts_arg(o, i));
         }
         if (first == ERR_OK)
             first = e;
     }
     return first;
+}
+
+static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    struct exclude_list excludes = {0};
+    enum err e = cli_result(exclude_load(&excludes, o, em), em, "add");
+
+    if (e == ERR_OK)
+        e = add_arguments(c, o, &excludes, em);
+    exclude_clear(&excludes);
+    return e;
 }
 
 /* ---- firn rm ---- */
@@ -734,6 +757,8 @@ static const struct opt add_options[] = {
      "tag the result with NAME; needs a single PATH"},
     {"exclude", 0, "PATTERN", OPT_FILES,
      "skip matching paths; can be repeated"},
+    {"exclude-from", 0, "FILE", OPT_FILES,
+     "read exclude rules in the format of rsync"},
     {"skip-unreadable", 0, NULL, OPT_NOTHING,
      "skip unreadable files instead of failing"},
     {"times", 0, NULL, OPT_NOTHING,

@@ -315,22 +315,21 @@ done:
     return e;
 }
 
-/* `local_prefixes` is as in struct tree_read_config. */
-static enum err add_paths(struct cli *c, const struct opts *o,
-                          const char *const *paths, size_t len,
-                          size_t *local_prefixes, json_t **out,
-                          struct errmsg *em)
+enum err collection_add(struct cli *c, const struct opts *o,
+                        const char *const *paths, size_t len,
+                        struct exclude_list *excludes, json_t **out,
+                        struct errmsg *em)
 {
     struct uncarried uncarried = {0};
     struct tree_read_config config = {.opts = o,
                                       .cli = c,
+                                      .excludes = excludes,
                                       .uncarried = &uncarried,
                                       .note = note_path,
                                       .arg = c};
     struct tree_list l = {0};
     enum err e;
 
-    config.local_prefixes = local_prefixes;
     e = tree_read(paths, len, &config, &l, em);
     if (e == ERR_OK) {
         note_unsafe_links(c, &l);
@@ -340,13 +339,6 @@ static enum err add_paths(struct cli *c, const struct opts *o,
     tree_list_clear(&l);
     uncarried_clear(&uncarried);
     return e;
-}
-
-enum err collection_add(struct cli *c, const struct opts *o,
-                        const char *const *paths, size_t len, json_t **out,
-                        struct errmsg *em)
-{
-    return add_paths(c, o, paths, len, NULL, out, em);
 }
 
 /* ---- firn send ---- */
@@ -388,12 +380,12 @@ static enum err query_ticket(struct cli *c, const char *hash,
     return thing_call(c, &t, NULL, out, em);
 }
 
-static void print_exclude_option(const char *pattern)
+static void print_exclude_option(const char *name, const char *value)
 {
-    char shown[EXCLUDE_SIZE];
+    char shown[MANIFEST_PATH_MAX + 1];
 
-    term_clean(pattern, shown, sizeof shown);
-    fputs(" --exclude='", stderr);
+    term_clean(value, shown, sizeof shown);
+    fprintf(stderr, " --%s='", name);
     for (const char *at = shown; *at != '\0'; at++)
         fputs(*at == '\'' ? "'\\''" : (char[]){*at, '\0'}, stderr);
     fputc('\'', stderr);
@@ -401,23 +393,25 @@ static void print_exclude_option(const char *pattern)
 
 /* Without the same patterns, a mirror would delete its own files at the excluded paths. */
 static void note_mirror_command(const struct cli *c, const struct opts *o,
-                                const size_t *local_prefixes,
+                                const struct exclude_list *excludes,
                                 const char *ticket)
 {
-    const char *pattern;
+    const char *file;
 
-    if (c->quiet || c->json || !opts_has(o, "exclude"))
+    if (c->quiet || c->json ||
+        (!opts_has(o, "exclude") && !opts_has(o, "exclude-from")))
         return;
     fputs(
         "To update a mirror and keep its excluded paths:\n  firn get --delete",
         stderr);
-    for (size_t i = 0; (pattern = opts_nth(o, "exclude", i)) != NULL; i++) {
-        char line[EXCLUDE_SIZE];
+    for (size_t i = 0; i < excludes->patterns.len; i++) {
+        const struct exclude_rule *r = &excludes->patterns.at[i];
 
-        pattern += i < TREE_PATTERNS_MAX ? local_prefixes[i] : 0;
-        while (exclude_next_line(&pattern, line))
-            print_exclude_option(line);
+        if (!r->is_incidental || r->is_used)
+            print_exclude_option("exclude", r->text + r->local_prefix);
     }
+    for (size_t i = 0; (file = opts_nth(o, "exclude-from", i)) != NULL; i++)
+        print_exclude_option("exclude-from", file);
     fputc(' ', stderr);
     term_line(stderr, ticket);
 }
@@ -458,14 +452,16 @@ static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
     json_auto_t *collection = NULL, *ticket = NULL;
     const char **paths = calloc(opts_args(o), sizeof *paths);
     bool has_targets = opts_has(o, "to");
-    size_t local_prefixes[TREE_PATTERNS_MAX] = {0};
+    struct exclude_list excludes = {0};
     enum err e = paths != NULL ? send_to_check(c, o, em) : ERR_NOMEM;
 
     for (size_t i = 0; paths != NULL && i < opts_args(o); i++)
         paths[i] = opts_arg(o, i);
     if (e == ERR_OK)
-        e = add_paths(c, o, paths, opts_args(o), local_prefixes, &collection,
-                      em);
+        e = exclude_load(&excludes, o, em);
+    if (e == ERR_OK)
+        e = collection_add(c, o, paths, opts_args(o), &excludes, &collection,
+                           em);
     if (e == ERR_OK)
         e = query_ticket(c, api_str(collection, "hash"), has_targets, &ticket,
                          em);
@@ -474,7 +470,7 @@ static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
                      api_u64(collection, "allocated_bytes",
                              api_u64(collection, "bytes", 0)));
     if (e == ERR_OK)
-        note_mirror_command(c, o, local_prefixes, api_str(ticket, "ticket"));
+        note_mirror_command(c, o, &excludes, api_str(ticket, "ticket"));
     if (e == ERR_OK && !has_targets)
         e = print_sent(c, collection, ticket);
     e = cli_result(e, em, "send");
@@ -482,6 +478,7 @@ static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
         e = send_to_nodes(c, o, collection, api_str(ticket, "ticket"));
     if (e == ERR_OK && has_targets)
         e = print_delivered(c, collection);
+    exclude_clear(&excludes);
     free(paths);
     return e;
 }
@@ -493,6 +490,8 @@ static const struct opt send_options[] = {
     {"tag", 't', "NAME", OPT_TAGS, "tag the result with NAME"},
     {"exclude", 0, "PATTERN", OPT_FILES,
      "skip matching paths; can be repeated"},
+    {"exclude-from", 0, "FILE", OPT_FILES,
+     "read exclude rules in the format of rsync"},
     {"skip-unreadable", 0, NULL, OPT_NOTHING,
      "skip unreadable files instead of failing"},
     {"times", 0, NULL, OPT_NOTHING, "keep modification times"},

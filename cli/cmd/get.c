@@ -1083,6 +1083,8 @@ static const struct opt get_options[] = {
      "change nothing if more would be deleted"},
     {"exclude", 0, "PATTERN", OPT_FILES,
      "neither write nor delete these; can be repeated"},
+    {"exclude-from", 0, "FILE", OPT_FILES,
+     "read exclude rules in the format of rsync"},
     {"dry-run", 'n', NULL, OPT_NOTHING,
      "list what would change, and change nothing"},
     {"checksum", 0, NULL, OPT_NOTHING,

@@ -31,6 +31,7 @@
 #include "cli/client/get_copy.h"
 #include "cli/client/get_hashes.h"
 #include "cli/client/get_list.h"
+#include "cli/client/get_lock.h"
 #include "cli/client/get_protect.h"
 #include "cli/client/get_prune.h"
 #include "cli/client/resolve.h"
@@ -1229,8 +1230,15 @@ static enum err update_target(struct get_job *g, struct tree_config *config,
                               struct errmsg *em)
 {
     enum err e =
-        protection_init(&g->protection, g->o, config->target, &g->list);
+        protection_init(&g->protection, g->o, config->target, &g->list, em);
+    int lock = -1;
 
+    /* A usage error must not create the target. */
+    if (e == ERR_OK)
+        e = read_max_delete(g->o, &(unsigned){0}, em);
+    if (e == ERR_OK && !g->is_dry_run)
+        e = get_lock_target(g->c, g->o, config->target, g->src->hash, &lock,
+                            em);
     if (e == ERR_OK)
         e = target_hashes_load(&g->hashes, &g->list, config->target,
                                opts_has(g->o, "checksum"));
@@ -1254,6 +1262,8 @@ static enum err update_target(struct get_job *g, struct tree_config *config,
     target_hashes_clear(&g->hashes);
     prune_clear(&g->prune);
     protection_clear(&g->protection);
+    if (lock >= 0)
+        close(lock);
     return e;
 }
 
@@ -1317,13 +1327,15 @@ enum err get_refuse_folder_options(const struct opts *o, struct errmsg *em)
 {
     bool is_mirror = opts_has(o, "delete") || opts_has(o, "dry-run");
 
-    if (!is_mirror && !opts_has(o, "exclude") && !opts_has(o, "max-delete"))
+    if (!is_mirror && !opts_has(o, "exclude") && !opts_has(o, "exclude-from") &&
+        !opts_has(o, "max-delete"))
         return ERR_OK;
     err_set(em,
             "%s apply only when files are written into a folder under their "
             "own names",
-            is_mirror ? "--delete and --dry-run"
-                      : "--exclude and --max-delete");
+            is_mirror                     ? "--delete and --dry-run"
+            : opts_has(o, "exclude-from") ? "the rules of --exclude-from"
+                                          : "--exclude and --max-delete");
     return ERR_INVALID;
 }
 

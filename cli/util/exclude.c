@@ -1,145 +1,198 @@
 #include "cli/util/exclude.h"
 
-#include <ctype.h>
-#include <fnmatch.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
-#include "formats/manifest.h"
+#include "cli/util/wildcard.h"
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+/* ---- the folder that the command names ---- */
 
-/* The first two adjacent asterisks that are not escaped, or NULL. */
-static const char *find_double_star(const char *pattern)
+static struct slice top_of(const struct exclude_path *p)
 {
-    for (const char *at = pattern; *at != '\0'; at++) {
-        if (at[0] == '*' && at[1] == '*')
-            return at;
-        if (at[0] == '\\' && at[1] != '\0')
-            at++;
+    const char *path = p->source + p->name_at;
+
+    return (struct slice){(const uint8_t *)path, strcspn(path, "/")};
+}
+
+static bool begins_with_top(const char *pattern, struct slice top)
+{
+    return strncmp(pattern, (const char *)top.ptr, top.len) == 0 &&
+           pattern[top.len] == '/';
+}
+
+bool exclude_has_namesake(struct slice parent, struct slice top)
+{
+    char path[PATH_MAX];
+    struct stat st;
+
+    snprintf(path, sizeof path, "%.*s%s%.*s/%.*s", (int)parent.len,
+             (const char *)parent.ptr, parent.len > 0 ? "/" : "", (int)top.len,
+             (const char *)top.ptr, (int)top.len, (const char *)top.ptr);
+    return lstat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+enum err exclude_check_namesake(const struct exclude_list *l, struct slice top,
+                                struct errmsg *em)
+{
+    for (size_t i = 0; i < l->filters.len; i++) {
+        const char *pattern = l->filters.at[i].pattern;
+
+        if (!begins_with_top(pattern + (*pattern == '/'), top))
+            continue;
+        err_set(em,
+                "the rule \"%.100s\" of --exclude-from is ambiguous, because "
+                "the folder has a subfolder of the same name\n"
+                "For the folder, omit the name. For the subfolder, put one "
+                "letter of the name in brackets.",
+                pattern);
+        return ERR_INVALID;
     }
-    return NULL;
+    return ERR_OK;
 }
 
-/* As fnmatch() for a path, but a double asterisk also matches slashes. If it is a whole part of
- * the pattern, it can also match no folder. */
-static bool glob_matches(const char *pattern, const char *path)
+/* ---- --exclude ---- */
+
+static const struct wildcard_mode anchored = {.skips_folder = true};
+static const struct wildcard_mode floating = {.skips_folder = true,
+                                              .is_floating = true};
+
+/* Does the pattern consist of `base`, the name of the top folder, and the rest of the path? */
+static bool matches_below(const char *base, const struct exclude_rule *r,
+                          const struct exclude_path *p)
 {
-    const char *stars = find_double_star(pattern), *tail, *slash;
-    char part[MANIFEST_PATH_MAX + 1];
-    int head_len;
+    const char *path = p->source + p->name_at;
+    size_t len = strlen(base);
 
-    if (stars == NULL)
-        return fnmatch(pattern, path, FNM_PATHNAME) == 0;
-    head_len = (int)(stars - pattern);
-    tail = stars + strspn(stars, "*") - 1; /* begins with one asterisk */
-
-    snprintf(part, sizeof part, "%.*s%s", head_len, pattern, tail);
-    if (glob_matches(part, path))
-        return true;
-    if ((head_len == 0 || stars[-1] == '/') && tail[1] == '/') {
-        snprintf(part, sizeof part, "%.*s%s", head_len, pattern, tail + 2);
-        if (glob_matches(part, path))
-            return true;
-    }
-    /* The head ends in one folder, and the tail begins in that folder or in a deeper one. */
-    snprintf(part, sizeof part, "%.*s*", head_len, pattern);
-    if (fnmatch(part, path, FNM_PATHNAME | FNM_LEADING_DIR) != 0)
-        return false;
-    slash = strchr(path, '/');
-    for (int i = 0; i < head_len && slash != NULL; i++)
-        if (pattern[i] == '/')
-            slash = strchr(slash + 1, '/');
-    for (; slash != NULL; slash = strchr(slash + 1, '/'))
-        if (glob_matches(tail, slash + 1))
-            return true;
-    return false;
-}
-
-/* `inner` is the suffix of `source` that starts at the "/" after the folder
- * that the user named, or NULL. */
-static bool pattern_matches(const char *pattern, const char *source,
-                            const char *inner)
-{
-    if (glob_matches(pattern, source))
-        return true;
-    if (strncmp(pattern, "./", 2) == 0)
-        pattern++;
-    if (*pattern == '/')
-        return inner != NULL && glob_matches(pattern, inner);
-    for (const char *at = strchr(source, '/'); at != NULL;
-         at = strchr(at + 1, '/'))
-        if (glob_matches(pattern, at + 1))
-            return true;
-    return false;
-}
-
-static bool line_matches(const char *given, const char *source, size_t name_at,
-                         bool is_folder)
-{
-    char pattern[MANIFEST_PATH_MAX + 1];
-    size_t len = strlen(given);
-
-    while (is_folder && len > 1 && given[len - 1] == '/')
+    while (len > 0 && base[len - 1] == '/')
         len--;
-    snprintf(pattern, sizeof pattern, "%.*s", (int)len, given);
-    return pattern_matches(pattern, source, strchr(source + name_at, '/'));
+    return strncmp(r->pattern, base, len) == 0 && r->pattern[len] == '/' &&
+           strncmp(r->text + len + 1, path, top_of(p).len + 1) == 0 &&
+           wildcard_matches(r->pattern + len + 1, path, floating);
 }
 
-bool exclude_next_line(const char **rest, char out[static EXCLUDE_SIZE])
+/* A pattern may spell out the folders above the source, but `**` does not stand for them. */
+static bool matches_source(struct exclude_rule *r, const struct exclude_path *p)
 {
-    *out = '\0';
-    while (*out == '\0' && **rest != '\0') {
-        const char *line = *rest;
-        size_t len;
+    struct wildcard_mode mode =
+        *r->pattern == '/' || strncmp(r->pattern, "./", 2) == 0 ? anchored
+                                                                : floating;
+    const char *path = p->source + p->name_at;
+    bool is_lone_file = !p->is_folder && strchr(path, '/') == NULL;
 
-        if (strncmp(line, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
-            line += strlen(BYTE_ORDER_MARK);
-        line += strspn(line, " \t\r\n");
-        len = strcspn(line, "\r\n");
-        *rest = line + len;
-        while (len > 0 && isspace((unsigned char)line[len - 1]))
-            len--;
-        snprintf(out, EXCLUDE_SIZE, "%.*s", (int)len, line);
-    }
-    return *out != '\0';
-}
-
-bool exclude_matches(const char *pattern, const char *source, size_t name_at,
-                     bool is_folder)
-{
-    char line[EXCLUDE_SIZE];
-
-    if (line_matches(pattern, source, name_at, is_folder))
+    mode.deep_from = is_lone_file || p->name_at == 0 ? 0 : p->name_at + 1;
+    if (wildcard_matches(r->pattern, p->source, mode))
         return true;
-    if (!exclude_has_stray_space(pattern))
+    if (mode.deep_from == 0 || strstr(r->pattern, "**") == NULL)
         return false;
-    while (exclude_next_line(&pattern, line))
-        if (line_matches(line, source, name_at, is_folder))
-            return true;
+    if (wildcard_matches(r->pattern, path, anchored))
+        return true;
+    if (*r->pattern == '*' ||
+        !wildcard_matches(r->pattern, p->source, anchored))
+        return false;
+    /* The pattern begins with the whole parent. A single name after a slash means a subfolder. */
+    if (strncmp(r->pattern, p->source, p->name_at) == 0 &&
+        (*p->source != '/' || strcspn(p->source + 1, "/") + 2 < p->name_at))
+        return true;
+    r->needs_parents = true;
     return false;
 }
 
-size_t exclude_local_prefix(const char *pattern, const char *path,
-                            bool is_folder)
+static bool pattern_matches(struct exclude_rule *r,
+                            const struct exclude_path *p)
 {
-    const char *rest = pattern, *slash;
+    const char *inner = strchr(p->source + p->name_at, '/');
+    const char *rooted = r->pattern + (strncmp(r->pattern, "./", 2) == 0);
+    struct slice parent = {(const uint8_t *)p->source, p->name_at};
 
-    if (exclude_has_stray_space(pattern))
-        return 0;
-    while (!exclude_matches(rest, path, 0, is_folder) &&
-           (slash = strchr(rest, '/')) != NULL && slash[1] != '\0')
-        rest = slash + 1;
-    return (size_t)(rest - pattern);
+    if (r->needs_folder && !p->is_folder)
+        return false;
+    if (*rooted == '/' && inner != NULL &&
+        wildcard_matches(rooted, inner, anchored))
+        return true;
+    /* If "/site/x" can mean two paths, a receiver protects both, and a sender skips the inner one. */
+    if (matches_below("", r, p) &&
+        (p->targets != NULL ||
+         (inner != NULL && !exclude_has_namesake(parent, top_of(p)))))
+        return true;
+    for (size_t i = 0; p->targets != NULL && p->targets[i] != NULL; i++)
+        if (matches_below(p->targets[i], r, p))
+            return true;
+    return matches_source(r, p);
 }
 
-bool exclude_has_stray_space(const char *pattern)
+/* Drop leading components until a receiver would match the path. */
+static size_t find_local_prefix(const struct exclude_rule *r,
+                                const struct exclude_path *p)
 {
-    size_t len = strlen(pattern);
+    const struct exclude_path received = {.source = p->source + p->name_at,
+                                          .is_folder = p->is_folder,
+                                          .targets =
+                                              (const char *const[]){NULL}};
+    struct exclude_rule rest = *r;
+    char *slash;
 
-    return len > 0 &&
-           (isspace((unsigned char)pattern[0]) ||
-            isspace((unsigned char)pattern[len - 1]) ||
-            strchr(pattern, '\n') != NULL ||
-            strncmp(pattern, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0);
+    while (!pattern_matches(&rest, &received) &&
+           (slash = strchr(rest.pattern, '/')) != NULL) {
+        rest.text += slash + 1 - rest.pattern;
+        rest.pattern = slash + 1;
+    }
+    return (size_t)(rest.text - r->text);
+}
+
+/* ---- --exclude-from ---- */
+
+static bool filter_matches_path(const char *pattern, const char *path,
+                                bool is_folder)
+{
+    const struct wildcard_mode mode = {.is_floating = *pattern != '/'};
+    size_t len = strlen(pattern);
+    /* With these slashes, two leading asterisks can match no folder, and three trailing ones match the
+     * folder itself. */
+    bool leads = strncmp(pattern, "**", 2) == 0;
+    bool trails =
+        is_folder && len >= 3 && strcmp(pattern + len - 3, "***") == 0;
+    char padded[WILDCARD_PATH_MAX + 1];
+
+    if (leads || trails) {
+        snprintf(padded, sizeof padded, "%s%s%s", leads ? "/" : "", path,
+                 trails ? "/" : "");
+        path = padded;
+    }
+    return wildcard_matches(pattern + (*pattern == '/'), path, mode);
+}
+
+static bool filter_matches(const struct exclude_rule *r,
+                           const struct exclude_path *p)
+{
+    const char *path = p->source + p->name_at;
+    struct slice top = top_of(p);
+
+    if (r->needs_folder && !p->is_folder)
+        return false;
+    if (path[top.len] == '\0')
+        return !p->is_folder && filter_matches_path(r->pattern, path, false);
+    if (!begins_with_top(r->pattern + (*r->pattern == '/'), top))
+        path += top.len + 1;
+    return filter_matches_path(r->pattern, path, p->is_folder);
+}
+
+bool exclude_matches(struct exclude_list *l, const struct exclude_path *path)
+{
+    bool is_match = false;
+
+    for (size_t i = 0; i < l->patterns.len; i++) {
+        struct exclude_rule *r = &l->patterns.at[i];
+
+        if (!pattern_matches(r, path))
+            continue;
+        if (!r->is_used)
+            r->local_prefix = find_local_prefix(r, path);
+        is_match = r->is_used = true;
+    }
+    for (size_t i = 0; !is_match && i < l->filters.len; i++)
+        if (filter_matches(&l->filters.at[i], path))
+            return !l->filters.at[i].is_include;
+    return is_match;
 }

@@ -35,8 +35,7 @@ struct tree_scan {
     struct tree_item *items;
     size_t len;
     size_t cap;
-    uid_t user;             /* the effective user */
-    uint64_t used_patterns; /* of --exclude; see pattern_bit() */
+    uid_t user; /* the effective user */
     size_t unreadable;
     struct buf skipped; /* as in struct tree_list */
     bool lacks_memory;
@@ -63,45 +62,25 @@ static void clear_items(struct tree_scan *w)
 
 /* ---- exclusions ---- */
 
-/* The bit of a pattern in a set. All patterns from the 64th on share one. */
-static uint64_t pattern_bit(size_t index)
+static bool is_excluded(const struct tree_scan *w, const char *source,
+                        size_t name_at, bool is_folder)
 {
-    return UINT64_C(1) << (index < 63 ? index : 63);
+    const struct exclude_path path = {
+        .source = source, .name_at = name_at, .is_folder = is_folder};
+
+    return w->config->excludes != NULL &&
+           exclude_matches(w->config->excludes, &path);
 }
 
-/* The set of the patterns of --exclude that match. */
-static uint64_t find_exclusions(const struct opts *o, const char *source,
-                                size_t name_at, bool is_folder)
+static enum err check_rules(const struct tree_scan *w, const char *source,
+                            size_t name_at, struct errmsg *em)
 {
-    uint64_t found = 0;
-    const char *given;
+    struct slice parent = {(const uint8_t *)source, name_at};
+    struct slice top = slice_of_string(source + name_at);
 
-    for (size_t i = 0; (given = opts_nth(o, "exclude", i)) != NULL; i++)
-        if (exclude_matches(given, source, name_at, is_folder))
-            found |= pattern_bit(i);
-    return found;
-}
-
-bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
-                      bool is_folder)
-{
-    return find_exclusions(o, source, name_at, is_folder) != 0;
-}
-
-static void note_matches(struct tree_scan *w, uint64_t patterns,
-                         const char *path, bool is_folder)
-{
-    size_t *prefixes = w->config->local_prefixes;
-    const char *given;
-
-    for (size_t i = 0;
-         prefixes != NULL && (patterns & ~w->used_patterns) != 0 &&
-         (given = opts_nth(w->config->opts, "exclude", i)) != NULL;
-         i++)
-        if (i < TREE_PATTERNS_MAX &&
-            (patterns & ~w->used_patterns & pattern_bit(i)) != 0)
-            prefixes[i] = exclude_local_prefix(given, path, is_folder);
-    w->used_patterns |= patterns;
+    return w->config->excludes != NULL && exclude_has_namesake(parent, top)
+               ? exclude_check_namesake(w->config->excludes, top, em)
+               : ERR_OK;
 }
 
 /* Users mistake such a pattern for a local path, or paste it with white space, and then share what
@@ -122,7 +101,16 @@ static void note_unused_patterns(const struct tree_scan *w)
                 shown);
         if (exclude_has_stray_space(given))
             cli_complain(ERR_OK, &warning);
-        else if ((w->used_patterns & pattern_bit(i)) == 0 &&
+    }
+    for (size_t i = 0; i < w->config->excludes->patterns.len; i++) {
+        const struct exclude_rule *r = &w->config->excludes->patterns.at[i];
+
+        given = r->text;
+        if (r->needs_parents)
+            cli_warn("in --exclude %s, ** does not match the folders above the "
+                     "source.",
+                     given);
+        else if (!r->is_used && !r->is_incidental &&
                  (*given == '/' || strncmp(given, "./", 2) == 0))
             cli_note(
                 w->config->cli,
@@ -218,15 +206,13 @@ static enum err read_item(struct tree_scan *w, char *source, size_t name_at,
 {
     const char *reason = find_reason(source + name_at, st);
     const char *slash = strrchr(source + name_at, '/');
-    uint64_t patterns =
-        find_exclusions(w->config->opts, source, name_at, S_ISDIR(st->st_mode));
     char target[MANIFEST_PATH_MAX + 1];
     char *copy = NULL;
 
-    note_matches(w, patterns, source + name_at, S_ISDIR(st->st_mode));
-    if (patterns != 0 || (S_ISDIR(st->st_mode) && slash != NULL &&
-                          w->config->skips_folder != NULL &&
-                          w->config->skips_folder(slash + 1))) {
+    if (is_excluded(w, source, name_at, S_ISDIR(st->st_mode)) ||
+        (S_ISDIR(st->st_mode) && slash != NULL &&
+         w->config->skips_folder != NULL &&
+         w->config->skips_folder(slash + 1))) {
         free(source);
         return ERR_OK;
     }
@@ -286,8 +272,7 @@ static enum err read_folder(struct tree_scan *w, size_t i)
                    0) {
             e = read_item(w, source, name_at, &st);
         } else {
-            if (!tree_is_excluded(w->config->opts, source, name_at,
-                                  de->d_type == DT_DIR))
+            if (!is_excluded(w, source, name_at, de->d_type == DT_DIR))
                 note_unreadable(w, source, name_at);
             free(source);
         }
@@ -364,6 +349,8 @@ static enum err read_roots(struct tree_scan *w, const char *const *paths,
         e = find_root(paths[i], &roots[i], em);
     if (e == ERR_OK)
         e = check_names(roots, len, em);
+    for (size_t i = 0; e == ERR_OK && i < len; i++)
+        e = check_rules(w, roots[i].source, roots[i].name_at, em);
     for (size_t i = 0; e == ERR_OK && i < len; i++) {
         struct stat st;
 
@@ -461,7 +448,7 @@ enum err tree_read(const char *const *paths, size_t len,
         else if (w.items[i].entry.kind == MANIFEST_FOLDER)
             e = read_folder(&w, i);
     }
-    if (e == ERR_OK && config->cli != NULL)
+    if (e == ERR_OK && config->cli != NULL && config->excludes != NULL)
         note_unused_patterns(&w);
     drop_unreadable(&w);
     if (e == ERR_OK && w.unreadable > 0 &&

@@ -30,25 +30,19 @@ struct tree_list {
 };
 
 struct cli;
+struct exclude_list;
 struct uncarried;
-
-#define TREE_PATTERNS_MAX 63
 
 struct tree_read_config {
     const struct opts *opts; /* --exclude, --skip-unreadable and --times */
     /* Excludes folders below `paths` by their own name. May be NULL. */
     bool (*skips_folder)(const char *name);
     const struct cli *cli; /* for a warning about --exclude; may be NULL */
-    /* NULL, or TREE_PATTERNS_MAX zeros. Each pattern that matches gets its exclude_local_prefix(). */
-    size_t *local_prefixes;
-    struct uncarried *uncarried; /* gets each entry; may be NULL */
+    struct exclude_list *excludes; /* may be NULL */
+    struct uncarried *uncarried;   /* gets each entry; may be NULL */
     tree_note_fn *note;
     void *arg; /* passed to `note` */
 };
-
-/* Returns whether exclude_matches() is true for a pattern of --exclude. */
-bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
-                      bool is_folder);
 
 /* List the files and folders `paths`, each under its last component: "a/photos"
  * becomes "photos", "photos/1.jpg" and so on. A link in `paths` is followed;
@@ -58,7 +52,7 @@ bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
  * These are skipped with a note: sockets, pipes, devices, names with control
  * characters, partial files of a tree_writer and, with --skip-unreadable,
  * unreadable paths. Excluded paths are neither opened nor reported.
- *   ERR_INVALID   two paths have the same name, or one has none ("/")
+ *   ERR_INVALID   two paths have the same name, one has none ("/"), or a rule is ambiguous
  *   ERR_NOT_FOUND a path does not exist, or nothing is left to send
  *   ERR_ACCESS    files cannot be read; a note names each
  *   ERR_CANCELLED interrupt_seen()

@@ -320,6 +320,8 @@ static const struct opt publish_options[] = {
      "describe the revision in the history"},
     {"exclude", 0, "PATTERN", OPT_FILES,
      "skip matching paths; can be repeated"},
+    {"exclude-from", 0, "FILE", OPT_FILES,
+     "read exclude rules in the format of rsync"},
     {"links", 0, NULL, OPT_NOTHING,
      "allow symbolic links that leave the folder"},
     {"checksum", 0, NULL, OPT_NOTHING, "also read files that seem unchanged"},
@@ -369,8 +371,8 @@ static const struct publish_action {
     {"delete", "--delete NAME", 1, 1, "if-revision", publish_delete},
     {"forget", "--forget NAME NODE [PATH]", 2, 3, "", publish_forget},
     {NULL, "NAME PATH", 2, 2,
-     "message exclude links checksum sign expires if-revision stages settle "
-     "wait timeout tolerate allow-offline",
+     "message exclude exclude-from links checksum sign expires if-revision "
+     "stages settle wait timeout tolerate allow-offline",
      publish_path},
 };
 

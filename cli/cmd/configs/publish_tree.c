@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "cli/cmd/configs/follow_target.h"
+#include "cli/util/exclude.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/tree_read.h"
@@ -101,13 +102,18 @@ enum err publish_tree_read(const struct cli *c, const char *path,
                            struct errmsg *em)
 {
     struct omissions omitted = {0};
+    struct exclude_list excludes = {0};
     const struct tree_read_config config = {.opts = o,
                                             .cli = c,
+                                            .excludes = &excludes,
                                             .skips_folder = target_is_work_name,
                                             .note = note_omission,
                                             .arg = &omitted};
-    enum err e = tree_read(&path, 1, &config, out, em);
+    enum err e = exclude_load(&excludes, o, em);
 
+    if (e == ERR_OK)
+        e = tree_read(&path, 1, &config, out, em);
+    exclude_clear(&excludes);
     if (omitted.count > 1)
         err_set(&omitted.first, "%s, nor can %zu more", omitted.first.text,
                 omitted.count - 1);

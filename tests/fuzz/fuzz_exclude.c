@@ -1,0 +1,51 @@
+/* links: firn_cli */
+/* The first line is a path, and the rest is a list for --exclude and --exclude-from. A refusal has a
+ * message, a receiver protects what a sender skips, and simple patterns match as in fnmatch(). */
+#include <fnmatch.h>
+
+#include "cli/util/exclude.h"
+#include "cli/util/wildcard.h"
+#include "fuzz.h"
+
+static void check_path(struct exclude_list *l, const char *source,
+                       bool is_folder)
+{
+    struct exclude_path path = {.source = source, .is_folder = is_folder};
+    bool is_skipped = exclude_matches(l, &path);
+    const char *slash = strchr(source, '/');
+
+    path.targets = (const char *const[]){".", NULL};
+    REQUIRE(exclude_matches(l, &path) || !is_skipped);
+    path.targets = NULL;
+    path.name_at = slash != NULL ? (size_t)(slash + 1 - source) : 0;
+    (void)exclude_matches(l, &path);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
+{
+    struct slice input = {data, len};
+    char *text = fuzz_string(input), *list = text;
+    const char *path = strsep(&list, "\n");
+    struct exclude_list l = {0};
+    struct errmsg em = {0};
+
+    if (list != NULL && strlen(path) <= WILDCARD_PATH_MAX) {
+        if (exclude_add_file(&l, fuzz_after(input, strlen(path) + 1), &em) !=
+            ERR_OK)
+            REQUIRE(*em.text != '\0');
+        check_path(&l, path, true);
+        REQUIRE_OK(exclude_add_option(&l, list, &em));
+        check_path(&l, path, false);
+    }
+    for (size_t i = 0; i < l.patterns.len; i++) {
+        const char *pattern = l.patterns.at[i].pattern;
+
+        if (strstr(pattern, "**") == NULL && strpbrk(pattern, "[\\") == NULL)
+            REQUIRE(
+                wildcard_matches(pattern, path, (struct wildcard_mode){0}) ==
+                (fnmatch(pattern, path, FNM_PATHNAME) == 0));
+    }
+    exclude_clear(&l);
+    free(text);
+    return 0;
+}
