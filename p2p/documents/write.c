@@ -520,11 +520,25 @@ static void start_job(struct doc *doc, const struct node_id *author,
     start_batches(doc);
 }
 
+/* A node that is not in its member list may join again as a consumer. The members would then drop
+ * the status entries of its default author, and the node would see no reason to rewrite them. */
+static bool signs_as_node(const struct doc *doc, const struct doc_write *writes,
+                          size_t len)
+{
+    const struct docs_config *cfg = &doc->docs->cfg;
+
+    return doc_is_limited(doc) ||
+           (members_get_shared(doc) != NULL &&
+            authors_has_consumers(doc->docs) &&
+            cfg->roles->get(&cfg->self, cfg->access_arg) == DOC_ROLE_NONE &&
+            authors_allows_writes(doc, writes, len));
+}
+
 void doc_write(struct doc *doc, const struct node_id *author,
                struct doc_write *writes, size_t len, doc_write_fn *done,
                void *arg)
 {
-    if (author == NULL && !authors_is_consumer(doc, &doc->docs->cfg.self))
+    if (author == NULL && !signs_as_node(doc, writes, len))
         author = &keyring_default(&doc->docs->keys)->id;
     start_job(doc, author, writes, len, done, arg);
 }
