@@ -404,7 +404,10 @@ static enum exit_code renew_identity(const struct config *c)
         "The old key is kept as %s in the data directory. Blobs, tags,\n"
         "documents and authors are unchanged. Other nodes now see a new node:\n"
         "tickets, peer lists and bans with the old id no longer refer to it.\n"
-        "You can start the node now.\n",
+        "You can start the node now. If it was a member of a cluster, it has "
+        "to\n"
+        "join again: run `sudo firn cluster join INVITATION` after the "
+        "start.\n",
         old_text, new_text, kept);
     return EXIT_OK;
 }

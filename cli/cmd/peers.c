@@ -543,8 +543,9 @@ static enum err print_connected(const struct cli *c, const json_t *v)
              p.rtt_ms >= 0 ? ", rtt " : "", p.rtt_ms >= 0 ? rtt : "");
     if (peer_clones(v, clones, sizeof clones))
         cli_note(c,
-                 "two nodes have this key, at %s; give one of them a new "
-                 "identity with firnd --new-identity",
+                 "two nodes have this key, at %s; on the copy, run `sudo firn "
+                 "cluster join --new-identity INVITATION`, or outside a "
+                 "cluster `firnd --new-identity`",
                  clones);
     return ERR_OK;
 }

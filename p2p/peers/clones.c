@@ -15,6 +15,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "peers/core_int.h"
 #include "peers/peers_int.h"
 #include "quic/conn.h"
@@ -26,6 +27,16 @@
 
 /* ---- clones of this node ------------------------------------------------*/
 
+/* Records are numbered from the start time of a process, so those of a clone that started later
+ * would hide ours until they expire. */
+static void supersede_records(struct core *c)
+{
+    for (size_t i = 0; i < sizeof c->own / sizeof *c->own; i++)
+        c->own[i].seq = max_u64(c->own[i].seq, c->wall);
+    core_addresses_changed(c);
+    core_links_changed(c);
+}
+
 /* The clone does not answer any more, or another node answers there. */
 static void on_clone_gone(struct peers *p)
 {
@@ -36,6 +47,10 @@ static void on_clone_gone(struct peers *p)
     addr_format(&p->clones.at, at);
     log_info(LOG_PEERS, "the node at %s no longer uses this node's key", at);
     p->clones.seen_ms = 0;
+    if (!p->is_online)
+        return;
+    supersede_records(p->core);
+    peers_step(p, &(struct core_event){.kind = CORE_TICK});
 }
 
 static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
@@ -108,8 +123,9 @@ static void on_clone_found(struct peers *p, const struct addr *at)
     addr_format(at, text);
     log_warn(LOG_PEERS,
              "another node, at %s, has the same key as this one, so peers can "
-             "reach only one of the two. Stop one node, give it a new identity "
-             "with firnd --new-identity, and start it again",
+             "reach only one of the two. On the copy, run `sudo firn cluster "
+             "join --new-identity INVITATION`, or outside a cluster `firnd "
+             "--new-identity`",
              text);
 }
 

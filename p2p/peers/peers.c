@@ -113,8 +113,9 @@ static void log_clones(const struct peer *peer)
     addr_format(&peer->clones.at[1], other);
     log_warn(LOG_PEERS,
              "peer %s: two nodes have this key, at %s and at %s; only one of "
-             "them is connected. Stop one node, give it a new identity with "
-             "firnd --new-identity, and start it again",
+             "them is connected. On the copy, run `sudo firn cluster join "
+             "--new-identity INVITATION`, or outside a cluster `firnd "
+             "--new-identity`",
              id, one, other);
 }
 

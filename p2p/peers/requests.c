@@ -267,9 +267,9 @@ static void end_self(struct add *a)
     }
     addr_format(&cl->at, at);
     snprintf(text, sizeof text,
-             "another node, at %s, has the same key as this one; stop one of "
-             "the two, give it a new identity with firnd --new-identity, and "
-             "start it again",
+             "another node, at %s, has the same key as this one; on the copy, "
+             "run `sudo firn cluster join --new-identity INVITATION`, or "
+             "outside a cluster `firnd --new-identity`",
              at);
     end_add(a, ERR_INVALID, text);
 }

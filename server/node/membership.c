@@ -587,9 +587,8 @@ void cluster_new_prepared(struct node *n, const struct founder_secret *f,
 static void on_joined(const struct join_result *r, void *arg)
 {
     static const struct errmsg is_clone = {
-        "The inviting node has the same key as this one. Stop this node, give "
-        "it a new identity with `firnd --new-identity`, and join with a new "
-        "invitation."};
+        "The inviting node has the same key as this one. Run `sudo firn "
+        "cluster join --new-identity INVITATION` with a new invitation."};
     struct cluster_change *x = arg;
     const struct join_cluster *c = r->cluster;
     const struct errmsg *em = &r->em;

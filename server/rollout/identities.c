@@ -25,7 +25,8 @@ static bool explain_clone(const struct rollouts *r,
     const struct host_report *report =
         host_reports_find(r->cfg.reports, &t->node, CLONE_KEY);
     const struct peers *peers = r->cfg.node->peers;
-    char text[ADDR_TEXT_SIZE];
+    const struct peer *peer = peers != NULL ? peers_get(peers, &t->node) : NULL;
+    char text[ADDR_TEXT_SIZE], linked[ADDR_TEXT_SIZE] = "";
     struct addr at;
 
     if (peers != NULL && peers_running_clone(peers, &t->node, &at))
@@ -35,10 +36,15 @@ static bool explain_clone(const struct rollouts *r,
                        report->value.len);
     else
         return false;
+    if (peer != NULL && peer->state == PEER_CONNECTED)
+        addr_format(&peer->remote, linked);
     err_set(out,
-            "several machines use its identity, one of them at %s; on each "
-            "copy, run `sudo firn cluster join --new-identity INVITATION`",
-            text);
+            "several machines use its identity, at %s and %s; either may be "
+            "the original; on each copy, run `sudo firn cluster join "
+            "--new-identity INVITATION`",
+            text,
+            *linked != '\0' && strcmp(linked, text) != 0 ? linked
+                                                         : "another address");
     return true;
 }
 

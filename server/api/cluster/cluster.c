@@ -191,8 +191,8 @@ static enum err renew_identity(struct daemon *d, struct errmsg *em)
     if (n->cluster.now != NULL && node_is_member(n, &n->key.id) &&
         !node_is_consumer(n, &n->key.id) && !peers_clone(n->peers, &at)) {
         err_set(em, "This node is a full member, and knows of no other machine "
-                    "with its identity. If it is a copy, stop it and run "
-                    "`firnd --new-identity`.");
+                    "with its identity. If it is a copy, stop it, run "
+                    "`firnd --new-identity`, start it, and join again.");
         return ERR_ACCESS;
     }
     d->renew_identity(d);

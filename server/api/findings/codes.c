@@ -5,9 +5,8 @@
     "`firn images copies NAME:VERSION` shows which nodes have a replica, and " \
     "why the others have none."
 #define CLONE                                                                  \
-    "One node is a clone of the other. Stop one, run `firnd --new-identity` "  \
-    "with its settings, and start it again. In a cluster, run `sudo firn "     \
-    "cluster join --new-identity INVITATION` on the copy instead."
+    "One node is a clone of the other. On the copy, run `sudo firn cluster "   \
+    "join --new-identity INVITATION`."
 #define OFFLINE                                                                \
     "`firn nodes` shows when they were last seen. Start them, or remove them " \
     "with `firn cluster remove`."
@@ -92,14 +91,15 @@ const struct finding_code finding_codes[] = {
      "Start or add nodes, free disk space, or lower the number of replicas.",
      .page = "nodes", .scope = SCOPE_IMAGES_READ},
     {"identity_cloned", SEVERITY_CRITICAL, "identity",
-     "Another node has the same identity",
-     "Stop the copy, and give it its own identity.", .cli = CLONE,
-     .command = "firnd --new-identity", .page = "node",
-     .component = "identity"},
+     "Another node has the same identity", "Give the copy its own identity.",
+     .cli = CLONE,
+     .command = "sudo firn cluster join --new-identity INVITATION",
+     .page = "node", .component = "identity"},
     {"peer_cloned", SEVERITY_WARNING, "peers",
-     "Two peers have the same identity",
-     "Stop one, and give it its own identity.", .cli = CLONE,
-     .command = "firnd --new-identity", .page = "nodes"},
+     "Two peers have the same identity", "Give the copy its own identity.",
+     .cli = CLONE,
+     .command = "sudo firn cluster join --new-identity INVITATION",
+     .page = "nodes"},
     {"p2p_failed", SEVERITY_CRITICAL, "p2p",
      "This node cannot use its peer-to-peer port",
      "Free the port, or change p2p.listen.",

@@ -52,6 +52,18 @@ void finding_set(json_t *item, const char *field, const char *fmt, ...)
     va_end(ap);
 }
 
+json_t *finding_set_clone_remedy(const struct findings *f, json_t *item)
+{
+    if (f->stats.job.node->cluster.now != NULL)
+        return item;
+    finding_set(item, "remedy", "Stop the copy, and give it its own identity.");
+    finding_set(item, "command", "firnd --new-identity");
+    finding_set(item, "cli_remedy",
+                "One node is a clone of the other. Stop one, run `firnd "
+                "--new-identity` with its settings, and start it again.");
+    return item;
+}
+
 bool findings_may_show(const struct findings *f, enum scope scope)
 {
     const struct acl_object route = {.kind = ACL_ROUTE, .scope = scope};

@@ -72,6 +72,8 @@ json_t *findings_add(struct findings *f, const char *code, const char *subject,
 /* Replace a string of an item, which may be NULL. */
 void finding_set(json_t *item, const char *field, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* Adapt the remedy for a clone if this node has no cluster that the copy could join. Returns `item`. */
+json_t *finding_set_clone_remedy(const struct findings *f, json_t *item);
 /* Record that a check has found no problem. */
 void findings_pass(struct findings *f, const char *check, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));

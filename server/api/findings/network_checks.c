@@ -253,13 +253,17 @@ void check_peers(struct findings *f)
             name_list_add(&missed, name);
             node_id_hex(&p->id, missed_id);
         }
-        if (!peer_has_clones(p, clock_wall_ms()))
+        /* Only the clones of members are checked again. */
+        if (p->is_member
+                ? !peers_running_clone(n->peers, &p->id, &(struct addr){0})
+                : !peer_has_clones(p, clock_wall_ms()))
             continue;
         addr_format(&p->clones.at[0], at[0]);
         addr_format(&p->clones.at[1], at[1]);
-        findings_add(f, "peer_cloned", name,
-                     "two nodes have the key of %s (%s): at %s and %s", name,
-                     id, at[0], at[1]);
+        finding_set_clone_remedy(
+            f, findings_add(f, "peer_cloned", name,
+                            "two nodes have the key of %s (%s): at %s and %s",
+                            name, id, at[0], at[1]));
     }
     if (known == 0)
         finding_set(

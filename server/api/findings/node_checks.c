@@ -81,12 +81,17 @@ void check_components(struct findings *f)
         return;
     addr_format(&s->clone, at);
     finding_set(
-        findings_add(f, "identity_cloned", at,
-                     "another node, at %s, has the same key as this one", at),
+        finding_set_clone_remedy(
+            f, findings_add(f, "identity_cloned", at,
+                            "another node, at %s, has the same key as this one",
+                            at)),
         "problem",
         "another node, at %s, has the same key; give one of them a new "
-        "identity with firnd --new-identity",
-        at);
+        "identity with %s",
+        at,
+        f->stats.job.node->cluster.now != NULL
+            ? "sudo firn cluster join --new-identity INVITATION"
+            : "firnd --new-identity");
 }
 
 static void check_certificate(struct findings *f, struct http_tls *tls)
@@ -233,6 +238,20 @@ static void check_descriptors(struct findings *f)
         findings_pass(f, "files", "%s", text.text);
 }
 
+/* A failed dial no longer matters once its peer has connected or was removed. */
+static bool is_resolved(const struct node *n, const struct diag_task *t)
+{
+    const struct peer *p;
+
+    if (n->peers == NULL || strcmp(t->name, "peers.dial") != 0)
+        return false;
+    for (size_t it = 0; (p = peers_next(n->peers, &it)) != NULL;)
+        if (p->state != PEER_CONNECTED && *p->last_error != '\0' &&
+            (n->cluster.now == NULL || node_is_member(n, &p->id)))
+            return false;
+    return true;
+}
+
 static void check_tasks(struct findings *f)
 {
     bool has_failed = false;
@@ -241,7 +260,8 @@ static void check_tasks(struct findings *f)
         const struct diag_task *t = &f->stats.tasks[i];
         json_t *item;
 
-        if (!diag_is_recent(t->state.last_error_ms))
+        if (!diag_is_recent(t->state.last_error_ms) ||
+            is_resolved(f->stats.job.node, t))
             continue;
         has_failed = true;
         item = findings_add(

@@ -1,6 +1,7 @@
 // Machines of a cluster that share one identity, and what must not be mistaken for them.
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -36,6 +37,9 @@ async function setUp(t) {
 }
 
 const rolloutOf = (member) => member.api('GET', '/images/web/stable/rollout');
+const cloneFindings = async (node) => (await node.api('GET', '/findings')).items.filter((it) => it.code.endsWith('_cloned'));
+const untilLabelled = (member, name) => until(`${name} has its label`, async () =>
+  (await member.api('GET', '/nodes')).items.find((it) => it.name === name)?.labels.role === 'hv');
 
 describe('clones', { concurrency: true }, () => {
   test('the join of a copy fails, and one command repairs the copy', async (t) => {
@@ -60,12 +64,39 @@ describe('clones', { concurrency: true }, () => {
     await until('the member knows of the clone', async () => (await rolloutOf(member)).counts.failed);
     const releases = [await releaseImage(member, 1), releaseConfig(t, 'second')];
     for (const release of releases) await member.fails(release, code.failed, REPAIR);
+    await until('the reason names both machines', async () => {
+      const [{ reason }] = (await rolloutOf(member)).targets;
+      return [host, copy].every((node) => reason?.includes(node.p2p[0]));
+    });
+    for (const node of [member, host, copy]) {
+      const finding = await until('the clone is a finding', async () => (await cloneFindings(node))[0]);
+      assert.match(`\`${finding.command}\``, REPAIR);
+      assert.doesNotMatch(JSON.stringify(finding), /firnd/);
+    }
 
     await copy.succeed([...joining, '--new-identity']);
     await until('the member knows of the repair', async () => (await rolloutOf(member)).counts.failed === 0);
     for (const release of releases) await member.succeed(release);
     assert.equal(content(), 'second');
     assert.equal((await rolloutOf(member)).counts.done, 2);
+    assert.deepEqual(await cloneFindings(member), []);
+    await untilLabelled(member, 'web2');
+    await until('the topology shows the original', async () =>
+      (await member.api('GET', '/topology')).nodes.find(({ id }) => id === host.id)?.name === 'web1');
+  });
+
+  test('a copy that has run with a new identity before its join reports its labels and replicas', async (t) => {
+    const { member, host, joining } = await setUp(t);
+    await host.succeed(joining);
+    await untilLabelled(member, 'web1');
+    await member.succeed(await releaseImage(member, 1));
+    const dir = await copyData(t, host);
+    assert.match(execFileSync(process.env.FIRND, ['--new-identity', `--data_dir=${dir}`], { encoding: 'utf8' }), /join again/);
+    const copy = await startHost(t, 'web2', dir);
+    await until('the copy has had time to write its entries', async () => await copy.metric('firn_uptime_seconds') > 3);
+    await copy.succeed(joining);
+    await untilLabelled(member, 'web2');
+    await until('both hosts have the image', async () => (await rolloutOf(member)).counts.done === 2);
   });
 
   test('a restart, a new address and a restored backup are no clones', async (t) => {

@@ -68,8 +68,11 @@ describe('reinstalled hosts', { concurrency: true }, () => {
     assert.match((await fresh.succeed(['cluster', 'join', invitation])).err, new RegExp(command));
     const release = await releaseImage(member, 2);
     assert.match((await member.cli([...release, '--timeout', `${2 * DEAD_S}s`])).err, new RegExp(command));
+    const warnsOfDial = async () => (await member.api('GET', '/findings')).items.some((it) => it.subject === 'peers.dial');
+    await until('a dial of the old id has failed', warnsOfDial);
     await member.succeed(command.split(' '));
     await member.succeed(release);
+    assert.equal(await warnsOfDial(), false);
   });
 
   test('the audit log names what only the replaced node had', async (t) => {

@@ -48,6 +48,8 @@ test('two nodes with one key are noticed and named', async (t) => {
     await until('each knows of the other one', async () =>
       (await node.node()).clones[0] === other.p2p[0]);
     contract.checkData('Node', await node.node());
+    const { items } = await node.api('GET', '/findings');
+    assert.equal(items.find((it) => it.code === 'identity_cloned').command, 'firnd --new-identity');
     const ready = await node.call('GET', '/readyz?verbose');
     assert.equal(ready.status, 200);
     assert.match(ready.body.toString(),
