@@ -42,7 +42,8 @@ static const char *const reasons[] = {
     [MEMBER_SILENT] = "does not respond",
     [MEMBER_DOWN] = "is unavailable",
     [MEMBER_MISADDRESSED] = "is not a node, or refuses this host name",
-    [MEMBER_UNVERIFIED] = "cannot be verified with the token",
+    [MEMBER_UNVERIFIED] =
+        "cannot be verified with the token, which may be wrong or revoked",
     [MEMBER_CONSUMER] = "is a consumer",
     [MEMBER_OUTSIDE] = "is not in a cluster",
     [MEMBER_CUT_OFF] = "cannot reach a majority",

@@ -256,7 +256,9 @@ void config_status_select(const struct configuration *c, uint64_t revision,
         snprintf(s->obstacle, sizeof s->obstacle,
                  "%sThe newest revision of %s is %" PRIu64 ", not %" PRIu64 ".",
                  s->earlier == RELEASE_COMPLETED ? "The rollout has completed. "
-                                                 : "",
+                 : config_record_is_undone(&c->stored, revision)
+                     ? "The revision was rolled back. "
+                     : "",
                  c->name, s->revision, revision);
     }
 }
