@@ -72,7 +72,8 @@ static bool matches_below(const char *base, const struct exclude_rule *r,
            wildcard_matches(r->pattern + len + 1, path, floating);
 }
 
-/* A pattern may spell out the folders above the source, but `**` does not stand for them. */
+/* A pattern may spell out the folders above the source, but `**` stands for them only if the pattern
+ * begins as the local path does. */
 static bool matches_source(struct exclude_rule *r, const struct exclude_path *p)
 {
     struct wildcard_mode mode =
@@ -80,6 +81,7 @@ static bool matches_source(struct exclude_rule *r, const struct exclude_path *p)
                                                                 : floating;
     const char *path = p->source + p->name_at;
     bool is_lone_file = !p->is_folder && strchr(path, '/') == NULL;
+    char top[PATH_MAX];
 
     mode.deep_from = is_lone_file || p->name_at == 0 ? 0 : p->name_at + 1;
     if (wildcard_matches(r->pattern, p->source, mode))
@@ -95,8 +97,14 @@ static bool matches_source(struct exclude_rule *r, const struct exclude_path *p)
     if (strncmp(r->pattern, p->source, p->name_at) == 0 &&
         (*p->source != '/' || strcspn(p->source + 1, "/") + 2 < p->name_at))
         return true;
+    /* The pattern is ambiguous. Sending the file could leak it, but nobody means to exclude all files. */
+    snprintf(top, sizeof top, "%.*s", (int)(p->name_at + top_of(p).len),
+             p->source);
+    if (strcmp(strchr(r->pattern, '\0') - 2, "**") == 0 &&
+        wildcard_matches(r->pattern, top, anchored))
+        return false;
     r->needs_parents = true;
-    return false;
+    return true;
 }
 
 static bool pattern_matches(struct exclude_rule *r,

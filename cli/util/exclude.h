@@ -22,8 +22,7 @@ struct exclude_rule {
 
     /* exclude_matches() sets these for --exclude. */
     bool is_used;
-    bool
-        needs_parents; /* it missed a path only because `**` stays inside the source */
+    bool needs_parents; /* it matched only as a local path */
     size_t
         local_prefix; /* bytes of `text` that name folders above the source */
 };

@@ -107,8 +107,8 @@ static void note_unused_patterns(const struct tree_scan *w)
 
         given = r->text;
         if (r->needs_parents)
-            cli_warn("in --exclude %s, ** does not match the folders above the "
-                     "source.",
+            cli_warn("--exclude %s also matches through the folders above the "
+                     "source. --exclude-from ignores those.",
                      given);
         else if (!r->is_used && !r->is_incidental &&
                  (*given == '/' || strncmp(given, "./", 2) == 0))

@@ -31,7 +31,7 @@ TEST(exclude, double_asterisk_stays_inside_the_source)
     const char *patterns[] = {"build/**", "build/**/*.json", "**/build/**",
                               "/build/**", "**build**"};
     const char *parents[] = {"", "/build/", "/ci/build/", "/build/team/",
-                             "build/team/"};
+                             "ci/build/team/"};
 
     for (size_t i = 0; i < COUNT(patterns); i++)
         for (size_t j = 0; j < COUNT(parents); j++) {
@@ -44,6 +44,8 @@ TEST(exclude, a_pattern_may_spell_out_the_local_path)
 {
     CHECK(skips("/srv/web/**/*.key", "/srv/", "web/a/b.key"));
     CHECK(skips("/srv/www/**/*.key", "/srv/www/", "web/a/b.key"));
+    CHECK(skips("/srv/**/*.key", "/srv/", "web/a/b.key"));
+    CHECK(skips("/srv/**/keys/**", "/srv/www/", "web/keys/b"));
     CHECK(skips("src/**/*.key", "src/", "web/a/b.key"));
     CHECK(skips("**/www/web/a", "/srv/www/", "web/a"));
     CHECK(skips("certs/**", "/etc/certs/live/", "b.key"));
