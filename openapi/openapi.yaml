@@ -5502,33 +5502,18 @@ paths:
             example: {name: prometheus, scopes: ["metrics:read"]}
       responses:
         "200":
-          description: With `if_needed`, the token already exists.
+          description: With `if_needed`, the token already exists, and `token` is empty.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {$ref: "#/components/schemas/ClusterAccessChange"}
-              example: {changed: false, cluster: {login_required: true, has_users: true, remote: false, urls: [], nodes: []}}
+              schema: {$ref: "#/components/schemas/NewToken"}
+              example: {name: prometheus, scopes: ["metrics:read"], token: "", changed: false, cluster: {login_required: true, has_users: true, remote: false, urls: [], nodes: []}}
         "201":
           description: The token. This is the only time that its secret is returned.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema:
-                type: object
-                required: [name, scopes, token]
-                properties:
-                  name: {type: string}
-                  scopes: {type: array, items: {$ref: "#/components/schemas/Scope"}}
-                  rules: {$ref: "#/components/schemas/NameRules"}
-                  changed: {type: boolean, description: Only for a token of the cluster.}
-                  cluster: {$ref: "#/components/schemas/ClusterAccess"}
-                  urls: {type: array, items: {type: string}, description: As in `cluster`.}
-                  token:
-                    type: string
-                    description: |
-                      The secret. If the node uses its self-signed certificate, the secret is
-                      followed by a dot and the base64 SHA-256 of the certificate's public key.
-                      Clients may include or omit this suffix. A token of the cluster has none; see `getSession`.
+              schema: {$ref: "#/components/schemas/NewToken"}
               example: {name: prometheus, scopes: ["metrics:read"], token: firn_vZ0Z3p9WqJx7c1kq2mB8rYt5uQ4sD6fG0hJ2kL4mN6p}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -8028,6 +8013,22 @@ components:
         used: {type: [string, "null"], format: date-time, description: When it was last used.}
         cluster: {type: boolean, description: The token belongs to the cluster.}
         anonymous: {type: [boolean, "null"], description: It was created without a login; null if an older version has created it.}
+    NewToken:
+      type: object
+      required: [name, scopes, token]
+      properties:
+        name: {type: string}
+        scopes: {type: array, items: {$ref: "#/components/schemas/Scope"}}
+        rules: {$ref: "#/components/schemas/NameRules"}
+        changed: {type: boolean, description: Only for a token of the cluster.}
+        cluster: {$ref: "#/components/schemas/ClusterAccess"}
+        urls: {type: array, items: {type: string}, description: As in `cluster`.}
+        token:
+          type: string
+          description: |
+            The secret. If the node uses its self-signed certificate, the secret is
+            followed by a dot and the base64 SHA-256 of the certificate's public key.
+            Clients may include or omit this suffix. A token of the cluster has none; see `getSession`.
     TokenAdd:
       type: object
       required: [name, scopes]

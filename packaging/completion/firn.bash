@@ -21,9 +21,9 @@ _firn()
         esac
     done
     case $cmd in
-        send) kind=files; options=" --to --tag --exclude --skip-unreadable --times --checksum --url --node --json --quiet --verbose --help " ;;
-        get) kind=sources; options=" --output --peer --owner --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --delete --max-delete --exclude --dry-run --checksum --keep --url --node --json --quiet --verbose --help " ;;
-        add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
+        send) kind=files; options=" --to --tag --exclude --exclude-from --skip-unreadable --times --checksum --url --node --json --quiet --verbose --help " ;;
+        get) kind=sources; options=" --output --peer --owner --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --delete --max-delete --exclude --exclude-from --dry-run --checksum --keep --url --node --json --quiet --verbose --help " ;;
+        add) kind=files; options=" --tag --exclude --exclude-from --skip-unreadable --times --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
         ls) kind=things; options=" --state --tag --long --why --url --node --json --quiet --verbose --help " ;;
         rm) kind=things; options=" --force --url --node --json --quiet --verbose --help " ;;
         tag) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
@@ -104,17 +104,17 @@ _firn()
         kv\ ls) kind=nothing; options=" --local --url --node --json --quiet --verbose --help " ;;
         kv\ watch) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         kv\ lock) kind=nothing; options=" --ttl --timeout --url --node --json --quiet --verbose --help " ;;
-        publish) kind=files; options=" --message --exclude --links --checksum --sign --expires --if-revision --stages --settle --wait --timeout --tolerate --allow-offline --status --history --rollback --pause --resume --list --delete --forget --url --node --json --quiet --verbose --help " ;;
+        publish) kind=files; options=" --message --exclude --exclude-from --links --checksum --sign --expires --if-revision --stages --settle --wait --timeout --tolerate --allow-offline --status --history --rollback --pause --resume --list --delete --forget --url --node --json --quiet --verbose --help " ;;
         follow) kind=files; options=" --check --exec --health --health-grace --timeout --once --in-place --links --publisher --force --url --node --json --quiet --verbose --help " ;;
         config) kind=config-commands; options=" --url --node --json --quiet --verbose --help " ;;
         config\ ls) kind=nothing; options=" --defaults --shared --url --node --json --quiet --verbose --help " ;;
         config\ set) kind=nothing; options=" --all --label --url --node --json --quiet --verbose --help " ;;
         config\ rm) kind=nothing; options=" --all --label --url --node --json --quiet --verbose --help " ;;
         cluster) kind=cluster-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        cluster\ new) kind=nothing; options=" --reusable --ephemeral --consumer --expires --address --url --node --json --quiet --verbose --help " ;;
-        cluster\ join) kind=nothing; options=" --address --code-file --url --node --json --quiet --verbose --help " ;;
-        cluster\ invite) kind=nothing; options=" --reusable --ephemeral --consumer --expires --address --url --node --json --quiet --verbose --help " ;;
-        cluster\ prepare) kind=files; options=" --name --address --expires --ephemeral --url --node --json --quiet --verbose --help " ;;
+        cluster\ new) kind=nothing; options=" --if-needed --reusable --ephemeral --consumer --replace --expires --address --url --node --json --quiet --verbose --help " ;;
+        cluster\ join) kind=nothing; options=" --address --code-file --new-identity --url --node --json --quiet --verbose --help " ;;
+        cluster\ invite) kind=nothing; options=" --reusable --ephemeral --consumer --replace --expires --address --url --node --json --quiet --verbose --help " ;;
+        cluster\ prepare) kind=files; options=" --name --address --expires --ephemeral --consumer --replace --url --node --json --quiet --verbose --help " ;;
         cluster\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ drain) kind=nothing; options=" --no-wait --status --undo --url --node --json --quiet --verbose --help " ;;
         cluster\ remove) kind=nothing; options=" --drain --keep-invitations --yes --url --node --json --quiet --verbose --help " ;;
@@ -127,22 +127,22 @@ _firn()
         access) kind=nothing; options=" --withdraw --url --node --json --quiet --verbose --help " ;;
         dashboard) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         remote) kind=remote-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        remote\ enable) kind=nothing; options=" --listen --url --node --json --quiet --verbose --help " ;;
-        remote\ status) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        remote\ disable) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        login) kind=nothing; options=" --user --fingerprint --default --url --node --json --quiet --verbose --help " ;;
+        remote\ enable) kind=nothing; options=" --listen --cluster --url --node --json --quiet --verbose --help " ;;
+        remote\ status) kind=nothing; options=" --cluster --url --node --json --quiet --verbose --help " ;;
+        remote\ disable) kind=nothing; options=" --cluster --url --node --json --quiet --verbose --help " ;;
+        login) kind=nothing; options=" --user --fingerprint --default --local-user --url --node --json --quiet --verbose --help " ;;
         logout) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         use) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        passwd) kind=nothing; options=" --role --rule --url --node --json --quiet --verbose --help " ;;
+        passwd) kind=nothing; options=" --role --rule --cluster --url --node --json --quiet --verbose --help " ;;
         user) kind=user-commands; options=" --url --node --json --quiet --verbose --help " ;;
         user\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         user\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         token) kind=token-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        token\ new) kind=nothing; options=" --scope --rule --days --url --node --json --quiet --verbose --help " ;;
+        token\ new) kind=nothing; options=" --scope --rule --days --cluster --if-needed --url --node --json --quiet --verbose --help " ;;
         token\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         token\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         publisher) kind=publisher-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        publisher\ new) kind=files; options=" --url --node --json --quiet --verbose --help " ;;
+        publisher\ new) kind=files; options=" --if-needed --url --node --json --quiet --verbose --help " ;;
         publisher\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         publisher\ refusals) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         node) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -162,6 +162,7 @@ _firn()
         send:--to) kind=nodes ;;
         send:--tag|send:-t) kind=tags ;;
         send:--exclude) kind=files ;;
+        send:--exclude-from) kind=files ;;
         get:--output|get:-o) kind=files ;;
         get:--peer|get:-p) kind=nothing ;;
         get:--owner) kind=nodes ;;
@@ -173,8 +174,10 @@ _firn()
         get:--deadline) kind=nothing ;;
         get:--max-delete) kind=nothing ;;
         get:--exclude) kind=files ;;
+        get:--exclude-from) kind=files ;;
         add:--tag|add:-t) kind=tags ;;
         add:--exclude) kind=files ;;
+        add:--exclude-from) kind=files ;;
         add:--checksum) kind=files ;;
         add:--keyring) kind=files ;;
         add:--header) kind=nothing ;;
@@ -310,6 +313,7 @@ _firn()
         kv\ lock:--timeout) kind=nothing ;;
         publish:--message|publish:-m) kind=nothing ;;
         publish:--exclude) kind=files ;;
+        publish:--exclude-from) kind=files ;;
         publish:--sign) kind=files ;;
         publish:--expires) kind=nothing ;;
         publish:--if-revision) kind=nothing ;;

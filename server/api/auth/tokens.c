@@ -138,10 +138,10 @@ static void reply_cluster_token(struct call *c,
     if (is_new)
         log_info(LOG_HTTP, "token \"%s\" was created for the cluster", t->name);
     reply_json(c, is_new ? 201 : 200,
-               json_merge(json_pack("{s:s, s:o, s:o, s:s*, s:O}", "name",
+               json_merge(json_pack("{s:s, s:o, s:o, s:s, s:O}", "name",
                                     t->name, "scopes", json_scopes(t->scopes),
                                     "rules", json_rules(&t->rules), "token",
-                                    is_new ? change->text : NULL, "urls", urls),
+                                    is_new ? change->text : "", "urls", urls),
                           result));
 }
 

@@ -99,7 +99,7 @@ describe('logins of a cluster', { concurrency: 2, skip: noHost }, () => {
     const login = (await logIn(b)).body.token;
     for (const args of [['remote', 'enable'], ['passwd'], ['token', 'new', 'deploy', '--if-needed']]) {
       const again = JSON.parse(await b.output([...args, '--cluster', '--json'], { input: `${PASSWORD}\n` }));
-      assert.deepEqual([again.changed, again.token], [false, undefined], args.join(' '));
+      assert.deepEqual([again.changed, Boolean(again.token)], [false, false], args.join(' '));
     }
     await b.fails(['token', 'new', 'deploy', '--cluster', '--if-needed', '--scope', 'admin'], code.failed, /other rights/);
     assert.equal(await statusOf(b, login), 200);

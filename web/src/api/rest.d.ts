@@ -43,6 +43,7 @@ declare namespace Rest {
   type RegistrationPut = { "address": string; "ttl_s"?: number | null };
   type ClusterNode = { "id": NodeId; "name": string; "self": boolean; "connected": boolean; "linked": boolean; "address": string | null; "version": string | null; "labels": Record<string, string>; "free_bytes": number | null; "state": MemberState; "last_seen": MemberLastSeen; "role": MemberRole; "consumer"?: MemberConsumer };
   type Token = { "name": string; "scopes": (Scope)[]; "rules"?: NameRules; "created": Time; "expires": string | null; "used": string | null; "cluster"?: boolean; "anonymous"?: boolean | null };
+  type NewToken = { "name": string; "scopes": (Scope)[]; "rules"?: NameRules; "changed"?: boolean; "cluster"?: ClusterAccess; "urls"?: (string)[]; "token": string };
   type TokenAdd = { "name": string; "rules"?: NameRules; "scopes": (unknown)[]; "expires_s"?: number; "cluster"?: boolean; "if_needed"?: boolean };
   type AuditLine = { "id": number; "time": Time; "by"?: string; "name"?: string; "address"?: string; "status"?: number; "method"?: string; "action"?: string; "target"?: string; "object"?: string; "change"?: string; "request"?: string; "reason"?: string; "count"?: number };
   type Rate = number;
