@@ -45,7 +45,10 @@ const addBlob = async (node, bytes = randomBytes(100)) => (await node.addBytes(b
 /** Does an entry of `writer` arrive at `reader` when `dialler` starts a sync? */
 async function arrives(doc, writer, reader, dialler) {
   const entry = await put(writer, doc);
-  await sync(dialler, doc, dialler === writer ? reader : writer);
+  const other = dialler === writer ? reader : writer;
+  // The first request can share a background sync that the other node began before the write.
+  await sync(dialler, doc, other);
+  await sync(dialler, doc, other);
   return hasEntry(reader, doc, entry);
 }
 
