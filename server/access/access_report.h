@@ -1,4 +1,4 @@
-/* What a node reports about its logins. Every member can read it, so it contains no secret.
+/* A node's report on its logins. Every member can read it, so it contains no secret.
  *
  * Thread: the loop. */
 #pragma once

@@ -1,4 +1,4 @@
-/* What a job asks of its release: the stages, their times, and how many hosts may be missing.
+/* The plan of a release: the stages, their times, and how many hosts may be missing.
  *
  * Thread: any; no state. */
 #pragma once

@@ -1,4 +1,4 @@
-/* What hosts report about releases. A node keeps named values in memory, and sends them to the full
+/* The reports of hosts on releases. A node keeps named values in memory, and sends them to the full
  * members. A report therefore needs neither the host's disk nor its wall clock.
  *
  * The leader and the other full members have the reports of all nodes. A consumer has its own, and

@@ -3,7 +3,7 @@
  * A stage admits nodes, not single followers. It admits only nodes that are online; the others get
  * the content after the last stage. A release without stages has only the final decision.
  *
- * Each function takes the targets that release_mark() has accepted. Those of one node are adjacent.
+ * Each function takes the targets that release_mark() has accepted. A node's targets are adjacent.
  *
  * Thread: any; no state, no I/O and no clock. */
 #pragma once

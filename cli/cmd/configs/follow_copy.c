@@ -18,7 +18,7 @@
 
 enum {
     CHUNK_BYTES = 65536,
-    /* What a return needs beyond the content: partly used blocks, folders and records. */
+    /* The space for a return, beyond the content: partly used blocks, folders and records. */
     SPARE_ENTRY_BYTES = 6144,
     SPARE_BYTES = 131072,
 };

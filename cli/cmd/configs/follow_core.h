@@ -58,7 +58,7 @@ struct follow_offer {
 /* A blame is proven if the service works again after the return. */
 enum follow_proof { FOLLOW_UNDECIDED, FOLLOW_PROVEN, FOLLOW_UNPROVEN };
 
-/* What the follower stores about the content at the path. */
+/* The follower's stored record of the content at the path. */
 struct follow_content {
     struct follow_revision revision;
     bool needs_exec;
