@@ -3,13 +3,17 @@
  *
  * A round reads the inventory page by page. For each page, it asks the other members in the order of
  * their ranks what they keep. If the node is draining, it then offers the rest to them in the same
- * order. Rounds are repeated during a drain, and keep no state, so a drain survives any restart. */
+ * order. Both steps are repeated for tags that need another name.
+ * Rounds are repeated during a drain, and keep no state, so a drain survives any restart. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/loop.h"
+#include "base/text.h"
 #include "documents/documents.h"
 #include "images/drain.h"
 #include "server/holds/holds_int.h"
@@ -23,6 +27,7 @@
 #define ANNOUNCEMENT_MS 10000
 /* If content is copied or lost in any case, the search for further holders ends after so many members. */
 #define ASKED_MAX 16
+#define RENAMES_MAX 2 /* see rename_tag() */
 
 /* A request for the losses. */
 struct asker {
@@ -38,7 +43,8 @@ struct handover_item {
     bool is_open;  /* the next member is asked about it */
     bool is_asked; /* it is part of the running request */
     bool is_safe;
-    bool is_fixed; /* no member can take it, so its state stays */
+    bool is_fixed;     /* no member can take it, so its state stays */
+    bool has_conflict; /* a member uses the tag for other content */
 };
 
 struct handover_round {
@@ -54,7 +60,8 @@ struct handover_round {
     struct handover_item *page;
     size_t page_len, page_cap;
     enum drain_request phase;
-    size_t member; /* who is being asked */
+    unsigned renames; /* of the tags that are still open */
+    size_t member;    /* who is being asked */
     size_t next; /* the first candidate that this member was not asked about */
 };
 
@@ -294,6 +301,11 @@ static void note_answer(struct handover_round *r, struct handover_item *c,
                      ? ANSWER_FETCHING
                      : ANSWER_FAILED;
     c->is_open = !c->is_safe && answer != ANSWER_FETCHING;
+    c->has_conflict |= answer == ANSWER_CONFLICT;
+    if (r->renames > 0 && r->phase == DRAIN_TAKE && answer == ANSWER_FETCHING)
+        log_info(LOG_STORE,
+                 "other members use the tag %s; handing it over as %s",
+                 c->loss.name, c->reason.name);
     r->losses.copied_bytes = loss_sum(r->losses.copied_bytes, copied);
     /* In a drain, DRAIN_TAKE decides about the missing content. */
     if (c->is_fixed || (answer == ANSWER_MISSING && r->is_draining))
@@ -379,6 +391,50 @@ static void end_page(struct handover_round *r)
         read_page(r);
 }
 
+/* TAG becomes TAG.from-NODE, and then TAG.from-NODE.HASH, because an earlier member may have had this
+ * node's name. Each round derives the same names, and so finds what it has handed over. */
+static void rename_tag(const struct handover_round *r, struct handover_item *c)
+{
+    const struct node *n = r->holds->cfg.node;
+    const char *node = node_name_of(n, &n->key.id);
+    char id[NODE_ID_SHORT_SIZE], hash[HASH_SHORT_SIZE];
+    char suffix[sizeof ".from-." + NODE_NAME_MAX + HASH_SHORT_SIZE];
+    char *name = c->reason.name;
+
+    _Static_assert(sizeof suffix < sizeof c->reason.name,
+                   "a part of the tag remains");
+    node_id_short(&n->key.id, id);
+    hash_format_short(&c->reason.hash, hash);
+    snprintf(suffix, sizeof suffix, ".from-%s%s%s", *node != '\0' ? node : id,
+             r->renames > 1 ? "." : "", r->renames > 1 ? hash : "");
+    utf8_copy_text(name, sizeof c->reason.name - strlen(suffix), c->loss.name,
+                   strlen(c->loss.name));
+    memcpy(name + strlen(name), suffix, strlen(suffix) + 1);
+}
+
+/* Leave only the users' tags open that a conflict has held back, and rename them. Returns false if
+ * there is none. */
+static bool reopen_conflicts(struct handover_round *r)
+{
+    bool has_open = false;
+
+    if (r->renames++ == RENAMES_MAX)
+        return false;
+    for (size_t i = 0; i < r->page_len; i++) {
+        struct handover_item *c = &r->page[i];
+
+        c->is_open &= c->has_conflict && c->loss.kind == HOLD_TAG;
+        if (!c->is_open)
+            continue;
+        rename_tag(r, c);
+        c->has_conflict = false;
+        if (!c->is_fixed)
+            c->loss.state = LOSS_NO_NODE;
+        has_open = true;
+    }
+    return has_open;
+}
+
 static bool has_asked_enough(const struct handover_round *r)
 {
     return r->member == r->members_len ||
@@ -394,11 +450,14 @@ static void ask_next(struct handover_round *r)
 
     while (e == ERR_NOT_FOUND && !h->is_stopping) {
         if (has_asked_enough(r)) {
-            if (r->phase == DRAIN_TAKE || !r->is_draining) {
+            if (r->phase == DRAIN_ASK_HELD && r->is_draining) {
+                r->phase = DRAIN_TAKE;
+            } else if (reopen_conflicts(r)) {
+                r->phase = DRAIN_ASK_HELD;
+            } else {
                 end_page(r);
                 return;
             }
-            r->phase = DRAIN_TAKE;
             r->member = 0;
             continue;
         }
@@ -428,6 +487,7 @@ static void on_page(enum err e, const struct store_reason *at, size_t len,
     if (r->holds->is_stopping)
         e = ERR_CLOSED;
     r->page_len = r->member = r->next = 0;
+    r->renames = 0;
     r->phase = DRAIN_ASK_HELD;
     for (size_t i = 0; e == ERR_OK && i < len; i++)
         e = add_candidate(r, &at[i]);

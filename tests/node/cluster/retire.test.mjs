@@ -89,14 +89,31 @@ describe('a member is retired', { concurrency: 3 }, () => {
     assert.equal((await holdsOf(a, pinned.hash))[0][0], 'cache');
   });
 
+  test('a tag that the successor uses for older content is handed over under another name', async (t) => {
+    const [a, b] = await startCluster(t, { a: [], b: [] });
+    const long = '\u00e9'.repeat(127);
+    const add = async (node, tag) => (await node.addBytes(Buffer.from(`${tag} of ${node.id}`), { tag })).hash;
+    const expected = {};
+    for (const tag of ['nightly', 'weekly', 'weekly.from-b', long]) expected[tag] = await add(a, tag);
+    expected.unique = await add(b, 'unique');
+    expected['nightly.from-b'] = await add(b, 'nightly');
+    expected[`${long.slice(0, 124)}.from-b`] = await add(b, long);
+    const weekly = await add(b, 'weekly');
+    expected[`weekly.from-b.${weekly.slice(0, 10)}`] = weekly;
+    await untilLosses(a, b, ['nightly', 'unique', 'weekly', long].map((tag) => `tag ${tag} copying`));
+
+    await a.succeed(['cluster', 'remove', '--drain', 'b']);
+    await b.stop();
+    assert.deepEqual(Object.fromEntries((await a.api('GET', '/tags')).items.map((it) => [it.name, it.hash])), expected);
+    assert.equal(await a.output(['get', 'nightly.from-b', '-o', '-']), `nightly of ${b.id}`);
+  });
+
   test('what cannot be copied is named, and prevents the removal', async (t) => {
     const dir = tempDir(t);
     const [a] = await startCluster(t, { a: ['--store.quota=2MiB'] });
     const [b] = await startNodes(t, ['b'], { discovery: ['exchange'] });
     await b.succeed(['docs', 'set', 'metadata', 'before', 'the join']);
     await admit(a, b);
-    await a.addBytes(Buffer.from('of a'), { tag: 'shared' });
-    await b.addBytes(Buffer.from('of b'), { tag: 'shared' });
     const outdated = await b.addBytes(Buffer.from('outdated'), { tag: 'moved' });
     await a.addBytes(Buffer.from('current'), { tag: 'moved' });
     await b.addBytes(randomBytes(3 << 20), { tag: 'large' });
@@ -113,7 +130,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     await until('the member is back', async () => (await drainOf(a, b)).inventory === 'complete');
 
     const failed = await a.fails(['cluster', 'remove', '--drain', 'b'], code.failed, /The drain of b cannot finish/);
-    for (const line of [/image precious:1 .*only copy is damaged/, /tag large .*no space/, /tag shared .*other content/,
+    for (const line of [/image precious:1 .*only copy is damaged/, /tag large .*no space/,
       /document private \(1 value, .*no other member has joined this document/]) assert.match(failed.err, line);
     assert.equal(await a.output(['get', 'moved', '-o', '-']), 'current');
     assert.deepEqual((await holdsOf(a, outdated.hash))[0].slice(0, 2), ['file', 'moved']);
@@ -123,8 +140,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     await b.freeze(false);
     const { loss } = await b.api('DELETE', '/cluster?report=true&stay_closed=true');
     assert.deepEqual(summary(loss).map((line) => line.replace(/-\w+/, '')), ['document metadata not_shared',
-      'document private not_shared', 'folder album damaged', 'image precious:1 damaged', 'tag large no_space',
-      'tag shared conflict']);
+      'document private not_shared', 'folder album damaged', 'image precious:1 damaged', 'tag large no_space']);
 
     const reader = await a.newToken('reader', 'images:read');
     await setPassword(a);
