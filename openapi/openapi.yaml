@@ -2167,6 +2167,10 @@ paths:
           in: query
           description: Report what would be deleted, and delete nothing.
           schema: {type: boolean}
+        - name: delete_unsigned
+          in: query
+          description: Also delete the old versions that this node refuses because they have no signature. Otherwise they stay with the reason `unsigned`.
+          schema: {type: boolean}
       responses:
         "200":
           description: All versions, from the lowest to the highest.
@@ -2201,7 +2205,7 @@ paths:
                         reasons:
                           type: array
                           description: Why the version stays. `signed` means that `last` or `latest` applies among the signed versions.
-                          items: {type: string, enum: [last, latest, signed, channel, previous, in_use, overlay, preload]}
+                          items: {type: string, enum: [last, latest, signed, channel, previous, in_use, overlay, preload, unsigned]}
                         previous_of:
                           type: array
                           description: The channels whose previous version this is.

@@ -56,7 +56,7 @@ _firn()
         images\ pin) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ unpin) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ rm) kind=images; options=" --hash --force --url --node --json --quiet --verbose --help " ;;
-        images\ keep) kind=images; options=" --last --dry-run --url --node --json --quiet --verbose --help " ;;
+        images\ keep) kind=images; options=" --last --delete-unsigned --dry-run --url --node --json --quiet --verbose --help " ;;
         mount) kind=files; options=" --layout --owner --group --allow-other --timeout --url --node --json --quiet --verbose --help " ;;
         transfers) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         watch) kind=transfers; options=" --url --node --json --quiet --verbose --help " ;;

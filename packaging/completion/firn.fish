@@ -261,6 +261,7 @@ complete -c firn -n '__firn_in images rm' -l force -s f -d 'also unregister the 
 complete -c firn -n '__firn_in images rm' -a '(__firn_ask images)'
 complete -c firn -n '__firn_at images ' -a keep -d 'delete old versions that are not in use'
 complete -c firn -n '__firn_in images keep' -l last -x -d 'keep the N highest versions'
+complete -c firn -n '__firn_in images keep' -l delete-unsigned -d 'also delete old versions refused as unsigned'
 complete -c firn -n '__firn_in images keep' -l dry-run -s n -d 'show the result, and delete nothing'
 complete -c firn -n '__firn_in images keep' -a '(__firn_ask images)'
 complete -c firn -n '__firn_at ' -a mount -d 'show the images as read-only files'

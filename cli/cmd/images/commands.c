@@ -144,6 +144,8 @@ static const struct opt copies_options[] = {
 
 static const struct opt keep_options[] = {
     {"last", 0, "N", OPT_NOTHING, "keep the N highest versions"},
+    {"delete-unsigned", 0, NULL, OPT_NOTHING,
+     "also delete old versions refused as unsigned"},
     {"dry-run", 'n', NULL, OPT_NOTHING, "show the result, and delete nothing"},
     {0},
 };

@@ -143,6 +143,29 @@ static void warn_about_unreported(const json_t *response)
     }
 }
 
+static void warn_about_unsigned(const json_t *response)
+{
+    const json_t *item, *first = NULL;
+    size_t i, count = 0;
+    char more[32] = "";
+
+    json_array_foreach(json_object_get(response, "items"), i, item)
+    {
+        const char *reason = json_string_value(
+            json_array_get(json_object_get(item, "reasons"), 0));
+
+        if (reason != NULL && strcmp(reason, "unsigned") == 0 && count++ == 0)
+            first = item;
+    }
+    if (count > 1)
+        snprintf(more, sizeof more, " and %zu more", count - 1);
+    if (count > 0)
+        cli_warn("Old unsigned versions stay, because other nodes may accept "
+                 "them: %s:%s%s. To delete them on all nodes, add "
+                 "--delete-unsigned.",
+                 api_str(first, "name"), api_str(first, "version"), more);
+}
+
 static enum err read_args(const struct opts *o, struct image_ref *ref,
                           unsigned *last, struct errmsg *em)
 {
@@ -159,9 +182,10 @@ static enum err read_args(const struct opts *o, struct image_ref *ref,
     return ERR_INVALID;
 }
 
-static enum err delete_old(struct cli *c, const char *name, unsigned last,
-                           bool is_dry_run, struct errmsg *em)
+static enum err delete_old(struct cli *c, const struct opts *o,
+                           const char *name, unsigned last, struct errmsg *em)
 {
+    bool is_dry_run = opts_has(o, "dry-run");
     json_auto_t *response = NULL;
     char number[16];
     path_auto_t p = {0};
@@ -172,12 +196,16 @@ static enum err delete_old(struct cli *c, const char *name, unsigned last,
     path_segment(&p, name);
     path_query(&p, "keep_last", number);
     path_query(&p, "dry_run", is_dry_run ? "true" : NULL);
+    path_query(&p, "delete_unsigned",
+               opts_has(o, "delete-unsigned") ? "true" : NULL);
     e = api_call_slow(c, "DELETE", path_text(&p), NULL, &response, em);
     if (e == ERR_OK)
         e = c->json ? cli_print_json(response)
                     : print_versions(c, response, last, is_dry_run);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         warn_about_unreported(response);
+        warn_about_unsigned(response);
+    }
     return e;
 }
 
@@ -193,6 +221,6 @@ enum err cmd_images_keep(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = image_check_usage(image, em);
     if (e == ERR_OK)
-        e = delete_old(c, ref.name, last, opts_has(o, "dry-run"), em);
+        e = delete_old(c, o, ref.name, last, em);
     return cli_result(e, em, "images keep %s", opts_arg(o, 0));
 }

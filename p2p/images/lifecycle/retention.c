@@ -124,6 +124,7 @@ static unsigned find_reasons(const struct retention_rule *rule,
 {
     struct catalogue *c = rule->survey->catalogue;
     const struct image *content;
+    bool has_unsigned = false;
     unsigned reasons = 0;
 
     if (is_among_last(rule, im))
@@ -142,7 +143,11 @@ static unsigned find_reasons(const struct retention_rule *rule,
             reasons |= 1u << RETAIN_IN_USE;
         if (has_overlay(rule, content))
             reasons |= 1u << RETAIN_OVERLAY;
+        has_unsigned |= content->signatures_len == 0;
     }
+    if (reasons == 0 && im->refusal != NULL && has_unsigned &&
+        !rule->deletes_unsigned)
+        reasons = 1u << RETAIN_UNSIGNED;
     return reasons;
 }
 

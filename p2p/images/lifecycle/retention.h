@@ -3,6 +3,7 @@
  * A version that this node refuses (catalogue.h) is judged too, but it displaces no other version.
  * After the rotation of a key, the old versions are therefore deleted like any others. A version
  * that was signed with a key that this node does not trust yet stays while it is among the highest.
+ * A refused version without any signature stays, because nodes that verify nothing may rely on it.
  *
  * Thread: the loop. */
 #pragma once
@@ -22,6 +23,7 @@ enum retention_reason {
     RETAIN_IN_USE,
     RETAIN_OVERLAY,
     RETAIN_PRELOAD, /* set by the caller, which knows the rollouts */
+    RETAIN_UNSIGNED, /* refused and unsigned; set only if the rule has no other reason */
     RETAIN_REASON_COUNT
 };
 
@@ -39,6 +41,7 @@ struct retention_rule {
     uint64_t last; /* the number of highest versions to keep; at least 1 */
     const struct previous_target *previous;
     size_t previous_len;
+    bool deletes_unsigned; /* disables RETAIN_UNSIGNED */
 };
 
 struct retention_verdict {

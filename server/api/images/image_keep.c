@@ -32,7 +32,7 @@ struct keep_job {
     struct http_job job;
     char name[IMAGE_NAME_SIZE];
     uint64_t last;
-    bool is_dry_run;
+    bool is_dry_run, deletes_unsigned;
     /* ---- */
     struct retention_verdict verdict; /* the latest one */
     json_t *items, *unreported;
@@ -50,7 +50,8 @@ static json_t *json_reasons(unsigned reasons)
         [RETAIN_LAST] = "last",         [RETAIN_LATEST] = "latest",
         [RETAIN_SIGNED] = "signed",     [RETAIN_CHANNEL] = "channel",
         [RETAIN_PREVIOUS] = "previous", [RETAIN_IN_USE] = "in_use",
-        [RETAIN_OVERLAY] = "overlay",   [RETAIN_PRELOAD] = "preload"};
+        [RETAIN_OVERLAY] = "overlay",   [RETAIN_PRELOAD] = "preload",
+        [RETAIN_UNSIGNED] = "unsigned"};
     json_t *all = json_array();
 
     for (unsigned i = 0; i < RETAIN_REASON_COUNT; i++)
@@ -195,7 +196,8 @@ static bool judge_next(struct keep_job *k)
                                  .name = k->name,
                                  .last = k->last,
                                  .previous = k->previous,
-                                 .previous_len = k->previous_len},
+                                 .previous_len = k->previous_len,
+                                 .deletes_unsigned = k->deletes_unsigned},
         &k->verdict);
 }
 
@@ -356,7 +358,8 @@ void handle_image_keep(struct call *c)
     struct keep_job *k = call_job(c, sizeof *k, keep_run, keep_release);
 
     if (k == NULL || !image_check_name(c, "?name", c->args[0]) ||
-        !read_last(c, &k->last) || !read_flag(c, "dry_run", &k->is_dry_run))
+        !read_last(c, &k->last) || !read_flag(c, "dry_run", &k->is_dry_run) ||
+        !read_flag(c, "delete_unsigned", &k->deletes_unsigned))
         return;
     snprintf(k->name, sizeof k->name, "%s", c->args[0]);
     call_run_any(c, reply_kept);

@@ -178,6 +178,23 @@ describe('signed versions', { concurrency: 3 }, () => {
     assert.equal(await statusOf(node, '/images/debian/2/disk'), 404, 'the lease ends with the key');
   });
 
+  test('`keep` deletes the unsigned versions that the node refuses only on request', async (t) => {
+    const [ci, dir] = [newPublisher(t), tempDir(t)];
+    const before = await Firnd.start(t, { dir, cluster: 'lab' });
+    for (const version of [1, 2, 5]) await before.addImage(`os:${version}`, 1000);
+    for (const version of [3, 4]) await addSigned(t, before, `os:${version}`, ci, 1000);
+    await before.stop();
+
+    const node = await Firnd.start(t, { dir, cluster: 'lab', args: trusting(ci.entry()) });
+    const keep = (...flags) => node.succeed(['images', 'keep', 'os', '--last', '1', ...flags]);
+    assert.match((await keep('--dry-run')).out, /^os:2\tkeep\tunsigned; refused by this node$/m);
+    const { out, err } = await keep('-q');
+    assert.equal(out, 'os:3\n');
+    assert.match(err, /os:1 and 1 more.*--delete-unsigned/);
+    assert.equal((await keep('-q', '--delete-unsigned')).out, 'os:1\nos:2\n');
+    await refuses(node, ['os:5']);
+  });
+
   test('after a rotation, overlays keep their bases, and `keep` deletes the other old versions', async (t) => {
     const [former, current, future] = ['former', 'current', 'future'].map((label) => newPublisher(t, label));
     const dir = tempDir(t);
