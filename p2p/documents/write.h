@@ -61,7 +61,7 @@ struct doc_write {
     /* Runs on the thread of the database. `present` is NULL if the key has no value. */
     bool (*test)(const struct doc_etag *present, const void *arg);
     const void *test_arg;
-    /* With DOC_IF_MATCH, as the only write of its call: date the entry directly after `version`, so
+    /* As the only write of its call: date the entry directly after `version`, so
      * that it overrides no later write that has yet to arrive. */
     bool is_backdated;
     bool may_remove; /* longer keys too */

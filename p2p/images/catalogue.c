@@ -1535,6 +1535,20 @@ static enum err find_written(struct catalogue_change *x, bool is_signed,
     return ERR_OK;
 }
 
+/* An edit must yield to a deletion that this node has missed, so it is dated just after the entry
+ * that it changes. Of two concurrent edits, the later one should still win. The distance is therefore
+ * the square root of the entry's age in microseconds: 1 ms after a second, 0.3 s after a day. */
+static void backdate_edit(struct doc_write *w, uint64_t entry_us)
+{
+    uint64_t now_us = clock_wall_ms() * 1000, root = 0;
+
+    for (uint64_t bit = 1u << 31; bit > 0 && now_us > entry_us; bit >>= 1)
+        if ((root | bit) * (root | bit) <= now_us - entry_us)
+            root |= bit;
+    w->is_backdated = true;
+    w->version.timestamp = entry_us + root;
+}
+
 static enum err prepare_put(struct catalogue_change *x)
 {
     json_t *patch = json_loads(x->json != NULL ? x->json : "", 0, NULL);
@@ -1542,6 +1556,7 @@ static enum err prepare_put(struct catalogue_change *x)
     const struct image_channel *channel =
         catalogue_get_channel(x->c, x->name, x->version);
     const struct image *im = NULL;
+    bool is_edit = json_object_get(patch, "added") == NULL;
     enum err e =
         find_written(x, json_object_get(patch, "signature") != NULL, &im);
 
@@ -1561,6 +1576,10 @@ static enum err prepare_put(struct catalogue_change *x)
     snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", x->name, x->version, hash);
     if (e == ERR_OK)
         add_write(x, key, x->json);
+    if (e == ERR_OK && im != NULL && is_edit && !x->c->is_guarded)
+        backdate_edit(
+            &x->writes[0],
+            LIST_ENTRY(im, const struct catalogue_record, image)->timestamp_us);
     return e;
 }
 

@@ -246,6 +246,30 @@ describe('signed versions', { concurrency: 3 }, () => {
       });
   });
 
+  for (const [release, { firnd: program, skip }] of [['this version', {}], ['0.5.0', releasedPrograms('0.5.0')]])
+    test(`only adding a version undoes its missed removal by a node of ${release}`, { skip }, async (t) => {
+      const [remover, editor] = await startWithSecret(t, { program }, 'editor');
+      const refs = ['added:1', 'copied:1', 'labelled:1', 'signed:1'];
+      const { path } = newDisk(t);
+      await editor.connect(remover.peer);
+      for (const ref of refs) await remover.succeed(['images', 'add', ref, path]);
+      await lists(editor, refs);
+      await editor.stop();
+      for (const ref of refs) await remover.succeed(['images', 'rm', ref]);
+      await remover.stop();
+      await editor.restart({ samePort: true });
+      await editor.api('PUT', '/images/copied/1/placement', { json: { replicas: 2 } });
+      for (const os of ['linux', 'bsd']) await editor.api('PATCH', '/images/labelled/1', { json: { labels: { os } } });
+      await editor.succeed(['images', 'sign', 'signed:1', '--sign', newPublisher(t).file]);
+      await editor.succeed(['images', 'add', 'added:1', path]);
+      await remover.restart({ samePort: true });
+      await editor.connect(remover.peer);
+      for (const node of [editor, remover]) await lists(node, ['added:1']);
+      await editor.succeed(['images', 'add', 'signed:1', path]);
+      await editor.api('PATCH', '/images/signed/1', { json: { os: 'linux' } });
+      await until('the edit has arrived', async () => (await listed(remover))[1]?.os === 'linux');
+    });
+
   test('the restoration of a signature undoes neither a withdrawal nor a deletion', async (t) => {
     const ci = newPublisher(t);
     const [signer, editor] = await startWithSecret(t, 'signer', 'editor');
