@@ -271,6 +271,30 @@ static bool is_member(const struct node_id *id, void *arg)
     return get_member(id, &(struct survey_member){0}, arg);
 }
 
+static bool is_node_online(const struct node_id *id, void *arg)
+{
+    return node_is_online(((struct daemon *)arg)->node, id);
+}
+
+static void on_base_leased(enum err e, void *arg)
+{
+    if (e != ERR_OK)
+        log_warn(LOG_IMAGES, "cannot keep the base of a deleted overlay: %s",
+                 err_text(e));
+}
+
+/* The lease keeps the base readable for a day, and a VM that uses the moved file renews it. */
+static void lease_base(const struct registered_overlay *r, void *arg)
+{
+    struct leases *l = ((struct daemon *)arg)->leases;
+    struct disk_address a = {.has_hash = !r->is_by_name, .hash = r->hash};
+
+    memcpy(a.name, r->name, sizeof a.name);
+    memcpy(a.version, r->version, sizeof a.version);
+    if (l != NULL)
+        on_base_leased(leases_acquire(l, &a, on_base_leased, NULL), NULL);
+}
+
 /* Other content under the same name would corrupt the disk of an overlay that has no hash. */
 static bool is_version_reserved(const char *name, const char *version,
                                 const struct hash *hash, void *arg)
@@ -445,6 +469,8 @@ static enum err open_disks(struct daemon *d)
                                                .data_dir = d->node->data_dir,
                                                .self = d->node->key.id,
                                                .is_member = is_member,
+                                               .is_online = is_node_online,
+                                               .may_have_moved = lease_base,
                                                .changed = on_overlays_changed,
                                                .arg = d},
                      &d->overlays);

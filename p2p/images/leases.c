@@ -503,7 +503,9 @@ static bool is_in_use(const struct leases *l, const struct hash *hash)
             hash_equal(&lease->address.hash, hash))
             return true;
     return next_overlay(l,
-                        (struct overlay_filter){.hash = hash, .is_own = true},
+                        (struct overlay_filter){.hash = hash,
+                                                .is_own = true,
+                                                .needs_local_copy = true},
                         &(size_t){0}) != NULL;
 }
 

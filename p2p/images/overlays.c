@@ -354,8 +354,7 @@ static void *run_check(void *arg)
 {
     struct overlay_check *check = arg;
 
-    overlay_files_check(check->inotify, check->files, check->len,
-                        clock_mono_ms());
+    overlay_files_check(check->inotify, check->files, check->len);
     release_check(check);
     return NULL;
 }
@@ -403,10 +402,8 @@ static void apply_result(struct overlays *o, struct own_overlay *v,
     bool is_visible = f->presence != OVERLAY_HIDDEN;
 
     v->file = f->file;
-    /* The sooner a check ends the doubt after a read, the more deletions are proved. */
-    if (v->file.is_read_recent)
-        o->check_due_ms = min_u64(o->check_due_ms,
-                                  loop_now_ms(o->cfg.loop) + OVERLAY_MOVE_MS);
+    if (f->may_have_moved && !v->r.is_ended)
+        o->cfg.may_have_moved(&v->r, o->cfg.arg);
     if (v->is_displaced)
         return;
     v->is_checked = true;
@@ -701,6 +698,24 @@ static bool matches(const struct overlay_filter *f,
            (f->hash == NULL || hash_equal(f->hash, &r->hash));
 }
 
+static bool yields_local_copy(const struct overlays *o,
+                              const struct own_overlay *v)
+{
+    const struct catalogue *c = o->cfg.catalogue;
+    const struct catalogue_record *copy = NULL;
+    const struct image *im;
+
+    if (v->r.is_visible || !v->file.may_be_elsewhere || c->is_guarded)
+        return false;
+    im = catalogue_entry(c, v->r.name, v->r.version, &v->r.hash);
+    while (im != NULL && (copy = catalogue_next_copy(c, im, copy)) != NULL)
+        if (!node_id_equal(&copy->node, &o->cfg.self) &&
+            !docs_is_consumer(c->cfg.docs, &copy->node) &&
+            o->cfg.is_online(&copy->node, o->cfg.arg))
+            return true;
+    return false;
+}
+
 /* `*it` is a position in `own`, or `len` plus a position in the catalogue's index. */
 const struct registered_overlay *overlays_next(const struct overlays *o,
                                                const struct overlay_filter *f,
@@ -713,7 +728,8 @@ const struct registered_overlay *overlays_next(const struct overlays *o,
         const struct own_overlay *v = &o->own[(*it)++];
 
         if ((!v->r.is_ended || (v->is_stranded && f->includes_stranded)) &&
-            matches(f, &v->r))
+            matches(f, &v->r) &&
+            !(f->needs_local_copy && yields_local_copy(o, v)))
             return &v->r;
     }
     if (f->is_own || (f->is_trusted && c->is_guarded))

@@ -65,6 +65,9 @@ struct overlays_config {
     const char *data_dir;
     struct node_id self;
     bool (*is_member)(const struct node_id *node, void *arg);
+    bool (*is_online)(const struct node_id *node, void *arg);
+    /* The file was deleted, perhaps by a move to another file system. */
+    void (*may_have_moved)(const struct registered_overlay *r, void *arg);
     void (*changed)(void *arg); /* a registration of this node began or ended */
     void *arg;
 };
@@ -88,6 +91,8 @@ struct overlay_filter {
     bool is_trusted;
     /* Include the ended registrations of this demoted node that still count on the members. */
     bool includes_stranded;
+    /* Skip those of this node whose file is missing, if another online node has a replica of the base. */
+    bool needs_local_copy;
 };
 
 /* Iterate over the registrations that count, those of this node first. Start with *it = 0. Returns

@@ -83,7 +83,8 @@ static bool has_kind(const struct hold_listing *l, enum hold_kind kind)
 static void add_disks(struct hold_listing *l)
 {
     const struct holds_config *cfg = &l->holds->cfg;
-    const struct overlay_filter f = {.hash = &l->hash};
+    const struct overlay_filter f = {.hash = &l->hash,
+                                     .needs_local_copy = true};
     const struct registered_overlay *r;
     const struct disk_address *a;
     struct use_report use;

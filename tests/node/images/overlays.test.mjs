@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { promisify } from 'node:util';
@@ -161,6 +161,36 @@ describe('registered overlays', { concurrency: 4 }, () => {
     assert.match(await keep(node), /^base:1\tkept/);
     await node.succeed(['images', 'overlay', '--register', 'base:1', moved]);
     await sees(node, [file, moved].sort());
+  });
+
+  test('an overlay that is read and deleted releases its version, whose bytes stay in case of a move', { skip: noQemu }, async (t) => {
+    const { nodes: [a, b], hash } = await startLab(t, 'ab');
+    const dir = folder(t);
+    const [file, moved] = [join(dir, 'vm.qcow2'), join(folder(t), 'vm.qcow2')];
+    await b.succeed(['images', 'overlay', 'base:1', file]);
+    await sees(a, [file]);
+    copyFileSync(file, moved);
+    rmSync(dir, { recursive: true });
+    await sees(a, []);
+    assert.match(await keep(a), /^base:1\tdeleted/);
+    await until('a lease keeps the blob', async () =>
+      (await a.api('GET', '/tags')).items.some((tag) => tag.name === `image-lease:${hash}`));
+    await qemuImg('convert', '-O', 'raw', moved, `${moved}.raw`);
+    assert.ok(BASE.equals(readFileSync(`${moved}.raw`)));
+  });
+
+  test('a missing overlay holds the local copy only while no replica is online', async (t) => {
+    const { nodes: [a, b], hash } = await startLab(t, 'ab');
+    const file = join(folder(t), 'vm.qcow2');
+    const isHeld = async () => (await b.output(['ls', '--why', hash])).includes(file);
+    await b.succeed(['images', 'overlay', 'base:1', file]);
+    await b.api('GET', '/images/base/1/content');
+    await until('the overlay holds the copy', isHeld);
+    renameSync(file, join(folder(t), 'vm.qcow2'));
+    await until('the copy can be evicted', async () => !await isHeld());
+    await sees(a, [file]);
+    await a.stop();
+    await until('the only copy is held', isHeld);
   });
 
   test('--register checks a backing file in the mount', { skip: noQemu }, async (t) => {
