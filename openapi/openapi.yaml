@@ -9502,6 +9502,7 @@ components:
         host: {type: [string, "null"], description: "The host of the file, as the client named it."}
         path: {type: [string, "null"], description: "`null` until the details have arrived from the overlay's node."}
         visible: {type: boolean, description: "The node can see the file, and will notice its deletion."}
+        detached: {type: boolean, description: "The file was rebased and needs no image, so it keeps none. Only its own node lists it, and not under a `name`."}
         registered: {type: [string, "null"], format: date-time}
     ImageUsers:
       type: array

@@ -19,7 +19,8 @@ static int read_status(const char *path, struct statx *st,
                        char id[static OVERLAY_FILE_ID_SIZE])
 {
     if (statx(AT_FDCWD, path, AT_NO_AUTOMOUNT,
-              STATX_TYPE | STATX_NLINK | STATX_INO | STATX_BTIME, st) != 0)
+              STATX_TYPE | STATX_NLINK | STATX_INO | STATX_BTIME | STATX_CTIME,
+              st) != 0)
         return errno;
     if ((st->stx_mask & STATX_BTIME) == 0)
         st->stx_btime = (struct statx_timestamp){0};
@@ -179,7 +180,9 @@ static void watch_file(int inotify, const char *path, const struct statx *st,
     if (f->watch != 0 || inotify < 0)
         return;
     snprintf(dir, sizeof dir, "%s", path);
-    f->watch = inotify_add_watch(inotify, path, IN_DELETE_SELF | IN_CLOSE);
+    /* Without IN_OPEN, inotify would merge the events of consecutive reads. */
+    f->watch =
+        inotify_add_watch(inotify, path, IN_DELETE_SELF | IN_OPEN | IN_CLOSE);
     f->watches_directory = f->watch < 0;
     if (f->watches_directory && st->stx_nlink == 1 && go_up(dir))
         f->watch =
@@ -200,11 +203,17 @@ static void apply_event(const struct inotify_event *e, struct checked_file *c)
             f->watch = 0;
         return;
     }
-    if (e->wd != f->watch || (e->mask & IN_ISDIR) != 0 ||
+    if (e->wd != f->watch || (e->mask & (IN_ISDIR | IN_OPEN)) != 0 ||
         (e->len > 0 && strcmp(e->name, strrchr(c->path, '/') + 1) != 0))
         return;
-    if ((e->mask & IN_CLOSE) != 0) {
-        f->was_read = (e->mask & IN_CLOSE_NOWRITE) != 0;
+    if ((e->mask & IN_CLOSE_NOWRITE) != 0) {
+        f->was_read |= !f->awaits_own_close;
+        f->awaits_own_close = false;
+        return;
+    }
+    if ((e->mask & IN_CLOSE_WRITE) != 0) {
+        f->was_read = false;
+        f->header_ns = 0;
         return;
     }
     if ((e->mask & (IN_DELETE_SELF | IN_DELETE | IN_MOVED_TO)) != 0) {
@@ -228,6 +237,29 @@ static void read_events(int inotify, struct checked_file *files, size_t len)
             at += sizeof *e + e->len;
         }
     }
+}
+
+static void read_header(const char *path, const struct statx *st,
+                        struct overlay_file *f)
+{
+    uint64_t changed_ns =
+        (uint64_t)st->stx_ctime.tv_sec * 1000000000 + st->stx_ctime.tv_nsec;
+    struct stat opened;
+    int fd;
+
+    if (changed_ns == f->header_ns)
+        return;
+    f->header = (struct overlay_header){0};
+    fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    if (fstat(fd, &opened) == 0 && S_ISREG(opened.st_mode) &&
+        opened.st_ino == st->stx_ino) {
+        overlay_header_read(fd, path, &f->header);
+        f->header_ns = changed_ns;
+        f->awaits_own_close = f->watch != 0;
+    }
+    close(fd);
 }
 
 static enum overlay_presence check_file(int inotify, char *path,
@@ -254,6 +286,7 @@ static enum overlay_presence check_file(int inotify, char *path,
     }
     record_directories(path, st, f);
     watch_file(inotify, path, &st, f);
+    read_header(path, &st, f);
     return OVERLAY_PRESENT;
 }
 

@@ -16,7 +16,7 @@
  * name.
  *
  * A file's id is "INODE:SECONDS.NANOSECONDS" with its time of birth, as `stat -c %i:%.9W` prints it.
- * A client that does not know the id learns nothing about a path. No file is opened.
+ * A client that does not know the id learns nothing about a path.
  *
  * Thread: any that may block, for as long as a network file system does. */
 #pragma once
@@ -25,19 +25,26 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "images/overlay_header.h"
 #include "images/overlays.h"
 
 #define OVERLAY_FILE_ID_SIZE 56
 #define OVERLAY_FILE_DIRS 4
 
-/* The state of a file. The owner keeps the state between checks, and saves the first three fields. */
+/* The state of a file. The owner keeps the state between checks, and saves the first four fields. */
 struct overlay_file {
     char id[OVERLAY_FILE_ID_SIZE]; /* "": unknown */
     /* Fingerprints of the directories above the file, the nearest first; 0: unknown. Each is below
      * 2^63. */
     uint64_t dirs[OVERLAY_FILE_DIRS];
     bool was_deleted; /* as inotify reported */
-    int watch;        /* of inotify; 0: none. Several files may share it. */
+    uint64_t
+        followed; /* for the owner: the header's fingerprint that it has applied, or 0 */
+    struct overlay_header header;
+    uint64_t
+        header_ns; /* the file's ctime when `header` was read; 0: a read is due */
+    bool awaits_own_close; /* inotify has yet to report that read */
+    int watch; /* of inotify; 0: none. Several files may share it. */
     bool watches_directory;
     bool was_read; /* and not written since */
     /* The latest check neither found the file that an earlier one had found, nor had proof of its

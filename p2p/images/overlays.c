@@ -42,8 +42,11 @@
 #define MISSING_MS 2000
 /* A new registration waits this long for its first check. */
 #define FIRST_CHECK_MS 5000
+/* Events start a check at most this often, plus 1 ms for each registration. */
+#define EVENT_GAP_MS 20
 #define RETRY_FIRST_MS 50
 #define RETRY_MAX_MS 60000
+#define NO_HEADER 2 /* differs from every fingerprint, which is odd */
 #define MOVED_SUFFIX " (moved)"
 
 struct own_overlay {
@@ -51,6 +54,7 @@ struct own_overlay {
     struct overlay_file file;
     uint64_t missing_ms; /* since when, by the loop's clock; 0: not missing */
     bool is_checked;
+    bool is_new;         /* a client has just stated the base */
     bool was_renamed;    /* according to the latest check */
     bool is_displaced;   /* the running check still has the earlier path */
     bool was_replaced;   /* likewise: another file has taken over its id */
@@ -70,11 +74,12 @@ struct overlay_check {
     struct checked_file files[];
 };
 
-/* A call of overlays_register() that has not completed. */
+/* A call of overlays_register() or overlays_refresh() that has not completed. */
 struct overlay_waiter {
     struct list list;
     char id[OVERLAY_ID_SIZE];
     bool replaces;
+    uint64_t check; /* the number of the check that a refresh awaits, or 0 */
     uint64_t deadline_ms; /* of the first check */
     uint64_t change;      /* that must be saved; 0 until the check has ended */
     catalogue_done_fn *done;
@@ -89,8 +94,10 @@ struct overlays {
     struct list waiters;
 
     struct overlay_check *check; /* NULL unless one is running */
-    uint64_t check_due_ms;
-    int inotify; /* -1 until a check needs it */
+    uint64_t check_due_ms, checked_ms;
+    uint64_t checks;       /* how many have been applied */
+    struct poller *events; /* of `inotify`; may be NULL */
+    int inotify;           /* -1 until a check needs it */
 
     uint64_t changes; /* counter of changes to `own` */
     uint64_t saving;  /* value of `changes` when `text` was built */
@@ -217,6 +224,9 @@ static char *format_value(const struct registered_overlay *r,
     if (f != NULL)
         failed |=
             json_object_set_new(v, "dirs", dirs) |
+            json_object_set_new(v, "header",
+                                json_integer((json_int_t)f->followed)) |
+            json_object_set_new(v, "detached", json_boolean(r->is_detached)) |
             json_object_set_new(v, "file_id", json_string(f->id)) |
             json_object_set_new(v, "deleted", json_boolean(f->was_deleted));
     text = failed ? NULL : json_dumps(v, JSON_COMPACT);
@@ -232,6 +242,8 @@ static void parse_file(const json_t *value, struct overlay_file *f)
 
     if (id != NULL)
         utf8_copy_text(f->id, sizeof f->id, id, strlen(id));
+    f->followed =
+        (uint64_t)json_integer_value(json_object_get(value, "header"));
     f->was_deleted = json_is_true(json_object_get(value, "deleted"));
     for (size_t i = 0; i < OVERLAY_FILE_DIRS; i++)
         f->dirs[i] = (uint64_t)json_integer_value(
@@ -254,6 +266,7 @@ static enum err load_line(char *line, void *arg)
             entry_parse_overlay(value, entry->overlay)) {
             v.r = *entry->overlay;
             v.r.node = o->cfg.self; /* the node may have a new key */
+            v.r.is_detached = json_is_true(json_object_get(value, "detached"));
             parse_file(value, &v.file);
             e = find_own(o, v.r.id) == NULL ? add_own(o, &v) : ERR_OK;
         }
@@ -359,6 +372,17 @@ static void *run_check(void *arg)
     return NULL;
 }
 
+/* The other nodes must learn of a rebase before they delete the new base. */
+static void on_file_event(struct poller *p, void *arg)
+{
+    struct overlays *o = arg;
+
+    poller_want(p, false, false);
+    o->check_due_ms =
+        min_u64(o->check_due_ms, o->checked_ms + EVENT_GAP_MS + o->len);
+    overlays_reconcile(o);
+}
+
 /* After a failure, the next check is due as usual. */
 static void start_check(struct overlays *o, uint64_t now_ms)
 {
@@ -379,6 +403,9 @@ static void start_check(struct overlays *o, uint64_t now_ms)
     /* Without inotify, no overlay counts as deleted. */
     if (o->inotify < 0)
         o->inotify = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+    if (o->inotify >= 0 && o->events == NULL)
+        (void)!poller_new(o->cfg.loop, o->inotify, on_file_event, o,
+                          &o->events);
     check->inotify = fcntl(o->inotify, F_DUPFD_CLOEXEC, 0);
     for (size_t i = 0; i < o->len; i++) {
         o->own[i].is_displaced = false;
@@ -402,7 +429,7 @@ static void apply_result(struct overlays *o, struct own_overlay *v,
     bool is_visible = f->presence != OVERLAY_HIDDEN;
 
     v->file = f->file;
-    if (f->may_have_moved && !v->r.is_ended)
+    if (f->may_have_moved && !v->r.is_ended && !v->r.is_detached)
         o->cfg.may_have_moved(&v->r, o->cfg.arg);
     if (v->is_displaced)
         return;
@@ -441,6 +468,87 @@ static void mark_overwritten(struct overlays *o, const struct own_overlay *by)
             v->is_checked && !v->was_renamed;
 }
 
+static bool has_same_base(const struct registered_overlay *a,
+                          const struct registered_overlay *b)
+{
+    return hash_equal(&a->hash, &b->hash) && strcmp(a->name, b->name) == 0 &&
+           strcmp(a->version, b->version) == 0 &&
+           a->is_by_name == b->is_by_name;
+}
+
+/* Only a listed version qualifies, so a header cannot make another blob readable as an image. */
+static const struct image *find_named_base(struct catalogue *c,
+                                           const struct own_overlay *v)
+{
+    const struct overlay_header *h = &v->file.header;
+    const struct image *im;
+
+    if (!h->has_hash)
+        return catalogue_version(c, h->name, h->version);
+    im = catalogue_content(c, h->name, h->version, &h->hash);
+    return im != NULL || hash_equal(&h->hash, &v->r.hash)
+               ? im
+               : catalogue_find_hash(c, &h->hash);
+}
+
+/* The base is part of the entry's key, so another base needs another registration. */
+static void change_base(struct overlays *o, size_t index,
+                        const struct image *im)
+{
+    struct own_overlay new = o->own[index];
+    bool exists = false;
+
+    memcpy(new.r.name, im->name, sizeof new.r.name);
+    memcpy(new.r.version, im->version, sizeof new.r.version);
+    new.r.hash = im->hash;
+    new.r.size = im->size;
+    new.r.base = BASE_PENDING;
+    new.r.is_by_name = !new.file.header.has_hash;
+    new.file.followed = new.file.header.fingerprint;
+    if (has_same_base(&new.r, &o->own[index].r)) {
+        o->own[index].file = new.file;
+        note_change(o);
+        return;
+    }
+    snprintf(new.r.id, sizeof new.r.id, "%016" PRIx64, rng_u64());
+    for (const struct own_overlay *v = o->own; v < o->own + o->len; v++)
+        exists |= !v->r.is_ended && has_same_base(&v->r, &new.r) &&
+                  strcmp(v->r.path, new.r.path) == 0 &&
+                  strcmp(v->r.host, new.r.host) == 0 &&
+                  strcmp(v->file.id, new.file.id) == 0;
+    if (exists || add_own(o, &new) == ERR_OK)
+        end_own(o, &o->own[index], "the file has another base");
+}
+
+/* The client's statement holds until the header changes. A header that identifies nothing keeps the
+ * registered base, and is tried again after each check, because its version may be yet to arrive. */
+static void follow_header(struct overlays *o, size_t index)
+{
+    struct own_overlay *v = &o->own[index];
+    const struct overlay_header *h = &v->file.header;
+    const struct image *im;
+    bool is_new = v->is_new;
+
+    v->is_new &= !v->is_checked;
+    if (v->r.is_ended || h->fingerprint == 0 ||
+        h->fingerprint == v->file.followed)
+        return;
+    if (is_new || h->is_standalone) {
+        v->r.is_detached = v->file.followed != 0;
+        v->file.followed = h->fingerprint;
+        note_change(o);
+        return;
+    }
+    if (v->r.is_detached) {
+        v->r.is_detached = false;
+        v->file.followed = NO_HEADER;
+        note_change(o);
+    }
+    im = find_named_base(o->cfg.catalogue, v);
+    if (im != NULL)
+        change_base(o, index, im);
+}
+
 static void apply_check(struct overlays *o)
 {
     struct overlay_check *check = o->check;
@@ -454,6 +562,12 @@ static void apply_check(struct overlays *o)
     for (size_t i = 0; i < o->len; i++)
         if (o->own[i].was_renamed)
             mark_overwritten(o, &o->own[i]);
+    for (size_t i = 0; i < o->len; i++)
+        follow_header(o, i);
+    if (o->events != NULL)
+        poller_want(o->events, true, false);
+    o->checks++;
+    o->checked_ms = check->started_ms;
     o->check = NULL;
     release_check(check);
 }
@@ -516,9 +630,9 @@ static bool publish_own(struct overlays *o, struct own_overlay *v)
      * restore. */
     if (is_consumer)
         return !v->r.is_ended || entry != NULL;
-    if (v->r.is_ended) {
+    if (v->r.is_ended || v->r.is_detached) {
         if (entry == NULL)
-            return false;
+            return !v->r.is_ended;
         /* Otherwise a restart would publish the registration again. */
         if (!is_saved(o))
             return true;
@@ -605,14 +719,6 @@ static void publish(enum err e, void *arg)
 
 /* ---- the pass ------------------------------------------------------------ */
 
-static bool has_same_base(const struct registered_overlay *a,
-                          const struct registered_overlay *b)
-{
-    return hash_equal(&a->hash, &b->hash) && strcmp(a->name, b->name) == 0 &&
-           strcmp(a->version, b->version) == 0 &&
-           a->is_by_name == b->is_by_name;
-}
-
 /* This runs after the check, which has moved the registrations of renamed files out of the way. */
 static void end_replaced(struct overlays *o, const struct own_overlay *new,
                          bool replaces)
@@ -637,6 +743,12 @@ static void advance_waiters(struct overlays *o, uint64_t now_ms)
         struct overlay_waiter *w = LIST_ENTRY(it, struct overlay_waiter, list);
         const struct own_overlay *v = find_own(o, w->id);
 
+        if (w->check != 0) {
+            if (o->checks >= w->check || o->len == 0 ||
+                now_ms >= w->deadline_ms)
+                finish_waiter(w, ERR_OK);
+            continue;
+        }
         if (w->change != 0 ||
             (v != NULL && !v->is_checked && now_ms < w->deadline_ms))
             continue;
@@ -692,7 +804,8 @@ static bool matches_word(const char *wanted, const char *word)
 static bool matches(const struct overlay_filter *f,
                     const struct registered_overlay *r)
 {
-    return matches_word(f->name, r->name) &&
+    return (!r->is_detached || f->includes_detached) &&
+           matches_word(f->name, r->name) &&
            matches_word(f->version, r->version) && matches_word(f->id, r->id) &&
            matches_word(f->path, r->path) &&
            (f->hash == NULL || hash_equal(f->hash, &r->hash));
@@ -766,7 +879,7 @@ void overlays_register(struct overlays *o, struct registered_overlay *r,
                        catalogue_done_fn *done, void *arg)
 {
     struct overlay_waiter *w = malloc(sizeof *w);
-    struct own_overlay v = {0};
+    struct own_overlay v = {.is_new = true};
     enum err e;
 
     snprintf(r->id, sizeof r->id, "%016" PRIx64, rng_u64());
@@ -789,6 +902,25 @@ void overlays_register(struct overlays *o, struct registered_overlay *r,
     list_push_back(&o->waiters, &w->list);
     o->check_due_ms = 0;
     note_change(o);
+}
+
+void overlays_refresh(struct overlays *o, catalogue_done_fn *done, void *arg)
+{
+    struct overlay_waiter *w = o->len > 0 ? malloc(sizeof *w) : NULL;
+    uint64_t since_ms =
+        o->check != NULL ? o->check->started_ms : loop_now_ms(o->cfg.loop);
+
+    if (w == NULL) {
+        done(o->len > 0 ? ERR_NOMEM : ERR_OK, arg);
+        return;
+    }
+    *w = (struct overlay_waiter){.check = o->checks + 1 + (o->check != NULL),
+                                 .deadline_ms = since_ms + FIRST_CHECK_MS,
+                                 .done = done,
+                                 .arg = arg};
+    list_push_back(&o->waiters, &w->list);
+    o->check_due_ms = 0;
+    overlays_reconcile(o);
 }
 
 /* A call of overlays_unregister() that has not completed. */
@@ -887,6 +1019,7 @@ void overlays_free(struct overlays *o)
         return;
     o->is_closing = true;
     timer_free(o->timer);
+    poller_free(o->events);
     loop_defer_cancel(&o->defer);
     while (o->calls > 0 || o->saving != o->attempted)
         loop_run_once(o->cfg.loop, 100);

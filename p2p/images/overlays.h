@@ -9,6 +9,9 @@
  *   - a client of any member unregisters it; or
  *   - its node is no longer a member.
  *
+ * If the header of the file changes to another version, a new registration replaces the old one. If
+ * it no longer needs any image, the registration is detached: it neither counts nor is published.
+ *
  * leases.h keeps the base of a registered overlay readable after its version is removed.
  *
  * Thread: the loop. */
@@ -54,7 +57,8 @@ struct registered_overlay {
     char host[OVERLAY_HOST_SIZE], path[OVERLAY_PATH_SIZE];
     uint64_t registered_ms; /* wall clock */
     bool is_visible;        /* the node found the file at its latest check */
-    bool is_ended;          /* private */
+    bool is_detached;
+    bool is_ended; /* private */
 };
 
 struct overlays_config {
@@ -82,6 +86,10 @@ void overlays_free(struct overlays *o);
 /* Call this when the catalogue has changed. */
 void overlays_reconcile(struct overlays *o);
 
+/* Check the files of this node now, as before a deletion. `done` may run inside the call, and waits only
+ * a few seconds for a file system that hangs. The errors are ERR_NOMEM and ERR_CLOSED. */
+void overlays_refresh(struct overlays *o, catalogue_done_fn *done, void *arg);
+
 /* A zeroed filter matches all registrations. The pointers are borrowed. */
 struct overlay_filter {
     const char *id, *name, *version, *path;
@@ -91,6 +99,7 @@ struct overlay_filter {
     bool is_trusted;
     /* Include the ended registrations of this demoted node that still count on the members. */
     bool includes_stranded;
+    bool includes_detached;
     /* Skip those of this node whose file is missing, if another online node has a replica of the base. */
     bool needs_local_copy;
 };

@@ -529,8 +529,11 @@ static enum err put_overlay(const json_t *overlay, void *arg)
         return ERR_OK;
     }
     table_cell(t, api_str(overlay, "id"));
-    table_cellf(t, "%s:%s", api_str(overlay, "name"),
-                api_str(overlay, "version"));
+    if (api_flag(overlay, "detached"))
+        table_cell(t, "-");
+    else
+        table_cellf(t, "%s:%s", api_str(overlay, "name"),
+                    api_str(overlay, "version"));
     table_cell(t, image_overlay_node(overlay));
     table_cell(t, api_str(overlay, "host"));
     table_cell(t, api_flag(overlay, "visible") ? "yes" : "no");

@@ -270,12 +270,20 @@ static void read_channels(struct image_deletion_job *del)
                           NULL, on_channels, del);
 }
 
+static void on_overlays(enum err e, void *arg)
+{
+    if (e == ERR_OK && job_is_open(arg))
+        read_channels(arg);
+    else
+        job_finish(arg, e);
+}
+
 static void delete_run(void *arg)
 {
     struct image_deletion_job *del = arg;
 
     del->channels = json_array();
-    read_channels(del);
+    overlays_refresh(del->image.job.daemon->overlays, on_overlays, del);
 }
 
 static void delete_release(void *arg)

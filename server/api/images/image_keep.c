@@ -13,6 +13,7 @@
 #include "base/array.h"
 #include "images/copies.h"
 #include "images/lifecycle/retention.h"
+#include "images/overlays.h"
 #include "images/usage.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
@@ -296,13 +297,23 @@ static void on_histories(enum err e, void *arg)
         on_channels(e, k);
 }
 
-static void keep_run(void *arg)
+static void on_overlays(enum err e, void *arg)
 {
     struct keep_job *k = arg;
 
+    if (e != ERR_OK || !job_is_open(&k->job)) {
+        job_finish(&k->job, e);
+        return;
+    }
     k->histories = json_object();
     histories_read(node_kv_consensus(k->job.daemon->kv), k->name, false,
                    k->histories, on_histories, k);
+}
+
+static void keep_run(void *arg)
+{
+    overlays_refresh(((struct http_job *)arg)->daemon->overlays, on_overlays,
+                     arg);
 }
 
 static void keep_release(void *arg)

@@ -36,13 +36,13 @@ static json_t *json_overlay(const struct node *n,
                            : node_name_of(n, &r->node);
 
     return json_pack(
-        "{s:s, s:s, s:s, s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:b, s:o}", "id",
-        r->id, "name", r->name, "version", r->version, "hash",
+        "{s:s, s:s, s:s, s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:b, s:b, s:o}",
+        "id", r->id, "name", r->name, "version", r->version, "hash",
         json_hash(&r->hash), "size", json_u64(r->size), "by_name",
         (int)r->is_by_name, "node", json_node_id(&r->node), "node_name",
         json_text(name), "host", json_text(r->host), "path", json_text(r->path),
-        "visible", (int)r->is_visible, "registered",
-        json_time(r->registered_ms));
+        "visible", (int)r->is_visible, "detached", (int)r->is_detached,
+        "registered", json_time(r->registered_ms));
 }
 
 /* Without rules, the route has decided: even a caller that may only write sees its image. */
@@ -81,10 +81,13 @@ static const char *or_any(const char *word)
 static void finish_with_items(struct overlay_job *j)
 {
     j->items = list_overlays(
-        &j->job, &(struct overlay_filter){.id = or_any(j->r.id),
-                                          .name = or_any(j->r.name),
-                                          .version = or_any(j->r.version),
-                                          .path = or_any(j->r.path)});
+        &j->job,
+        &(struct overlay_filter){.id = or_any(j->r.id),
+                                 .name = or_any(j->r.name),
+                                 .version = or_any(j->r.version),
+                                 .path = or_any(j->r.path),
+                                 .includes_detached =
+                                     *j->r.name == '\0' || *j->r.id != '\0'});
     job_finish(&j->job, j->items != NULL ? ERR_OK : ERR_NOMEM);
 }
 
@@ -146,7 +149,7 @@ static void register_overlay(struct overlay_job *j)
 
 static void unregister_overlay(struct overlay_job *j)
 {
-    const struct overlay_filter f = {.id = j->r.id};
+    const struct overlay_filter f = {.id = j->r.id, .includes_detached = true};
     const struct registered_overlay *r;
 
     for (size_t it = 0;

@@ -193,6 +193,46 @@ describe('registered overlays', { concurrency: 4 }, () => {
     await until('the only copy is held', isHeld);
   });
 
+  test('a registration follows a rebase', { skip: noQemu }, async (t) => {
+    const { nodes: [a, b] } = await startLab(t, 'ab');
+    const dir = folder(t);
+    const file = join(dir, 'vm.qcow2');
+    const rebase = (backing) => qemuImg('rebase', '-u', '-F', 'raw', '-b', backing, file);
+    const url = async (...args) => (await a.output(['images', 'url', ...args])).trim();
+    const kept = async () => (await a.api('DELETE', '/images/base?keep_last=1&dry_run=true')).items
+      .filter((it) => it.reasons.includes('overlay')).map((it) => it.version).join();
+    await a.addImage('base:3', 30);
+    await a.succeed(['images', 'overlay', 'base:1', file]);
+    writeFileSync(join(dir, 'plain'), BASE);
+    copyFileSync(file, join(dir, 'chained'));
+    const options = JSON.parse((await qemuImg('info', '--output=json', file)).stdout)['backing-filename'];
+    const { hash: noImage } = await a.addBytes(randomBytes(100));
+    for (const [backing, version] of [
+      [await url('base:2'), '2'], [options, '1'], ['chained', '1'], ['plain', ''], ['chained', '1'], ['plain', ''],
+      [await url('--nbd', 'base:2'), '2'], [a.nbd(`base:1@${noImage}`), '2'], ['json:{', '2'], ['x'.repeat(1023), '2'],
+      [a.nbd('base:3'), '3'], [join(dir, 'mount/base/1'), '1'], ['', ''],
+    ]) {
+      await rebase(backing);
+      assert.equal(await kept(), version, backing);
+      await until(`b knows of the base "${backing}"`, async () => `${(await overlaysOf(b)).map((it) => it.version)}` === version);
+    }
+    assert.match(await a.output(['images', 'ls', '--overlays']), /^\w+\t-\t/);
+
+    const second = await url('--nbd', 'base:2');
+    await a.stop();
+    await rebase(options);
+    await a.restart({ samePort: true });
+    await sees(b, [file]);
+    await rebase(second);
+    await a.api('DELETE', '/images/base/1?force=true');
+    await a.api('DELETE', '/images/base/2');
+    await qemuImg('convert', '-O', 'raw', file, `${file}.raw`);
+
+    writeFileSync(file, readFileSync(file).fill(0xff, 8, 20)); // the offset and the length of the name
+    await kept();
+    assert.deepEqual((await overlaysOf(a)).map((it) => [it.version, it.detached]), [['2', false]]);
+  });
+
   test('--register checks a backing file in the mount', { skip: noQemu }, async (t) => {
     const { nodes: [node] } = await startLab(t, 'a');
     const file = join(folder(t), 'vm.qcow2');
