@@ -234,8 +234,10 @@ static enum err fetch_trust(struct cli *c, struct signer *s, struct errmsg *em)
     return e;
 }
 
-/* A failed request counts as no; the change itself then reports the cause. */
-static bool was_signed(struct cli *c, bool is_config, const char *name)
+/* Is one of the first `count` versions or revisions signed? The newest revision is the first.
+ * A failed request counts as no; the change itself then reports the cause. */
+static bool was_signed(struct cli *c, bool is_config, const char *name,
+                       size_t count)
 {
     json_auto_t *list = NULL;
     struct errmsg ignored = {0};
@@ -253,32 +255,46 @@ static bool was_signed(struct cli *c, bool is_config, const char *name)
     if (api_call(c, "GET", path_text(&p), NULL, &list, &ignored) != ERR_OK)
         c->problem[0] = '\0';
     items = json_object_get(list, "items");
-    for (size_t i = 0; i < json_array_size(items); i++)
+    for (size_t i = 0; i < json_array_size(items) && i < count; i++)
         if (json_array_size(
                 json_object_get(json_array_get(items, i), "signatures")) > 0)
             return true;
     return false;
 }
 
-enum err signer_check_unsigned(struct cli *c, const struct opts *o,
-                               bool is_config, const char *name,
-                               struct errmsg *em)
+bool signer_has_empty_key(const struct opts *o)
 {
-    if (signer_is_requested(o) || !was_signed(c, is_config, name))
-        return ERR_OK;
-    if (getenv(SIGNER_ENV) == NULL) {
+    return !signer_is_requested(o) && getenv(SIGNER_ENV) != NULL;
+}
+
+enum err signer_refuse_empty_key(const char *name, struct errmsg *em)
+{
+    err_set(em,
+            SIGNER_ENV
+            " is empty, but %s was signed before, and this change would "
+            "replace signed content. Set the variable to "
+            "the key, or unset it to make an unsigned change.",
+            name);
+    return ERR_REFUSED;
+}
+
+void signer_warn_unsigned(struct cli *c, const struct opts *o, bool is_config,
+                          const char *name)
+{
+    if (!signer_is_requested(o) && was_signed(c, is_config, name, SIZE_MAX))
         cli_warn("%s was signed before, but this change is not. Hosts that "
                  "require a signature will ignore it. Give the key with --sign "
                  "or " SIGNER_ENV ".",
                  name);
-        return ERR_OK;
-    }
-    err_set(em,
-            SIGNER_ENV
-            " is empty, but %s was signed before. Set the variable to "
-            "the key, or unset it to make an unsigned change.",
-            name);
-    return ERR_REFUSED;
+}
+
+enum err signer_check_revision(struct cli *c, const struct opts *o,
+                               const char *name, struct errmsg *em)
+{
+    if (signer_has_empty_key(o) && was_signed(c, true, name, 1))
+        return signer_refuse_empty_key(name, em);
+    signer_warn_unsigned(c, o, true, name);
+    return ERR_OK;
 }
 
 enum err signer_open(struct cli *c, const struct opts *o, struct signer **out,

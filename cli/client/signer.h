@@ -43,12 +43,20 @@ ERR_RESULT enum err signer_derive_public(const char *path,
 /* Was a key given? For commands that must refuse an option in combination with signing. */
 bool signer_is_requested(const struct opts *o);
 
-/* A CI job that lacks its secret gets an empty FIRN_SIGNING_KEY. Call this before a change to the
- * image or configuration `name`. If the name was signed before, any other unsigned change gets a warning.
- *   ERR_REFUSED  the variable is empty, there is no --sign, and the node has signatures of that name */
-ERR_RESULT enum err signer_check_unsigned(struct cli *c, const struct opts *o,
-                                          bool is_config, const char *name,
-                                          struct errmsg *em);
+/* Is FIRN_SIGNING_KEY empty, as in a CI job that lacks its secret, and --sign absent? Such a job must
+ * not replace signed content. signer_refuse_empty_key() explains that, and returns ERR_REFUSED. */
+bool signer_has_empty_key(const struct opts *o);
+ERR_RESULT enum err signer_refuse_empty_key(const char *name,
+                                            struct errmsg *em);
+
+/* Print a warning if no key was given, and the image or configuration `name` was signed before. */
+void signer_warn_unsigned(struct cli *c, const struct opts *o, bool is_config,
+                          const char *name);
+
+/* Call this before a new revision. It warns in the same way.
+ *   ERR_REFUSED  the key is empty, and the newest revision is signed */
+ERR_RESULT enum err signer_check_revision(struct cli *c, const struct opts *o,
+                                          const char *name, struct errmsg *em);
 
 /* Is the open file a key file with this signer's key, and without a password? */
 bool signer_is_key_file(const struct signer *s, int fd);

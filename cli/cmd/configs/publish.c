@@ -228,7 +228,7 @@ static enum err publish_path(struct cli *c, const struct opts *o,
     enum err e = publish_tree_read(c, opts_arg(o, 1), o, &list, em);
 
     if (e == ERR_OK)
-        e = signer_check_unsigned(c, o, true, opts_arg(o, 0), em);
+        e = signer_check_revision(c, o, opts_arg(o, 0), em);
     if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)
@@ -255,7 +255,7 @@ static enum err format_rollback(struct cli *c, const struct opts *o,
         err_set(em, "the message must be UTF-8");
         return ERR_INVALID;
     }
-    e = signer_check_unsigned(c, o, true, opts_arg(o, 0), em);
+    e = signer_check_revision(c, o, opts_arg(o, 0), em);
     if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK && signer != NULL)

@@ -31,6 +31,7 @@
 #include "cli/cmd/labels.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
+#include "images/image_name.h"
 
 #define SIZE_UNKNOWN UINT64_MAX
 #define REPLICA_POLL_MS 200
@@ -774,6 +775,35 @@ static enum err add_image(struct cli *c, const struct opts *o,
     return e == ERR_OK ? put_hash(c, o, w, out, em) : e;
 }
 
+/* Any release takes precedence over a prerelease. */
+static bool becomes_latest(const char *version, const char *latest)
+{
+    bool is_prerelease = image_version_is_prerelease(version);
+
+    return is_prerelease == image_version_is_prerelease(latest)
+               ? image_version_compare(version, latest) >= 0
+               : !is_prerelease;
+}
+
+/* A new version replaces content only under the name `latest`. If the query fails, the change itself
+ * reports the cause. */
+static enum err check_unsigned(struct cli *c, const struct opts *o,
+                               const struct image_ref *ref, struct errmsg *em)
+{
+    struct image_ref any = *ref;
+    json_auto_t *latest = NULL;
+
+    any.version[0] = '\0';
+    if (signer_has_empty_key(o) &&
+        image_query(c, &any, &latest, &(struct errmsg){0}) != ERR_OK)
+        c->problem[0] = '\0';
+    if (json_array_size(json_object_get(latest, "signatures")) > 0 &&
+        becomes_latest(ref->version, api_str(latest, "version")))
+        return signer_refuse_empty_key(ref->name, em);
+    signer_warn_unsigned(c, o, false, ref->name);
+    return ERR_OK;
+}
+
 enum err image_add_derived(struct cli *c, const struct opts *o,
                            const struct image_derived *d, struct errmsg *em)
 {
@@ -785,7 +815,7 @@ enum err image_add_derived(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = read_copies(o, &w, em);
     if (e == ERR_OK)
-        e = signer_check_unsigned(c, o, false, w.ref.name, em);
+        e = check_unsigned(c, o, &w.ref, em);
     if (e == ERR_OK)
         e = signer_open(c, o, &w.signer, em);
     if (e == ERR_OK)
@@ -934,7 +964,7 @@ enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = read_copies(o, &w, em);
     if (e == ERR_OK)
-        e = signer_check_unsigned(c, o, false, w.ref.name, em);
+        e = check_unsigned(c, o, &w.ref, em);
     if (e == ERR_OK)
         e = signer_open(c, o, &w.signer, em);
     if (e == ERR_OK)

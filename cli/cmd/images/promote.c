@@ -133,14 +133,23 @@ static enum err put_signed(struct cli *c, const struct signer *signer,
 
 /* Only the refusal of an empty key precedes a move. The warning is the node's. */
 static enum err open_signer(struct cli *c, const struct opts *o,
-                            const char *name, struct signer **out,
-                            struct errmsg *em)
+                            const char *name, const char *channel,
+                            struct signer **out, struct errmsg *em)
 {
-    enum err e = getenv(SIGNER_ENV) != NULL
-                     ? signer_check_unsigned(c, o, false, name, em)
-                     : ERR_OK;
+    json_auto_t *now = NULL;
+    path_auto_t p = {0};
+    enum err e = ERR_OK;
 
-    return e == ERR_OK ? signer_open(c, o, out, em) : e;
+    image_path(&p, name, channel, "");
+    if (signer_has_empty_key(o))
+        e = api_call(c, "GET", path_text(&p), NULL, &now, em);
+    if (e != ERR_OK && e != ERR_NOT_FOUND)
+        return e;
+    c->problem[0] = '\0';
+    *em = (struct errmsg){0};
+    return image_signed_channel(now, channel) != NULL
+               ? signer_refuse_empty_key(name, em)
+               : signer_open(c, o, out, em);
 }
 
 /* `moved` is the response to a move. That of an older node has no warnings. */
@@ -151,7 +160,7 @@ static void print_warnings(struct cli *c, const struct opts *o,
     size_t i;
 
     if (warnings == NULL)
-        (void)!signer_check_unsigned(c, o, false, api_str(moved, "name"), NULL);
+        signer_warn_unsigned(c, o, false, api_str(moved, "name"));
     json_array_foreach(warnings, i, item)
     {
         const char *code = api_str(item, "code");
@@ -381,7 +390,7 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = image_ref_check(channel, em);
     if (e == ERR_OK)
-        e = open_signer(c, o, ref.name, &signer, em);
+        e = open_signer(c, o, ref.name, channel, &signer, em);
     if (e == ERR_OK)
         e = image_find(c, &ref, &image, em);
     if (e == ERR_OK && *ref.version == '\0' && signer != NULL) {
@@ -550,7 +559,7 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
         e = ERR_INVALID;
     }
     if (e == ERR_OK)
-        e = open_signer(c, o, ref.name, &signer, em);
+        e = open_signer(c, o, ref.name, ref.version, &signer, em);
     if (e == ERR_OK && from == NULL) {
         image_path(&rule, ref.name, ref.version, "/rollout");
         has_job = has_waiting_job(c, &rule, UINT64_MAX, true, preloaded);

@@ -83,6 +83,13 @@ test('an empty signing key does not replace signed content', async () => {
 
   await member.succeed(['publish', 'never-signed', dir], options);
   await member.succeed(['publish', 'job', dir]);
+
+  // These changes replace nothing that is signed.
+  for (const args of [['publish', 'job', folderOf({ a: 'again' })], ...['job:3-rc1', 'job:1.5'].flatMap((ref) =>
+    [['images', 'add', ref, join(dir, 'a')], ['images', 'promote', ref, 'testing']]), ['images', 'rollback', 'job:testing']])
+    assert.match((await member.succeed(args, options)).err, /warning: job was signed before/);
+  for (const [name, version] of Object.entries({ latest: '2', stable: '2', testing: '3-rc1' }))
+    assert.equal((await member.api('GET', `/images/job/${name}`)).version, version);
 });
 
 test('an action of publish without its dashes creates no configuration', async () => {
