@@ -213,10 +213,11 @@ enum err change_swap(const struct follow_change *ch, struct target *t,
         bool keeps_folder = ch->options.is_in_place && is_folder && !r->is_file;
 
         record = json_pack(
-            "{s:s, s:b, s:b, s:I, s:s, s:i, s:i, s:b, s:O}", "name",
+            "{s:s, s:b, s:b, s:I, s:s, s:i, s:i, s:I, s:I, s:b, s:O}", "name",
             ch->options.name, "shared", (int)ch->options.stage.shares_files,
             "signed", (int)r->is_signed, "revision", r->number, "hash", r->hash,
-            "mode", (int)r->mode, "local_mode", (int)r->local_mode, "was_file",
+            "mode", (int)r->mode, "local_mode", (int)r->local_mode, "owner",
+            (json_int_t)r->owner, "group", (json_int_t)r->group, "was_file",
             (int)(!r->is_file && (is_file || was_file(ch))), "files", r->files);
         deletable = ch->options.is_forced
                         ? json_true()

@@ -435,6 +435,7 @@ static bool chown_entry(struct inventory_walk *w, int folder, const char *name,
 
 /* An entry that `from` lacks, or has with another type, keeps its owner. */
 static enum err copy_owner(const char *from, const char *to, const char *key,
+                           uid_t except_owner, gid_t except_group,
                            struct errmsg *em)
 {
     char name[NAME_MAX + 1];
@@ -446,7 +447,7 @@ static enum err copy_owner(const char *from, const char *to, const char *key,
 
     if (folder >= 0)
         close(folder);
-    if (!exists)
+    if (!exists || (old.st_uid == except_owner && old.st_gid == except_group))
         return ERR_OK;
     folder = inventory_open_parent(to, key, name);
     if (folder < 0 || fstatat(folder, name, &new, AT_SYMLINK_NOFOLLOW) != 0 ||
@@ -460,13 +461,15 @@ static enum err copy_owner(const char *from, const char *to, const char *key,
 }
 
 enum err inventory_copy_owners(const char *from, const char *to,
-                               json_t *inventory, struct errmsg *em)
+                               json_t *inventory, uid_t except_owner,
+                               gid_t except_group, struct errmsg *em)
 {
     enum err e = ERR_OK;
 
     for (void *it = json_object_iter(inventory); e == ERR_OK && it != NULL;
          it = json_object_iter_next(inventory, it))
-        e = copy_owner(from, to, json_object_iter_key(it), em);
+        e = copy_owner(from, to, json_object_iter_key(it), except_owner,
+                       except_group, em);
     return e;
 }
 

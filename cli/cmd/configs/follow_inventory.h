@@ -61,9 +61,12 @@ ERR_RESULT enum err inventory_chown(const char *path, uid_t owner, gid_t group,
                                     struct errmsg *em);
 
 /* Give each entry of the folder `to`, which has this inventory, the owner and group of the same
- * entry of the folder `from`, as far as this user may. */
+ * entry of the folder `from`, as far as this user may. Entries that have `except_owner` and
+ * `except_group` in `from` are skipped; -1 matches none. */
 ERR_RESULT enum err inventory_copy_owners(const char *from, const char *to,
-                                          json_t *inventory, struct errmsg *em);
+                                          json_t *inventory, uid_t except_owner,
+                                          gid_t except_group,
+                                          struct errmsg *em);
 
 /* Set the message "PATH: reason" from errno, and return the corresponding error. */
 ERR_RESULT enum err follow_fail_errno(const char *path, struct errmsg *em);

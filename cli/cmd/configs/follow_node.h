@@ -28,6 +28,8 @@ struct revision {
     bool is_file;  /* `list` has one entry, whose path is irrelevant */
     unsigned mode; /* of the folder; stage_revision() sets that of a file */
     unsigned local_mode; /* from stage_revision(): the path's own mode, or 0 */
+    unsigned owner,
+        group; /* from stage_revision(): the ids that new entries got */
     struct file_list list;
     json_t *files;                           /* the inventory of `list` */
     struct statement statement;              /* rebuilt from the same fields */

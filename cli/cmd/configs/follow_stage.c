@@ -270,6 +270,7 @@ static unsigned find_local_mode(const struct target *t, bool is_file,
 static enum err set_top(const struct target *t, struct revision *r,
                         const struct stat *old, struct errmsg *em)
 {
+    struct stat top = {0};
     enum err e = ERR_OK;
     int fd;
 
@@ -281,14 +282,20 @@ static enum err set_top(const struct target *t, struct revision *r,
     if (old->st_mode != 0 &&
         (old->st_uid != geteuid() || old->st_gid != getegid()))
         e = inventory_chown(t->content, old->st_uid, old->st_gid, em);
+    /* An entry that still has the ids of the previous revision follows the path. */
     if (e == ERR_OK && !r->is_file && S_ISDIR(old->st_mode))
-        e = inventory_copy_owners(t->path, t->content, r->files, em);
+        e = inventory_copy_owners(t->path, t->content, r->files,
+                                  (uid_t)api_u64(t->record, "owner", (uid_t)-1),
+                                  (gid_t)api_u64(t->record, "group", (gid_t)-1),
+                                  em);
     if (e != ERR_OK)
         return e;
     fd = open(t->content, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 || fchmod(fd, combine_modes(r->mode, r->local_mode)) != 0 ||
-        fsync(fd) != 0)
+        fsync(fd) != 0 || fstat(fd, &top) != 0)
         e = follow_fail_errno(t->content, em);
+    r->owner = top.st_uid;
+    r->group = top.st_gid;
     if (fd >= 0)
         close(fd);
     return e;

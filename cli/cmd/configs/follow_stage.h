@@ -27,7 +27,8 @@ struct stage_options {
  * inventory of the path. Files that are unchanged there are linked, cloned or copied. The others are
  * downloaded, and `*fetched` is their number.
  *
- * The content gets the owner and group of the path. Its top gets the ACLs of the path, and a mode
+ * The content gets the owner and group of the path, except for entries whose own were changed locally.
+ * Its top gets the ACLs of the path, and a mode
  * that was set locally, which is stored in `r->local_mode`. Other modes are those of the revision,
  * without write permission for the group and others.
  *

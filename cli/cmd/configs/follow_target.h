@@ -14,7 +14,7 @@
  *     trust, counters see follow_trust.h
  *
  * A record is a JSON object with `name`, `revision`, `hash`, `mode`, `local_mode`, `was_file`,
- * `signed`, `shared`, `inode` and the inventory `files`. follow_record.h describes the
+ * `owner`, `group`, `signed`, `shared`, `inode` and the inventory `files`. follow_record.h describes the
  * fields of a trial. All files are flushed before the swap, and each later
  * step only renames. Thus, a crash leaves one of these states, and a full disk does not prevent a
  * restore:

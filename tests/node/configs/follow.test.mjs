@@ -236,6 +236,20 @@ test('existing entries keep their owners, and new ones get the owner of the path
     await site.once(code.ok, ...args);
     assert.deepEqual(owners('same', 'changed', 'sub', 'sub/a', 'added'), earlier);
     assert.equal(read(join(site.path, 'changed')), '2');
+
+    // Only the entries whose owner nobody has changed follow a new group of the path.
+    spawnSync('chown', [':5', site.path]);
+    const followed = owners('same', 'changed', '.', '.');
+    await site.publish({ same: '1', changed: '3', 'sub/a': '2', added: '3' });
+    await site.once(code.ok, ...args);
+    assert.deepEqual(owners('same', 'changed', 'sub/a', 'added'), followed);
+
+    // A file that was deliberately taken from that group does not return to it.
+    spawnSync('chown', [':0', join(site.path, 'added')]);
+    const closed = owners('added');
+    await site.publish({ added: '4' });
+    await site.once(code.ok, ...args);
+    assert.deepEqual(owners('added'), closed);
   }
 });
 
