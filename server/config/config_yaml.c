@@ -5,6 +5,8 @@
  *
  * A map of labels becomes a list of KEY=VALUE.
  */
+#include "server/config/config_yaml.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +14,6 @@
 #include <yaml.h>
 
 #include "base/text.h"
-#include "server/config/config.h"
 
 #define FILE_MAX (1u << 20)
 #define DEPTH_MAX 8
@@ -24,6 +25,7 @@ struct yaml_reader {
     const char *file;
     const char *text; /* all of it */
     size_t len;
+    config_filter_fn *wants; /* or NULL */
     yaml_parser_t parser;
     struct errmsg *em;
     bool seen[CONFIG_MAX_SETTINGS]; /* names met so far: twice is a mistake */
@@ -121,6 +123,8 @@ static enum err set(struct yaml_reader *r, const char *name, const char *text,
     size_t at = config_find(name);
     enum err e;
 
+    if (r->wants != NULL && !r->wants(name, text))
+        return ERR_OK;
     snprintf(where, sizeof where, "%.250s:%zu", r->file, line);
     if (at < config_settings_len && r->seen[at]) {
         err_set(r->em, "%s: %s is set twice", where, name);
@@ -154,6 +158,8 @@ static enum err read_null(struct yaml_reader *r, const char *name,
 {
     size_t at = config_find(name), line = ev->start_mark.line + 1;
 
+    if (r->wants != NULL && !r->wants(name, ""))
+        return ERR_OK;
     if (at == config_settings_len) /* set() reports an unknown name */
         return is_group(name) ? ERR_OK : set(r, name, "", line);
     if (!config_settings[at].is_secret) {
@@ -366,8 +372,19 @@ static enum err read_stream(struct yaml_reader *r)
 enum err config_read_yaml(struct config *c, const char *name, const char *text,
                           size_t len, struct errmsg *em)
 {
-    struct yaml_reader r = {
-        .config = c, .file = name, .text = text, .len = len, .em = em};
+    return config_read_yaml_part(c, name, text, len, NULL, em);
+}
+
+enum err config_read_yaml_part(struct config *c, const char *name,
+                               const char *text, size_t len,
+                               config_filter_fn *wants, struct errmsg *em)
+{
+    struct yaml_reader r = {.config = c,
+                            .file = name,
+                            .text = text,
+                            .len = len,
+                            .wants = wants,
+                            .em = em};
     enum err e;
 
     if (!yaml_parser_initialize(&r.parser))

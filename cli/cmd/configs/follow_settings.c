@@ -9,9 +9,10 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "server/config/config.h"
+#include "server/config/config_yaml.h"
 
 #define FILE_MAX (1u << 20) /* as for firnd */
+#define KEY_PART_LEN 28     /* half of a public key, which may be truncated */
 #define VARIABLE_PREFIX "FIRN_TRUST"
 
 /* Clears `c`. */
@@ -36,6 +37,21 @@ static bool may_name_key(const char *text, size_t len)
            memmem(text, len, "publisher", strlen("publisher")) != NULL;
 }
 
+static bool contains_key(const char *text)
+{
+    for (; (text = strstr(text, "RW")) != NULL; text++)
+        if (strcspn(text, " ,") >= KEY_PART_LEN)
+            return true;
+    return false;
+}
+
+/* Any other setting concerns only firnd, which may be of a later release than a running follower. */
+static bool may_hold_key(const char *name, const char *value)
+{
+    return strcasestr(name, "publisher") != NULL || contains_key(name) ||
+           contains_key(value);
+}
+
 /* ERR_NOT_FOUND if the file does not exist, and ERR_IO if it cannot be read. */
 static enum err read_file(json_t *entries, const char *path, struct errmsg *em)
 {
@@ -57,8 +73,9 @@ static enum err read_file(json_t *entries, const char *path, struct errmsg *em)
         err_set(em, "the settings file %s is too large", path);
         e = ERR_PARSE;
     } else if (may_name_key(text, len)) {
-        e = take_entries(entries, &c, config_read_yaml(&c, path, text, len, em),
-                         em);
+        e = take_entries(
+            entries, &c,
+            config_read_yaml_part(&c, path, text, len, may_hold_key, em), em);
         if (e == ERR_PARSE)
             err_wrap(em, "the settings file is malformed");
     }

@@ -279,6 +279,21 @@ test('a slip in the settings of a follower lets no unsigned revision pass', asyn
   await site.applies(member);
 });
 
+test('a follower ignores the settings of a later release, unless they may hold a key', async (t) => {
+  const site = newSite(t, 'later');
+  const append = (text) => writeFiles(site.cwd, { '.config/firn/firn.yaml': `trust.publishers: ["${ci.entry()}"]\n${text}` });
+  await publish(member, 'later', 'signed');
+  for (const text of [`trust.revoked: [${ci.key}]`, `keys: {${ci.key}: ci}`, 'trust.publishers_file: /keys']) {
+    append(text);
+    await site.refuses(member, /malformed: .*firn.yaml:2/);
+  }
+  append('transfers.later: 4\nlater: {mode: RW, list: [a, b], unset: null}\nlog.level: later');
+  await site.applies(member);
+  await putUnsigned('later', 'unsigned');
+  await site.refuses(member, /not signed/);
+  assert.equal(site.read(), 'signed');
+});
+
 test('a rollback is a new signature, and only of a revision that was signed', async () => {
   await publish(member, 'app-back', '1');
   await publish(member, 'app-back', '2');
