@@ -93,14 +93,19 @@ static enum err decrypt_key(const char *line, enum stdin_use input,
                             struct minisign_secret *out, struct errmsg *em)
 {
     char password[PASSWORD_SIZE];
-    enum err e =
-        secret_read_line("Password of the publisher key: ", password, em);
+    bool had_mark = false;
+    enum err e = secret_read_line("Password of the publisher key: ", password,
+                                  &had_mark, em);
     bool is_empty = e == ERR_OK && *password == '\0';
 
     if (e == ERR_OK)
         e = is_empty && input == STDIN_CONTENT
                 ? ERR_AUTH
                 : minisign_secret_parse(line, password, out);
+    if (e == ERR_AUTH && had_mark && !is_empty) {
+        secret_restore_mark(password);
+        e = minisign_secret_parse(line, password, out);
+    }
     explicit_bzero(password, sizeof password);
     if (e == ERR_AUTH && is_empty && input == STDIN_CONTENT) {
         err_set(em,

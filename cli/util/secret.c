@@ -1,5 +1,6 @@
 #include "cli/util/secret.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -27,7 +28,8 @@ enum err secret_from_file(const char *path, const char *what,
     }
     /* A terminal has no end of file to wait for. */
     e = is_stdin || is_typed
-            ? secret_file_read(STDIN_FILENO, is_typed, out, SECRET_SIZE, &why)
+            ? secret_file_read(STDIN_FILENO, is_typed, out, SECRET_SIZE,
+                               &(bool){false}, &why)
             : secret_file_load(path, 0, out, SECRET_SIZE, &why);
     if (interrupt_seen())
         return ERR_CANCELLED;
@@ -55,7 +57,7 @@ enum err secret_from_arg(const char *arg, const char *what,
 }
 
 enum err secret_read_line(const char *prompt, char out[static PASSWORD_SIZE],
-                          struct errmsg *em)
+                          bool *had_mark, struct errmsg *em)
 {
     struct termios before, silent;
     bool is_tty = tcgetattr(STDIN_FILENO, &before) == 0;
@@ -69,7 +71,8 @@ enum err secret_read_line(const char *prompt, char out[static PASSWORD_SIZE],
         fputs(prompt, stderr);
         fflush(stderr);
     }
-    e = secret_file_read(STDIN_FILENO, true, out, PASSWORD_SIZE, &why);
+    e = secret_file_read(STDIN_FILENO, true, out, PASSWORD_SIZE, had_mark,
+                         &why);
     if (is_tty) {
         tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
         fputc('\n', stderr);
@@ -80,6 +83,15 @@ enum err secret_read_line(const char *prompt, char out[static PASSWORD_SIZE],
         return ERR_OK;
     err_set(em, "The password on standard input %s", why.text);
     return ERR_INVALID;
+}
+
+void secret_restore_mark(char password[static PASSWORD_SIZE])
+{
+    size_t mark = sizeof SECRET_BOM - 1, size = strlen(password) + 1;
+
+    assert(mark + size <= PASSWORD_SIZE);
+    memmove(password + mark, password, size);
+    memcpy(password, SECRET_BOM, mark);
 }
 
 enum err secret_refuse_empty(struct errmsg *em)
@@ -95,7 +107,7 @@ enum err secret_refuse_empty(struct errmsg *em)
 enum err secret_read_password(const char *prompt,
                               char out[static PASSWORD_SIZE], struct errmsg *em)
 {
-    enum err e = secret_read_line(prompt, out, em);
+    enum err e = secret_read_line(prompt, out, &(bool){false}, em);
 
     return e == ERR_OK && *out == '\0' ? secret_refuse_empty(em) : e;
 }

@@ -4,6 +4,8 @@
  * Thread: any. */
 #pragma once
 
+#include <stdbool.h>
+
 #include "base/err.h"
 
 #define SECRET_SIZE 8192
@@ -30,10 +32,13 @@ ERR_RESULT enum err secret_read_password(const char *prompt,
                                          char out[static PASSWORD_SIZE],
                                          struct errmsg *em);
 
-/* The same, but the password may be empty. */
+/* The same, but the password may be empty. `*had_mark` says whether a byte order mark was removed. */
 ERR_RESULT enum err secret_read_line(const char *prompt,
                                      char out[static PASSWORD_SIZE],
-                                     struct errmsg *em);
+                                     bool *had_mark, struct errmsg *em);
+
+/* Put the removed mark back, for a second attempt. minisign and Firn 0.4.0 make it a part of the password. */
+void secret_restore_mark(char password[static PASSWORD_SIZE]);
 
 /* Explain in `em` that a password is missing. Returns ERR_INVALID. */
 ERR_RESULT enum err secret_refuse_empty(struct errmsg *em);

@@ -7,8 +7,6 @@
 
 #include "base/text.h"
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
-
 static enum err fail_with_errno(struct errmsg *em)
 {
     int failure = errno;
@@ -20,9 +18,9 @@ static enum err fail_with_errno(struct errmsg *em)
 
 /* Bytes are read singly, because other content may follow a line on the same descriptor. */
 enum err secret_file_read(int fd, bool is_line, char *out, size_t size,
-                          struct errmsg *em)
+                          bool *had_mark, struct errmsg *em)
 {
-    size_t len = 0, mark = strlen(BYTE_ORDER_MARK);
+    size_t len = 0, mark = strlen(SECRET_BOM);
     ssize_t n;
     char c;
 
@@ -46,7 +44,8 @@ enum err secret_file_read(int fd, bool is_line, char *out, size_t size,
     }
     while (len > 0 && (out[len - 1] == '\n' || out[len - 1] == '\r'))
         out[--len] = '\0';
-    if (strncmp(out, BYTE_ORDER_MARK, mark) == 0)
+    *had_mark = strncmp(out, SECRET_BOM, mark) == 0;
+    if (*had_mark)
         memmove(out, out + mark, len - mark + 1);
     return ERR_OK;
 }
@@ -60,7 +59,7 @@ enum err secret_file_load(const char *path, int flags, char *out, size_t size,
     *out = '\0';
     if (fd < 0)
         return fail_with_errno(em);
-    e = secret_file_read(fd, false, out, size, em);
+    e = secret_file_read(fd, false, out, size, &(bool){false}, em);
     close(fd);
     return e;
 }

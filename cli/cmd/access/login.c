@@ -207,25 +207,42 @@ static enum err pin_node(struct cli *c, const struct opts *o,
     return confirm_pin(c, o, pin, em);
 }
 
+static enum err create_session(struct cli *c, const char *user,
+                               const char *password, json_t **out,
+                               struct errmsg *em)
+{
+    char machine[LOGIN_MACHINE_SIZE];
+    json_auto_t *body = NULL;
+
+    logins_name_machine(http_base(c->http), machine);
+    body = json_pack("{s:s, s:s, s:s}", "user", user, "password", password,
+                     "machine", machine);
+    return api_call(c, "POST", SESSION_PATH, body, out, em);
+}
+
 static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
                               struct errmsg *em)
 {
     const char *user = opts_value(o, "user");
-    char password[PASSWORD_SIZE], machine[LOGIN_MACHINE_SIZE], prompt[80];
-    json_auto_t *body = NULL;
+    char password[PASSWORD_SIZE], prompt[80];
+    bool had_mark = false;
     enum err e;
 
     if (user == NULL)
         user = "admin";
     snprintf(prompt, sizeof prompt, "Password for %.40s: ", user);
-    e = secret_read_password(prompt, password, em);
+    e = secret_read_line(prompt, password, &had_mark, em);
     if (e != ERR_OK)
         return e;
-    logins_name_machine(http_base(c->http), machine);
-    body = json_pack("{s:s, s:s, s:s}", "user", user, "password", password,
-                     "machine", machine);
+    if (*password == '\0')
+        return secret_refuse_empty(em);
+    e = create_session(c, user, password, out, em);
+    if (had_mark && strcmp(c->problem, "login_failed") == 0) {
+        *em = (struct errmsg){0};
+        secret_restore_mark(password);
+        e = create_session(c, user, password, out, em);
+    }
     explicit_bzero(password, sizeof password);
-    e = api_call(c, "POST", SESSION_PATH, body, out, em);
     if (strcmp(c->problem, "login_failed") == 0)
         err_set(em, "Wrong password for %.64s.", user);
     return e;
