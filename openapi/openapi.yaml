@@ -10303,7 +10303,7 @@ components:
         phase: {type: [string, "null"], enum: [preparing, waiting, downloading, unpacking, converting, fetching, publishing, null], description: Null unless the transfer is running.}
         waiting_for: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/NodeId"}], description: The member that is downloading the file.}
         bytes_unpacked: {$ref: "#/components/schemas/Bytes", description: Downloaded bytes that have been processed.}
-        note: {type: [string, "null"], description: "A message that names the files that were dropped from an archive or an artifact, the disks of an archive that was kept, or the other entries of an index, or warns of a download without a length and a checksum. It is not kept across a restart."}
+        note: {type: [string, "null"], description: "A message that names the file that was chosen from an archive or an artifact, the dropped files, the disks of an archive that was kept, or the other entries of an index, or warns of a download without a length and a checksum. It is not kept across a restart."}
     Transfer:
       type: object
       required: [id, hash, format, state, size, bytes_done, bytes_fetched, rate_bps, sources, tag, name, keep, error, created, started, ended, direction, priority, position, max_bps, deadline, attempts, next_attempt, requests, base, bytes_copied, bytes_wire, saved_zeros, saved_compression, remaining_s]

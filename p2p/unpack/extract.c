@@ -419,6 +419,10 @@ static void write_note(const struct extraction *x)
                         "%sExtracted \"%s\", and dropped %zu other file%s: %s.",
                         len > 0 ? " " : "", x->result->name, x->dropped.len,
                         x->dropped.len > 1 ? "s" : "", x->dropped.text);
+    else if (*x->result->name != '\0')
+        len += snprintf(text + len, sizeof text - (size_t)len,
+                        "%sExtracted \"%s\".", len > 0 ? " " : "",
+                        x->result->name);
     utf8_copy_text(x->result->note, sizeof x->result->note, text, (size_t)len);
 }
 

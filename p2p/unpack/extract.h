@@ -41,8 +41,8 @@ struct extract_result {
     int fd;
     /* The file name of the innermost member, as valid text; "": no archive was opened. */
     char name[256];
-    /* Sentences for the user, as valid text: the disks of an archive that was kept, and the files
-     * that were dropped. "": neither. */
+    /* Sentences for the user, as valid text: the disks of an archive that was kept, the extracted
+     * file, and the dropped ones. "": none of these. */
     char note[ERRMSG_MAX];
 };
 

@@ -373,6 +373,8 @@ static void note_choice(const json_t *layers, const json_t *chosen,
         snprintf(out->note, sizeof out->note,
                  "Took \"%s\", and dropped %zu other file%s: %s.", out->name,
                  others.len, others.len > 1 ? "s" : "", others.text);
+    else if (*get_title(chosen) != '\0')
+        snprintf(out->note, sizeof out->note, "Took \"%s\".", out->name);
 }
 
 /* A `member` that names no file may be a path within the disk, such as an OVA. */

@@ -3,12 +3,13 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { before, test } from 'node:test';
 import { crc32 } from 'node:zlib';
 
 import { code } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
+import { DISK_CHOICES, packFiles } from '../lib/disk_choices.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { untilClean } from '../lib/imports.mjs';
 import { digest, failure, file, imported, startImporter, startOrigin } from '../lib/origin.mjs';
@@ -129,7 +130,21 @@ test('the files that an extraction drops are named', async () => {
   assert.match((await assertAdds(disk, urlOf('outer.zip'))).err, /dropped 2 other files: "README", "vm.ovf"\.$/m);
   assert.match((await assertAdds(disk, urlOf('many.tar'))).err, /dropped 90 other files: "many.*", \.\.\./);
   sh('tar cf only.tar disk.raw');
-  assert.equal((await assertAdds(disk, urlOf('only.tar'))).image.origin.note, undefined);
+  assert.equal((await assertAdds(disk, urlOf('only.tar'))).image.origin.note, 'Extracted "disk.raw".');
+  assert.equal((await assertAdds(disk, urlOf('disk.raw'))).image.origin.note, undefined);
+});
+
+test('the choice of a disk is frozen, and the chosen file is named', async (t) => {
+  for (const [chosen, files] of DISK_CHOICES) {
+    for (const order of files.length > 1 ? [files, files.toReversed()] : [files]) {
+      const dir = tempDir(t);
+      const { out, err } = await add(packFiles(dir, order), '--unpack');
+      assert.equal(out, `os:${versions}\n`, err);
+      assert.equal(err.match(/^Extracted "(.*?)"/m)?.[1] ?? null, chosen && basename(chosen), `${order}`);
+      const bytes = await node.api('GET', `/images/os/${versions}/content`);
+      assert.ok(bytes.equals(readFileSync(join(dir, chosen ?? 'all.tar'))), `${order}`);
+    }
+  }
 });
 
 test('a seed, a kernel or a boot partition is not taken for the disk', async () => {

@@ -228,6 +228,7 @@ test('a registry of the test', async (t) => {
     const files = artifact({ 'vmlinuz': other, 'initrd.img': other, 'rootfs.ext4': root, 'seed.iso': other,
       'more.tar.gz': blobs.get(packed.digest) });
     assert.match(await assertTakes(root, files), /Took "rootfs.ext4", and dropped 4 other files: "vmlinuz", "initrd/);
+    assert.match(await assertTakes(raw, artifact({ 'only.raw': raw })), /^Took "only.raw"\.$/m);
     await assertTakes(other, files, '--member', 'vmlinuz');
     await assertTakes(raw, files, '--member', 'more.tar.gz/in.raw');
     await assertTakes(raw, files, '--member', packed.digest);
