@@ -652,15 +652,26 @@ static enum err write_pending(struct store_add *a)
     return e == ERR_OK ? blob_set_file_len(a->data_fd, a->size) : e;
 }
 
-enum err store_add_save(struct store_add *a, uint64_t *len_out)
+/* The next flush would succeed without writing the bytes that this one has lost. */
+static enum err flush_staged(struct store_add *a, uint64_t saved_len)
+{
+    enum err e = store_flush(a->store, a->data_fd);
+
+    if (e != ERR_OK && saved_len < a->size &&
+        blob_set_file_len(a->data_fd, saved_len) != ERR_OK)
+        return ERR_IO;
+    return e;
+}
+
+enum err store_add_save(struct store_add *a, uint64_t *len)
 {
     assert(a->staged != NULL);
     if (a->failed == ERR_OK)
         a->failed = write_pending(a);
     if (a->failed == ERR_OK)
-        a->failed = store_flush(a->store, a->data_fd);
+        a->failed = flush_staged(a, *len);
     if (a->failed == ERR_OK)
-        *len_out = a->size;
+        *len = a->size;
     return a->failed;
 }
 

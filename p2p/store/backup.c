@@ -28,6 +28,7 @@
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/buf.h"
@@ -40,6 +41,7 @@
 #include "crypto/tree.h"
 #include "store/backup.h"
 #include "store/db.h"
+#include "store/device.h"
 #include "store/files.h"
 #include "store/pack/pack_file.h"
 #include "store/pack/record.h"
@@ -139,6 +141,8 @@ static bool is_dots(const char *name)
 /* ---- copying one file --------------------------------------------------------*/
 
 struct cloner {
+    /* A copy with a ctime in this range is from a backup that did not finish. Nanoseconds. */
+    int64_t finished_ns, started_ns;
     bool no_reflinks; /* tried, and not possible */
     bool no_links;
     bool (*is_stopped)(void); /* asked every few MiB; may be NULL */
@@ -273,6 +277,45 @@ static enum err link_file(int from, int to, const char *name)
     return ERR_OK;
 }
 
+static int64_t to_ns(struct timespec t)
+{
+    return (int64_t)t.tv_sec * 1000000000 + t.tv_nsec;
+}
+
+static void find_unfinished(struct cloner *c, int to)
+{
+    struct timespec now;
+    struct stat db;
+
+    clock_gettime(CLOCK_REALTIME, &now);
+    c->started_ns = to_ns(now);
+    c->finished_ns =
+        fstatat(to, "firn.db", &db, 0) == 0 ? to_ns(db.st_ctim) : 0;
+}
+
+static bool is_unfinished(const struct cloner *c, const struct stat *copy)
+{
+    return copy->st_nlink == 1 && to_ns(copy->st_ctim) > c->finished_ns &&
+           to_ns(copy->st_ctim) <= c->started_ns;
+}
+
+/* After a failed flush or a power cut, a copy can have the right size and time without its data. */
+static bool is_copy_stored(const struct cloner *c, int from, int to,
+                           const char *name, const struct stat *copy)
+{
+    bool is_stored;
+    int fd;
+
+    if (!is_unfinished(c, copy))
+        return true;
+    fd = openat(from, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0)
+        return false;
+    is_stored = device_matches(to, name, fd, 0, (uint64_t)copy->st_size);
+    close(fd);
+    return is_stored;
+}
+
 /* Copy `name` from the directory `from` to `to`, with its mode, times and, as root,
  * owner. An existing copy with the same size and time is kept. The name appears, or is
  * replaced, when the copy is whole. Nothing is flushed.
@@ -292,7 +335,7 @@ static enum err clone_file(struct cloner *c, int from, int to, const char *name,
     if (!S_ISREG(st.st_mode))
         return ERR_INVALID;
     if (fstatat(to, name, &there, AT_SYMLINK_NOFOLLOW) == 0 &&
-        is_same(&st, &there))
+        is_same(&st, &there) && is_copy_stored(c, from, to, name, &there))
         return ERR_OK;
     if (!may_link || !c->no_reflinks)
         e = copy_file(c, from, to, name, &st, !may_link);
@@ -897,7 +940,7 @@ static bool has_better_copy(struct backup_work *w, const struct hash *h,
     if (is_whole &&
         (!has_file ||
          fstatat(w->from_blobs, name, &theirs, AT_SYMLINK_NOFOLLOW) != 0 ||
-         is_same(&ours, &theirs)))
+         (is_same(&ours, &theirs) && !is_unfinished(&w->cloner, &ours))))
         return false;
     if (!find_earlier_blob(w, h, out) || (is_whole && has_hash(w, name, h)))
         return false;
@@ -1246,6 +1289,7 @@ enum err backup_make(struct backup *b, struct errmsg *em)
     if (e == ERR_OK)
         e = find_deleted(&w);
     if (e == ERR_OK) {
+        find_unfinished(&w.cloner, w.to);
         /* A first backup has none. */
         (void)open_db(&w, b->to, "firn.db", SQLITE_OPEN_READONLY,
                       &w.earlier_db);

@@ -45,6 +45,8 @@ enum err blob_new(struct store *s, const struct hash *h, struct blob **out)
     b->returned.open = blob_on_returned;
     b->news_letter.open = blob_on_news;
     atomic_init(&b->refs, BLOB_REF);
+    list_init(&b->awaiting);
+    pthread_mutex_init(&b->flush_lock, NULL);
     pthread_mutex_init(&b->lock, NULL);
     *out = b;
     return ERR_OK;
@@ -84,6 +86,7 @@ void blob_free(struct blob *b)
     ranges_clear(&b->checked);
     ranges_clear(&b->keep_held);
     ranges_clear(&b->zeros.groups);
+    pthread_mutex_destroy(&b->flush_lock);
     pthread_mutex_destroy(&b->lock);
     free(b);
 }
@@ -476,6 +479,8 @@ static enum err open_complete(struct blob *b, const struct row *row)
     if (e == ERR_OK) {
         snapshot_take(b->read_fd, &b->snapshot);
         b->is_flushed = row->state == ROW_COMPLETE;
+        /* An unflushed handle is closed only after its flush has failed. */
+        b->is_doubted = !b->is_flushed;
         return hold_all(b);
     }
     if (e != ERR_CORRUPT)

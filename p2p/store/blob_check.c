@@ -13,6 +13,7 @@
 #include "store/blob_check.h"
 #include "store/blob_int.h"
 #include "store/blob_pages.h"
+#include "store/device.h"
 #include "store/pack/pack_file.h"
 #include "store/sparse/values.h"
 #include "store/store_int.h"
@@ -193,6 +194,61 @@ enum err blob_scan(struct blob *b, uint64_t first, uint64_t n,
                    struct ranges *valid)
 {
     return scan_by(b, b, false, first, n, valid);
+}
+
+void blob_evict(struct blob *b, enum file_kind kind)
+{
+    char name[FILES_NAME_SIZE];
+    const struct mapping *map;
+
+    pthread_mutex_lock(&b->lock);
+    map = kind == FILE_DATA ? b->data : b->tree;
+    if (map != NULL)
+        pages_release(mapping_at(map), kind == FILE_DATA
+                                           ? b->size
+                                           : tree_outboard_size(b->size));
+    pthread_mutex_unlock(&b->lock);
+    files_name(&b->hash, kind, name);
+    device_evict(b->store->files.blobs, name);
+}
+
+static enum err open_device(struct blob *b, uint64_t limit,
+                            struct device_reader *r)
+{
+    char name[FILES_NAME_SIZE];
+
+    files_name(&b->hash, FILE_DATA, name);
+    return device_open(r, b->store->files.blobs, name, limit);
+}
+
+/* Unreadable bytes count as zeros, which then fail the check. */
+static enum err read_device(void *arg, uint64_t offset, uint8_t *out,
+                            size_t len)
+{
+    memset(out, 0, len);
+    (void)device_read(arg, offset, out, len);
+    return ERR_OK;
+}
+
+enum err blob_scan_device(struct blob *b, uint64_t first, uint64_t n,
+                          struct ranges *valid)
+{
+    struct device_reader r;
+    struct bao_source source = {.read = read_device, .arg = &r};
+    enum err e;
+
+    pthread_mutex_lock(&b->lock);
+    source.size = b->size;
+    source.outboard = b->tree != NULL ? mapping_at(b->tree) : NULL;
+    pthread_mutex_unlock(&b->lock);
+    if (source.outboard == NULL)
+        return scan_small(b, valid);
+    e = open_device(b, (first + n) * TREE_GROUP, &r);
+    if (e == ERR_OK)
+        e = scan_files(b, b, &source, first, n, valid);
+    device_close(&r);
+    /* A deleted file is reachable only through the handle. */
+    return e == ERR_NOT_FOUND ? blob_scan(b, first, n, valid) : e;
 }
 
 enum err blob_scan_other(struct blob *b, struct blob *other, uint64_t first,
@@ -397,7 +453,12 @@ static enum err find_piece(struct job *j)
     uint64_t at = sc->at;
 
     sc->at += PIECE;
-    return blob_scan(sc->blob, at, PIECE, &sc->valid);
+    /* Readers must not find pages in the cache that the device lacks either. */
+    if (at == 0) {
+        blob_evict(sc->blob, FILE_DATA);
+        blob_evict(sc->blob, FILE_TREE);
+    }
+    return blob_scan_device(sc->blob, at, PIECE, &sc->valid);
 }
 
 static void piece_found(struct job *j)
@@ -417,12 +478,14 @@ static enum err compare_piece(struct job *j)
     uint64_t at = sc->at, bad = 0;
     enum err e = blob_held(sc->blob, &sc->before);
 
+    if (at == 0)
+        blob_evict(sc->blob, FILE_TREE);
     sc->at += PIECE;
     ranges_clear(&sc->valid);
     if (e == ERR_OK)
         e = ranges_clip(&sc->before, at, at + PIECE);
     if (e == ERR_OK && !ranges_is_empty(&sc->before))
-        e = blob_scan(sc->blob, at, PIECE, &sc->valid);
+        e = blob_scan_device(sc->blob, at, PIECE, &sc->valid);
     if (e == ERR_OK)
         e = blob_compare(sc->blob, &sc->before, &sc->valid, &bad);
     pthread_mutex_lock(&sc->blob->lock);
@@ -580,6 +643,15 @@ static enum err find_moved_files(struct job *j)
     return ERR_OK;
 }
 
+static enum err evict_pack(struct job *j, struct db *db)
+{
+    struct row row;
+
+    if (row_get(db, &to_verify(j)->hash, &row) == ERR_OK && row.content < 0)
+        pack_evict(j->store, row.content);
+    return ERR_OK;
+}
+
 static void verify_found(enum err e, struct blob *b, void *arg)
 {
     struct verify_op *op = arg;
@@ -590,7 +662,7 @@ static void verify_found(enum err e, struct blob *b, void *arg)
     if (e != ERR_OK)
         answer_verify(&op->job);
     else if (b->packed != NULL && !is_second)
-        verify_files(&op->job);
+        job_db_read(&op->job, evict_pack, verify_files);
     else if (blob_is_complete(b) && blob_fd(b) >= 0 && !is_second)
         job_background(&op->job, find_moved_files, verify_files);
     else
@@ -684,13 +756,15 @@ static enum err probe_files(struct job *j)
 static void probe_row_read(struct job *j)
 {
     struct probe_op *op = to_probe(j);
-    const struct blob *b = table_peek(j->store, &op->hash);
+    struct blob *b = table_peek(j->store, &op->hash);
 
     if (b != NULL)
         op->row.size = blob_size(b, NULL);
     if (j->err == ERR_OK &&
         (b != NULL ? !blob_is_complete(b) : op->row.state == ROW_PARTIAL))
         j->err = ERR_NOT_FOUND;
+    if (j->err == ERR_OK && b != NULL && blob_has_failed_flush(b))
+        j->err = ERR_IO;
     if (j->err != ERR_OK || op->row.size <= STORE_INLINE_MAX)
         answer_probe(j);
     else
@@ -803,7 +877,8 @@ static enum err hash_piece(struct job *j)
     struct values *v = &h->values;
     int fd = blob_fd(h->blob);
     struct range data = {0};
-    enum err e = ERR_OK;
+    struct device_reader r;
+    enum err e = open_device(h->blob, h->size, &r);
 
     for (uint64_t n = 0; n < HEAL_PIECE && v->size < h->size && e == ERR_OK;
          n += RUN) {
@@ -815,10 +890,11 @@ static enum err hash_piece(struct job *j)
         if (data.begin > v->size)
             values_skip(v, (data.begin - v->size) / TREE_GROUP);
         len = h->size - v->size < RUN ? (size_t)(h->size - v->size) : RUN;
-        e = read_file(h->blob, v->size, h->run, len);
+        e = read_device(&r, v->size, h->run, len);
         if (e == ERR_OK)
             e = values_feed(v, h->run, len);
     }
+    device_close(&r);
     return e == ERR_OK && v->size == h->size ? values_end(v) : e;
 }
 
@@ -910,7 +986,7 @@ static enum err recheck_range(struct mend *m, const struct range *r)
 {
     struct blob *b = m->blob;
     const uint8_t *tree = blob_outboard(b);
-    struct ranges valid;
+    struct ranges stored, valid;
     enum err e;
 
     if (tree != NULL &&
@@ -918,7 +994,13 @@ static enum err recheck_range(struct mend *m, const struct range *r)
                            r->end - r->begin) != ERR_OK)
         m->is_tree_wrong = true;
     ranges_init(&valid);
-    e = blob_scan(b, r->begin, r->end - r->begin, &valid);
+    ranges_init(&stored);
+    /* The damage may be on the device or in the page cache. */
+    e = blob_scan_device(b, r->begin, r->end - r->begin, &stored);
+    for (size_t i = 0; i < stored.len && e == ERR_OK; i++)
+        e = blob_scan(b, stored.at[i].begin,
+                      stored.at[i].end - stored.at[i].begin, &valid);
+    ranges_clear(&stored);
     for (size_t i = 0; i < valid.len && e == ERR_OK; i++)
         e = blob_mark_held(b, valid.at[i].begin, valid.at[i].end);
     ranges_clear(&valid);

@@ -575,6 +575,8 @@ enum err blob_copy_groups(struct blob *b, struct blob *from, uint64_t begin,
     *copied = 0;
     ranges_init(&valid);
     if (e == ERR_OK)
+        e = blob_prepare_clone(from);
+    if (e == ERR_OK)
         e = blob_scan_other(b, from, begin, end - begin, &valid);
     for (size_t i = 0; e == ERR_OK && i < valid.len; i++)
         e = copy_groups(b, from, &valid.at[i], copied);
@@ -585,7 +587,7 @@ enum err blob_copy_groups(struct blob *b, struct blob *from, uint64_t begin,
 /* ---- from an add ----------------------------------------------------------------*/
 
 /* An add knows the true size, which replaces any claim. The missing groups go to
- * `gaps`. Locked. */
+ * `gaps`; after a failed flush, all groups do. Locked. */
 static enum err prepare_fill(struct blob *b, uint64_t size, struct ranges *gaps)
 {
     enum err e = ERR_OK;
@@ -600,7 +602,7 @@ static enum err prepare_fill(struct blob *b, uint64_t size, struct ranges *gaps)
         e = blob_writable(b);
     if (e == ERR_OK)
         e = ranges_add(gaps, 0, tree_groups(size));
-    if (e == ERR_OK)
+    if (e == ERR_OK && !atomic_load(&b->is_doubted))
         e = ranges_subtract(gaps, &b->held);
     return e;
 }
@@ -619,25 +621,13 @@ static enum err copy_gaps(struct blob *b, const struct ranges *gaps,
     return e;
 }
 
-static enum err flush_filled(struct blob *b)
-{
-    enum err e = store_flush(b->store, b->data_fd);
-
-    if (e == ERR_OK)
-        e = store_flush(b->store, b->tree_fd);
-    if (e == ERR_OK)
-        e = store_flush_dir(b->store, &b->hash);
-    if (e == ERR_NO_SPACE)
-        atomic_store(&b->is_doubted, true);
-    return e;
-}
-
 enum err fill_files(struct blob *b, uint64_t size, int data_fd, int tree_fd)
 {
     struct ranges gaps;
     enum err e;
 
     ranges_init(&gaps);
+    pthread_mutex_lock(&b->flush_lock);
     pthread_mutex_lock(&b->lock);
     e = prepare_fill(b, size, &gaps);
     pthread_mutex_unlock(&b->lock);
@@ -646,7 +636,10 @@ enum err fill_files(struct blob *b, uint64_t size, int data_fd, int tree_fd)
     if (e == ERR_OK && gaps.len > 0)
         e = blob_copy_range(tree_fd, b->tree_fd, 0, tree_outboard_size(size));
     if (e == ERR_OK)
-        e = flush_filled(b);
+        e = blob_sync(b);
+    if (e == ERR_OK)
+        atomic_store(&b->is_doubted, false);
+    pthread_mutex_unlock(&b->flush_lock);
     ranges_clear(&gaps);
     return e;
 }

@@ -12,6 +12,7 @@
 #include "base/ranges.h"
 #include "store/blob.h"
 #include "store/db.h"
+#include "store/files.h"
 #include "store/list.h"
 #include "store/sparse/zero_list.h"
 
@@ -51,8 +52,9 @@ struct blob {
     struct letter news_letter;
 
     /* the loop's */
-    struct list idle;  /* in store->idle */
-    struct list stale; /* in store->stale */
+    struct list idle;     /* in store->idle */
+    struct list stale;    /* in store->stale */
+    struct list awaiting; /* struct job of blob_await_step() */
     bool in_table;
     atomic_bool is_leaving; /* a deletion is under way */
     bool is_owned;          /* by documents: the listener does not hear of it */
@@ -61,7 +63,6 @@ struct blob {
     bool is_kept;           /* `keep` is under way; it has a reference */
     bool is_mended; /* by mend_start(), or store_verify() will call that */
     atomic_bool may_postpone; /* see blob_postpone_flush() */
-    bool is_postponed;        /* its flush waits in store->stale */
     bool want_save;           /* save what is held, to be closed */
     unsigned row_saved;       /* row_version that the database has */
     unsigned held_saved;      /* held_version that it has */
@@ -74,6 +75,9 @@ struct blob {
     bool keep_with_held;
     bool keep_was_doubted; /* as is_doubted, when the save began */
     unsigned keep_row_version, keep_held_version;
+
+    /* The kernel reports a failed write-back to only one of several concurrent flushes. */
+    pthread_mutex_t flush_lock;
 
     pthread_mutex_t lock;
     uint64_t size; /* 0 and not complete: unknown */
@@ -190,6 +194,24 @@ void blob_on_news(struct letter *l);
 /* Start the next step that is due: write the row, flush, or save. */
 void blob_keep(struct blob *b);
 
+/* Are all groups, the tree, the directory entries and the row on the disk? */
+bool blob_is_durable(struct blob *b);
+
+/* Start the next step towards a durable blob without delay, and run `next` with its result. The
+ * caller has a reference, and `j` waits at no gate.
+ *   ERR_NOT_FOUND  the blob is partial or was deleted */
+void blob_await_step(struct blob *b, struct job *j, job_fn *next);
+
+/* Is the blob unflushed because a flush has failed? */
+bool blob_has_failed_flush(struct blob *b);
+
+/* [any but the loop] Call this before verifying and cloning groups of `b`. A clone shares the
+ * blocks on the device, not the cached pages that were verified. ERR_NO_SPACE, ERR_IO */
+ERR_RESULT enum err blob_prepare_clone(struct blob *b);
+
+/* [any but the loop, with flush_lock] Flush the files and their directory. ERR_NO_SPACE, ERR_IO */
+ERR_RESULT enum err blob_sync(struct blob *b);
+
 /* The handle has no user any more. Eviction sees only rows, so the row of a partial blob must now
  * show its held bytes. */
 void blob_keep_idle(struct blob *b);
@@ -230,7 +252,14 @@ void blob_unlink_alias(struct blob *b, const char *path);
 ERR_RESULT enum err blob_scan(struct blob *b, uint64_t first, uint64_t n,
                               struct ranges *valid);
 
-/* The same for the bytes that the file of another blob has at these places. */
+/* The same for the data on the device (device.h). Call blob_evict() for the tree first. */
+ERR_RESULT enum err blob_scan_device(struct blob *b, uint64_t first, uint64_t n,
+                                     struct ranges *valid);
+
+/* Drop a file from the handle's map and from the page cache. Any thread but the loop. */
+void blob_evict(struct blob *b, enum file_kind kind);
+
+/* blob_scan() for the bytes that the file of another blob has at these places. */
 ERR_RESULT enum err blob_scan_other(struct blob *b, struct blob *other,
                                     uint64_t first, uint64_t n,
                                     struct ranges *valid);

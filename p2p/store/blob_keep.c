@@ -44,8 +44,9 @@ static enum err rewrite_run(int fd, uint8_t *run, size_t len, uint64_t at)
     do
         n = pread(fd, run, len, (off_t)at);
     while (n < 0 && errno == EINTR);
+    /* check_rewritten() drops the groups that have become unreadable. */
     if (n < 0)
-        return err_from_errno(errno);
+        return errno == EIO ? ERR_OK : err_from_errno(errno);
     return io_write_at(fd, run, (size_t)n, at);
 }
 
@@ -89,7 +90,7 @@ static enum err check_piece(struct blob *b, uint64_t first, uint64_t n)
     ranges_init(&valid);
     e = ranges_add(&before, first, first + n);
     if (e == ERR_OK)
-        e = blob_scan(b, first, n, &valid);
+        e = blob_scan_device(b, first, n, &valid);
     if (e == ERR_OK)
         e = blob_compare(b, &before, &valid, &bad);
     ranges_clear(&before);
@@ -103,6 +104,7 @@ static enum err check_rewritten(struct blob *b)
     uint64_t groups = tree_groups(blob_size(b, NULL));
     enum err e = ERR_OK;
 
+    blob_evict(b, FILE_TREE);
     for (uint64_t at = 0; e == ERR_OK && at < groups; at += PIECE)
         e = check_piece(b, at, groups - at < PIECE ? groups - at : PIECE);
     return e;
@@ -118,6 +120,8 @@ static void drop_held(struct blob *b)
         blob_lose(b, &all);
     pthread_mutex_unlock(&b->lock);
     ranges_clear(&all);
+    blob_evict(b, FILE_DATA);
+    blob_evict(b, FILE_TREE);
 }
 
 static struct blob *to_blob(struct job *j)
@@ -125,11 +129,18 @@ static struct blob *to_blob(struct job *j)
     return LIST_ENTRY(j, struct blob, keep);
 }
 
-static enum err sync_file(const struct blob *b, enum file_kind kind)
+/* A new descriptor misses a write error that another one has already reported, so the one that has
+ * written is preferred. */
+static enum err sync_file(struct blob *b, enum file_kind kind)
 {
     enum err e;
     int fd;
 
+    pthread_mutex_lock(&b->lock);
+    fd = kind == FILE_DATA ? b->data_fd : b->tree_fd;
+    pthread_mutex_unlock(&b->lock);
+    if (fd >= 0)
+        return store_flush(b->store, fd);
     e = files_open_blob(&b->store->files, &b->hash, kind, O_RDONLY, &fd);
     if (e != ERR_OK)
         return e;
@@ -138,12 +149,13 @@ static enum err sync_file(const struct blob *b, enum file_kind kind)
     return e;
 }
 
-static enum err sync_all(struct blob *b)
+/* Both files are always flushed, so that no old error remains for the next attempt. */
+enum err blob_sync(struct blob *b)
 {
-    enum err e = sync_file(b, FILE_DATA);
+    enum err e = sync_file(b, FILE_DATA), of_tree = sync_file(b, FILE_TREE);
 
     if (e == ERR_OK)
-        e = sync_file(b, FILE_TREE);
+        e = of_tree;
     if (e == ERR_OK)
         e = store_flush_dir(b->store, &b->hash);
     if (e == ERR_NO_SPACE)
@@ -151,9 +163,8 @@ static enum err sync_all(struct blob *b)
     return e;
 }
 
-static enum err sync_files(struct job *j)
+static enum err flush_or_rewrite(struct blob *b)
 {
-    struct blob *b = to_blob(j);
     bool is_doubted = atomic_load(&b->is_doubted);
     enum err e = ERR_OK;
 
@@ -162,12 +173,48 @@ static enum err sync_files(struct job *j)
     else if (is_doubted)
         e = rewrite_files(b);
     if (e == ERR_OK)
-        e = sync_all(b);
+        e = blob_sync(b);
     if (e == ERR_OK && is_doubted && blob_is_complete(b))
         e = check_rewritten(b);
     if (e == ERR_OK)
         atomic_store(&b->is_doubted, false);
     return e;
+}
+
+static enum err flush_blob(struct blob *b)
+{
+    enum err e;
+
+    pthread_mutex_lock(&b->flush_lock);
+    e = flush_or_rewrite(b);
+    pthread_mutex_unlock(&b->flush_lock);
+    return e;
+}
+
+static enum err sync_files(struct job *j)
+{
+    return flush_blob(to_blob(j));
+}
+
+static bool has_unflushed_files(struct blob *b)
+{
+    bool is_unflushed;
+
+    pthread_mutex_lock(&b->lock);
+    is_unflushed = !b->is_flushed && !blob_is_small(b);
+    pthread_mutex_unlock(&b->lock);
+    return is_unflushed;
+}
+
+enum err blob_prepare_clone(struct blob *b)
+{
+    return has_unflushed_files(b) ? flush_blob(b) : ERR_OK;
+}
+
+bool blob_has_failed_flush(struct blob *b)
+{
+    return has_unflushed_files(b) &&
+           (atomic_load(&b->is_doubted) || store_may_write(b->store) != ERR_OK);
 }
 
 /* ---- the next step ------------------------------------------------------------*/
@@ -335,9 +382,8 @@ static void retry_later(struct blob *b);
 /* Locked; unlocks. */
 static void start_flush(struct blob *b)
 {
-    b->is_postponed = atomic_exchange(&b->may_postpone, false) &&
-                      !atomic_load(&b->store->is_closing);
-    if (b->is_postponed) {
+    if (atomic_exchange(&b->may_postpone, false) &&
+        !atomic_load(&b->store->is_closing)) {
         pthread_mutex_unlock(&b->lock);
         retry_later(b);
         return;
@@ -389,7 +435,6 @@ void blob_keep(struct blob *b)
 {
     if (b->is_kept || !b->in_table || list_is_linked(&b->stale))
         return;
-    b->is_postponed = false;
     pthread_mutex_lock(&b->lock);
     if (b->row_saved != b->row_version && !is_save_due(b))
         start_row(b);
@@ -426,12 +471,54 @@ static void retry_later(struct blob *b)
     list_push_back(&s->stale, &b->stale);
 }
 
+bool blob_is_durable(struct blob *b)
+{
+    bool is_durable;
+
+    pthread_mutex_lock(&b->lock);
+    is_durable = b->is_complete && (b->is_flushed || blob_is_small(b)) &&
+                 b->row_saved == b->row_version;
+    pthread_mutex_unlock(&b->lock);
+    return is_durable;
+}
+
+void blob_await_step(struct blob *b, struct job *j, job_fn *next)
+{
+    bool is_complete = blob_is_complete(b);
+
+    if (is_complete) {
+        b->may_postpone = false;
+        list_remove(&b->stale);
+        blob_keep(b);
+    }
+    if (is_complete && b->is_kept) {
+        j->next = next;
+        list_push_back(&b->awaiting, &j->node);
+        return;
+    }
+    j->err = ERR_NOT_FOUND;
+    job_later(j, next);
+}
+
+static void wake_awaiting(struct blob *b, enum err e)
+{
+    struct list *node;
+
+    while ((node = list_pop_front(&b->awaiting)) != NULL) {
+        struct job *j = LIST_ENTRY(node, struct job, node);
+
+        j->err = e;
+        job_later(j, j->next);
+    }
+}
+
 static void step_done(struct job *j)
 {
     struct blob *b = to_blob(j);
     enum err e = j->err;
 
     b->is_kept = false;
+    wake_awaiting(b, e);
     job_end(j);
     if (e == ERR_OK)
         blob_keep(b);

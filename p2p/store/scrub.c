@@ -14,7 +14,6 @@
  * The position is in the table `meta`, which older versions ignore. */
 #include "store/scrub.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,16 +24,17 @@
 #include "base/holes.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
 #include "crypto/zeros.h"
 #include "store/blob_int.h"
+#include "store/device.h"
 #include "store/pack/pack_file.h"
 #include "store/store_int.h"
 
 #define PIECE_GROUPS 256 /* read at a time: 4 MiB */
 #define HOLE_SPEEDUP 16  /* zeros are only hashed, and often cached */
-#define DIRECT_ALIGN 4096
 /* The speed, unless the interval needs more. Not every I/O scheduler honours priorities. */
 #define BYTES_PER_MS (UINT64_C(32) << 10)
 #define BLOB_COST_BYTES (UINT64_C(64) << 10) /* stands for the seek to a blob */
@@ -184,47 +184,46 @@ static void report_damaged(struct store *s)
 
 /* ---- reading a piece: on the scrub's thread -------------------------------------*/
 
-/* Returns the number of bytes read; -1 and errno on failure. */
-static ssize_t read_at(int fd, uint8_t *out, size_t len, uint64_t offset)
+static enum err read_piece(const struct scrub *sc, uint8_t *out)
 {
-    ssize_t n;
-
-    do
-        n = pread(fd, out, len, (off_t)offset);
-    while (n < 0 && errno == EINTR);
-    return n;
-}
-
-/* O_DIRECT reads what is on the disk, not what the page cache remembers of it, and it evicts
- * nothing that VMs need. Not every file system supports it. */
-static enum err read_piece(const struct scrub *sc, int fd, uint8_t *out)
-{
-    size_t len = sc->groups * TREE_GROUP;
     uint64_t offset = sc->first * TREE_GROUP;
-    ssize_t n = -1;
+    char name[FILES_NAME_SIZE];
+    struct device_reader r;
+    enum err e;
 
-    if (fcntl(fd, F_SETFL, O_DIRECT) == 0)
-        n = read_at(fd, out, len, offset);
-    if (n < 0 && errno == EINVAL && fcntl(fd, F_SETFL, 0) == 0)
-        n = read_at(fd, out, len, offset);
-    return n >= (ssize_t)sc->bytes ? ERR_OK : ERR_MISMATCH;
+    files_name(&sc->hash, FILE_DATA, name);
+    e = device_open(&r, sc->store->files.blobs, name, offset + sc->bytes);
+    if (e == ERR_OK && !device_read(&r, offset, out, sc->bytes))
+        e = ERR_MISMATCH;
+    device_close(&r);
+    return e;
 }
 
-static enum err hash_piece(const struct scrub *sc, int data_fd, int tree_fd)
+/* Hashing reads the tree through the page cache, so each piece compares an equal share of the tree
+ * with the device. */
+static bool is_tree_stored(const struct scrub *sc, int tree_fd)
 {
-    uint8_t *data = aligned_alloc(DIRECT_ALIGN, sc->groups * TREE_GROUP);
+    char name[FILES_NAME_SIZE];
+
+    files_name(&sc->hash, FILE_TREE, name);
+    return device_matches(sc->store->files.blobs, name, tree_fd,
+                          sc->first * TREE_PARENT,
+                          min_u64((sc->first + sc->groups) * TREE_PARENT,
+                                  tree_outboard_size(sc->row.size)));
+}
+
+static enum err hash_piece(const struct scrub *sc, int tree_fd)
+{
+    uint8_t *data = malloc(sc->groups * TREE_GROUP);
     struct mapping *tree = NULL;
     uint64_t first_bad;
-    enum err e = data != NULL ? read_piece(sc, data_fd, data) : ERR_NOMEM;
+    enum err e = data != NULL ? read_piece(sc, data) : ERR_NOMEM;
 
     if (e == ERR_OK)
         e = mapping_new(tree_fd, tree_outboard_size(sc->row.size), &tree);
     if (e == ERR_OK)
         e = bao_verify_groups(&sc->hash, sc->row.size, mapping_at(tree),
                               sc->first, sc->groups, data, &first_bad);
-    /* store_verify() reads through the page cache, which could hide the damage. */
-    if (e == ERR_MISMATCH)
-        (void)posix_fadvise(data_fd, 0, 0, POSIX_FADV_DONTNEED);
     mapping_free(tree);
     free(data);
     return e;
@@ -291,9 +290,10 @@ static enum err check_files(struct job *j)
         e = files_open_blob(f, &sc->hash, FILE_TREE, O_RDONLY, &tree_fd);
     if (e == ERR_OK) {
         find_hole(sc, data_fd);
-        e = sc->is_hole ? check_hole(sc, tree_fd)
-                        : hash_piece(sc, data_fd, tree_fd);
+        e = sc->is_hole ? check_hole(sc, tree_fd) : hash_piece(sc, tree_fd);
     }
+    if (e == ERR_OK && !is_tree_stored(sc, tree_fd))
+        e = ERR_MISMATCH;
     if (data_fd >= 0)
         close(data_fd);
     if (tree_fd >= 0)

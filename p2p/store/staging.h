@@ -25,9 +25,10 @@
 ERR_RESULT enum err store_add_resume(struct store *s, const char *path,
                                      uint64_t max_len, struct store_add **out);
 
-/* Write and flush all bytes of a staged add, and set `*len_out` to their number. The add
- * may continue. Errors as of store_add_write(), including earlier ones. */
-ERR_RESULT enum err store_add_save(struct store_add *a, uint64_t *len_out);
+/* Write and flush all bytes of a staged add, and set `*len` to their number. The add may continue.
+ * On entry, `*len` is the result of the previous save, to which a failed flush truncates the file.
+ * Errors as of store_add_write(), including earlier ones. */
+ERR_RESULT enum err store_add_save(struct store_add *a, uint64_t *len);
 
 /* Delete the staged file `path` after its add has succeeded. `b` is the resulting blob, or NULL if
  * that is not open. A plain unlink() would change the ctime of the blob's file, and the blob would

@@ -13,6 +13,7 @@
 #include "crypto/tree.h"
 #include "store/blob_int.h"
 #include "store/cache.h"
+#include "store/device.h"
 #include "store/doc_refs.h"
 #include "store/pack/reclaim.h"
 #include "store/pack/recover.h"
@@ -452,7 +453,7 @@ static void table_trim(struct store *s, size_t max)
             return;
         if (atomic_load(&b->refs) >= BLOB_REF)
             continue; /* store_peek_complete() */
-        if (is_saved(b) && !b->is_postponed) {
+        if (is_saved(b) && !list_is_linked(&b->stale)) {
             table_detach(b);
         } else if (!list_is_linked(&b->stale)) {
             b->want_save = true;
@@ -547,15 +548,6 @@ static struct store *new_store(const struct store_config *cfg)
     return s;
 }
 
-static enum err forget_unsure(struct db *db)
-{
-    enum err e = db_done(db, db_stmt(db, DB_HELD_CLEAR));
-
-    if (e == ERR_OK)
-        e = db_done(db, db_stmt(db, DB_ROW_DOUBT));
-    return e;
-}
-
 static enum err count_unsure(struct store *s)
 {
     sqlite3_stmt *st = db_stmt(&s->db, DB_ROW_UNSURE_COUNT);
@@ -576,7 +568,10 @@ static enum err recover(struct store *s, struct errmsg *em)
     if (e == ERR_OK)
         e = db_meta_get(db, "clean", &clean);
     if (e == ERR_OK && clean == 0)
-        e = forget_unsure(db);
+        e = db_done(db, db_stmt(db, DB_HELD_CLEAR));
+    /* After a clean shutdown, an unflushed row is one whose flush found no space. */
+    if (e == ERR_OK)
+        e = db_done(db, db_stmt(db, DB_ROW_DOUBT));
     if (e == ERR_OK)
         e = db_meta_set(db, "clean", 0);
     if (e == ERR_OK)
@@ -735,6 +730,9 @@ enum err store_open(const struct store_config *cfg, struct store **out,
         mapping_catch_faults();
     e = files_open(cfg->dir, &s->files, em);
     if (e == ERR_OK) {
+        /* SQLite would append to frames that only the page cache has, and the next reboot would
+         * then lose all later commits. */
+        device_evict(s->files.root, "firn.db-wal");
         room_open(&s->room, &s->files, cfg->min_free);
         e = open_db_with_room(s, cfg->dir, em);
     }

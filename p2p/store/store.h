@@ -484,7 +484,7 @@ void store_verify(struct store *s, const struct hash *h,
 /* [loop] Is the blob complete, and are its files in place? Reads only the content of a packed
  * blob, and counts as no use.
  * Files that are missing or cut short are damage, as if store_verify() had found it.
- *   ERR_NOT_FOUND  it is absent or partial */
+ *   ERR_NOT_FOUND  it is absent or partial. ERR_IO: its flush has failed */
 void store_probe(struct store *s, const struct hash *h, store_done_fn *done,
                  void *arg);
 
@@ -512,9 +512,9 @@ typedef bool store_tag_test_fn(const struct store_tag *present, void *arg);
 void store_tag_change_if(struct store *s, const struct store_tag *tag,
                          bool is_delete, store_tag_test_fn *test,
                          store_done_fn *done, void *arg);
-/* Like store_tag_set(), for a blob that is needed only while it has the tag. A cached blob is
- * pinned until the tag is removed. A blob that a user has requested stays in any case.
- * ERR_NOT_FOUND: the store does not have the blob. */
+/* Like store_tag_set(), but a cached blob is kept only until the tag is removed. Waits until the blob
+ * and the children of a sequence are durable, so a copy may count after ERR_OK.
+ * ERR_NOT_FOUND: one is absent or partial. ERR_IO, ERR_NO_SPACE: a flush has failed. */
 void store_tag_hold(struct store *s, const struct store_tag *tag,
                     store_done_fn *done, void *arg);
 void store_tag_get(struct store *s, const char *name, store_tag_fn *done,

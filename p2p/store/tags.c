@@ -150,14 +150,37 @@ enum err tag_row_set(struct db *db, const struct store_tag *tag)
     return e == ERR_OK ? refs_keep(db, &tag->hash) : e;
 }
 
-/* `is_complete`: an open handle has all of the blob, although its row may not show that yet. */
-static enum err tag_row_hold(struct db *db, const struct store_tag *tag,
-                             bool is_complete)
+/* Advance `*child` to the next child that is not durable by its row. ERR_BUSY if there is one. */
+static enum err check_children(struct db *db, const struct hash *parent,
+                               struct hash *child)
+{
+    struct hash after = *child;
+    sqlite3_stmt *st;
+    enum err e = db_err(
+        db, sqlite3_prepare_v2(
+                db->sql,
+                "SELECT child FROM children LEFT JOIN blobs ON hash = child "
+                "WHERE parent = ?1 AND child > ?2 AND child <> ?3 "
+                "AND state IS NOT 2 ORDER BY child LIMIT 1",
+                -1, &st, NULL));
+
+    if (e != ERR_OK)
+        return e;
+    db_bind_hash(st, 1, parent);
+    db_bind_hash(st, 2, &after);
+    db_bind_hash(st, 3, &HASH_EMPTY);
+    if (db_next(db, st, &e))
+        e = db_column_hash(st, 0, child) == ERR_OK ? ERR_BUSY : ERR_CORRUPT;
+    sqlite3_finalize(st);
+    return e;
+}
+
+static enum err tag_row_hold(struct db *db, const struct store_tag *tag)
 {
     struct row row;
     enum err e = row_get(db, &tag->hash, &row);
 
-    if (e == ERR_OK && row.state == ROW_PARTIAL && !is_complete)
+    if (e == ERR_OK && row.state != ROW_COMPLETE)
         e = ERR_NOT_FOUND;
     if (e == ERR_OK && row.owner != ROW_ASKED && row.owner != ROW_HELD)
         e = set_owner(db, &tag->hash, &row, ROW_HELD);
@@ -261,8 +284,7 @@ struct tag_request {
     store_tag_fn *found;
     store_tag_test_fn *test;
     bool is_delete;
-    bool is_complete; /* see tag_row_hold() */
-    bool is_by_blob;  /* a list of the tags that need tag.hash */
+    bool is_by_blob; /* a list of the tags that need tag.hash */
     void *arg;
 };
 
@@ -319,24 +341,107 @@ void store_tag_set(struct store *s, const struct store_tag *tag,
     start_request(&r, tag->name, STORE_WRITE, set_tag, answer_set);
 }
 
-static enum err hold_tag(struct db *db, void *arg)
-{
-    struct tag_request *r = arg;
+/* store_tag_hold() tries to set the tag. If the blob or a child is not durable, it waits for that
+ * blob and tries again. */
+struct hold_op {
+    struct job job;
+    struct tag_request request;
+    struct blob
+        *root; /* keeps cached content from being evicted; may be NULL */
+    struct blob *awaited;       /* may be NULL */
+    struct hash child;          /* the latest one that was awaited */
+    const struct hash *pending; /* after ERR_BUSY: the blob to wait for */
+};
 
+static struct hold_op *to_hold(struct job *j)
+{
+    return LIST_ENTRY(j, struct hold_op, job);
+}
+
+static void end_hold(struct job *j)
+{
+    struct hold_op *op = to_hold(j);
+    struct tag_request r = op->request;
+    enum err e = j->err;
+
+    blob_unref(op->root);
+    blob_unref(op->awaited);
+    op_free(op);
+    answer_set(e, &r);
+}
+
+static enum err hold_tag(struct job *j, struct db *db)
+{
+    struct hold_op *op = to_hold(j);
+    struct tag_request *r = &op->request;
+    struct row row;
+    enum err e = row_get(db, &r->tag.hash, &row);
+
+    op->pending = &r->tag.hash;
+    if (e == ERR_OK && row.state == ROW_UNFLUSHED)
+        return ERR_BUSY;
+    op->pending = &op->child;
+    if (e == ERR_OK && r->tag.is_sequence)
+        e = check_children(db, &r->tag.hash, &op->child);
     r->had_old = tag_row_get(db, r->tag.name, &r->old) == ERR_OK;
-    return tag_row_hold(db, &r->tag, r->is_complete);
+    return e == ERR_OK ? tag_row_hold(db, &r->tag) : e;
+}
+
+static void hold_tried(struct job *j);
+
+static void continue_hold(struct job *j)
+{
+    struct blob *b = to_hold(j)->awaited;
+
+    if (j->err != ERR_OK)
+        job_later(j, end_hold);
+    else if (b != NULL && !blob_is_durable(b))
+        blob_await_step(b, j, continue_hold);
+    else
+        job_db_write(j, hold_tag, hold_tried);
+}
+
+static void pending_opened(enum err e, struct blob *b, void *arg)
+{
+    struct hold_op *op = arg;
+
+    blob_unref(op->awaited);
+    op->awaited = b;
+    op->job.err = e;
+    continue_hold(&op->job);
+}
+
+static void hold_tried(struct job *j)
+{
+    struct hold_op *op = to_hold(j);
+
+    if (j->err == ERR_BUSY && op->pending != NULL)
+        store_get(j->store, op->pending, pending_opened, op);
+    else
+        end_hold(j);
 }
 
 void store_tag_hold(struct store *s, const struct store_tag *tag,
                     store_done_fn *done, void *arg)
 {
     struct tag_request r = {.store = s, .done = done, .arg = arg};
-    struct blob *b = table_peek(s, &tag->hash);
+    struct hold_op *op = op_new(s, sizeof *op);
 
-    r.is_complete = b != NULL && blob_is_complete(b);
+    _Static_assert(sizeof *op <= OP_SIZE_MAX, "a spare request must fit");
+    if (op == NULL) {
+        answer_set(ERR_NOMEM, &r);
+        return;
+    }
     r.tag.hash = tag->hash;
     r.tag.is_sequence = tag->is_sequence;
-    start_request(&r, tag->name, STORE_WRITE, hold_tag, answer_set);
+    if (tag_is_valid(tag->name))
+        tag_copy_name(r.tag.name, tag->name);
+    else
+        op->job.err = ERR_INVALID;
+    op->request = r;
+    op->root = table_take(s, &tag->hash);
+    op->awaited = table_take(s, &tag->hash);
+    continue_hold(&op->job);
 }
 
 static enum err delete_tag(struct db *db, void *arg)

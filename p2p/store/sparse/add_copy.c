@@ -5,7 +5,7 @@
 
 #include "base/minmax.h"
 #include "crypto/outboard.h"
-#include "store/blob.h"
+#include "store/blob_int.h"
 #include "store/store.h"
 
 #define RUN_GROUPS 512 /* copied at once: 8 MiB */
@@ -102,7 +102,9 @@ enum err store_add_copy(struct store_add *a, struct blob *base, uint64_t offset,
     assert(offset <= end && end <= blob_size(base, NULL));
     if (len == 0)
         return ERR_OK;
-    e = check_base(base, offset / TREE_GROUP, tree_groups(end));
+    e = blob_prepare_clone(base);
+    if (e == ERR_OK)
+        e = check_base(base, offset / TREE_GROUP, tree_groups(end));
     if (e == ERR_OK && blob_fd(base) < 0)
         return store_add_write(a, blob_data(base) + offset, (size_t)len);
     for (uint64_t at = offset; e == ERR_OK && at < end; at += n) {

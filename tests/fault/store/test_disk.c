@@ -11,12 +11,15 @@
 #include <unistd.h>
 
 #include "crypto/tree.h"
+#include "store/sparse/add_copy.h"
+#include "store/staging.h"
 
 static atomic_llong room = INT64_MAX; /* bytes that may still be written */
 static atomic_int fail_write_at;      /* the n-th write; 0: none */
 static atomic_int fail_flush_at;
 static atomic_int flush_error = EIO;
 static atomic_bool fail_data_flush; /* the next of a blob's content */
+static atomic_bool is_pool_full;    /* every flush of content fails */
 static atomic_int writes, flushes;  /* seen since the last reset */
 
 static bool is_due(atomic_int *countdown, atomic_int *seen)
@@ -76,7 +79,8 @@ static bool is_content(int fd)
 
 static int flush(long call, int fd)
 {
-    if (atomic_load(&fail_data_flush) && is_content(fd)) {
+    if ((atomic_load(&fail_data_flush) || atomic_load(&is_pool_full)) &&
+        is_content(fd)) {
         atomic_store(&fail_data_flush, false);
         errno = ENOSPC;
         return -1;
@@ -104,6 +108,7 @@ static void heal(void)
     atomic_store(&fail_write_at, 0);
     atomic_store(&fail_flush_at, 0);
     atomic_store(&flush_error, EIO);
+    atomic_store(&is_pool_full, false);
     atomic_store(&writes, 0);
     atomic_store(&flushes, 0);
 }
@@ -318,6 +323,92 @@ TEST(disk, what_a_flush_had_no_room_for_is_written_anew)
     fixture_reopen(&f);
     check_content(&f, &h, bytes, 30000);
     free(bytes);
+    fixture_close(&f);
+}
+
+static enum err hold(struct fixture *f, const struct hash *h, bool is_sequence)
+{
+    struct store_tag tag = {
+        .name = "held", .hash = *h, .is_sequence = is_sequence};
+    struct answer a = {0};
+
+    store_tag_hold(f->store, &tag, got_done, &a);
+    wait_for(f, &a);
+    return a.e;
+}
+
+static void got_children(enum err e, const struct hash *missing, void *arg)
+{
+    got_done(e, arg);
+}
+
+TEST(disk, a_hold_needs_the_flush_of_the_blob_and_of_its_children)
+{
+    struct fixture f;
+    uint8_t *bytes = make_bytes(30000, 9);
+    struct hash parent, children[2] = {HASH_EMPTY};
+    struct answer a = {0};
+
+    heal();
+    fixture_open(&f);
+    parent = add_made(&f, 64, 1);
+    atomic_store(&is_pool_full, true);
+    blob_unref(fetch_made(&f, bytes, 30000, &children[1]));
+    store_set_children(f.store, &parent, children, 2, got_children, &a);
+    wait_for(&f, &a);
+    CHECK_OK(a.e);
+    CHECK(hold(&f, &parent, true) == ERR_NO_SPACE);
+    CHECK(hold(&f, &children[1], false) == ERR_NO_SPACE);
+    heal();
+    WAIT_UNTIL(&f,
+               health_of(&f) == ERR_OK && hold(&f, &parent, true) == ERR_OK);
+    CHECK_OK(hold(&f, &children[1], false));
+    free(bytes);
+    fixture_close(&f);
+}
+
+TEST(disk, a_blob_whose_flush_fails_is_not_cloned)
+{
+    struct fixture f;
+    uint8_t *bytes = make_bytes(30000, 9);
+    struct store_add *add;
+    struct blob *base;
+    struct hash h;
+
+    heal();
+    fixture_open(&f);
+    CHECK_OK(store_add_begin(f.store, &add));
+    atomic_store(&is_pool_full, true);
+    base = fetch_made(&f, bytes, 30000, &h);
+    CHECK(store_add_copy(add, base, 0, 30000) == ERR_NO_SPACE);
+    store_add_abort(add);
+    blob_unref(base);
+    free(bytes);
+    fixture_close(&f);
+}
+
+TEST(disk, a_staged_add_resumes_before_the_bytes_of_a_failed_flush)
+{
+    struct fixture f;
+    struct store_add *add;
+    uint64_t len = 0;
+    char path[600];
+
+    heal();
+    fixture_open(&f);
+    snprintf(path, sizeof path, "%s/staged.data", f.dir);
+    CHECK_OK(store_add_resume(f.store, path, 100, &add));
+    CHECK_OK(store_add_write(add, "saved", 5));
+    CHECK_OK(store_add_save(add, &len));
+    CHECK_OK(store_add_write(add, "lost", 4));
+    atomic_store(&fail_data_flush, true);
+    CHECK(store_add_save(add, &len) == ERR_NO_SPACE);
+    store_add_abort(add);
+    WAIT_UNTIL(&f, health_of(&f) == ERR_OK);
+    CHECK_OK(store_add_resume(f.store, path, 100, &add));
+    CHECK_OK(store_add_save(add, &len));
+    CHECK(len == 5);
+    store_add_abort(add);
     fixture_close(&f);
 }
 

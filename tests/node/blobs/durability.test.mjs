@@ -1,0 +1,90 @@
+// Content that is intact in the page cache, but not on the device.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+
+import { succeed } from '../lib/cli.mjs';
+import { formCluster, startNode } from '../lib/cluster.mjs';
+import { FailingDisk } from '../lib/failing_disk.mjs';
+import { fileOf, hasFile, sql } from '../lib/stored.mjs';
+import { until } from '../lib/wait.mjs';
+
+const testOnDisk = (name, run) => test(name, async (t) => {
+  const disk = await FailingDisk.create(t);
+  return disk ? run(t, disk) : t.skip('needs root, FUSE and loop devices');
+});
+
+const startOn = (t, disk, ...args) =>
+  startNode(t, { name: 'host', dir: join(disk.dir, 'data'), args: ['--store.min_free=1MiB', ...args] });
+
+const markOf = ({ bytes }) => bytes.subarray(40_960, 40_992);
+const treeOf = (node, { hash }) => readFileSync(fileOf(node, hash, '.tree'));
+const tagsOf = (node) => sql(node, 'SELECT name FROM tags');
+
+/** Returns once the host's flush of a new replica has failed. */
+async function failReplica(t, disk, error, part) {
+  const [source, host] = await Promise.all([startNode(t, { name: 'source' }), startOn(t, disk)]);
+  await formCluster([source, host]);
+  const image = await source.addImage('os:1');
+  await disk.failWrites({ containing: part === 'tree' ? treeOf(source, image) : markOf(image), error });
+  await source.succeed(['images', 'copies', 'os:1', '2']);
+  await host.untilLogged(/a flush to disk failed|cannot write/);
+  return { source, host, image };
+}
+
+describe('the page cache is not the disk', { concurrency: 2 }, () => {
+  for (const [part, error] of [['data', 'EIO'], ['tree', 'ENOSPC']]) {
+    testOnDisk(`a replica whose ${part} is refused with ${error} is fetched again after a restart`, async (t, disk) => {
+      const { source, host, image } = await failReplica(t, disk, error, part);
+      await host.stop();
+      assert.deepEqual(await tagsOf(host), []);
+      await disk.recover();
+      await host.restart({ samePort: true });
+      await until('the host has its replica', async () => (await tagsOf(host)).length > 0);
+      await disk.cutPower(host);
+      assert.ok(hasFile(host, image));
+      assert.deepEqual(treeOf(host, image), treeOf(source, image));
+    });
+  }
+
+  testOnDisk('an upload writes the content of a failed flush again', async (t, disk) => {
+    const { host, image } = await failReplica(t, disk, 'ENOSPC', 'data');
+    await disk.recover();
+    await until('the upload succeeds', () => host.addBytes(image.bytes).catch(() => false));
+    await disk.cutPower(host);
+    assert.ok(hasFile(host, image));
+  });
+
+  testOnDisk('verification finds a flipped bit and a bad sector under cached pages', async (t, disk) => {
+    const host = await startOn(t, disk);
+    for (const fault of ['flipBit', 'breakSector']) {
+      const image = await host.addImage(`${fault.toLowerCase()}:1`);
+      await host.getBytes(image.hash);
+      assert.ok(await disk[fault](markOf(image)));
+      const found = await host.api('POST', `/blobs/${image.hash}/verify`);
+      assert.deepEqual([found.ok, found.bad_bytes], [false, 16_384]);
+    }
+  });
+
+  testOnDisk('the scrub rebuilds a hash tree that is damaged under cached pages', async (t, disk) => {
+    const host = await startOn(t, disk, '--store.scrub_interval=1s');
+    const image = await host.addImage('os:1');
+    assert.ok(await disk.flipBit(treeOf(host, image)));
+    await host.untilLogged(/the hash tree was damaged and has been rebuilt/);
+  });
+
+  testOnDisk('a backup replaces the copies that an earlier one could not flush', async (t, disk) => {
+    const node = await startNode(t, { name: 'source' });
+    const image = await node.addImage('os:1');
+    const backup = { dir: join(disk.dir, 'backup') };
+    const command = ['backup', '--data-dir', node.dir, backup.dir];
+    await disk.failWrites({ containing: markOf(image) });
+    await assert.rejects(succeed(command), /flush/);
+    await disk.recover();
+    await succeed(command);
+    await disk.cutPower();
+    assert.ok(hasFile(backup, image));
+  });
+});
