@@ -2,7 +2,9 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/disk_monitor.h"
 #include "base/feature_level.h"
 #include "base/heap.h"
 #include "base/log.h"
@@ -29,6 +31,7 @@
 #include "server/api/uploads/tus.h"
 #include "server/forward/forward.h"
 #include "server/holds/holds.h"
+#include "server/http/reply.h"
 #include "server/http/server.h"
 #include "server/import/imports.h"
 #include "server/kv/channels.h"
@@ -42,6 +45,7 @@
 #include "server/nat/nat.h"
 #include "server/nat/tunnels.h"
 #include "server/nbd/nbd.h"
+#include "server/node/deferred_save.h"
 #include "server/node/presence.h"
 #include "server/node/stop_stage.h"
 #include "server/published/cleanup.h"
@@ -59,6 +63,7 @@
 #include "transfers/transfers.h"
 
 #define TICK_MS 500
+#define LOOP_BLOCKED_MS 5000
 #define TICKS_PER_SECOND 2
 #define TICKS_PER_SAMPLE 4 /* of the history */
 #define TICKS_PER_CACHE_MEASURE (30 * TICKS_PER_SECOND)
@@ -112,6 +117,7 @@ static void on_tick(struct timer *t, void *arg)
     collection_cache_sweep(d->collections);
     resumables_tick(d->uploads);
     presence_tick(d->presence);
+    cluster_save_deferred(d->node);
     directory_update(d->directory);
     if (d->config_replicas != NULL) {
         configs_tick(d->configs);
@@ -241,7 +247,7 @@ static bool is_full(const struct node_id *id, void *arg)
     const struct daemon *d = arg;
 
     if (node_id_equal(id, &d->node->key.id))
-        return store_room(d->node->store) == 0 ||
+        return disk_is_stalled() || store_room(d->node->store) == 0 ||
                store_get_space(d->node->store).disk == 0;
     return d->presence != NULL && presence_is_full(d->presence, id);
 }
@@ -683,8 +689,37 @@ static void record_call(struct call *c)
     failed_calls_report(c);
 }
 
+/* Logins, the handles of images, and calls of other nodes and of services need no disk. If the disk
+ * has blocked the loop, no job would end, not even with a timeout. */
+static bool needs_disk(const struct call *c)
+{
+    enum scope scope = c->route->scope;
+
+    if (daemon_loop_age_ms(c->daemon) > LOOP_BLOCKED_MS)
+        return scope != SCOPE_NONE || c->route->handle == handle_readyz;
+    if (scope == SCOPE_DOCS_READ &&
+        strstr(c->target, "/" NODE_DOC_STATE "/") != NULL)
+        return true; /* `firn status --all` would wait for the store */
+    return route_is_write(c->route) && scope != SCOPE_NONE &&
+           scope != SCOPE_NODE_READ && scope != SCOPE_IMAGES_READ &&
+           scope != SCOPE_BLOBS_READ && scope != SCOPE_SERVICES_CALL;
+}
+
+/* Each call that waits for a stalled disk may occupy an HTTP thread. */
+static bool admit_call(struct call *c)
+{
+    if (!call_is_allowed(c))
+        return false;
+    if (!disk_is_stalled() || !needs_disk(c))
+        return true;
+    reply_problem(c, PROBLEM_TOO_BUSY,
+                  "The node's disk has not responded for %u seconds.",
+                  disk_wait_s());
+    return false;
+}
+
 static const struct api_hooks hooks = {
-    .is_allowed = call_is_allowed,
+    .is_allowed = admit_call,
     .handle = node_names_handle,
     .audit = record_call,
     .login_is_valid = caller_is_valid,

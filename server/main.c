@@ -10,6 +10,7 @@
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
+#include "base/disk_monitor.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/minmax.h"
@@ -25,6 +26,7 @@
 #include "server/import/imports.h"
 #include "server/kv/shared_settings.h"
 #include "server/node/node.h"
+#include "server/node/stop_stage.h"
 #include "server/signals.h"
 #include "store/store.h"
 
@@ -334,6 +336,18 @@ static void replace_identity(const struct config *c)
         log_error(LOG_NODE, "cannot create a new identity: %s", em.text);
 }
 
+static enum err monitor_disk(const struct node *n, struct errmsg *em)
+{
+    char path[PATH_MAX + sizeof "/lock"];
+    enum err e;
+
+    snprintf(path, sizeof path, "%s/lock", n->data_dir);
+    e = disk_monitor_start(path);
+    if (e != ERR_OK)
+        err_set(em, "cannot monitor the disk of %s: %s", path, err_text(e));
+    return e;
+}
+
 static enum err run_daemon(const struct config *c, const struct options *o,
                            bool *is_renewing)
 {
@@ -346,6 +360,8 @@ static enum err run_daemon(const struct config *c, const struct options *o,
         e = daemon_open_services(d, &em);
     if (e == ERR_OK)
         e = daemon_serve(d, &em);
+    if (e == ERR_OK)
+        e = monitor_disk(d->node, &em);
     if (e == ERR_OK)
         e = signals_start(d->node->loop, stop_timeout_ms(c), on_signal, d,
                           &signals);
@@ -362,6 +378,8 @@ static enum err run_daemon(const struct config *c, const struct options *o,
     }
     *is_renewing = e == ERR_OK && d->is_renewing;
     daemon_free(d);
+    stop_stage_set("the disk");
+    disk_monitor_stop();
     signals_stop(signals);
     return e;
 }

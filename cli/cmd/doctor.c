@@ -818,6 +818,10 @@ static void say_findings(struct doctor *d)
     }
     json_array_foreach(json_object_get(v, "items"), i, finding)
     {
+        /* The checks of the machine read the data directory, and would hang. */
+        if (has(finding, "code", "disk_stalled") ||
+            has(finding, "code", "disk_slow"))
+            d->is_here = false;
         is_degraded |=
             has_health_line(finding) || (has(finding, "component", "images") &&
                                          !is_running_rollout(d, finding));

@@ -171,18 +171,63 @@ static void print_findings(const json_t *findings)
                shown - SHOWN_MAX);
 }
 
+static bool waits_for_disk(const json_t *findings)
+{
+    const json_t *f;
+    size_t i;
+
+    json_array_foreach(json_object_get(findings, "items"), i, f)
+    {
+        if (strcmp(api_str(f, "code"), "disk_stalled") == 0 ||
+            strcmp(api_str(f, "code"), "disk_slow") == 0)
+            return true;
+    }
+    return false;
+}
+
+/* The storage figures need the disk, and are omitted if the node is waiting for it. The node notices
+ * that only after some seconds, so the first attempts are short. */
+static enum err read_problems_and_storage(struct cli *c, struct status *s,
+                                          struct errmsg *em)
+{
+    enum { SHORT_ATTEMPTS = 4, SHORT_MS = 4000 };
+    enum err e;
+
+    for (int attempt = 0;; attempt++) {
+        struct http_request rq = {.method = "GET", .path = "/api/v1/storage"};
+        struct http_reply reply = {0};
+
+        e = read_problems(c, s, em);
+        if (e != ERR_OK || waits_for_disk(s->findings))
+            return e;
+        if (attempt == SHORT_ATTEMPTS || s->findings == NULL)
+            return api_call(c, "GET", rq.path, NULL, &s->storage, em);
+        rq.deadline_ms = clock_mono_ms() + SHORT_MS;
+        e = http_send(c->http, &rq, &reply, em);
+        if (e == ERR_OK)
+            e = api_check_reply(c, &reply, em);
+        if (e == ERR_OK)
+            e = api_parse(&reply, &s->storage, em);
+        http_reply_clear(&reply);
+        if (e != ERR_TIMEOUT)
+            return e;
+        json_decref(s->findings);
+        json_decref(s->problems);
+        json_decref(s->rollout);
+        s->findings = s->problems = s->rollout = NULL;
+    }
+}
+
 static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
 {
     enum err e = api_call(c, "GET", "/api/v1/node", NULL, &s->node, em);
 
     s->activity.running = json_array();
     if (e == ERR_OK)
-        e = read_problems(c, s, em);
-    if (e == ERR_OK)
-        e = api_call(c, "GET", "/api/v1/storage", NULL, &s->storage, em);
-    if (e == ERR_OK && (c->json || (term_is_tty(stdout) && !c->quiet)))
+        e = read_problems_and_storage(c, s, em);
+    if (s->storage != NULL && (c->json || (term_is_tty(stdout) && !c->quiet)))
         (void)!api_call(c, "GET", "/api/v1/cache", NULL, &s->cache, NULL);
-    if (e == ERR_OK && term_is_tty(stdout) && !c->json && !c->quiet)
+    if (s->storage != NULL && term_is_tty(stdout) && !c->json && !c->quiet)
         (void)!api_call(c, "GET", "/api/v1/files?sort=hash&limit=1", NULL,
                         &s->files, NULL);
     if (e == ERR_OK)
@@ -283,7 +328,7 @@ static void print_cache(const json_t *cache)
 static enum err print_json(const struct status *s)
 {
     json_auto_t *v = json_pack(
-        "{s:O, s:O, s:O, s:O, s:O, s:{s:I, s:I, s:I, s:O?}, s:O?, s:O?, s:O?, "
+        "{s:O, s:O, s:O, s:O?, s:O, s:{s:I, s:I, s:I, s:O?}, s:O?, s:O?, s:O?, "
         "s:O?}",
         "name", json_object_get(s->node, "name"), "id",
         json_object_get(s->node, "id"), "problems", s->problems, "storage",
@@ -377,7 +422,10 @@ static enum err print_status(const struct cli *c, const struct status *s)
     if (term_is_tty(stdout))
         print_findings(s->findings);
     print_files(json_object_get(s->files, "total"));
-    print_storage(s->storage);
+    if (s->storage != NULL)
+        print_storage(s->storage);
+    else
+        puts("storage    unknown, because the disk is not responding");
     print_cache(s->cache);
     printf("peers      %" PRIu64 " connected, %" PRIu64 " known\n",
            api_u64(peers, "connected", 0), api_u64(peers, "known", 0));

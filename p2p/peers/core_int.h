@@ -147,6 +147,7 @@ struct core {
     struct addr own_addrs[CORE_OWN_ADDRS];
     size_t own_addrs_len;
     uint64_t blobs, bytes, room, used;
+    bool is_disk_stalled;
     struct cache_stats cache; /* a change causes no new link record */
     char site[NODE_NAME_MAX + 1];
     struct buf services; /* see struct record_links */

@@ -20,6 +20,7 @@
 
 #include "base/feature_level.h"
 #include "peers/core_int.h"
+#include "peers/stall.h"
 
 /* Offers are collected for this time, which grows with the number of nodes. */
 #define BATCH_MS 100
@@ -722,7 +723,8 @@ static void gather_links(struct core *c, struct record_links *b)
     b->blobs = c->blobs;
     b->bytes = c->told_bytes = c->bytes;
     b->has_room = true;
-    b->room = c->room;
+    /* The placement of every version skips a node without free space. */
+    b->room = c->is_disk_stalled ? 0 : c->room;
     b->has_used = true;
     b->used = c->used;
     b->has_cache = true;
@@ -777,7 +779,8 @@ static void publish_links(struct core *c)
     gather_links(c, c->links_body);
     c->links_body->interval_s = interval_s;
     c->body.len = 0;
-    if (record_write_links(&c->body, c->links_body) == ERR_OK)
+    if (record_write_links(&c->body, c->links_body) == ERR_OK &&
+        (!c->is_disk_stalled || record_write_stall(&c->body) == ERR_OK))
         put_own(c, RECORD_LINKS, interval_s * TTL_INTERVALS + TTL_MORE_S);
     else
         c->out->is_short = true;
@@ -798,6 +801,15 @@ void core_links_changed(struct core *c)
     if (own->seq != 0 && own->last_ms + gap > at)
         at = own->last_ms + gap;
     publish_by(own, at);
+}
+
+bool core_set_stalled(struct core *c, bool is_stalled)
+{
+    if (is_stalled == c->is_disk_stalled)
+        return false;
+    c->is_disk_stalled = is_stalled;
+    core_links_changed(c);
+    return true;
 }
 
 bool core_set_services(struct core *c, struct slice names)

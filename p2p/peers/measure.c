@@ -12,8 +12,10 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/disk_monitor.h"
 #include "base/minmax.h"
 #include "peers/peers_int.h"
+#include "peers/stall.h"
 #include "quic/conn.h"
 #include "store/store.h"
 
@@ -455,7 +457,7 @@ void peers_measure(struct peers *p)
     core_set_dial_ms(p->core, p->cfg.dial_ms + quic_dial_slack_ms(p->quic));
     measure_links(p, now_ms);
     check_links(p, now_ms);
-    if (now_ms >= p->own_ms) {
+    if (core_set_stalled(p->core, disk_is_stalled()) || now_ms >= p->own_ms) {
         p->own_ms = now_ms + OWN_MS;
         peers_tell_own(p, CORE_OWN);
     }

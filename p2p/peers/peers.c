@@ -20,6 +20,7 @@
 #include "base/rng.h"
 #include "crypto/cluster.h"
 #include "peers/peers_int.h"
+#include "peers/stall.h"
 
 #define MEASURE_MS 1000
 
@@ -678,6 +679,15 @@ void peers_set_services(struct peers *p, struct slice names)
 const struct peer *peers_get(const struct peers *p, const struct node_id *id)
 {
     return core_peer(p->core, id);
+}
+
+bool peers_is_stalled(const struct peers *p, const struct node_id *id)
+{
+    const struct record_key key = {.origin = *id, .kind = RECORD_LINKS};
+    const struct records_entry *r =
+        p != NULL ? records_get(core_records(p->core), &key) : NULL;
+
+    return r != NULL && record_has_stall(&r->record);
 }
 
 const struct peer *peers_next(const struct peers *p, size_t *it)

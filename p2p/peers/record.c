@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "peers/peer_wire.h"
+#include "peers/stall.h"
 #include "quic/endpoint.h"
 
 static const char context[] = "firn-record-1";
@@ -20,7 +21,7 @@ _Static_assert(NODE_ID_LEN + 1 + 10 + 5 + 5 + KEY_SIG_LEN + RECORD_BODY_MAX <=
                "the longest record is no longer than RECORD_MAX");
 
 /* Three texts, counts, services, and links of an id, five varints and the path. */
-_Static_assert(3 * (1 + NODE_NAME_MAX) + 11 * 10 + 3 * 5 + 2 * 2 +
+_Static_assert(3 * (1 + NODE_NAME_MAX) + 12 * 10 + 3 * 5 + 2 * 2 +
                        RECORD_SERVICES_MAX +
                        RECORD_MAX_LINKS * (NODE_ID_LEN + 4 * 10 + 3 + 1) <=
                    RECORD_BODY_MAX,
@@ -32,6 +33,7 @@ _Static_assert(2 * (1 + NODE_NAME_MAX) + 2 + NODE_ADDR_RELAY_SIZE + 1 +
                "the longest list of addresses fits a body");
 
 #define LOSS_MAX_PPM 1000000
+#define FLAG_DISK_STALLED 1
 
 /* ---- records ------------------------------------------------------------*/
 
@@ -347,4 +349,23 @@ enum err record_read_links(const struct record *r, struct record_links *out)
 
     cursor_init(&c, r->body, r->body_len);
     return read_links(&c, r, out) ? ERR_OK : ERR_PROTO;
+}
+
+enum err record_write_stall(struct buf *body)
+{
+    struct field_writer w = field_begin(body);
+
+    field_put_varint(&w, FLAG_DISK_STALLED);
+    return field_end(&w);
+}
+
+bool record_has_stall(const struct record *links)
+{
+    struct record_links fields;
+    struct cursor c;
+    uint64_t flags;
+
+    cursor_init(&c, links->body, links->body_len);
+    return read_links(&c, links, &fields) && fields.has_cache &&
+           cursor_varint(&c, &flags) && (flags & FLAG_DISK_STALLED) != 0;
 }

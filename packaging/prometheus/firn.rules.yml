@@ -54,8 +54,14 @@ groups:
         annotations:
           summary: "The store of {{ $labels.instance }} is full: {{ $labels.limit }} leaves {{ $value | humanize1024 }}B"
           description: "Delete files or images, add disk space, or change `{{ $labels.limit }}`."
+      - alert: FirnDiskStalled
+        expr: firn_disk_stalled == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is not responding"
+          description: "Check the kernel log, and whether the file system is frozen or its volume is detached."
       - alert: FirnStoreRefusesWrites
-        expr: firn_store_healthy == 0
+        expr: firn_store_healthy == 0 unless firn_disk_stalled == 1
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/disk_monitor.h"
 #include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
@@ -175,6 +176,8 @@ enum err cluster_access_commit(struct cluster_access *k)
     if (!k->is_dirty && k->digests[VIEW_ALL] == k->own.digest)
         return ERR_OK;
     e = apply_logins(k, false);
+    if (e == ERR_OK && disk_is_stalled())
+        e = ERR_TIMEOUT; /* the write would block the loop */
     if (e == ERR_OK && k->must_lock) {
         e = users_lock(access_users(api_access(k->api)));
         k->must_lock = e != ERR_OK;

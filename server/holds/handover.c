@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "documents/documents.h"
 #include "images/drain.h"
+#include "peers/stall.h"
 #include "server/holds/holds_int.h"
 #include "server/node/node.h"
 #include "server/node/site.h"
@@ -516,7 +517,8 @@ static enum err list_members(struct handover_round *r)
         size_t at = r->members_len;
 
         if (!s->cluster.get_member(&rank.id, &m, s->cluster.arg) ||
-            m.is_ephemeral || survey_is_draining(s, &rank.id))
+            m.is_ephemeral || survey_is_draining(s, &rank.id) ||
+            peers_is_stalled(n->peers, &rank.id))
             continue;
         if (node_site_of(&rank.id, n) == PEER_SITE_SAME)
             at = near++;

@@ -14,6 +14,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +25,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/disk_monitor.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/mailbox.h"
@@ -38,6 +40,7 @@
 
 #define BACKLOG 1024
 #define DEFAULT_PORT 8420
+#define SPARE_POOLS_MAX 4
 
 enum state { SERVING, DRAINING, CLOSING, STOPPED };
 
@@ -45,6 +48,8 @@ struct listener {
     struct api *api;
     struct addr addr; /* 127.0.0.1:0 for the Unix socket */
     struct MHD_Daemon *mhd;
+    struct MHD_Daemon *spares[SPARE_POOLS_MAX]; /* see add_spare_pools() */
+    size_t spares_len;
     struct clients *_Atomic clients;
     int fd; /* -1 for remote access */
 };
@@ -70,6 +75,7 @@ struct api {
     size_t listeners_len;
     bool has_socket; /* the last listener is the Unix socket */
     ino_t socket_inode;
+    bool was_disk_stalled; /* at the previous sweep */
     struct errmsg not_bound[CONFIG_MAX_ADDRS + 1];
     size_t not_bound_len;
     struct remote remote;
@@ -326,8 +332,15 @@ static void on_connection(void *cls, struct MHD_Connection *conn,
     }
 }
 
+static void add_spare_pools(struct api *api);
+
 void api_sweep(struct api *api)
 {
+    bool is_disk_stalled = disk_is_stalled();
+
+    if (is_disk_stalled && !api->was_disk_stalled)
+        add_spare_pools(api);
+    api->was_disk_stalled = is_disk_stalled;
     for (size_t i = 0; i < api->listeners_len; i++)
         clients_sweep(api->listeners[i].clients);
     if (api->remote.listener.clients != NULL)
@@ -505,6 +518,8 @@ static void close_listeners(struct api *api)
     for (size_t i = 0; i < api->listeners_len; i++) {
         struct listener *l = &api->listeners[i];
 
+        while (l->spares_len > 0)
+            MHD_stop_daemon(l->spares[--l->spares_len]);
         if (l->mhd != NULL)
             MHD_stop_daemon(l->mhd);
         else
@@ -609,14 +624,15 @@ static unsigned mhd_connection_limit(const struct config *c)
     return (unsigned)(c->http_threads * (c->http_max_connections + 256));
 }
 
-static enum err serve(struct listener *l, struct errmsg *em)
+/* The pool takes over `fd`, which may be -1. Returns NULL on failure. */
+static struct MHD_Daemon *start_pool(struct listener *l, int fd)
 {
     const struct config *c = l->api->config;
     unsigned threads = (unsigned)c->http_threads;
     bool is_tls = api_is_guarded(l->api, &l->addr);
     static char priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
     struct MHD_OptionItem listening[] = {
-        {l->fd >= 0 ? MHD_OPTION_LISTEN_SOCKET : MHD_OPTION_END, l->fd, NULL},
+        {fd >= 0 ? MHD_OPTION_LISTEN_SOCKET : MHD_OPTION_END, fd, NULL},
         {MHD_OPTION_END, 0, NULL}};
     /* Without TLS, the first item ends the list. */
     struct MHD_OptionItem tls[] = {
@@ -625,11 +641,11 @@ static enum err serve(struct listener *l, struct errmsg *em)
         {MHD_OPTION_HTTPS_PRIORITIES, 0, priorities},
         {MHD_OPTION_END, 0, NULL}};
 
-    l->mhd = MHD_start_daemon(
+    return MHD_start_daemon(
         MHD_USE_EPOLL_INTERNAL_THREAD | MHD_USE_ERROR_LOG |
             MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TURBO |
             (is_tls ? MHD_USE_TLS : 0) |
-            (l->fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0),
+            (fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0),
         0, on_accept, l->api, call_on_request, NULL, MHD_OPTION_EXTERNAL_LOGGER,
         on_log, NULL, MHD_OPTION_ARRAY, listening, MHD_OPTION_THREAD_POOL_SIZE,
         threads > 1 ? threads : 0, MHD_OPTION_CONNECTION_LIMIT,
@@ -640,6 +656,33 @@ static enum err serve(struct listener *l, struct errmsg *em)
         MHD_OPTION_URI_LOG_CALLBACK, on_target, l, MHD_OPTION_NOTIFY_COMPLETED,
         call_on_completed, NULL, MHD_OPTION_NOTIFY_CONNECTION, on_connection, l,
         MHD_OPTION_ARRAY, tls, MHD_OPTION_END);
+}
+
+/* Uploads that began before a stall was detected may have blocked every thread. A further pool on
+ * each socket accepts the requests for the node's status. It stays until the server stops, because
+ * a pool with suspended connections cannot be stopped. */
+static void add_spare_pools(struct api *api)
+{
+    bool is_serving;
+
+    pthread_mutex_lock(&api->lock);
+    is_serving = api->state == SERVING;
+    pthread_mutex_unlock(&api->lock);
+    for (size_t i = 0; is_serving && i < api->listeners_len; i++) {
+        struct listener *l = &api->listeners[i];
+        int fd = l->spares_len < SPARE_POOLS_MAX
+                     ? fcntl(l->fd, F_DUPFD_CLOEXEC, 0)
+                     : -1;
+        struct MHD_Daemon *pool = fd >= 0 ? start_pool(l, fd) : NULL;
+
+        if (pool != NULL)
+            l->spares[l->spares_len++] = pool;
+    }
+}
+
+static enum err serve(struct listener *l, struct errmsg *em)
+{
+    l->mhd = start_pool(l, l->fd);
     if (l->mhd == NULL) {
         err_set(em,
                 "cannot start the HTTP threads: not enough threads, memory or "

@@ -1,10 +1,14 @@
 #include "server/logs/own_log.h"
 
+#include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <time.h>
 
+#include "base/disk_monitor.h"
 #include "server/logs/log_wire.h"
 
 struct own_log {
@@ -14,7 +18,13 @@ struct own_log {
     atomic_ullong gap_number; /* the newest line that the file may lack */
     _Atomic(enum err) error;
 
-    /* The log's thread changes the following fields. */
+    pthread_t thread;
+    pthread_mutex_t lock;          /* protects the next three fields */
+    uint64_t requested, completed; /* calls of write_new_lines() */
+    bool is_closing;
+    pthread_cond_t changed;
+
+    /* `thread` changes the following fields. */
     struct line_file file;
     uint64_t applied_bytes; /* the limit to which the file was shrunk */
     uint64_t number;        /* of the last line that was taken from the ring */
@@ -55,9 +65,8 @@ static void write_entry(struct own_log *o, const struct log_entry *entry)
 }
 
 /* Stops at the line that was the newest at the start, so that a flood cannot hold the thread. */
-static void write_new_lines(void *arg)
+static void write_new_lines(struct own_log *o)
 {
-    struct own_log *o = arg;
     uint64_t newest = log_ring_newest(LOG_DEBUG), max_bytes = o->max_bytes;
     struct log_entry entry;
 
@@ -74,6 +83,74 @@ static void write_new_lines(void *arg)
         o->number = entry.number;
         o->next_index = entry.index + 1;
     }
+}
+
+static void *serve_requests(void *arg)
+{
+    struct own_log *o = arg;
+
+    pthread_mutex_lock(&o->lock);
+    while (!o->is_closing) {
+        uint64_t request = o->requested;
+
+        if (request == o->completed) {
+            pthread_cond_wait(&o->changed, &o->lock);
+            continue;
+        }
+        pthread_mutex_unlock(&o->lock);
+        write_new_lines(o);
+        pthread_mutex_lock(&o->lock);
+        o->completed = request;
+        pthread_cond_broadcast(&o->changed);
+    }
+    pthread_mutex_unlock(&o->lock);
+    return NULL;
+}
+
+/* Waits for the file, so that log_drain() saves the last lines before a crash. The wait ends when
+ * the disk stalls, because standard error must then receive the report. */
+static void request_write(void *arg)
+{
+    struct own_log *o = arg;
+    struct timespec end;
+
+    pthread_mutex_lock(&o->lock);
+    o->requested++;
+    pthread_cond_broadcast(&o->changed);
+    while (o->completed < o->requested && !disk_is_stalled()) {
+        clock_gettime(CLOCK_MONOTONIC, &end);
+        end.tv_sec++;
+        (void)pthread_cond_timedwait(&o->changed, &o->lock, &end);
+    }
+    pthread_mutex_unlock(&o->lock);
+}
+
+static bool start_thread(struct own_log *o)
+{
+    pthread_condattr_t attr;
+    sigset_t all, old;
+    int rc;
+
+    pthread_mutex_init(&o->lock, NULL);
+    pthread_condattr_init(&attr);
+    pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
+    pthread_cond_init(&o->changed, &attr);
+    pthread_condattr_destroy(&attr);
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &old);
+    rc = pthread_create(&o->thread, NULL, serve_requests, o);
+    pthread_sigmask(SIG_SETMASK, &old, NULL);
+    if (rc == 0)
+        pthread_setname_np(o->thread, "firn-log-file");
+    return rc == 0;
+}
+
+static void free_log(struct own_log *o)
+{
+    line_file_close(&o->file);
+    pthread_cond_destroy(&o->changed);
+    pthread_mutex_destroy(&o->lock);
+    free(o);
 }
 
 enum err own_log_open(const char *data_dir, uint64_t max_bytes,
@@ -94,7 +171,11 @@ enum err own_log_open(const char *data_dir, uint64_t max_bytes,
     /* The clock may have been set back, and a flood makes the numbers run ahead of it. */
     log_ring_continue(o->file.last_id);
     write_new_lines(o);
-    log_after_write(write_new_lines, o);
+    if (!start_thread(o)) {
+        free_log(o);
+        return ERR_NOMEM;
+    }
+    log_after_write(request_write, o);
     *out = o;
     return ERR_OK;
 }
@@ -104,9 +185,13 @@ void own_log_close(struct own_log *o)
     if (o == NULL)
         return;
     log_after_write(NULL, NULL);
+    pthread_mutex_lock(&o->lock);
+    o->is_closing = true;
+    pthread_cond_broadcast(&o->changed);
+    pthread_mutex_unlock(&o->lock);
+    pthread_join(o->thread, NULL);
     write_new_lines(o);
-    line_file_close(&o->file);
-    free(o);
+    free_log(o);
 }
 
 void own_log_set_limit(struct own_log *o, uint64_t max_bytes)

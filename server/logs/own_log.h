@@ -1,7 +1,7 @@
 /* This node's log: the latest lines in memory (base/log_ring.h), and the file "logs/own".
  *
- * The thread that writes to standard error also copies the lines from the ring to the file, so no
- * other thread waits for the disk. A line that leaves the ring before that, or that the disk
+ * A separate thread copies the lines from the ring to the file, so a stalled disk blocks neither the
+ * callers nor standard error. A line that leaves the ring before that, or that the disk
  * refuses, is dropped and counted. A process has at most one struct own_log.
  *
  * Thread: any, except for opening and closing. */

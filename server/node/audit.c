@@ -8,12 +8,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/buf.h"
 #include "base/clock.h"
+#include "base/disk_monitor.h"
 #include "base/escape.h"
 #include "base/log.h"
 
 #define VALUE_MAX 1000 /* bytes of a value, escaped */
 #define LINE_SIZE 11264
+#define DEFERRED_MAX (1u << 20) /* bytes */
 
 /* The number of slots for repeatedly refused callers. The last slot is shared
  * by all callers that found no free one, so that many addresses cannot flood
@@ -37,6 +40,10 @@ struct audit_source {
 struct audit {
     uint64_t max_bytes;
     atomic_ullong last_id;
+    /* Entries that arrived while the disk was stalled. Each ends with a NUL. */
+    pthread_mutex_t deferred_lock; /* protects the next two fields */
+    struct buf deferred;
+    uint64_t deferred_lost;
     pthread_mutex_t lock; /* protects the following fields */
     struct line_file file;
     uint64_t lost; /* lines lost since the last successful write */
@@ -144,6 +151,37 @@ static void write_line(struct audit *a, const struct audit_text *t)
                  a->file.path, err_text(e));
 }
 
+/* ---- a stalled disk -----------------------------------------------------*/
+
+static void defer_line(struct audit *a, const struct audit_text *t)
+{
+    pthread_mutex_lock(&a->deferred_lock);
+    a->deferred_lost += buf_add(&a->deferred, t->at, t->len + 1) != ERR_OK;
+    pthread_mutex_unlock(&a->deferred_lock);
+}
+
+/* [lock] */
+static void write_deferred(struct audit *a)
+{
+    struct buf lines;
+
+    pthread_mutex_lock(&a->deferred_lock);
+    lines = a->deferred;
+    buf_init(&a->deferred, DEFERRED_MAX);
+    a->lost += a->deferred_lost;
+    a->deferred_lost = 0;
+    pthread_mutex_unlock(&a->deferred_lock);
+    for (size_t at = 0; at < lines.len;) {
+        const char *line = (const char *)lines.ptr + at;
+        struct audit_text t = {0};
+
+        add_bytes(&t, line, strlen(line));
+        write_line(a, &t);
+        at += t.len + 1;
+    }
+    buf_clear(&lines);
+}
+
 /* ---- repeated refusals --------------------------------------------------*/
 
 static void write_count(struct audit *a, struct audit_source *s)
@@ -220,7 +258,13 @@ void audit_add(struct audit *a, const struct audit_entry *e)
     if (a == NULL)
         return;
     add_caller(&t, e);
+    if (disk_is_stalled()) {
+        add_action(&t, e);
+        defer_line(a, &t);
+        return;
+    }
     pthread_mutex_lock(&a->lock);
+    write_deferred(a);
     end_windows(a, now);
     if (!e->is_refused || !count_refused(a, t.at, now)) {
         add_action(&t, e);
@@ -235,9 +279,12 @@ enum err audit_walk(struct audit *a, uint64_t before, line_fn *fn, void *arg)
 {
     struct line_range range = {.id = before != 0 ? before : UINT64_MAX};
 
-    pthread_mutex_lock(&a->lock);
-    end_windows(a, clock_mono_ms());
-    pthread_mutex_unlock(&a->lock);
+    if (!disk_is_stalled()) {
+        pthread_mutex_lock(&a->lock);
+        write_deferred(a);
+        end_windows(a, clock_mono_ms());
+        pthread_mutex_unlock(&a->lock);
+    }
     return line_file_walk(a->file.path, range, fn, arg);
 }
 
@@ -258,6 +305,8 @@ enum err audit_open(const char *data_dir, uint64_t max_bytes,
         return ERR_NOMEM;
     a->max_bytes = max_bytes;
     pthread_mutex_init(&a->lock, NULL);
+    pthread_mutex_init(&a->deferred_lock, NULL);
+    buf_init(&a->deferred, DEFERRED_MAX);
     e = line_file_open(&a->file, data_dir, "audit");
     a->last_id = a->file.last_id;
     if (e != ERR_OK)
@@ -271,6 +320,7 @@ void audit_close(struct audit *a)
 {
     if (a == NULL)
         return;
+    write_deferred(a);
     for (size_t i = 0; i < SOURCES; i++) {
         struct audit_source *s = &a->sources[i];
 
@@ -280,5 +330,6 @@ void audit_close(struct audit *a)
     }
     line_file_close(&a->file);
     pthread_mutex_destroy(&a->lock);
+    pthread_mutex_destroy(&a->deferred_lock);
     free(a);
 }

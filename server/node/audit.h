@@ -10,6 +10,8 @@
  * has reached the kernel when audit_add() returns, so it survives a crash of this
  * process. If a line cannot be written, a warning is logged and the node
  * continues. The next successful write records how many lines were lost.
+ * While the disk is stalled, entries wait in memory. The next call after the stall
+ * writes them, with its own time.
  *
  * Thread: any. */
 #pragma once

@@ -13,6 +13,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/disk_monitor.h"
 #include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
@@ -21,6 +22,7 @@
 #include "documents/documents.h"
 #include "peers/peers.h"
 #include "server/node/audit.h"
+#include "server/node/deferred_save.h"
 #include "server/node/join_targets.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
@@ -30,6 +32,7 @@
 #define LEAVE_WAIT_MS 3000
 #define LEAVE_POLL_MS 20
 #define RECONNECT_MS 4000
+#define SIZE_DEFERRED SIZE_MAX /* as cluster_file.size: the file is outdated */
 
 /* ---- the file -----------------------------------------------------------*/
 
@@ -37,10 +40,21 @@
  * the new one. Records of the former cluster may still arrive during that change. */
 static enum err save_current(struct node *n)
 {
+    /* The write would block the loop. */
+    if (disk_is_stalled()) {
+        n->cluster.file.size = SIZE_DEFERRED;
+        return ERR_TIMEOUT;
+    }
     return n->cluster.is_superseded
                ? ERR_OK
                : cluster_file_save(&n->cluster.file, n->data_dir,
                                    n->cluster.now);
+}
+
+void cluster_save_deferred(struct node *n)
+{
+    if (n->cluster.now != NULL && n->cluster.file.size == SIZE_DEFERRED)
+        (void)!save_current(n);
 }
 
 static void free_cluster(struct join_cluster *c)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "peers/records.h"
+#include "peers/stall.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
@@ -35,6 +36,7 @@ static void check_links(const struct record *r)
     struct record again = *r;
     struct buf one, two;
 
+    (void)record_has_stall(r);
     if (record_read_links(r, &l) != ERR_OK)
         return;
     buf_init(&one, RECORD_BODY_MAX);

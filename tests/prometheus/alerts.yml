@@ -36,6 +36,9 @@ tests:
       - {series: 'up{job="firn", instance="b"}', values: 1x20}
       - {series: 'firn_store_healthy{instance="a"}', values: 0x20}
       - {series: 'firn_store_healthy{instance="b"}', values: 1x20}
+      - {series: 'firn_store_healthy{instance="frozen"}', values: 0x20}
+      - {series: 'firn_disk_stalled{instance="frozen"}', values: 1x20}
+      - {series: 'firn_disk_stalled{instance="b"}', values: 0x20}
       - {series: 'firn_disk_free_bytes{instance="a"}', values: 4x20}
       - {series: 'firn_disk_free_bytes{instance="b"}', values: 6x20}
       - {series: 'firn_disk_size_bytes{instance="a"}', values: 100x20}
@@ -69,6 +72,7 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="FirnStoreRefusesWrites", instance="a"}', value: 1}
+          - {labels: '{alertname="FirnDiskStalled", instance="frozen"}', value: 1}
           - {labels: '{alertname="FirnDiskAlmostFull", instance="a"}', value: 1}
           - {labels: '{alertname="FirnQuotaAlmostReached", instance="a"}', value: 1}
           - {labels: '{alertname="FirnQuotaAlmostReached", instance="dense"}', value: 1}

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "peers/stall.h"
 #include "server/api/findings/findings.h"
 #include "server/daemon.h"
 #include "server/node/level.h"
@@ -356,7 +357,12 @@ void check_members(struct findings *f)
         }
         if (level == LEVEL_OLDER_VERSION || level == LEVEL_UNSUPPORTED)
             name_list_add(&outdated, name);
-        if (m->state == MEMBER_ONLINE && (is_full || m->known.is_almost_full))
+        if (m->state != MEMBER_OFFLINE && is_full && !m->is_self &&
+            peers_is_stalled(n->peers, &m->id))
+            findings_add(f, "member_stalled", name,
+                         "the disk of %s is not responding", name);
+        else if (m->state == MEMBER_ONLINE &&
+                 (is_full || m->known.is_almost_full))
             findings_add(f, "member_full", name, "%s has %s", name,
                          is_full ? "no free space, so it takes no new replicas"
                                  : "less than 5% free space");

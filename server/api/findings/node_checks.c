@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 
 #include "base/clock.h"
+#include "base/disk_monitor.h"
 #include "base/minmax.h"
 #include "base/units.h"
 #include "server/api/findings/findings.h"
@@ -63,8 +64,12 @@ void check_components(struct findings *f)
 {
     const struct stats_job *s = &f->stats;
     char at[ADDR_TEXT_SIZE];
+    unsigned wait_s = disk_wait_s();
     const char *why;
 
+    if (wait_s >= DISK_SLOW_S)
+        findings_add(f, wait_s >= DISK_STALLED_S ? "disk_stalled" : "disk_slow",
+                     NULL, "the disk has not responded for %u seconds", wait_s);
     if (s->store.health != ERR_OK)
         findings_add(f, "store_failed", NULL, "%s", err_text(s->store.health));
     else if (s->store.is_db_damaged)

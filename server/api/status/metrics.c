@@ -21,6 +21,7 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
+#include "base/disk_monitor.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "documents/documents.h"
@@ -230,7 +231,11 @@ static void add_store(struct metrics *m, const struct store_stats *s)
                     "Database transactions committed.", s->commits);
     metrics_gauge(m, "firn_store_healthy",
                   "1 if the store accepts writes, otherwise 0.",
-                  s->health == ERR_OK);
+                  s->health == ERR_OK && !disk_is_stalled());
+    metrics_gauge(
+        m, "firn_disk_stalled",
+        "1 if the disk of the data directory is not responding, otherwise 0.",
+        disk_is_stalled());
     metrics_gauge(m, "firn_disk_free_bytes",
                   "Free bytes on the file system of the data directory.",
                   s->disk_free);

@@ -191,7 +191,7 @@ test('the checks use exactly the codes of the table, and every alert has a findi
     QuotaAlmostReached: 'quota_low', NodeAlone: 'no_peers', P2pStopped: 'p2p_stopped', NoMajority: 'no_majority',
     KeysReadOnly: 'keys_unavailable', KeysNearCountLimit: 'keys_near_limit', KeysNearSizeLimit: 'keys_near_limit',
     WrongDataReceived: 'wrong_data_received', SignatureRefused: 'signature_refused',
-    CountersNotSaved: 'counters_not_saved', CertificateExpires: 'certificate_expiring',
+    CountersNotSaved: 'counters_not_saved', CertificateExpires: 'certificate_expiring', DiskStalled: 'disk_stalled',
   };
   for (const alert of readFileSync(repository('packaging/prometheus/firn.rules.yml'), 'utf8').match(/(?<=alert: Firn)\w+/g))
     assert.ok(used.includes(codesByAlert[alert]), alert);
