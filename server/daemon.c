@@ -49,7 +49,6 @@
 #include "server/node/presence.h"
 #include "server/node/stop_stage.h"
 #include "server/published/cleanup.h"
-#include "server/published/fetches.h"
 #include "server/published/followers.h"
 #include "server/published/replicas.h"
 #include "server/release/reports.h"
@@ -156,7 +155,6 @@ enum err daemon_new(const struct config *config, struct daemon **out,
         return ERR_NOMEM;
     list_init(&d->long_polls);
     list_init(&d->downloads);
-    list_init(&d->config_fetches);
     snprintf(d->boot, sizeof d->boot, "%06x", (unsigned)rng_below(1u << 24));
     e = node_open(config, &d->node, em);
     atomic_init(&d->last_tick_ms, clock_mono_ms());
@@ -432,12 +430,12 @@ static void find_tag(const char *tag, struct copies_query *q, void *arg)
 {
     const struct daemon *d = arg;
     struct peers_search search = {.options.reach = LOOKUP_MEMBERS};
-    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    struct hold_subject s;
     const struct image *im = NULL;
     bool is_fixed;
 
-    if (copies_parse_tag(tag, name, version))
-        im = catalogue_find(d->images, name, version, &is_fixed);
+    if (hold_parse_tag(tag, &s) == HOLD_IMAGE)
+        im = catalogue_find(d->images, s.name, s.version, &is_fixed);
     if (im != NULL)
         find_holders(&im->hash, &search.options, arg);
     if (d->node->peers != NULL)
@@ -586,8 +584,7 @@ static enum err open_configs(struct daemon *d)
         return e;
     return config_replicas_new(
         &(struct config_replicas_config){d->node, consensus, d->configs,
-                                         copies_survey(d->copies),
-                                         &d->config_fetches},
+                                         copies_survey(d->copies)},
         &d->config_replicas);
 }
 
@@ -884,7 +881,6 @@ void daemon_free(struct daemon *d)
     rollouts_close(d->rollouts);
     stop_stage_set("configurations and imports");
     config_replicas_close(d->config_replicas);
-    config_fetches_close(&d->config_fetches);
     config_followers_close(d->config_followers);
     configs_close(d->configs);
     imports_free(d->imports);

@@ -82,8 +82,7 @@ struct daemon {
     struct config_followers *config_followers;
     struct rollouts *rollouts;
     struct holds *holds;
-    struct list config_fetches; /* see published/fetches.h */
-    uint64_t config_failures;   /* that this node's followers have reported */
+    uint64_t config_failures; /* that this node's followers have reported */
 
     /* Set by daemon_serve(). */
     struct api *api;

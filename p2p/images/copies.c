@@ -5,108 +5,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "base/minmax.h"
 #include "images/copies_int.h"
 #include "images/drain.h"
 #include "images/labels.h"
 
-#define BEFORE_TAGS "image" /* sorts just before "image:" */
-#define TAGS_RETRY_MS 3000
 /* Interval between ticks while the catalogue has no image. */
 #define EMPTY_TICK_MS 60000
 /* After a write to the catalogue fails, no entry is written for a while. The first pause is short,
  * because a transfer that fails for lack of space fills the store only briefly. */
 #define QUIET_FIRST_MS 1000
 #define QUIET_MAX_MS 30000
-#define FETCHES 4 /* concurrent transfers */
 #define SLICE 200 /* versions reviewed per loop iteration */
-/* Interval between probes, which check that the files of replicas still exist. */
-#define PROBE_MS 5000
-#define PROBES 64 /* replicas probed per interval */
+#define POLL_MAX_MS 5000
 /* How long an ephemeral member that has joined waits for the entries of the permanent members. */
 #define NEWCOMER_MS 30000
 
 /* ---- replicas follow the store ------------------------------------------------------*/
-
-static void lose_replica(struct own_copy *o)
-{
-    if (o->state != OWN_KEPT)
-        return;
-    if (own_is_listed(o))
-        log_warn(
-            LOG_BLOBS,
-            "image %s:%s: the replica on this node is damaged or was deleted",
-            o->name, o->version);
-    own_set_state(o, OWN_NONE);
-    /* Wait before fetching, because the store can often repair the blob from its own disk in
-     * the meantime. */
-    own_retry_later(o);
-    own_review_now(o);
-}
-
-static void on_probed(enum err e, void *arg)
-{
-    struct own_copy *o = arg;
-
-    o->is_probing = false;
-    if (copies_end_call(o->copies) && e == ERR_NOT_FOUND)
-        lose_replica(o);
-}
-
-static void probe_replica(struct own_copy *o)
-{
-    if (o->state != OWN_KEPT || o->is_probing)
-        return;
-    o->is_probing = true;
-    o->copies->alive++;
-    store_probe(o->copies->cfg.store, &o->hash, on_probed, o);
-}
-
-/* Check that the files of the next few replicas still exist. On its own, the store notices a
- * removed file only when the blob is read or scrubbed. */
-static void probe_next_replicas(struct copies *k)
-{
-    uint64_t now = loop_now_ms(k->cfg.loop);
-
-    if (now < k->probe_ms)
-        return;
-    k->probe_ms =
-        now + PROBE_MS - TICK_MS / 2; /* a tick may come slightly early */
-    for (size_t n = 0; n < PROBES; n++) {
-        struct own_copy *o = map_next(&k->own, &k->probe_it, NULL);
-
-        if (o == NULL) {
-            k->probe_it = 0;
-            return;
-        }
-        probe_replica(o);
-    }
-}
-
-static void note_untagged(struct copies *k, const struct hash *h,
-                          const char *tag)
-{
-    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
-    struct own_copy *o = copies_parse_tag(tag, name, version)
-                             ? own_find(k, name, version)
-                             : NULL;
-
-    if (o == NULL || !hash_equal(&o->hash, h))
-        return;
-    o->has_tag = false;
-    lose_replica(o);
-    own_review_now(o);
-}
-
-static void note_damaged(struct copies *k, const struct hash *h)
-{
-    struct own_copy *o;
-
-    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;)
-        if (hash_equal(&o->hash, h))
-            lose_replica(o);
-}
 
 /* A replica that waits for its next attempt needs no fetch any more. */
 static void note_completed(struct copies *k, const struct hash *h)
@@ -118,30 +33,23 @@ static void note_completed(struct copies *k, const struct hash *h)
         const struct image *im = &x->at[i]->image;
         struct own_copy *o = own_find(k, im->name, im->version);
 
-        if (o != NULL && hash_equal(&o->hash, h)) {
-            o->retry_ms = 0;
-            own_review_now(o);
-        }
+        if (o != NULL && hash_equal(&o->hold.hash, h))
+            hold_retry(&o->hold);
     }
 }
 
-/* Deletions need no case here, because the store removes a blob's tags first. */
 static void on_store_change(enum store_change change, const struct hash *h,
                             uint64_t size, const char *tag, void *arg)
 {
     struct copies *k = arg;
 
     if (change == STORE_TAGGED || change == STORE_UNTAGGED
-            ? tag != NULL && strncmp(tag, PIN_TAG, strlen(PIN_TAG)) == 0
+            ? tag != NULL && hold_parse_tag(tag, NULL) == HOLD_PIN
             : catalogue_find_hash(k->cfg.catalogue, h) != NULL) {
         k->pins.is_published = false;
         copies_schedule_tick(k, loop_now_ms(k->cfg.loop) + TICK_MS);
     }
-    if (change == STORE_UNTAGGED)
-        note_untagged(k, h, tag);
-    else if (change == STORE_DAMAGED)
-        note_damaged(k, h);
-    else if (change == STORE_COMPLETED)
+    if (change == STORE_COMPLETED)
         note_completed(k, h);
 }
 
@@ -174,25 +82,12 @@ static void record_survey(struct copies *k, struct catalogue_record *r,
         copies_queue(k, im->name, im->version, now + TICK_MS);
 }
 
-static void fetch_or_keep(struct copies *k, struct own_copy *o)
-{
-    uint64_t now = loop_now_ms(k->cfg.loop);
-
-    o->surplus_ms = 0;
-    if (o->is_refused && !own_is_guest(o)) {
-        o->is_refused = false;
-        o->retry_ms = 0;
-    }
-    if (o->state == OWN_NONE && now >= o->retry_ms && k->fetching < FETCHES)
-        own_hold(o);
-}
-
 /* May the node switch this version to different content? If the version has conflicting
  * entries, the node keeps the content that it has. If the image was deleted, the old replica
  * must be released first. */
 static bool can_change_content(const struct own_copy *o)
 {
-    return (o->state == OWN_NONE || o->state == OWN_KEPT) &&
+    return (o->hold.state == HOLD_MISSING || o->hold.state == HOLD_KEPT) &&
            (own_lacks_signature(o) ||
             (!own_is_listed(o) && !own_is_deleted(o)));
 }
@@ -219,7 +114,7 @@ static void reconcile_image(struct copies *k, struct catalogue_record *r)
     struct own_copy *o = own_find(k, im->name, im->version);
     struct assignment a = survey_image(&k->survey, im);
     bool is_chosen = is_chosen_here(k, im);
-    bool is_known = o != NULL && hash_equal(&o->hash, &im->hash);
+    bool is_known = o != NULL && hash_equal(&o->hold.hash, &im->hash);
     /* The entry that reports this node's replica may be stale, because the tag was lost or the
      * node has left and rejoined the cluster. */
     bool is_unconfirmed = !is_known && own_find_report(k, im) != NULL;
@@ -236,66 +131,61 @@ static void reconcile_image(struct copies *k, struct catalogue_record *r)
         own_change_content(o, &im->hash);
     }
     own_note_listed(o);
-    if (a.sources > o->sources)
-        o->retry_ms = 0;
+    if (a.sources > o->sources || (o->is_refused && !own_is_guest(o)))
+        hold_retry(&o->hold);
+    o->is_refused = o->is_refused && own_is_guest(o);
     o->sources = a.sources;
     o->fetchers = a.fetching;
     /* A damaged replica is repaired even if it is surplus: it may be the last one. */
-    o->is_wanted = is_chosen || (o->has_tag && o->state != OWN_KEPT);
-    if (o->is_wanted)
-        fetch_or_keep(k, o);
-    else if (is_unconfirmed)
-        own_hold(o);
-    else if (o->state == OWN_KEPT && !own_is_guarded(o))
+    hold_want(&o->hold, is_chosen || (hold_has_tag(&o->hold) &&
+                                      o->hold.state != HOLD_KEPT));
+    if (!o->hold.is_wanted && is_unconfirmed)
+        hold_keep(&o->hold, NULL, NULL);
+    else if (!o->hold.is_wanted && o->hold.state == HOLD_KEPT &&
+             !own_is_guarded(o))
         copies_check_surplus(k, o, &a);
     else
         o->surplus_ms = 0;
-}
-
-/* The time before which a review cannot change anything for this replica, or 0. */
-static uint64_t waits_until(const struct own_copy *o)
-{
-    if (o->is_publishing || o->is_leaving)
-        return 0;
-    if (o->state == OWN_KEPT && o->surplus_ms != 0)
-        return o->surplus_ms + o->copies->survey.grace_ms;
-    return o->state == OWN_NONE && o->is_wanted ? o->retry_ms : 0;
 }
 
 /* Make the tag and the entry of a replica match its state. If the replica's state is still
  * changing, schedule another review. That review may switch the version to different content. */
 static void reconcile_replica(struct copies *k, struct own_copy *o)
 {
-    bool is_kept = o->state == OWN_KEPT, is_idle = o->state == OWN_NONE;
-    bool is_needed = own_is_listed(o) ? o->is_wanted || o->has_tag : o->has_tag;
+    bool is_kept = o->hold.state == HOLD_KEPT,
+         is_idle = o->hold.state == HOLD_MISSING;
+    bool is_needed = own_is_listed(o)
+                         ? o->hold.is_wanted || hold_has_tag(&o->hold)
+                         : hold_has_tag(&o->hold);
+    uint64_t release_ms = o->surplus_ms + k->survey.grace_ms;
 
     own_note_waiting(o);
+    if (!own_is_listed(o))
+        hold_want(&o->hold, false);
     /* The partial blob stays in the cache, so a later download continues it. */
-    if (o->state == OWN_FETCHING && !is_needed)
-        (void)!transfer_cancel(k->cfg.transfers, o->transfer);
-    if ((is_kept || is_idle) && o->has_tag && own_is_deleted(o)) {
+    if (o->hold.state == HOLD_FETCHING && !is_needed)
+        (void)!transfer_cancel(k->cfg.transfers, o->hold.transfer);
+    if ((is_kept || is_idle) && hold_has_tag(&o->hold) && own_is_deleted(o)) {
         own_release(o);
     } else if (is_kept ? own_is_listed(o) && !own_is_published(o)
-                       : o->state != OWN_BUSY && own_is_published(o)) {
+                       : o->hold.state != HOLD_BUSY && own_is_published(o)) {
         own_publish(o, is_kept);
-    } else if (is_idle && !is_needed && !o->is_publishing && !o->is_probing &&
-               !o->is_leaving) {
+    } else if (is_idle && !is_needed && !o->is_publishing && !o->is_leaving) {
         /* The next review may give the version other content. */
         own_review_soon(o);
-        own_drop(k, o);
+        hold_drop(&o->hold, false);
         return;
     } else if (o->surplus_ms == 0 && !o->is_publishing &&
                !own_awaits_restoration(o) &&
-               (is_kept || o->state == OWN_FETCHING ||
-                (is_idle && o->has_tag &&
+               (is_kept || o->hold.state == HOLD_FETCHING ||
+                (is_idle && o->hold.is_wanted) ||
+                (is_idle && hold_has_tag(&o->hold) &&
                  (!own_is_listed(o) || own_lacks_signature(o))))) {
         return;
-    } else if (waits_until(o) > loop_now_ms(k->cfg.loop) + TICK_MS) {
-        copies_queue(k, o->name, o->version, waits_until(o));
-        return;
-    } else if (is_idle && o->is_wanted && !o->is_publishing &&
-               k->fetching >= FETCHES) {
-        copies_queue(k, o->name, o->version, REVIEW_BLOCKED);
+    } else if (is_kept && o->surplus_ms != 0 && !o->is_publishing &&
+               !o->is_leaving &&
+               release_ms > loop_now_ms(k->cfg.loop) + TICK_MS) {
+        copies_queue(k, o->name, o->version, release_ms);
         return;
     }
     own_review_soon(o);
@@ -320,7 +210,7 @@ static void review_version(struct copies *k, const struct version_name *v)
         own_note_listed(o);
     if (own_lacks_signature(o)) {
         own_note_listed(o);
-        o->is_wanted = false;
+        hold_want(&o->hold, false);
         o->surplus_ms = 0;
     }
     reconcile_replica(k, o);
@@ -358,7 +248,7 @@ static bool is_ready(const struct copies *k)
 {
     const struct catalogue *c = k->cfg.catalogue;
 
-    return k->has_tags && c->has_doc && c->known == c->changes &&
+    return k->own.is_loaded && c->has_doc && c->known == c->changes &&
            !docs_is_changing(c->cfg.docs);
 }
 
@@ -368,8 +258,8 @@ static void retry_fetches(struct copies *k)
     struct own_copy *o;
     size_t it = 0;
 
-    while ((o = map_next(&k->own, &it, NULL)) != NULL)
-        o->retry_ms = 0;
+    while ((o = hold_next(&k->own, &it)) != NULL)
+        hold_retry(&o->hold);
 }
 
 /* Reset the state that applied only to the former cluster. */
@@ -386,9 +276,11 @@ static void note_cluster(struct copies *k)
     roster_clear(&k->survey.roster);
     progress_clear(&k->progress);
     k->pins.is_published = false;
-    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;) {
-        o->was_listed = o->is_wanted = o->is_inherited = false;
-        o->surplus_ms = o->retry_ms = 0;
+    for (size_t it = 0; (o = hold_next(&k->own, &it)) != NULL;) {
+        hold_want(&o->hold, false);
+        o->was_listed = o->is_inherited = false;
+        o->surplus_ms = 0;
+        hold_retry(&o->hold);
     }
 }
 
@@ -435,10 +327,10 @@ static void schedule_poll(struct copies *k)
 {
     uint64_t ms = k->survey.grace_ms / 4;
 
-    if (catalogue_len(k->cfg.catalogue) == 0 && k->own.len == 0)
+    if (catalogue_len(k->cfg.catalogue) == 0 && k->own.rows.len == 0)
         ms = EMPTY_TICK_MS;
     else
-        ms = ms < TICK_MS ? TICK_MS : ms > PROBE_MS ? PROBE_MS : ms;
+        ms = ms < TICK_MS ? TICK_MS : ms > POLL_MAX_MS ? POLL_MAX_MS : ms;
     copies_schedule_tick(k, loop_now_ms(k->cfg.loop) + ms);
     if (k->next_pass_ms != 0)
         copies_schedule_tick(k, k->next_pass_ms);
@@ -473,7 +365,7 @@ static void continue_pass(struct copies *k)
     if (k->next_complete_ms != 0 && now >= k->next_complete_ms)
         begin_complete_pass(k);
     for (size_t n = 0; n < SLICE && is_ready(k); n++) {
-        if (!review_queue_take(&k->queue, now, k->fetching < FETCHES, &v)) {
+        if (!review_queue_take(&k->queue, now, &v)) {
             end_pass(k);
             return;
         }
@@ -521,8 +413,6 @@ static void ignore_result(enum err e, void *arg)
 {
 }
 
-static void read_tags(struct copies *k, const char *after);
-
 /* The timer starts a pass only if something has changed, so that a node with thousands
  * of images can stay idle. */
 static void on_tick(struct timer *t, void *arg)
@@ -531,13 +421,9 @@ static void on_tick(struct timer *t, void *arg)
     uint64_t now = loop_now_ms(k->cfg.loop);
 
     (void)t;
-    if (k->tags_retry_ms != 0 && now >= k->tags_retry_ms) {
-        k->tags_retry_ms = 0;
-        read_tags(k, BEFORE_TAGS);
-    }
     /* After an error, only catalogue_sync() makes the catalogue read its document
      * again. */
-    if (k->has_tags && !is_ready(k))
+    if (k->own.is_loaded && !is_ready(k))
         catalogue_sync(k->cfg.catalogue, ignore_result, NULL);
     if (!is_ready(k) || k->is_due) {
         copies_schedule_tick(k, now + TICK_MS);
@@ -548,7 +434,6 @@ static void on_tick(struct timer *t, void *arg)
             copies_start_pass(k);
         return;
     }
-    probe_next_replicas(k);
     copies_check_full(k);
     survey_nodes(&k->survey);
     if (k->next_pass_ms != 0 && now >= k->next_pass_ms) {
@@ -623,7 +508,7 @@ void copies_get_stats(const struct copies *k, struct copies_stats *out)
                                  .kept = k->kept,
                                  .kept_bytes = k->kept_bytes,
                                  .reviews = k->reviews};
-    LIST_FOREACH (it, tmp, &k->fetches)
+    LIST_FOREACH (it, tmp, &k->own.fetching)
         out->fetching++;
     shortage_sum(&k->survey, &out->shortage);
 }
@@ -642,12 +527,9 @@ struct survey *copies_survey(struct copies *k)
 
 bool copies_needs_tag(const struct copies *k, const char *tag)
 {
-    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
-    const struct own_copy *o = copies_parse_tag(tag, name, version)
-                                   ? own_find(k, name, version)
-                                   : NULL;
+    const struct own_copy *o = hold_find(&k->own, tag);
 
-    return !k->has_tags || (o != NULL && own_is_listed(o));
+    return !k->own.is_loaded || (o != NULL && own_is_listed(o));
 }
 
 /* The entry of a holder is final once it reports the end of the download. */
@@ -674,7 +556,7 @@ static bool find_progress(const struct copies *k, const struct image *im,
     const struct progress_report *r =
         find_report(k, &p->node, &im->hash, p->state == COPY_WANTED);
 
-    if (o != NULL && o->state == OWN_FETCHING &&
+    if (o != NULL && o->hold.state == HOLD_FETCHING &&
         own_get_progress(o, &p->progress) &&
         (r == NULL || !progress_is_retry(r, &p->progress)))
         return p->state == COPY_WANTED;
@@ -716,9 +598,9 @@ static struct copies_place make_place(const struct copies *k,
     enum copies_state state = k->survey.states[node];
     const struct own_copy *o =
         node == k->survey.self ? own_find(k, im->name, im->version) : NULL;
-    bool is_known = o != NULL && hash_equal(&o->hash, &im->hash);
-    bool is_damaged =
-        is_known && o->has_tag && o->is_wanted && o->state != OWN_KEPT;
+    bool is_known = o != NULL && hash_equal(&o->hold.hash, &im->hash);
+    bool is_damaged = is_known && hold_has_tag(&o->hold) && o->hold.is_wanted &&
+                      o->hold.state != HOLD_KEPT;
     bool stays = is_known && state == COPY_SURPLUS && own_is_guarded(o);
     bool is_refused = is_known && state == COPY_WANTED && o->is_refused;
     struct copies_place p;
@@ -779,84 +661,6 @@ size_t copies_places(struct copies *k, const struct image *im,
 
 /* ---- opening, closing ------------------------------------------------------------------------*/
 
-/* A store query for the size of a replica that was kept in an earlier run. */
-struct size_query {
-    struct copies *copies;
-    struct store_tag tag;
-    struct store_presence presence;
-};
-
-static void on_size(enum err e, void *arg)
-{
-    struct size_query *q = arg;
-    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
-    struct own_copy *o = NULL;
-
-    if (copies_end_call(q->copies) && e == ERR_OK &&
-        copies_parse_tag(q->tag.name, name, version))
-        o = own_find(q->copies, name, version);
-    if (o != NULL && hash_equal(&o->hash, &q->tag.hash)) {
-        own_set_size(o, q->presence.allocated);
-        o->is_measured = true;
-    }
-    free(q);
-}
-
-static void measure_replica(struct copies *k, const struct store_tag *tag)
-{
-    struct size_query *q = malloc(sizeof *q);
-
-    if (q == NULL)
-        return;
-    *q = (struct size_query){.copies = k, .tag = *tag};
-    k->alive++;
-    store_look_up(k->cfg.store, &q->tag.hash, 1, &q->presence, on_size, q);
-}
-
-/* Restore the replicas of earlier runs from their tags. */
-static void on_tags(enum err e, const struct store_tag *tags, size_t len,
-                    bool more, void *arg)
-{
-    struct copies *k = arg;
-    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
-    bool is_over = !more;
-
-    if (!copies_end_call(k))
-        return;
-    for (size_t i = 0; i < len && !is_over; i++)
-        is_over = strncmp(tags[i].name, TAG, strlen(TAG)) > 0;
-    for (size_t i = 0; i < len; i++) {
-        struct own_copy *o = NULL;
-
-        if (copies_parse_tag(tags[i].name, name, version))
-            o = own_make(k, name, version, &tags[i].hash);
-        if (o == NULL || o->state != OWN_NONE)
-            continue;
-        own_set_state(o, OWN_KEPT);
-        o->has_tag = true;
-        measure_replica(k, &tags[i]);
-        probe_replica(o);
-    }
-    if (e == ERR_OK && !is_over && len > 0) {
-        read_tags(k, tags[len - 1].name);
-        return;
-    }
-    if (e != ERR_OK) {
-        if (k->tags_failures++ == 0)
-            log_warn(LOG_BLOBS, "cannot read the tags of images: %s",
-                     err_text(e));
-        k->tags_retry_ms = loop_now_ms(k->cfg.loop) + TAGS_RETRY_MS;
-    }
-    k->has_tags = e == ERR_OK;
-    copies_start_pass(k);
-}
-
-static void read_tags(struct copies *k, const char *after)
-{
-    k->alive++;
-    store_tag_list(k->cfg.store, after, 1000, on_tags, k);
-}
-
 enum err copies_new(const struct copies_config *cfg, struct copies **out)
 {
     struct copies *k = calloc(1, sizeof *k);
@@ -868,9 +672,7 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
     backoff_init(&k->quiet, QUIET_FIRST_MS, QUIET_MAX_MS);
     k->defer.fn = on_defer;
     list_init(&k->removals);
-    list_init(&k->fetches);
     review_queue_init(&k->queue);
-    map_init(&k->own, HASH_SIZE, SIZE_MAX);
     k->survey = (struct survey){.loop = cfg->loop,
                                 .catalogue = cfg->catalogue,
                                 .cluster = cfg->cluster,
@@ -881,7 +683,10 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
     k->pins = (struct pins){
         .catalogue = cfg->catalogue, .store = cfg->store, .self = cfg->self};
     e = timer_new(cfg->loop, on_tick, k, &k->timer);
+    if (e == ERR_OK)
+        e = copies_open_holds(k);
     if (e != ERR_OK) {
+        timer_free(k->timer);
         free(k);
         return e;
     }
@@ -889,7 +694,6 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
     store_watch(cfg->store, &k->watcher);
     cfg->catalogue->touched = copies_note_record;
     cfg->catalogue->touched_arg = k;
-    read_tags(k, BEFORE_TAGS);
     *out = k;
     return ERR_OK;
 }
@@ -908,23 +712,16 @@ void copies_set_labels(struct copies *k, const char *labels)
 
 void copies_free(struct copies *k)
 {
-    struct own_copy *o;
-    void *at;
-
     if (k == NULL)
         return;
     k->is_closing = true;
     k->cfg.catalogue->touched = NULL;
     store_unwatch(&k->watcher);
-    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;)
-        transfer_unwatch(&o->watch);
     timer_free(k->timer);
     while (k->alive > 0 || k->pins.calls > 0)
         loop_run_once(k->cfg.loop, 100);
+    hold_table_close(&k->own, false);
     loop_defer_cancel(&k->defer);
-    for (size_t it = 0; (at = map_next(&k->own, &it, NULL)) != NULL;)
-        free(at);
-    map_clear(&k->own);
     review_queue_clear(&k->queue);
     survey_clear(&k->survey);
     progress_clear(&k->progress);

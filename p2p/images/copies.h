@@ -87,7 +87,7 @@ void copies_note_members(struct copies *k);
 struct survey *copies_survey(struct copies *k);
 
 /* Keep a local blob as the replica of a new image. The result is ERR_NOT_FOUND if the blob is
- * not complete, or ERR_BUSY if another call for this version is running. */
+ * not complete. */
 void copies_keep(struct copies *k, const char *name, const char *version,
                  const struct hash *hash, catalogue_done_fn *done, void *arg);
 
@@ -193,10 +193,6 @@ void copies_end_query(struct copies_query *q);
  * a replica that is damaged or about to be released, and for the copy of a consumer. */
 bool copies_offers_tag(const struct copies *k, const char *tag);
 
-/* Does this tag have the form "image:NAME:VERSION"? A node keeps each replica under a tag of this
- * form. Only this module may set these tags. Thread: any. */
-bool copies_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
-                      char version[static IMAGE_NAME_SIZE]);
 /* Does this "image:" tag keep the replica of a version that is in the catalogue? */
 bool copies_needs_tag(const struct copies *k, const char *tag);
 

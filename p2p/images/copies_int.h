@@ -1,6 +1,6 @@
 /* Shared by the files that implement copies.h. Calls point only to the right:
  *
- *     copies.c -> copies_release.c -> copies_fetch.c -> copies_own.c
+ *     copies.c -> copies_release.c -> copies_holds.c -> copies_own.c
  *              -> reviews/changes.c ------------------>
  *              -> reviews/shortage.c
  *
@@ -15,60 +15,35 @@
 #include "base/clock.h"
 #include "images/catalogue_int.h"
 #include "images/copies.h"
+#include "images/hold_kinds.h"
 #include "images/pins.h"
 #include "images/reviews/review_queue.h"
 #include "store/store.h"
-#include "transfers/transfer.h"
+#include "transfers/holds/hold.h"
 
 /* The delay of a review that follows up on unfinished work. */
 #define TICK_MS 1000
-#define TAG "image:"
-
-enum own_state {
-    OWN_NONE,
-    OWN_BUSY, /* a call to the store is running */
-    OWN_FETCHING,
-    OWN_KEPT
-};
 
 /* This node's state for one version. */
 struct own_copy {
+    struct hold hold;
     struct copies *copies;
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
-    struct hash hash;
-    enum own_state state; /* see own_set_state() */
-    bool was_listed;      /* the image was in the catalogue of this cluster */
-    /* The tag is set. If the state is NONE, a tagged replica is damaged. */
-    bool has_tag;
-    bool is_wanted;  /* the node must fetch the replica if it is missing */
-    bool is_probing; /* KEPT: the store is checking the blob's files */
+    bool was_listed; /* the image was in the catalogue of this cluster */
     bool is_leaving; /* a query is checking that another node has a replica */
     /* The replica is older than its entry in a guarded catalogue; see own_note_listed(). */
     bool is_inherited;
     bool is_admitted; /* the replica is being fetched or tagged */
     /* There was no space for this guest replica (see copies.h). */
     bool is_refused;
-    bool is_measured; /* `size` comes from the store, not the catalogue */
-    uint64_t size;    /* allocated bytes of the complete replica */
-    struct store_presence presence; /* result of a running look-up */
-    uint64_t transfer;              /* FETCHING: the transfer's id */
-    struct progress_carry carry;    /* added to that transfer's figures */
-    struct transfer_watcher watch;
-    struct list fetch; /* FETCHING: in `fetches` */
-    struct backoff backoff;
-    size_t sources;    /* online holders at the last review */
-    size_t fetchers;   /* nodes that were fetching at the last review */
-    uint64_t retry_ms; /* NONE: time of the next attempt */
+    uint64_t size;               /* allocated bytes of the complete replica */
+    struct progress_carry carry; /* added to the transfer's figures */
+    size_t sources;              /* online holders at the last review */
+    size_t fetchers; /* nodes that were fetching at the last review */
     /* KEPT: when the replica became surplus; 0 if it is not surplus. */
     uint64_t surplus_ms;
-    bool is_publishing;      /* its entry is being written */
-    catalogue_done_fn *done; /* callback of the running copies_keep() */
-    void *arg;
-    struct {
-        catalogue_done_fn *done; /* NULL if no call is queued */
-        void *arg;
-        struct hash hash;
-    } queued; /* a copies_keep() call that waits until OWN_BUSY ends */
+    bool is_publishing;              /* its entry is being written */
+    uint64_t counted, counted_bytes; /* its share of `kept` and `kept_bytes` */
 };
 
 struct copies {
@@ -80,16 +55,12 @@ struct copies {
     struct store_watcher watcher;
     /* The catalogue's document at the last pass; zero before the first pass. */
     struct node_id doc;
-    struct map own;       /* the hash of "NAME/VERSION" -> struct own_copy */
-    struct list removals; /* struct removal */
-    struct list fetches;  /* struct own_copy */
+    struct hold_table own;     /* struct own_copy */
+    struct list removals;      /* struct removal */
     uint64_t kept, kept_bytes; /* of the replicas in the state KEPT */
     struct review_queue queue;
-    uint64_t reviews; /* since the start */
-    bool is_due;      /* a pass is scheduled or running */
-    bool has_tags;    /* the tags of earlier runs have been read */
-    unsigned tags_failures;
-    uint64_t tags_retry_ms;   /* after a failure to read them; otherwise 0 */
+    uint64_t reviews;         /* since the start */
+    bool is_due;              /* a pass is scheduled or running */
     bool has_changed_cluster; /* since startup */
     bool is_waiting;          /* see is_newcomer() */
     uint64_t joined_ms;       /* the first pass in this cluster */
@@ -100,8 +71,6 @@ struct copies {
     uint64_t fingerprint; /* of the survey at the last complete pass */
     uint64_t quiet_ms;    /* no entry is written before this time */
     struct backoff quiet;
-    uint64_t probe_ms; /* when the next replicas are probed */
-    size_t probe_it;   /* iterator of `own` for the next probe */
     struct progress_reporter progress;
     struct pins pins;
     bool is_full, is_publishing, is_reporting;
@@ -109,7 +78,6 @@ struct copies {
      * refuses. */
     uint64_t unfit, full_from;
     bool is_closing;
-    size_t fetching;
     size_t alive; /* running calls to the store and catalogue */
 };
 
@@ -148,11 +116,8 @@ struct own_copy *own_find(const struct copies *k, const char *name,
                           const char *version);
 struct own_copy *own_make(struct copies *k, const char *name,
                           const char *version, const struct hash *hash);
-/* These setters maintain `fetches`, `kept` and `kept_bytes`. */
-void own_set_state(struct own_copy *o, enum own_state state);
-void own_set_size(struct own_copy *o, uint64_t size);
-void own_drop(struct copies *k, struct own_copy *o);
-void own_retry_later(struct own_copy *o);
+/* Update `kept` and `kept_bytes` after a change of the state or size. */
+void own_count(struct own_copy *o);
 /* Build a key for look-ups in the catalogue. */
 struct image own_image(const struct own_copy *o);
 /* Is the version in the catalogue, with the content that this node has? */
@@ -187,22 +152,19 @@ void own_note_waiting(struct own_copy *o);
  * the old content is refused or from a former cluster, it is kept as an ordinary file, because this node
  * may have its only copy. */
 void own_change_content(struct own_copy *o, const struct hash *hash);
-void own_make_tag(const struct own_copy *o, struct store_tag *out);
 /* Account for a finished call. Returns false if the module is closing. */
 bool copies_end_call(struct copies *k);
 /* Publish or delete the entry that reports this node's replica. */
 void own_publish(struct own_copy *o, bool is_kept);
 
-/* ---- copies_fetch.c -------------------------------------------------------*/
+/* ---- copies_holds.c -------------------------------------------------------*/
 
 /* Does the node have or want this replica only at the request of a non-member? */
 bool own_is_guest(const struct own_copy *o);
 /* Describe the replica's latest transfer. Returns false if the transfer is no longer known. */
 bool own_get_progress(const struct own_copy *o, struct progress_report *out);
-void own_run_queued_keep(struct own_copy *o);
-/* If the blob is complete, tag it as the replica. Otherwise, fetch it if the node should have a
- * replica. */
-void own_hold(struct own_copy *o);
+/* Open `own`. ERR_NOMEM */
+ERR_RESULT enum err copies_open_holds(struct copies *k);
 void copies_publish_progress(struct copies *k);
 
 /* ---- copies_release.c -----------------------------------------------------*/

@@ -13,8 +13,6 @@
 #define GAP_PER_STEP_MS 1
 /* The reviews that are due within this time share one pass. */
 #define GRAIN_MS 100
-#define RETRY_FIRST_MS 2000
-#define RETRY_MAX_MS 600000
 
 /* ---- scheduling ------------------------------------------------------------*/
 
@@ -65,7 +63,7 @@ void copies_request_complete(struct copies *k)
 void copies_queue(struct copies *k, const char *name, const char *version,
                   uint64_t at_ms)
 {
-    bool is_timed = at_ms != REVIEW_NOW && at_ms != REVIEW_BLOCKED;
+    bool is_timed = at_ms != REVIEW_NOW;
 
     if (is_timed)
         at_ms += GRAIN_MS - at_ms % GRAIN_MS;
@@ -195,77 +193,29 @@ void copies_publish_node(struct copies *k)
 struct own_copy *own_find(const struct copies *k, const char *name,
                           const char *version)
 {
-    struct hash id;
-
-    catalogue_version_id(name, version, &id);
-    return map_get(&k->own, &id);
+    return hold_find(&k->own, hold_make_tag(HOLD_IMAGE, name, version, 0).name);
 }
 
 struct own_copy *own_make(struct copies *k, const char *name,
                           const char *version, const struct hash *hash)
 {
-    struct own_copy *o = own_find(k, name, version);
-    struct hash id;
-
-    if (o != NULL)
-        return o;
-    o = calloc(1, sizeof *o);
-    catalogue_version_id(name, version, &id);
-    if (o == NULL || map_set(&k->own, &id, o) != ERR_OK) {
-        free(o);
-        return NULL;
-    }
-    o->copies = k;
-    backoff_init(&o->backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
-    snprintf(o->name, sizeof o->name, "%s", name);
-    snprintf(o->version, sizeof o->version, "%s", version);
-    o->hash = *hash;
-    return o;
+    return hold_add(&k->own, hold_make_tag(HOLD_IMAGE, name, version, 0).name,
+                    hash);
 }
 
-void own_set_state(struct own_copy *o, enum own_state state)
+void own_count(struct own_copy *o)
 {
-    struct copies *k = o->copies;
+    uint64_t count = o->hold.state == HOLD_KEPT;
 
-    list_remove(&o->fetch);
-    if (o->state == OWN_KEPT) {
-        k->kept--;
-        k->kept_bytes -= o->size;
-    }
-    o->state = state;
-    if (state == OWN_FETCHING)
-        list_push_back(&k->fetches, &o->fetch);
-    if (state == OWN_KEPT) {
-        k->kept++;
-        k->kept_bytes += o->size;
-    }
-}
-
-void own_set_size(struct own_copy *o, uint64_t size)
-{
-    if (o->state == OWN_KEPT)
-        o->copies->kept_bytes += size - o->size;
-    o->size = size;
-}
-
-void own_drop(struct copies *k, struct own_copy *o)
-{
-    struct hash id;
-
-    catalogue_version_id(o->name, o->version, &id);
-    map_remove(&k->own, &id);
-    free(o);
-}
-
-void own_retry_later(struct own_copy *o)
-{
-    o->retry_ms =
-        loop_now_ms(o->copies->cfg.loop) + backoff_fail(&o->backoff, rng_u64());
+    o->copies->kept += count - o->counted;
+    o->copies->kept_bytes += count * o->size - o->counted_bytes;
+    o->counted = count;
+    o->counted_bytes = count * o->size;
 }
 
 struct image own_image(const struct own_copy *o)
 {
-    struct image im = {.hash = o->hash};
+    struct image im = {.hash = o->hold.hash};
 
     memcpy(im.name, o->name, sizeof im.name);
     memcpy(im.version, o->version, sizeof im.version);
@@ -283,8 +233,9 @@ bool own_lacks_signature(const struct own_copy *o)
 {
     const struct catalogue *c = o->copies->cfg.catalogue;
     const struct image *im =
-        c->refused.len > 0 ? catalogue_entry(c, o->name, o->version, &o->hash)
-                           : NULL;
+        c->refused.len > 0
+            ? catalogue_entry(c, o->name, o->version, &o->hold.hash)
+            : NULL;
 
     return im != NULL && im->refusal != NULL;
 }
@@ -327,7 +278,8 @@ void own_note_listed(struct own_copy *o)
     if (!o->was_listed && o->copies->cfg.catalogue->is_guarded) {
         const struct catalogue_record *r = find_entry(o);
 
-        o->is_inherited = o->has_tag && (r == NULL || r->is_inherited);
+        o->is_inherited =
+            hold_has_tag(&o->hold) && (r == NULL || r->is_inherited);
     }
     o->is_inherited = o->is_inherited && !is_added_here(o);
     o->was_listed = true;
@@ -362,7 +314,7 @@ bool own_awaits_restoration(const struct own_copy *o)
 {
     struct image im = own_image(o);
 
-    return o->has_tag && !own_is_listed(o) &&
+    return hold_has_tag(&o->hold) && !own_is_listed(o) &&
            (is_unsettled(o->copies, &im) ||
             catalogue_is_served(o->copies->cfg.catalogue, &im));
 }
@@ -389,31 +341,15 @@ bool own_is_deleted(const struct own_copy *o)
 
 void own_change_content(struct own_copy *o, const struct hash *hash)
 {
-    if (hash_equal(&o->hash, hash))
+    if (hash_equal(&o->hold.hash, hash))
         return;
-    if (o->has_tag &&
+    if (hold_has_tag(&o->hold) &&
         (own_lacks_signature(o) || (!own_is_listed(o) && !own_is_deleted(o))))
-        store_keep(o->copies->cfg.store, &o->hash);
-    o->hash = *hash;
-    own_set_state(o, OWN_NONE);
-    o->has_tag = o->was_listed = o->is_inherited = false;
-    o->is_admitted = o->is_refused = o->is_measured = false;
-    o->retry_ms = o->surplus_ms = o->size = 0;
-}
-
-bool copies_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
-                      char version[static IMAGE_NAME_SIZE])
-{
-    return strncmp(tag, TAG, strlen(TAG)) == 0 &&
-           strchr(tag + strlen(TAG), ':') != NULL &&
-           image_name_split(tag + strlen(TAG), name, version) &&
-           image_name_is_valid(name) && image_name_is_valid(version);
-}
-
-void own_make_tag(const struct own_copy *o, struct store_tag *out)
-{
-    *out = (struct store_tag){.hash = o->hash};
-    snprintf(out->name, sizeof out->name, TAG "%s:%s", o->name, o->version);
+        store_keep(o->copies->cfg.store, &o->hold.hash);
+    hold_set(&o->hold, hash);
+    o->was_listed = o->is_inherited = o->is_admitted = o->is_refused = false;
+    o->surplus_ms = o->size = 0;
+    own_count(o);
 }
 
 bool copies_end_call(struct copies *k)
@@ -436,11 +372,12 @@ void own_publish(struct own_copy *o, bool is_kept)
     char key[CATALOGUE_KEY_MAX + 1], id[NODE_ID_HEX_SIZE];
     char hash[HASH_TEXT_SIZE], json[HASH_TEXT_SIZE + 40];
 
-    assert(!is_kept || (o->state == OWN_KEPT && o->has_tag)); /* invariant 5 */
+    assert(!is_kept || (o->hold.state == HOLD_KEPT &&
+                        hold_has_tag(&o->hold))); /* invariant 5 */
     if (o->is_publishing || !may_publish(k))
         return;
     node_id_hex(&k->cfg.self, id);
-    hash_format(&o->hash, hash);
+    hash_format(&o->hold.hash, hash);
     snprintf(key, sizeof key, COPY_KEY "%s/%s/%s/", o->name, o->version, id);
     snprintf(json, sizeof json, "{\"hash\":\"%s\"%s}", hash,
              o->is_inherited ? ",\"inherited\":true" : "");

@@ -6,52 +6,13 @@
 
 #include "images/copies_int.h"
 
-/* Retry the refused guest replicas, because more space may be available now. */
-static void retry_refused(struct copies *k)
-{
-    struct own_copy *o;
-
-    if (!k->cfg.catalogue->is_guarded)
-        return;
-    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;) {
-        if (o->is_refused) {
-            o->retry_ms = 0;
-            own_review_soon(o);
-        }
-    }
-}
-
-static void on_released(enum err e, void *arg)
-{
-    struct own_copy *o = arg;
-
-    if (!copies_end_call(o->copies)) {
-        own_run_queued_keep(o);
-        return;
-    }
-    own_set_state(o, e == ERR_OK || e == ERR_NOT_FOUND ? OWN_NONE : OWN_KEPT);
-    o->has_tag = o->state == OWN_KEPT;
-    if (o->state == OWN_NONE) {
-        own_publish(o, false);
-        retry_refused(o->copies);
-    }
-    own_run_queued_keep(o);
-}
-
 void own_release(struct own_copy *o)
 {
-    struct copies *k = o->copies;
-    struct store_tag tag;
-
     /* Invariants 4, 6 and 7. */
-    assert(o->has_tag && (own_is_deleted(o) || o->surplus_ms != 0));
-    assert(o->was_listed || !k->has_changed_cluster);
+    assert(hold_has_tag(&o->hold) && (own_is_deleted(o) || o->surplus_ms != 0));
+    assert(o->was_listed || !o->copies->has_changed_cluster);
     assert(!o->is_inherited);
-    own_make_tag(o, &tag);
-    own_set_state(o, OWN_BUSY);
-    o->is_wanted = false;
-    k->alive++;
-    store_tag_delete(k->cfg.store, tag.name, on_released, o);
+    hold_release(&o->hold);
 }
 
 /* ---- the last replica is never released -----------------------------------*/
@@ -86,17 +47,16 @@ struct copies_query {
 
 bool copies_offers_tag(const struct copies *k, const char *tag)
 {
-    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
-    const struct own_copy *o;
+    const struct own_copy *o = hold_find(&k->own, tag);
 
-    if (!copies_parse_tag(tag, name, version))
+    if (hold_parse_tag(tag, NULL) != HOLD_IMAGE)
         return true;
-    o = own_find(k, name, version);
-    if (o == NULL || o->state != OWN_KEPT || o->is_leaving ||
+    if (o == NULL || o->hold.state != HOLD_KEPT || o->is_leaving ||
         survey_is_consumer(&k->survey, &k->cfg.self))
         return false;
     LIST_FOREACH (it, tmp, &k->removals) {
-        if (hash_equal(&LIST_ENTRY(it, struct removal, node)->hash, &o->hash))
+        if (hash_equal(&LIST_ENTRY(it, struct removal, node)->hash,
+                       &o->hold.hash))
             return false;
     }
     return true;
@@ -113,7 +73,7 @@ void copies_note_response(struct copies_query *q, const struct node_id *node,
 void copies_end_query(struct copies_query *q)
 {
     q->done(copies_end_call(q->copies) && q->is_confirmed,
-            q->tag.name + strlen(TAG), q->arg);
+            q->tag.name + strlen(q->copies->own.prefix), q->arg);
     free(q);
 }
 
@@ -129,7 +89,8 @@ static void confirm_other_replica(const struct own_copy *o, confirmed_fn *done,
         return;
     }
     *q = (struct copies_query){.copies = k, .done = done, .arg = arg};
-    own_make_tag(o, &q->tag);
+    q->tag = hold_make_tag(HOLD_IMAGE, o->name, o->version, 0);
+    q->tag.hash = o->hold.hash;
     assert(!copies_offers_tag(k, q->tag.name)); /* invariant 4 */
     k->alive++;
     k->cfg.find_tag(q->tag.name, q, k->cfg.arg);
@@ -141,7 +102,7 @@ static void on_surplus_confirmed(bool is_confirmed, const char *ref, void *arg)
     struct own_copy *o = arg;
 
     o->is_leaving = false;
-    if (is_confirmed && o->state == OWN_KEPT && o->surplus_ms != 0)
+    if (is_confirmed && o->hold.state == HOLD_KEPT && o->surplus_ms != 0)
         own_release(o);
     else
         o->surplus_ms = 0; /* retry after another grace period */
@@ -192,8 +153,9 @@ static const struct own_copy *next_replica(const struct copies *k,
 {
     const struct own_copy *o;
 
-    while ((o = map_next(&k->own, it, NULL)) != NULL)
-        if (o->has_tag && hash_equal(&o->hash, hash) && own_is_listed(o))
+    while ((o = hold_next(&k->own, it)) != NULL)
+        if (hold_has_tag(&o->hold) && hash_equal(&o->hold.hash, hash) &&
+            own_is_listed(o))
             break;
     return o;
 }
@@ -211,11 +173,11 @@ bool copies_find_replica(const struct copies *k, const struct hash *hash,
 void copies_delete_blob(struct copies *k, const struct hash *hash,
                         copies_deleted_fn *done, void *arg)
 {
-    struct removal *r = k->has_tags ? malloc(sizeof *r) : NULL;
+    struct removal *r = k->own.is_loaded ? malloc(sizeof *r) : NULL;
     const struct own_copy *o;
 
     if (r == NULL) {
-        done(k->has_tags ? ERR_NOMEM : ERR_BUSY, "", arg);
+        done(k->own.is_loaded ? ERR_NOMEM : ERR_BUSY, "", arg);
         return;
     }
     /* `pending` starts at 1 on behalf of this function, so that a callback cannot free the

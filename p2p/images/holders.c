@@ -1,7 +1,9 @@
 #include "images/holders.h"
 
 #include "base/rng.h"
+#include "images/boot_profiles.h"
 #include "images/catalogue_int.h"
+#include "transfers/holds/hold.h"
 
 size_t image_holders(struct catalogue *c, const struct hash *hash,
                      image_holder_fn *is_usable, void *arg, struct node_id *out,
@@ -24,4 +26,21 @@ size_t image_holders(struct catalogue *c, const struct hash *hash,
         seen++;
     }
     return seen < max ? seen : max;
+}
+
+static void on_base(enum err e, const struct hash *base, bool is_local,
+                    void *arg)
+{
+    struct hold_attempt *a = arg;
+
+    a->request.base = base;
+    boot_profiles_prioritize(a->arg, &a->tag.hash, &a->request);
+    hold_start_transfer(a, ERR_OK);
+}
+
+void holders_fetch(struct catalogue *c, const struct image *im,
+                   struct hold_attempt *a)
+{
+    a->arg = c;
+    catalogue_find_base(c, a->table->store, &a->tag.hash, im, on_base, a);
 }

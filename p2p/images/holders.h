@@ -18,3 +18,10 @@ typedef bool image_holder_fn(const struct node_id *node, void *arg);
 size_t image_holders(struct catalogue *c, const struct hash *hash,
                      image_holder_fn *is_usable, void *arg, struct node_id *out,
                      size_t max);
+
+/* For hold_table.prepare(): fetch the boot profile first, and copy from a local version near `im`,
+ * which may be NULL. */
+struct hold_attempt;
+struct image;
+void holders_fetch(struct catalogue *c, const struct image *im,
+                   struct hold_attempt *a);

@@ -25,6 +25,7 @@
 #include "base/statefile.h"
 #include "base/workers.h"
 #include "images/catalogue_int.h"
+#include "images/hold_kinds.h"
 #include "images/removed_bases.h"
 #include "images/signed_disks.h"
 #include "store/store.h"
@@ -36,7 +37,6 @@
 #define QUIET_MS 1000
 #define TAGS_MAX 256 /* lease tags checked in one pass */
 #define LINE_SIZE 400
-#define REPLICA_TAG "image:"
 
 struct lease {
     struct disk_address address; /* `hash` is set even if `has_hash` is false */
@@ -681,16 +681,10 @@ static void note_former_replica(enum store_change change, const struct hash *h,
                                 uint64_t size, const char *tag, void *arg)
 {
     struct leases *l = arg;
-    char text[STORE_TAG_MAX + 1], *version = text;
-    const char *name;
+    struct hold_subject s;
 
-    if (change != STORE_UNTAGGED ||
-        strncmp(tag, REPLICA_TAG, strlen(REPLICA_TAG)) != 0)
-        return;
-    snprintf(text, sizeof text, "%s", tag + strlen(REPLICA_TAG));
-    name = strsep(&version, ":");
-    if (version == NULL ||
-        catalogue_entry(l->cfg.catalogue, name, version, h) != NULL ||
+    if (change != STORE_UNTAGGED || hold_parse_tag(tag, &s) != HOLD_IMAGE ||
+        catalogue_entry(l->cfg.catalogue, s.name, s.version, h) != NULL ||
         !add_former_replica(l, h))
         return;
     if (is_protected(h, l))
@@ -769,7 +763,8 @@ static void tag_content(struct leases *l, const struct hash *hash)
     char text[HASH_TEXT_SIZE];
 
     hash_format(hash, text);
-    snprintf(tag.name, sizeof tag.name, LEASE_TAG "%s", text);
+    snprintf(tag.name, sizeof tag.name, "%s%s", hold_kinds[HOLD_BASE].prefix,
+             text);
     l->calls++;
     store_tag_hold(l->cfg.store, &tag, end_call, l);
 }
@@ -786,7 +781,7 @@ static void update_tags(enum err e, const struct store_tag *tags, size_t len,
     if (e == ERR_OK)
         e = find_removed(l, &untagged);
     for (size_t i = 0; i < len && e == ERR_OK; i++)
-        if (strncmp(tags[i].name, LEASE_TAG, strlen(LEASE_TAG)) == 0 &&
+        if (hold_parse_tag(tags[i].name, NULL) == HOLD_BASE &&
             map_remove(&untagged, &tags[i].hash) == NULL)
             store_tag_delete(l->cfg.store, tags[i].name, NULL, NULL);
     while (map_next(&untagged, &it, &hash) != NULL)
@@ -864,7 +859,8 @@ static void continue_pass(enum err e, void *arg)
         return;
     }
     note_reported_replicas(l);
-    store_tag_list(l->cfg.store, LEASE_TAG, TAGS_MAX, update_tags, l);
+    store_tag_list(l->cfg.store, hold_kinds[HOLD_BASE].prefix, TAGS_MAX,
+                   update_tags, l);
     publish_leases(l);
     note_signers(l);
     if (l->cfg.overlays != NULL && !l->is_closing)
@@ -1129,20 +1125,21 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
     map_init(&l->former_replicas, HASH_SIZE, SIZE_MAX);
     signed_disks_init(&l->signed_disks, cfg->catalogue);
     list_init(&l->waiters);
-    l->bases = (struct removed_bases){.loop = cfg->loop,
-                                      .store = cfg->store,
-                                      .transfers = cfg->transfers,
+    l->bases = (struct removed_bases){.table = {.loop = cfg->loop,
+                                                .store = cfg->store,
+                                                .transfers = cfg->transfers},
                                       .catalogue = cfg->catalogue,
                                       .overlays = cfg->overlays,
                                       .changed = on_bases_changed,
                                       .arg = l};
-    list_init(&l->bases.bases);
     buf_init(&l->text, SIZE_MAX);
     l->save = (struct work){.run = write_file, .done = finish_save};
     l->defer.fn = start_pass;
     e = timer_new(cfg->loop, expire_leases, l, &l->timer);
     if (e == ERR_OK)
         e = timer_new(cfg->loop, update_uses, l, &l->use_timer);
+    if (e == ERR_OK && cfg->store != NULL)
+        e = removed_bases_open(&l->bases);
     if (e == ERR_OK)
         e = load_leases(l);
     if (e == ERR_NOMEM) {
@@ -1180,7 +1177,7 @@ void leases_free(struct leases *l)
     timer_free(l->timer);
     timer_free(l->use_timer);
     loop_defer_cancel(&l->defer);
-    removed_bases_clear(&l->bases);
+    hold_table_close(&l->bases.table, false);
     while (l->calls > 0 || l->saving != l->attempted)
         loop_run_once(l->cfg.loop, 100);
     while ((lease = map_next(&l->own, &it, NULL)) != NULL)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "images/catalogue_int.h"
+#include "images/hold_kinds.h"
 #include "store/store.h"
 
 #define PINS_MAX 1000 /* further pins are not reported */
@@ -85,22 +86,14 @@ static void update_entries(enum err e, void *arg)
     end_call(e, p);
 }
 
-bool pins_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
-                    char version[static IMAGE_NAME_SIZE])
-{
-    return strncmp(tag, PIN_TAG, strlen(PIN_TAG)) == 0 &&
-           strchr(tag + strlen(PIN_TAG), ':') != NULL &&
-           image_name_split(tag + strlen(PIN_TAG), name, version) &&
-           image_name_is_valid(name) && image_name_is_valid(version);
-}
-
 static void add_tag(struct pin_scan *s, const struct store_tag *tag)
 {
-    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    struct hold_subject pin;
 
-    if (!pins_parse_tag(tag->name, name, version))
+    if (hold_parse_tag(tag->name, &pin) != HOLD_PIN)
         return;
-    format_key(name, version, &tag->hash, &s->pins->self, s->keys[s->len]);
+    format_key(pin.name, pin.version, &tag->hash, &s->pins->self,
+               s->keys[s->len]);
     s->hashes[s->len++] = tag->hash;
 }
 
@@ -129,5 +122,5 @@ void pins_publish(struct pins *p)
     s->len = 0;
     p->is_published = true;
     p->calls++;
-    store_tag_list(p->store, PIN_TAG, PINS_MAX, on_tags, s);
+    store_tag_list(p->store, hold_kinds[HOLD_PIN].prefix, PINS_MAX, on_tags, s);
 }

@@ -11,8 +11,6 @@
 #include "crypto/id.h"
 #include "images/catalogue.h"
 
-#define PIN_TAG "pinned:"
-
 struct pins {
     /* Set by the owner. Borrowed; must outlive the module. */
     struct catalogue *catalogue;
@@ -23,10 +21,6 @@ struct pins {
     size_t
         calls; /* running; the owner must wait for them before it frees the module */
 };
-
-/* Does this tag have the form "pinned:NAME:VERSION"? Thread: any. */
-bool pins_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
-                    char version[static IMAGE_NAME_SIZE]);
 
 /* Call this periodically, while the catalogue is current. */
 void pins_publish(struct pins *p);

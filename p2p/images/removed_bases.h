@@ -5,21 +5,18 @@
  * Thread: the loop. */
 #pragma once
 
-#include "base/list.h"
+#include "transfers/holds/hold.h"
 
 struct removed_bases {
     /* Set by the owner. Borrowed; must outlive the module. */
-    struct loop *loop;
-    struct store *store;
-    struct transfers *transfers;
+    struct hold_table table; /* its loop, store and transfers */
     struct catalogue *catalogue;
     struct overlays *overlays;
     void (*changed)(void *arg); /* removed_bases_update() is due */
     void *arg;
-    struct list bases; /* initialized by the owner */
 };
 
+/* ERR_NOMEM. The owner closes the table. */
+ERR_RESULT enum err removed_bases_open(struct removed_bases *all);
 /* Call this periodically and after changes, while the catalogue is current. */
 void removed_bases_update(struct removed_bases *all);
-/* Transfers continue. */
-void removed_bases_clear(struct removed_bases *all);

@@ -235,7 +235,7 @@ static bool is_needed(const struct holds *h, const struct store_reason *r,
     const struct node *n = h->cfg.node;
     struct drain_copies copies;
 
-    if (kind == HOLD_ROLLOUT)
+    if (hold_kinds[kind].drain == DRAIN_NEVER)
         return false;
     if (kind == HOLD_DOCUMENT)
         return !is_system_document(n, &r->doc);

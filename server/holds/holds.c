@@ -190,9 +190,8 @@ enum err holds_new(const struct holds_config *cfg, struct holds **out)
     docs_listen(cfg->node->docs, &h->listener);
     list_init(&h->askers);
     list_init(&h->reports);
-    map_init(&h->takeovers, HASH_SIZE, DRAIN_REASONS_MAX);
     *out = h;
-    return ERR_OK;
+    return takeover_open(h);
 }
 
 void holds_tick(struct holds *h)

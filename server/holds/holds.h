@@ -11,8 +11,8 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "images/hold_kinds.h"
 #include "images/overlays.h"
-#include "server/holds/kinds.h"
 
 struct config_replicas;
 struct configs;
@@ -33,7 +33,7 @@ struct holds_config {
     struct config_replicas *config_replicas;
 };
 
-/* ERR_NOMEM */
+/* ERR_NOMEM. If `*out` is set, it must be closed and freed even then. */
 ERR_RESULT enum err holds_new(const struct holds_config *cfg,
                               struct holds **out);
 /* Call this twice a second. */

@@ -7,11 +7,11 @@
 #pragma once
 
 #include "base/list.h"
-#include "base/map.h"
 #include "documents/documents.h"
 #include "server/holds/drain_wire.h"
 #include "server/holds/holds.h"
 #include "server/node/exchange.h"
+#include "transfers/holds/hold.h"
 
 /* Differs after a user has added or tagged content, or after a drain has begun or ended. */
 struct inventory_mark {
@@ -36,8 +36,8 @@ struct holds {
     uint64_t
         undrained_ms; /* the last tick before the drain, or the first one */
 
-    struct map takeovers; /* takeover.c: by the hash of the reason */
-    struct list reports;  /* loss.c: struct loss_inquiry */
+    struct hold_table takeovers; /* takeover.c: by the hash of the reason */
+    struct list reports;         /* loss.c: struct loss_inquiry */
 };
 
 /* ---- handover.c: the node that leaves ------------------------------------*/
@@ -51,6 +51,7 @@ void handover_tick(struct holds *h);
 
 /* ---- takeover.c: a successor ---------------------------------------------*/
 
+ERR_RESULT enum err takeover_open(struct holds *h);
 /* Answer DRAIN_ASK_HELD and DRAIN_TAKE. */
 void takeover_serve(struct holds *h, struct exchange *x,
                     const struct node_id *peer, struct slice request);

@@ -12,18 +12,16 @@
 #include "images/survey.h"
 #include "server/holds/holds_int.h"
 #include "server/node/node.h"
-#include "transfers/holds/hold.h"
 
 #define EXPIRY_MS 60000
 /* A request may take this long, so clocks that differ by less count as equal. */
 #define CLOCKS_EQUAL_MS 2000
 
 struct takeover {
+    struct hold hold; /* wanted until the content has arrived */
     struct holds *holds;
-    struct hash id;
     struct node_id member;
     struct store_reason reason;
-    struct hold *hold; /* NULL: the content has arrived */
     bool is_recording; /* the store has a pointer to the takeover */
     enum drain_answer answer;
     uint64_t asked_ms;
@@ -42,7 +40,8 @@ struct takeover_request {
     enum store_standing standings[DRAIN_REASONS_MAX];
 };
 
-static struct hash make_id(const struct store_reason *r)
+static void make_id(const struct store_reason *r,
+                    char out[static HASH_TEXT_SIZE])
 {
     struct {
         struct hash hash, name;
@@ -52,14 +51,7 @@ static struct hash make_id(const struct store_reason *r)
 
     hash_bytes(r->name, strlen(r->name), &key.name);
     hash_bytes(&key, sizeof key, &id);
-    return id;
-}
-
-static void drop_takeover(struct takeover *t, bool cancels)
-{
-    map_remove(&t->holds->takeovers, &t->id);
-    hold_release(t->hold, cancels);
-    free(t);
+    hash_format(&id, out);
 }
 
 static enum drain_answer answer_error(enum err e)
@@ -75,7 +67,7 @@ static void on_taken(enum err e, void *arg)
     char hash[HASH_SHORT_SIZE];
 
     if (e == ERR_OK || e == ERR_NOT_FOUND || t->holds->is_stopping) {
-        drop_takeover(t, false);
+        hold_drop(&t->hold, false);
         return;
     }
     hash_format_short(&t->reason.hash, hash);
@@ -100,51 +92,51 @@ static void keep_content(struct takeover *t)
         store_take_reason(store, &t->reason, on_taken, t);
 }
 
-static void on_attempt(enum hold_state state, enum err e, void *arg)
+static void on_hold_changed(struct hold *h, enum hold_event event, enum err e)
 {
-    struct takeover *t = arg;
+    struct takeover *t = (struct takeover *)h;
 
-    if (state == HOLD_FAILED) {
+    if (event != HOLD_ENDED)
+        return;
+    if (e != ERR_OK) {
         t->answer = answer_error(e);
         return;
     }
     t->answer = ANSWER_FETCHING;
-    hold_release(t->hold, false);
-    t->hold = NULL;
+    hold_want(h, false);
     t->is_recording = true;
     keep_content(t);
 }
 
 /* If memory runs out, the content waits for a later request. */
 static void start_takeover(const struct takeover_request *rq,
-                           const struct store_reason *r, const struct hash *id)
+                           const struct store_reason *r, const char *id)
 {
     struct holds *h = rq->holds;
     struct node *n = h->cfg.node;
-    struct takeover *t = malloc(sizeof *t);
+    struct takeover *t = hold_add(&h->takeovers, id, &r->hash);
 
     if (t == NULL)
         return;
-    *t = (struct takeover){.holds = h,
-                           .id = *id,
-                           .member = *rq->member,
-                           .reason = *r,
-                           .answer = ANSWER_FETCHING,
-                           .asked_ms = loop_now_ms(n->loop)};
-    if (map_set(&h->takeovers, id, t) != ERR_OK ||
-        hold_want(&(struct hold_request){.loop = n->loop,
-                                         .store = n->store,
-                                         .transfers = n->transfers,
-                                         .hash = r->hash,
-                                         .is_sequence = r->is_sequence,
-                                         .bytes = r->is_sequence ? 0 : r->bytes,
-                                         .source = rq->member,
-                                         .retry_first_ms = 1000,
-                                         .retry_max_ms = 30000,
-                                         .changed = on_attempt,
-                                         .arg = t},
-                  &t->hold) != ERR_OK)
-        drop_takeover(t, false);
+    t->holds = h;
+    t->member = *rq->member;
+    t->reason = *r;
+    t->answer = ANSWER_FETCHING;
+    t->asked_ms = loop_now_ms(n->loop);
+    t->hold.is_sequence = r->is_sequence;
+    hold_want(&t->hold, true);
+}
+
+static void prepare_fetch(struct hold_attempt *a)
+{
+    const struct takeover *t = (struct takeover *)a->hold;
+    struct node_addr source;
+
+    node_addr_init(&source, &t->member);
+    a->request.sources = &source;
+    a->request.sources_len = 1;
+    a->request.expected_size = t->reason.is_sequence ? 0 : t->reason.bytes;
+    hold_start_transfer(a, ERR_OK);
 }
 
 static enum drain_answer answer_missing(const struct takeover_request *rq,
@@ -152,14 +144,20 @@ static enum drain_answer answer_missing(const struct takeover_request *rq,
                                         bool has_copy, uint64_t *copied)
 {
     struct holds *h = rq->holds;
-    struct hash id = make_id(r);
-    struct takeover *t = map_get(&h->takeovers, &id);
+    char id[HASH_TEXT_SIZE];
+    struct takeover *t;
 
+    make_id(r, id);
+    t = hold_find(&h->takeovers, id);
     /* A failed takeover expires while another member has the content. */
-    if (t != NULL && t->hold != NULL && rq->type == DRAIN_TAKE)
+    if (t != NULL && t->hold.is_wanted && rq->type == DRAIN_TAKE)
         t->asked_ms = loop_now_ms(h->cfg.node->loop);
-    if (t != NULL && t->hold != NULL)
-        *copied = hold_progress(t->hold);
+    if (t != NULL && t->hold.state == HOLD_FETCHING) {
+        struct transfer_info *info = hold_get_transfer(&t->hold);
+
+        *copied = info != NULL ? info->bytes_done : 0;
+        free(info);
+    }
     if (t != NULL)
         return t->answer;
     /* The member that has a copy takes over its name, so that no other one downloads it. */
@@ -170,9 +168,9 @@ static enum drain_answer answer_missing(const struct takeover_request *rq,
     /* Only a drain lets a member store content here. Its entry may still be under way. */
     if (!survey_is_draining(h->cfg.survey, rq->member))
         return has_copy ? ANSWER_COPY : ANSWER_NO_DRAIN;
-    if (h->takeovers.len == DRAIN_REASONS_MAX)
+    if (h->takeovers.rows.len == DRAIN_REASONS_MAX)
         return rq->if_full;
-    start_takeover(rq, r, &id);
+    start_takeover(rq, r, id);
     return ANSWER_FETCHING;
 }
 
@@ -181,10 +179,10 @@ static enum drain_answer find_failure(const struct holds *h)
 {
     const struct takeover *t;
 
-    for (size_t it = 0; (t = map_next(&h->takeovers, &it, NULL)) != NULL;)
+    for (size_t it = 0; (t = hold_next(&h->takeovers, &it)) != NULL;)
         if (t->answer == ANSWER_FETCHING)
             return ANSWER_FETCHING;
-    t = map_next(&h->takeovers, &(size_t){0}, NULL);
+    t = hold_next(&h->takeovers, &(size_t){0});
     return t != NULL ? t->answer : ANSWER_FETCHING;
 }
 
@@ -260,16 +258,29 @@ void takeover_serve(struct holds *h, struct exchange *x,
                         rq->standings, on_checked, rq);
 }
 
+enum err takeover_open(struct holds *h)
+{
+    h->takeovers = (struct hold_table){.loop = h->cfg.node->loop,
+                                       .store = h->cfg.node->store,
+                                       .transfers = h->cfg.node->transfers,
+                                       .row_size = sizeof(struct takeover),
+                                       .retry_first_ms = 1000,
+                                       .retry_max_ms = 30000,
+                                       .prepare = prepare_fetch,
+                                       .changed = on_hold_changed};
+    return hold_table_open(&h->takeovers);
+}
+
 void takeover_tick(struct holds *h)
 {
     uint64_t now = loop_now_ms(h->cfg.node->loop);
     struct takeover *t;
 
-    for (size_t it = 0; (t = map_next(&h->takeovers, &it, NULL)) != NULL;)
+    for (size_t it = 0; (t = hold_next(&h->takeovers, &it)) != NULL;)
         if (!t->is_recording &&
             ((t->answer != ANSWER_FETCHING && now - t->asked_ms >= EXPIRY_MS) ||
              !survey_is_draining(h->cfg.survey, &t->member)))
-            drop_takeover(t, true);
+            hold_drop(&t->hold, true);
 }
 
 /* The member offers the content again after a restart. */
@@ -277,10 +288,10 @@ void takeover_close(struct holds *h)
 {
     struct takeover *t;
 
-    for (size_t it = 0; (t = map_next(&h->takeovers, &it, NULL)) != NULL;)
+    for (size_t it = 0; (t = hold_next(&h->takeovers, &it)) != NULL;)
         if (!t->is_recording)
-            drop_takeover(t, true);
-    while (h->takeovers.len > 0)
+            hold_drop(&t->hold, true);
+    while (h->takeovers.rows.len > 0)
         loop_run_once(h->cfg.node->loop, 100);
-    map_clear(&h->takeovers);
+    hold_table_close(&h->takeovers, true);
 }

@@ -95,8 +95,7 @@ void node_sources_heard(const struct node_id *peer,
  *
  * Thread: the loop. */
 struct node_repair {
-    struct list blobs; /* struct damaged */
-    size_t len;
+    struct hold_table *blobs; /* struct damaged */
     struct timer *timer;
 };
 

@@ -5,6 +5,7 @@
 #include "base/loop.h"
 #include "peers/core.h"
 #include "server/node/node.h"
+#include "store/blob.h"
 #include "store/store.h"
 #include "transfers/holds/hold.h"
 
@@ -13,97 +14,94 @@
 #define TICK_MS 1000
 
 struct damaged {
-    struct list node;
-    struct node *owner;
-    struct hash hash;
-    struct hold *hold; /* NULL until p2p runs */
-    size_t peers;      /* connected at the last check */
+    struct hold hold;
+    size_t peers; /* connected at the last check */
 };
 
-static void drop_damaged(struct damaged *d)
+/* The operator may cancel a repair. */
+static void on_hold_changed(struct hold *h, enum hold_event event, enum err e)
 {
-    list_remove(&d->node);
-    d->owner->repair.len--;
-    hold_release(d->hold, false);
-    free(d);
+    if (event == HOLD_ENDED && (e == ERR_OK || e == ERR_CANCELLED))
+        hold_drop(h, false);
 }
 
-/* The operator may cancel a repair. */
-static void on_attempt(enum hold_state state, enum err e, void *arg)
+/* A repair does not bring back a deleted blob. */
+static void fetch_if_present(enum err e, struct blob *b, void *arg)
 {
-    if (state != HOLD_FAILED || e == ERR_CANCELLED)
-        drop_damaged(arg);
+    blob_unref(b);
+    hold_start_transfer(arg, e == ERR_OK ? ERR_OK : ERR_CANCELLED);
+}
+
+static void prepare_fetch(struct hold_attempt *a)
+{
+    a->request.keep = TRANSFER_KEEP_BLOBS;
+    a->request.has_priority = false;
+    store_get(a->table->store, &a->tag.hash, fetch_if_present, a);
 }
 
 static void check_damaged(struct damaged *d, size_t peers)
 {
-    struct node *n = d->owner;
     char name[HASH_SHORT_SIZE];
 
     /* A peer that has just connected may have the blob. */
-    if (d->hold != NULL && peers > d->peers)
-        hold_retry(d->hold);
+    if (peers > d->peers)
+        hold_retry(&d->hold);
     d->peers = peers;
-    if (d->hold != NULL ||
-        hold_want(&(struct hold_request){.loop = n->loop,
-                                         .store = n->store,
-                                         .transfers = n->transfers,
-                                         .hash = d->hash,
-                                         .is_repair = true,
-                                         .retry_first_ms = 5000,
-                                         .retry_max_ms = 3600000,
-                                         .changed = on_attempt,
-                                         .arg = d},
-                  &d->hold) != ERR_OK)
+    if (d->hold.is_wanted)
         return;
-    hash_format_short(&d->hash, name);
+    hash_format_short(&d->hold.hash, name);
     log_info(LOG_STORE, "blob %s is damaged; fetching it again", name);
+    hold_want(&d->hold, true);
 }
 
 static void on_tick(struct timer *t, void *arg)
 {
     struct node *n = arg;
+    struct damaged *d;
 
     /* Without p2p a transfer would only wait. */
     if (n->transfers != NULL && n->quic != NULL) {
         struct core_stats s;
 
+        n->repair.blobs->transfers = n->transfers;
         core_get_stats(peers_core(n->peers), &s);
-        LIST_FOREACH (node, tmp, &n->repair.blobs)
-            check_damaged(LIST_ENTRY(node, struct damaged, node),
-                          s.peers[PEER_CONNECTED]);
+        for (size_t it = 0; (d = hold_next(n->repair.blobs, &it)) != NULL;)
+            check_damaged(d, s.peers[PEER_CONNECTED]);
     }
-    if (n->repair.len > 0)
+    if (n->repair.blobs->rows.len > 0)
         timer_start(t, TICK_MS);
 }
 
 static void on_lost(const struct hash *h, void *arg)
 {
     struct node *n = arg;
-    struct damaged *d;
 
-    LIST_FOREACH (node, tmp, &n->repair.blobs) {
-        if (hash_equal(&LIST_ENTRY(node, struct damaged, node)->hash, h))
-            return;
-    }
-    d = n->repair.len < DAMAGED_MAX ? calloc(1, sizeof *d) : NULL;
-    if (d == NULL)
-        return;
-    d->owner = n;
-    d->hash = *h;
-    list_push_back(&n->repair.blobs, &d->node);
-    n->repair.len++;
-    timer_start(n->repair.timer, 0);
+    if (n->repair.blobs->rows.len < DAMAGED_MAX &&
+        hold_add(n->repair.blobs, NULL, h) != NULL)
+        timer_start(n->repair.timer, 0);
 }
 
 enum err node_repair_open(struct node *n)
 {
-    enum err e = timer_new(n->loop, on_tick, n, &n->repair.timer);
+    struct hold_table *t = malloc(sizeof *t);
 
-    list_init(&n->repair.blobs);
-    if (e == ERR_OK)
-        store_on_lost(n->store, on_lost, n);
-    return e;
+    if (t == NULL ||
+        timer_new(n->loop, on_tick, n, &n->repair.timer) != ERR_OK) {
+        free(t);
+        return ERR_NOMEM;
+    }
+    *t = (struct hold_table){.loop = n->loop,
+                             .store = n->store,
+                             .row_size = sizeof(struct damaged),
+                             .retry_first_ms = 5000,
+                             .retry_max_ms = 3600000,
+                             .prepare = prepare_fetch,
+                             .changed = on_hold_changed};
+    n->repair.blobs = t;
+    if (hold_table_open(t) != ERR_OK)
+        return ERR_NOMEM;
+    store_on_lost(n->store, on_lost, n);
+    return ERR_OK;
 }
 
 void node_repair_close(struct node *n)
@@ -113,6 +111,6 @@ void node_repair_close(struct node *n)
     store_on_lost(n->store, NULL, NULL);
     timer_free(n->repair.timer);
     n->repair.timer = NULL;
-    LIST_FOREACH (node, tmp, &n->repair.blobs)
-        drop_damaged(LIST_ENTRY(node, struct damaged, node));
+    hold_table_close(n->repair.blobs, false);
+    free(n->repair.blobs);
 }

@@ -9,18 +9,18 @@
 #include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "images/hold_kinds.h"
 #include "images/labels.h"
 #include "images/survey.h"
 #include "peers/membership/members.h"
 #include "raft/consensus.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
-#include "server/published/fetches.h"
-#include "store/store.h"
+#include "transfers/holds/hold.h"
 
-#define TAG_PAGE 200
 #define PIN_MS 60000
 #define FETCHES_MAX 4
+#define SOURCES_MAX 8
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 600000
 /* A drain does not change the fingerprint of the roster. */
@@ -28,40 +28,24 @@
 /* After releasing an earlier revision for space, the node fetches none for this long. */
 #define TIGHT_MS 600000
 
-struct replica_id {
-    struct hash of_name, hash; /* together the key of `by_id` */
-    char name[IMAGE_NAME_SIZE];
-};
-
 /* Content that this node keeps, or tries to get. */
 struct replica {
-    struct list node;
-    struct replica_id id;
-    struct config_replicas *owner;
-    bool is_held;     /* it has its tag */
+    struct hold hold;
+    struct hold_subject subject;
     bool is_wanted;   /* in the current pass */
     bool lacks_space; /* the latest fetch has failed for that reason */
-    unsigned calls;   /* pending fetches and changes of the tag */
     /* Until then it stays although no record names it, because the record may yet arrive. */
     uint64_t pinned_until_ms;
-    uint64_t retry_at_ms;
-    struct backoff backoff;
     size_t
         sources; /* online holders, in the latest pass that lacked the content */
-    struct config_fetch_waiter waiter;
+    struct list waiters; /* struct config_fetch_waiter */
 };
 
 struct config_replicas {
     struct config_replicas_config cfg;
-    struct list all;  /* struct replica */
-    struct map by_id; /* the same */
-    struct store_watcher watcher;
+    struct hold_table table; /* struct replica */
     struct defer pass;
-    bool has_tags;         /* the tags have been loaded */
-    uint64_t reload_at_ms; /* after a failure to load them; otherwise 0 */
-    struct backoff reload_backoff;
     bool is_closed;
-    size_t fetching;
     uint64_t next_pass_ms, fingerprint;
     uint64_t tight_until_ms;
     uint64_t resets; /* configs_resets() at the latest pass */
@@ -86,241 +70,167 @@ static void schedule_pass(struct config_replicas *k, uint64_t at_ms)
         k->next_pass_ms = at_ms;
 }
 
-/* ---- tags -----------------------------------------------------------------*/
+/* ---- rows of the table of holds -------------------------------------------*/
 
-static struct replica_id make_id(const char *name, const struct hash *hash)
+static struct store_tag make_tag(const char *name, const struct hash *hash)
 {
-    struct replica_id id = {.of_name = config_name_hash(name), .hash = *hash};
+    char text[HASH_TEXT_SIZE];
 
-    snprintf(id.name, sizeof id.name, "%s", name);
-    return id;
+    hash_format(hash, text);
+    return hold_make_tag(HOLD_CONFIGURATION, name, text, 0);
 }
 
-static struct store_tag make_tag(const struct replica_id *id)
+static bool has_replica(const struct config_replicas *k, const char *name,
+                        const struct hash *hash)
 {
-    struct store_tag tag = {.hash = id->hash, .is_sequence = true};
-    char hash[HASH_TEXT_SIZE];
+    const struct hold *h = hold_find(&k->table, make_tag(name, hash).name);
 
-    hash_format(&id->hash, hash);
-    snprintf(tag.name, sizeof tag.name, CONFIG_TAG_PREFIX "%s:%s", id->name,
-             hash);
-    return tag;
+    return h != NULL && hold_has_tag(h);
 }
 
-static bool parse_tag(const char *tag, struct replica_id *out)
+static bool init_replica(struct hold *h)
 {
-    const char *name = tag, *colon = strrchr(tag, ':');
+    struct replica *r = (struct replica *)h;
 
-    if (strncmp(tag, CONFIG_TAG_PREFIX, strlen(CONFIG_TAG_PREFIX)) != 0)
-        return false;
-    name += strlen(CONFIG_TAG_PREFIX);
-    if (colon < name || colon - name > IMAGE_NAME_MAX)
-        return false;
-    *out = (struct replica_id){0};
-    memcpy(out->name, name, (size_t)(colon - name));
-    out->of_name = config_name_hash(out->name);
-    return image_name_is_valid(out->name) &&
-           hash_parse(colon + 1, &out->hash) == ERR_OK &&
-           strcmp(make_tag(out).name, tag) == 0;
+    h->is_sequence = true;
+    list_init(&r->waiters);
+    /* After a crash, the local keys lack the latest records for a while. */
+    if (!h->table->is_loaded)
+        r->pinned_until_ms = now_ms(h->table->owner) + PIN_MS;
+    return hold_parse_tag(h->name, &r->subject) == HOLD_CONFIGURATION;
 }
 
-bool config_parse_replica_tag(const char *tag,
-                              char name[static IMAGE_NAME_SIZE])
+static void on_loaded(void *owner)
 {
-    struct replica_id id;
-
-    if (!parse_tag(tag, &id))
-        return false;
-    memcpy(name, id.name, sizeof id.name);
-    return true;
+    config_replicas_reconcile(owner);
 }
 
-static struct replica *find_or_add(struct config_replicas *k,
-                                   const struct replica_id *id)
+static bool is_source(struct node *n, const struct node_id *id)
 {
-    struct replica *r = map_get(&k->by_id, id);
-
-    if (r != NULL || (r = malloc(sizeof *r)) == NULL)
-        return r;
-    *r = (struct replica){.id = *id, .owner = k};
-    backoff_init(&r->backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
-    if (map_set(&k->by_id, id, r) != ERR_OK) {
-        free(r);
-        return NULL;
-    }
-    list_push_back(&k->all, &r->node);
-    return r;
+    return !node_id_equal(id, &n->key.id) && node_is_online(n, id);
 }
 
-static void on_tags(enum err e, const struct store_tag *tags, size_t len,
-                    bool more, void *arg)
+/* The transfer finds further sources by itself, such as the nodes of other followers. */
+static size_t list_sources(struct node *n, const struct configuration *c,
+                           const struct config_revision *r,
+                           struct node_addr out[static SOURCES_MAX])
 {
-    struct config_replicas *k = arg;
-    struct replica_id id;
+    size_t len = 0;
+    bool has_publisher = false;
 
-    if (k->is_closed)
-        return;
-    for (size_t i = 0; e == ERR_OK && i < len; i++) {
-        struct replica *r;
+    for (size_t i = 0; i < c->holders_len && len < SOURCES_MAX - 1; i++) {
+        const struct config_holder *h = &c->holders[i];
 
-        if (!parse_tag(tags[i].name, &id))
-            continue;
-        r = find_or_add(k, &id);
-        if (r == NULL) {
-            e = ERR_NOMEM;
-            break;
+        if (config_holding_has(&h->holding, &r->hash) &&
+            is_source(n, &h->node)) {
+            node_addr_init(&out[len++], &h->node);
+            has_publisher |= node_id_equal(&h->node, &r->node);
         }
-        r->is_held = true;
-        /* After a crash, the local keys lack the latest records for a while. */
-        r->pinned_until_ms = now_ms(k) + PIN_MS;
     }
-    /* With an incomplete list, the node would report that it has lost its replicas. */
-    if (e != ERR_OK) {
-        if (k->reload_backoff.failures == 0)
-            log_warn(LOG_NODE, "cannot read the tags of configurations: %s",
-                     err_text(e));
-        k->reload_at_ms = now_ms(k) + backoff_fail(&k->reload_backoff, 0);
-        return;
-    }
-    if (more && strncmp(tags[len - 1].name, CONFIG_TAG_PREFIX,
-                        strlen(CONFIG_TAG_PREFIX)) == 0) {
-        store_tag_list(k->cfg.node->store, tags[len - 1].name, TAG_PAGE,
-                       on_tags, k);
-        return;
-    }
-    k->has_tags = true;
-    config_replicas_reconcile(k);
+    if (!has_publisher && is_source(n, &r->node))
+        node_addr_init(&out[len++], &r->node);
+    return len;
 }
 
-static void load_tags(struct config_replicas *k)
+/* The base is the newest other revision that this node holds. */
+static void prepare_fetch(struct hold_attempt *a)
 {
-    k->reload_at_ms = 0;
-    store_tag_list(k->cfg.node->store, CONFIG_TAG_PREFIX, TAG_PAGE, on_tags, k);
+    struct config_replicas *k = a->table->owner;
+    const struct configuration *c =
+        configs_find(k->cfg.configs, ((struct replica *)a->hold)->subject.name);
+    struct transfer_request *rq = &a->request;
+    struct node_addr sources[SOURCES_MAX];
+    struct hash versions[CONFIG_HISTORY];
+
+    for (size_t i = 0; c != NULL && i < c->record.len; i++) {
+        const struct config_revision *r = &c->record.at[i];
+
+        if (!hash_equal(&r->hash, &rq->hash)) {
+            versions[rq->versions_len++] = r->hash;
+            if (rq->base == NULL && has_replica(k, c->name, &r->hash))
+                rq->base = &r->hash;
+        } else if (rq->sources_len == 0) {
+            rq->sources_len = list_sources(k->cfg.node, c, r, sources);
+        }
+    }
+    rq->sources = sources;
+    rq->versions = versions;
+    rq->priority = PRIORITY_HIGH;
+    rq->deadline_ms = clock_wall_ms() + CONFIG_FETCH_MS;
+    hold_start_transfer(a, ERR_OK);
 }
 
-/* The forced deletion of a blob removes its tags. */
-static void on_store_change(enum store_change change, const struct hash *h,
-                            uint64_t size, const char *tag, void *arg)
+static void notify_waiters(struct replica *r, enum err e, const char *why)
 {
-    struct config_replicas *k = arg;
-    struct replica_id id;
-    struct replica *r = change == STORE_UNTAGGED && parse_tag(tag, &id)
-                            ? map_get(&k->by_id, &id)
-                            : NULL;
+    while (!list_is_empty(&r->waiters)) {
+        struct config_fetch_waiter *w =
+            LIST_ENTRY(r->waiters.next, struct config_fetch_waiter, node);
 
-    if (r != NULL) {
-        r->is_held = false;
-        config_replicas_reconcile(k);
+        list_remove(&w->node);
+        w->done(w, e, why);
     }
 }
 
-/* ---- getting a replica ----------------------------------------------------*/
-
-struct replica_tagging {
-    struct replica *replica;
-    configs_done_fn *done;
-    void *arg;
-};
-
-static void on_held(enum err e, void *arg)
+static void on_hold_changed(struct hold *h, enum hold_event event, enum err e)
 {
-    struct replica_tagging *h = arg;
+    struct replica *r = (struct replica *)h;
 
-    h->replica->calls--;
-    h->replica->is_held |= e == ERR_OK;
-    config_replicas_reconcile(h->replica->owner);
-    h->done(e, h->arg);
-    free(h);
-}
+    if (event == HOLD_FETCHED || event == HOLD_ENDED) {
+        struct transfer_info *t = e != ERR_OK ? hold_get_transfer(h) : NULL;
+        const char *why = t != NULL && t->err == e ? t->error : "";
 
-/* `r` is NULL if memory has run out. */
-static void hold(struct replica *r, configs_done_fn *done, void *arg)
-{
-    struct replica_tagging *h = r != NULL ? malloc(sizeof *h) : NULL;
-    struct store_tag tag;
-
-    if (h == NULL) {
-        done(ERR_NOMEM, arg);
-        return;
+        if (event == HOLD_ENDED && h->is_wanted && h->backoff.failures == 1)
+            log_warn(LOG_NODE,
+                     "cannot keep a replica of the configuration %s: %s",
+                     r->subject.name, *why != '\0' ? why : err_text(e));
+        r->lacks_space = e == ERR_NO_SPACE;
+        notify_waiters(r, e, why);
+        free(t);
     }
-    *h = (struct replica_tagging){r, done, arg};
-    tag = make_tag(&r->id);
-    r->calls++;
-    store_tag_hold(r->owner->cfg.node->store, &tag, on_held, h);
+    if (h->attempt == NULL)
+        config_replicas_reconcile(h->table->owner);
 }
 
 void config_replicas_keep(struct config_replicas *k, const char *name,
                           const struct hash *hash, configs_done_fn *done,
                           void *arg)
 {
-    struct replica_id id = make_id(name, hash);
-    struct replica *r = find_or_add(k, &id);
+    struct replica *r = hold_add(&k->table, make_tag(name, hash).name, hash);
 
-    if (r != NULL)
-        r->pinned_until_ms = now_ms(k) + PIN_MS;
-    hold(r, done, arg);
-}
-
-static void end_attempt(struct replica *r, enum err e, const char *why)
-{
-    struct config_replicas *k = r->owner;
-
-    r->calls--;
-    k->fetching--;
-    if (k->is_closed)
+    if (r == NULL) {
+        done(k->is_closed ? ERR_CLOSED : ERR_NOMEM, arg);
         return;
-    if (e != ERR_OK && r->backoff.failures == 0)
-        log_warn(LOG_NODE, "cannot keep a replica of the configuration %s: %s",
-                 r->id.name, *why != '\0' ? why : err_text(e));
-    r->lacks_space = e == ERR_NO_SPACE;
-    if (e == ERR_OK)
-        backoff_reset(&r->backoff);
-    r->retry_at_ms = e == ERR_OK ? 0 : now_ms(k) + backoff_fail(&r->backoff, 0);
-    config_replicas_reconcile(k);
+    }
+    r->pinned_until_ms = now_ms(k) + PIN_MS;
+    hold_keep(&r->hold, done, arg);
 }
 
-static void on_kept(enum err e, void *arg)
+void config_fetch(struct config_replicas *k, const char *name,
+                  const struct hash *hash, struct config_fetch_waiter *w)
 {
-    end_attempt(arg, e, "");
+    struct replica *r = hold_add(&k->table, make_tag(name, hash).name, hash);
+
+    if (r == NULL) {
+        w->done(w, k->is_closed ? ERR_CLOSED : ERR_NOMEM, "");
+        return;
+    }
+    list_push_back(&r->waiters, &w->node);
+    hold_fetch(&r->hold);
 }
 
-static void on_fetched(struct config_fetch_waiter *w, enum err e,
-                       const char *why)
+static bool has_source(struct config_replicas *k, struct replica *r,
+                       const struct configuration *c,
+                       const struct config_revision *revision)
 {
-    struct replica *r = LIST_ENTRY(w, struct replica, waiter);
-
-    if (e == ERR_OK)
-        hold(r, on_kept, r);
-    else
-        end_attempt(r, e, why);
-}
-
-static void fetch(struct replica *r, const struct configuration *c,
-                  const struct config_revision *revision)
-{
-    struct config_replicas *k = r->owner;
     size_t sources = config_replicas_count(k, c, &revision->hash).online;
-    enum err e;
 
     /* A new holder ends the backoff, for example after lost content was published again. */
     if (sources > r->sources)
-        r->retry_at_ms = 0;
+        hold_retry(&r->hold);
     r->sources = sources;
     /* The current revision is worth a search even without a holder, because followers cache it. */
-    if (sources == 0 && revision->number != c->record.last &&
-        revision != config_record_find(&c->record, 0))
-        return;
-
-    if (r->retry_at_ms > now_ms(k)) {
-        schedule_pass(k, r->retry_at_ms);
-        return;
-    }
-    r->calls++;
-    k->fetching++;
-    r->waiter.done = on_fetched;
-    e = config_fetch(k->cfg.fetches, k->cfg.node, c, revision, &r->waiter);
-    if (e != ERR_OK)
-        end_attempt(r, e, "");
+    return sources > 0 || revision->number == c->record.last ||
+           revision == config_record_find(&c->record, 0);
 }
 
 /* ---- placement ------------------------------------------------------------*/
@@ -439,8 +349,8 @@ static bool may_yield(const struct config_replicas *k,
                       const struct chosen *chosen, const struct hash *hash,
                       bool has_current)
 {
-    struct replica_id id = make_id(c->name, &c->record.at[0].hash);
-    const struct replica *current = map_get(&k->by_id, &id);
+    const struct replica *current =
+        hold_find(&k->table, make_tag(c->name, &c->record.at[0].hash).name);
 
     /* The store can overestimate its free space. */
     if (store_room(k->cfg.node->store) >= c->record.at[0].bytes &&
@@ -511,14 +421,11 @@ bool config_replicas_exist(const struct config_replicas *k,
                            const struct configuration *c,
                            const struct hash *hash)
 {
-    struct replica_id id = make_id(c->name, hash);
-    const struct replica *r = map_get(&k->by_id, &id);
-
     for (size_t i = 0; i < c->holders_len; i++)
         if (node_is_member(k->cfg.node, &c->holders[i].node) &&
             config_holding_has(&c->holders[i].holding, hash))
             return true;
-    return r != NULL && r->is_held;
+    return has_replica(k, c->name, hash);
 }
 
 static bool is_permanent(const struct config_replicas *k,
@@ -667,18 +574,17 @@ static void keep_refused(struct config_replicas *k,
 {
     for (size_t i = 0; i < c->stored.len; i++) {
         const struct config_revision *revision = &c->stored.at[i];
-        struct replica_id id;
         struct replica *r;
 
         if (config_record_find(&c->record, revision->number) != NULL)
             continue;
-        id = make_id(c->name, &revision->hash);
-        r = map_get(&k->by_id, &id);
-        if (r == NULL || !r->is_held)
+        r = hold_find(&k->table, make_tag(c->name, &revision->hash).name);
+        if (r == NULL || !hold_has_tag(&r->hold))
             continue;
         r->is_wanted = true;
-        if (held->len < CONFIG_HISTORY && !config_holding_has(held, &id.hash))
-            held->hashes[held->len++] = id.hash;
+        if (held->len < CONFIG_HISTORY &&
+            !config_holding_has(held, &revision->hash))
+            held->hashes[held->len++] = revision->hash;
     }
 }
 
@@ -711,21 +617,21 @@ static void reconcile_one(struct config_replicas *k,
 
     for (size_t i = 0; i < c->record.len; i++) {
         const struct config_revision *revision = &c->record.at[i];
-        struct replica_id id = make_id(c->name, &revision->hash);
-        struct replica *r = map_get(&k->by_id, &id);
-        bool is_held = r != NULL && r->is_held;
+        struct replica *r =
+            hold_find(&k->table, make_tag(c->name, &revision->hash).name);
+        bool is_held = r != NULL && hold_has_tag(&r->hold);
         /* After a crash, the publisher may have the only copy in its cache. */
         bool is_publisher =
             i == 0 && revision->rollback_of == 0 &&
             node_id_equal(&revision->node, &k->cfg.node->key.id) &&
-            config_replicas_count(k, c, &id.hash).online == 0;
-        bool is_current = hash_equal(&id.hash, &c->record.at[0].hash);
+            config_replicas_count(k, c, &revision->hash).online == 0;
+        bool is_current = hash_equal(&revision->hash, &c->record.at[0].hash);
 
         has_current |= is_current && is_held;
         if (r != NULL)
             r->pinned_until_ms = 0;
         if (!is_current && is_held &&
-            may_yield(k, c, &chosen, &id.hash, has_current)) {
+            may_yield(k, c, &chosen, &revision->hash, has_current)) {
             k->tight_until_ms = now_ms(k) + TIGHT_MS;
             continue;
         }
@@ -733,65 +639,64 @@ static void reconcile_one(struct config_replicas *k,
             !has_space_for_earlier(k, c, revision, has_current))
             continue;
         if (!(is_chosen || is_held || is_publisher) ||
-            is_surplus(&chosen, &id.hash) || (r = find_or_add(k, &id)) == NULL)
+            is_surplus(&chosen, &revision->hash) ||
+            (r = hold_add(&k->table, make_tag(c->name, &revision->hash).name,
+                          &revision->hash)) == NULL)
             continue;
         r->is_wanted = true;
-        if (is_held && !config_holding_has(&held, &id.hash))
-            held.hashes[held.len++] = id.hash;
+        if (is_held && !config_holding_has(&held, &revision->hash))
+            held.hashes[held.len++] = revision->hash;
         /* Revisions share most files, so they are fetched one after the other. */
-        if (!is_held && !is_fetching && r->calls == 0 &&
-            k->fetching < FETCHES_MAX)
-            fetch(r, c, revision);
-        is_fetching |= r->calls > 0;
+        hold_want(&r->hold, !is_held && (r->hold.attempt != NULL ||
+                                         (!is_fetching &&
+                                          has_source(k, r, c, revision))));
+        is_fetching |= !is_held && (r->hold.attempt != NULL ||
+                                    list_is_linked(&r->hold.node));
     }
     keep_refused(k, c, &held);
     if (can_write && !node_is_consumer(k->cfg.node, &k->cfg.node->key.id))
         report(k, c, &held);
 }
 
-static void release_unwanted(struct config_replicas *k)
+/* A member without a leader may lack the latest records, so it releases nothing. */
+static void release_unwanted(struct config_replicas *k, bool has_records)
 {
-    LIST_FOREACH (it, tmp, &k->all) {
-        struct replica *r = LIST_ENTRY(it, struct replica, node);
+    struct replica *r;
 
-        if (r->is_wanted || r->calls > 0 || r->pinned_until_ms > now_ms(k))
-            continue;
-        if (r->is_held)
-            store_tag_delete(k->cfg.node->store, make_tag(&r->id).name, NULL,
-                             NULL);
-        map_remove(&k->by_id, &r->id);
-        list_remove(&r->node);
-        free(r);
-    }
-}
-
-static void extend_pins(struct config_replicas *k)
-{
-    LIST_FOREACH (it, tmp, &k->all) {
-        struct replica *r = LIST_ENTRY(it, struct replica, node);
-
-        if (r->pinned_until_ms != 0)
+    for (size_t it = 0; (r = hold_next(&k->table, &it)) != NULL;) {
+        if (!has_records && r->pinned_until_ms != 0)
             r->pinned_until_ms = now_ms(k) + PIN_MS;
+        if (r->is_wanted) {
+            r->is_wanted = false;
+            continue;
+        }
+        hold_want(&r->hold, false);
+        if (has_records && r->hold.attempt == NULL &&
+            r->pinned_until_ms <= now_ms(k)) {
+            assert(list_is_empty(&r->waiters));
+            hold_release(&r->hold);
+            hold_drop(&r->hold, false);
+        }
     }
 }
 
 /* A recovery empties the keys before it loads the records again. */
 static void pin_after_reset(struct config_replicas *k, bool has_cluster)
 {
+    struct replica *r;
     bool is_reset = k->resets != configs_resets(k->cfg.configs);
 
     k->resets = configs_resets(k->cfg.configs);
     if (!is_reset || !has_cluster)
         return;
-    LIST_FOREACH (it, tmp, &k->all)
-        LIST_ENTRY(it, struct replica, node)->pinned_until_ms =
-            now_ms(k) + PIN_MS;
+    for (size_t it = 0; (r = hold_next(&k->table, &it)) != NULL;)
+        r->pinned_until_ms = now_ms(k) + PIN_MS;
 }
 
 static bool has_work(const struct config_replicas *k)
 {
-    return k->has_tags && configs_is_loaded(k->cfg.configs) &&
-           (!list_is_empty(&k->all) ||
+    return k->table.is_loaded && configs_is_loaded(k->cfg.configs) &&
+           (k->table.rows.len > 0 ||
             configs_next(k->cfg.configs, &(size_t){0}) != NULL);
 }
 
@@ -810,15 +715,10 @@ static void run_pass(struct defer *d)
     k->next_pass_ms =
         now_ms(k) +
         (info.write == ERR_UNREACHABLE ? RETRY_FIRST_MS : PASS_EVERY_MS);
-    LIST_FOREACH (it, tmp, &k->all)
-        LIST_ENTRY(it, struct replica, node)->is_wanted = false;
     for (size_t it = 0; (c = configs_next(k->cfg.configs, &it)) != NULL;)
         reconcile_one(k, c, info.write == ERR_OK);
-    /* A member without a leader may lack the latest records. */
-    if (info.state == CONSENSUS_READY || info.state == CONSENSUS_NONE)
-        release_unwanted(k);
-    else
-        extend_pins(k);
+    release_unwanted(k, info.state == CONSENSUS_READY ||
+                            info.state == CONSENSUS_NONE);
 }
 
 void config_replicas_reconcile(struct config_replicas *k)
@@ -829,15 +729,15 @@ void config_replicas_reconcile(struct config_replicas *k)
 
 void config_replicas_tick(struct config_replicas *k)
 {
-    if (k->reload_at_ms != 0 && now_ms(k) >= k->reload_at_ms)
-        load_tags(k);
+    struct replica *r;
+
     if (!has_work(k))
         return;
     survey_nodes(k->cfg.survey);
     if (k->cfg.survey->roster.fingerprint != k->fingerprint) {
         /* A member that has returned may have what was unobtainable. */
-        LIST_FOREACH (it, tmp, &k->all)
-            LIST_ENTRY(it, struct replica, node)->retry_at_ms = 0;
+        for (size_t it = 0; (r = hold_next(&k->table, &it)) != NULL;)
+            hold_retry(&r->hold);
         k->next_pass_ms = 0;
     }
     if (now_ms(k) >= k->next_pass_ms)
@@ -855,31 +755,42 @@ enum err config_replicas_new(const struct config_replicas_config *cfg,
         return ERR_NOMEM;
     k->cfg = *cfg;
     k->pass.fn = run_pass;
-    k->watcher = (struct store_watcher){.fn = on_store_change, .arg = k};
-    list_init(&k->all);
-    map_init(&k->by_id, offsetof(struct replica_id, name), SIZE_MAX);
-    store_watch(cfg->node->store, &k->watcher);
-    backoff_init(&k->reload_backoff, RETRY_FIRST_MS, PASS_EVERY_MS);
-    load_tags(k);
+    k->table =
+        (struct hold_table){.loop = cfg->node->loop,
+                            .store = cfg->node->store,
+                            .transfers = cfg->node->transfers,
+                            .prefix = hold_kinds[HOLD_CONFIGURATION].prefix,
+                            .row_size = sizeof(struct replica),
+                            .fetches_max = FETCHES_MAX,
+                            .retry_first_ms = RETRY_FIRST_MS,
+                            .retry_max_ms = RETRY_MAX_MS,
+                            .init = init_replica,
+                            .loaded = on_loaded,
+                            .prepare = prepare_fetch,
+                            .changed = on_hold_changed,
+                            .owner = k};
+    if (hold_table_open(&k->table) != ERR_OK) {
+        free(k);
+        return ERR_NOMEM;
+    }
     *out = k;
     return ERR_OK;
 }
 
 void config_replicas_close(struct config_replicas *k)
 {
+    struct replica *r;
+
     if (k == NULL)
         return;
     k->is_closed = true;
     loop_defer_cancel(&k->pass);
-    store_unwatch(&k->watcher);
+    for (size_t it = 0; (r = hold_next(&k->table, &it)) != NULL;)
+        notify_waiters(r, ERR_CLOSED, "");
+    hold_table_close(&k->table, false);
 }
 
 void config_replicas_free(struct config_replicas *k)
 {
-    if (k == NULL)
-        return;
-    LIST_FOREACH (it, tmp, &k->all)
-        free(LIST_ENTRY(it, struct replica, node));
-    map_clear(&k->by_id);
     free(k);
 }

@@ -10,7 +10,7 @@
  *     config_replicas_new -> config_replicas_close, before copies_free() and node_kv_free()
  *                         -> config_replicas_free, after node_close()
  *
- * Thread: the loop, unless a function is marked [any]. */
+ * Thread: the loop. */
 #pragma once
 
 #include <stdbool.h>
@@ -21,7 +21,8 @@
 #include "server/published/configs.h"
 
 #define CONFIG_REPLICAS 3
-#define CONFIG_TAG_PREFIX "config:"
+/* A transfer fails after this time. The next one continues where it stopped. */
+#define CONFIG_FETCH_MS 60000
 
 struct config_replicas;
 struct consensus;
@@ -33,7 +34,6 @@ struct config_replicas_config {
     struct consensus *consensus;
     struct configs *configs;
     struct survey *survey;
-    struct list *fetches; /* see fetches.h */
 };
 
 /* ERR_NOMEM */
@@ -93,7 +93,12 @@ void config_replicas_drain(const struct config_replicas *k,
                            const struct node_id *id, config_drain_fn *fn,
                            void *arg);
 
-/* [any] Is this the tag of a replica? Only this module may set or delete such a tag.
- * If the result is true, `name` is that of the configuration. */
-bool config_parse_replica_tag(const char *tag,
-                              char name[static IMAGE_NAME_SIZE]);
+/* In the caller's memory. To stop waiting, the caller removes `node` from its list. */
+struct config_fetch_waiter {
+    struct list node;
+    /* `why` is the error message of the transfer, or "". May run inside config_fetch(). */
+    void (*done)(struct config_fetch_waiter *w, enum err e, const char *why);
+};
+/* Bring a revision into the cache. All callers and the node's replica share one transfer. */
+void config_fetch(struct config_replicas *k, const char *name,
+                  const struct hash *hash, struct config_fetch_waiter *w);

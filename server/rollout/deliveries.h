@@ -10,7 +10,7 @@
  *
  * A copy that loses its tag becomes a cached file. So does a download that is cancelled.
  *
- * Thread: the loop, unless a function is marked [any]. */
+ * Thread: the loop. */
 #pragma once
 
 #include <stdbool.h>
@@ -48,7 +48,3 @@ void deliveries_reconcile(struct deliveries *k);
 bool deliveries_get_progress(const struct deliveries *k,
                              const struct hash *hash,
                              struct progress_report *out);
-
-/* [any] Is this one of the tags above? Only this module may set or delete them. */
-bool deliveries_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
-                          char channel[static IMAGE_NAME_SIZE]);

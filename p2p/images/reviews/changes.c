@@ -76,6 +76,6 @@ void copies_queue_all(struct copies *k)
 
     for (size_t it = 0; (im = catalogue_next(k->cfg.catalogue, &it)) != NULL;)
         copies_queue(k, im->name, im->version, REVIEW_NOW);
-    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;)
+    for (size_t it = 0; (o = hold_next(&k->own, &it)) != NULL;)
         copies_queue(k, o->name, o->version, REVIEW_NOW);
 }

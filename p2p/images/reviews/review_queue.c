@@ -9,8 +9,7 @@
 struct queued_review {
     struct hash id;
     struct version_name of;
-    struct list turn; /* in `ready` or `blocked` */
-    bool is_ready;
+    struct list turn; /* in `ready` */
     struct list timed;
     uint64_t due_ms; /* UINT64_MAX unless in `timed` */
 };
@@ -20,7 +19,6 @@ void review_queue_init(struct review_queue *q)
     q->next_ms = UINT64_MAX;
     map_init(&q->reviews, HASH_SIZE, SIZE_MAX);
     list_init(&q->ready);
-    list_init(&q->blocked);
     list_init(&q->timed);
 }
 
@@ -57,9 +55,7 @@ ensure_review(struct review_queue *q, const char *name, const char *version)
 
 static void make_ready(struct review_queue *q, struct queued_review *r)
 {
-    r->is_ready = true;
     list_remove(&r->timed);
-    list_remove(&r->turn);
     list_push_back(&q->ready, &r->turn);
 }
 
@@ -70,13 +66,10 @@ enum err review_queue_add(struct review_queue *q, const char *name,
 
     if (r == NULL)
         return ERR_NOMEM;
-    if (r->is_ready)
+    if (list_is_linked(&r->turn))
         return ERR_OK;
     if (at_ms == REVIEW_NOW) {
         make_ready(q, r);
-    } else if (at_ms == REVIEW_BLOCKED) {
-        if (!list_is_linked(&r->turn))
-            list_push_back(&q->blocked, &r->turn);
     } else {
         if (!list_is_linked(&r->timed))
             list_push_back(&q->timed, &r->timed);
@@ -100,7 +93,7 @@ static void wake_due(struct review_queue *q, uint64_t now_ms)
     }
 }
 
-bool review_queue_take(struct review_queue *q, uint64_t now_ms, bool can_fetch,
+bool review_queue_take(struct review_queue *q, uint64_t now_ms,
                        struct version_name *out)
 {
     struct queued_review *r;
@@ -109,8 +102,6 @@ bool review_queue_take(struct review_queue *q, uint64_t now_ms, bool can_fetch,
     if (now_ms >= q->next_ms)
         wake_due(q, now_ms);
     turn = list_pop_front(&q->ready);
-    if (turn == NULL && can_fetch)
-        turn = list_pop_front(&q->blocked);
     if (turn == NULL)
         return false;
     r = LIST_ENTRY(turn, struct queued_review, turn);

@@ -1,8 +1,7 @@
 /* The versions whose replicas must be reviewed, and when.
  *
- * A version is queued at most once, in up to two ways: it is either ready or blocked, and it may
- * have a time at which it becomes ready. A blocked version waits until the node can start another
- * fetch. Taking a version ends both, so each review must request its own follow-up.
+ * A version is queued at most once: it is ready, or has a time at which it becomes ready. Taking a
+ * version ends both, so each review must request its own follow-up.
  *
  * Thread: none of its own. No I/O and no clock. */
 #pragma once
@@ -17,7 +16,6 @@
 
 /* For review_queue_add(), instead of a time. */
 #define REVIEW_NOW 0
-#define REVIEW_BLOCKED UINT64_MAX
 
 struct version_name {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
@@ -28,7 +26,7 @@ struct review_queue {
     uint64_t next_ms;
     /* The remaining fields are private. */
     struct map reviews;
-    struct list ready, blocked, timed;
+    struct list ready, timed;
 };
 
 void review_queue_init(struct review_queue *q);
@@ -39,7 +37,6 @@ void review_queue_clear(struct review_queue *q);
 ERR_RESULT enum err review_queue_add(struct review_queue *q, const char *name,
                                      const char *version, uint64_t at_ms);
 
-/* Remove the version that has been ready longest, or else, if `can_fetch`, the one that has been
- * blocked longest. Returns false if there is none. */
-bool review_queue_take(struct review_queue *q, uint64_t now_ms, bool can_fetch,
+/* Remove the version that has been ready longest. Returns false if there is none. */
+bool review_queue_take(struct review_queue *q, uint64_t now_ms,
                        struct version_name *out);

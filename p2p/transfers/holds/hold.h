@@ -1,65 +1,123 @@
-/* Brings a blob here on behalf of a module, and tries again with backoff until the blob is complete
- * or the module no longer wants it. The module then keeps the blob by its own means, such as a tag.
+/* The table of holds and its reconciler. An owner computes rows. The reconciler restores them from
+ * their tags, and fetches, retries, tags, probes and releases their content.
  *
- *     hold_want -> FETCHING -> COMPLETE
- *                           -> FAILED -> (the next attempt succeeds) -> COMPLETE
+ *     MISSING -> BUSY (probe, admit, prepare) -> FETCHING -> BUSY (probe, admit, tag) -> KEPT
+ *
+ * After a failure or a loss, a row is MISSING. While it is wanted, attempts follow with backoff.
  *
  * Thread: the loop. */
 #pragma once
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "base/clock.h"
+#include "base/list.h"
+#include "base/map.h"
+#include "transfers/transfer.h"
 
-#include "base/err.h"
-#include "crypto/hash.h"
-#include "crypto/id.h"
+enum hold_state { HOLD_MISSING, HOLD_BUSY, HOLD_FETCHING, HOLD_KEPT };
 
-struct hold;
-struct loop;
-struct store;
-struct transfer_info;
-struct transfers;
-
-enum hold_state {
-    HOLD_FETCHING,
-    HOLD_FAILED, /* remains during the next attempt */
-    HOLD_COMPLETE,
-    HOLD_DELETED /* only with `is_repair`: the store no longer has the blob */
+enum hold_event {
+    HOLD_STARTED, /* a transfer has started */
+    HOLD_GREW,    /* the sizes in the attempt's `watch` have grown */
+    HOLD_FETCHED, /* the transfer has ended */
+    HOLD_ENDED,   /* the attempt has ended; the callback may drop the row */
+    HOLD_RELEASED,
+    HOLD_LOST,    /* kept content is damaged, or was deleted */
+    HOLD_RETAGGED /* `tagged` has changed otherwise */
 };
 
-struct hold_request {
-    /* Borrowed; must outlive the hold. */
+/* A row: the first member of a struct of its owner, which only reads it. */
+struct hold {
+    struct hold_table *table;
+    char name[STORE_TAG_MAX + 1]; /* the key, and the name of the tag */
+    struct hash hash;
+    struct hash tagged; /* the content that has the tag now; zero: none */
+    bool is_sequence;   /* the owner may set this in a new row */
+    bool is_wanted, is_measured;
+    enum hold_state state;
+    uint64_t transfer; /* the latest one; 0: none */
+    struct hold_attempt *attempt;
+    struct list node; /* in `waiting` or `fetching` */
+    struct backoff backoff;
+    struct timer *timer; /* active during the backoff */
+};
+
+struct hold_attempt {
+    struct hold_table *table;
+    struct hold *hold; /* NULL: the row has abandoned the attempt */
+    enum hold_purpose { FOR_WANT, FOR_KEEP, FOR_READ, FOR_PROBE } purpose;
+    struct store_tag tag;
+    enum err probed; /* ERR_OK: the content is complete */
+    struct store_presence presence;
+    struct transfer_request request;   /* into the cache, at a low priority */
+    struct transfer_restored restored; /* zero unless a transfer was resumed */
+    struct transfer_watcher watch;
+    bool has_slot, has_fetched;
+    store_done_fn *done;
+    void *arg; /* for `done`, or else for hold_table.prepare() */
+};
+
+/* The rows of one owner, which sets the fields above the line. Pointers are borrowed. */
+struct hold_table {
     struct loop *loop;
     struct store *store;
     struct transfers *transfers;
-
-    struct hash hash;
-    bool is_sequence;
-    uint64_t bytes; /* allocated bytes, if they are known; otherwise 0 */
-    const struct node_id *source; /* copied; NULL: the transfer searches */
-    /* Complete a blob that the store has in part, and do not change its owner. Otherwise the
-     * blob arrives as a cached file, at a low priority. */
-    bool is_repair;
-    /* As in struct transfer_request. `base` is copied, and may be NULL. */
-    const struct hash *base;
-    bool checks_space, is_transient;
+    const char *prefix; /* of the tags; NULL: the rows have no tags */
+    size_t row_size;
+    size_t fetches_max; /* 0: no limit */
     uint64_t retry_first_ms, retry_max_ms;
-    uint64_t probe_ms; /* between checks of a complete blob; 0: no checks */
-    /* Runs from the loop after each attempt and each change of state. It may call hold_release().
-     * `e` is the result of the attempt. */
-    void (*changed)(enum hold_state state, enum err e, void *arg);
-    void *arg;
+    uint64_t probe_ms; /* between probes of kept content; 0: none */
+    /* With a prefix: fill in a new row, or return false if its name is a user's tag. */
+    bool (*init)(struct hold *h);
+    /* With a prefix: `is_loaded` has become true. */
+    void (*loaded)(void *owner);
+    /* Runs before a fetch or a tag; false fails with ERR_NO_SPACE. May be NULL. */
+    bool (*admit)(struct hold_attempt *a);
+    /* Complete `a->request`, and call hold_start_transfer() now or later. */
+    void (*prepare)(struct hold_attempt *a);
+    void (*changed)(struct hold *h, enum hold_event event, enum err e);
+    void *owner;
+    /* ---- */
+    struct map rows;
+    struct list waiting, fetching;
+    struct store_watcher watcher;
+    struct timer *timer;
+    struct defer defer;
+    size_t calls, slots, probe_it;
+    bool is_open, is_loaded, has_warned;
 };
 
 /* ERR_NOMEM */
-ERR_RESULT enum err hold_want(const struct hold_request *rq, struct hold **out);
+ERR_RESULT enum err hold_table_open(struct hold_table *t);
+/* Drop all rows, and run the loop until the calls to the store have ended. Unless `cancels`,
+ * transfers continue after the next start. Accepts a table that is not open. */
+void hold_table_close(struct hold_table *t, bool cancels);
+
+/* These three return the owner's struct, or NULL. hold_add() returns an existing row unchanged, and
+ * names a row after its hash if `name` is NULL. Rows may be dropped during an iteration. */
+void *hold_find(const struct hold_table *t, const char *name);
+void *hold_add(struct hold_table *t, const char *name, const struct hash *hash);
+void *hold_next(const struct hold_table *t, size_t *it);
+/* Free the row. Its tag stays. */
+void hold_drop(struct hold *h, bool cancels);
+
+/* Switch to other content, which is not wanted yet. The tag moves when that content is complete. */
+void hold_set(struct hold *h, const struct hash *hash);
+/* Must missing content be fetched and kept? A running transfer continues in any case. */
+void hold_want(struct hold *h, bool is_wanted);
 /* End the backoff, because a new source may have appeared. */
 void hold_retry(struct hold *h);
-/* Describe the running transfer. Returns false if no transfer runs. */
-bool hold_get_transfer(const struct hold *h, struct transfer_info *out);
-/* The bytes that the running transfer has so far; 0 if no transfer runs. */
-uint64_t hold_progress(const struct hold *h);
+/* Tag local content. ERR_NOT_FOUND: it is incomplete. `done` may be NULL, or run inside the call. */
+void hold_keep(struct hold *h, store_done_fn *done, void *arg);
+/* Fetch at once for a reader, unless an attempt is running. Only a wanted row gets its tag. */
+void hold_fetch(struct hold *h);
+/* Give `heir` the content that has the tag of `h`. */
+void hold_pass_on(const struct hold *h, struct hold *heir);
+/* Remove the tag, so that its content becomes a cached file. Returns false if there is no tag. */
+bool hold_release(struct hold *h);
 
-/* Free the hold, and cancel its transfer if `cancels`. A node that stops does not cancel, so that the
- * transfer continues after the next start. `changed` does not run afterwards. May be NULL. */
-void hold_release(struct hold *h, bool cancels);
+/* Does `h->hash` have the tag? Unless the row is KEPT, that content may be damaged. */
+bool hold_has_tag(const struct hold *h);
+/* Describe the latest transfer, or return NULL. The caller frees the result. */
+struct transfer_info *hold_get_transfer(const struct hold *h);
+/* For hold_table.prepare(). An error ends the attempt. */
+void hold_start_transfer(struct hold_attempt *a, enum err e);

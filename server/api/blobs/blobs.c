@@ -11,6 +11,7 @@
 #include "crypto/ticket.h"
 #include "crypto/tree.h"
 #include "images/copies.h"
+#include "images/hold_kinds.h"
 #include "peers/core.h"
 #include "peers/peers.h"
 #include "server/api/auth/login.h"
@@ -360,10 +361,11 @@ static void delete_if_allowed(enum err e, const struct store_item *items,
     struct blob_delete_job *del = arg;
 
     for (size_t i = 0; e == ERR_OK && i < items->tags_len; i++) {
-        const struct tag_family *family = tag_family_of(items->tags[i], NULL);
+        enum hold_kind kind = hold_parse_tag(items->tags[i], NULL);
 
-        if (family != NULL &&
-            !job_may(&del->job, ACL_WRITE, family->permission))
+        if (hold_kinds[kind].is_reserved &&
+            !job_may(&del->job, ACL_WRITE,
+                     kind == HOLD_CONFIGURATION ? ACL_CLUSTER : ACL_IMAGE))
             e = ERR_ACCESS;
     }
     if (e == ERR_OK)
@@ -404,13 +406,16 @@ static void delete_unless_published(enum err e, const struct store_tag *tags,
                                     size_t len, bool more, void *arg)
 {
     struct blob_delete_job *del = arg;
+    struct hold_subject s;
 
     if (!job_is_open(&del->job))
         e = ERR_CLOSED;
     for (size_t i = 0; e == ERR_OK && i < len; i++)
         if (!(del->force && hash_equal(&tags[i].hash, &del->hash)) &&
-            config_parse_replica_tag(tags[i].name, del->configuration))
+            hold_parse_tag(tags[i].name, &s) == HOLD_CONFIGURATION) {
+            memcpy(del->configuration, s.name, sizeof s.name);
             e = ERR_CONFLICT;
+        }
     if (e == ERR_OK)
         store_stat(del->job.node->store, &del->hash, delete_row, del);
     else
@@ -421,7 +426,8 @@ static void delete_run(void *arg)
 {
     struct blob_delete_job *del = arg;
 
-    store_tag_list_needing(del->job.node->store, CONFIG_TAG_PREFIX, &del->hash,
+    store_tag_list_needing(del->job.node->store,
+                           hold_kinds[HOLD_CONFIGURATION].prefix, &del->hash,
                            CONFIG_HISTORY, delete_unless_published, del);
 }
 

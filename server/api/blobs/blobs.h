@@ -190,20 +190,6 @@ bool read_hashes_param(struct call *c, struct hash *out, size_t cap,
  * In resolve.c. */
 bool read_owner_param(struct call *c, bool *has_owner, struct node_id *out);
 
-/* Tags that only their owner may set. The table is in tags.c. */
-struct tag_family {
-    bool (*parse)(const char *tag, char name[static IMAGE_NAME_SIZE]);
-    enum { TAG_OWNER_IMAGES, TAG_OWNER_CONFIGS } owner;
-    enum acl_kind
-        permission; /* the removal of a tag needs write access to it */
-    /* A client may delete the tag if its image is not in the catalogue, as after the node has
-     * left a cluster. */
-    bool may_be_orphaned;
-};
-/* [any] Returns NULL for an ordinary tag. Unless `name` is NULL, its IMAGE_NAME_SIZE bytes receive
- * the name of the image or configuration; "" for a lease. */
-const struct tag_family *tag_family_of(const char *tag, char *name);
-
 /* [http] Like check_tag() and read_tag_param(), for a tag that the client wants to set:
  * reserved tags are refused. Defined in tags.c. */
 bool check_new_tag(struct call *c, const char *pointer, const char *name);

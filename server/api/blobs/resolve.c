@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
+#include "images/hold_kinds.h"
 #include "peers/peers.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/missing.h"
@@ -174,7 +175,8 @@ static void resolve_run(void *arg)
 
     if (image_protects_word(&r->job, r->what))
         r->asks_peers = r->wants_newest = false;
-    if (r->wants_newest && tag_family_of(r->what, NULL) == NULL)
+    if (r->wants_newest &&
+        !hold_kinds[hold_parse_tag(r->what, NULL)].is_reserved)
         name_search_start(r->job.node, r->what, r->has_owner ? &r->owner : NULL,
                           on_searched, r);
     else if (r->has_owner)

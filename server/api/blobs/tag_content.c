@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
+#include "images/hold_kinds.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/hits.h"
 #include "server/api/files/summarize.h"
@@ -329,7 +330,7 @@ void handle_tag_content(struct call *c)
     get->has_path = c->uri.rest != NULL;
     get->has_format = uri_param(&c->uri, "format") != NULL;
     get->asks_peers = fetch != NULL && strcmp(fetch, "peers") == 0 &&
-                      tag_family_of(get->name, NULL) == NULL;
+                      !hold_kinds[hold_parse_tag(get->name, NULL)].is_reserved;
     get->poll.wait_ms = FETCH_WAIT_MAX_S * UINT64_C(1000);
     if (!get->asks_peers || long_poll_prepare(&get->poll, c))
         call_run_any(c, reply_content);

@@ -1,17 +1,15 @@
-/* Tags: names that keep blobs. Clients can read the reserved tags of `families`, but cannot set
+/* Tags: names that keep blobs. Clients can read the reserved tags of hold_kinds.h, but cannot set
  * them. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "images/copies.h"
-#include "images/leases.h"
+#include "images/hold_kinds.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/published/replicas.h"
-#include "server/rollout/deliveries.h"
 #include "store/store.h"
 
 /* In each job the parameters stand above the line, the results below it. */
@@ -30,47 +28,6 @@ struct tag_list_job {
     size_t len;
     bool more;
 };
-
-/* ---- reserved tags ------------------------------------------------------*/
-
-static bool parse_replica_tag(const char *tag,
-                              char name[static IMAGE_NAME_SIZE])
-{
-    char version[IMAGE_NAME_SIZE];
-
-    return copies_parse_tag(tag, name, version);
-}
-
-static bool parse_lease_tag(const char *tag, char name[static IMAGE_NAME_SIZE])
-{
-    name[0] = '\0';
-    return strncmp(tag, LEASE_TAG, strlen(LEASE_TAG)) == 0;
-}
-
-static bool parse_rollout_tag(const char *tag,
-                              char name[static IMAGE_NAME_SIZE])
-{
-    char channel[IMAGE_NAME_SIZE];
-
-    return deliveries_parse_tag(tag, name, channel);
-}
-
-static const struct tag_family families[] = {
-    {parse_replica_tag, TAG_OWNER_IMAGES, ACL_IMAGE, .may_be_orphaned = true},
-    {parse_lease_tag, TAG_OWNER_IMAGES, ACL_IMAGE},
-    {parse_rollout_tag, TAG_OWNER_IMAGES, ACL_IMAGE},
-    {config_parse_replica_tag, TAG_OWNER_CONFIGS, ACL_CLUSTER},
-};
-
-const struct tag_family *tag_family_of(const char *tag, char *name)
-{
-    char unused[IMAGE_NAME_SIZE];
-
-    for (size_t i = 0; i < sizeof families / sizeof *families; i++)
-        if (families[i].parse(tag, name != NULL ? name : unused))
-            return &families[i];
-    return NULL;
-}
 
 /* ---- on the loop --------------------------------------------------------*/
 
@@ -156,8 +113,7 @@ static void delete_replica_run(void *arg)
 {
     struct tag_job *del = arg;
 
-    if (job_may(&del->job, ACL_WRITE,
-                tag_family_of(del->tag.name, NULL)->permission))
+    if (job_may(&del->job, ACL_WRITE, ACL_IMAGE))
         catalogue_sync(del->job.daemon->images, delete_if_unlisted, del);
     else
         job_finish(&del->job, ERR_ACCESS);
@@ -199,20 +155,20 @@ static void list_release(void *arg)
 
 bool check_new_tag(struct call *c, const char *pointer, const char *name)
 {
-    char owner[IMAGE_NAME_SIZE];
-    const struct tag_family *family = tag_family_of(name, owner);
+    struct hold_subject owner;
+    enum hold_kind kind = hold_parse_tag(name, &owner);
 
     if (!check_tag(c, pointer, name))
         return false;
-    if (family != NULL && family->owner == TAG_OWNER_IMAGES)
+    if (hold_kinds[kind].is_reserved && kind != HOLD_CONFIGURATION)
         reply_problem(c, PROBLEM_TAG_RESERVED,
                       "The tag %s is reserved for images.", name);
-    else if (family != NULL)
+    else if (kind == HOLD_CONFIGURATION)
         reply_problem(c, PROBLEM_TAG_RESERVED,
                       "The tag is reserved for the configuration %s, which "
                       "`firn publish --delete` deletes.",
-                      owner);
-    return family == NULL;
+                      owner.name);
+    return !hold_kinds[kind].is_reserved;
 }
 
 bool read_new_tag_param(struct call *c, char *out)
@@ -293,8 +249,8 @@ static void delete_answered(struct call *c)
 
 void handle_tag_delete(struct call *c)
 {
-    const struct tag_family *family = tag_family_of(c->args[0], NULL);
-    bool is_replica = family != NULL && family->may_be_orphaned;
+    /* The image of a replica may have left the catalogue, as after a change of cluster. */
+    bool is_replica = hold_parse_tag(c->args[0], NULL) == HOLD_IMAGE;
 
     if (make_job(c, is_replica ? delete_replica_run : delete_run) != NULL &&
         (is_replica || check_new_tag(c, "?name", c->args[0])))

@@ -11,7 +11,7 @@
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/published/fetches.h"
+#include "server/published/replicas.h"
 
 struct content_job {
     struct configuration_job config;
@@ -49,17 +49,13 @@ static void on_found(struct configuration_job *job,
 {
     struct content_job *j = (struct content_job *)job;
     struct daemon *d = job->job.daemon;
-    enum err e;
 
     j->hash = r->hash;
     j->is_missing = j->fetches;
     if (!j->fetches) {
         job_finish(&job->job, ERR_OK);
     } else if (long_poll_start(&j->poll, &job->job)) {
-        e = config_fetch(&d->config_fetches, d->node,
-                         configs_find(d->configs, job->name), r, &j->waiter);
-        if (e != ERR_OK)
-            on_fetched(&j->waiter, e, "");
+        config_fetch(d->config_replicas, job->name, &r->hash, &j->waiter);
     }
 }
 

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "images/copies.h"
+#include "images/hold_kinds.h"
 #include "peers/core.h"
 #include "peers/peers.h"
 #include "server/api/blobs/blobs.h"
@@ -18,7 +18,6 @@
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/published/replicas.h"
 
 #define HASHES_MAX 100 /* of `hashes`, and of a page with holders */
 #define HOLDERS_MS 2000
@@ -270,44 +269,43 @@ static json_t *json_tags(const struct store_file *file)
     return tags;
 }
 
+static bool find_subject(const json_t *tags, enum hold_kind kind,
+                         struct hold_subject *s)
+{
+    for (size_t i = 0; i < json_array_size(tags); i++)
+        if (hold_parse_tag(json_string_value(json_array_get(tags, i)), s) ==
+            kind)
+            return true;
+    return false;
+}
+
 /* "debian:12" if one of the tags belongs to a replica. */
 static json_t *json_image(const json_t *tags)
 {
-    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    struct hold_subject s;
 
-    for (size_t i = 0; i < json_array_size(tags); i++)
-        if (copies_parse_tag(json_string_value(json_array_get(tags, i)), name,
-                             version))
-            return json_sprintf("%s:%s", name, version);
-    return json_null();
-}
-
-/* "config:nginx" if one of the tags belongs to a revision, and otherwise NULL. */
-static json_t *json_configuration_name(const json_t *tags)
-{
-    char name[IMAGE_NAME_SIZE];
-
-    for (size_t i = 0; i < json_array_size(tags); i++)
-        if (config_parse_replica_tag(json_string_value(json_array_get(tags, i)),
-                                     name))
-            return json_sprintf(CONFIG_TAG_PREFIX "%s", name);
-    return NULL;
+    return find_subject(tags, HOLD_IMAGE, &s)
+               ? json_sprintf("%s:%s", s.name, s.version)
+               : json_null();
 }
 
 json_t *json_name_of_file(const struct store_file *file)
 {
+    struct hold_subject s;
     json_t *tags, *name;
 
     if (file->tags == NULL)
         return json_name(file->summary.name);
     tags = json_tags(file);
-    name = json_configuration_name(tags);
-    if (name == NULL)
+    if (find_subject(tags, HOLD_CONFIGURATION, &s))
+        name = json_sprintf("config:%s", s.name);
+    else
         name = file->summary.name[0] != '\0' ? json_name(file->summary.name)
                                              : json_image(tags);
     for (size_t i = 0; json_is_null(name) && i < json_array_size(tags); i++)
-        if (tag_family_of(json_string_value(json_array_get(tags, i)), NULL) ==
-            NULL)
+        if (!hold_kinds[hold_parse_tag(
+                            json_string_value(json_array_get(tags, i)), NULL)]
+                 .is_reserved)
             name = json_incref(json_array_get(tags, i));
     json_decref(tags);
     return name;

@@ -22,10 +22,13 @@ struct holds_job {
 bool caller_may_see_hold(const struct caller *who, enum hold_kind kind,
                          const char *name)
 {
+#define SCOPE_OF(name, text, prefix, is_reserved, drain, scope, release)       \
+    SCOPE_##scope##_READ,
+    static const enum scope scopes[] = {HOLD_KINDS(SCOPE_OF)};
     char head[IMAGE_NAME_SIZE];
 
     snprintf(head, sizeof head, "%.*s", (int)strcspn(name, ":"), name);
-    return caller_may_name(who, hold_kinds[kind].scope, head);
+    return caller_may_name(who, scopes[kind], head);
 }
 
 static void on_listed(enum err e, const struct hold_item *at, size_t len,

@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "server/holds/kinds.h"
+#include "images/hold_kinds.h"
 
 struct caller;
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "images/copies.h"
+#include "images/hold_kinds.h"
 #include "server/api/auth/login.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
@@ -41,10 +42,10 @@ static bool parse_reference(const struct http_job *job, const char *word,
                             char name[static IMAGE_NAME_SIZE],
                             char version[static IMAGE_NAME_SIZE])
 {
-    return (copies_parse_tag(word, name, version) ||
-            (strchr(word, ':') != NULL &&
-             image_name_split(word, name, version) &&
-             image_name_is_valid(name) && image_name_is_valid(version))) &&
+    if (hold_parse_tag(word, NULL) == HOLD_IMAGE)
+        word += strlen(hold_kinds[HOLD_IMAGE].prefix);
+    return strchr(word, ':') != NULL && image_name_split(word, name, version) &&
+           image_name_is_valid(name) && image_name_is_valid(version) &&
            catalogue_protects(job->daemon->images, name);
 }
 

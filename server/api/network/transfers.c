@@ -15,7 +15,7 @@
 #include "blobs/traffic.h"
 #include "crypto/ticket.h"
 #include "images/catalogue.h"
-#include "images/pins.h"
+#include "images/hold_kinds.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/hits.h"
 #include "server/api/files/files.h"
@@ -628,7 +628,7 @@ static void read_tag(struct json_in *in, const char *tag,
     snprintf(out->tag, sizeof out->tag, "%s", tag);
     out->request.tag = out->tag;
     /* The client of a pin does not wait for the download. */
-    out->request.checks_space = strncmp(tag, PIN_TAG, strlen(PIN_TAG)) == 0;
+    out->request.checks_space = hold_parse_tag(tag, NULL) == HOLD_PIN;
 }
 
 static void read_keep(struct json_in *in, const char *name,

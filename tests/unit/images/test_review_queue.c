@@ -13,11 +13,11 @@ static bool add(const char *version, uint64_t at_ms)
 }
 
 /* Takes all versions that are available, and compares their concatenation. */
-static bool yields(uint64_t now_ms, bool can_fetch, const char *expected)
+static bool yields(uint64_t now_ms, const char *expected)
 {
     struct version_name v;
 
-    while (review_queue_take(&q, now_ms, can_fetch, &v)) {
+    while (review_queue_take(&q, now_ms, &v)) {
         if (strcmp(v.name, "base") != 0 || *v.version != *expected++)
             return false;
     }
@@ -28,9 +28,9 @@ TEST(review_queue, a_ready_version_is_taken_once_and_keeps_its_place)
 {
     review_queue_init(&q);
     CHECK(add("1", REVIEW_NOW) && add("2", REVIEW_NOW) && add("1", REVIEW_NOW));
-    CHECK(add("1", 50) && add("2", REVIEW_BLOCKED));
-    CHECK(yields(10, false, "12"));
-    CHECK(yields(100, true, ""));
+    CHECK(add("1", 50));
+    CHECK(yields(10, "12"));
+    CHECK(yields(100, ""));
     review_queue_clear(&q);
 }
 
@@ -39,26 +39,19 @@ TEST(review_queue, the_earliest_time_of_a_version_applies)
     review_queue_init(&q);
     CHECK(add("1", 300) && add("1", 100) && add("1", 400));
     CHECK(add("2", 200) && add("3", 500) && add("3", REVIEW_NOW));
-    CHECK(yields(99, true, "3"));
+    CHECK(yields(99, "3"));
     CHECK(q.next_ms == 100);
-    CHECK(yields(100, true, "1"));
+    CHECK(yields(100, "1"));
     CHECK(q.next_ms == 200);
-    CHECK(yields(1000, true, "2"));
+    CHECK(yields(1000, "2"));
     CHECK(q.next_ms == UINT64_MAX);
     review_queue_clear(&q);
 }
 
-TEST(review_queue, a_blocked_version_waits_for_a_fetch_a_change_or_its_time)
+TEST(review_queue, a_cleared_queue_is_empty)
 {
     review_queue_init(&q);
-    CHECK(add("1", REVIEW_BLOCKED) && add("2", REVIEW_BLOCKED));
-    CHECK(add("3", REVIEW_BLOCKED) && add("3", 100));
-    CHECK(yields(10, false, ""));
-    CHECK(add("2", REVIEW_NOW));
-    CHECK(yields(100, false, "23"));
-    CHECK(add("4", REVIEW_NOW));
-    CHECK(yields(100, true, "41"));
-    CHECK(add("5", REVIEW_BLOCKED) && add("6", 900));
+    CHECK(add("5", REVIEW_NOW) && add("6", 900));
     review_queue_clear(&q);
-    CHECK(yields(1000, true, ""));
+    CHECK(yields(1000, ""));
 }

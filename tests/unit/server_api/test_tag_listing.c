@@ -3,7 +3,6 @@
 
 #include "base/clock.h"
 #include "daemon_fixture.h"
-#include "server/published/replicas.h"
 #include "store/store.h"
 
 static unsigned image_listings, config_listings;
@@ -29,8 +28,8 @@ static size_t failed_len;
 void __wrap_store_tag_list(struct store *s, const char *after, size_t limit,
                            store_tag_fn *done, void *arg)
 {
-    if ((strcmp(after, "image") == 0 && image_listings++ == 0) ||
-        (strcmp(after, CONFIG_TAG_PREFIX) == 0 && config_listings++ == 0))
+    if ((strcmp(after, "image:") == 0 && image_listings++ == 0) ||
+        (strcmp(after, "config:") == 0 && config_listings++ == 0))
         failed[failed_len++] = (struct failed_listing){
             .defer = {.fn = report_failure}, .done = done, .arg = arg};
     else
