@@ -32,6 +32,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/device.h"
 #include "base/err.h"
 #include "base/holes.h"
 #include "base/io.h"
@@ -41,7 +42,6 @@
 #include "crypto/tree.h"
 #include "store/backup.h"
 #include "store/db.h"
-#include "store/device.h"
 #include "store/files.h"
 #include "store/pack/pack_file.h"
 #include "store/pack/record.h"

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/device.h"
 #include "base/holes.h"
 #include "base/log.h"
 #include "base/pages.h"
@@ -13,7 +14,6 @@
 #include "store/blob_check.h"
 #include "store/blob_int.h"
 #include "store/blob_pages.h"
-#include "store/device.h"
 #include "store/pack/pack_file.h"
 #include "store/sparse/values.h"
 #include "store/store_int.h"

@@ -252,7 +252,7 @@ void blob_unlink_alias(struct blob *b, const char *path);
 ERR_RESULT enum err blob_scan(struct blob *b, uint64_t first, uint64_t n,
                               struct ranges *valid);
 
-/* The same for the data on the device (device.h). Call blob_evict() for the tree first. */
+/* The same for the data on the device (base/device.h). Call blob_evict() for the tree first. */
 ERR_RESULT enum err blob_scan_device(struct blob *b, uint64_t first, uint64_t n,
                                      struct ranges *valid);
 

@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/device.h"
 #include "base/holes.h"
 #include "base/log.h"
 #include "base/loop.h"
@@ -29,7 +30,6 @@
 #include "crypto/tree.h"
 #include "crypto/zeros.h"
 #include "store/blob_int.h"
-#include "store/device.h"
 #include "store/pack/pack_file.h"
 #include "store/store_int.h"
 

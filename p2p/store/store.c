@@ -7,13 +7,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/device.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/workers.h"
 #include "crypto/tree.h"
 #include "store/blob_int.h"
 #include "store/cache.h"
-#include "store/device.h"
 #include "store/doc_refs.h"
 #include "store/pack/reclaim.h"
 #include "store/pack/recover.h"

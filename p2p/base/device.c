@@ -1,4 +1,4 @@
-#include "store/device.h"
+#include "base/device.h"
 
 #include <errno.h>
 #include <fcntl.h>
