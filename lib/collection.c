@@ -8,6 +8,7 @@
 #include "formats/collection.h"
 #include "formats/file_tree.h"
 #include "lib/firn_int.h"
+#include "store/read/blob_read.h"
 #include "store/store.h"
 
 #define COMPARE_BYTES (1u << 20)
@@ -183,7 +184,7 @@ static enum err check_blob(struct blob *b)
 {
     uint64_t groups = tree_groups(blob_size(b, NULL));
 
-    return blob_is_checked(b, 0, groups) ? ERR_OK : blob_check(b, 0, groups);
+    return blob_recheck(b, 0, groups);
 }
 
 enum err export_collection(struct firn_node *node, const struct hash *h,

@@ -15,6 +15,7 @@
 #include "crypto/ticket.h"
 #include "formats/file_tree.h"
 #include "lib/firn_int.h"
+#include "store/read/blob_read.h"
 #include "store/store.h"
 #include "transfers/pull.h"
 #include "transfers/transfer.h"
@@ -136,21 +137,19 @@ enum err read_blob(struct blob *b, uint64_t at, void *out, size_t len,
 
     while (len > 0) {
         size_t held = blob_held_from(b, at, len);
-        ssize_t n;
         enum err e =
             held == 0 ? ERR_CORRUPT
                       : blob_check_ahead(b, at, at + held,
                                          blob_is_complete(b) ? size : at + held,
                                          checked_to);
 
+        if (e == ERR_OK)
+            e = blob_read(b, at, out, held);
         if (e != ERR_OK)
             return e;
-        n = blob_copy_out(b, at, out, held);
-        if (n < 0)
-            return ERR_IO;
-        at += (uint64_t)n;
-        out = (char *)out + n;
-        len -= (size_t)n;
+        at += held;
+        out = (char *)out + held;
+        len -= held;
     }
     return ERR_OK;
 }

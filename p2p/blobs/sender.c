@@ -33,6 +33,7 @@
 #include "limits/limits.h"
 #include "quic/stream.h"
 #include "store/blob.h"
+#include "store/read/blob_read.h"
 
 /* ---- what is queued on the stream ---------------------------------------*/
 
@@ -187,11 +188,14 @@ void check_ahead_stop(struct check_ahead *c)
 static void run_check(struct work *w)
 {
     struct check_work *cw = (struct check_work *)w;
+    bool is_checked = blob_is_checked(cw->blob, cw->begin, cw->end);
 
-    if (blob_is_checked(cw->blob, cw->begin, cw->end))
+    if (is_checked)
         blob_load(cw->blob, cw->begin, cw->end);
-    else
-        cw->err = blob_check(cw->blob, cw->begin, cw->end);
+    /* The receiver verifies everything; this check lets the node notice its own damage. Because of
+     * read-ahead, all pages are suspect once one has come from the device again. */
+    if (!is_checked || blob_was_reloaded(cw->blob))
+        cw->err = blob_recheck(cw->blob, cw->begin, cw->end);
     if (cw->err == ERR_OK && cw->prepares_zeros &&
         blob_may_have_zeros(cw->blob, cw->begin, cw->end))
         cw->err = zero_run_new(cw->blob, cw->begin, cw->end, cw->items,
@@ -324,6 +328,7 @@ static void go_ahead(struct check_ahead *c, uint64_t group)
             run.end = run.begin + 1;
         }
         if (blob_is_checked(c->blob, run.begin, run.end) &&
+            !blob_was_reloaded(c->blob) &&
             !blob_may_have_zeros(c->blob, run.begin, run.end) &&
             blob_is_resident(c->blob, run.begin, run.end))
             c->checked = run.end;

@@ -9,12 +9,12 @@
 #include "base/log.h"
 #include "crypto/tree.h"
 #include "store/blob_int.h"
-#include "store/blob_pages.h"
 #include "store/cache.h"
 #include "store/db.h"
 #include "store/doc_refs.h"
 #include "store/files.h"
 #include "store/pack/pack_file.h"
+#include "store/read/blob_pages.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
 
@@ -535,8 +535,9 @@ static enum err open_packed(struct blob *b, const struct db *db,
                             const struct row *row)
 {
     char name[HASH_TEXT_SIZE];
-    enum err e =
-        pack_load(b->store, row->content, &b->hash, row->size, &b->packed);
+    bool is_unreadable = false;
+    enum err e = pack_load_record(b->store, row->content, &b->hash, row->size,
+                                  &b->packed, &is_unreadable);
 
     if (e == ERR_OK) {
         b->size = row->size;
@@ -549,6 +550,7 @@ static enum err open_packed(struct blob *b, const struct db *db,
     hash_format(&b->hash, name);
     log_error(LOG_STORE, "blob %s: its record in a pack is damaged or missing",
               name);
+    b->has_unread_record = is_unreadable;
     b->is_proven = true;
     b->is_unsure = true;
     b->was_whole = true;

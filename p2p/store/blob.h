@@ -58,7 +58,7 @@ uint64_t blob_held_bytes(const struct blob *b);
 bool blob_is_damaged(const struct blob *b);
 
 /* Were these groups hashed since this process opened the file, and is the file unchanged
- * since (inode, size, mtime)? Then they may be sent. Cheap. */
+ * since (inode, size, mtime)? The device can still fail: see blob_read.h. Cheap. */
 bool blob_is_checked(struct blob *b, uint64_t begin, uint64_t end);
 
 /* Hash held groups and remember that they are valid. Call it on a worker. It also loads
@@ -75,7 +75,7 @@ void blob_load(const struct blob *b, uint64_t begin, uint64_t end);
 /* How many of the `max` bytes from `at` on are held. More may become so meanwhile. */
 size_t blob_held_from(const struct blob *b, uint64_t at, size_t max);
 
-/* Before blob_copy_out(): see that the held bytes [begin, end) are good, and those after
+/* Before blob_read(): see that the held bytes [begin, end) are good, and those after
  * them up to `limit`, some MB at once. `*checked_to` remembers how far that was; it
  * begins with 0.
  *   ERR_CORRUPT */
@@ -83,7 +83,7 @@ ERR_RESULT enum err blob_check_ahead(struct blob *b, uint64_t begin,
                                      uint64_t end, uint64_t limit,
                                      uint64_t *checked_to);
 
-/* Copy checked bytes, at least one; -1: the disk fails. */
+/* Copy at least one byte, which the caller must verify; -1: the disk fails. */
 ssize_t blob_copy_out(const struct blob *b, uint64_t at, void *out, size_t max);
 
 /* ---- zeros and disk space -----------------------------------------------*/

@@ -11,10 +11,13 @@
 #include "base/pages.h"
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
+#include "crypto/zeros.h"
 #include "store/blob_check.h"
 #include "store/blob_int.h"
-#include "store/blob_pages.h"
 #include "store/pack/pack_file.h"
+#include "store/read/blob_pages.h"
+#include "store/read/blob_read.h"
+#include "store/read/checksums.h"
 #include "store/sparse/values.h"
 #include "store/store_int.h"
 
@@ -173,8 +176,8 @@ static enum err scan_files(struct blob *b, const struct blob *bytes,
     return e;
 }
 
-static enum err scan_by(struct blob *b, struct blob *bytes, bool by_map,
-                        uint64_t first, uint64_t n, struct ranges *valid)
+static enum err scan_by(struct blob *b, struct blob *bytes, uint64_t first,
+                        uint64_t n, struct ranges *valid)
 {
     struct bao_source source = {.read = read_file, .arg = bytes};
 
@@ -182,8 +185,6 @@ static enum err scan_by(struct blob *b, struct blob *bytes, bool by_map,
     source.size = b->size;
     if (b->tree != NULL)
         source.outboard = mapping_at(b->tree);
-    if (b->data != NULL && by_map)
-        source.data = mapping_at(b->data);
     pthread_mutex_unlock(&b->lock);
     if (source.outboard == NULL)
         return scan_small(b, valid);
@@ -193,7 +194,7 @@ static enum err scan_by(struct blob *b, struct blob *bytes, bool by_map,
 enum err blob_scan(struct blob *b, uint64_t first, uint64_t n,
                    struct ranges *valid)
 {
-    return scan_by(b, b, false, first, n, valid);
+    return scan_by(b, b, first, n, valid);
 }
 
 void blob_evict(struct blob *b, enum file_kind kind)
@@ -254,7 +255,7 @@ enum err blob_scan_device(struct blob *b, uint64_t first, uint64_t n,
 enum err blob_scan_other(struct blob *b, struct blob *other, uint64_t first,
                          uint64_t n, struct ranges *valid)
 {
-    return scan_by(b, other, false, first, n, valid);
+    return scan_by(b, other, first, n, valid);
 }
 
 void blob_settle(struct blob *b, struct ranges *valid)
@@ -349,6 +350,72 @@ static enum err note_checked(struct blob *b, const struct snapshot *was,
     return e;
 }
 
+/* A scan that computes the checksums of the copies that it hashes. */
+struct summing_scan {
+    struct blob *blob;
+    uint64_t first;
+    bool is_read[PIECE]; /* a hole is not read */
+    struct group_checksums sums[PIECE];
+};
+
+static enum err read_and_sum(void *arg, uint64_t offset, uint8_t *out,
+                             size_t len)
+{
+    struct summing_scan *s = arg;
+    uint64_t i = offset / TREE_GROUP - s->first;
+    enum err e = read_file(s->blob, offset, out, len);
+
+    s->is_read[i] = true;
+    s->sums[i] = checksums_compute(out, len);
+    return e;
+}
+
+/* Groups in the list of zeros are never read, but that list is limited. */
+static void save_checksums(struct summing_scan *s, uint64_t size,
+                           struct range valid)
+{
+    for (uint64_t group = valid.begin; group < valid.end;) {
+        bool is_zero;
+        uint64_t end = blob_find_run(s->blob, group, &is_zero);
+        uint64_t i = group - s->first;
+
+        if (is_zero) {
+            group = end;
+            continue;
+        }
+        if (!s->is_read[i])
+            s->sums[i] =
+                checksums_compute(ZEROS_GROUP, tree_group_len(size, group));
+        checksums_save(s->blob, group++, &s->sums[i]);
+    }
+}
+
+static enum err scan_and_sum(struct blob *b, uint64_t first, uint64_t n,
+                             struct ranges *valid)
+{
+    struct summing_scan s = {.blob = b, .first = first};
+    struct bao_source source = {.read = read_and_sum, .arg = &s};
+    enum err e = ERR_OK;
+
+    pthread_mutex_lock(&b->lock);
+    source.size = b->size;
+    if (b->tree != NULL)
+        source.outboard = mapping_at(b->tree);
+    /* The caller may use the map, where a transient error has left zeros. */
+    if (b->data != NULL && mapping_is_damaged(b->data)) {
+        ranges_clear(&b->checked);
+        e = mapping_repair(b->data, b->read_fd);
+    }
+    pthread_mutex_unlock(&b->lock);
+    if (source.outboard == NULL)
+        return scan_small(b, valid);
+    if (e == ERR_OK)
+        e = scan_files(b, b, &source, first, n, valid);
+    for (size_t i = 0; i < valid->len; i++)
+        save_checksums(&s, source.size, valid->at[i]);
+    return e;
+}
+
 static enum err check_held(struct blob *b, uint64_t first, uint64_t n,
                            struct ranges *before, struct ranges *valid)
 {
@@ -361,7 +428,7 @@ static enum err check_held(struct blob *b, uint64_t first, uint64_t n,
     if (e == ERR_OK)
         e = ranges_clip(before, first, first + n);
     if (e == ERR_OK)
-        e = scan_by(b, b, true, first, n, valid);
+        e = scan_and_sum(b, first, n, valid);
     if (e == ERR_OK)
         e = blob_compare(b, before, valid, &bad_bytes);
     if (e == ERR_OK && bad_bytes > 0)
@@ -934,6 +1001,7 @@ struct mend {
     struct job job;
     struct blob *blob;
     uint64_t groups;
+    struct row row; /* only for a blob with an unread record */
     bool is_tree_wrong;
     mend_fn *done;
     void *arg;
@@ -1000,11 +1068,29 @@ static enum err recheck_range(struct mend *m, const struct range *r)
     for (size_t i = 0; i < stored.len && e == ERR_OK; i++)
         e = blob_scan(b, stored.at[i].begin,
                       stored.at[i].end - stored.at[i].begin, &valid);
+    /* A transient error has left wrong pages in the cache; the next attempt reads them again. */
+    if (e == ERR_OK && ranges_count(&valid) < ranges_count(&stored))
+        blob_evict(b, FILE_DATA);
     ranges_clear(&stored);
     for (size_t i = 0; i < valid.len && e == ERR_OK; i++)
         e = blob_mark_held(b, valid.at[i].begin, valid.at[i].end);
     ranges_clear(&valid);
     return e;
+}
+
+/* Fill the files of a blob from its record in a pack, if that is readable again. */
+static enum err restore_record(struct blob *b, int64_t location)
+{
+    uint64_t size = blob_size(b, NULL), groups = tree_groups(size);
+    uint8_t *bytes = NULL;
+    enum err e = pack_load(b->store, location, &b->hash, size, &bytes);
+
+    if (e == ERR_OK)
+        e = blob_write_parents(b, 0, bytes + size, (size_t)groups - 1);
+    if (e == ERR_OK)
+        e = blob_write_data(b, 0, &(struct iovec){bytes, (size_t)size}, 1);
+    free(bytes);
+    return e == ERR_OK ? blob_mark_held(b, 0, groups) : e;
 }
 
 static enum err recheck_missing(struct job *j)
@@ -1013,6 +1099,8 @@ static enum err recheck_missing(struct job *j)
     struct ranges held, missing;
     enum err e;
 
+    if (m->row.content < 0 && restore_record(m->blob, m->row.content) == ERR_OK)
+        return ERR_OK;
     ranges_init(&held);
     ranges_init(&missing);
     e = blob_held(m->blob, &held);
@@ -1025,6 +1113,17 @@ static enum err recheck_missing(struct job *j)
     ranges_clear(&held);
     ranges_clear(&missing);
     return e;
+}
+
+/* The record may have moved to another pack since the blob was opened. */
+static enum err find_record(struct job *j, struct db *db)
+{
+    return row_get(db, &to_mend(j)->blob->hash, &to_mend(j)->row);
+}
+
+static void start_recheck(struct job *j)
+{
+    job_work(j, recheck_missing, missing_checked);
 }
 
 bool mend_start(struct blob *b, mend_fn *done, void *arg)
@@ -1041,8 +1140,23 @@ bool mend_start(struct blob *b, mend_fn *done, void *arg)
     m->groups = blob_groups(b);
     pthread_mutex_unlock(&b->lock);
     job_init(&m->job, b->store);
-    job_work(&m->job, recheck_missing, missing_checked);
+    if (b->has_unread_record)
+        job_db_read(&m->job, find_record, start_recheck);
+    else
+        start_recheck(&m->job);
     return true;
+}
+
+static void reread_found(enum err e, struct blob *b, void *arg)
+{
+    if (e == ERR_OK && !blob_is_complete(b))
+        mend_start(b, NULL, NULL);
+    blob_unref(b);
+}
+
+void store_reread_missing(struct store *s, const struct hash *h)
+{
+    store_get(s, h, reread_found, NULL);
 }
 
 /* ---- reading checked bytes ----------------------------------------------*/
@@ -1067,17 +1181,6 @@ size_t blob_held_from(const struct blob *b, uint64_t at, size_t max)
     return to == begin ? 0 : (size_t)(to * TREE_GROUP - at);
 }
 
-/* Hashing went over the map; the kernel keeps the pages for whoever reads the
- * file, but they need not count as ours. */
-static void forget_pages(const struct blob *b, uint64_t begin, uint64_t end)
-{
-    const uint8_t *data = blob_data(b);
-    uint64_t from = begin / TREE_GROUP * TREE_GROUP;
-
-    if (data != NULL && blob_fd(b) >= 0)
-        pages_release(data + from, end - from);
-}
-
 enum err blob_check_ahead(struct blob *b, uint64_t begin, uint64_t end,
                           uint64_t limit, uint64_t *checked_to)
 {
@@ -1091,7 +1194,6 @@ enum err blob_check_ahead(struct blob *b, uint64_t begin, uint64_t end,
         if (e != ERR_OK)
             return e;
     }
-    forget_pages(b, begin, to);
     *checked_to = to;
     return ERR_OK;
 }

@@ -14,6 +14,7 @@
 #include "store/db.h"
 #include "store/eviction.h"
 #include "store/files.h"
+#include "store/read/checksums.h"
 #include "store/store_int.h"
 
 /* Filling a partial blob: group by group as it is fetched, from another blob, or at once
@@ -311,10 +312,37 @@ static enum err check_quota(struct blob *b, int fd)
                : ERR_OK;
 }
 
+/* To write a part of a block, the kernel reads the rest, so such a write cannot replace a bad
+ * sector. Returns true if the block at `offset` was unreadable and is a hole now. */
+static bool discard_unreadable(int fd, uint64_t offset)
+{
+    uint64_t begin = offset - offset % HOLES_BLOCK;
+    uint8_t byte;
+
+    return pread(fd, &byte, 1, (off_t)begin) < 0 && errno == EIO &&
+           holes_punch(fd, begin, begin + HOLES_BLOCK);
+}
+
+/* Spare the first reader a second verification. */
+static void save_written_checksums(struct blob *b, uint64_t offset,
+                                   const struct iovec *iov, size_t len)
+{
+    for (size_t i = 0; i < len; offset += iov[i++].iov_len) {
+        for (size_t at = (TREE_GROUP - offset % TREE_GROUP) % TREE_GROUP;
+             at + TREE_GROUP <= iov[i].iov_len; at += TREE_GROUP) {
+            struct group_checksums sums = checksums_compute(
+                (const uint8_t *)iov[i].iov_base + at, TREE_GROUP);
+
+            checksums_save(b, (offset + at) / TREE_GROUP, &sums);
+        }
+    }
+}
+
 enum err blob_write_data(struct blob *b, uint64_t offset,
                          const struct iovec *iov, size_t len)
 {
     size_t data = count_data(offset, iov, len);
+    uint64_t end = offset + iov_bytes(iov, len);
     enum err e;
     int fd;
 
@@ -326,11 +354,28 @@ enum err blob_write_data(struct blob *b, uint64_t offset,
     if (e != ERR_OK || fd < 0)
         return e;
     e = write_sparse(b, fd, offset, iov, len);
+    if (e == ERR_IO && end == blob_size(b, NULL) &&
+        end - offset >= end % HOLES_BLOCK && discard_unreadable(fd, end))
+        e = write_sparse(b, fd, offset, iov, len);
     store_note_write(b->store, e, false);
     if (e != ERR_OK || data == 0)
         return e;
+    save_written_checksums(b, offset, iov, len);
     ask_write_back(b, fd, data);
     return check_quota(b, fd);
+}
+
+/* The other parents of a discarded block are rebuilt or fetched when a check misses them. */
+static enum err write_tree(int fd, const uint8_t *bytes, size_t len,
+                           uint64_t at)
+{
+    enum err e = io_write_at(fd, bytes, len, at);
+
+    if (e == ERR_IO && discard_unreadable(fd, at))
+        e = io_write_at(fd, bytes, len, at);
+    if (e == ERR_IO && discard_unreadable(fd, at + len - 1))
+        e = io_write_at(fd, bytes, len, at);
+    return e;
 }
 
 enum err blob_write_parents(struct blob *b, uint64_t first_index,
@@ -352,8 +397,7 @@ enum err blob_write_parents(struct blob *b, uint64_t first_index,
     pthread_mutex_unlock(&b->lock);
     if (e != ERR_OK || parents == 0)
         return e;
-    e = io_write_at(fd, bytes, parents * TREE_PARENT,
-                    first_index * TREE_PARENT);
+    e = write_tree(fd, bytes, parents * TREE_PARENT, first_index * TREE_PARENT);
     store_note_write(b->store, e, false);
     return e;
 }

@@ -97,10 +97,15 @@ struct blob {
     struct zero_list zeros;   /* verified since opened; not all need be held */
     bool is_counted;          /* held_bytes - row_held is in held_ahead */
     struct ranges checked;    /* groups hashed since opened */
+    struct range checksums;   /* its positions in checksums.c */
+    atomic_bool was_reloaded; /* see blob_was_reloaded() */
     struct snapshot snapshot; /* of the file that was checked, when complete */
     uint8_t *small;           /* content of at most one group; else files */
     uint8_t *packed; /* constant: verified content and tree of a packed blob */
-    int read_fd;     /* content, read-only; -1 */
+    /* Constant: its record in a pack could not be read. That may be the only copy, so the row
+     * keeps it until the blob is complete. */
+    bool has_unread_record;
+    int read_fd;          /* content, read-only; -1 */
     int data_fd, tree_fd; /* for writing; opened when first needed */
     struct mapping *data;
     struct mapping *tree;

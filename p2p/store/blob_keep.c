@@ -246,11 +246,11 @@ static void describe_row(struct blob *b)
 }
 
 /* Has a document or an add brought the content meanwhile? Then the row is newer than
- * the handle. */
+ * the handle. A row with an unread record also stays. */
 static bool is_row_newer(const struct blob *b, const struct row *row)
 {
     return row->content != 0 && b->keep_row.state == ROW_PARTIAL &&
-           !b->was_whole;
+           (!b->was_whole || b->has_unread_record);
 }
 
 /* The content of a small blob that is whole never changes, so it is read without

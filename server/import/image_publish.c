@@ -11,27 +11,16 @@
 #include "images/usage.h"
 #include "server/import/import_request.h"
 #include "server/node/node.h"
+#include "store/read/blob_read.h"
 
 /* ---- the file -----------------------------------------------------------*/
 
 enum err image_read_blob(void *arg, uint64_t at, void *out, size_t len)
 {
-    struct blob *b = arg;
-    uint64_t end = at + len;
-    uint8_t *to = out;
-    enum err e = blob_check(b, at / TREE_GROUP,
-                            end / TREE_GROUP + (end % TREE_GROUP != 0));
+    uint64_t size = blob_size(arg, NULL);
 
-    while (e == ERR_OK && len > 0) {
-        ssize_t n = blob_copy_out(b, at, to, len);
-
-        if (n <= 0)
-            return ERR_IO;
-        to += n;
-        at += (uint64_t)n;
-        len -= (size_t)n;
-    }
-    return e;
+    return at <= size && len <= size - at ? blob_read(arg, at, out, len)
+                                          : ERR_RANGE;
 }
 
 void image_explain_format(enum image_format declared,

@@ -2,8 +2,9 @@
  *
  *     wait until the range is held -> for each piece: verify and load it -> copy it to the output
  *
- * A piece that is verified and in the page cache is sent at once, on the loop. A worker prepares
- * any other piece. Requests take turns piece by piece, and a request that waits is skipped. */
+ * A piece that is in the page cache and matches its checksums is sent at once, on the loop. A
+ * worker prepares any other piece.
+ * Requests take turns piece by piece, and a request that waits is skipped. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -12,7 +13,7 @@
 #include "base/workers.h"
 #include "crypto/tree.h"
 #include "server/nbd/nbd_int.h"
-#include "store/blob.h"
+#include "store/read/blob_read.h"
 
 /* A worker verifies aligned windows of this size, so that neighbouring reads need no worker. */
 #define WINDOW (UINT64_C(256) << 10)
@@ -22,6 +23,8 @@
  * reported as zeros. The client requests the rest. */
 #define STATUS_MAX (UINT64_C(256) << 20)
 #define EXTENTS_MAX 1024
+/* A piece fails if it is wrong this often directly after a worker has found it valid. */
+#define MISMATCHES_MAX 8
 
 struct nbd_task {
     struct list node;
@@ -35,6 +38,7 @@ struct nbd_task {
     struct blob *blob;    /* own reference, while a worker uses the task */
     uint64_t prepared_to; /* the end of the bytes given to the worker */
     enum err work_err;
+    unsigned mismatches; /* of the present piece */
 };
 
 /* Returns the end, at most `end`, of the bytes from `at` on that are all verified zeros, or all
@@ -100,38 +104,17 @@ void nbd_requests_drop(struct nbd_conn *c)
 
 /* ---- on a worker --------------------------------------------------------*/
 
-/* Reading, unlike blob_load(), does not add the pages to the memory of the process. */
-static enum err load_pages(const struct blob *b, uint64_t at, uint64_t end)
-{
-    uint8_t unused[4 * TREE_GROUP];
-
-    while (at < end) {
-        bool is_zero;
-        uint64_t to = find_run(b, at, end, &is_zero);
-        ssize_t got = is_zero ? (ssize_t)(to - at)
-                              : blob_copy_out(b, at, unused,
-                                              min_u64(to - at, sizeof unused));
-
-        if (got < 0)
-            return ERR_IO;
-        at += (uint64_t)got;
-    }
-    return ERR_OK;
-}
-
 static void prepare_read(struct work *w)
 {
     struct nbd_task *t = LIST_ENTRY(w, struct nbd_task, work);
-    uint64_t size = blob_size(t->blob, NULL);
-    uint64_t first = t->at / TREE_GROUP, last = tree_groups(t->prepared_to);
-    uint64_t end =
-        min_u64((t->prepared_to + WINDOW - 1) / WINDOW * WINDOW, size);
+    uint64_t begin = t->at, end = t->prepared_to;
 
-    t->work_err = blob_check_ahead(t->blob, t->at / WINDOW * WINDOW, end, end,
-                                   &(uint64_t){0});
-    if (t->work_err == ERR_OK && !blob_is_resident(t->blob, first, last))
-        t->work_err = load_pages(t->blob, first * TREE_GROUP,
-                                 min_u64(last * TREE_GROUP, size));
+    if (!blob_has_checksum(t->blob, begin / TREE_GROUP)) {
+        begin -= begin % WINDOW;
+        end = min_u64((end + WINDOW - 1) / WINDOW * WINDOW,
+                      blob_size(t->blob, NULL));
+    }
+    t->work_err = blob_recheck(t->blob, begin / TREE_GROUP, tree_groups(end));
 }
 
 static void verify_holes(struct work *w)
@@ -141,20 +124,25 @@ static void verify_holes(struct work *w)
     disk_verify_holes(t->blob, t->at / TREE_GROUP, tree_groups(t->end));
 }
 
+static void fail_read(struct nbd_task *t, const char *why)
+{
+    const struct disk_address *a = &t->conn->export.disk.address;
+
+    t->error = NBD_EIO;
+    if (nbd_may_warn(t->conn->server))
+        log_warn(LOG_IMAGES, "NBD: cannot read %s:%s: %s", a->name, a->version,
+                 why);
+}
+
 /* After ERR_CORRUPT the damaged groups are missing, so the read fetches them. */
 static void on_prepared(struct work *w)
 {
     struct nbd_task *t = LIST_ENTRY(w, struct nbd_task, work);
-    const struct disk_address *a = &t->conn->export.disk.address;
 
     if (t->work_err != ERR_OK)
         t->prepared_to = 0;
-    if (t->work_err != ERR_OK && t->work_err != ERR_CORRUPT) {
-        t->error = NBD_EIO;
-        if (nbd_may_warn(t->conn->server))
-            log_warn(LOG_IMAGES, "NBD: cannot read %s:%s: %s", a->name,
-                     a->version, err_text(t->work_err));
-    }
+    if (t->work_err != ERR_OK && t->work_err != ERR_CORRUPT)
+        fail_read(t, err_text(t->work_err));
     blob_unref(t->blob);
     t->blob = NULL;
     t->conn->calls--;
@@ -214,9 +202,8 @@ static enum err reply_status(struct nbd_task *t)
         t, nbd_put_extents(&t->conn->out, t->rq.cookie, extents, len));
 }
 
-/* Append the bytes up to `end` with their header. After ERR_IO the output is unchanged. */
-static enum err put_piece(struct nbd_task *t, const struct blob *b,
-                          uint64_t end)
+/* Append the bytes up to `end` with their header. After ERR_MISMATCH the output is unchanged. */
+static enum err put_piece(struct nbd_task *t, struct blob *b, uint64_t end)
 {
     struct nbd_conn *c = t->conn;
     size_t before = c->out.len, len = (size_t)(end - t->at);
@@ -227,25 +214,23 @@ static enum err put_piece(struct nbd_task *t, const struct blob *b,
                          end == t->end);
     else if (e == ERR_OK && c->sender == NULL)
         e = nbd_put_simple(&c->out, t->rq.cookie, NBD_OK);
-    for (uint64_t at = t->at; e == ERR_OK && at < end;) {
-        ssize_t got = blob_copy_out(b, at, c->out.ptr + c->out.len, end - at);
-
-        if (got < 0) {
-            c->out.len = before;
-            return ERR_IO;
-        }
-        c->out.len += (size_t)got;
-        at += (uint64_t)got;
+    if (e != ERR_OK)
+        return e;
+    if (!blob_try_read(b, t->at, c->out.ptr + c->out.len, len)) {
+        c->out.len = before;
+        return ERR_MISMATCH;
     }
-    return e;
+    c->out.len += len;
+    return ERR_OK;
 }
 
-static bool is_prepared(const struct nbd_task *t, struct blob *b, uint64_t end)
+static enum err prepare_piece(struct nbd_task *t, struct blob *b, uint64_t end)
 {
-    uint64_t first = t->at / TREE_GROUP, last = tree_groups(end);
-
-    return end <= t->prepared_to || (blob_is_checked(b, first, last) &&
-                                     blob_is_resident(b, first, last));
+    if (end > t->prepared_to || ++t->mismatches < MISMATCHES_MAX)
+        return start_worker(t, b, prepare_read,
+                            min_u64(t->end, t->at + PREPARE_MAX));
+    fail_read(t, "the disk returns different results for the same block");
+    return ERR_OK;
 }
 
 static enum err reply_piece(struct nbd_task *t, struct blob *b)
@@ -258,16 +243,15 @@ static enum err reply_piece(struct nbd_task *t, struct blob *b)
 
     if (!is_hole)
         end = min_u64(end, t->at + NBD_PIECE);
-    if (!is_zero && !is_prepared(t, b, end))
-        return start_worker(t, b, prepare_read,
-                            min_u64(t->end, t->at + PREPARE_MAX));
+    if (!is_zero && end > t->prepared_to &&
+        !blob_is_resident(b, t->at / TREE_GROUP, tree_groups(end)))
+        return prepare_piece(t, b, end);
     e = is_hole ? nbd_put_hole(&c->out, t->rq.cookie, t->at,
                                (uint32_t)(end - t->at), end == t->end)
                 : put_piece(t, b, end);
-    if (e == ERR_IO) {
-        t->error = NBD_EIO;
-        return ERR_OK;
-    }
+    if (e == ERR_MISMATCH)
+        return prepare_piece(t, b, end);
+    t->mismatches = 0;
     c->server->stats.bytes += end - t->at;
     t->at = end;
     if (t->at == t->end)

@@ -3,19 +3,22 @@
 
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "peers/core.h"
 #include "server/node/node.h"
-#include "store/blob.h"
+#include "store/read/blob_read.h"
 #include "store/store.h"
 #include "transfers/holds/hold.h"
 
 /* Further damaged blobs are fetched when these are repaired, or on request. */
 #define DAMAGED_MAX 1024
 #define TICK_MS 1000
+#define REREAD_MAX_TICKS 600
 
 struct damaged {
     struct hold hold;
     size_t peers; /* connected at the last check */
+    uint64_t ticks, reread_tick;
 };
 
 /* The operator may cancel a repair. */
@@ -54,11 +57,31 @@ static void check_damaged(struct damaged *d, size_t peers)
     hold_want(&d->hold, true);
 }
 
+/* The error may have been transient, and this may be the only copy. The interval grows, because a
+ * bad sector can block the disk for seconds. */
+static void reread_if_due(struct damaged *d)
+{
+    struct store *store = d->hold.table->store;
+    struct blob *b;
+
+    if (d->ticks++ <= d->reread_tick)
+        return;
+    d->reread_tick = d->ticks + min_u64(d->ticks / 2, REREAD_MAX_TICKS);
+    b = store_peek(store, &d->hold.hash);
+    if (b != NULL && blob_is_complete(b) && !d->hold.is_wanted)
+        hold_drop(&d->hold, false);
+    else
+        store_reread_missing(store, &d->hold.hash);
+    blob_unref(b);
+}
+
 static void on_tick(struct timer *t, void *arg)
 {
     struct node *n = arg;
     struct damaged *d;
 
+    for (size_t it = 0; (d = hold_next(n->repair.blobs, &it)) != NULL;)
+        reread_if_due(d);
     /* Without p2p a transfer would only wait. */
     if (n->transfers != NULL && n->quic != NULL) {
         struct core_stats s;

@@ -280,8 +280,9 @@ static bool build_tree(uint8_t *bytes, size_t size, const struct hash *h)
            hash_equal(&root, h);
 }
 
-enum err pack_load(struct store *s, int64_t location, const struct hash *h,
-                   uint64_t size, uint8_t **out)
+enum err pack_load_record(struct store *s, int64_t location,
+                          const struct hash *h, uint64_t size, uint8_t **out,
+                          bool *is_unreadable)
 {
     uint8_t *bytes;
     enum err e;
@@ -293,18 +294,26 @@ enum err pack_load(struct store *s, int64_t location, const struct hash *h,
     if (e != ERR_OK)
         return db_named(e);
     bytes = malloc(size + tree_outboard_size(size));
+    errno = 0;
     if (bytes == NULL)
         e = ERR_NOMEM;
     else if (read_bytes(fd, bytes, size, offset_of(location) + PACK_HEADER) <
                  size ||
              !build_tree(bytes, size, h))
         e = ERR_CORRUPT;
+    *is_unreadable = e == ERR_CORRUPT && errno != 0;
     close(fd);
     if (e == ERR_OK)
         *out = bytes;
     else
         free(bytes);
     return e;
+}
+
+enum err pack_load(struct store *s, int64_t location, const struct hash *h,
+                   uint64_t size, uint8_t **out)
+{
+    return pack_load_record(s, location, h, size, out, &(bool){false});
 }
 
 enum err pack_check(struct store *s, int64_t location, const struct hash *h,

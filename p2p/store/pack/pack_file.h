@@ -89,6 +89,10 @@ ERR_RESULT enum err pack_read_all(struct store *s, uint64_t id, uint8_t **out,
 ERR_RESULT enum err pack_load(struct store *s, int64_t location,
                               const struct hash *h, uint64_t size,
                               uint8_t **out);
+/* The same, and sets `*is_unreadable` if ERR_CORRUPT is due to a read error, which may pass. */
+ERR_RESULT enum err pack_load_record(struct store *s, int64_t location,
+                                     const struct hash *h, uint64_t size,
+                                     uint8_t **out, bool *is_unreadable);
 
 /* The same without the bytes. */
 ERR_RESULT enum err pack_check(struct store *s, int64_t location,

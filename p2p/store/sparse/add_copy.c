@@ -1,11 +1,12 @@
 #include "store/sparse/add_copy.h"
 
 #include <assert.h>
-#include <unistd.h>
 
 #include "base/minmax.h"
 #include "crypto/outboard.h"
+#include "store/blob.h"
 #include "store/blob_int.h"
+#include "store/read/blob_read.h"
 #include "store/store.h"
 
 #define RUN_GROUPS 512 /* copied at once: 8 MiB */
@@ -50,20 +51,10 @@ static enum err report_damage(struct blob *base, uint64_t begin, uint64_t end)
 static enum err copy_bytes(struct store_add *a, struct blob *base,
                            uint64_t offset, size_t len)
 {
-    uint64_t size = blob_size(base, NULL), group = offset / TREE_GROUP;
-    size_t group_len = tree_group_len(size, group);
-    struct hash expected, actual;
     uint8_t bytes[TREE_GROUP];
+    enum err e = blob_read(base, offset, bytes, len);
 
-    if (!find_values(base, group, group + 1, &expected) ||
-        pread(blob_fd(base), bytes, group_len, (off_t)(group * TREE_GROUP)) !=
-            (ssize_t)group_len)
-        return report_damage(base, group, group + 1);
-    tree_subtree(bytes, group_len, group * TREE_GROUP_CHUNKS,
-                 size <= TREE_GROUP, &actual);
-    if (!hash_equal(&actual, &expected))
-        return report_damage(base, group, group + 1);
-    return store_add_write(a, bytes + offset % TREE_GROUP, len);
+    return e == ERR_OK ? store_add_write(a, bytes, len) : e;
 }
 
 /* Copy the first run of zeros or of data in the groups [begin, end). `*len` is its bytes. */
@@ -86,9 +77,7 @@ static enum err copy_run(struct store_add *a, struct blob *base, uint64_t begin,
 
 static enum err check_base(struct blob *base, uint64_t begin, uint64_t end)
 {
-    enum err e = blob_is_checked(base, begin, end)
-                     ? ERR_OK
-                     : blob_check(base, begin, end);
+    enum err e = blob_recheck(base, begin, end);
 
     return e == ERR_OK && !blob_has_groups(base, begin, end) ? ERR_CORRUPT : e;
 }

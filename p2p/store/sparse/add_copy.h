@@ -5,7 +5,7 @@
  *   - Whole groups are cloned or copied by the kernel, and are not hashed. Their values come from
  *     the base's tree, verified up to its root. The new blob then counts as unchecked, so its
  *     readers hash the copies.
- *   - A group of which only a part is used is compared with its value in memory.
+ *   - A group of which only a part is used is verified in memory.
  *
  * Thread: any but the loop. */
 #pragma once

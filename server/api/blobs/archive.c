@@ -12,6 +12,7 @@
 #include "server/api/blobs/zip_writer.h"
 #include "server/http/job.h"
 #include "server/http/server.h"
+#include "store/read/blob_read.h"
 #include "store/store.h"
 
 #define PIECE_BYTES (128u << 10) /* bytes of a file per write */
@@ -336,7 +337,6 @@ static enum archive_step write_piece(struct archive_reader *r)
 {
     uint64_t size = blob_size(r->blob, NULL), left = size - r->at;
     size_t len = left < PIECE_BYTES ? (size_t)left : PIECE_BYTES;
-    ssize_t got;
 
     if (left == 0) {
         blob_unref(r->blob);
@@ -346,10 +346,10 @@ static enum archive_step write_piece(struct archive_reader *r)
     if (blob_check_ahead(r->blob, r->at, r->at + len, size, &r->checked_to) !=
         ERR_OK)
         return STEP_FAILED;
-    got = blob_copy_out(r->blob, r->at, r->piece, len);
-    if (got < 0 || !write_data(r, (size_t)got))
+    if (blob_read(r->blob, r->at, r->piece, len) != ERR_OK ||
+        !write_data(r, len))
         return STEP_FAILED;
-    r->at += (uint64_t)got;
+    r->at += len;
     return STEP_ON;
 }
 

@@ -17,6 +17,7 @@
 #include "server/http/reply.h"
 #include "store/children.h"
 #include "store/pack/read_batch.h"
+#include "store/read/blob_read.h"
 #include "store/store.h"
 
 static_assert(BATCH_BLOB_MAX <= STORE_BATCH_BLOB_MAX,
@@ -287,18 +288,13 @@ static bool is_intact(struct blob *b, uint64_t size)
 
 /* `out` has space for the item. Returns false, with `out` unchanged, if the disk
  * fails. */
-static bool add_content(struct buf *out, const struct blob *b, size_t size)
+static bool add_content(struct buf *out, struct blob *b, size_t size)
 {
     size_t before = out->len;
     bool ok = batch_add_head(out, BATCH_CONTENT, size) == ERR_OK;
 
     assert(size <= out->cap - out->len);
-    for (size_t at = 0; ok && at < size;) {
-        ssize_t got = blob_copy_out(b, at, out->ptr + out->len + at, size - at);
-
-        ok = got > 0;
-        at += (size_t)got;
-    }
+    ok = ok && blob_read(b, 0, out->ptr + out->len, size) == ERR_OK;
     out->len = ok ? out->len + size : before;
     return ok;
 }

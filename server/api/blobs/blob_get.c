@@ -49,27 +49,34 @@ void reply_byte_headers(struct call *c, const char *etag, bool is_complete)
     reply_header(c, "X-Firn-State", is_complete ? "complete" : "partial");
 }
 
-static struct blob_feed take_feed(struct call *c, struct reading **reading)
+/* `get` is the job that has opened the blob, or NULL. */
+static bool is_fetching(const struct blob_open_job *get)
+{
+    return get != NULL && get->reading != NULL;
+}
+
+static struct blob_feed take_feed(struct call *c, struct blob_open_job *get)
 {
     struct blob_feed feed = {.api = c->api};
 
-    if (reading != NULL) {
-        feed.reading = *reading;
-        *reading = NULL;
+    if (get != NULL) {
+        feed.reading = get->reading;
+        feed.repair_ms = get->wants_peers && get->is_patient ? get->wait_ms : 0;
+        get->reading = NULL;
     }
     return feed;
 }
 
 static bool reply_whole(struct call *c, struct blob *b, uint64_t size,
-                        struct reading **reading)
+                        struct blob_open_job *get)
 {
     struct blob_feed feed;
 
-    if (!blob_is_complete(b) && reading == NULL) {
+    if (!blob_is_complete(b) && !is_fetching(get)) {
         reply_partly(c, b, PROBLEM_BLOB_PARTIAL);
         return false;
     }
-    feed = take_feed(c, reading);
+    feed = take_feed(c, get);
     reply_response(
         c, 200, blob_response(c->conn, b, &feed, (struct byte_range){0, size}));
     reply_header(c, "Content-Type", "application/octet-stream");
@@ -77,9 +84,9 @@ static bool reply_whole(struct call *c, struct blob *b, uint64_t size,
 }
 
 static void reply_range(struct call *c, struct blob *b, uint64_t size,
-                        struct byte_range r, struct reading **reading)
+                        struct byte_range r, struct blob_open_job *get)
 {
-    struct blob_feed feed = take_feed(c, reading);
+    struct blob_feed feed = take_feed(c, get);
     char text[80];
 
     reply_response(c, 206, blob_response(c->conn, b, &feed, r));
@@ -92,9 +99,9 @@ static void reply_range(struct call *c, struct blob *b, uint64_t size,
 /* The boundary must not occur in the content; the request's id is as unlikely
  * there as anything. */
 static void reply_ranges(struct call *c, struct blob *b, uint64_t size,
-                         const struct byte_ranges *r, struct reading **reading)
+                         const struct byte_ranges *r, struct blob_open_job *get)
 {
-    struct blob_feed feed = take_feed(c, reading);
+    struct blob_feed feed = take_feed(c, get);
     char boundary[CALL_ID_SIZE + 8], type[120];
 
     snprintf(boundary, sizeof boundary, "firn-%s", c->id);
@@ -125,7 +132,7 @@ static const char *range_header(const struct call *c, const char *etag)
     return call_header(c, "Range");
 }
 
-bool reply_bytes(struct call *c, struct blob *b, struct reading **reading,
+bool reply_bytes(struct call *c, struct blob *b, struct blob_open_job *get,
                  const char *etag)
 {
     uint64_t size = blob_size(b, NULL);
@@ -133,21 +140,21 @@ bool reply_bytes(struct call *c, struct blob *b, struct reading **reading,
 
     switch (byte_ranges_parse(range_header(c, etag), size, &r)) {
     case BYTE_RANGES_NONE:
-        return reply_whole(c, b, size, reading);
+        return reply_whole(c, b, size, get);
     case BYTE_RANGES_BEYOND:
         reply_beyond(c, size);
         return false;
     case BYTE_RANGES_SOME:
         break;
     }
-    if (reading == NULL && !blob_holds_ranges(b, &r)) {
+    if (!is_fetching(get) && !blob_holds_ranges(b, &r)) {
         reply_partly(c, b, PROBLEM_RANGE_NOT_HELD);
         return false;
     }
     if (r.len == 1)
-        reply_range(c, b, size, r.at[0], reading);
+        reply_range(c, b, size, r.at[0], get);
     else
-        reply_ranges(c, b, size, &r, reading);
+        reply_ranges(c, b, size, &r, get);
     return true;
 }
 
@@ -222,25 +229,24 @@ static const char *cache_control(const struct call *c, bool is_complete,
                              : "public, max-age=31536000, immutable";
 }
 
-/* `reading` is as in reply_bytes(). `is_fixed`: the address contains the hash. */
-static void reply_blob(struct call *c, struct blob *b, struct reading **reading,
-                       bool is_fixed)
+/* `get` is as in reply_bytes(). `is_fixed`: the address contains the hash. */
+static void reply_blob(struct call *c, struct blob *b,
+                       struct blob_open_job *get, bool is_fixed)
 {
     const char *name = uri_param(&c->uri, "download");
     char etag[ETAG_SIZE];
     bool is_complete;
 
-    if (sparse_is_chosen(c, b, reading != NULL ? *reading : NULL)) {
-        const struct blob_open_job *get = c->job;
+    if (sparse_is_chosen(c, b, get != NULL ? get->reading : NULL)) {
+        uint64_t wait_ms = is_fetching(get) ? get->wait_ms : 0;
 
-        reply_sparse(c, blob_hash(b), b, take_feed(c, reading).reading,
-                     reading != NULL ? get->wait_ms : 0);
+        reply_sparse(c, blob_hash(b), b, take_feed(c, get).reading, wait_ms);
         return;
     }
     etag_format(blob_hash(b), etag);
     if (!(blob_is_complete(b) &&
           reply_not_modified(c, etag, blob_size(b, NULL))) &&
-        !reply_bytes(c, b, reading, etag))
+        !reply_bytes(c, b, get, etag))
         return;
     is_complete = blob_is_complete(b);
     reply_byte_headers(c, etag, is_complete);
@@ -289,8 +295,7 @@ void blob_get_reply(struct call *c, bool is_fixed)
     if (get->is_hit || get->is_miss)
         hits_count(c, &get->hash, get->is_hit);
     if (e == ERR_OK) {
-        reply_blob(c, get->blob, get->reading != NULL ? &get->reading : NULL,
-                   is_fixed);
+        reply_blob(c, get->blob, get, is_fixed);
         if (get->name[0] != '\0' && !get->is_pulled)
             reply_attachment(c, get->name);
     } else if (!get->is_pulled) {

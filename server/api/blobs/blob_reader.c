@@ -1,24 +1,22 @@
 #include "server/api/blobs/blob_reader.h"
 #include "server/daemon.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include "base/buf.h"
 #include "base/log.h"
 #include "crypto/tree.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "store/read/blob_read.h"
 #include "store/store.h"
 #include "transfers/pull.h"
 
 #define BLOCK_BYTES (256u << 10) /* asked for at once */
-#define ONE_WRITE (32u << 10)    /* above it sendfile() is faster */
 #define TEXT_MAX (BYTE_RANGES_MAX * 256)
 
 /* A reading has two owners: the http half, and the pull on the loop. The loop
@@ -39,8 +37,11 @@ struct close_job {
 /* Waits until the store has the byte `at`. */
 struct blob_wait_job {
     struct http_job job;
-    struct reading *reading; /* borrowed */
+    struct reading *reading; /* borrowed; NULL: the job has its own pull */
     uint64_t at;
+    struct blob *blob; /* borrowed */
+    uint64_t repair_ms;
+    struct pull *pull;
 };
 
 /* ---- on the loop: the end of a reading ----------------------------------*/
@@ -355,11 +356,43 @@ static void on_byte(enum err e, const struct errmsg *em, void *arg)
     job_finish(job, e);
 }
 
+/* The response cannot continue if the blob was deleted and has another handle now. */
+static void on_repaired(enum err e, const struct errmsg *em, void *arg)
+{
+    struct blob_wait_job *wait = arg;
+
+    if (e == ERR_OK && pull_blob(wait->pull) != wait->blob)
+        e = ERR_NOT_FOUND;
+    pull_close(wait->pull);
+    job_finish(&wait->job, e);
+}
+
+/* The pull needs no `gone`, because it ends with its only wait. */
+static void wait_for_repair(struct blob_wait_job *wait)
+{
+    const struct node *n = wait->job.node;
+    struct pull_config cfg = {.transfers = n->transfers,
+                              .hash = *blob_hash(wait->blob),
+                              .begin = wait->at,
+                              .end = wait->at + 1,
+                              .timeout_ms = wait->repair_ms,
+                              .is_patient = true};
+    enum err e =
+        n->quic != NULL ? pull_open(&cfg, &wait->pull) : ERR_UNREACHABLE;
+
+    if (e == ERR_OK)
+        pull_wait(wait->pull, wait->at, on_repaired, wait);
+    else
+        job_finish(&wait->job, e);
+}
+
 static void blob_wait_run(void *arg)
 {
     struct blob_wait_job *wait = arg;
 
-    if (wait->reading->pull == NULL)
+    if (wait->reading == NULL)
+        wait_for_repair(wait);
+    else if (wait->reading->pull == NULL)
         job_finish(&wait->job, ERR_CLOSED);
     else
         pull_wait(wait->reading->pull, wait->at, on_byte, wait);
@@ -449,6 +482,8 @@ static ssize_t wait_for(struct reader *r, uint64_t at)
         return -1;
     wait->reading = r->feed.reading;
     wait->at = at;
+    wait->blob = r->blob;
+    wait->repair_ms = r->feed.repair_ms;
     wait->job.owner = r;
     wait->job.done = on_held;
     /* The connection is suspended first: the answer may come at once. */
@@ -486,17 +521,20 @@ const char *reading_describe(enum err e)
 static ssize_t read_blob(struct reader *r, uint64_t at, char *out, size_t max)
 {
     uint64_t limit = r->pieces[r->at].range.end;
+    enum err e;
 
-    if (r->feed.reading != NULL) {
+    if (r->feed.reading != NULL || r->feed.repair_ms > 0) {
         max = blob_held_from(r->blob, at, max);
         if (max == 0)
             return wait_for(r, at);
         limit = at + max; /* what lies ahead is not there yet */
     }
-    if (blob_check_ahead(r->blob, at, at + max, limit, &r->checked_to) !=
-        ERR_OK)
-        return -1;
-    return blob_copy_out(r->blob, at, out, max);
+    e = blob_check_ahead(r->blob, at, at + max, limit, &r->checked_to);
+    if (e == ERR_OK)
+        e = blob_read(r->blob, at, out, max);
+    if (e == ERR_CORRUPT && r->feed.repair_ms > 0)
+        return wait_for(r, at);
+    return e == ERR_OK ? (ssize_t)max : -1;
 }
 
 /* libmicrohttpd (0.9.75) forgets to close the socket until something happens
@@ -570,35 +608,12 @@ static struct MHD_Response *response(struct reader *r)
     return out;
 }
 
-/* The kernel takes the bytes from the file itself. */
-static struct MHD_Response *from_file(struct blob *b, struct byte_range r)
-{
-    struct MHD_Response *out;
-    int fd = fcntl(blob_fd(b), F_DUPFD_CLOEXEC, 0);
-
-    if (fd < 0)
-        return NULL;
-    out = MHD_create_response_from_fd_at_offset64(r.end - r.begin, fd, r.begin);
-    if (out == NULL)
-        close(fd);
-    return out;
-}
-
-/* Then no sendfile(), and from a file libmicrohttpd would read only 4 KiB for each
- * record. */
-static bool is_encrypted(struct MHD_Connection *conn)
-{
-    return MHD_get_connection_info(conn, MHD_CONNECTION_INFO_GNUTLS_SESSION) !=
-           NULL;
-}
-
 static void unref_blob(void *blob)
 {
     blob_unref(blob);
 }
 
-/* One write sends headers and bytes together. If the disk fails under the map, the
- * write fails, and libmicrohttpd closes the connection. */
+/* For a blob without a file. One write sends headers and bytes together. */
 static struct MHD_Response *from_memory(struct blob *b, struct byte_range r)
 {
     void *bytes = (void *)(uintptr_t)(blob_data(b) + r.begin);
@@ -619,11 +634,9 @@ struct MHD_Response *blob_response(struct MHD_Connection *conn, struct blob *b,
 
     if (feed->reading == NULL && range.begin == range.end)
         return MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
-    if (feed->reading == NULL && !is_encrypted(conn) &&
+    if (feed->reading == NULL && blob_fd(b) < 0 &&
         blob_is_checked(b, range.begin / TREE_GROUP, tree_groups(range.end)))
-        return blob_fd(b) >= 0 && range.end - range.begin > ONE_WRITE
-                   ? from_file(b, range)
-                   : from_memory(b, range);
+        return from_memory(b, range);
     r = reader_new(conn, b, feed);
     if (r == NULL)
         return NULL;

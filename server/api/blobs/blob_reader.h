@@ -1,7 +1,7 @@
 /* The bytes of a response about a blob, made of texts and pieces of the blob.
  *
- * Bytes of the blob that were not yet hashed in this process are hashed before
- * they are handed out. If they are damaged, the response breaks off, so that no
+ * Bytes of the blob are verified as they are copied (store/read/blob_read.h), which rules
+ * out sendfile(). If they are damaged, the response breaks off, so that no
  * client takes them for good.
  *
  * A blob can be read while it is fetched: a pull (transfers/pull.h) brings the bytes
@@ -30,10 +30,12 @@ struct reading;
 struct blob_feed {
     struct api *api;
     struct reading *reading; /* taken over, whatever the result */
+    /* How long to wait for a group that is found damaged; 0: the response breaks off. */
+    uint64_t repair_ms;
 };
 
-/* All of it, or one range: by sendfile() where every byte was checked. NULL:
- * out of memory. Takes its own reference of the blob. */
+/* All of it, or one range. NULL: out of memory.
+ * Takes its own reference of the blob. */
 struct MHD_Response *blob_response(struct MHD_Connection *conn, struct blob *b,
                                    const struct blob_feed *feed,
                                    struct byte_range r);

@@ -24,6 +24,7 @@
 #include "server/daemon.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "store/read/blob_read.h"
 #include "store/store.h"
 
 #define COPY_TIMEOUT_S 86400u
@@ -264,6 +265,8 @@ static enum err verify_next(struct sparse_reader *r, uint64_t *zeros_end)
         *zeros_end = run_end;
     else
         r->data_end = run_end < end ? run_end : end;
+    if (e == ERR_OK && !is_zero && r->uses_source)
+        e = blob_recheck(r->blob, r->at / TREE_GROUP, tree_groups(r->data_end));
     return e;
 }
 
@@ -271,18 +274,18 @@ static enum err put_data(struct sparse_reader *r, uint8_t *out, size_t max,
                          size_t *len)
 {
     uint64_t n = max - SPARSE_HEADER;
-    ssize_t got;
+    enum err e;
 
     /* A zero block is recognized only if it is read in one piece. */
     if (n >= TREE_GROUP)
         n -= (r->at + n) % TREE_GROUP;
     if (n > r->data_end - r->at)
         n = r->data_end - r->at;
-    got = blob_copy_out(r->blob, r->at, out + SPARSE_HEADER, (size_t)n);
-    if (got < 0)
-        return ERR_IO;
-    *len = sparse_encode(out, r->at, (size_t)got);
-    r->at += (uint64_t)got;
+    e = blob_read(r->blob, r->at, out + SPARSE_HEADER, (size_t)n);
+    if (e != ERR_OK)
+        return e;
+    *len = sparse_encode(out, r->at, (size_t)n);
+    r->at += n;
     return ERR_OK;
 }
 

@@ -76,8 +76,8 @@ void blob_get_reply(struct call *c, bool is_fixed);
 /* Reply with the bytes, Content-Type and Content-Range, and return true; the caller
  * adds the other headers. If the range does not exist or is not fully stored, reply
  * with a problem and return false. For a blob that is being fetched, the response takes
- * over `*reading` and waits for missing bytes. Otherwise `reading` is NULL. */
-bool reply_bytes(struct call *c, struct blob *b, struct reading **reading,
+ * over `get->reading` and waits for missing bytes. `get` may be NULL. */
+bool reply_bytes(struct call *c, struct blob *b, struct blob_open_job *get,
                  const char *etag);
 
 /* Make browsers save the response under this name. */

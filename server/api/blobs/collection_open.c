@@ -13,6 +13,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "store/read/blob_read.h"
 
 #define CACHE_VIEWS 8
 #define CACHE_BYTES ((size_t)64 << 20) /* the newest view may exceed this */
@@ -583,8 +584,8 @@ static bool is_readable(struct call *c, struct blob *b, uint64_t max)
             "the collection's list of files is incomplete on this node");
         return false;
     }
-    if (size > 0 && !blob_is_checked(b, 0, groups))
-        e = blob_check(b, 0, groups);
+    if (size > 0)
+        e = blob_recheck(b, 0, groups);
     if (e != ERR_OK)
         reply_err(c, e, SUBJECT_BLOB, NULL);
     return e == ERR_OK;

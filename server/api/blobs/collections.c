@@ -28,6 +28,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "store/read/blob_read.h"
 #include "store/store.h"
 
 /* Computing the size of 100,000 files takes about 200 ms. Sizes that are still unknown
@@ -192,8 +193,7 @@ static void sequence_read(struct call *c)
     uint64_t groups = b != NULL ? tree_groups(blob_size(b, NULL)) : 0;
 
     if (job->job.err != ERR_OK || !blob_is_complete(b) ||
-        (!blob_is_checked(b, 0, groups) &&
-         blob_check(b, 0, groups) != ERR_OK)) {
+        blob_recheck(b, 0, groups) != ERR_OK) {
         list->at++;
         next_size(c);
     } else if (collection_held_job(c, (const struct hash *)blob_data(b) + 1,

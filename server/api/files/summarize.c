@@ -14,6 +14,7 @@
 #include "crypto/tree.h"
 #include "formats/collection.h"
 #include "store/named/named.h"
+#include "store/read/blob_read.h"
 
 #define BATCH 256
 #define NAME_PART_MAX 100 /* bytes of each entry in a combined name */
@@ -42,8 +43,8 @@ static bool is_verified(struct blob *b)
 {
     uint64_t size = blob_size(b, NULL), groups = tree_groups(size);
 
-    return blob_is_complete(b) && (size == 0 || blob_is_checked(b, 0, groups) ||
-                                   blob_check(b, 0, groups) == ERR_OK);
+    return blob_is_complete(b) &&
+           (size == 0 || blob_recheck(b, 0, groups) == ERR_OK);
 }
 
 /* "photos", "disk.qcow2, photos" or "a, b and more" */

@@ -112,6 +112,7 @@ const commands = {
   counts: () => counts,
   flipBit: (bytes) => damageAll(bytes, (number) => { blockAt(number)[blockAt(number).indexOf(bytes)] ^= 1; }),
   breakSector: (bytes) => damageAll(bytes, (number) => unreadable.add(number)),
+  restoreSectors: () => unreadable.clear(),
   failWrites({ containing, error }) {
     writeError = (_, block) => (!containing || block.includes(containing)) && errno[error];
   },

@@ -123,6 +123,11 @@ export class FailingDisk {
     return this.#command('breakSector', bytes);
   }
 
+  /** End breakSector(); the blocks have their earlier content. */
+  restoreSectors() {
+    return this.#command('restoreSectors');
+  }
+
   /** Write the page cache to the device. */
   async flush() {
     await run('sync', '-f', this.dir);

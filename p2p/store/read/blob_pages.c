@@ -1,6 +1,6 @@
 /* The content of a blob in the page cache. A thread that reads a map waits for the disk
  * at each page that is not there, which the loop must not. */
-#include "store/blob_pages.h"
+#include "store/read/blob_pages.h"
 
 #include <sys/mman.h>
 #include <unistd.h>
@@ -8,7 +8,7 @@
 #include "base/holes.h"
 #include "base/minmax.h"
 #include "crypto/tree.h"
-#include "store/blob.h"
+#include "store/blob_int.h"
 #include "store/files.h"
 
 #define QUERY_PAGES 512 /* in one call of mincore() */
@@ -59,6 +59,8 @@ void blob_load(const struct blob *b, uint64_t begin, uint64_t end)
         uint64_t to = blob_find_run(b, begin, &is_zero);
         struct page_span s = find_pages(b, begin, to < end ? to : end);
 
+        if (!is_zero && !blob_is_resident(b, begin, min_u64(to, end)))
+            atomic_store((atomic_bool *)&b->was_reloaded, true);
         if (s.len > 0 && !is_zero)
             (void)madvise(s.at, s.len, MADV_POPULATE_READ);
         begin = to;
