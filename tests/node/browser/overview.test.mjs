@@ -209,6 +209,8 @@ test('doctor, the page, the gauge and the route report the same findings', { ski
 
   writeFileSync(join(dir, 'app.conf'), 'a');
   await atlas.quiet('publish', 'app', join(dir, 'app.conf'));
+  // An earlier failure would halt the release, whose card replaces the finding.
+  await until('the release has ended', async () => (await atlas.api('GET', '/configs/app')).release.state === 'completed');
   await atlas.api('POST', '/configs/app/followers', { json: { path: '/etc/app', failed_revision: 1, error: 'no' } });
   await atlas.quiet('config', 'set', '--all', 'peers.ping_interval=1m');
   await cedar.api('POST', '/p2p/stop');
@@ -263,10 +265,8 @@ test('doctor, the page, the gauge and the route report the same findings', { ski
     const context = await (await openBrowser(t)).newContext();
     await context.clock.install({ time: Date.now() - 60_000 });
     const page = await openPage(context, atlas.url('/'));
-    // The card of a halted rollout replaces its findings.
-    for (const { text, remedy, subject } of findings)
-      await page.locator('.issue', { hasText: text }).filter({ hasText: remedy })
-        .or(page.locator('.rollout', { hasText: new RegExp(`^Rollout of ${subject}.*Halted`) })).first().waitFor();
+    for (const { text, remedy } of findings)
+      await page.locator('.issue', { hasText: text }).filter({ hasText: remedy }).waitFor();
     await page.locator('.issue', { hasText: /clock is \d+\.\d s ahead/ }).waitFor();
     assertCalm(page);
   });

@@ -59,15 +59,16 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await publish('first');
     await publish(evil);
     await row('Configurations', /nginx.* 2 No followers 1 file/).waitFor();
+    // An earlier failure would halt the release, whose card replaces the finding.
+    await until('the release has ended', async () =>
+      (await atlas.api('GET', '/configs/nginx', { headers })).release.state === 'completed');
     await report(atlas, { revision: 2, once: true });
     await report(birch, { revision: 1, failed_revision: 2, error: `check failed\n${evil} ${'x'.repeat(300)}` });
     await row('Configurations', '1 of 2 applied, 1 failed').waitFor();
     await goTo(page, 'Files');
     await page.getByText('configuration nginx').first().waitFor();
     await goTo(page, 'Overview');
-    // The report halts the release, unless the release has already ended without followers.
-    await page.locator('.issue', { hasText: 'Followers could not apply a configuration: nginx.' })
-      .or(page.locator('.rollout', { hasText: /Halted.*birch: failed/ })).getByRole('link').first().click();
+    await page.locator('.issue', { hasText: 'Followers could not apply a configuration: nginx.' }).getByRole('link').click();
     await row('Followers', 'birch').getByText(`Revision 2: check failed ${evil}`).waitFor();
     assert.deepEqual(await page.locator('.followers tbody th').allInnerTexts(), ['birch', 'atlas']);
     await assertUsable();
