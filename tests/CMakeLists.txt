@@ -144,11 +144,16 @@ function(firn_test kind folder file)
   endif()
   # As for the daemon (daemon.cmake): a thread that is cancelled, as the log's may
   # be, ends with a false report of the address sanitizer otherwise.
+  set(asan use_sigaltstack=0:quarantine_size_mb=32)
+  # Simulations allocate often. For the complete stack of an allocation, run the program directly.
+  if(kind STREQUAL "sim")
+    string(APPEND asan :malloc_context_size=4)
+  endif()
   firn_add_test(${name}
     COMMAND ${isolated} ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:${target}>
     NEEDS ${target} LABELS ${labels} ${place}
     PROPERTIES PROCESSORS ${quarters}
-      ENVIRONMENT "ASAN_OPTIONS=use_sigaltstack=0:quarantine_size_mb=32;${options}")
+      ENVIRONMENT "ASAN_OPTIONS=${asan};${options}")
   # Long ones first, or one processor has nothing to do at the end.
   if(name IN_LIST long_computing OR kind STREQUAL "fault")
     set_tests_properties(${name} PROPERTIES COST 50)
