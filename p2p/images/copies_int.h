@@ -15,7 +15,7 @@
 #include "base/clock.h"
 #include "images/catalogue_int.h"
 #include "images/copies.h"
-#include "images/hold_kinds.h"
+#include "images/lifecycle/hold_kinds.h"
 #include "images/pins.h"
 #include "images/reviews/review_queue.h"
 #include "store/store.h"

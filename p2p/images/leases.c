@@ -25,7 +25,7 @@
 #include "base/statefile.h"
 #include "base/workers.h"
 #include "images/catalogue_int.h"
-#include "images/hold_kinds.h"
+#include "images/lifecycle/hold_kinds.h"
 #include "images/removed_bases.h"
 #include "images/signed_disks.h"
 #include "store/store.h"

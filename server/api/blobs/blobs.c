@@ -11,7 +11,7 @@
 #include "crypto/ticket.h"
 #include "crypto/tree.h"
 #include "images/copies.h"
-#include "images/hold_kinds.h"
+#include "images/lifecycle/hold_kinds.h"
 #include "peers/core.h"
 #include "peers/peers.h"
 #include "server/api/auth/login.h"

@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
-#include "images/hold_kinds.h"
+#include "images/lifecycle/hold_kinds.h"
 #include "peers/peers.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/missing.h"

@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
-#include "images/hold_kinds.h"
+#include "images/lifecycle/hold_kinds.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/hits.h"
 #include "server/api/files/summarize.h"

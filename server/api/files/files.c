@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "images/hold_kinds.h"
+#include "images/lifecycle/hold_kinds.h"
 #include "peers/core.h"
 #include "peers/peers.h"
 #include "server/api/blobs/blobs.h"

@@ -15,7 +15,7 @@
 #include "blobs/traffic.h"
 #include "crypto/ticket.h"
 #include "images/catalogue.h"
-#include "images/hold_kinds.h"
+#include "images/lifecycle/hold_kinds.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/hits.h"
 #include "server/api/files/files.h"

@@ -1,4 +1,4 @@
-#include "images/hold_kinds.h"
+#include "images/lifecycle/hold_kinds.h"
 
 #include <stdio.h>
 #include <string.h>
