@@ -175,6 +175,9 @@ enum err nbd_conn_start(struct nbd *s, int fd)
         close(fd);
         return ERR_NOMEM;
     }
+    /* With the default size, the client would run dry while the next piece is read and checked. */
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(int){4 * NBD_PIECE},
+                     sizeof(int));
     c->server = s;
     c->fd = fd;
     c->step.fn = on_step;
