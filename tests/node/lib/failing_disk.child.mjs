@@ -20,8 +20,8 @@ const { errno } = constants;
 const [size, ...mountPoints] = process.argv.slice(2);
 /** Both map the number of a block to its bytes. A flush moves the cache to the medium. */
 const [medium, cache] = [new Map(), new Map()];
-const unreadable = new Set();
-const counts = { failedWrites: 0, failedReads: 0, stalledRequests: 0 };
+const [unreadable, flipped] = [new Set(), new Set()];
+const counts = { failedWrites: 0, failedReads: 0, flippedReads: 0, stalledRequests: 0 };
 /** The handle of files that were opened since the latest power cut. Older handles fail. */
 let boot = 1;
 /** Returns the errno for a write of `bytes` to a block, or a false value. */
@@ -59,6 +59,7 @@ const operations = {
   },
   [OP.read](body) {
     const parts = partsOf(body);
+    if (parts.some(({ number }) => flipped.has(number))) counts.flippedReads++;
     if (!parts.some(({ number }) => unreadable.has(number)))
       return Buffer.concat(parts.map(({ number, start, end }) => blockAt(number).subarray(start, end)));
     counts.failedReads++;
@@ -75,6 +76,7 @@ const operations = {
       }
       cache.set(number, block.equals(ZEROS) ? ZEROS : block);
       unreadable.delete(number);
+      flipped.delete(number);
     }
     return words(body.length - WRITE_IN, 0);
   },
@@ -110,7 +112,10 @@ function damageAll(bytes, damage) {
 /** FailingDisk documents these. */
 const commands = {
   counts: () => counts,
-  flipBit: (bytes) => damageAll(bytes, (number) => { blockAt(number)[blockAt(number).indexOf(bytes)] ^= 1; }),
+  flipBit: (bytes) => damageAll(bytes, (number) => {
+    blockAt(number)[blockAt(number).indexOf(bytes)] ^= 1;
+    flipped.add(number);
+  }),
   breakSector: (bytes) => damageAll(bytes, (number) => unreadable.add(number)),
   restoreSectors: () => unreadable.clear(),
   failWrites({ containing, error }) {

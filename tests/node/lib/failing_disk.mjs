@@ -87,7 +87,7 @@ export class FailingDisk {
     return new Promise((resolve) => { this.#replies.push(resolve); });
   }
 
-  /** { failedWrites, failedReads, stalledRequests }, since the disk was created. */
+  /** { failedWrites, failedReads, flippedReads, stalledRequests }, since the disk was created. */
   counts() {
     return this.#command('counts');
   }

@@ -28,7 +28,7 @@ function withoutSettings(env) {
     Object.entries(env).filter(([name]) => !name.startsWith('FIRN_')));
 }
 
-function decoded(status, headers, bytes) {
+export function decoded(status, headers, bytes) {
   const isJson = /\bjson\b/.test(headers.get('content-type') ?? '');
   return { status, headers, body: isJson && bytes.length > 0 ? JSON.parse(bytes) : bytes };
 }

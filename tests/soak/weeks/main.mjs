@@ -16,6 +16,8 @@ const { values } = parseArgs({
     round: { type: 'string' },
     nodes: { type: 'string' },
     prefer: { type: 'string' },
+    steps: { type: 'string' },
+    disks: { type: 'string', default: 'ext4,xfs' },
     rate: { type: 'string' },
     timeout: { type: 'string', default: '120' },
     continue: { type: 'boolean' },
@@ -24,6 +26,7 @@ const { values } = parseArgs({
 });
 const [seed, seconds, timeout] = [values.seed, values.seconds, values.timeout].map(Number);
 const [round, nodes, rate] = [values.round, values.nodes, values.rate].map((value) => value && Number(value));
+const fileSystems = values.disks === 'none' ? [] : values.disks.split(',');
 const only = round ? 'model' : values.only;
 process.env.FIRND = join(resolve(values.build), 'firnd');
 process.env.FIRN = join(resolve(values.build), 'firn');
@@ -49,7 +52,7 @@ async function model() {
   const print = ({ text }) => console.error(`${text}\n`);
   const result = await scoped((scope) => liveThroughRounds(scope, seed, seconds,
     { round, nodes, rate, timeoutMs: 1000 * timeout, isVerbose: values.verbose, required: values.prefer?.split(','),
-      onFailure: values.continue ? print : undefined }));
+      kinds: values.steps?.split(','), fileSystems, onFailure: values.continue ? print : undefined }));
   if (!result) return 2;
   const { counts, failures } = result;
   if (!values.continue) failures.forEach(print);
@@ -68,6 +71,7 @@ function fail(message) {
 
 if (![seed, round ?? 1, nodes ?? 1].every(Number.isInteger) || !(seconds >= 0 && timeout > 0 && (rate ?? 1) > 0))
   process.exit(fail('--seed, --seconds, --round, --nodes, --rate and --timeout must be numbers'));
+if (!fileSystems.every((type) => ['ext4', 'xfs'].includes(type))) process.exit(fail('--disks must be ext4, xfs or none'));
 const parts = [routine, model].filter(({ name }) => (only ?? name) === name);
 if (parts.length === 0) process.exit(fail('--only must be routine or model'));
 console.log(`seed ${seed}`);

@@ -7,11 +7,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { code } from '../../../node/lib/cli.mjs';
 import { clusterOf, keysOf, startNode } from '../../../node/lib/cluster.mjs';
+import { FailingDisk } from '../../../node/lib/failing_disk.mjs';
 import { tempDir } from '../../../node/lib/scope.mjs';
 import { newPublisher } from '../../../node/lib/signing.mjs';
 import { digest } from '../content.mjs';
 import { LIMIT_MS } from '../site.mjs';
 import { tick } from './register.mjs';
+import { callerOf } from './socket.mjs';
 import { Violation } from './violation.mjs';
 
 const NAMES = ['alder', 'beech', 'cherry', 'fir', 'hazel', 'larch', 'maple', 'oak', 'pine', 'rowan', 'spruce', 'yew'];
@@ -45,6 +47,8 @@ export class Cluster {
   publishers;
   /** Functions that throw unless the nodes agree on a subject. */
   agreements = [];
+  /** If this is set, each node has a FailingDisk with this file system as its `disk`. */
+  fileSystem;
   #scope;
   #started = 0;
   #files = 0;
@@ -98,16 +102,20 @@ export class Cluster {
     const name = replaces?.name ?? `${NAMES[serial % NAMES.length]}${Math.floor(serial / NAMES.length) || ''}`;
     const socket = `unix:${this.resolve(name)}.sock`;
     this.writeSettings(name);
+    const disk = this.fileSystem && await FailingDisk.create(this.#scope, { type: this.fileSystem });
+    assert.ok(disk || !this.fileSystem, `cannot create another disk with ${this.fileSystem}`);
     const node = await startNode(this.#scope, {
       name,
+      dir: disk && join(disk.dir, 'data'),
       discovery: ['exchange'],
       cli: { url: socket, cwd: this.dir, env: { HOME: this.dir, XDG_CACHE_HOME: this.resolve('cache') } },
       args: [...SETTINGS, `--config=${this.resolve(name)}.yaml`, `--http.listen=127.0.0.1:0,${socket}`,
         `--nbd.listen=unix:${this.resolve(name)}.nbd`, `--node.labels=site=${site}`, `--store.quota=${quota}`],
     });
     this.#scope.after(() => node.kill9());
-    Object.assign(node, { name, site, quota, isConsumer, isDown: false, currentAt: this.convergedAt });
-    this.note(`${name} starts in site ${site}${quota ? ` with a quota of ${quota >> 10} KiB` : ''}`);
+    node.call = callerOf(`${this.resolve(name)}.sock`);
+    Object.assign(node, { name, disk, site, quota, isConsumer, isDown: false, currentAt: this.convergedAt });
+    this.note(`${name} starts in site ${site}${disk ? ` on ${this.fileSystem}` : ''}${quota ? ` with a quota of ${quota >> 10} KiB` : ''}`);
     await this.eventually(1, 'a node cannot join', async () => {
       const invite = ['cluster', 'invite', '-q', ...isConsumer ? ['--consumer'] : [], ...replaces ? ['--replace'] : []];
       const invitation = member && (await this.succeed(member, invite)).out.trim();

@@ -1,6 +1,6 @@
 // Something that the cluster has stored: an image, a file, a folder, a revision or a value.
 
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { mentions } from './violation.mjs';
@@ -35,7 +35,12 @@ export class Content {
   }
 
   isStoredIn(dir) {
-    return existsSync(this.fileIn(dir)) && readFileSync(this.fileIn(dir)).equals(this.data);
+    try {
+      return readFileSync(this.fileIn(dir)).equals(this.data);
+    } catch (error) {
+      if (error.code === 'ENOENT' || error.code === 'EIO') return false;
+      throw error;
+    }
   }
 
   isNamedIn(text) {

@@ -12,6 +12,7 @@ import { mentions, Violation } from './violation.mjs';
 /** Large enough for a node to use one version as the base of another. */
 export const IMAGE_SIZE = 512 << 10;
 const CHANGE = 32 << 10;
+const BLOCK = 4096;
 const CHANNELS = ['stable', 'stable', 'stable', 'testing'];
 /** A node that has just started waits some seconds for the others before it resolves a channel. */
 const CHANNEL_READ_MS = 7000;
@@ -146,6 +147,26 @@ export class Images {
     return content;
   }
 
+  /** The next build of an image. No earlier build contains `uniqueBytes`, which begin a block. */
+  build(draw, name = draw.pick(this.names)) {
+    const latest = this.versions.findLast((version) => version.name === name);
+    const bytes = Buffer.from(latest?.contents.at(-1)?.data ?? draw.bytes(IMAGE_SIZE));
+    const [change, offset] = [draw.bytes(CHANGE), draw.between(BLOCK, IMAGE_SIZE - CHANGE)];
+    change.copy(bytes, offset);
+    return { name, bytes, uniqueBytes: change.subarray(BLOCK - offset % BLOCK).subarray(0, 32) };
+  }
+
+  #addition({ name, ref }, bytes, copies) {
+    return ['images', 'add', ref, this.cluster.newFile('disk.raw', bytes), '--json', ...this.signing(name),
+      ...copies ? ['--copies', copies] : []];
+  }
+
+  /** Add a result of build() as a new version, which must succeed. Returns its Content. */
+  async addBuilt(node, { name, bytes }, copies) {
+    const version = Object.assign(this.nextVersion(name), { addedOn: node });
+    return this.recordAdd(version, bytes, await this.cluster.enforce(node, this.#addition(version, bytes, copies)), copies);
+  }
+
   /** A build job takes the next number that its node knows, which may exist elsewhere. */
   async #add(draw, copies, name = draw.pick(this.names)) {
     const { cluster } = this;
@@ -155,10 +176,8 @@ export class Images {
     const isUnknown = latest?.contents.length < 2 && !latest.isListed &&
       (!latest.isRequired || cluster.outage.includes(node) !== cluster.outage.includes(latest.addedOn));
     const version = isUnknown && draw.chance(0.7) ? latest : this.nextVersion(name);
-    const bytes = Buffer.from(latest?.contents.at(-1)?.data ?? draw.bytes(IMAGE_SIZE));
-    draw.bytes(CHANGE).copy(bytes, draw.between(4096, IMAGE_SIZE - CHANGE));
-    const args = ['images', 'add', version.ref, cluster.newFile('disk.raw', bytes), '--json', ...this.signing(name),
-      ...copies ? ['--copies', copies] : []];
+    const { bytes } = this.build(draw, name);
+    const args = this.#addition(version, bytes, copies);
     version.addedOn = node;
     const mayFail = version === latest && isConflict;
     this.recordAdd(version, bytes, await withEviction(cluster, node, () => cluster.run(node, args, { mayFail })), copies);

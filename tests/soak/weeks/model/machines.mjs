@@ -42,13 +42,14 @@ export class Machines {
     return [];
   }
 
-  /** Start a node, and let it join. Only the founder is certain to be a member without a quota. */
+  /** Start a node, and let it join. The founder is a member without a quota, and disk faults need a second one. */
   add(draw) {
     const { cluster, round } = this;
     const { sites, quotaChance, consumerChance } = round.profile;
     // A cluster grows in its first site before it spreads.
     const site = cluster.nodes.length < 3 && draw.chance(0.7) ? sites[0] : draw.pick(sites);
     if (cluster.nodes.length === 0) return cluster.add({ site });
+    if (cluster.nodes.length === 1 && cluster.fileSystem) return cluster.add({ site }, cluster.members[0]);
     const quota = draw.chance(quotaChance) ? IMAGE_SIZE * draw.pick([1.5, 1.5, 2.5, 3.5]) : 0;
     return cluster.add({ site, quota, isConsumer: draw.chance(consumerChance) }, draw.pick(cluster.members));
   }
@@ -122,7 +123,7 @@ export class Machines {
   }
 
   /** The options for a command that drains `node`. It must succeed unless the manual names an obstacle. */
-  #drainOptions(node) {
+  drainOptions(node) {
     const { cluster, round } = this;
     if (!cluster.isHealthy) return { interruptMs: DRAIN_MS / 4 };
     const mayFail = !this.#canLose([node]) || cluster.members.some((member) => member !== node && member.quota > 0) ||
@@ -131,7 +132,7 @@ export class Machines {
     return mayFail ? { mayFail, interruptMs: DRAIN_MS } : {};
   }
 
-  async #undoDrain(node) {
+  async undoDrain(node) {
     const { cluster } = this;
     await this.round.outages.recover();
     await cluster.converge();
@@ -144,10 +145,10 @@ export class Machines {
     const node = this.#pickDispensable(draw);
     const admin = node && this.#other(draw, node);
     if (!admin || (!cluster.isHealthy && draw.chance(0.7))) return false;
-    const removal = await cluster.run(admin, ['cluster', 'remove', '--drain', node.name], this.#drainOptions(node));
+    const removal = await cluster.run(admin, ['cluster', 'remove', '--drain', node.name], this.drainOptions(node));
     if (await this.#finishRemoval(node, removal)) return true;
     if (draw.chance(0.5)) return this.#remove(node, admin, ['remove', node.name]);
-    await this.#undoDrain(node);
+    await this.undoDrain(node);
     return true;
   }
 
@@ -156,8 +157,8 @@ export class Machines {
     if (!cluster.isHealthy) return false;
     const [node, admin] = [draw.pick(cluster.members), draw.pick(cluster.members)];
     await cluster.run(admin, ['cluster', 'drain', node.name, ...draw.chance(0.5) ? ['--no-wait'] : []],
-      this.#drainOptions(node));
-    await this.#undoDrain(node);
+      this.drainOptions(node));
+    await this.undoDrain(node);
     return true;
   }
 
@@ -168,7 +169,7 @@ export class Machines {
     // A node that leaves may fail to notify the others.
     if (admin === node) await this.cluster.run(this.cluster.members.find((each) => each !== node),
       ['cluster', 'remove', node.name, '--yes'], { mayFail: isNotFound });
-    if (!await this.#finishRemoval(node, removal)) await this.#undoDrain(node);
+    if (!await this.#finishRemoval(node, removal)) await this.undoDrain(node);
     return true;
   }
 
@@ -185,7 +186,7 @@ export class Machines {
     if (!node || !cluster.isHealthy) return false;
     const admin = this.#other(draw, node);
     await cluster.converge();
-    if (draw.chance(0.7)) await cluster.run(admin, ['cluster', 'drain', node.name], this.#drainOptions(node));
+    if (draw.chance(0.7)) await cluster.run(admin, ['cluster', 'drain', node.name], this.drainOptions(node));
     this.#recordReport((await cluster.enforce(admin, ['cluster', 'demote', node.name, '--yes'])).text);
     node.isConsumer = true;
     this.#backups.delete(node);
@@ -227,6 +228,7 @@ export class Machines {
     for (const node of nodes) {
       if (!lost.includes(node)) {
         execFileSync('cp', ['-a', this.#backups.get(node).dir, node.dir]);
+        await node.disk?.flush();
         await round.outages.start(node);
       }
       cluster.note(`${node.name} ${lost.includes(node) ? 'is destroyed' : 'is restored from its backup'}`);
@@ -347,6 +349,7 @@ export class Machines {
       writeSync(fd, Buffer.from([content.data[offset] ^ 1]), 0, 1, offset);
       closeSync(fd);
     }
+    await node.disk?.flush();
     content.damagedOn.add(node);
     cluster.note(`the file of ${content} on ${node.name} ${isDeleted ? 'is deleted' : 'gets a flipped bit'}`);
     // Until the node knows, another node may rely on the damaged copy, and release its own.

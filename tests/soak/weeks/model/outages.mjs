@@ -1,4 +1,4 @@
-// Temporary faults: nodes that are stopped, killed, paused or cut off, and slow links.
+// Temporary faults: nodes that are stopped, killed, paused, cut off or without power, full pools, and slow links.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -26,8 +26,8 @@ export function canPartition() {
 
 export class Outages {
   commands = {
-    'stop a node': [2, (draw) => this.#stop(draw, false)],
-    'kill a node': [2, (draw) => this.#stop(draw, true)],
+    'stop a node': [2, (draw) => this.#stop(draw, 'is stopped', (node) => this.shutDown(node))],
+    'kill a node': [2, (draw) => this.#stop(draw, 'is killed', (node) => node.kill9())],
     'pause a node': [1, (draw) => this.#pause(draw)],
     partition: [4, (draw) => this.#partition(draw)],
     'firn limits': [1, (draw) => this.cluster.run(this.cluster.pick(draw),
@@ -84,7 +84,7 @@ export class Outages {
     assert.equal(await node.stop(), 0, `${node.name} does not stop cleanly\n${node.log}`);
   }
 
-  async #stop(draw, isKilled) {
+  async #stop(draw, event, stop) {
     const { cluster } = this;
     const [node, delayMs] = [draw.pick(cluster.nodes), draw.pick([0, 1000, 2000])];
     const end = async () => {
@@ -96,8 +96,45 @@ export class Outages {
     };
     if (!this.#begin(draw, [node], end)) return false;
     node.isDown = true;
-    await (isKilled ? node.kill9() : this.shutDown(node));
-    cluster.note(`${node.name} is ${isKilled ? 'killed' : 'stopped'}`);
+    await stop(node);
+    cluster.note(`${node.name} ${event}`);
+    return true;
+  }
+
+  #powerOff(node) {
+    node.isDown = true;
+    this.cluster.count('injected power cuts');
+    return node.disk.cutPower(node);
+  }
+
+  cutPower(draw) {
+    return this.#stop(draw, 'loses its power', (node) => this.#powerOff(node));
+  }
+
+  /** Cut the power of all `nodes` at once, and start them. `inspect(node)` runs before they reach the others. */
+  async powerCycle(nodes, inspect) {
+    await Promise.all(nodes.map((node) => this.#powerOff(node)));
+    this.cluster.note(`a power cut restarts ${names(nodes)}`);
+    if (inspect) this.#cut(nodes);
+    for (const node of nodes) {
+      await this.start(node);
+      await inspect?.(node);
+    }
+    this.#reconnect();
+  }
+
+  /** A node continues to run commands on a full thin pool, until its machine is reset. */
+  async fillPool(draw) {
+    const { cluster } = this;
+    const node = draw.pick(cluster.nodes);
+    const { failedWrites } = await node.disk.counts();
+    const end = async () => {
+      if ((await node.disk.counts()).failedWrites > failedWrites) cluster.count('injected full pools');
+      await this.powerCycle([node]);
+    };
+    if (!this.#begin(draw, [node], end)) return false;
+    await node.disk.fillPool();
+    cluster.note(`the thin pool of ${node.name} is full`);
     return true;
   }
 

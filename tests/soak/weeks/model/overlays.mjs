@@ -1,4 +1,4 @@
-// The disks of VMs: overlays that are written, read, renamed, committed and deleted.
+// The disks of VMs: overlays that are written, read, renamed, rebased, committed and deleted.
 
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
@@ -23,9 +23,12 @@ export class Overlays {
     'commit a snapshot': [1, (draw) => this.#onOverlay(draw, (overlay) => this.#commitSnapshot(draw, overlay))],
     'rename an overlay': [2, (draw) => this.#onOverlay(draw, (overlay) => this.#rename(draw, overlay))],
     'delete an overlay': [1, (draw) => this.#onOverlay(draw, (overlay) => this.#delete(overlay))],
+    'delete a used overlay': [1, (draw) => this.#onWatched(draw, (overlay) => this.#deleteUsed(overlay))],
+    'rebase an overlay': [2, (draw) => this.#onWatched(draw, (overlay) => this.#rebase(draw, overlay))],
   };
-  /** Each is { node, path, base, bytes, isKnown, isAtRisk, isMoved }. `isKnown`: all members have learnt of the
-   * registration. `isAtRisk`: the base was deleted before that. */
+  /** Each is { node, path, base, bytes, written, isKnown, isAtRisk, isMoved }. `written`: the offsets of its
+   * writes. `isKnown`: all members have learnt of the registration.
+   * `isAtRisk`: the base was deleted before that. */
   #overlays = [];
   #bases = new Set(); // the hashes of all bases so far
 
@@ -44,6 +47,10 @@ export class Overlays {
 
   hasOverlay(node, base) {
     return this.#overlays.some((overlay) => overlay.node === node && overlay.base === base);
+  }
+
+  recordRead(content) {
+    this.#bases.add(content.hash);
   }
 
   mayHaveRead(hash) {
@@ -65,6 +72,51 @@ export class Overlays {
     return overlay && action(overlay);
   }
 
+  /** The hashes of the bases for which `observer` lists the overlay. */
+  async #registeredBases({ path }, observer) {
+    const { items } = await observer.api('GET', '/overlays');
+    return items.filter((item) => item.path === this.cluster.resolve(path)).map(({ hash }) => hash);
+  }
+
+  /** Like #onOverlay(), for an overlay whose changes the cluster must notice. */
+  #onWatched(draw, action) {
+    return this.cluster.isHealthy && this.#onOverlay(draw, async (overlay) =>
+      !overlay.isMoved && (await this.#registeredBases(overlay, overlay.node)).length > 0 && action(overlay));
+  }
+
+  /** A consumer does not publish the paths of its overlays. */
+  async #expectBases(overlay, hashes, invariant, symptom) {
+    await this.cluster.eventually(invariant, symptom, async () => {
+      for (const node of overlay.node.isConsumer ? [overlay.node] : this.cluster.members) {
+        const found = await this.#registeredBases(overlay, node);
+        assert.deepEqual(found, hashes, `${node.name} lists ${overlay.path} with [${found}]`);
+      }
+    });
+    return true;
+  }
+
+  /** As a CI job does. */
+  async #deleteUsed(overlay) {
+    await this.#read(overlay);
+    this.#delete(overlay);
+    return this.#expectBases(overlay, [], 5, 'a deleted overlay stays registered');
+  }
+
+  /** With -u, qemu reads neither base, so only the registration can keep the new one. */
+  async #rebase(draw, overlay) {
+    const { cluster } = this;
+    const base = draw.recent(this.images.readable.filter(({ content }) => content !== overlay.base))?.content;
+    if (!base) return false;
+    await cluster.converge();
+    const url = (await cluster.enforce(overlay.node, ['images', 'url', '--nbd', base.name])).out.trim();
+    this.recordRead(base);
+    if (!(await this.#run('qemu-img', ['rebase', '-u', '-F', 'raw', '-b', url, overlay.path])).isOk) return this.#delete(overlay);
+    const bytes = Buffer.from(base.data);
+    for (const offset of overlay.written) overlay.bytes.copy(bytes, offset, offset, offset + WRITE_SIZE);
+    Object.assign(overlay, { base, bytes, isKnown: !overlay.node.isConsumer, isAtRisk: false });
+    return this.#expectBases(overlay, [base.hash], 3, 'the registration of an overlay does not follow a rebase');
+  }
+
   async #create(draw) {
     const { cluster } = this;
     const [node, version] = [cluster.pick(draw, cluster.downloaders), draw.recent(this.images.readable)];
@@ -73,13 +125,13 @@ export class Overlays {
     const [folder, base] = [cluster.newPath('vm'), version.content];
     const path = join(folder, 'disk.qcow2');
     mkdirSync(cluster.resolve(folder));
-    this.#bases.add(base.hash);
+    this.recordRead(base);
     const done = await cluster.run(node, ['images', 'overlay', version.ref, path], this.images.accessTo(version, node));
     if (!done.isOk) {
       rmSync(cluster.resolve(path), { force: true });
       return true;
     }
-    this.#overlays.push({ node, path, base, bytes: base.data, isKnown: false });
+    this.#overlays.push({ node, path, base, bytes: base.data, written: [], isKnown: false });
     return draw.chance(0.5) || this.#read(this.#overlays.at(-1));
   }
 
@@ -103,6 +155,7 @@ export class Overlays {
   async #tryWrite(draw, overlay) {
     const [offset, byte] = [WRITE_SIZE * draw.between(1, IMAGE_SIZE / WRITE_SIZE - 1), 1 + this.cluster.step % 255];
     overlay.bytes = Buffer.from(overlay.bytes).fill(byte, offset, offset + WRITE_SIZE);
+    overlay.written = [...overlay.written, offset];
     const done = await this.#run('qemu-io', ['-c', `write -q -P ${byte} ${offset} ${WRITE_SIZE}`, overlay.path]);
     if (!done.isOk) await this.#delete(overlay);
     return done.isOk;

@@ -8,10 +8,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { scoped } from '../../../node/lib/scope.mjs';
 import { Cluster } from './cluster.mjs';
 import { Configs } from './configs.mjs';
+import { Disks } from './disks.mjs';
 import { Draw } from './draw.mjs';
 import { Images } from './images.mjs';
 import { Documents, Keys } from './keys.mjs';
 import { Labels } from './labels.mjs';
+import { Logins } from './logins.mjs';
 import { Machines } from './machines.mjs';
 import { Names } from './names.mjs';
 import { Outages } from './outages.mjs';
@@ -29,6 +31,7 @@ const QUIET_STEPS = 5;
 /** Steps follow each other without a pause, so that they overlap with the nodes' background work.
  * A round keeps to its rate by pausing between such bursts. */
 const BURST = 10;
+const FAILING_DISKS_CHANCE = 0.5;
 const CHECK_CHANCE = 0.03;
 /** The commands that run on a node as soon as it returns from an outage. */
 const STEPS_AFTER_RETURN = 3;
@@ -71,19 +74,24 @@ class Round {
     images.rollouts = new Rollouts(cluster, images, labels);
     const loads = [[0.8, images, images.replicas], [0.5, images, images.overlays], [0.4, new Names(cluster)],
       [0.5, configs, new Releases(cluster, configs)], [0.3, new Keys(cluster)], [0.3, new Documents(cluster)],
-      [0.7, images, images.rollouts, labels]];
+      [0.7, images, images.rollouts, labels], [0.3, new Logins(cluster)]];
+    const disks = new Disks(this, images);
     const subjectsOf = (list) => [...new Set(list.flatMap(([, ...subjects]) => subjects))];
     // Most faults need a few particular commands in a row. A round therefore omits some subjects and
     // commands, and favours others. The first command of a load creates its content.
-    const isRequired = ({ commands }) => run.required.some((name) => name in commands);
+    const named = [...run.required, ...run.kinds ?? []];
+    const isRequired = ({ commands }) => named.some((name) => name in commands);
     const drawn = subjectsOf(loads.filter(([chance]) => draw.chance(chance)));
     const used = subjectsOf(loads).filter((load) => (drawn.length > 0 ? drawn : [images]).includes(load) || isRequired(load));
     this.subjects = [...subjectsOf(loads), this.space, this.machines];
-    this.commands = [...used, this.space, this.outages, this.machines].flatMap((subject) =>
+    this.commands = [...used, this.space, this.outages, this.machines, disks].flatMap((subject) =>
       Object.entries(subject.commands).map(([name, [weight, action]], i) => ({ name, action,
         isLoad: used.includes(subject),
-        weight: weight * draw.pick((i === 0 && used.includes(subject)) || run.required.includes(name) ? [1] : [0, 1, 1, 3]) })));
-    for (const kind of run.required) assert.ok(this.commands.some(({ name }) => name === kind), `no step is named "${kind}"`);
+        weight: weight * draw.pick((i === 0 && used.includes(subject)) || named.includes(name) ? [1] : [0, 1, 1, 3]) })));
+    for (const kind of named) assert.ok(this.commands.some(({ name }) => name === kind), `no step is named "${kind}"`);
+    if (isRequired(disks) || draw.chance(FAILING_DISKS_CHANCE)) cluster.fileSystem = draw.pick(run.fileSystems);
+    this.commands = this.commands.filter(({ name }) =>
+      (!run.kinds || named.includes(name)) && (cluster.fileSystem || !(name in disks.commands)));
   }
 
   #draw(...path) {
@@ -134,8 +142,8 @@ class Round {
     const preferred = cluster.step % 2 === 1 && cluster.isHealthy ? this.#missing : [];
     for (let attempt = 0; attempt < 100; attempt++) {
       const draw = this.#draw(cluster.step, attempt);
-      const { name, action } = preferred[attempt] ?? draw.weighted(commands);
-      if (!await action(draw)) continue;
+      const { name, action } = preferred[attempt] ?? draw.weighted(commands) ?? {};
+      if (!await action?.(draw)) continue;
       this.#count(name);
       // A later step could otherwise undo the effect of a required one before any check.
       if (preferred[attempt]?.isLoad) await this.check();

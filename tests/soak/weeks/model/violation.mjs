@@ -10,6 +10,9 @@ const INVARIANTS = {
   6: 'A valid command succeeds on a healthy cluster. The client never crashes or hangs.',
   7: 'Replicas, rollouts and labels are as the commands have requested.',
   8: 'A release succeeds only if its hosts have the content, except for tolerated ones. A rollback wins.',
+  9: 'A counted replica and a finished drain survive a power cut. A failing disk gives no wrong bytes, ' +
+    'and a stall is reported.',
+  10: 'All members accept the users and tokens of the cluster, and none accepts a revoked one.',
 };
 
 export class Violation extends Error {
