@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/disk_monitor.h"
 #include "images/catalogue.h"
 #include "server/api/files/files.h"
 #include "server/api/files/summarize.h"
@@ -66,6 +67,11 @@ static void names_run(void *arg)
         if (im != NULL)
             snprintf(n->images[i], sizeof n->images[i], "%s:%s", im->name,
                      im->version);
+    }
+    /* `firn status` needs this list, so the names must not wait for the disk. */
+    if (disk_wait_s() >= DISK_SLOW_S) {
+        job_finish(&n->job, ERR_BUSY);
+        return;
     }
     store_describe_files(n->job.node->store, n->files, n->len, on_described, n);
 }

@@ -33,13 +33,15 @@ test('a voter and a consumer report a stalled disk to their clients and to the m
   const [frozen, hung] = [await FailingDisk.create(t), await FailingDisk.create(t)];
   if (!frozen || !hung) return t.skip('no failing disk can be mounted here');
   const start = (name, disk) => startNode(t, { name, dir: disk && join(disk.dir, 'data'),
-    discovery: ['exchange'], args: ['--store.min_free=1MiB', '--http.threads=1'] });
+    discovery: ['exchange'], args: ['--store.min_free=1MiB', '--http.threads=1', '--http.request_timeout=1h'] });
   const [atlas, birch, voter, consumer, paused] = await Promise.all([
     start('atlas'), start('birch'), start('voter', frozen), start('consumer', hung), start('paused')]);
   await formCluster([atlas, birch, voter]);
   await admit(atlas, consumer, '--consumer');
   await untilVoters([atlas, birch, voter], 3);
   await until('the voter knows the consumer', async () => (await voter.api('GET', '/nodes')).items.length === 4);
+  const { hash } = await atlas.addBytes(randomBytes(100));
+  await voter.fetch({ hash, peers: [atlas.peer] });
 
   const memberList = () => readFileSync(join(voter.dir, 'cluster'), 'utf8');
   const formerList = memberList();
@@ -60,6 +62,7 @@ test('a voter and a consumer report a stalled disk to their clients and to the m
     paused.freeze(false);
     await admit(atlas, paused, '--consumer');
     await until('the voter responds after the member list has changed', async () => /paused/.test(await voter.output(['nodes'])));
+    assert.match(await within(STEP_MS, 'status responds although a transfer is listed', voter.output(['status'])), /is failing/);
   } finally {
     paused.freeze(false);
     await hung.recover();
