@@ -31,7 +31,10 @@ async function assertReportsStall(node) {
 
 test('a voter and a consumer report a stalled disk to their clients and to the members, until it responds', async (t) => {
   const [frozen, hung] = [await FailingDisk.create(t), await FailingDisk.create(t)];
-  if (!frozen || !hung) return t.skip('no failing disk can be mounted here');
+  if (!frozen || !hung) {
+    t.skip('no failing disk can be mounted here');
+    return;
+  }
   const start = (name, disk) => startNode(t, { name, dir: disk && join(disk.dir, 'data'),
     discovery: ['exchange'], args: ['--store.min_free=1MiB', '--http.threads=1', '--http.request_timeout=1h'] });
   const [atlas, birch, voter, consumer, paused] = await Promise.all([
