@@ -21,7 +21,10 @@ const evict = (file) => execFileSync('dd', [`if=${file}`, 'iflag=nocache', 'coun
 
 for (const type of ['ext4', 'xfs']) test(`reads from a failing disk with ${type}`, async (t) => {
   const disk = await FailingDisk.create(t, { type });
-  if (!disk) return t.skip('FUSE or loop devices are not available');
+  if (!disk) {
+    t.skip('FUSE or loop devices are not available');
+    return;
+  }
   const cluster = randomUUID();
   const [peer, host] = await Promise.all([Firnd.start(t, { cluster }),
     startWithNbd(t, { cluster, dir: join(disk.dir, 'data'), args: ['--store.min_free=1MiB'] })]);
