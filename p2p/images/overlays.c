@@ -367,7 +367,8 @@ static void *run_check(void *arg)
 {
     struct overlay_check *check = arg;
 
-    overlay_files_check(check->inotify, check->files, check->len);
+    overlay_files_check(check->inotify, check->files, check->len,
+                        clock_mono_ms());
     release_check(check);
     return NULL;
 }
@@ -412,6 +413,8 @@ static void start_check(struct overlays *o, uint64_t now_ms)
         memcpy(check->ids[i], o->own[i].r.id, OVERLAY_ID_SIZE);
         memcpy(check->files[i].path, o->own[i].r.path, OVERLAY_PATH_SIZE);
         check->files[i].file = o->own[i].file;
+        check->files[i].is_new =
+            clock_wall_ms() - o->own[i].r.registered_ms < OVERLAY_NEW_MS;
     }
     if (pthread_create(&thread, NULL, run_check, check) != 0) {
         atomic_store(&check->owners, 1);
@@ -429,6 +432,10 @@ static void apply_result(struct overlays *o, struct own_overlay *v,
     bool is_visible = f->presence != OVERLAY_HIDDEN;
 
     v->file = f->file;
+    /* The sooner a check ends the doubt after a read, the more deletions are proved. */
+    if (v->file.is_read_recent)
+        o->check_due_ms = min_u64(o->check_due_ms,
+                                  loop_now_ms(o->cfg.loop) + OVERLAY_MOVE_MS);
     if (f->may_have_moved && !v->r.is_ended && !v->r.is_detached)
         o->cfg.may_have_moved(&v->r, o->cfg.arg);
     if (v->is_displaced)
