@@ -123,7 +123,7 @@ struct store;
     X(PACK_NEXT, "SELECT id, bytes, live FROM packs WHERE id > ?1 "            \
                  "ORDER BY id LIMIT 1")                                        \
     X(PACK_EMPTIEST, "SELECT id, bytes, live FROM packs WHERE live < bytes "   \
-                     "ORDER BY live * 100 / bytes LIMIT 1")                    \
+                     "ORDER BY live * 100 / bytes LIMIT ?1")                   \
     X(PACK_ADD, "INSERT INTO packs (id, bytes, live) VALUES (?1, ?2, ?3)")     \
     X(PACK_DELETE, "DELETE FROM packs WHERE id = ?1")                          \
     X(PACK_RELEASE, "UPDATE packs SET live = live - ?2 "                       \

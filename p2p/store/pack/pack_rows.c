@@ -1,16 +1,12 @@
 #include "store/pack/pack_rows.h"
 
+#include "base/ranges.h"
 #include "store/db.h"
 #include "store/pack/pack_file.h"
 #include "store/pack/record.h"
 
-static enum err find_pack_row(struct db *db, sqlite3_stmt *st,
-                              struct pack_row *out)
+static enum err take_pack_row(sqlite3_stmt *st, struct pack_row *out)
 {
-    enum err e = db_find(db, st);
-
-    if (e != ERR_OK)
-        return e;
     *out = (struct pack_row){.id = db_column_u64(st, 0),
                              .bytes = db_column_u64(st, 1),
                              .live = db_column_u64(st, 2)};
@@ -21,9 +17,11 @@ static enum err find_pack_row(struct db *db, sqlite3_stmt *st,
 enum err pack_row_next(struct db *db, uint64_t after, struct pack_row *out)
 {
     sqlite3_stmt *st = db_stmt(db, DB_PACK_NEXT);
+    enum err e;
 
     db_bind_u64(st, 1, after);
-    return find_pack_row(db, st, out);
+    e = db_find(db, st);
+    return e == ERR_OK ? take_pack_row(st, out) : e;
 }
 
 enum err pack_row_get(struct db *db, uint64_t id, struct pack_row *out)
@@ -33,9 +31,17 @@ enum err pack_row_get(struct db *db, uint64_t id, struct pack_row *out)
     return e == ERR_OK && out->id != id ? ERR_NOT_FOUND : e;
 }
 
-enum err pack_row_emptiest(struct db *db, struct pack_row *out)
+enum err pack_row_emptiest(struct db *db, const struct ranges *skipped,
+                           struct pack_row *out)
 {
-    return find_pack_row(db, db_stmt(db, DB_PACK_EMPTIEST), out);
+    sqlite3_stmt *st = db_stmt(db, DB_PACK_EMPTIEST);
+    enum err e;
+
+    db_bind_u64(st, 1, ranges_count(skipped) + 1);
+    do
+        e = db_find(db, st);
+    while (e == ERR_OK && ranges_has(skipped, db_column_u64(st, 0)));
+    return e == ERR_OK ? take_pack_row(st, out) : e;
 }
 
 enum err pack_row_add(struct db *db, const struct pack_row *row)

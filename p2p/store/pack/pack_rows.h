@@ -12,6 +12,7 @@
 #include "crypto/hash.h"
 
 struct db;
+struct ranges;
 
 struct pack_row {
     uint64_t id;
@@ -29,8 +30,11 @@ ERR_RESULT enum err pack_row_delete(struct db *db, uint64_t id);
 ERR_RESULT enum err pack_row_next(struct db *db, uint64_t after,
                                   struct pack_row *out);
 
-/* The pack with the largest share of dead bytes. ERR_NOT_FOUND: no pack has any. */
-ERR_RESULT enum err pack_row_emptiest(struct db *db, struct pack_row *out);
+/* The pack with the largest share of dead bytes, except for the ids in `skipped`.
+ * ERR_NOT_FOUND: no such pack has any. */
+ERR_RESULT enum err pack_row_emptiest(struct db *db,
+                                      const struct ranges *skipped,
+                                      struct pack_row *out);
 
 /* The record of a blob of `size` bytes has become dead. */
 ERR_RESULT enum err pack_row_release(struct db *db, int64_t location,

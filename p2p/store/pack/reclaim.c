@@ -16,6 +16,7 @@
 #include "base/array.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/ranges.h"
 #include "store/cache.h"
 #include "store/doc_refs.h"
 #include "store/pack/pack_file.h"
@@ -51,6 +52,9 @@ struct reclaim {
     bool is_salvage;             /* this round has a pack of `salvage` */
     bool is_paused;              /* after a failure, until the timer runs */
     enum err last_err; /* of the round before; it is not logged twice */
+    struct ranges
+        skipped; /* ids of packs with damage; constant during a round */
+    struct timer *skip_timer; /* empties `skipped` */
     uint64_t *salvage;
     size_t salvage_len, salvage_cap;
 };
@@ -81,18 +85,26 @@ static void pause_reclaim(struct reclaim *r)
     timer_start(r->timer, RETRY_MS);
 }
 
-/* A round that made no progress would be repeated endlessly without the pause. The row of
- * a damaged blob, for example, still refers to the pack for a moment. */
+/* The row of a damaged blob still refers to the pack: for a moment, or as long as its record is
+ * unreadable. Returns false if the pack would be chosen again. */
+static bool skip_pack(struct reclaim *r)
+{
+    timer_start(r->skip_timer, RETRY_MS);
+    return ranges_add(&r->skipped, r->round->id, r->round->id + 1) == ERR_OK;
+}
+
+/* A round that made no progress would be repeated endlessly without the pause. */
 static void end_round(struct job *j)
 {
     struct reclaim *r = to_reclaim(j);
     struct store *s = j->store;
     bool is_idle = j->err == ERR_NOT_FOUND && !r->is_salvage;
     bool has_failed = j->err != ERR_OK && j->err != ERR_NOT_FOUND;
-    bool is_stuck = (r->round->has_damage && !r->is_salvage) ||
-                    (is_idle && r->takes_any && dead_bytes(s) > 0);
+    bool is_stuck = is_idle && r->takes_any && dead_bytes(s) > 0;
     bool has_moved = j->err == ERR_OK && r->round->len > 0;
 
+    if (r->round->has_damage && !r->is_salvage)
+        is_stuck = !skip_pack(r);
     if (has_failed && j->err != r->last_err && !atomic_load(&s->is_closing))
         log_warn(LOG_STORE, "cannot reclaim the space of deleted blobs: %s",
                  err_text(j->err));
@@ -255,7 +267,7 @@ static enum err choose_pack(struct job *j, struct db *db)
     struct pack_row row;
 
     if (!r->is_salvage) {
-        enum err e = pack_row_emptiest(db, &row);
+        enum err e = pack_row_emptiest(db, &r->skipped, &row);
 
         if (e != ERR_OK)
             return e;
@@ -299,6 +311,19 @@ static void on_timer(struct timer *t, void *arg)
         start_round(r);
 }
 
+static void on_skip_timer(struct timer *t, void *arg)
+{
+    struct reclaim *r = arg;
+
+    if (r->round != NULL) {
+        timer_start(t, DELAY_MS);
+        return;
+    }
+    ranges_clear(&r->skipped);
+    if (!timer_is_active(r->timer))
+        timer_start(r->timer, 0);
+}
+
 static void on_wake(struct letter *l)
 {
     struct reclaim *r = LIST_ENTRY(l, struct reclaim, wake);
@@ -339,18 +364,22 @@ bool reclaim_make_room(struct store *s)
 enum err reclaim_new(struct store *s)
 {
     struct reclaim *r = calloc(1, sizeof *r);
+    enum err e;
 
     if (r == NULL)
         return ERR_NOMEM;
     s->reclaim = r;
     r->store = s;
     r->wake.open = on_wake;
-    return timer_new(s->loop, on_timer, r, &r->timer);
+    e = timer_new(s->loop, on_timer, r, &r->timer);
+    return e == ERR_OK ? timer_new(s->loop, on_skip_timer, r, &r->skip_timer)
+                       : e;
 }
 
 void reclaim_stop(struct store *s)
 {
     timer_stop(s->reclaim->timer);
+    timer_stop(s->reclaim->skip_timer);
 }
 
 void reclaim_free(struct store *s)
@@ -358,6 +387,8 @@ void reclaim_free(struct store *s)
     if (s->reclaim == NULL)
         return;
     timer_free(s->reclaim->timer);
+    timer_free(s->reclaim->skip_timer);
+    ranges_clear(&s->reclaim->skipped);
     free(s->reclaim->salvage);
     free(s->reclaim);
     s->reclaim = NULL;
