@@ -17,13 +17,14 @@ include(cmake/folder.cmake)
 # Level by level, as in docs/architecture.md: an arrow goes only downward.
 firn_folder(p2p/base PkgConfig::uv Threads::Threads)
 firn_folder(p2p/formats firn_base)
-firn_folder(p2p/crypto firn_base PkgConfig::sodium Decaf::decaf PkgConfig::gnutls)
+firn_folder(p2p/crypto firn_base PkgConfig::sodium Decaf::decaf PkgConfig::gnutls
+  PkgConfig::xxhash)
 set(zero_table ${PROJECT_SOURCE_DIR}/p2p/crypto/zero_table.bin)
 set_source_files_properties(p2p/crypto/zero_table.c PROPERTIES
   COMPILE_DEFINITIONS ZERO_TABLE_PATH="${zero_table}" OBJECT_DEPENDS ${zero_table})
 firn_folder(p2p/limits firn_crypto)
 firn_folder(p2p/trust firn_crypto)
-firn_folder(p2p/store firn_crypto PkgConfig::sqlite PkgConfig::xxhash)
+firn_folder(p2p/store firn_crypto PkgConfig::sqlite)
 firn_folder(p2p/quic firn_crypto PkgConfig::uv PkgConfig::ngtcp2 PkgConfig::gnutls
   IpsecMb::ipsec_mb)
 firn_folder(p2p/dht firn_crypto)

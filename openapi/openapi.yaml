@@ -623,6 +623,7 @@ paths:
         | `Z` | The range is zeros. With length 0, the record only keeps the connection alive. |
         | `S` | Identifies the node's file. The offset is its inode. The payload is its device (8 bytes) and the path of the node's Unix socket. |
         | `C` | The range is verified; copy it from that file. |
+        | `K` | Precedes each `C` if the media type has `checksums=1`. The offset is the checksum that the copy must have, and the length is 0. Starting from 0, for each 4,096 bytes of the range, multiply by 0x9e3779b97f4a7c15 and add the low 32 bits of their XXH3-64, modulo 2^64. After a mismatch, repeat the request without `local=1`. |
 
         The records ascend, unless the media type has the parameter `unordered=1`. With that
         parameter, a blob is sent in the order in which the node fetches it. `S` and `C` appear

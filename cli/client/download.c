@@ -20,7 +20,7 @@
 #define ARRIVAL_POLL_MS 10
 #define RETRIES_MAX 3 /* of aborted responses, without progress */
 
-/* The node's file was not accessible, so later requests of this process do not ask for it. */
+/* The node's file was inaccessible or damaged, so later requests of this process do not ask for it. */
 static atomic_bool avoids_source;
 
 /* The state of a download across its requests. */
@@ -55,6 +55,8 @@ struct download_attempt {
     off_t origin;
     int source;                  /* the node's file, or -1 */
     struct timespec source_time; /* of its latest change, when it was opened */
+    bool has_checksum;           /* nodes up to 0.5.0 send none */
+    uint64_t checksum;           /* of the next range to copy */
 };
 
 /* ---- writing ---- */
@@ -158,13 +160,16 @@ static enum err open_source(struct download_attempt *r,
 static enum err copy_range(struct download_attempt *r,
                            const struct sparse_record *rec)
 {
+    uint64_t checksum;
+
     if (r->source < 0)
         return ERR_PROTO;
     /* One piece of the response can describe gigabytes. */
     if (is_stopped(r->d))
         return ERR_CANCELLED;
-    if (bulk_copy(&r->bulk, r->source, rec->offset, rec->offset + rec->len) !=
-        ERR_OK)
+    if (bulk_copy(&r->bulk, r->source, rec->offset, rec->offset + rec->len,
+                  &checksum) != ERR_OK ||
+        (r->has_checksum && checksum != r->checksum))
         return fail_source(r);
     return ERR_OK;
 }
@@ -251,6 +256,11 @@ static enum err on_record(const struct sparse_record *rec, void *arg)
         return r->has_begun ? ERR_PROTO : begin(r, rec->offset, rec->len);
     if (rec->kind == SPARSE_SOURCE)
         return open_source(r, rec);
+    if (rec->kind == SPARSE_CHECKSUM) {
+        r->has_checksum = true;
+        r->checksum = rec->offset;
+        return ERR_OK;
+    }
     return rec->len == 0 ? on_heartbeat(r) : write_range(r, rec);
 }
 
@@ -318,9 +328,9 @@ void blob_origin_path(struct path *p, const struct blob_origin *origin,
 static const char *choose_type(const struct download_attempt *r)
 {
     if (r->asks_for_source && r->d->is_urgent)
-        return SPARSE_TYPE "; unordered=1; local=1; urgent=1, */*";
+        return SPARSE_TYPE "; unordered=1; local=1; checksums=1; urgent=1, */*";
     if (r->asks_for_source)
-        return SPARSE_TYPE "; unordered=1; local=1, */*";
+        return SPARSE_TYPE "; unordered=1; local=1; checksums=1, */*";
     if (r->d->is_new_file)
         return SPARSE_TYPE "; unordered=1, */*";
     return r->origin >= 0 ? SPARSE_TYPE ", */*" : "*/*";

@@ -1,22 +1,22 @@
 #include "cli/util/bulk_write.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/mman.h>
-#include <sys/sendfile.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/holes.h"
 #include "base/io.h"
+#include "base/minmax.h"
+#include "crypto/checksum.h"
 
 #define BULK_MIN (UINT64_C(16) << 20) /* a smaller file uses the page cache */
 #define DIRECT_MIN ((size_t)1 << 20)  /* a direct write waits for the disk */
 #define RUN_SIZE ((size_t)4 << 20)
+#define READ_SIZE ((size_t)256 << 10) /* stays in the processor's cache */
 #define WRITE_BACK (UINT64_C(16) << 20)
 
 static void start_write_back(struct bulk_writer *w, uint64_t len)
@@ -123,65 +123,55 @@ static bool clone_range(struct bulk_writer *w, int from, uint64_t begin,
     return !w->cannot_clone;
 }
 
-/* The disk reads the pages of `from` itself. Only the kernel touches the mapping, so a
- * truncated file causes an error instead of SIGBUS. Returns the bytes written. */
-static size_t copy_direct(struct bulk_writer *w, int from, uint64_t offset,
-                          size_t len)
+/* A clone has the blocks of the device, whatever the page cache shows for the original. The
+ * writer's descriptor may be write-only. */
+static bool read_clone(struct bulk_writer *w, uint64_t offset, size_t len)
 {
-    void *map = mmap(NULL, len, PROT_READ, MAP_SHARED | MAP_POPULATE, from,
-                     (off_t)offset);
-    size_t done;
+    size_t padded = (len + HOLES_BLOCK - 1) / HOLES_BLOCK * HOLES_BLOCK;
+    char path[32];
+    bool is_read;
+    int fd;
 
-    if (map == MAP_FAILED)
-        return 0;
-    done = write_direct(w, map, len, offset);
-    munmap(map, len);
-    return done;
+    snprintf(path, sizeof path, "/proc/self/fd/%d", w->fd);
+    fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    is_read = pread(fd, w->run, padded, (off_t)offset) >= (ssize_t)len;
+    close(fd);
+    return is_read;
 }
 
-/* Unlike copy_file_range(), sendfile() works between any two file systems. */
-static enum err copy_cached(struct bulk_writer *w, int from, uint64_t offset,
-                            size_t len)
+static enum err copy_run(struct bulk_writer *w, int from, uint64_t offset,
+                         size_t len, uint64_t *checksum)
 {
-    off_t in = (off_t)offset;
-
-    if (lseek(w->fd, in, SEEK_SET) < 0)
-        return err_from_errno(errno);
-    for (size_t left = len; left > 0;) {
-        ssize_t n = sendfile(w->fd, from, &in, left);
-
-        if (n <= 0)
-            return n == 0 ? ERR_TRUNCATED : err_from_errno(errno);
-        left -= (size_t)n;
+    if (clone_range(w, from, offset, offset + len)) {
+        if (!read_clone(w, offset, len))
+            return ERR_TRUNCATED;
+        *checksum = checksum_append_bytes(*checksum, w->run, len);
+        return ERR_OK;
     }
-    start_write_back(w, len);
-    return ERR_OK;
+    for (size_t at = 0; at < len; at += READ_SIZE) {
+        size_t n = min_u64(len - at, READ_SIZE);
+
+        if (pread(from, w->run + at, n, (off_t)(offset + at)) != (ssize_t)n)
+            return ERR_TRUNCATED;
+        *checksum = checksum_append_bytes(*checksum, w->run + at, n);
+    }
+    w->run_at = offset;
+    w->run_len = len;
+    return bulk_finish(w);
 }
 
 enum err bulk_copy(struct bulk_writer *w, int from, uint64_t begin,
-                   uint64_t end)
+                   uint64_t end, uint64_t *checksum)
 {
-    struct range data = {0};
-    struct stat st;
-    enum err e = ERR_OK;
+    enum err e;
 
-    if (begin == end || clone_range(w, from, begin, end))
-        return ERR_OK;
-    while (e == ERR_OK && (data.begin < data.end ||
-                           holes_next_data(from, begin, end, &data))) {
-        size_t len = data.end - data.begin < RUN_SIZE
-                         ? (size_t)(data.end - data.begin)
-                         : RUN_SIZE;
-        size_t done = is_direct(w, data.begin, len)
-                          ? copy_direct(w, from, data.begin, len)
-                          : 0;
-
-        e = copy_cached(w, from, data.begin + done, len - done);
-        data.begin += len;
-        begin = data.begin;
-    }
-    /* The lost end of a truncated file looks like a hole. */
-    if (e == ERR_OK && (fstat(from, &st) != 0 || (uint64_t)st.st_size < end))
-        return ERR_TRUNCATED;
+    if (w->run == NULL)
+        w->run = aligned_alloc(HOLES_BLOCK, RUN_SIZE);
+    e = w->run != NULL ? bulk_finish(w) : ERR_NOMEM;
+    *checksum = 0;
+    for (uint64_t at = begin; at < end && e == ERR_OK; at += RUN_SIZE)
+        e = copy_run(w, from, at, min_u64(end - at, RUN_SIZE), checksum);
     return e;
 }

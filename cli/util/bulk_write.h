@@ -32,10 +32,11 @@ struct bulk_writer {
 ERR_RESULT enum err bulk_write(struct bulk_writer *w, const void *bytes,
                                size_t len, uint64_t offset);
 
-/* Clone or copy [begin, end) of the regular file `from` to the same offset.
- *   ERR_TRUNCATED  `from` is shorter; errno is not set */
+/* Clone or copy [begin, end) of the regular file `from` to the same offset. `*checksum` is that of
+ * the bytes that the new file has received (crypto/checksum.h).
+ *   ERR_TRUNCATED  `from` is shorter or unreadable; errno is not set */
 ERR_RESULT enum err bulk_copy(struct bulk_writer *w, int from, uint64_t begin,
-                              uint64_t end);
+                              uint64_t end, uint64_t *checksum);
 
 /* Write what is still in memory. The caller sets the length of the file and flushes it. */
 ERR_RESULT enum err bulk_finish(struct bulk_writer *w);

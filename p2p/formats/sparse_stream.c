@@ -68,6 +68,8 @@ static bool is_valid(const struct sparse_record *r)
         return r->offset <= INT64_MAX && r->len <= INT64_MAX - r->offset;
     case SPARSE_BEGIN:
         return r->offset <= INT64_MAX;
+    case SPARSE_CHECKSUM:
+        return r->len == 0;
     case SPARSE_SOURCE:
         return r->len <= SPARSE_SOURCE_MAX;
     }

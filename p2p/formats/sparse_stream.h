@@ -37,6 +37,8 @@ enum sparse_kind {
     SPARSE_SOURCE = 'S',
     /* The bytes are at the same offset in that file, or in the base of a patch. */
     SPARSE_COPY = 'C',
+    /* `offset` is the checksum (crypto/checksum.h) of the range of the next COPY; `len` is 0. */
+    SPARSE_CHECKSUM = 'K',
 };
 
 struct sparse_record {

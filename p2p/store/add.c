@@ -20,6 +20,7 @@
 #include "store/cache.h"
 #include "store/doc_refs.h"
 #include "store/list.h"
+#include "store/read/checksums.h"
 #include "store/sparse/add_copy.h"
 #include "store/sparse/values.h"
 #include "store/staging.h"
@@ -77,9 +78,10 @@ struct store_add {
     uint64_t data_end;  /* of the last run that was not all zeros */
     bool cannot_clone;
     bool has_copies; /* some groups were not hashed; see sparse/add_copy.h */
-    struct values values;          /* its size is the offset of `buf` */
-    int data_fd, tree_fd;          /* of the files in blobs/tmp/; -1 */
-    char data_name[ADD_NAME_SIZE]; /* "": none there, or no longer */
+    struct checksum_list checksums; /* spare the first reader a verification */
+    struct values values;           /* its size is the offset of `buf` */
+    int data_fd, tree_fd;           /* of the files in blobs/tmp/; -1 */
+    char data_name[ADD_NAME_SIZE];  /* "": none there, or no longer */
     char tree_name[ADD_NAME_SIZE];
     char *staged;     /* the path of `data_fd` for a staged add; else NULL */
     bool is_unhashed; /* `values` has only a size */
@@ -182,6 +184,7 @@ static void add_drop(struct store_add *a)
     drop_file(a, &a->data_fd, a->data_name);
     drop_file(a, &a->tree_fd, a->tree_name);
     values_clear(&a->values);
+    free(a->checksums.at);
     free(a->staged);
     free(a);
 }
@@ -286,6 +289,8 @@ static enum err begin_run(struct store_add *a, const void *bytes, size_t len,
     out->write = (struct file_write){0};
     if (out->data == 0)
         return e;
+    if (!a->is_unhashed)
+        checksum_list_add(&a->checksums, offset, bytes, len);
     out->write = (struct file_write){
         .fd = a->data_fd,
         .bytes = bytes,
@@ -552,10 +557,11 @@ enum err store_add_read(struct store_add *a, int fd, uint64_t offset,
     return a->failed;
 }
 
-static enum err take_groups(struct store_add *a, int fd,
+static enum err take_groups(struct store_add *a, struct blob *base,
                             const struct hash *values, size_t n)
 {
     uint64_t begin = a->values.size + a->len, end = begin + n * TREE_GROUP;
+    int fd = blob_fd(base);
     uint64_t data = holes_data_bytes(fd, begin, end);
     enum err e = a->len > 0 ? write_buffer(a) : open_data(a);
 
@@ -570,6 +576,9 @@ static enum err take_groups(struct store_add *a, int fd,
         (void)holes_punch(a->data_fd, a->data_end, begin);
     e = blob_copy_range(fd, a->data_fd, begin, end);
     store_note_write(a->store, e, false);
+    if (e == ERR_OK)
+        e = add_check_copy(base, a->data_fd, begin / TREE_GROUP,
+                           end / TREE_GROUP);
     if (e != ERR_OK)
         return e;
     if (a->written % WRITE_BACK + data >= WRITE_BACK)
@@ -580,12 +589,12 @@ static enum err take_groups(struct store_add *a, int fd,
     return values_reuse(&a->values, values, n);
 }
 
-enum err add_known_groups(struct store_add *a, int fd,
+enum err add_known_groups(struct store_add *a, struct blob *base,
                           const struct hash *values, size_t n)
 {
     assert(a->size > 0 && a->size % TREE_GROUP == 0 && a->staged == NULL);
     if (grow_size(a, n * TREE_GROUP, STORE_SPARSE_MAX) == ERR_OK)
-        a->failed = take_groups(a, fd, values, n);
+        a->failed = take_groups(a, base, values, n);
     return a->failed;
 }
 
@@ -693,8 +702,10 @@ static enum err rehash_some(struct store_add *a, uint8_t buf[static RUN])
         }
         len = a->size - v->size < RUN ? (size_t)(a->size - v->size) : RUN;
         e = read_back(a, buf, len, v->size);
-        if (e == ERR_OK)
-            e = values_feed(v, buf, len);
+        if (e != ERR_OK)
+            return e;
+        checksum_list_add(&a->checksums, v->size, buf, len);
+        e = values_feed(v, buf, len);
     }
     return e;
 }
@@ -960,6 +971,7 @@ static enum err publish_files(struct job *j)
         if (a->has_copies) /* no other thread has the handle yet */
             ranges_clear(&a->blob->checked);
         blob_note_zeros(a->blob, &a->values.zeros);
+        checksum_list_save(&a->checksums, a->blob);
         a->added.allocated = blob_allocated_bytes(a->blob);
     }
     /* No row names these files: if this fails the sweep removes them. */

@@ -8,6 +8,7 @@
 #include "base/device.h"
 #include "base/holes.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "base/pages.h"
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
@@ -176,10 +177,10 @@ static enum err scan_files(struct blob *b, const struct blob *bytes,
     return e;
 }
 
-static enum err scan_by(struct blob *b, struct blob *bytes, uint64_t first,
-                        uint64_t n, struct ranges *valid)
+enum err blob_scan(struct blob *b, uint64_t first, uint64_t n,
+                   struct ranges *valid)
 {
-    struct bao_source source = {.read = read_file, .arg = bytes};
+    struct bao_source source = {.read = read_file, .arg = b};
 
     pthread_mutex_lock(&b->lock);
     source.size = b->size;
@@ -188,13 +189,7 @@ static enum err scan_by(struct blob *b, struct blob *bytes, uint64_t first,
     pthread_mutex_unlock(&b->lock);
     if (source.outboard == NULL)
         return scan_small(b, valid);
-    return scan_files(b, bytes, &source, first, n, valid);
-}
-
-enum err blob_scan(struct blob *b, uint64_t first, uint64_t n,
-                   struct ranges *valid)
-{
-    return scan_by(b, b, first, n, valid);
+    return scan_files(b, b, &source, first, n, valid);
 }
 
 void blob_evict(struct blob *b, enum file_kind kind)
@@ -250,12 +245,6 @@ enum err blob_scan_device(struct blob *b, uint64_t first, uint64_t n,
     device_close(&r);
     /* A deleted file is reachable only through the handle. */
     return e == ERR_NOT_FOUND ? blob_scan(b, first, n, valid) : e;
-}
-
-enum err blob_scan_other(struct blob *b, struct blob *other, uint64_t first,
-                         uint64_t n, struct ranges *valid)
-{
-    return scan_by(b, other, first, n, valid);
 }
 
 void blob_settle(struct blob *b, struct ranges *valid)
@@ -353,6 +342,7 @@ static enum err note_checked(struct blob *b, const struct snapshot *was,
 /* A scan that computes the checksums of the copies that it hashes. */
 struct summing_scan {
     struct blob *blob;
+    struct blob *bytes; /* whose file is read */
     uint64_t first;
     bool is_read[PIECE]; /* a hole is not read */
     struct group_checksums sums[PIECE];
@@ -363,7 +353,7 @@ static enum err read_and_sum(void *arg, uint64_t offset, uint8_t *out,
 {
     struct summing_scan *s = arg;
     uint64_t i = offset / TREE_GROUP - s->first;
-    enum err e = read_file(s->blob, offset, out, len);
+    enum err e = read_file(s->bytes, offset, out, len);
 
     s->is_read[i] = true;
     s->sums[i] = checksums_compute(out, len);
@@ -374,7 +364,7 @@ static enum err read_and_sum(void *arg, uint64_t offset, uint8_t *out,
 static void save_checksums(struct summing_scan *s, uint64_t size,
                            struct range valid)
 {
-    for (uint64_t group = valid.begin; group < valid.end;) {
+    for (uint64_t group = max_u64(valid.begin, s->first); group < valid.end;) {
         bool is_zero;
         uint64_t end = blob_find_run(s->blob, group, &is_zero);
         uint64_t i = group - s->first;
@@ -390,10 +380,10 @@ static void save_checksums(struct summing_scan *s, uint64_t size,
     }
 }
 
-static enum err scan_and_sum(struct blob *b, uint64_t first, uint64_t n,
-                             struct ranges *valid)
+static enum err scan_and_sum(struct blob *b, struct blob *bytes, uint64_t first,
+                             uint64_t n, struct ranges *valid)
 {
-    struct summing_scan s = {.blob = b, .first = first};
+    struct summing_scan s = {.blob = b, .bytes = bytes, .first = first};
     struct bao_source source = {.read = read_and_sum, .arg = &s};
     enum err e = ERR_OK;
 
@@ -410,9 +400,20 @@ static enum err scan_and_sum(struct blob *b, uint64_t first, uint64_t n,
     if (source.outboard == NULL)
         return scan_small(b, valid);
     if (e == ERR_OK)
-        e = scan_files(b, b, &source, first, n, valid);
+        e = scan_files(b, bytes, &source, first, n, valid);
     for (size_t i = 0; i < valid->len; i++)
         save_checksums(&s, source.size, valid->at[i]);
+    return e;
+}
+
+enum err blob_scan_other(struct blob *b, struct blob *other, uint64_t first,
+                         uint64_t n, struct ranges *valid)
+{
+    enum err e = ERR_OK;
+
+    for (uint64_t done = 0; done < n && e == ERR_OK; done += PIECE)
+        e = scan_and_sum(b, other, first + done, min_u64(n - done, PIECE),
+                         valid);
     return e;
 }
 
@@ -428,7 +429,7 @@ static enum err check_held(struct blob *b, uint64_t first, uint64_t n,
     if (e == ERR_OK)
         e = ranges_clip(before, first, first + n);
     if (e == ERR_OK)
-        e = scan_and_sum(b, first, n, valid);
+        e = scan_and_sum(b, b, first, n, valid);
     if (e == ERR_OK)
         e = blob_compare(b, before, valid, &bad_bytes);
     if (e == ERR_OK && bad_bytes > 0)

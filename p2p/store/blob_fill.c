@@ -6,6 +6,7 @@
 
 #include "base/holes.h"
 #include "base/io.h"
+#include "base/minmax.h"
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
 #include "crypto/zeros.h"
@@ -592,22 +593,36 @@ static enum err copy_run(struct blob *b, const struct blob *from, uint64_t *at,
     return e;
 }
 
+/* The kernel may have copied other bytes than those that were verified. */
+static enum err hold_copies(struct blob *b, const struct range *groups,
+                            uint64_t *copied)
+{
+    struct ranges valid = {0};
+    enum err e =
+        checksums_match_file(b, blob_fd(b), groups->begin, groups->end)
+            ? ranges_add(&valid, groups->begin, groups->end)
+            : blob_scan(b, groups->begin, groups->end - groups->begin, &valid);
+
+    for (size_t i = 0; i < valid.len && e == ERR_OK; i++) {
+        const struct range *r = &valid.at[i];
+
+        e = blob_mark_held(b, r->begin, r->end);
+        if (e == ERR_OK)
+            *copied +=
+                min_u64(r->end * TREE_GROUP, b->size) - r->begin * TREE_GROUP;
+    }
+    ranges_clear(&valid);
+    return e;
+}
+
 static enum err copy_groups(struct blob *b, const struct blob *from,
                             const struct range *groups, uint64_t *copied)
 {
-    uint64_t begin = groups->begin * TREE_GROUP;
-    uint64_t end = groups->end * TREE_GROUP;
     enum err e = ERR_OK;
 
-    if (end > b->size)
-        end = b->size;
     for (uint64_t at = groups->begin; at < groups->end && e == ERR_OK;)
         e = copy_run(b, from, &at, groups->end);
-    if (e == ERR_OK)
-        e = blob_mark_held(b, groups->begin, groups->end);
-    if (e == ERR_OK)
-        *copied += end - begin;
-    return e;
+    return e == ERR_OK ? hold_copies(b, groups, copied) : e;
 }
 
 enum err blob_copy_groups(struct blob *b, struct blob *from, uint64_t begin,

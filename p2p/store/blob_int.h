@@ -264,7 +264,8 @@ ERR_RESULT enum err blob_scan_device(struct blob *b, uint64_t first, uint64_t n,
 /* Drop a file from the handle's map and from the page cache. Any thread but the loop. */
 void blob_evict(struct blob *b, enum file_kind kind);
 
-/* blob_scan() for the bytes that the file of another blob has at these places. */
+/* blob_scan() for the bytes that the file of another blob has at these places. It saves the
+ * checksums of the valid groups for `b`. */
 ERR_RESULT enum err blob_scan_other(struct blob *b, struct blob *other,
                                     uint64_t first, uint64_t n,
                                     struct ranges *valid);

@@ -99,7 +99,7 @@ FOREIGN = [
     ("zlib.h", r"p2p/unpack/"),
     ("lzma.h", r"p2p/unpack/"),
     ("bzlib.h", r"p2p/unpack/"),
-    ("xxhash.h", r"p2p/(blobs|store/read)/"),
+    ("xxhash.h", r"p2p/(blobs|crypto)/"),
     ("avahi-", r"p2p/discovery/"),
     ("ares", r"p2p/discovery/"),
     ("yaml.h", r"server/config"),

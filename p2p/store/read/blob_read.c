@@ -7,9 +7,8 @@
 #include "store/read/checksums.h"
 
 #define READ_STEP                                                              \
-    ((size_t)1 << 20)    /* bytes; verified together after a mismatch */
-#define CHECKS_MAX 4     /* for one step */
-#define RECHECK_GROUPS 4 /* compared at once, on the stack */
+    ((size_t)1 << 20) /* bytes; verified together after a mismatch */
+#define CHECKS_MAX 4  /* for one step */
 
 static bool read_blocks(struct blob *b, uint64_t at, uint8_t *out, size_t len)
 {
@@ -99,24 +98,12 @@ bool blob_has_checksum(struct blob *b, uint64_t group)
 
 enum err blob_recheck(struct blob *b, uint64_t begin, uint64_t end)
 {
-    uint8_t bytes[RECHECK_GROUPS * TREE_GROUP];
-    uint64_t size = blob_size(b, NULL);
+    int fd = blob_fd(b);
 
-    if (!blob_is_checked(b, begin, end))
-        return blob_check(b, begin, end);
-    while (begin < end && blob_fd(b) >= 0) {
-        bool is_zero;
-        uint64_t to = min_u64(blob_find_run(b, begin, &is_zero), end);
-        uint64_t at = begin * TREE_GROUP;
-
-        if (!is_zero) {
-            to = min_u64(to, begin + RECHECK_GROUPS);
-            if (!read_blocks(b, at, bytes, min_u64(to * TREE_GROUP, size) - at))
-                return blob_check(b, begin, end);
-        }
-        begin = to;
-    }
-    return ERR_OK;
+    if (blob_is_checked(b, begin, end) &&
+        (fd < 0 || checksums_match_file(b, fd, begin, end)))
+        return ERR_OK;
+    return blob_check(b, begin, end);
 }
 
 bool blob_was_reloaded(const struct blob *b)

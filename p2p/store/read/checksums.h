@@ -14,9 +14,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "crypto/checksum.h"
 #include "crypto/tree.h"
 
-#define CHECKSUM_BLOCK 4096u
 #define CHECKSUMS_PER_GROUP (TREE_GROUP / CHECKSUM_BLOCK)
 
 struct blob;
@@ -39,3 +39,23 @@ bool checksums_exist(struct blob *b, uint64_t begin, uint64_t end);
  * blob's last one is short. */
 bool checksums_match(struct blob *b, uint64_t at, const uint8_t *bytes,
                      size_t len);
+
+/* Does the file `fd` have the verified bytes of the groups [begin, end) at their offsets? Known
+ * zeros are skipped. False after a read error. Not for the loop. */
+bool checksums_match_file(struct blob *b, int fd, uint64_t begin, uint64_t end);
+
+/* The checksum of the groups [begin, end) as one range, without reading them. It is wrong unless
+ * each group is in the table or is known to be zeros. */
+uint64_t checksums_combine(struct blob *b, uint64_t begin, uint64_t end);
+
+/* The checksums of content that has no handle yet. It starts zeroed; its owner frees `at`. */
+struct checksum_list {
+    struct listed_checksums *at;
+    size_t len, cap;
+};
+
+/* Add the groups that were hashed from `bytes`; `offset` is that of a group. Groups are omitted
+ * after the first 4 GiB, or if memory runs out. */
+void checksum_list_add(struct checksum_list *list, uint64_t offset,
+                       const uint8_t *bytes, size_t len);
+void checksum_list_save(const struct checksum_list *list, struct blob *b);

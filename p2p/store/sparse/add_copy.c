@@ -2,11 +2,13 @@
 
 #include <assert.h>
 
+#include "base/io.h"
 #include "base/minmax.h"
 #include "crypto/outboard.h"
 #include "store/blob.h"
 #include "store/blob_int.h"
 #include "store/read/blob_read.h"
+#include "store/read/checksums.h"
 #include "store/store.h"
 
 #define RUN_GROUPS 512 /* copied at once: 8 MiB */
@@ -57,6 +59,21 @@ static enum err copy_bytes(struct store_add *a, struct blob *base,
     return e == ERR_OK ? store_add_write(a, bytes, len) : e;
 }
 
+enum err add_check_copy(struct blob *base, int fd, uint64_t begin, uint64_t end)
+{
+    uint8_t bytes[TREE_GROUP];
+    enum err e = ERR_OK;
+
+    if (checksums_match_file(base, fd, begin, end))
+        return ERR_OK;
+    for (uint64_t group = begin; group < end && e == ERR_OK; group++) {
+        e = blob_read(base, group * TREE_GROUP, bytes, sizeof bytes);
+        if (e == ERR_OK && !checksums_match_file(base, fd, group, group + 1))
+            e = io_write_at(fd, bytes, sizeof bytes, group * TREE_GROUP);
+    }
+    return e;
+}
+
 /* Copy the first run of zeros or of data in the groups [begin, end). `*len` is its bytes. */
 static enum err copy_run(struct store_add *a, struct blob *base, uint64_t begin,
                          uint64_t end, uint64_t *len)
@@ -72,7 +89,7 @@ static enum err copy_run(struct store_add *a, struct blob *base, uint64_t begin,
         return store_add_zeros(a, *len);
     if (!find_values(base, begin, end, values))
         return report_damage(base, begin, end);
-    return add_known_groups(a, blob_fd(base), values, (size_t)(end - begin));
+    return add_known_groups(a, base, values, (size_t)(end - begin));
 }
 
 static enum err check_base(struct blob *base, uint64_t begin, uint64_t end)

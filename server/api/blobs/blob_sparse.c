@@ -25,6 +25,7 @@
 #include "server/http/reply.h"
 #include "server/http/server.h"
 #include "store/read/blob_read.h"
+#include "store/read/checksums.h"
 #include "store/store.h"
 
 #define COPY_TIMEOUT_S 86400u
@@ -116,8 +117,9 @@ struct sparse_reader {
     struct blob *blob; /* NULL: not open yet */
     struct reading *reading;
     bool may_wait;
-    bool uses_source; /* COPY replaces DATA */
-    bool is_urgent;   /* see blob_postpone_flush() */
+    bool uses_source;     /* COPY replaces DATA */
+    bool sends_checksums; /* the client checks each COPY */
+    bool is_urgent;       /* see blob_postpone_flush() */
     bool has_begun;
     uint64_t size;
 
@@ -265,9 +267,26 @@ static enum err verify_next(struct sparse_reader *r, uint64_t *zeros_end)
         *zeros_end = run_end;
     else
         r->data_end = run_end < end ? run_end : end;
-    if (e == ERR_OK && !is_zero && r->uses_source)
-        e = blob_recheck(r->blob, r->at / TREE_GROUP, tree_groups(r->data_end));
     return e;
+}
+
+static enum err put_copy(struct sparse_reader *r, uint8_t *out, size_t *len)
+{
+    uint64_t begin = r->at / TREE_GROUP, end = tree_groups(r->data_end);
+    enum err e = r->sends_checksums && checksums_exist(r->blob, begin, end)
+                     ? ERR_OK
+                     : blob_recheck(r->blob, begin, end);
+
+    if (e != ERR_OK)
+        return e;
+    *len = 0;
+    if (r->sends_checksums)
+        *len = sparse_put_header(out, SPARSE_CHECKSUM,
+                                 checksums_combine(r->blob, begin, end), 0);
+    *len +=
+        sparse_put_header(out + *len, SPARSE_COPY, r->at, r->data_end - r->at);
+    r->at = r->data_end;
+    return ERR_OK;
 }
 
 static enum err put_data(struct sparse_reader *r, uint8_t *out, size_t max,
@@ -289,21 +308,20 @@ static enum err put_data(struct sparse_reader *r, uint8_t *out, size_t max,
     return ERR_OK;
 }
 
-/* Encode the next part of the current range. `max` exceeds SPARSE_HEADER. */
+/* Encode the next part of the current range. `max` exceeds two headers. */
 static enum err put_range(struct sparse_reader *r, uint8_t *out, size_t max,
                           size_t *len)
 {
-    uint64_t zeros_end = 0, end;
+    uint64_t zeros_end = 0;
     enum err e = r->at < r->data_end ? ERR_OK : verify_next(r, &zeros_end);
 
     if (e != ERR_OK)
         return e;
-    if (zeros_end == 0 && !r->uses_source)
-        return put_data(r, out, max, len);
-    end = zeros_end > 0 ? zeros_end : r->data_end;
-    *len = sparse_put_header(out, zeros_end > 0 ? SPARSE_ZERO : SPARSE_COPY,
-                             r->at, end - r->at);
-    r->at = end;
+    if (zeros_end == 0)
+        return r->uses_source ? put_copy(r, out, len)
+                              : put_data(r, out, max, len);
+    *len = sparse_put_header(out, SPARSE_ZERO, r->at, zeros_end - r->at);
+    r->at = zeros_end;
     return ERR_OK;
 }
 
@@ -439,6 +457,7 @@ void reply_sparse(struct call *c, const struct hash *h, struct blob *b,
                                 .uses_source = has_option(c, "local") &&
                                                !c->is_forwarded &&
                                                addr_is_loopback(c->listen),
+                                .sends_checksums = has_option(c, "checksums"),
                                 .is_urgent = has_option(c, "urgent"),
                                 .wait_ms = wait_ms,
                                 .deadline_ms = clock_mono_ms() + wait_ms};

@@ -2,14 +2,15 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { test } from 'node:test';
 
 import { MIB } from '../lib/disk_image.mjs';
 import { FailingDisk } from '../lib/failing_disk.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
+import { parentQuery, patchOf } from '../lib/patch.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf, hasFile, stateOf } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -26,8 +27,9 @@ for (const type of ['ext4', 'xfs']) test(`reads from a failing disk with ${type}
     return;
   }
   const cluster = randomUUID();
+  const args = ['--store.min_free=1MiB', `--http.listen=127.0.0.1:0,unix:${join(tempDir(t, '/tmp'), 'firn.sock')}`];
   const [peer, host] = await Promise.all([Firnd.start(t, { cluster }),
-    startWithNbd(t, { cluster, dir: join(disk.dir, 'data'), args: ['--store.min_free=1MiB'] })]);
+    startWithNbd(t, { cluster, dir: join(disk.dir, 'data'), args })]);
   await host.connect(peer.peer);
   const damagedGroups = () => host.metric('firn_store_damaged_groups_total');
 
@@ -92,6 +94,36 @@ for (const type of ['ext4', 'xfs']) test(`reads from a failing disk with ${type}
     }
   }
 
+  // On XFS, each of these copies shares its blocks with the image. They return [file, expected bytes].
+  const copiers = {
+    async 'firn get'({ hash, bytes }) {
+      await host.succeed(['get', hash, '-o', join(disk.dir, hash)]);
+      return [join(disk.dir, hash), bytes];
+    },
+    async 'a commit'({ name, hash, bytes }) {
+      const query = new URLSearchParams(parentQuery({ name, version: 1, hash }));
+      const made = await host.api('POST', `/images/${name}/2/patch?${query}`, patchOf([['C', 2 * MIB]]));
+      return [fileOf(host, made.hash), bytes.subarray(0, 2 * MIB)];
+    },
+    async 'the fetch of a new version'(base) {
+      const bytes = Buffer.from(base.bytes).fill(1, 0, 100);
+      const { hash } = await peer.addBytes(bytes);
+      await host.fetch({ hash, peers: [peer.peer], base: base.hash });
+      return [fileOf(host, hash), bytes];
+    },
+  };
+  for (const fault of type === 'xfs' ? ['flipBit', 'breakSector'] : []) {
+    for (const [name, copy] of Object.entries(copiers)) {
+      await t.test(`after ${fault} below a valid cached page, ${name} stores the right bytes`, async () => {
+        const image = await addImage();
+        await damage(fault, image.bytes, AT);
+        const [file, expected] = await copy(image);
+        evict(file);
+        assertBytes(readFileSync(file), expected);
+      });
+    }
+  }
+
   await t.test('a download or range with a flipped bit is aborted', async () => {
     for (const headers of [{}, { range: `bytes=${AT - 5}-${AT + 5}` }]) {
       const image = await damagedImage('flipBit');
@@ -141,6 +173,25 @@ for (const type of ['ext4', 'xfs']) test(`reads from a failing disk with ${type}
     assertBytes(await host.getBytes(added.hash), added.bytes);
     await disk.restoreSectors();
     for (const file of files) await assertRepaired(file);
+  });
+
+  await t.test('an unreadable record does not keep other packs from being reclaimed', async () => {
+    const listPacks = () => readdirSync(join(host.dir, 'blobs/packs')).filter((name) => name.endsWith('.pack'));
+    /** Only the first file of the pack outlives its folder. */
+    async function addPack(length) {
+      const before = listPacks();
+      const [dir, files] = [tempDir(t), Array.from({ length }, () => randomBytes(30_000))];
+      files.forEach((bytes, i) => writeFileSync(join(dir, `${i}`), bytes));
+      await host.succeed(['send', dir]);
+      await host.addFile(join(dir, '0'), { tag: randomUUID() });
+      return { folder: basename(dir), name: listPacks().find((it) => !before.includes(it)), kept: files[0] };
+    }
+    const [emptiest, other] = [await addPack(8), await addPack(4)];
+    await breakWhileStopped([emptiest.kept], 15_000);
+    for (const { folder } of [emptiest, other]) await host.succeed(['rm', folder]);
+    await until('the other pack is reclaimed', () => !listPacks().includes(other.name));
+    assert.ok(listPacks().includes(emptiest.name));
+    await disk.restoreSectors();
   });
 
   await t.test('the only copy survives a temporary read error', async () => {
