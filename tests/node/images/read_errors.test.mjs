@@ -112,6 +112,14 @@ for (const type of ['ext4', 'xfs']) test(`reads from a failing disk with ${type}
       return [fileOf(host, hash), bytes];
     },
   };
+  if (type === 'xfs') await t.test('checked copies of a valid image share its blocks', async () => {
+    for (const [name, copy] of Object.entries(copiers)) {
+      const image = await addImage();
+      await copy(image);
+      await disk.flush();
+      assert.equal(await disk.flipBit(image.bytes.subarray(AT, AT + 32)), 1, name);
+    }
+  });
   for (const fault of type === 'xfs' ? ['flipBit', 'breakSector'] : []) {
     for (const [name, copy] of Object.entries(copiers)) {
       await t.test(`after ${fault} below a valid cached page, ${name} stores the right bytes`, async () => {
