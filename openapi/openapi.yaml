@@ -1377,14 +1377,13 @@ paths:
                   holds:
                     type: array
                     maxItems: 1000
-                    items:
-                      type: object
-                      required: [kind, name, hash, release]
-                      properties:
-                        kind: {$ref: "#/components/schemas/HoldKind"}
-                        name: {type: [string, "null"], description: "`null` if the caller may not read it."}
-                        hash: {$ref: "#/components/schemas/Hash"}
-                        release: {type: [string, "null"], description: "The command that releases the hold, or `null`."}
+                    items: {$ref: "#/components/schemas/Hold"}
+                  version_holds:
+                    type: array
+                    description: |
+                      The holds for which `firn images keep` keeps the versions that have this content.
+                      `name` is `NAME:VERSION`. They do not keep this node's copy.
+                    items: {$ref: "#/components/schemas/Hold"}
               example: {holds: [{kind: pin, name: "debian:12.4", hash: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, release: "firn images unpin debian:12.4"}]}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -9520,9 +9519,18 @@ components:
               `true`: an NBD connection or a file of `firn mount` is open. `false`: in the last day,
               the disk was read over HTTP, or a restart of the node cut off an NBD connection.
           used: {type: string, format: date-time, description: A recent time at which the image was in use.}
+    Hold:
+      type: object
+      description: One reason to keep content.
+      required: [kind, name, hash, release]
+      properties:
+        kind: {$ref: "#/components/schemas/HoldKind"}
+        name: {type: [string, "null"], description: "`null` if the caller may not read it."}
+        hash: {$ref: "#/components/schemas/Hash"}
+        release: {type: [string, "null"], description: "The command that releases the hold, or `null`."}
     HoldKind:
       type: string
-      enum: [file, folder, tag, document, pin, base, image, configuration, overlay, use, cache, rollout]
+      enum: [file, folder, tag, document, pin, base, image, configuration, overlay, use, cache, rollout, channel, previous, preload]
       description: |
         | Kind | The node keeps the content because |
         |---|---|
@@ -9535,6 +9543,7 @@ components:
         | `overlay` | this overlay is registered |
         | `use` | a VM on this node uses it, or did within a day |
         | `cache` | the space is not needed yet |
+        | `channel`, `previous`, `preload` | only in `version_holds`: a channel, its rollback or a preload needs the version |
     Drain:
       type: object
       description: The loss report of a member, and the progress of its drain.

@@ -640,11 +640,11 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
                                                    on_rollout_news, d},
                          &d->rollouts);
     if (e == ERR_OK)
-        e = holds_new(&(struct holds_config){d->node, copies_survey(d->copies),
-                                             d->leases, d->overlays,
-                                             node_kv_consensus(d->kv),
-                                             d->configs, d->config_replicas},
-                      &d->holds);
+        e = holds_new(
+            &(struct holds_config){d->node, copies_survey(d->copies), d->leases,
+                                   d->overlays, node_kv_consensus(d->kv),
+                                   d->configs, d->config_replicas, d->rollouts},
+            &d->holds);
     if (e == ERR_OK)
         e = imports_new(
             &(struct imports_config){d->node, d->kv, d->images, d->copies},
@@ -836,6 +836,8 @@ void daemon_close(struct daemon *d)
 
 static void close_images(struct daemon *d)
 {
+    if (d->holds != NULL) /* eviction queries the modules below */
+        store_protect(d->node->store, NULL, NULL);
     leases_free(d->leases);
     d->leases = NULL; /* the catalogue may still report changes */
     overlays_free(d->overlays);

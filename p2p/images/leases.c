@@ -667,7 +667,6 @@ static bool leases_removed_content(const struct leases *l,
                            &r->image.hash) == NULL;
 }
 
-static bool is_protected(const struct hash *hash, void *arg);
 static void tag_content(struct leases *l, const struct hash *hash);
 
 static bool add_former_replica(struct leases *l, const struct hash *h)
@@ -687,7 +686,7 @@ static void note_former_replica(enum store_change change, const struct hash *h,
         catalogue_entry(l->cfg.catalogue, s.name, s.version, h) != NULL ||
         !add_former_replica(l, h))
         return;
-    if (is_protected(h, l))
+    if (leases_need_base(l, h) || is_in_use(l, h))
         tag_content(l, h);
     leases_reconcile(l);
 }
@@ -716,12 +715,8 @@ static void forget_former_replicas(struct leases *l)
     }
 }
 
-/* Besides the disks that are in use, two kinds of cached files stay: a former replica that is about
- * to get its tag, and a removed base until the node of its overlay has fetched it. The latter may
- * be the last copy. */
-static bool is_protected(const struct hash *hash, void *arg)
+bool leases_need_base(const struct leases *l, const struct hash *hash)
 {
-    const struct leases *l = arg;
     const struct overlay_filter f = {.hash = hash};
     bool is_former = map_get(&l->former_replicas, hash) != NULL;
     const struct registered_overlay *overlay;
@@ -731,10 +726,9 @@ static bool is_protected(const struct hash *hash, void *arg)
         if (hash_equal(&r->image.hash, hash) && leases_removed_content(l, r))
             return true;
     for (size_t it = 0; (overlay = next_overlay(l, f, &it)) != NULL;)
-        if ((is_former || overlay->base != BASE_COMPLETE) &&
-            has_removed_base(l, overlay))
+        if (is_former && has_removed_base(l, overlay))
             return true;
-    return is_in_use(l, hash);
+    return false;
 }
 
 /* Collect the leased blobs and the bases that are no longer in the catalogue, as the keys of `out`. */
@@ -1153,7 +1147,6 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
     if (l->own.len > 0)
         schedule_update(l, 0);
     if (cfg->store != NULL) {
-        store_protect(cfg->store, is_protected, l);
         l->watcher =
             (struct store_watcher){.fn = note_former_replica, .arg = l};
         store_watch(cfg->store, &l->watcher);
@@ -1170,8 +1163,6 @@ void leases_free(struct leases *l)
     if (l == NULL)
         return;
     l->is_closing = true;
-    if (l->cfg.store != NULL)
-        store_protect(l->cfg.store, NULL, NULL);
     if (l->watcher.fn != NULL)
         store_unwatch(&l->watcher);
     timer_free(l->timer);

@@ -120,6 +120,9 @@ struct use_report leases_get_use(const struct leases *l,
 const struct disk_address *leases_next_use(const struct leases *l, size_t *it,
                                            struct use_report *out);
 
+/* Is this a recent replica of a removed version that a lease or an overlay needs? Its tag may be pending. */
+bool leases_need_base(const struct leases *l, const struct hash *hash);
+
 /* A node of the cluster that has a lease. */
 struct lease_reader {
     struct node_id node;

@@ -6,9 +6,8 @@
 
 #include "base/array.h"
 #include "images/drain.h"
-#include "images/leases.h"
-#include "images/overlays.h"
 #include "server/holds/holds_int.h"
+#include "server/kv/histories.h"
 #include "server/node/node.h"
 
 #define ITEMS_MAX 1000
@@ -20,6 +19,8 @@ struct hold_listing {
     struct hash hash;
     struct hold_item *at;
     size_t len, cap;
+    char image[IMAGE_NAME_SIZE]; /* whose histories are being read */
+    json_t *histories;
     enum err err;
     holds_list_fn *done;
     void *arg;
@@ -72,45 +73,58 @@ static void add_reason(struct hold_listing *l, const struct store_reason *r)
         l->at[at].is_superseded = r->is_superseded;
 }
 
-static bool has_kind(const struct hold_listing *l, enum hold_kind kind)
+static void add_computed(const struct hold_query *q, const char *name,
+                         const char *argument)
 {
-    for (size_t i = 0; i < l->len; i++)
-        if (l->at[i].kind == kind)
-            return true;
-    return false;
+    add_item(q->arg, q->kind, q->hash, name, argument, "");
 }
 
-static void add_disks(struct hold_listing *l)
+static void add_version_hold(const struct hold_query *q, const char *name,
+                             const char *argument)
 {
+    struct hold_listing *l = q->arg;
+    char ref[2 * IMAGE_NAME_SIZE];
+    size_t at = l->len;
+
+    snprintf(ref, sizeof ref, "%s:%s", q->name, q->version);
+    if (!(q->kinds & 1u << q->kind))
+        add_item(l, q->kind, &l->hash, ref, "", "");
+    if (l->len > at)
+        l->at[at].is_on_version = true;
+}
+
+/* Add the holds on the versions of `l->image` that have this content, and continue with the next
+ * image. Unreadable histories hide only the targets of rollbacks, so they are not an error. */
+static void list_versions(enum err unused, void *arg)
+{
+    struct hold_listing *l = arg;
     const struct holds_config *cfg = &l->holds->cfg;
-    const struct overlay_filter f = {.hash = &l->hash,
-                                     .needs_local_copy = true};
-    const struct registered_overlay *r;
-    const struct disk_address *a;
-    struct use_report use;
-    char name[2 * IMAGE_NAME_SIZE];
+    const struct image *im;
 
-    /* The overlay of another node keeps only the base of a removed version. */
-    for (size_t it = 0; (r = overlays_next(cfg->overlays, &f, &it)) != NULL;)
-        if (node_id_equal(&r->node, &cfg->node->key.id) ||
-            (catalogue_entry(cfg->survey->catalogue, r->name, r->version,
-                             &r->hash) == NULL &&
-             (r->base != BASE_COMPLETE || has_kind(l, HOLD_BASE))))
-            add_item(l, HOLD_OVERLAY, &l->hash, r->path, r->id, "");
+    if (l->holds->is_closed)
+        l->err = ERR_CLOSED;
     for (size_t it = 0;
-         (a = leases_next_use(cfg->leases, &it, &use)) != NULL;) {
-        snprintf(name, sizeof name, "%s:%s", a->name, a->version);
-        if (hash_equal(&a->hash, &l->hash))
-            add_item(l, HOLD_USE, &l->hash, name, "", "");
+         l->err == ERR_OK &&
+         (im = catalogue_next(cfg->survey->catalogue, &it)) != NULL;) {
+        if (!hash_equal(&im->hash, &l->hash) || strcmp(im->name, l->image) < 0)
+            continue;
+        if (strcmp(im->name, l->image) > 0) {
+            memcpy(l->image, im->name, sizeof l->image);
+            json_object_clear(l->histories);
+            histories_read(cfg->consensus, l->image, true, l->histories,
+                           list_versions, l);
+            return;
+        }
+        holds_query(l->holds, &(struct hold_query){.name = im->name,
+                                                   .version = im->version,
+                                                   .histories = l->histories,
+                                                   .found = add_version_hold,
+                                                   .arg = l});
     }
-}
-
-/* A cached blob that is in use cannot be evicted. */
-static void drop_cache_if_used(struct hold_listing *l)
-{
-    if (l->len > 1 && l->at[0].kind == HOLD_CACHE &&
-        hash_equal(&l->at[0].hash, &l->hash))
-        l->at[0] = l->at[--l->len];
+    l->done(l->err, l->at, l->len, l->arg);
+    json_decref(l->histories);
+    free(l->at);
+    free(l);
 }
 
 /* The later kinds can prevent the release of the earlier ones. */
@@ -126,19 +140,25 @@ static void on_reasons(enum err e, const struct store_reason *at, size_t len,
                        void *arg)
 {
     struct hold_listing *l = arg;
+    struct hold_query q = {.hash = &l->hash, .found = add_computed, .arg = l};
 
     l->err = l->holds->is_closed ? ERR_CLOSED : e;
     for (size_t i = 0; l->err == ERR_OK && i < len; i++)
         add_reason(l, &at[i]);
-    if (l->err == ERR_OK && l->len > 0)
-        add_disks(l);
-    drop_cache_if_used(l);
-    if (l->len > 0)
+    for (size_t i = 0; i < l->len; i++)
+        q.kinds |= 1u << l->at[i].kind;
+    if (l->err == ERR_OK && l->len == 0)
+        l->err = ERR_NOT_FOUND;
+    if (l->err == ERR_OK) {
+        holds_query(l->holds, &q);
+        /* A blob with another hold is not listed as a cached file. */
+        if (l->len > 1 && l->at[0].kind == HOLD_CACHE &&
+            hash_equal(&l->at[0].hash, &l->hash))
+            l->at[0] = l->at[--l->len];
         qsort(l->at, l->len, sizeof *l->at, compare_items);
-    l->done(l->err == ERR_OK && l->len == 0 ? ERR_NOT_FOUND : l->err, l->at,
-            l->len, l->arg);
-    free(l->at);
-    free(l);
+    }
+    l->histories = json_object();
+    list_versions(ERR_OK, l);
 }
 
 void holds_list(struct holds *h, const struct hash *hash, holds_list_fn *done,
@@ -156,6 +176,12 @@ void holds_list(struct holds *h, const struct hash *hash, holds_list_fn *done,
 }
 
 /* ---- the module -----------------------------------------------------------*/
+
+static bool blocks_eviction(const struct hash *hash, void *arg)
+{
+    return holds_query(arg, &(struct hold_query){.hash = hash}) &
+           BLOCKS_EVICTION;
+}
 
 static void serve_request(struct exchange *x, const struct node_id *peer,
                           struct slice request, void *arg)
@@ -190,6 +216,7 @@ enum err holds_new(const struct holds_config *cfg, struct holds **out)
     docs_listen(cfg->node->docs, &h->listener);
     list_init(&h->askers);
     list_init(&h->reports);
+    store_protect(cfg->node->store, blocks_eviction, h);
     *out = h;
     return takeover_open(h);
 }

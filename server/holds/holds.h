@@ -6,6 +6,7 @@
  * Thread: the loop. */
 #pragma once
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -20,6 +21,7 @@ struct consensus;
 struct holds;
 struct leases;
 struct node;
+struct rollouts;
 struct survey;
 
 /* All pointers are borrowed. */
@@ -31,6 +33,7 @@ struct holds_config {
     struct consensus *consensus;
     struct configs *configs;
     struct config_replicas *config_replicas;
+    struct rollouts *rollouts;
 };
 
 /* ERR_NOMEM. If `*out` is set, it must be closed and freed even then. */
@@ -44,6 +47,27 @@ void holds_stop(struct holds *h);
 void holds_close(struct holds *h);
 void holds_free(struct holds *h);
 
+/* Set either `hash`, for the holds on this node's copy, or the next three fields, for the holds of the
+ * cluster on a version. All pointers are borrowed. */
+struct hold_query {
+    const struct hash *hash;
+    const char *name, *version;
+    json_t *histories; /* from histories_read() */
+    /* Called for each hold, unless NULL. `name` and `argument` may be "". */
+    void (*found)(const struct hold_query *q, const char *name,
+                  const char *argument);
+    void *arg;
+    /* ---- */
+    enum hold_kind kind;    /* of the hold that is being reported */
+    unsigned kinds, blocks; /* bits for the holds before it */
+    const struct image *image;
+    enum err err; /* ERR_NOMEM: holds on the version may be missing */
+};
+
+/* Find the holds that owners compute, and return what they block (enum hold_block). The store itself
+ * enforces the stored holds, in the transaction that deletes a blob. */
+unsigned holds_query(const struct holds *h, struct hold_query *q);
+
 /* One reason for which this node keeps a blob. */
 struct hold_item {
     enum hold_kind kind;
@@ -52,10 +76,13 @@ struct hold_item {
     struct hash hash;
     /* Of the command that releases the hold. Unused ones are "". */
     char arguments[2][HOLD_NAME_SIZE];
+    bool
+        is_on_version; /* the cluster keeps the version `name`, not this copy */
     bool is_superseded; /* a value of a document that only a prune releases */
 };
 
-/* List the holds on a blob, in an order in which they can be released. `at` is borrowed for the call, which may occur inside holds_list().
+/* List the stored and computed holds on a blob and its versions,
+ * in an order in which they can be released. `at` is borrowed for the call, which may occur inside holds_list().
  * ERR_NOT_FOUND: the node has nothing of the blob. Other errors are those of the store. */
 typedef void holds_list_fn(enum err e, const struct hold_item *at, size_t len,
                            void *arg);

@@ -107,19 +107,6 @@ void rollouts_refresh(struct rollouts *r, host_reports_fn *done, void *arg)
         done(ERR_OK, arg);
 }
 
-bool rollouts_is_preloading(const struct rollouts *r, const char *name,
-                            const char *version)
-{
-    const struct rollout_rule *rule;
-
-    for (size_t it = 0; (rule = rollout_rules_next(r->rules, &it)) != NULL;)
-        if (strcmp(rule->name, name) == 0 &&
-            rollout_rule_choose(rule, r->cfg.catalogue, version).kind ==
-                GOAL_PRELOAD)
-            return true;
-    return false;
-}
-
 void rollouts_note_images(struct rollouts *r)
 {
     if (r->deliveries != NULL)

@@ -75,10 +75,6 @@ void rollouts_note_images(struct rollouts *r);
 /* A configuration has changed. */
 void rollouts_note_configs(struct rollouts *r);
 
-/* Does a rule preload this version? */
-bool rollouts_is_preloading(const struct rollouts *r, const char *name,
-                            const char *version);
-
 /* The name of this node or of a member, or "". */
 const char *rollouts_node_name(const struct rollouts *r,
                                const struct node_id *node);

@@ -28,10 +28,10 @@ static enum err find_content(struct cli *c, const char *word,
     return ERR_OK;
 }
 
-static enum err print_holds(const json_t *holds)
+static enum err print_holds(const json_t *holds, const char *title)
 {
-    static const struct table_column columns[] = {
-        {.title = "HOLD"}, {.title = "NAME"}, {.title = "RELEASED BY"}};
+    const struct table_column columns[] = {
+        {.title = title}, {.title = "NAME"}, {.title = "RELEASED BY"}};
     const json_t *hold;
     struct table t;
     size_t i;
@@ -58,6 +58,7 @@ enum err why_list(struct cli *c, const char *word, struct errmsg *em)
                       .name = what.hash,
                       .suffix = "/holds"};
     json_auto_t *response = NULL;
+    const json_t *versions;
     enum err e = find_content(c, word, &what, em);
 
     if (e == ERR_OK)
@@ -66,7 +67,13 @@ enum err why_list(struct cli *c, const char *word, struct errmsg *em)
         err_set(em, "The node runs an older release, which cannot list holds.");
     if (e == ERR_OK)
         e = c->json ? cli_print_json(response)
-                    : print_holds(json_object_get(response, "holds"));
+                    : print_holds(json_object_get(response, "holds"), "HOLD");
+    versions = json_object_get(response, "version_holds");
+    if (e == ERR_OK && !c->json && term_is_tty(stdout) &&
+        json_array_size(versions) > 0) {
+        putchar('\n');
+        e = print_holds(versions, "VERSION HOLD");
+    }
     json_decref(what.peers);
     return e;
 }

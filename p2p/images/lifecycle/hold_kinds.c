@@ -6,8 +6,10 @@
 #include "base/text.h"
 
 const struct hold_kind_row hold_kinds[HOLD_KIND_COUNT] = {
-#define HOLD_KIND_ROW(name, text, prefix, is_reserved, drain, scope, release)  \
-    {text, prefix, is_reserved, DRAIN_##drain, release},
+#define HOLD_KIND_ROW(name, text, blocks, reason, prefix, is_reserved, drain,  \
+                      scope, release)                                          \
+    {text,        reason,        prefix, BLOCKS_##blocks,                      \
+     is_reserved, DRAIN_##drain, release},
     HOLD_KINDS(HOLD_KIND_ROW)
 #undef HOLD_KIND_ROW
 };

@@ -1,7 +1,8 @@
 /* The kinds of hold: the reasons for which a node keeps content.
  *
- * A new reason needs a row here. The row says how the hold is stored, how users see and release it,
- * and what a drain does about it. Only a cached file is evicted under a quota.
+ * A new reason needs a row here, and an owner: a table of tags (transfers/holds/hold.h), or a
+ * function in server/holds/owners.c. The row says how the hold is stored, what it blocks, how users
+ * see and release it, and what a drain does about it.
  *
  * Thread: any; no state. */
 #pragma once
@@ -15,24 +16,46 @@ enum hold_drain {
     DRAIN_NEVER         /* the hold concerns only this node */
 };
 
-/* X(NAME, text, prefix of the tag, whether clients may not set that tag, drain, scope that may see
- * the name, command that releases the hold). The numbers are part of /firn/drain/1. */
+/* No hold blocks `firn images rm`. Blobs that nothing blocks are evicted by store.eviction. */
+enum hold_block {
+    BLOCKS_EVICTION = 1, /* and `firn prune` */
+    BLOCKS_RM = 2,       /* without --force */
+    BLOCKS_KEEP = 4,     /* the deletion of the version by `firn images keep` */
+    BLOCKS_DELETION = BLOCKS_EVICTION | BLOCKS_RM,
+    BLOCKS_CLEANUP = BLOCKS_EVICTION | BLOCKS_KEEP,
+    BLOCKS_NOTHING = 0
+};
+
+/* X(NAME, text, what it blocks, reason in `firn images keep`, prefix of the tag, whether clients may
+ * not set that tag, drain, scope that may see the name, command that releases the hold). The numbers
+ * are part of /firn/drain/1. */
 #define HOLD_KINDS(X)                                                          \
-    X(FILE, "file", NULL, false, BY_HANDOVER, BLOBS, "firn rm")                \
-    X(FOLDER, "folder", NULL, false, BY_HANDOVER, BLOBS, "firn rm")            \
-    X(TAG, "tag", NULL, false, BY_HANDOVER, BLOBS, "firn untag")               \
-    X(DOCUMENT, "document", NULL, false, BY_HANDOVER, DOCS, "firn docs rm")    \
-    X(PIN, "pin", "pinned:", false, BY_HANDOVER, IMAGES, "firn images unpin")  \
-    X(BASE, "base", "image-lease:", true, BY_HANDOVER, IMAGES, NULL)           \
-    X(IMAGE, "image", "image:", true, BY_PLACEMENT, IMAGES, "firn images rm")  \
-    X(CONFIGURATION, "configuration", "config:", true, BY_PLACEMENT, CONFIGS,  \
-      "firn publish --delete")                                                 \
-    X(OVERLAY, "overlay", NULL, false, NEVER, IMAGES,                          \
+    X(FILE, "file", EVICTION, NULL, NULL, false, BY_HANDOVER, BLOBS,           \
+      "firn rm")                                                               \
+    X(FOLDER, "folder", EVICTION, NULL, NULL, false, BY_HANDOVER, BLOBS,       \
+      "firn rm")                                                               \
+    X(TAG, "tag", DELETION, NULL, NULL, false, BY_HANDOVER, BLOBS,             \
+      "firn untag")                                                            \
+    X(DOCUMENT, "document", DELETION, NULL, NULL, false, BY_HANDOVER, DOCS,    \
+      "firn docs rm")                                                          \
+    X(PIN, "pin", DELETION, NULL, "pinned:", false, BY_HANDOVER, IMAGES,       \
+      "firn images unpin")                                                     \
+    X(BASE, "base", DELETION, NULL, "image-lease:", true, BY_HANDOVER, IMAGES, \
+      NULL)                                                                    \
+    X(IMAGE, "image", DELETION, NULL, "image:", true, BY_PLACEMENT, IMAGES,    \
+      "firn images rm")                                                        \
+    X(CONFIGURATION, "configuration", DELETION, NULL, "config:", true,         \
+      BY_PLACEMENT, CONFIGS, "firn publish --delete")                          \
+    X(OVERLAY, "overlay", CLEANUP, "overlay", NULL, false, NEVER, IMAGES,      \
       "firn images overlay --unregister")                                      \
-    X(USE, "use", NULL, false, NEVER, IMAGES, NULL)                            \
-    X(CACHE, "cache", NULL, false, NEVER, BLOBS, "firn rm")                    \
-    X(ROLLOUT, "rollout", "image-rollout:", true, NEVER, IMAGES,               \
-      "firn images rollout --remove")
+    X(USE, "use", CLEANUP, "in_use", NULL, false, NEVER, IMAGES, NULL)         \
+    X(CACHE, "cache", NOTHING, NULL, NULL, false, NEVER, BLOBS, "firn rm")     \
+    X(ROLLOUT, "rollout", DELETION, NULL, "image-rollout:", true, NEVER,       \
+      IMAGES, "firn images rollout --remove")                                  \
+    X(CHANNEL, "channel", KEEP, "channel", NULL, false, NEVER, IMAGES, NULL)   \
+    X(PREVIOUS, "previous", KEEP, "previous", NULL, false, NEVER, IMAGES,      \
+      NULL)                                                                    \
+    X(PRELOAD, "preload", KEEP, "preload", NULL, false, NEVER, IMAGES, NULL)
 
 enum hold_kind {
 #define HOLD_KIND_ENUM(name, ...) HOLD_##name,
@@ -42,7 +65,8 @@ enum hold_kind {
 };
 
 struct hold_kind_row {
-    const char *text, *prefix;
+    const char *text, *reason, *prefix;
+    enum hold_block blocks;
     bool is_reserved;
     enum hold_drain drain;
     const char *release; /* NULL: the hold ends by itself */

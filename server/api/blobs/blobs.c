@@ -19,6 +19,7 @@
 #include "server/api/blobs/collection_open.h"
 #include "server/api/routes.h"
 #include "server/api/share.h"
+#include "server/holds/holds.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -394,6 +395,12 @@ static void delete_row(enum err e, const struct store_item *items, size_t len,
                  (const char *)items->names[0].ptr);
     if (del->force)
         delete_if_allowed(e, items, len, more, del);
+    else if (e == ERR_OK && job_is_open(&del->job) &&
+             del->job.daemon->holds != NULL &&
+             holds_query(del->job.daemon->holds,
+                         &(struct hold_query){.hash = &del->hash}) &
+                 BLOCKS_RM)
+        on_deleted(ERR_CONFLICT, del);
     else if (e == ERR_OK || e == ERR_NOT_FOUND)
         store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
     else

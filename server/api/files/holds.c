@@ -22,7 +22,8 @@ struct holds_job {
 bool caller_may_see_hold(const struct caller *who, enum hold_kind kind,
                          const char *name)
 {
-#define SCOPE_OF(name, text, prefix, is_reserved, drain, scope, release)       \
+#define SCOPE_OF(name, text, blocks, reason, prefix, is_reserved, drain,       \
+                 scope, release)                                               \
     SCOPE_##scope##_READ,
     static const enum scope scopes[] = {HOLD_KINDS(SCOPE_OF)};
     char head[IMAGE_NAME_SIZE];
@@ -103,7 +104,8 @@ static json_t *json_command(const struct hold_item *item)
 static json_t *json_hold(const struct call *c, const struct hold_item *item)
 {
     bool is_visible = caller_may_see_hold(
-        &c->caller, item->kind, item->kind == HOLD_OVERLAY ? "" : item->name);
+        &c->caller, item->kind,
+        item->kind == HOLD_OVERLAY && !item->is_on_version ? "" : item->name);
 
     return json_pack(
         "{s:s, s:s?, s:o, s:o}", "kind", hold_kinds[item->kind].text, "name",
@@ -114,11 +116,16 @@ static json_t *json_hold(const struct call *c, const struct hold_item *item)
 static void reply_holds(struct call *c)
 {
     const struct holds_job *j = c->job;
-    json_t *items = json_array();
+    json_t *items = json_array(), *versions = json_array();
 
     for (size_t i = 0; i < j->len; i++)
-        items = json_push(items, json_hold(c, &j->at[i]));
-    reply_json(c, 200, json_pack("{s:o}", "holds", items));
+        if (j->at[i].is_on_version)
+            versions = json_push(versions, json_hold(c, &j->at[i]));
+        else
+            items = json_push(items, json_hold(c, &j->at[i]));
+    reply_json(
+        c, 200,
+        json_pack("{s:o, s:o}", "holds", items, "version_holds", versions));
 }
 
 void handle_file_holds(struct call *c)

@@ -1,16 +1,13 @@
 /* DELETE of the old versions of an image.
  *
  *     read the histories and the channels from the leader
- *         -> for each version, oldest first: judge it (images/lifecycle/retention.h) -> delete it
+ *         -> for each version, oldest first: judge it by its rank (retention.h) and its holds -> delete it
  *
  * Each version is judged directly before its deletion, so a VM that starts meanwhile keeps its
  * version. If the report of another node arrives too late, that node's lease still keeps the disk
  * readable. */
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include "base/array.h"
 #include "images/copies.h"
 #include "images/lifecycle/retention.h"
 #include "images/overlays.h"
@@ -18,12 +15,12 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/holds/holds.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/channels.h"
 #include "server/kv/histories.h"
 #include "server/kv/kv.h"
-#include "server/rollout/rollouts.h"
 
 #define KEEP_MAX 100000
 
@@ -38,27 +35,45 @@ struct keep_job {
     struct retention_verdict verdict; /* the latest one */
     json_t *items, *unreported;
     json_t *histories;
-    struct previous_target *previous;
-    size_t previous_len, previous_cap;
+    json_t *reasons, *channels, *previous_of; /* json_verdict() takes them */
     bool is_stale;
 };
 
 /* ---- on the loop: a verdict as JSON ---------------------------------------*/
 
-static json_t *json_reasons(unsigned reasons)
+static void note_hold(const struct hold_query *q, const char *name,
+                      const char *argument)
 {
-    static const char *const names[RETAIN_REASON_COUNT] = {
-        [RETAIN_LAST] = "last",         [RETAIN_LATEST] = "latest",
-        [RETAIN_SIGNED] = "signed",     [RETAIN_CHANNEL] = "channel",
-        [RETAIN_PREVIOUS] = "previous", [RETAIN_IN_USE] = "in_use",
-        [RETAIN_OVERLAY] = "overlay",   [RETAIN_PRELOAD] = "preload",
-        [RETAIN_UNSIGNED] = "unsigned"};
-    json_t *all = json_array();
+    const struct hold_kind_row *row = &hold_kinds[q->kind];
+    struct keep_job *k = q->arg;
 
-    for (unsigned i = 0; i < RETAIN_REASON_COUNT; i++)
-        if (reasons & 1u << i)
-            all = json_push(all, json_string(names[i]));
-    return all;
+    if (row->blocks & BLOCKS_KEEP && !(q->kinds & 1u << q->kind))
+        k->reasons = json_push(k->reasons, json_string(row->reason));
+    if (q->kind == HOLD_CHANNEL)
+        k->channels = json_push(k->channels, json_string(name));
+    if (q->kind == HOLD_PREVIOUS)
+        k->previous_of = json_push(k->previous_of, json_string(name));
+}
+
+static enum err find_reasons(struct keep_job *k)
+{
+    static const char *const ranks[RETAIN_UNSIGNED + 1] = {
+        [RETAIN_LAST] = "last",
+        [RETAIN_LATEST] = "latest",
+        [RETAIN_SIGNED] = "signed"};
+    struct hold_query q = {.name = k->name,
+                           .version = k->verdict.version,
+                           .histories = k->histories,
+                           .found = note_hold,
+                           .arg = k};
+
+    k->reasons = json_pack("[s*]", ranks[k->verdict.reason]);
+    k->channels = json_array();
+    k->previous_of = json_array();
+    if (!(holds_query(k->job.daemon->holds, &q) & BLOCKS_KEEP) &&
+        k->verdict.reason == RETAIN_UNSIGNED)
+        k->reasons = json_push(k->reasons, json_string("unsigned"));
+    return q.err;
 }
 
 static json_t *push_overlays(json_t *all, const struct keep_job *k,
@@ -89,30 +104,6 @@ static json_t *push_overlay_consumers(json_t *all, const struct daemon *d,
     return all;
 }
 
-static json_t *list_needing_channels(const struct keep_job *k)
-{
-    struct catalogue *c = k->job.daemon->images;
-    const struct image *im =
-        catalogue_next_content(c, k->name, k->verdict.version, &(size_t){0});
-    json_t *channels = json_array();
-    const char *channel;
-
-    for (size_t it = 0;
-         (channel = catalogue_next_needing_channel(c, &it, im)) != NULL;)
-        channels = json_push(channels, json_string(channel));
-    return channels;
-}
-
-static json_t *list_former_channels(const struct keep_job *k)
-{
-    json_t *channels = json_array();
-
-    for (size_t i = 0; i < k->previous_len; i++)
-        if (strcmp(k->previous[i].version, k->verdict.version) == 0)
-            channels = json_push(channels, json_string(k->previous[i].channel));
-    return channels;
-}
-
 static json_t *json_verdict(const struct keep_job *k)
 {
     const struct retention_verdict *v = &k->verdict;
@@ -127,12 +118,12 @@ static json_t *json_verdict(const struct keep_job *k)
         overlays = push_overlays(overlays, k, im);
         consumers = push_overlay_consumers(consumers, d, im);
     }
-    return json_pack(
-        "{s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:s*}", "name", k->name,
-        "version", v->version, "deleted", v->reasons == 0, "reasons",
-        json_reasons(v->reasons), "channels", list_needing_channels(k),
-        "previous_of", list_former_channels(k), "in_use", users, "overlays",
-        overlays, "overlay_consumers", consumers, "refused", v->refusal);
+    return json_pack("{s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:s*}",
+                     "name", k->name, "version", v->version, "deleted",
+                     json_array_size(k->reasons) == 0, "reasons", k->reasons,
+                     "channels", k->channels, "previous_of", k->previous_of,
+                     "in_use", users, "overlays", overlays, "overlay_consumers",
+                     consumers, "refused", v->refusal);
 }
 
 /* ---- on the loop: the job -------------------------------------------------*/
@@ -186,63 +177,31 @@ static json_t *list_unreported(const struct daemon *d)
     return list;
 }
 
-static bool judge_next(struct keep_job *k)
-{
-    const struct daemon *d = k->job.daemon;
-
-    return retention_next(
-        &(struct retention_rule){.survey = copies_survey(d->copies),
-                                 .leases = d->leases,
-                                 .overlays = d->overlays,
-                                 .name = k->name,
-                                 .last = k->last,
-                                 .previous = k->previous,
-                                 .previous_len = k->previous_len,
-                                 .deletes_unsigned = k->deletes_unsigned},
-        &k->verdict);
-}
-
 /* ERR_NOT_FOUND means that another client has deleted the version. */
 static void continue_job(enum err e, void *arg)
 {
     struct keep_job *k = arg;
+    const struct retention_rule rule = {k->job.daemon->images, k->name, k->last,
+                                        k->deletes_unsigned};
 
     if (!job_is_open(&k->job) || (e != ERR_OK && e != ERR_NOT_FOUND)) {
         job_finish(&k->job, e);
         return;
     }
-    while (judge_next(k)) {
-        if (rollouts_is_preloading(k->job.daemon->rollouts, k->name,
-                                   k->verdict.version))
-            k->verdict.reasons |= 1u << RETAIN_PRELOAD;
+    while (retention_next(&rule, &k->verdict)) {
+        e = find_reasons(k);
         k->items = json_push(k->items, json_verdict(k));
-        if (k->items == NULL) {
+        if (e != ERR_OK || k->items == NULL) {
             job_finish(&k->job, ERR_NOMEM);
             return;
         }
-        if (k->verdict.reasons == 0 && !k->is_dry_run) {
+        if (json_array_size(k->reasons) == 0 && !k->is_dry_run) {
             catalogue_delete(k->job.daemon->images, k->name, k->verdict.version,
                              NULL, continue_job, k);
             return;
         }
     }
     job_finish(&k->job, k->verdict.version[0] != '\0' ? ERR_OK : ERR_NOT_FOUND);
-}
-
-static bool note_previous(const char *channel,
-                          const struct channel_target *current,
-                          const struct channel_history *h, void *arg)
-{
-    struct keep_job *k = arg;
-    struct previous_target *p;
-
-    if (ARRAY_GROW(k->previous, k->previous_len, k->previous_cap) != ERR_OK)
-        return false;
-    p = &k->previous[k->previous_len++];
-    snprintf(p->channel, sizeof p->channel, "%s", channel);
-    snprintf(p->version, sizeof p->version, "%s",
-             channel_history_last_other(h, current));
-    return true;
 }
 
 static void on_synced(enum err e, void *arg)
@@ -259,9 +218,6 @@ static void on_synced(enum err e, void *arg)
         e = ERR_UNREACHABLE;
     if (e == ERR_OK && (k->unreported = list_unreported(k->job.daemon)) == NULL)
         e = ERR_NOMEM;
-    if (e == ERR_OK)
-        e = histories_visit(k->job.daemon->images, k->name, k->histories,
-                            note_previous, k);
     if (e != ERR_OK) {
         job_finish(&k->job, e);
         return;
@@ -323,7 +279,6 @@ static void keep_release(void *arg)
     json_decref(k->items);
     json_decref(k->unreported);
     json_decref(k->histories);
-    free(k->previous);
 }
 
 /* ---- http ---------------------------------------------------------------*/
