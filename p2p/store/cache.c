@@ -62,6 +62,7 @@ struct cache {
     atomic_ullong empty_until_ms; /* on the monotonic clock */
     atomic_bool has_closed; /* a cached blob, since the latest run began */
     atomic_bool is_stuck;   /* the latest run could not restore the headroom */
+    atomic_ullong evicting; /* bytes of the blobs that are being deleted */
     struct list waiters;    /* struct room_waiter */
     bool is_running, is_stopped;
     bool is_save_due;    /* of `used` */
@@ -291,11 +292,16 @@ bool store_has_quota(struct store *s, uint64_t bytes)
     return left >= 0 && (uint64_t)left >= bytes;
 }
 
+/* Between the deletion of its row and that of its file, a victim is neither cached nor free on the disk. */
 bool store_may_fit(struct store *s, uint64_t bytes)
 {
     struct space_use u = measure_use(s);
-    int64_t left = balance(s) + (int64_t)(u.cached + u.dead);
+    int64_t victims = (int64_t)atomic_load(&s->cache->evicting);
+    int64_t quota = s->quota != 0 ? quota_balance(s) : INT64_MAX;
+    int64_t disk = room_balance(&s->room);
+    int64_t left = disk < quota - victims ? disk + victims : quota;
 
+    left += (int64_t)(u.cached + u.dead);
     return bytes <= (left > 0 ? (uint64_t)left : 0);
 }
 
@@ -605,6 +611,7 @@ static void one_removed(enum err e, void *arg)
     struct cached_row *row = arg;
     struct cache *c = row->owner;
 
+    atomic_fetch_sub(&c->evicting, row->bytes);
     if (e == ERR_OK) {
         count_freed(c->store, row->bytes);
         atomic_store(&c->is_stuck, false);
@@ -640,6 +647,7 @@ static void remove_lot(struct cache *c)
             continue;
         missing -= (int64_t)row->bytes;
         c->waiting++;
+        atomic_fetch_add(&c->evicting, row->bytes);
         remove_unneeded(s, &row->hash, false, one_removed, row);
         if (row->has_children)
             break;

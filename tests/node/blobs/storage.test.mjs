@@ -163,7 +163,8 @@ test('only cached files are evicted, least recently used first', (t) =>
     await small.connect(source.peer);
     const more = (await source.addBytes(fresh(15 * MB))).hash;
     const { id } = await small.startTransfer({ hash: more, peers: [source.peer] });
-    assert.equal((await small.ended(id)).state, 'completed');
+    const { state, error } = await small.ended(id);
+    assert.equal(state, 'completed', error?.detail);
     assert.deepEqual((await storage(small)).by.cache, { blobs: 0, bytes: 0, allocated: 0 });
     assert.deepEqual(await listed(small), [kept, hash, more].sort());
     assert.ok(await small.metric('firn_gc_freed_bytes_total') >= 16 * MB);
