@@ -107,8 +107,8 @@ FOREIGN = [
     ("microhttpd.h", r"server/(http|forward|api)/"),
     ("archive", r"server/api/|p2p/unpack/"),
     ("jansson.h",
-     r"server/(kv|release|published|rollout|http|import|origin|uploads|api)/|cli/"
-     r"|p2p/images/"),
+     r"server/(kv|release|published|rollout|holds|http|import|origin|uploads|api)/"
+     r"|cli/|p2p/images/"),
     ("fuse", r"cli/cmd/mount/"),
     ("ldns/", r"server/nat/"),
     ("miniupnpc/", r"server/nat/"),
