@@ -594,7 +594,8 @@ struct named {
 /* Resolves all arguments before the command changes anything. An unknown
  * name is reported and skipped; an ambiguous name ends the command. */
 static enum err find_all(struct cli *c, const struct opts *o, size_t from,
-                         const char *verb, struct named *all)
+                         const char *verb, resolve_fn *resolve,
+                         struct named *all)
 {
     enum err first = ERR_OK;
 
@@ -602,7 +603,7 @@ static enum err find_all(struct cli *c, const struct opts *o, size_t from,
         struct errmsg em = {0};
         struct named *n = &all[i - from];
 
-        n->e = resolve_hash(c, opts_arg(o, i), &n->resolved, &em);
+        n->e = resolve(c, opts_arg(o, i), &n->resolved, &em);
         if (n->e == ERR_OK)
             continue;
         cli_complain_about(verb, opts_arg(o, i), n->e, &em);
@@ -617,8 +618,16 @@ static enum err find_all(struct cli *c, const struct opts *o, size_t from,
 enum err resolve_each(struct cli *c, const struct opts *o, size_t from,
                       const char *verb, cli_each_fn *fn)
 {
+    return resolve_each_with(c, o, from, verb, resolve_hash, fn);
+}
+
+enum err resolve_each_with(struct cli *c, const struct opts *o, size_t from,
+                           const char *verb, resolve_fn *resolve,
+                           cli_each_fn *fn)
+{
     struct named *all = calloc(opts_args(o), sizeof *all);
-    enum err first = all != NULL ? find_all(c, o, from, verb, all) : ERR_NOMEM;
+    enum err first =
+        all != NULL ? find_all(c, o, from, verb, resolve, all) : ERR_NOMEM;
 
     if (first != ERR_OK && first != ERR_NOT_FOUND) {
         free(all);

@@ -61,6 +61,13 @@ ERR_RESULT enum err resolve_each(struct cli *c, const struct opts *o,
                                  size_t from, const char *verb,
                                  cli_each_fn *fn);
 
+/* As resolve_each(), with `resolve` in place of resolve_hash(). */
+typedef enum err resolve_fn(struct cli *c, const char *word,
+                            struct resolved *out, struct errmsg *em);
+ERR_RESULT enum err resolve_each_with(struct cli *c, const struct opts *o,
+                                      size_t from, const char *verb,
+                                      resolve_fn *resolve, cli_each_fn *fn);
+
 /* Name the members in the field `missing` of a response, if there are any. */
 void resolve_note_missing(struct cli *c, const json_t *response);
 

@@ -917,7 +917,9 @@ const struct cmd blobs_commands[] = {
      .help =
          "Read each file from disk and compare it with its hash. The exit\n"
          "code is 5 if a file is damaged or incomplete. For a folder, all of\n"
-         "its files are checked, and those that fail are named.",
+         "its files are checked, and those that fail are named. WHAT may also "
+         "be\n"
+         "an image, as NAME:VERSION.",
      .min_args = 1,
      .max_args = CMD_MANY,
      .complete = OPT_THINGS,

@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -627,10 +628,28 @@ static void note_hash_list(struct cli *c, const char *hash, const char *to)
 
     if (blob_query_status(c, hash, &v, NULL) == ERR_OK &&
         strcmp(api_str(v, "format"), "hash_seq") == 0)
-        cli_note(c,
-                 "%s contains the hash list of a folder, not its files.\n"
+        cli_warn("%s contains the hash list of a folder, not its files. "
                  "To get the files, use the folder's name or a short hash: "
                  "firn get %.12s -o DIR",
+                 to, hash);
+}
+
+/* The same after a download, when only other nodes know the format. They are asked only if the
+ * size of the file fits a hash list. */
+static void note_fetched_hash_list(struct cli *c, const char *hash,
+                                   const char *to)
+{
+    enum { LIST_MAX_BYTES = 32 << 20 };
+    struct stat st;
+
+    if (!outfile_names_stdout(to) && stat(to, &st) == 0 && st.st_size > 0 &&
+        st.st_size < LIST_MAX_BYTES &&
+        (size_t)st.st_size % sizeof(struct hash) == 0 &&
+        resolve_is_folder(c, hash))
+        cli_warn("%s contains the hash list of a folder, not its files. To get "
+                 "the files, use the folder's name, or: "
+                 "firn get %s --keep --sequence --tag NAME && "
+                 "firn get NAME -o DIR",
                  to, hash);
 }
 
@@ -676,8 +695,10 @@ static enum err get_blob(struct cli *c, const struct opts *o,
         return e;
     if (!held && src->peers == NULL && can_stream(c, o, to)) {
         e = get_write(c, src->hash, false, to, em);
-        if (e == ERR_OK)
+        if (e == ERR_OK) {
             summary_add_read(c, src->hash);
+            note_fetched_hash_list(c, src->hash, to);
+        }
         return e;
     }
     /* Setting a tag and fetching the children of a sequence need a transfer,

@@ -10,6 +10,7 @@
 #include "cli/client/get_list.h"
 #include "cli/client/pool.h"
 #include "cli/client/resolve.h"
+#include "cli/cmd/images/images.h"
 #include "cli/util/progress.h"
 #include "cli/util/table.h"
 
@@ -218,7 +219,24 @@ static enum err verify_one(struct cli *c, const struct opts *o,
     return e;
 }
 
+/* As in `firn get`, tags and file names take precedence over an image such as "debian:12.4". */
+static enum err resolve_file_or_image(struct cli *c, const char *word,
+                                      struct resolved *out, struct errmsg *em)
+{
+    json_auto_t *image = NULL;
+    struct errmsg ignored = {0};
+    struct image_ref ref;
+    enum err e = resolve_hash(c, word, out, em);
+
+    if (e != ERR_NOT_FOUND || strchr(word, ':') == NULL ||
+        image_ref_read(word, NULL, &ref, &ignored) != ERR_OK ||
+        image_find(c, &ref, &image, &ignored) != ERR_OK)
+        return e;
+    return resolve_hash(c, api_str(image, "hash"), out, em);
+}
+
 enum err cmd_verify(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    return resolve_each(c, o, 0, "verify", verify_one);
+    return resolve_each_with(c, o, 0, "verify", resolve_file_or_image,
+                             verify_one);
 }

@@ -47,10 +47,28 @@ static enum err keep_found(struct resolve_job *r, const struct peers_match *at,
     return ERR_OK;
 }
 
+/* A hash list that was fetched as a plain blob has no name or tag that records its format. */
+static bool may_be_hash_list(const struct resolve_job *r)
+{
+    const struct store_item *item = &r->matches[0].item;
+
+    return !r->wants_newest && r->len == 1 && r->level == STORE_LEVEL_HASH &&
+           r->matches[0].is_here && !item->is_sequence &&
+           item->names_len == 0 && item->tags_len == 0 &&
+           item->size % sizeof item->hash.b == 0;
+}
+
 static void peers_answered(const struct peers_match *at, size_t len, void *arg)
 {
     struct resolve_job *r = arg;
 
+    if (may_be_hash_list(r)) {
+        for (size_t i = 0; i < len; i++)
+            r->matches[0].item.is_sequence |=
+                at[i].is_sequence &&
+                hash_equal(&at[i].hash, &r->matches[0].item.hash);
+        len = 0;
+    }
     job_finish(&r->job, keep_found(r, at, len));
 }
 
@@ -101,7 +119,9 @@ static void resolved(enum err e, enum store_level level,
         e = blob_item_copy(&r->matches[r->len].item, &matches[i].item);
         r->len += e == ERR_OK;
     }
-    if (e == ERR_OK && (r->len == 0 || is_absent_hash(r)) && can_ask_peers(r))
+    if (e == ERR_OK &&
+        (r->len == 0 || is_absent_hash(r) || may_be_hash_list(r)) &&
+        can_ask_peers(r))
         ask_peers(r);
     else
         job_finish(&r->job, e);

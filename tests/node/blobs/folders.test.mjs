@@ -91,6 +91,11 @@ test('folders with standard tools', async (t) => {
     const [, short] = list.err.match(/hash list of a folder.*firn get (\w+) -o DIR/s);
     assert.equal((await get(short, '-o', 'got')).code, 0);
     assert.equal((await sh('find got -type f -exec cat {} +')).stdout, 'photo');
+
+    const remote = await entry.cli(['get', '-q', hash, '-o', 'remote-list'], { cwd });
+    for (const command of remote.err.match(/hash list of a folder.*: firn (.*) && firn (.*)/).slice(1))
+      assert.equal((await entry.cli(command.split(' '), { cwd })).code, 0);
+    assert.equal((await sh('find DIR -type f -exec cat {} +')).stdout, 'photo');
   });
 
   await t.test('a bad archive is refused, and leaves nothing', async () => {
