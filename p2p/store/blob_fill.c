@@ -275,6 +275,34 @@ void blob_release_writes(struct blob *b)
         store_promise(b->store, -bytes);
 }
 
+/* Bounds the search, and what a copy-on-write file system takes from store.min_free. */
+#define IN_PLACE_MAX_BYTES (UINT64_C(4) << 20)
+
+static bool has_blocks(int fd, uint64_t begin_group, uint64_t end_group)
+{
+    struct range data;
+
+    for (uint64_t g = begin_group; g < end_group; g++)
+        if (!holes_next_data(fd, g * TREE_GROUP, (g + 1) * TREE_GROUP, &data))
+            return false;
+    return true;
+}
+
+bool blob_is_repairable_in_place(struct blob *b)
+{
+    uint64_t gap = 0;
+    bool fits;
+
+    pthread_mutex_lock(&b->lock);
+    fits = b->read_fd >= 0 && b->held_bytes > 0 &&
+           b->size - b->held_bytes <= IN_PLACE_MAX_BYTES;
+    for (size_t i = 0; fits && i < b->held.len; gap = b->held.at[i++].end)
+        fits = has_blocks(b->read_fd, gap, b->held.at[i].begin);
+    fits = fits && has_blocks(b->read_fd, gap, blob_groups(b));
+    pthread_mutex_unlock(&b->lock);
+    return fits;
+}
+
 /* cache_check_room() takes every cached file for evictable, even an open or leased one, and so it
  * suffices only behind a reservation. Any other write reserves its own bytes first, which makes it
  * visible to concurrent writes. */
@@ -282,6 +310,9 @@ static enum err admit_write(struct blob *b, uint64_t bytes)
 {
     enum err e = cache_check_room(b->store, bytes);
 
+    if (e == ERR_NO_SPACE && bytes <= cache_quota_left(b->store) &&
+        blob_is_repairable_in_place(b))
+        e = ERR_OK;
     if (e != ERR_OK || bytes == 0 || !atomic_load(&b->is_unreserved))
         return e;
     store_promise(b->store, (int64_t)bytes);

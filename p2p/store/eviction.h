@@ -23,6 +23,10 @@ bool store_has_quota(struct store *s, uint64_t bytes);
 /* [any] Is the blob a cached file, which can be evicted once its handles are released? */
 bool blob_is_cached(const struct blob *b);
 
+/* [any] Does the blob lack only a few groups, which all have blocks in its file, as after damage?
+ * Their repair needs no free disk space. This searches the file, so call it only on a full disk. */
+bool blob_is_repairable_in_place(struct blob *b);
+
 /* [any] While `is_unreserved`, no space is reserved for the writes to this partial blob. They must
  * then fit into the quota beside all cached files and all reservations, or fail with ERR_NO_SPACE
  * before they happen. The mark ends when the last reference is released. */

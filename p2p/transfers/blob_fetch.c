@@ -400,7 +400,9 @@ static bool may_fit(const struct transfers *ts, struct blob *b)
     expect_known_space(ts, b);
     /* store_may_fit() counts the held part of a cached blob as evictable. */
     return !store_exceeds_quota(s, blob_space_needed(b)) &&
-           store_may_fit(s, blob_space_missing(b));
+           (store_may_fit(s, blob_space_missing(b)) ||
+            (store_has_quota(s, blob_space_missing(b)) &&
+             blob_is_repairable_in_place(b)));
 }
 
 bool blob_fetch_fits(const struct transfers *ts, struct blob *b)
