@@ -4690,6 +4690,8 @@ paths:
         cluster for a tag or file name, for up to 2 seconds. The level is then `peer`, and each
         match lists the `peers` that have the blob. For a full hash that is not on this node,
         the node queries the members for its name and format; the level remains `hash`.
+        It also queries them for the format of a local blob without a name or tag that may be a hash
+        sequence, except with `newest=true`.
         Members without a link are queried only if no linked member has a match.
 
         With `newest=true`, the node queries all members even if it has a match. For a tag or
@@ -7727,6 +7729,7 @@ components:
         last_seen: {$ref: "#/components/schemas/MemberLastSeen"}
         role: {$ref: "#/components/schemas/MemberRole"}
         consumer: {$ref: "#/components/schemas/MemberConsumer"}
+        storage_problem: {$ref: "#/components/schemas/MemberStorageProblem"}
         replace: {type: boolean, description: The member was admitted by an invitation with `replace`.}
     MemberState:
       type: string
@@ -7738,6 +7741,10 @@ components:
       type: [string, "null"]
       format: date-time
       description: When an offline member was last known to be running; up to `peers.dead_after` earlier for a member without a link to this node. Null if the member is online or was never seen.
+    MemberStorageProblem:
+      type: string
+      enum: [full, stalled]
+      description: Present if an online member has no free space on its disk or in its quota, or if its disk is not responding.
     MemberConsumer:
       type: boolean
       description: True if the member cannot change the cluster. The role of a consumer is `member` or `ephemeral`.
@@ -8005,6 +8012,7 @@ components:
         last_seen: {$ref: "#/components/schemas/MemberLastSeen"}
         role: {$ref: "#/components/schemas/MemberRole"}
         consumer: {$ref: "#/components/schemas/MemberConsumer"}
+        storage_problem: {$ref: "#/components/schemas/MemberStorageProblem"}
     Token:
       type: object
       required: [name, scopes, created, expires, used]

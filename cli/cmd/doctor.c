@@ -500,7 +500,7 @@ static void say_bytes(struct doctor *d, const struct statvfs *s)
     human_size(left, text);
     doctor_say(d, is_little ? DOCTOR_WARN : DOCTOR_OK, "disk",
                is_little ? "Move data_dir to a larger disk." : NULL,
-               "%s free, %u%% of the disk at %s", text,
+               "%s free, %u%% of the disk is left at %s", text,
                human_percent(left, size), d->data_dir);
 }
 
@@ -779,9 +779,11 @@ static void say_finding(struct doctor *d, const json_t *f)
     }
     if (has_health_line(f))
         doctor_say(d, is_unready ? DOCTOR_FAIL : DOCTOR_WARN, "health",
-                   "`firn logs` shows the details.", "%s %s: %s",
-                   api_str(f, "component"), is_unready ? "failed" : "degraded",
-                   api_str(f, "problem"));
+                   has(f, "code", "disk_stalled")
+                       ? api_str(f, "cli_remedy")
+                       : "`firn logs` shows the details.",
+                   "%s %s: %s", api_str(f, "component"),
+                   is_unready ? "failed" : "degraded", api_str(f, "problem"));
     if (!has(f, "check", "health") &&
         !(d->has_broken_service && has(f, "check", "services") &&
           has(f, "severity", "ok")))

@@ -37,6 +37,11 @@ const char *nodes_role(const json_t *member)
     return strcmp(role, "ephemeral") == 0 ? "ephemeral consumer" : "consumer";
 }
 
+bool nodes_is_stalled(const json_t *member)
+{
+    return strcmp(api_str(member, "storage_problem"), "stalled") == 0;
+}
+
 void nodes_format_state(const json_t *member, char out[static NODES_STATE_SIZE])
 {
     const char *state = api_str(member, "state");
@@ -154,7 +159,7 @@ static void put_node(struct table *t, const json_t *node, const json_t *items)
     table_cell(t, nodes_role(node));
     table_cell(t, api_str(node, "address"));
     table_cell(t, api_str(node, "version"));
-    table_cell(t, free_bytes);
+    table_cell(t, t->is_tty && nodes_is_stalled(node) ? "stalled" : free_bytes);
     put_labels(t, json_object_get(node, "labels"));
 }
 

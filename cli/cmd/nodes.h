@@ -27,3 +27,6 @@ size_t nodes_name_offline(const json_t *items,
 
 /* Print a line such as "4 online, 2 offline: atlas, birch" for the items of GET /nodes. */
 void nodes_print_summary(const json_t *items);
+
+/* Does the member report that its disk is not responding? */
+bool nodes_is_stalled(const json_t *member);

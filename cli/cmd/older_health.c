@@ -369,7 +369,7 @@ static void check_disk(struct doctor *d)
         verdict = DOCTOR_WARN;
     human_size((uint64_t)left, text);
     doctor_say(d, verdict, "disk", verdict == DOCTOR_OK ? NULL : hint,
-               "%s free, %.0f%% of the disk at %s", text,
+               "%s free, %.0f%% of the disk is left at %s", text,
                size > 0 ? left * 100 / size : 0, d->data_dir);
 }
 
@@ -406,8 +406,9 @@ static void check_data(struct doctor *d)
         doctor_say(d, DOCTOR_WARN, "data",
                    "The disk may be failing: check the kernel log, then run "
                    "`firn ls -q | xargs firn verify`.",
-                   "%.0f pieces of blobs on the disk did not match their hash",
-                   damaged);
+                   "%.0f %s on the disk did not match %s hash", damaged,
+                   damaged < 2 ? "piece of a blob" : "pieces of blobs",
+                   damaged < 2 ? "its" : "their");
     else
         doctor_say(d, DOCTOR_OK, "data", NULL,
                    "no damaged data was read since the node started");

@@ -541,6 +541,9 @@ static bool add_state(struct machines *m, json_t *report)
         seen = json_object_get(report, "time");
     json_object_set_new(report, "state", json_string(state));
     json_object_set(report, "last_seen", seen != NULL ? seen : json_null());
+    json_object_del(report, "storage_problem");
+    json_object_set(report, "storage_problem",
+                    json_object_get(known, "storage_problem"));
     json_object_set(known, "has_report", json_true());
     return true;
 }
@@ -556,7 +559,10 @@ static void put_state(struct table *t, const json_t *v)
     const char *p2p = api_str(v, "p2p");
     char text[NODES_STATE_SIZE];
 
-    if (!nodes_is_offline(v) && *p2p != '\0' && strcmp(p2p, "running") != 0) {
+    if (nodes_is_stalled(v)) {
+        table_cell(t, "disk stalled");
+    } else if (!nodes_is_offline(v) && *p2p != '\0' &&
+               strcmp(p2p, "running") != 0) {
         table_cell(t, p2p);
     } else if (t->is_tty) {
         nodes_format_state(v, text);
@@ -580,12 +586,21 @@ static void put_bytes(struct machines *m, uint64_t bytes)
         table_cellf(&m->table, "%" PRIu64, bytes);
 }
 
+/* A node with a full disk cannot write a new report. A pipe still gets the reported free space,
+ * which is correct if only the quota is reached. */
 static void put_machine(struct machines *m, const json_t *v)
 {
+    bool is_full = strcmp(api_str(v, "storage_problem"), "full") == 0;
+
+    if (is_full)
+        cli_note(m->c, "%s has no free space, so its figures may be outdated.",
+                 api_str(v, "name"));
     table_cell(&m->table, api_str(v, "name"));
     put_state(&m->table, v);
     put_bytes(m, api_u64(json_object_get(v, "blobs"), "bytes", 0));
-    put_bytes(m, api_u64(json_object_get(v, "disk"), "free", 0));
+    put_bytes(m, is_full && m->is_tty
+                     ? 0
+                     : api_u64(json_object_get(v, "disk"), "free", 0));
     table_cellf(&m->table, "%" PRIu64, api_u64(v, "peers_connected", 0));
     table_cell(&m->table, api_str(v, "version"));
     table_cell(&m->table, api_str(v, "id"));
@@ -709,7 +724,9 @@ const struct cmd status_commands[] = {
          "pipe, the tab-separated fields are name, state (\"works\", or "
          "\"silent\n"
          "for TIME\" if the node is offline), used bytes, free bytes on the\n"
-         "disk, connected peers, version and id.\n"
+         "disk, connected peers, version and id. The state is \"disk "
+         "stalled\"\n"
+         "if the node's disk is not responding.\n"
          "\n"
          "See also docs/monitoring.md.",
      .options = status_options,

@@ -5,11 +5,13 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/disk_monitor.h"
 #include "base/text.h"
 #include "images/catalogue.h"
 #include "images/copies.h"
 #include "images/labels.h"
 #include "images/survey.h"
+#include "peers/stall.h"
 #include "server/api/routes.h"
 #include "server/forward/forward.h"
 #include "server/http/items.h"
@@ -77,6 +79,8 @@ void member_describe(struct daemon *d, const struct node_id *id,
         describe_self(n, &out->known);
     else
         presence_get(d->presence, id, &out->known);
+    out->is_stalled =
+        out->is_self ? disk_is_stalled() : peers_is_stalled(n->peers, id);
     /* The link record of a consumer may claim any name. */
     if (m != NULL && (*out->known.name == '\0' || m->is_consumer))
         memcpy(out->known.name, m->name, sizeof out->known.name);
@@ -162,6 +166,15 @@ enum err member_count(struct daemon *d, struct member_counts *out)
 
 /* ---- GET /nodes ---------------------------------------------------------*/
 
+static const char *find_storage_problem(const struct member_report *m)
+{
+    if (m->state == MEMBER_OFFLINE)
+        return NULL;
+    if (m->is_stalled)
+        return "stalled";
+    return m->known.has_free_bytes && m->known.free_bytes == 0 ? "full" : NULL;
+}
+
 json_t *json_member_state(const struct member_report *m)
 {
     static const char *const roles[] = {[MEMBER_ROLE_LEADER] = "leader",
@@ -169,10 +182,11 @@ json_t *json_member_state(const struct member_report *m)
                                         [MEMBER_ROLE_MEMBER] = "member",
                                         [MEMBER_ROLE_EPHEMERAL] = "ephemeral"};
 
-    return json_pack("{s:s, s:o, s:s, s:b}", "state",
+    return json_pack("{s:s, s:o, s:s, s:b, s:s*}", "state",
                      member_state_name(m->state), "last_seen",
                      json_time(m->known.is_online ? 0 : m->known.last_seen_ms),
-                     "role", roles[m->role], "consumer", (int)m->is_consumer);
+                     "role", roles[m->role], "consumer", (int)m->is_consumer,
+                     "storage_problem", find_storage_problem(m));
 }
 
 static json_t *json_node(const struct node *n, const struct member_report *m)

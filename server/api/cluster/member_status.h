@@ -34,6 +34,7 @@ enum member_role {
 struct member_report {
     struct node_id id;
     bool is_self, is_linked, is_consumer;
+    bool is_stalled; /* its disk is not responding */
     enum member_state state;
     enum member_role role;
     struct presence_entry known;
@@ -49,7 +50,8 @@ void member_describe(struct daemon *d, const struct node_id *id,
 ERR_RESULT enum err
 member_describe_all(struct daemon *d, struct member_report **out, size_t *len);
 
-/* [any] The fields `state`, `last_seen`, `role` and `consumer`. NULL: out of memory. */
+/* [any] The fields `state`, `last_seen`, `role`, `consumer` and `storage_problem`.
+ * NULL: out of memory. */
 json_t *json_member_state(const struct member_report *m);
 
 /* The number of members in each state. All are 0 if this node is not in a cluster. */

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "peers/stall.h"
 #include "server/api/findings/findings.h"
 #include "server/daemon.h"
 #include "server/node/level.h"
@@ -358,7 +357,7 @@ void check_members(struct findings *f)
         if (level == LEVEL_OLDER_VERSION || level == LEVEL_UNSUPPORTED)
             name_list_add(&outdated, name);
         if (m->state != MEMBER_OFFLINE && is_full && !m->is_self &&
-            peers_is_stalled(n->peers, &m->id))
+            m->is_stalled)
             findings_add(f, "member_stalled", name,
                          "the disk of %s is not responding", name);
         else if (m->state == MEMBER_ONLINE &&

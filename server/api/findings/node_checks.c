@@ -180,7 +180,7 @@ static void check_space(struct findings *f, const struct store_stats *s)
     struct errmsg text;
 
     units_round_size(s->disk_free, left);
-    err_set(&text, "%s free, %.0f%% of the disk at %s", left,
+    err_set(&text, "%s free, %.0f%% of the disk is left at %s", left,
             s->disk_total > 0
                 ? (double)s->disk_free * 100 / (double)s->disk_total
                 : 0,
@@ -206,9 +206,11 @@ static void check_data(struct findings *f, const struct store_stats *s)
 
     if (s->damaged_groups > 0)
         findings_add(f, is_current ? "data_damaged" : "data_repaired", NULL,
-                     "%" PRIu64
-                     " pieces of blobs on the disk did not match their hash",
-                     s->damaged_groups);
+                     "%" PRIu64 " %s on the disk did not match %s hash",
+                     s->damaged_groups,
+                     s->damaged_groups == 1 ? "piece of a blob"
+                                            : "pieces of blobs",
+                     s->damaged_groups == 1 ? "its" : "their");
     else if (is_current)
         findings_add(f, "data_damaged", NULL,
                      "damage was found before the node started; blobs not yet "

@@ -8,8 +8,10 @@ import { formCluster, startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { FullDisk } from '../lib/full_disk.mjs';
+import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { scoped } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
+import { fileOf, flipBit, hasFile } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const STEPS = 80;
@@ -70,6 +72,31 @@ test('a drain does not wait for a successor whose disk is full', (t) =>
     disk.clear();
     await until('the drain is complete', async () => (await readDrain()).safe, 40_000);
     assert.equal((await full.api('GET', '/tags/dump')).hash, hash);
+  }));
+
+test('a damaged block is repaired on a full disk, and the members show that disk as full', (t) =>
+  scoped(async (scope) => {
+    const disk = SmallDisk.create(scope, 64 << 20);
+    if (!disk) {
+      t.skip('no file system can be mounted here; root may');
+      return;
+    }
+    const [source, full] = await Promise.all([startNode(scope), startWithNbd(scope, { cluster: '', dir: `${disk.dir}/data` })]);
+    await formCluster([source, full]);
+    const bytes = noise(8 << 20).fill(0, 1 << 20, 2 << 20);
+    const { hash } = await source.addBytes(bytes);
+    await full.addBytes(bytes);
+    await full.api('PUT', '/images/web/6', { json: { hash } });
+    assert.equal((await full.cli(['verify', 'web:6'])).out, `${hash}  ok\n`);
+    disk.fill();
+    await until('the node cannot write', async () =>
+      (await full.call('PUT', `/api/v1/docs/metadata/entries/${Math.random()}`, { body: 'x' })).status >= 500);
+    flipBit(fileOf(full, hash), 50_000);
+    const client = await NbdClient.open(scope, full.socket, 'web:6');
+    assert.ok((await client.read(0, 65536)).equals(bytes.subarray(0, 65536)));
+    assert.ok(hasFile(full, { hash, bytes }));
+    await until('the member is shown as full', async () => /has no free space/.test((await source.cli(['status', '--all'])).err));
+    disk.clear();
   }));
 
 const SIZE = 24 << 20;

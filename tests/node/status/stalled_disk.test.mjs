@@ -21,7 +21,9 @@ async function assertReportsStall(node) {
   await node.untilLogged(/the disk of the data directory has not responded/);
   assert.match(await node.output(['status']), /is failing: store: the disk has not responded/);
   assert.equal(JSON.parse(await node.output(['status', '--json'])).storage, null);
-  assert.match((await node.cli(['doctor'])).out, /the disk has not responded/);
+  const doctor = await node.cli(['doctor']);
+  assert.match(doctor.out, /the disk has not responded/);
+  assert.match(doctor.out, /thaw the file system/);
   assert.match((await node.cli(['add', import.meta.filename])).err, /disk has not responded/);
   assert.match((await node.cli(['status', '--all'])).err, /disk has not responded/);
   assert.match(await get('/readyz'), /\[-\]store failed: the disk has not responded/);
@@ -46,6 +48,8 @@ test('a voter and a consumer report a stalled disk to their clients and to the m
   const { hash } = await atlas.addBytes(randomBytes(100));
   await voter.fetch({ hash, peers: [atlas.peer] });
 
+  await until('the voter has reported', async () => /^voter\tworks/m.test(await atlas.output(['status', '--all'])));
+
   const memberList = () => readFileSync(join(voter.dir, 'cluster'), 'utf8');
   const formerList = memberList();
   let upload;
@@ -59,6 +63,7 @@ test('a voter and a consumer report a stalled disk to their clients and to the m
     await within(2 * STEP_MS, 'both nodes report the stall', Promise.all([voter, consumer].map(assertReportsStall)));
     await until('a member names both nodes', async () => await stalledMembers(atlas) === 'consumer,voter');
     assert.deepEqual(await findings(atlas, 'member_full'), []);
+    assert.match(await atlas.output(['status', '--all']), /^voter\tdisk stalled\t/m);
     await atlas.addImage('debian:1');
     await until('placement skips the voter', async () =>
       (await atlas.api('GET', '/images/debian/1/placement')).items.find((it) => it.name === 'voter')?.full);

@@ -47,14 +47,15 @@ function mapNode(node, place, className, linkText) {
   const row = rowOf(id);
   const status = shown.value.statusOf?.(id, isOffline(node));
   const kind = status?.kind ?? (isOffline(node) ? 'offline' : 'online');
-  const text = status?.text ?? (isOffline(node) ? kind : data.free == null ? '' : `${size(data.free)} free`);
+  const free = row?.marks.includes('disk stalled') ? null : data.free;
+  const text = status?.text ?? (isOffline(node) ? kind : free == null ? '' : `${size(free)} free`);
   const tags = (row?.marks ?? []).map((mark) =>
     [mark === 'draining' && row ? states[row.state][0].toLowerCase() : mark, ...marks[mark]]);
   const remark = trafficOf(node) || (data.state === 'self' ? 'this node' : data.isOutsider ? 'not a member' : '');
   return html`
     <a key=${id} class=${`map-node ${kind} ${place.isTile ? 'full-size' : 'cell'} ${className}`} data-id=${id}
       href=${nodesHref(id)} tabindex="-1"
-      style=${{ ...styleOf(place), '--done': `${status ? status.done ?? 0 : fullness(data) ?? 0}%` }}
+      style=${{ ...styleOf(place), '--done': `${status ? status.done ?? 0 : fullness({ used: data.used, free }) ?? 0}%` }}
       title=${[nodeName(node), text, status?.reason, tags.map(([word]) => word).join(', '), remark].filter(Boolean).join('\n')}>
       ${place.isTile ? html`
         <p><${Icon} name=${icons[kind] ?? 'nodes'} /><b>${place.text}</b></p>

@@ -85,7 +85,8 @@ export function configStatus(followers) {
 
 /** The letter and tone of each mark, the most urgent first. */
 export const marks = /** @type {const} */ ({
-  'storage full': ['F', 'bad'], draining: ['D', 'warn'], 'old version': ['O', 'warn'], voter: ['V', ''], consumer: ['C', ''],
+  'disk stalled': ['S', 'bad'], 'storage full': ['F', 'bad'],
+  draining: ['D', 'warn'], 'old version': ['O', 'warn'], voter: ['V', ''], consumer: ['C', ''],
 });
 
 /** The version without the program's name and a suffix. @type {(version?: string | null) => string} */
@@ -95,10 +96,10 @@ const numberOf = (version) => /^(?:firn\/)?(\d+\.\d+\.\d+)/.exec(version ?? '')?
 export const newestOf = (versions) => versions.map(numberOf).sort(byName).at(-1) ?? '';
 
 /**
- * @param {{ state: string, role: string, version: string, isConsumer: boolean, isFull: boolean }} row
+ * @param {{ state: string, role: string, version: string, isConsumer: boolean, isFull: boolean, isStalled: boolean }} row
  * @param {string} newest the highest version in the cluster
  */
-export const marksOf = ({ state, role, version, isConsumer, isFull }, newest) =>
+export const marksOf = ({ state, role, version, isConsumer, isFull, isStalled }, newest) =>
   /** @type {(keyof typeof marks)[]} */ (Object.keys(marks)).filter((_, i) => [
-    isFull, /drain|blocked/.test(state), numberOf(version) && byName(numberOf(version), newest) < 0,
+    isStalled, isFull && !isStalled, /drain|blocked/.test(state), numberOf(version) && byName(numberOf(version), newest) < 0,
     /leader|voter/.test(role), isConsumer][i]);

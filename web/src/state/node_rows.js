@@ -114,7 +114,8 @@ function newRow(id, member, peer) {
     free: member?.free_bytes ?? drawn?.free,
   };
   const isFull = (fullness(drawn) ?? ((row.free ?? Infinity) < leastFree ? 100 : 0)) > 95;
-  return { ...row, marks: marksOf({ ...row, isFull }, peer?.kind === 'iroh' ? '' : newest.value) };
+  const isStalled = member?.storage_problem === 'stalled';
+  return { ...row, marks: marksOf({ ...row, isFull, isStalled }, peer?.kind === 'iroh' ? '' : newest.value) };
 }
 
 /** This node, the members and the peers. */

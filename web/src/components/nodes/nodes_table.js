@@ -39,6 +39,7 @@ export function NodeState({ row }) {
 
 /** @param {RowProps} props */
 export function Disk({ row: { free, drawn, marks } }) {
+  if (marks.includes('disk stalled')) return 'Not responding';
   const [full, isFull] = [fullness(drawn), marks.includes('storage full')];
   return free == null ? '–' : html`
     <span class="node-disk" title=${`${exact(free)} free`}>
