@@ -33,6 +33,7 @@ static enum err print_holds(const json_t *holds, const char *title)
     const struct table_column columns[] = {
         {.title = title}, {.title = "NAME"}, {.title = "RELEASED BY"}};
     const json_t *hold;
+    bool has_base = false;
     struct table t;
     size_t i;
     enum err e;
@@ -44,9 +45,14 @@ static enum err print_holds(const json_t *holds, const char *title)
         table_cell(&t, api_str(hold, "kind"));
         table_cell(&t, api_str(hold, "name"));
         table_cell(&t, api_str(hold, "release"));
+        has_base |= strcmp(api_str(hold, "kind"), "base") == 0;
     }
     e = table_print(&t);
     table_clear(&t);
+    if (e == ERR_OK && has_base && term_is_tty(stdout))
+        puts("\nA base is a removed version. It stays while any node has an "
+             "overlay of it,\n"
+             "and for a day after its latest read.");
     return e;
 }
 
