@@ -17,17 +17,18 @@ set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/swarm browser/u
   auth/cluster_logins cli/failover cli/many_files cluster/kv_leaders cluster/retire
   configs/faults configs/health configs/publish
   configs/stages docs/contract docs/hostile http/contract http/malformed images/contract
-  images/drain images/host_reports images/nbd images/releases images/rollout import/imports
+  images/drain images/holds images/host_reports images/nbd
+  images/releases images/rollout import/imports
   network/relay_hostile programs/process services/calls status/logs uploads/protocol)
 # scripts/test runs these and the quick ones by default, and the others with --rest.
 set(default ${quick} auth/tokens blobs/api blobs/interop browser/tour cli/basics cli/help
   cluster/kv docs/interop http/contract images/images images/nbd import/imports
   network/transfers programs/manual promises status/daemon)
 # Tests in which requests, callbacks or buffers pass between threads.
-set(threaded "^(configs|http|import|services|uploads)/|^blobs/(api|collections|folders|packs|\
-pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd|overlays)$|\
+set(threaded "^(configs|http|import|services|uploads)/|^blobs/(api|collections|durability|folders|packs|\
+pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd|overlays|read_errors)$|\
 ^cli/(collections|folders|large_file|many_files)$|\
-^status/(events|logs)$|^auth/(audit|login)$|^cluster/(kv|nodes)$")
+^status/(events|logs|stalled_disk)$|^auth/(audit|login)$|^cluster/(kv|nodes)$")
 # Tests whose results depend on the file system. The others keep their files in memory.
 set(on_disk "^blobs/(api|damage|packs|sparse|storage)$|^cli/(files|folders|get_again|large_file|many_files)$|\
 ^cluster/kv_(faults|snapshots)$|^configs/follow$|^images/(disks|mount|overlays|sparse)$|^uploads/protocol$|\
@@ -47,7 +48,7 @@ set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/source
   network/transfers_queue network/wan programs/examples status/diag status/prometheus
   cluster/clones cluster/replacement
   cluster/ephemeral cluster/retire status/members programs/weeks images/releases
-  configs/stages images/host_reports)
+  configs/stages images/host_reports status/stalled_disk)
 # These begin first, or they would run alone at the end.
 set(longest blobs/crash images/vm network/mesh network/relay released_cluster released_rollouts)
 
