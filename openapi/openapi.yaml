@@ -9208,7 +9208,7 @@ components:
           enum: [current, incomplete, owner_offline, unordered, removed]
           description: "`incomplete`: a member in `missing` may have a newer version. `owner_offline`: so may the owner. `unordered`: so may a member of 0.3.0 or older, which has other content and reports no times. `removed`: only copies are left, or the version in `newer` is lost."
         owner: {description: The node that added this version; null if unknown., oneOf: [{$ref: "#/components/schemas/NameOwner"}, {type: "null"}]}
-        added: {description: "Without an owner, the time of a download.", oneOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+        added: {description: "Without an owner, the time of a download, or the time at which a drained member added the version.", oneOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         age_s: {type: [integer, "null"], minimum: 0, description: The seconds since `added`.}
         others: {type: array, maxItems: 8, description: Nodes that have added other content under the name., items: {$ref: "#/components/schemas/NameOwner"}}
         replaces:

@@ -5,6 +5,7 @@
 
 #include "peers/peers_int.h"
 #include "store/store.h"
+#include "store/versions.h"
 
 struct match {
     struct list node;    /* peers.matches; unlinked when cancelled */
@@ -64,6 +65,7 @@ static void on_resolved(enum err e, enum store_level level,
             add_item(m, &matches[i].item);
         /* A copy is reported as partial, so that the origin dials the owners first. */
         if (m->have.state == NODE_HAVE_WHOLE &&
+            !version_is_inherited(&matches[i].version) &&
             (origin == NAME_COPY || origin == NAME_SEEN))
             m->have = (struct node_have){.state = NODE_HAVE_PARTIAL, .held = 1};
     }

@@ -346,7 +346,11 @@ static enum err find_name(struct resolve_request *r, struct db *db)
     for (size_t i = 0; i < r->len && e == ERR_OK; i++)
         e = version_of_name(db, r->text, &r->matches[i]);
     /* With a slash, the text could name a row of store_set_latest(). */
-    return e == ERR_OK && strchr(r->text, '/') == NULL ? apply_seen(r, db) : e;
+    if (e == ERR_OK && strchr(r->text, '/') == NULL)
+        e = apply_seen(r, db);
+    for (size_t i = 0; i < r->len && e == ERR_OK; i++)
+        e = version_apply_inherited(db, r->text, &r->matches[i]);
+    return e;
 }
 
 /* The smallest and the largest hash that begin with the digits. */

@@ -8,7 +8,7 @@
 #include "store/list.h"
 #include "store/store_int.h"
 
-#define SEEN_NAME_SIZE (STORE_NAME_MAX + 1 + NODE_ID_HEX_SIZE)
+#define SEEN_NAME_SIZE (STORE_NAME_MAX + 2 + NODE_ID_HEX_SIZE)
 #define KEY_SIZE (sizeof "tagged:" + SEEN_NAME_SIZE)
 /* hash, owner, u64 LE time, u8 is_sequence, u32 BE day of the search */
 #define DAY_SIZE 4
@@ -158,6 +158,77 @@ void store_set_seen(struct store *s, const char *name,
 
     snprintf(r.name, sizeof r.name, "%s", name);
     store_step_copy(s, STORE_WRITE, put_seen, on_seen_put, &r, sizeof r);
+}
+
+/* ---- names that a drain has brought here ----------------------------------*/
+
+static struct node_id reserved_owner(void)
+{
+    struct node_id id;
+
+    memset(&id, 0xff, sizeof id);
+    return id;
+}
+
+bool version_is_inherited(const struct name_version *v)
+{
+    struct node_id reserved = reserved_owner();
+
+    return node_id_equal(&v->owner, &reserved);
+}
+
+static void name_inherited(const char *name, const struct hash *h,
+                           char out[static SEEN_NAME_SIZE])
+{
+    char hex[HASH_TEXT_SIZE];
+
+    hash_format(h, hex);
+    snprintf(out, SEEN_NAME_SIZE, "%s//%s", name, hex);
+}
+
+enum err version_apply_inherited(struct db *db, const char *name,
+                                 struct store_match *m)
+{
+    char key[SEEN_NAME_SIZE];
+    struct store_seen row;
+    enum err e;
+
+    if (m->version.origin != NAME_OWN)
+        return ERR_OK;
+    name_inherited(name, &m->item.hash, key);
+    e = version_get_seen(db, key, &row);
+    /* A later time means that a user has since added the same content here. */
+    if (e == ERR_OK && m->version.added_ms <= row.version.added_ms) {
+        m->version.origin = NAME_SEEN;
+        m->version.owner = reserved_owner();
+    }
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
+enum err version_inherit(struct db *db, const char *name, const struct hash *h,
+                         uint64_t added_ms)
+{
+    struct seen_request r = {
+        .seen = {.hash = *h, .version.added_ms = added_ms}};
+    sqlite3_stmt *st = db_stmt(db, DB_NAME_FIND);
+    struct store_match m = {0};
+    enum err e = ERR_OK;
+
+    sqlite3_bind_blob(st, 1, name, (int)strlen(name), SQLITE_STATIC);
+    sqlite3_bind_int(st, 2, STORE_MATCHES_MAX);
+    while (e == ERR_OK && m.version.origin != NAME_OWN && db_next(db, st, &e)) {
+        e = db_column_hash(st, 0, &m.item.hash);
+        if (e == ERR_OK)
+            e = version_of_name(db, name, &m);
+        if (e == ERR_OK)
+            e = version_apply_inherited(db, name, &m);
+    }
+    sqlite3_reset(st);
+    if (e != ERR_OK ||
+        (m.version.origin == NAME_OWN && hash_equal(&m.item.hash, h)))
+        return e;
+    name_inherited(name, h, r.name);
+    return put_seen(db, &r);
 }
 
 /* ---- the newest version that was ever found -------------------------------*/

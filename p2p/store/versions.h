@@ -6,6 +6,7 @@
  *   seen       the row "seen:NAME" of `meta` has the latest version of another owner
  *   latest     the rows "seen:NAME/" and "seen:NAME/OWNER" have the same format; see below
  *   removed    so has the row "seen:NAME/removed"
+ *   inherited  so has the row "seen:NAME//HASH", for a file name that a drain has brought here
  *
  * Thread: the store thread, within a transaction where something changes, unless a function is
  * marked [loop]. */
@@ -37,6 +38,17 @@ ERR_RESULT enum err version_of_tag(struct db *db, const char *name,
                                    struct store_match *m);
 ERR_RESULT enum err version_of_name(struct db *db, const char *name,
                                     struct store_match *m);
+
+/* A file name that a drain has brought here ranks like an own name, but this node has not added it. It
+ * is reported as NAME_SEEN with a reserved owner, which older releases rank in the same way. [any] */
+bool version_is_inherited(const struct name_version *v);
+/* Call it before the name gets the time `added_ms`. The latest version that this node has added itself
+ * remains its own. */
+ERR_RESULT enum err version_inherit(struct db *db, const char *name,
+                                    const struct hash *h, uint64_t added_ms);
+/* Correct the result of version_of_name() if the name is inherited. */
+ERR_RESULT enum err version_apply_inherited(struct db *db, const char *name,
+                                            struct store_match *m);
 
 /* ERR_NOT_FOUND */
 ERR_RESULT enum err version_get_seen(struct db *db, const char *name,

@@ -150,10 +150,12 @@ static void compare_own(const struct name_search *s, struct newest_name *newest)
     for (size_t i = 0; i < s->len; i++) {
         const struct name_offer *o = &s->offers[i];
 
-        if (is_self(s, &o->node) && o->version.origin == NAME_OWN) {
+        if (is_self(s, &o->node) && o->version.origin == NAME_OWN &&
+            !version_is_inherited(&o->version)) {
             newest->own_hash = o->hash;
-            newest->replaces_own = !is_self(s, &newest->owner) &&
-                                   !hash_equal(&o->hash, &newest->match.hash);
+            newest->replaces_own =
+                !(newest->has_owner && is_self(s, &newest->owner)) &&
+                !hash_equal(&o->hash, &newest->match.hash);
             return;
         }
     }
@@ -192,7 +194,7 @@ static void describe_newest(const struct name_search *s,
 }
 
 static void save_newest(const struct name_search *s,
-                        const struct newest_name *newest)
+                        const struct newest_name *newest, bool is_inherited)
 {
     struct store_seen seen = {
         .hash = newest->match.hash,
@@ -207,7 +209,8 @@ static void save_newest(const struct name_search *s,
         store_set_latest(s->node->store, s->name,
                          s->has_owner ? &s->owner : NULL,
                          newest->has_newer ? &s->latest : &seen);
-    if (is_foreign && !s->has_owner)
+    /* A copy must not attribute an inherited version to its holder. */
+    if (is_foreign && !s->has_owner && !is_inherited)
         store_set_seen(s->node->store, s->name, &seen);
 }
 
@@ -285,17 +288,24 @@ static void end_search(struct name_search *s)
     if (s->is_follow_up)
         drop_other_content(s);
     for (struct name_offer *o = s->offers; o != NULL && o < s->offers + s->len;
-         o++)
+         o++) {
+        /* The holder of an inherited version stands in for its owner, unless an owner is requested. */
+        if (version_is_inherited(&o->version))
+            o->version.origin = s->has_owner ? NAME_COPY : NAME_OWN;
         o->is_owner_offline =
             o->version.origin == NAME_SEEN && is_offline(s, &o->version.owner);
+    }
     e = s->err == ERR_OK
             ? newest_choose(s->offers, select_candidates(s), &chosen)
             : s->err;
     s->result.is_ambiguous = e == ERR_CONFLICT;
     if (e == ERR_OK) {
+        bool is_inherited = version_is_inherited(&chosen->version);
+
         describe_newest(s, chosen, &newest);
         s->result.newest = &newest;
-        save_newest(s, &newest);
+        save_newest(s, &newest, is_inherited);
+        newest.has_owner &= !is_inherited;
     }
     if (e == ERR_OK && !s->has_owner) {
         compare_own(s, &newest);
@@ -359,7 +369,7 @@ static void on_found(const struct peers_match *at, size_t len, void *arg)
 /* Version 0.4.0 saved only the seen version, and so does a search with other parameters. */
 static void note_seen(struct name_search *s, const struct store_match *m)
 {
-    if (m->version.origin != NAME_SEEN ||
+    if (m->version.origin != NAME_SEEN || version_is_inherited(&m->version) ||
         (s->has_owner && !node_id_equal(&m->version.owner, &s->owner)) ||
         (s->has_latest && s->latest.version.added_ms >= m->version.added_ms))
         return;

@@ -458,6 +458,7 @@ static enum err take_name(struct db *db, const struct store_reason *r)
                      ? (int64_t)r->set_ms
                      : (int64_t)clock_wall_ms() - NAME_COPY_OFFSET;
     int len = (int)strlen(r->name);
+    bool is_present;
     enum err e;
 
     if (!store_name_is_valid(r->name, (size_t)len))
@@ -465,10 +466,12 @@ static enum err take_name(struct db *db, const struct store_reason *r)
     db_bind_hash(st, 1, &r->hash);
     sqlite3_bind_blob(st, 2, r->name, len, SQLITE_STATIC);
     e = db_find(db, st);
-    if (e == ERR_OK && sqlite3_column_int64(st, 0) > ms)
-        ms = sqlite3_column_int64(st, 0);
+    is_present = e == ERR_OK && sqlite3_column_int64(st, 0) >= ms;
     sqlite3_reset(st);
-    if (e != ERR_OK && e != ERR_NOT_FOUND)
+    if (is_present || (e != ERR_OK && e != ERR_NOT_FOUND))
+        return e;
+    if (r->kind == REASON_NAME &&
+        (e = version_inherit(db, r->name, &r->hash, r->set_ms)) != ERR_OK)
         return e;
     st = db_stmt(db, DB_NAME_ADD);
     db_bind_hash(st, 1, &r->hash);
