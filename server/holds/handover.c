@@ -11,6 +11,7 @@
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/text.h"
@@ -22,6 +23,7 @@
 #include "server/node/site.h"
 
 #define WAIT_MS 5000 /* of a request for a round; less than DRAIN_EXCHANGE_MS */
+#define TOLD_MS 60000 /* see note_drain() */
 #define BUSY_PAUSE_MS 500
 #define IDLE_PAUSE_MS 10000
 /* A member that has not learned of the drain after this time is passed over. Its disk may be full. */
@@ -73,11 +75,39 @@ static uint64_t now_ms(const struct holds *h)
     return loop_now_ms(h->cfg.node->loop);
 }
 
-static bool is_draining(const struct holds *h)
+bool handover_has_old_members(const struct holds *h)
 {
     const struct node *n = h->cfg.node;
 
-    return survey_is_draining(h->cfg.survey, &n->key.id) &&
+    return n->cluster.now != NULL &&
+           members_level(n->cluster.now->members) < FEATURE_LEVEL_RELEASES;
+}
+
+static bool is_told(const struct holds *h)
+{
+    return now_ms(h) < h->told_until_ms;
+}
+
+/* A node with a full or failing disk cannot store the entry of its drain, so it believes the asking
+ * member for a while. The successors still consult their own catalogues. */
+static void note_drain(struct holds *h, const struct node_id *peer,
+                       struct slice request)
+{
+    const struct node_id *self = &h->cfg.node->key.id;
+
+    if (request.len < 2 || node_id_equal(peer, self))
+        return;
+    h->told_until_ms =
+        request.ptr[1] == 1 && !survey_is_draining(h->cfg.survey, self)
+            ? now_ms(h) + TOLD_MS
+            : 0;
+}
+
+bool handover_is_draining(const struct holds *h)
+{
+    const struct node *n = h->cfg.node;
+
+    return (is_told(h) || survey_is_draining(h->cfg.survey, &n->key.id)) &&
            !node_is_consumer(n, &n->key.id);
 }
 
@@ -89,7 +119,7 @@ static struct inventory_mark read_mark(const struct holds *h)
     return (struct inventory_mark){
         s.blobs_complete + s.blobs_partial - s.cached,
         s.bytes_complete + s.bytes_partial - s.bytes_cached, s.tags,
-        h->doc_writes, is_draining(h)};
+        h->doc_writes, handover_is_draining(h)};
 }
 
 static bool is_latest_current(const struct holds *h)
@@ -121,13 +151,15 @@ static void answer(struct asker *a, const struct loss_list *losses)
 /* An empty list invites a removal, so it must come from a round that began after the request. A slow
  * round would outlast each request. Its result therefore counts for a while, unless the inventory has
  * changed. */
-void handover_serve(struct holds *h, struct exchange *x)
+void handover_serve(struct holds *h, struct exchange *x,
+                    const struct node_id *peer, struct slice request)
 {
     struct asker *a;
 
+    note_drain(h, peer, request);
     if ((now_ms(h) < h->reusable_until_ms && is_latest_current(h)) ||
         (h->has_latest && h->latest.copying > 0 && h->latest_mark.is_draining &&
-         is_draining(h))) {
+         handover_is_draining(h))) {
         reply(x, &h->latest);
         return;
     }
@@ -275,6 +307,13 @@ static enum err add_candidate(struct handover_round *r,
                     : is_handed        ? LOSS_NO_NODE
                                        : LOSS_COPYING;
     hold_format_name(reason, &subject, c->loss.name);
+    /* A catalogue that lacks the drain also lacks the new replicas, so the members are asked. */
+    if (kind == HOLD_IMAGE && is_told(r->holds) &&
+        !handover_has_old_members(r->holds))
+        c->is_open = c->is_fixed = true;
+    /* Each node sets these tags by itself, so an earlier one is as good. */
+    if (kind == HOLD_IMAGE || kind == HOLD_BASE)
+        c->reason.set_ms = 0;
     if (kind == HOLD_DOCUMENT)
         redirect_former_value(r->holds->cfg.node, c);
     r->losses.is_provisional |= is_handed && !r->is_draining;
@@ -538,7 +577,7 @@ static void start_round(struct holds *h)
     if (r == NULL)
         return;
     r->holds = h;
-    r->is_draining = is_draining(h);
+    r->is_draining = handover_is_draining(h);
     r->mark = read_mark(h);
     r->started_ms = now_ms(h);
     if (list_members(r) != ERR_OK) {
@@ -561,11 +600,13 @@ void handover_tick(struct holds *h)
     }
     if (h->is_stopping)
         return;
-    if (!is_draining(h) || h->undrained_ms == 0)
+    if (survey_is_draining(h->cfg.survey, &h->cfg.node->key.id))
+        h->told_until_ms = 0;
+    if (!handover_is_draining(h) || h->undrained_ms == 0)
         h->undrained_ms = now_ms(h);
-    if (!h->latest_mark.is_draining || !is_draining(h))
+    if (!h->latest_mark.is_draining || !handover_is_draining(h))
         h->next_round_ms = 0;
     if (!list_is_empty(&h->askers) ||
-        (is_draining(h) && now_ms(h) >= h->next_round_ms))
+        (handover_is_draining(h) && now_ms(h) >= h->next_round_ms))
         start_round(h);
 }

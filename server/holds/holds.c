@@ -191,7 +191,7 @@ static void serve_request(struct exchange *x, const struct node_id *peer,
     if (h->is_closed || request.len == 0 || node_is_consumer(h->cfg.node, peer))
         exchange_reply(x, ERR_REFUSED, NULL);
     else if (request.ptr[0] == DRAIN_ASK_LOSSES)
-        handover_serve(h, x);
+        handover_serve(h, x, peer, request);
     else
         takeover_serve(h, x, peer, request);
 }

@@ -1,7 +1,7 @@
 /* Shared by the files that implement holds.h and loss.h. Calls point only to the right:
  *
  *     holds.c -> loss.c -> handover.c -> drain_wire.c
- *             -> takeover.c ----------->
+ *             -> takeover.c -^
  *
  * Thread: the loop. */
 #pragma once
@@ -34,6 +34,8 @@ struct holds {
     uint64_t doc_writes; /* of this node's users */
     uint64_t next_round_ms;
     uint64_t
+        told_until_ms; /* another member knows of a drain that this node's catalogue lacks */
+    uint64_t
         undrained_ms; /* the last tick before the drain, or the first one */
 
     struct hold_table takeovers; /* takeover.c: by the hash of the reason */
@@ -45,7 +47,12 @@ struct holds {
 /* For `listener`; `arg` is the module. */
 void handover_note_entry(const struct doc_event *e, void *arg);
 /* Answer DRAIN_ASK_LOSSES. */
-void handover_serve(struct holds *h, struct exchange *x);
+void handover_serve(struct holds *h, struct exchange *x,
+                    const struct node_id *peer, struct slice request);
+/* Is this node draining, according to its catalogue or to another member? */
+bool handover_is_draining(const struct holds *h);
+/* May a member run 0.5.0, which neither renames tags nor confirms replicas? */
+bool handover_has_old_members(const struct holds *h);
 /* Start a round if one is due, and answer the requests that have waited long enough. */
 void handover_tick(struct holds *h);
 

@@ -409,8 +409,10 @@ void loss_report(struct holds *h, const struct node_id *node,
                                 : INVENTORY_OFFLINE);
         return;
     }
-    buf_init(&request, 1);
+    buf_init(&request, 2);
     e = buf_add_u8(&request, DRAIN_ASK_LOSSES);
+    if (e == ERR_OK)
+        e = buf_add_u8(&request, survey_is_draining(h->cfg.survey, node));
     if (e == ERR_OK)
         e = exchange_start(h->exchanges, node, &request, on_losses, q);
     if (e != ERR_OK)

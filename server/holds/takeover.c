@@ -37,6 +37,8 @@ struct takeover_request {
         if_full; /* for content that finds the table of takeovers full */
     size_t len;
     struct store_reason reasons[DRAIN_REASONS_MAX];
+    enum hold_kind
+        kinds[DRAIN_REASONS_MAX]; /* before the store changes a reason */
     enum store_standing standings[DRAIN_REASONS_MAX];
 };
 
@@ -186,28 +188,42 @@ static enum drain_answer find_failure(const struct holds *h)
     return t != NULL ? t->answer : ANSWER_FETCHING;
 }
 
-static void on_checked(enum err e, void *arg)
+static enum drain_answer answer_reason(const struct takeover_request *rq,
+                                       size_t i, uint64_t *copied)
 {
     static const enum drain_answer answers[] = {
         [STANDING_HELD] = ANSWER_HELD,
         [STANDING_CONFLICT] = ANSWER_CONFLICT,
         [STANDING_NO_DOCUMENT] = ANSWER_NO_DOCUMENT};
+    const struct store_reason *r = &rq->reasons[i];
+    enum store_standing standing = rq->standings[i];
+
+    if (rq->kinds[i] == HOLD_IMAGE)
+        return standing == STANDING_HELD && r->kind == REASON_TAG
+                   ? ANSWER_HELD
+                   : ANSWER_MISSING;
+    /* Without a tag, the content would be pruned. The member offers it under another one. */
+    if (rq->kinds[i] == HOLD_TAG && r->kind != REASON_TAG &&
+        !handover_has_old_members(rq->holds))
+        return ANSWER_CONFLICT;
+    if (standing == STANDING_COPY || standing == STANDING_MISSING)
+        return answer_missing(rq, r, standing == STANDING_COPY, copied);
+    return answers[standing];
+}
+
+static void on_checked(enum err e, void *arg)
+{
     struct takeover_request *rq = arg;
     struct buf b;
 
     buf_init(&b, DRAIN_MESSAGE_MAX);
     rq->if_full = find_failure(rq->holds);
     /* A node that is leaving confirms nothing. */
-    if (rq->holds->is_stopping ||
-        survey_is_draining(rq->holds->cfg.survey, &rq->holds->cfg.node->key.id))
+    if (rq->holds->is_stopping || handover_is_draining(rq->holds))
         e = ERR_REFUSED;
     for (size_t i = 0; e == ERR_OK && i < rq->len; i++) {
         uint64_t copied = 0;
-        bool has_copy = rq->standings[i] == STANDING_COPY;
-        enum drain_answer answer =
-            has_copy || rq->standings[i] == STANDING_MISSING
-                ? answer_missing(rq, &rq->reasons[i], has_copy, &copied)
-                : answers[rq->standings[i]];
+        enum drain_answer answer = answer_reason(rq, i, &copied);
 
         e = drain_write_answer(&b, answer, copied);
     }
@@ -230,10 +246,13 @@ static bool read_request(struct slice bytes, struct takeover_request *rq,
     *slack_ms = sent_ms == now ? 0 : DRAIN_EXCHANGE_MS;
     for (; cursor_left(&c) > 0 && rq->len < DRAIN_REASONS_MAX; rq->len++) {
         struct store_reason *r = &rq->reasons[rq->len];
+        enum hold_kind kind;
 
-        if (!drain_read_reason(&c, r) ||
-            hold_kinds[hold_kind_of(r, &(struct hold_subject){0})].drain !=
-                DRAIN_BY_HANDOVER)
+        if (!drain_read_reason(&c, r))
+            return false;
+        kind = rq->kinds[rq->len] = hold_kind_of(r, &(struct hold_subject){0});
+        if (hold_kinds[kind].drain != DRAIN_BY_HANDOVER &&
+            !(kind == HOLD_IMAGE && rq->type == DRAIN_ASK_HELD))
             return false;
         r->set_ms = max_u64(sub_or_zero(r->set_ms + now, sent_ms), 1);
     }

@@ -108,6 +108,61 @@ describe('a member is retired', { concurrency: 3 }, () => {
     assert.equal(await a.output(['get', 'nightly.from-b', '-o', '-']), `nightly of ${b.id}`);
   });
 
+  test('the successor does not become the owner of a name, and tagged content stays tagged', async (t) => {
+    const dir = tempDir(t);
+    const [a, b, c] = await startCluster(t, { a: [], b: [], c: [] });
+    const add = (node, path, text, ...args) => {
+      write(dir, path, text);
+      return node.succeed(['add', ...args, join(dir, path.split('/')[0])]);
+    };
+    const backup = async (node, ...args) => {
+      const out = tempDir(t);
+      await node.succeed(['get', ...args, 'backup', '-o', out]);
+      return readFileSync(join(out, 'backup/data'), 'utf8');
+    };
+    for (const [name, node] of Object.entries({ a, b, c })) {
+      await add(node, 'backup/data', name, '--tag', 'nightly');
+      await add(node, 'same', 'everywhere');
+    }
+    for (const [name, node] of Object.entries({ c, b, a })) await add(node, 'db.sql', `db ${name}`, '--tag', 'db');
+    await a.succeed(['cluster', 'remove', '--drain', 'c']);
+    await c.stop();
+
+    for (const node of [a, b]) {
+      assert.equal(await backup(node), 'c');
+      for (const owner of 'ab') {
+        assert.equal(await backup(node, '--owner', owner), owner);
+        assert.equal(await node.output(['get', '--owner', owner, 'same', '-o', '-']), 'everywhere');
+      }
+    }
+    for (const [name, node] of Object.entries({ a, b })) {
+      await add(node, 'backup/data', 'c');
+      assert.equal(await backup(node, '--owner', name), 'c');
+      await node.succeed(['prune', '--untagged']);
+    }
+    assert.equal(await a.output(['get', 'db.from-c', '-o', '-']), 'db c');
+    assert.equal(await b.output(['get', 'db', '-o', '-']), 'db a');
+  });
+
+  test('a base that two members keep is lost with neither', async (t) => {
+    const members = await startCluster(t, { a: [], b: [] });
+    const [a, b] = members;
+    const [consumer] = await startNodes(t, ['c'], { discovery: ['exchange'] });
+    await admit(a, consumer, '--consumer');
+    const base = await a.addImage('base:1');
+    await a.succeed(['images', 'copies', 'base:1', '2']);
+    await until('the second replica is reported', async () => await hasReplica(b, base) && (await drainOf(b, a)).safe);
+    await until('the consumer knows the base', async () => (await consumer.call('GET', '/api/v1/images/base/1')).status === 200);
+    await consumer.succeed(['images', 'overlay', 'base:1', join(tempDir(t), 'vm.qcow2')]);
+    for (const node of members) await until('the holder knows the overlay', async () =>
+      (await node.cli(['images', 'show', 'base:1', '--json'])).out.includes(consumer.id));
+    await consumer.stop();
+    await a.succeed(['images', 'rm', '--force', 'base:1']);
+    for (const node of members) await until('the holder keeps the base', async () =>
+      (await holdsOf(node, base.hash)).some(([kind]) => kind === 'base'));
+    for (const node of members) await untilLosses(a, node, []);
+  });
+
   test('what cannot be copied is named, and prevents the removal', async (t) => {
     const dir = tempDir(t);
     const [a] = await startCluster(t, { a: ['--store.quota=2MiB'] });
@@ -133,7 +188,7 @@ describe('a member is retired', { concurrency: 3 }, () => {
     for (const line of [/image precious:1 .*only copy is damaged/, /tag large .*no space/,
       /document private \(1 value, .*no other member has joined this document/]) assert.match(failed.err, line);
     assert.equal(await a.output(['get', 'moved', '-o', '-']), 'current');
-    assert.deepEqual((await holdsOf(a, outdated.hash))[0].slice(0, 2), ['file', 'moved']);
+    assert.deepEqual((await holdsOf(a, outdated.hash))[0].slice(0, 2), ['tag', 'moved.from-b']);
 
     await b.freeze(true);
     assert.equal((await drainOf(a, b)).safe, false);

@@ -4,14 +4,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { formCluster, startNode } from '../lib/cluster.mjs';
+import { clusterOf, formCluster, startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { FullDisk } from '../lib/full_disk.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { scoped } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
-import { fileOf, flipBit, hasFile } from '../lib/stored.mjs';
+import { fileOf, flipBit, hasFile, hasReplica, storedEntries, untilValuesStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const STEPS = 80;
@@ -97,6 +97,32 @@ test('a damaged block is repaired on a full disk, and the members show that disk
     assert.ok(hasFile(full, { hash, bytes }));
     await until('the member is shown as full', async () => /has no free space/.test((await source.cli(['status', '--all'])).err));
     disk.clear();
+  }));
+
+test('a member whose disk is full can be drained', (t) =>
+  scoped(async (scope) => {
+    const disk = SmallDisk.create(scope, 64 << 20);
+    if (!disk) {
+      t.skip('no file system can be mounted here; root may');
+      return;
+    }
+    const successor = await startNode(scope);
+    const full = await startNode(scope, { dir: `${disk.dir}/data` });
+    const drain = (method) => successor.api(method, `/cluster/members/${full.id}/drain`);
+    await formCluster([successor, full]);
+    await until('the feature level has risen', async () => (await clusterOf(full)).feature_level.current >= 5);
+    const { hash } = await full.addBytes(noise(400_000), { tag: 'dump' });
+    const image = await full.addImage('only:1');
+    await until('the replica is reported', async () => (await storedEntries(successor, 'image-catalogue'))
+      .some(({ key }) => String(key).startsWith('copy/')));
+    await untilValuesStored(successor, 'image-catalogue');
+    disk.fill();
+    await until('the node cannot write', async () =>
+      (await full.call('PUT', `/api/v1/docs/metadata/entries/${Math.random()}`, { body: 'x' })).status >= 500);
+    await drain('PUT');
+    await until('the drain is complete', async () => (await drain('GET')).safe, 40_000);
+    assert.equal((await successor.api('GET', '/tags/dump')).hash, hash);
+    assert.ok(await hasReplica(successor, image));
   }));
 
 const SIZE = 24 << 20;
