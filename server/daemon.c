@@ -115,6 +115,7 @@ static void on_tick(struct timer *t, void *arg)
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);
     resumables_tick(d->uploads);
+    fleet_view_tick(d->node);
     presence_tick(d->presence);
     cluster_save_deferred(d->node);
     directory_update(d->directory);

@@ -26,7 +26,7 @@ ROUTE("GET", "/version", "getVersion", "", BODY_NONE, SCOPE_NONE,
 ROUTE("GET", "/metrics", "getMetrics", "", BODY_NONE, SCOPE_METRICS_READ,
       handle_metrics)
 ROUTE("GET", "/prometheus/targets", "getPrometheusTargets", "", BODY_NONE,
-      SCOPE_METRICS_READ, handle_prometheus_targets)
+      SCOPE_METRICS_READ, handle_prometheus_targets, .shows_fleet = true)
 ROUTE("GET", "/prometheus/metrics/{id}", "getMemberMetrics", "", BODY_NONE,
       SCOPE_METRICS_READ, handle_prometheus_metrics,
       .consumer_cannot = "call other nodes", .consumer_may_name_self = true,
@@ -145,12 +145,13 @@ ROUTE("GET", V1 "/collections/{hash}/{+path}", "getCollectionFile",
 /* Forwarded writes to peers, tests, limits and schedules: at worst they delay updates, as shared
  * settings can too. The handlers refuse bans. */
 ROUTE("GET", V1 "/peers", "listPeers", "state kind sort cursor limit",
-      BODY_NONE, SCOPE_NODE_READ, handle_peer_list)
+      BODY_NONE, SCOPE_NODE_READ, handle_peer_list, .shows_fleet = true)
 ROUTE("POST", V1 "/peers", "addPeer", "", BODY_JSON, SCOPE_NODE_WRITE,
       handle_peer_add, .forwarded = WRITE_ALLOWED,
       .node = {NODE_IN_BODY, NAMES_OF_PEERS, "address"})
 ROUTE("GET", V1 "/peers/{id}", "getPeer", "", BODY_NONE, SCOPE_NODE_READ,
-      handle_peer_get, .node = {NODE_IN_PATH, NAMES_OF_PEERS, NULL})
+      handle_peer_get, .node = {NODE_IN_PATH, NAMES_OF_PEERS, NULL},
+      .shows_fleet = true)
 ROUTE("DELETE", V1 "/peers/{id}", "deletePeer", "", BODY_NONE, SCOPE_NODE_WRITE,
       handle_peer_delete, .forwarded = WRITE_ALLOWED,
       .node = {NODE_IN_PATH, NAMES_OF_PEERS, NULL})
@@ -166,7 +167,7 @@ ROUTE("POST", V1 "/peers/{id}/unban", "unbanPeer", "", BODY_NONE,
 ROUTE("GET", V1 "/discovery", "getDiscovery", "", BODY_NONE, SCOPE_NODE_READ,
       handle_discovery)
 ROUTE("GET", V1 "/topology", "getTopology", "", BODY_NONE, SCOPE_NODE_READ,
-      handle_topology)
+      handle_topology, .shows_fleet = true)
 
 ROUTE("GET", V1 "/logs", "getLogs",
       "level subject text since before cursor limit wait node all tail",
@@ -174,7 +175,7 @@ ROUTE("GET", V1 "/logs", "getLogs",
 ROUTE("GET", V1 "/log-shipping", "getLogShipping", "", BODY_NONE,
       SCOPE_NODE_READ, handle_log_shipping)
 ROUTE("GET", V1 "/findings", "listFindings", "passed time cursor limit",
-      BODY_NONE, SCOPE_NODE_READ, handle_findings)
+      BODY_NONE, SCOPE_NODE_READ, handle_findings, .shows_fleet = true)
 ROUTE("GET", V1 "/diag", "getDiag", "download", BODY_NONE, SCOPE_NODE_READ,
       handle_diag)
 ROUTE("GET", V1 "/diag/tasks", "getDiagTasks", "cursor limit", BODY_NONE,
@@ -244,7 +245,7 @@ ROUTE_IF("PATCH", V1 "/cluster/settings", "changeSharedSettings", "", BODY_JSON,
 ROUTE("POST", V1 "/cluster/recover", "recoverKeys", "force", BODY_NONE,
       SCOPE_ADMIN, handle_kv_recover, .consumer_cannot = "change keys")
 ROUTE("GET", V1 "/cluster/sites", "listSites", "cursor limit", BODY_NONE,
-      SCOPE_NODE_READ, handle_sites)
+      SCOPE_NODE_READ, handle_sites, .shows_fleet = true)
 
 ROUTE("GET", V1 "/tags", "listTags", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_tag_list)
@@ -265,7 +266,8 @@ ROUTE_IF("DELETE", V1 "/tags/{*name}", "deleteTag", "", BODY_NONE,
  * anyway. */
 ROUTE("GET", V1 "/images", "listImages",
       "name q os arch format label refused cursor limit", BODY_NONE,
-      SCOPE_IMAGES_READ, handle_image_list, .rule = RULE_BY_HANDLER)
+      SCOPE_IMAGES_READ, handle_image_list, .rule = RULE_BY_HANDLER,
+      .shows_fleet = true)
 ROUTE("GET", V1 "/image-history/{name}", "getImageHistory", "", BODY_NONE,
       SCOPE_IMAGES_READ, handle_image_history, .rule = RULE_BY_PATH)
 ROUTE("DELETE", V1 "/images/{name}", "deleteOldImages",
@@ -316,7 +318,7 @@ ROUTE("POST", V1 "/images/{name}/{version}/import", "importImage", "wait",
       .forwarded = WRITE_DENIED, .consumer_cannot = "change images")
 ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement",
       "wait", BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get,
-      .rule = RULE_BY_PATH)
+      .rule = RULE_BY_PATH, .shows_fleet = true)
 ROUTE_IF("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement",
          "later wait", BODY_JSON, SCOPE_IMAGES_WRITE, handle_placement_put,
          .rule = RULE_BY_PATH, .forwarded = WRITE_ALLOWED,
@@ -328,10 +330,11 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
          .consumer_cannot = "change the placement of replicas")
 
 ROUTE("GET", V1 "/rollouts", "listRollouts", "cursor limit", BODY_NONE,
-      SCOPE_IMAGES_READ, handle_rollout_list, .rule = RULE_BY_HANDLER)
+      SCOPE_IMAGES_READ, handle_rollout_list, .rule = RULE_BY_HANDLER,
+      .shows_fleet = true)
 ROUTE("GET", V1 "/images/{name}/{channel}/rollout", "getImageRollout",
       "version hash allow_offline tolerate wait", BODY_NONE, SCOPE_IMAGES_READ,
-      handle_image_rollout_get, .rule = RULE_BY_PATH)
+      handle_image_rollout_get, .rule = RULE_BY_PATH, .shows_fleet = true)
 ROUTE_IF("PUT", V1 "/images/{name}/{channel}/rollout", "putImageRollout",
          "version hash allow_offline tolerate stage_timeout wait", BODY_JSON,
          SCOPE_IMAGES_WRITE, handle_image_rollout_put, .rule = RULE_BY_PATH,
@@ -347,7 +350,7 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{channel}/rollout", "deleteImageRollout",
 ROUTE("GET", V1 "/images/{name}/{channel}/rollout/events",
       "getImageRolloutEvents", "version hash allow_offline tolerate wait",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_rollout_events,
-      .rule = RULE_BY_PATH)
+      .rule = RULE_BY_PATH, .shows_fleet = true)
 
 /* A client with a rule reads the cluster's id before it makes or checks a signature. */
 ROUTE("GET", V1 "/trust", "getTrust", "", BODY_NONE, SCOPE_TRUST_READ,
@@ -367,7 +370,7 @@ ROUTE("DELETE", V1 "/overlays/{id}", "unregisterOverlay", "", BODY_NONE,
 
 ROUTE("GET", V1 "/configs", "listConfigurations", "allow_stale cursor limit",
       BODY_NONE, SCOPE_CONFIGS_READ, handle_config_list,
-      .rule = RULE_BY_HANDLER)
+      .rule = RULE_BY_HANDLER, .shows_fleet = true)
 ROUTE("GET", V1 "/configs/{name}", "getConfiguration",
       "after attempt refused sequence presence wait", BODY_NONE,
       SCOPE_CONFIGS_READ, handle_config_get, .rule = RULE_BY_PATH)
@@ -385,7 +388,7 @@ ROUTE_IF("POST", V1 "/configs/{name}/rollback", "rollBackConfiguration",
          .consumer_cannot = "change configurations")
 ROUTE("GET", V1 "/configs/{name}/revisions", "listRevisions", "cursor limit",
       BODY_NONE, SCOPE_CONFIGS_READ, handle_config_revisions,
-      .rule = RULE_BY_PATH)
+      .rule = RULE_BY_PATH, .shows_fleet = true)
 ROUTE("GET", V1 "/configs/{name}/content", "getRevisionContent",
       "revision cursor limit format", BODY_NONE, SCOPE_CONFIGS_READ,
       handle_config_content, .rule = RULE_BY_PATH)
@@ -396,7 +399,7 @@ ROUTE("GET", V1 "/configs/{name}/blobs/{+hash}", "getRevisionBlob", "revision",
       BODY_NONE, SCOPE_CONFIGS_READ, handle_config_blob, .rule = RULE_BY_PATH)
 ROUTE("GET", V1 "/configs/{name}/followers", "listFollowers", "cursor limit",
       BODY_NONE, SCOPE_CONFIGS_READ, handle_config_followers,
-      .rule = RULE_BY_PATH)
+      .rule = RULE_BY_PATH, .shows_fleet = true)
 ROUTE("POST", V1 "/configs/{name}/followers", "reportFollower", "", BODY_JSON,
       SCOPE_CONFIGS_FOLLOW, handle_config_report, .rule = RULE_BY_PATH)
 ROUTE("DELETE", V1 "/configs/{name}/followers", "forgetFollower", "node path",
@@ -405,14 +408,16 @@ ROUTE("DELETE", V1 "/configs/{name}/followers", "forgetFollower", "node path",
       .node = {NODE_IN_QUERY, NAMES_OF_MEMBERS, "node"})
 ROUTE("GET", V1 "/configs/{name}/rollout", "getConfigRollout",
       "revision hash allow_offline tolerate wait", BODY_NONE,
-      SCOPE_CONFIGS_READ, handle_config_rollout_get, .rule = RULE_BY_PATH)
+      SCOPE_CONFIGS_READ, handle_config_rollout_get, .rule = RULE_BY_PATH,
+      .shows_fleet = true)
 ROUTE_IF("PATCH", V1 "/configs/{name}/rollout", "patchConfigRollout",
          "revision hash allow_offline tolerate wait", BODY_JSON,
          SCOPE_CONFIGS_PUBLISH, handle_config_rollout_patch,
          .rule = RULE_BY_PATH, .consumer_cannot = "change rollouts")
 ROUTE("GET", V1 "/configs/{name}/rollout/events", "getConfigRolloutEvents",
       "revision hash allow_offline tolerate wait", BODY_NONE,
-      SCOPE_CONFIGS_READ, handle_config_rollout_events, .rule = RULE_BY_PATH)
+      SCOPE_CONFIGS_READ, handle_config_rollout_events, .rule = RULE_BY_PATH,
+      .shows_fleet = true)
 
 /* Forwarded writes: the system documents need the scope admin. */
 ROUTE("GET", V1 "/docs", "listDocs", "cursor limit", BODY_NONE, SCOPE_DOCS_READ,
@@ -488,7 +493,7 @@ ROUTE("DELETE", V1 "/tokens/{*name}", "deleteToken", "", BODY_NONE, SCOPE_ADMIN,
       handle_token_delete)
 
 ROUTE("GET", V1 "/cluster", "getCluster", "", BODY_NONE, SCOPE_NODE_READ,
-      handle_cluster)
+      handle_cluster, .shows_fleet = true)
 ROUTE("POST", V1 "/cluster", "newCluster", "", BODY_JSON_OPTIONAL, SCOPE_ADMIN,
       handle_cluster_new)
 ROUTE("DELETE", V1 "/cluster", "leaveCluster",
@@ -537,7 +542,7 @@ ROUTE("GET", V1 "/audit", "getAudit",
       "limit cursor since name address action target refused node", BODY_NONE,
       SCOPE_ADMIN, handle_audit)
 ROUTE("GET", V1 "/nodes", "listNodes", "cursor limit", BODY_NONE,
-      SCOPE_NODE_READ, handle_node_list)
+      SCOPE_NODE_READ, handle_node_list, .shows_fleet = true)
 ROUTE("GET", V1 "/nodes/{node}/{+path}", "getFromNode", "*", BODY_STREAM,
       SCOPE_NODE_READ, handle_node_call, .consumer_cannot = "call other nodes",
       .consumer_may_name_self = true)

@@ -76,6 +76,7 @@ void *call_job(struct call *c, size_t size, job_fn *run, job_fn *release)
     job->timeout_ms = c->config->http_request_timeout_ms;
     job->client_fd = call_socket(c);
     job->caller = c->caller;
+    job->needs_fleet_view = c->route->shows_fleet;
     c->job = job;
     return job;
 }

@@ -7,11 +7,16 @@
 
 #include "base/loop.h"
 
+#define VIEW_POLL_MS 10
+
 struct http_job_queue {
     struct node *node;
     struct daemon *daemon;
     struct mailbox *mailbox;
     struct list open; /* jobs that are not completed, in no order */
+    struct list
+        held; /* jobs that wait for the fleet view; they are not open yet */
+    struct timer *view_timer;
     atomic_bool is_closed;
 };
 
@@ -124,14 +129,8 @@ void job_done(enum err e, void *job)
 
 /* ---- the queue ----------------------------------------------------------*/
 
-static void on_post(struct mail *m, void *arg)
+static void start_job(struct http_job_queue *q, struct http_job *job)
 {
-    struct http_job_queue *q = arg;
-    struct http_job *job = LIST_ENTRY(m, struct http_job, mail);
-
-    assert(loop_is_here(q->node->loop));
-    job->daemon = q->daemon;
-    job->node = q->node;
     if (job_queue_is_closed(q)) {
         job_finish(job, ERR_CLOSED);
         return;
@@ -141,6 +140,39 @@ static void on_post(struct mail *m, void *arg)
                            : loop_now_ms(q->node->loop) + job->timeout_ms;
     list_push_back(&q->open, &job->open);
     job->run(job);
+}
+
+static void start_held_jobs(struct timer *t, void *arg)
+{
+    struct http_job_queue *q = arg;
+
+    if (!job_queue_is_closed(q) && fleet_view_is_loading(q->node)) {
+        timer_start(t, VIEW_POLL_MS);
+        return;
+    }
+    while (!list_is_empty(&q->held)) {
+        struct http_job *job = LIST_ENTRY(q->held.next, struct http_job, open);
+
+        list_remove(&job->open);
+        start_job(q, job);
+    }
+}
+
+static void on_post(struct mail *m, void *arg)
+{
+    struct http_job_queue *q = arg;
+    struct http_job *job = LIST_ENTRY(m, struct http_job, mail);
+
+    assert(loop_is_here(q->node->loop));
+    job->daemon = q->daemon;
+    job->node = q->node;
+    if (!job->needs_fleet_view || job_queue_is_closed(q)) {
+        start_job(q, job);
+        return;
+    }
+    fleet_view_request(q->node);
+    list_push_back(&q->held, &job->open);
+    start_held_jobs(q->view_timer, q);
 }
 
 enum err job_queue_new(struct node *node, struct daemon *daemon,
@@ -154,8 +186,12 @@ enum err job_queue_new(struct node *node, struct daemon *daemon,
     q->node = node;
     q->daemon = daemon;
     list_init(&q->open);
-    e = mailbox_new_loop(node->loop, on_post, q, &q->mailbox);
+    list_init(&q->held);
+    e = timer_new(node->loop, start_held_jobs, q, &q->view_timer);
+    if (e == ERR_OK)
+        e = mailbox_new_loop(node->loop, on_post, q, &q->mailbox);
     if (e != ERR_OK) {
+        timer_free(q->view_timer);
         free(q);
         return e;
     }
@@ -187,6 +223,7 @@ void job_queue_expire(struct http_job_queue *q)
 void job_queue_close(struct http_job_queue *q)
 {
     atomic_store(&q->is_closed, true);
+    start_held_jobs(q->view_timer, q);
     while (!list_is_empty(&q->open))
         complete_job(LIST_ENTRY(q->open.next, struct http_job, open),
                      ERR_CLOSED);
@@ -202,6 +239,7 @@ void job_queue_free(struct http_job_queue *q)
     if (q == NULL)
         return;
     assert(list_is_empty(&q->open));
+    timer_free(q->view_timer);
     mailbox_free(q->mailbox);
     free(q);
 }

@@ -52,6 +52,7 @@ struct http_job {
     job_fn *done; /* runs on the loop at completion; set before posting */
     void *owner;  /* for use by `done` */
     uint64_t timeout_ms;        /* 0: no timeout */
+    bool needs_fleet_view;      /* `run` waits for server/node/fleet_view.h */
     int client_fd;              /* for job_watch_client(); -1: none */
     struct caller caller;       /* for job_may() */
     struct condition condition; /* of a write, for job_check() */

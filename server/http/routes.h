@@ -72,6 +72,7 @@ struct route {
     bool
         consumer_may_name_self; /* in the first argument of the path, despite `consumer_cannot` */
     struct node_param node;
+    bool shows_fleet; /* its jobs wait for server/node/fleet_view.h */
 };
 
 struct route_table {

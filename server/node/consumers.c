@@ -1,6 +1,9 @@
 #include "server/node/consumers.h"
 
+#include <stdlib.h>
+
 #include "server/node/audit.h"
+#include "server/node/exchange.h"
 #include "server/node/node.h"
 
 bool node_is_consumer(const struct node *n, const struct node_id *id)
@@ -10,6 +13,30 @@ bool node_is_consumer(const struct node *n, const struct node_id *id)
                                : NULL;
 
     return m != NULL && m->is_consumer;
+}
+
+bool node_is_light(const struct node *n, const struct node_id *id)
+{
+    return n->cluster.now != NULL &&
+           members_is_light(n->cluster.now->members, id);
+}
+
+bool node_upstream(struct node *n, unsigned attempt, struct node_id *out)
+{
+    struct member_rank *ranks;
+    size_t len, place = 0;
+
+    if (exchange_rank_members(n, &n->key.id, &ranks, &len) != ERR_OK)
+        return false;
+    for (size_t i = 0; i < 2 * len; i++) {
+        const struct node_id *id = &ranks[i % len].id;
+        bool is_linked = peers_get(n->peers, id)->state == PEER_CONNECTED;
+
+        if (is_linked == (i < len) && place++ == attempt % len)
+            *out = *id;
+    }
+    free(ranks);
+    return len > 0;
 }
 
 const char *consumer_protocol_name(enum consumer_protocol protocol)

@@ -31,6 +31,14 @@ struct node_consumers {
 /* True if `id`, which may be this node, is a current member and a consumer. */
 bool node_is_consumer(const struct node *n, const struct node_id *id);
 
+/* As members_is_light(). */
+bool node_is_light(const struct node *n, const struct node_id *id);
+
+/* Choose the online full member from which this node receives the cluster's state. Linked members
+ * come first. A caller raises `attempt` to get the next one after a failure. Returns false if no full
+ * member is online. */
+bool node_upstream(struct node *n, unsigned attempt, struct node_id *out);
+
 /* Count a refusal of the consumer `id` and write it to the audit log, which folds repeated
  * refusals into one line. `what` names the refused message or entry, and may be NULL. */
 void node_refuse_consumer(struct node *n, const struct node_id *id,

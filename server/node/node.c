@@ -165,6 +165,7 @@ enum err node_open(const struct config *config, struct node **out,
     n->config = config;
     n->started_wall_ms = clock_wall_ms();
     n->started_mono_ms = clock_mono_ms();
+    list_init(&n->view.sources);
     choose_name(n);
     node_p2p_init(n);
 

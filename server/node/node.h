@@ -12,6 +12,7 @@
 #include "peers/peers.h"
 #include "quic/endpoint.h"
 #include "server/config/config.h"
+#include "server/node/fleet_view.h"
 #include "server/node/labels.h"
 #include "server/node/limits.h"
 #include "server/node/membership.h"
@@ -285,6 +286,7 @@ struct node {
     struct node_labels labels;
     struct node_limits limits;
     struct node_cluster cluster;
+    struct fleet_view view;
     struct node_access access;
     struct node_trust trust;
     struct node_report report;

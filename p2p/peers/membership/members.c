@@ -927,6 +927,14 @@ bool members_is_consumer(const struct members *m, const struct node_id *id)
                        : was_consumer(m, id, admitted_epoch(m, id));
 }
 
+bool members_is_light(const struct members *m, const struct node_id *id)
+{
+    const struct cluster_member *one = m != NULL ? members_get(m, id) : NULL;
+
+    return one != NULL && one->is_consumer &&
+           members_level(m) >= FEATURE_LEVEL_RELEASES;
+}
+
 bool member_can_sign(const struct cluster_member *one)
 {
     return member_rank(one->is_consumer, one->is_ephemeral) == 0;

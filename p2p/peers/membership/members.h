@@ -94,6 +94,9 @@ const struct cluster_member *members_next(const struct members *m, size_t *it);
 size_t members_len(const struct members *m);
 /* True if `id` is a consumer, or was one when its latest membership ended. */
 bool members_is_consumer(const struct members *m, const struct node_id *id);
+/* Is `id` a light consumer, which receives no state of other consumers? Every current consumer is
+ * light from FEATURE_LEVEL_RELEASES on. `m` may be NULL. */
+bool members_is_light(const struct members *m, const struct node_id *id);
 /* True if the member may change the list: it is neither ephemeral nor a consumer. */
 bool member_can_sign(const struct cluster_member *one);
 /* True if `newer` was admitted after `old`, under the same name. */
