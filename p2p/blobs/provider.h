@@ -18,6 +18,7 @@ struct conn;
 struct frame_cache;
 struct limits;
 struct loop;
+struct node_addr;
 struct node_id;
 struct provider;
 struct store;
@@ -76,12 +77,15 @@ struct provider_config {
     enum err (*may_read)(const struct node_id *peer, const struct hash *h,
                          bool with_children, void *arg);
     void *may_read_arg;
-    /* Each of these five may be NULL, and gets `arg`. */
+    /* Each of these six may be NULL, and gets `arg`. */
     observer_pending_fn *list_pending;
     observer_children_fn *list_children;
     observer_hide_fn *hide_groups;
     /* See struct ration_caller. 0: the peer takes no part in swarms. */
     unsigned (*circle_of)(const struct node_id *peer, void *arg);
+    /* Add the addresses of `node` that a referral for `getter` must carry. */
+    void (*locate)(const struct node_id *getter, struct node_addr *node,
+                   void *arg);
     /* The peer has begun to observe the blob, so it fetches it. */
     void (*observed)(struct conn *c, const struct hash *h, bool is_sequence,
                      void *arg);

@@ -141,6 +141,11 @@ struct transfers_peers {
     bool (*is_trusted)(const struct node_id *peer, void *arg);
     /* Is the peer a member of this node's cluster? Only members form swarms. Requires `self`. */
     bool (*is_member)(const struct node_id *peer, void *arg);
+    /* Is the node, which may be this one, a light consumer? Such a node does not know the others. */
+    bool (*is_light)(const struct node_id *id, void *arg);
+    /* A large fetch needs `site` and `neighbours` for the next seconds. Returns true, for a few
+     * seconds at most, while their data is on its way. */
+    bool (*load_site)(void *arg);
     /* These three are set together. `neighbours` writes up to `max` other members of this
      * node's site that are online, and returns their number. `self` is borrowed. */
     enum peer_site (*site)(const struct node_id *peer, void *arg);
