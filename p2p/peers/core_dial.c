@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "peers/core_int.h"
+#include "peers/dial_grace.h"
 
 /* A dial without a result ends this long after its longest time. */
 #define DIAL_MARGIN_MS 1000
@@ -340,6 +341,11 @@ void core_back_off(struct core *c, struct core_peer *cp)
 
 /* ---- dialling -----------------------------------------------------------*/
 
+void core_set_dial_grace(struct core *c, uint64_t ms)
+{
+    c->dial_grace_ms = ms;
+}
+
 static bool act_dial(struct core *c, struct core_peer *cp)
 {
     struct core_action *a = core_act(c, CORE_DO_DIAL, &cp->p.id);
@@ -349,7 +355,8 @@ static bool act_dial(struct core *c, struct core_peer *cp)
     a->is_node = cp->dial_is_node;
     a->addrs_len = peer_dial_addrs(&cp->p, a->addrs, PEER_MAX_ADDRS);
     assert(a->addrs_len > 0);
-    cp->dial_end_ms = c->now + c->cfg.dial_ms + DIAL_MARGIN_MS;
+    cp->dial_end_ms =
+        c->now + c->cfg.dial_ms + c->dial_grace_ms + DIAL_MARGIN_MS;
     c->stats.dials++;
     return true;
 }

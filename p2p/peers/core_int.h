@@ -164,6 +164,7 @@ struct core {
     size_t links_len;
 
     struct list waiting, dialling; /* core_peer.dial */
+    uint64_t dial_grace_ms;        /* see core_set_dial_grace() */
     size_t dialling_len;
     uint64_t dial_ms; /* when to look at `waiting` */
     bool is_mesh_stale;

@@ -14,9 +14,11 @@
 #include "base/clock.h"
 #include "base/disk_monitor.h"
 #include "base/minmax.h"
+#include "peers/dial_grace.h"
 #include "peers/peers_int.h"
 #include "peers/stall.h"
 #include "quic/conn.h"
+#include "quic/overload.h"
 #include "store/store.h"
 
 /* Entries and samples are at least this far apart. */
@@ -37,6 +39,10 @@
 /* Interval for the other connections of a peer with a control connection. It
  * keeps them, and their paths through firewalls, open. */
 #define BESIDE_MS 20000
+
+/* Up to this many connections of each member do not count against the endpoint's limits, which
+ * therefore need not be raised for a large cluster. */
+#define MEMBER_CONNS 16
 
 #define OWN_MS 5000
 
@@ -339,7 +345,7 @@ static void adapt_ping(struct peers *p, struct link *l, uint64_t now_ms)
         return;
     if (ms < BESIDE_MS && find_older_control(p, l) != NULL)
         ms = BESIDE_MS;
-    if (l->is_node && now_ms - l->up_ms < YOUNG_MS)
+    if (l->is_node && now_ms - l->up_ms < YOUNG_MS && !quic_is_behind(p->quic))
         ms = ms / PING_FACTOR > 0 ? ms / PING_FACTOR : 1;
     if (!conn_was_dialled(l->conn))
         ms += ms / SECOND_PART;
@@ -369,7 +375,30 @@ static bool is_stray(const struct peers *p, const struct link *l,
     if (peer == NULL || peer->is_banned)
         return true;
     return l->is_node && peer->conn != l->number &&
-           now_ms - l->up_ms > STRAY_FACTOR * p->cfg.dial_ms;
+           now_ms - l->up_ms >
+               STRAY_FACTOR * p->cfg.dial_ms + overload_grace_ms(p->quic);
+}
+
+/* A node that is behind suspects nobody, and leaves dead peers to QUIC's idle timeout. A peer that
+ * has been responding slowly gets more time. */
+static bool is_silence_excused(const struct peers *p,
+                               const struct core_event *e)
+{
+    uint64_t silent_ms = sub_or_zero(peers_now(p), e->heard_ms);
+
+    return silent_ms >= p->cfg.dead_ms &&
+           (quic_is_behind(p->quic) ||
+            silent_ms <
+                p->cfg.dead_ms + overload_slack_ms(e->quality->rtt_us / 1000));
+}
+
+static void exempt_if_member(const struct peers *p, const struct link *l)
+{
+    const struct members *members = p->cfg.members;
+
+    if (l->meter != NULL && l->meter->links <= MEMBER_CONNS &&
+        members != NULL && members_has(members, &l->id))
+        overload_exempt(l->conn);
 }
 
 static void send_sample(struct peers *p, struct link *l)
@@ -384,7 +413,8 @@ static void send_sample(struct peers *p, struct link *l)
 
     if (control != NULL && control->heard_ms > e.heard_ms)
         e.heard_ms = control->heard_ms;
-    peers_step(p, &e);
+    if (!is_silence_excused(p, &e))
+        peers_step(p, &e);
 }
 
 static void check_links(struct peers *p, uint64_t now_ms)
@@ -397,6 +427,7 @@ static void check_links(struct peers *p, uint64_t now_ms)
                 link_close(l, NODE_CLOSE_BYE, "");
             continue;
         }
+        exempt_if_member(p, l);
         adapt_ping(p, l, now_ms);
         link_check_address(l);
         if (l->is_up && !l->is_over)
@@ -454,7 +485,9 @@ void peers_measure(struct peers *p)
     peers_task_ran(p, PEERS_TASK_SWEEP, ERR_OK, NULL);
     if (!p->is_online)
         return;
-    core_set_dial_ms(p->core, p->cfg.dial_ms + quic_dial_slack_ms(p->quic));
+    core_set_dial_ms(p->core, p->cfg.dial_ms + quic_dial_slack_ms(p->quic) +
+                                  overload_grace_ms(p->quic));
+    core_set_dial_grace(p->core, OVERLOAD_GRACE_MAX_MS);
     measure_links(p, now_ms);
     check_links(p, now_ms);
     if (core_set_stalled(p->core, disk_is_stalled()) || now_ms >= p->own_ms) {

@@ -325,8 +325,10 @@ static void on_notify(struct defer *d)
     struct peers *p = LIST_ENTRY(d, struct peers, notify);
 
     notify_news(p);
-    /* An operator who asked for the connection wants to see its RTT. */
-    if (p->has_newcomer)
+    /* An operator who asked for the connection wants to see its RTT. Otherwise a node with many
+     * connections waits for its timer, because measuring visits all of them. */
+    if (p->has_newcomer &&
+        (p->by_number.len <= 2 * p->cfg.max_links || !list_is_empty(&p->adds)))
         peers_measure(p);
     p->has_newcomer = false;
     adds_notify(p);
@@ -526,8 +528,10 @@ enum err peers_new(const struct peers_config *cfg, struct peers **out)
 
 struct quic_protocol peers_protocol(struct peers *p)
 {
-    return (struct quic_protocol){
-        .alpn = NODE_ALPN, .accept = link_accepted, .arg = p};
+    return (struct quic_protocol){.alpn = NODE_ALPN,
+                                  .accept = link_accepted,
+                                  .arg = p,
+                                  .is_low_volume = true};
 }
 
 struct quic_watch peers_watch(struct peers *p)

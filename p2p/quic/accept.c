@@ -11,6 +11,7 @@
 #include "base/rng.h"
 #include "quic/conn_int.h"
 #include "quic/endpoint_int.h"
+#include "quic/overload.h"
 
 /* One client may have a whole IPv6 /64, so that counts as one address. */
 void quic_ip_key(const struct addr *a, uint8_t out[static 16])
@@ -222,7 +223,7 @@ static bool make_room(struct quic *q)
 {
     struct conn *oldest = NULL;
 
-    if (q->conns_len < q->cfg.max_conns)
+    if (!quic_is_full(q))
         return true;
     quic_count_limit(q);
     LIST_FOREACH (it, tmp, &q->conns) {
@@ -236,7 +237,7 @@ static bool make_room(struct quic *q)
         return false;
     conn_close(oldest, 0, "idle, and others want in");
     conn_end_by_user(oldest);
-    return q->conns_len < q->cfg.max_conns;
+    return !quic_is_full(q);
 }
 
 static void initial(struct quic *q, const struct quic_datagram *d)
@@ -259,6 +260,12 @@ static void initial(struct quic *q, const struct quic_datagram *d)
     } else if (is_full_for(q, &d->remote)) {
         quic_count_limit(q);
         refuse(q, d, &hd, NGTCP2_CONNECTION_REFUSED);
+    } else if (!overload_admits(q, d)) {
+        /* A Retry is cheap and shows that the path works, so the client tries no relay. */
+        if (t == TOKEN_NONE)
+            send_retry(q, d, &hd);
+        else
+            drop_limited(q);
     } else if (!make_room(q)) {
         refuse(q, d, &hd, NGTCP2_CONNECTION_REFUSED);
     } else {

@@ -326,7 +326,6 @@ void conn_path(const struct addr *local, const struct addr *remote,
 
 /* Larger probes would get through a detour, but take seconds on a slow link. */
 #define DETOUR_PROBE 9000
-#define ETHERNET_PAYLOAD 1472 /* of UDP over IPv4 */
 
 static bool is_detour(const ngtcp2_path *path)
 {
@@ -363,7 +362,8 @@ static void fill_settings(struct conn *c, const ngtcp2_path *path,
     s->initial_ts = conn_clock(c, clock_mono_ns());
     s->initial_rtt = INITIAL_RTT_NS;
     s->cc_algo = choose_cc(c, path);
-    s->handshake_timeout = timeout_ms * CLOCK_NS_PER_MS;
+    s->handshake_timeout =
+        (timeout_ms + overload_grace_ms(q)) * CLOCK_NS_PER_MS;
     s->max_window = q->cfg.max_conn_window;
     s->max_stream_window = q->cfg.max_stream_window;
     s->max_tx_udp_payload_size = q->cfg.max_udp_payload;
@@ -501,9 +501,10 @@ static enum err start_client(struct conn *c, const ngtcp2_path *path,
 
     fill_settings(c, path, timeout_ms, &settings);
     fill_params(c->q, &params);
-    if (is_low_volume(c) && settings.max_tx_udp_payload_size > ETHERNET_PAYLOAD)
+    /* Every path carries this size, so neither side probes. */
+    if (is_low_volume(c))
         params.max_udp_payload_size = settings.max_tx_udp_payload_size =
-            ETHERNET_PAYLOAD;
+            NGTCP2_MAX_UDP_PAYLOAD_SIZE;
     random_cid(&scid, QUIC_CID_LEN);
     random_cid(&dcid, 16);
     e = own_cid(c, &scid);
@@ -754,6 +755,7 @@ static void count_end(struct conn *c)
     struct quic *q = c->q;
 
     q->conns_len--;
+    q->exempt_len -= c->is_exempt;
     if (c->state == CONN_OPEN)
         q->stats.conns_open--;
     else

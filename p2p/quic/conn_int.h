@@ -99,6 +99,7 @@ struct conn {
     size_t tokens_len;
     uint8_t ip_key[16]; /* accepted: entry of quic.by_ip */
     bool counted_ip;
+    bool is_exempt; /* counted in quic.exempt_len */
 
     struct list streams; /* all, struct stream.node */
     struct list sending; /* those with something to send, in turn */

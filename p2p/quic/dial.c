@@ -9,6 +9,7 @@
 #include "quic/conn_int.h"
 #include "quic/disco.h"
 #include "quic/endpoint_int.h"
+#include "quic/overload.h"
 
 #define NO_CONNECTION "no connection"
 
@@ -25,6 +26,7 @@ struct candidate {
     struct udp *udp;
     uint8_t tx[DISCO_TX_LEN]; /* of our pings */
     enum candidate_state state;
+    bool has_pong;
     struct conn *c;    /* while trying */
     uint64_t tried_ms; /* since when */
     enum err err;      /* when failed, and why: */
@@ -53,6 +55,10 @@ struct attempt {
     uint64_t give_up_at_ms; /* somebody refused: the others have so long */
     uint64_t ping_at_ms;
     uint64_t ping_every_ms;
+    uint64_t begun_ms;
+    uint64_t busy_until_ms; /* see note_response() */
+    uint64_t admitted_ms;   /* by the dial budget; 0: not yet */
+    struct backoff backoff; /* while the budget is exhausted */
 };
 
 struct dial {
@@ -162,13 +168,25 @@ static void dial_give_up(struct attempt *a)
     attempt_free(a);
 }
 
+/* If either side is merely slow, a new dial would repeat the work of this one. */
+static uint64_t dial_deadline(const struct dial *d)
+{
+    uint64_t grace_ms = overload_grace_ms(d->q);
+    uint64_t slow_ms =
+        max_u64(d->a->busy_until_ms,
+                grace_ms > 0 ? loop_now_ms(d->q->loop) + grace_ms : 0);
+
+    return min_u64(max_u64(d->deadline_ms, slow_ms),
+                   d->deadline_ms + OVERLOAD_GRACE_MAX_MS);
+}
+
 /* Those whose time is over get what is known. */
 static void dial_expire(struct attempt *a, uint64_t now_ms)
 {
     LIST_FOREACH (it, tmp, &a->dials) {
         struct dial *d = LIST_ENTRY(it, struct dial, node);
 
-        if (d->deadline_ms > now_ms)
+        if (dial_deadline(d) > now_ms)
             continue;
         attempt_describe(a, &d->em);
         deliver_later(d, attempt_verdict(a) == ERR_UNREACHABLE ? ERR_UNREACHABLE
@@ -184,8 +202,7 @@ static uint64_t dial_first_deadline(const struct attempt *a)
     LIST_FOREACH (it, tmp, &a->dials) {
         struct dial *d = LIST_ENTRY(it, struct dial, node);
 
-        if (d->deadline_ms < at_ms)
-            at_ms = d->deadline_ms;
+        at_ms = min_u64(at_ms, dial_deadline(d));
     }
     return at_ms;
 }
@@ -266,7 +283,7 @@ static bool is_silent(const struct conn *c)
 {
     uint64_t every_ns = c->keep_alive_ms * CLOCK_NS_PER_MS;
 
-    return every_ns != 0 &&
+    return every_ns != 0 && !quic_is_behind(c->q) &&
            loop_now_ns(c->q->loop) > c->heard_ns + every_ns * 3 / 2;
 }
 
@@ -341,14 +358,14 @@ static enum err dial(struct quic *q, const struct wish *w, quic_dial_fn *done,
     d->done = done;
     d->arg = arg;
     d->defer.fn = on_deferred;
-    d->deadline_ms =
-        loop_now_ms(q->loop) + w->timeout_ms + quic_dial_slack_ms(q);
     if (!w->is_fresh)
         c = find_conn(q, w->peer, w->alpn);
     if (c != NULL) {
         d->c = conn_ref(c);
         deliver_later(d, ERR_OK);
     } else {
+        d->deadline_ms =
+            loop_now_ms(q->loop) + w->timeout_ms + quic_dial_slack_ms(q);
         e = join(d, w);
     }
     if (e != ERR_OK) {
@@ -408,7 +425,7 @@ void dial_close_all(struct quic *q)
 /* An attempt to reach a peer with a protocol, shared by all who ask for it.
  *
  *      0 ms  a DISCO ping to every address
- *     pong   QUIC to the address that answered
+ *     pong   QUIC to the first address that answers
  *    75 ms   no pong: QUIC to the first address
  *  +250 ms   and to the next one, as long as none has finished
  *   300 ms   pings again, then after twice as long each time
@@ -417,6 +434,8 @@ void dial_close_all(struct quic *q)
  *
  * Without the peer's id there are no pings, and QUIC starts to all addresses at
  * once.
+ *
+ * The first handshake of an attempt needs a slot of the node's dial budget: take_slot().
  *
  * The first handshake that completes wins; the others are closed. When all
  * addresses have failed, or the caller's time is over, the message says for
@@ -438,6 +457,85 @@ void dial_close_all(struct quic *q)
 /* A node that stays behind (quic_is_behind()) must still reach a peer without a direct path. */
 #define DETOUR_BEHIND_MAX_MS 30000
 #define RELAY_LEAD_MS 1000
+#define BUSY_FACTOR 4
+/* An attempt occupies its slot for this long at most, so that dead peers do not block others. */
+#define SLOT_MS 1000
+#define SLOT_WAIT_FIRST_MS 100
+#define SLOT_WAIT_MAX_MS 1000
+
+static size_t count_slots(const struct quic *q, uint64_t now_ms)
+{
+    uint64_t slot_ms = SLOT_MS + overload_grace_ms(q) / 2;
+    size_t count = 0;
+
+    LIST_FOREACH (it, tmp, &q->attempts) {
+        const struct attempt *a = LIST_ENTRY(it, struct attempt, node);
+
+        count += a->admitted_ms != 0 && now_ms < a->admitted_ms + slot_ms;
+    }
+    return count;
+}
+
+/* May the attempt start handshakes? If not, it backs off. No dial starves: each proceeds once
+ * half of its time has passed. */
+static bool take_slot(struct attempt *a, uint64_t now_ms)
+{
+    uint64_t latest_ms;
+
+    if (a->admitted_ms != 0)
+        return true;
+    latest_ms = a->begun_ms + (dial_first_deadline(a) - a->begun_ms) / 2;
+    if (now_ms >= latest_ms ||
+        count_slots(a->q, now_ms) <
+            overload_dial_limit(a->q, &a->peer, a->alpn, a->has_pong)) {
+        a->admitted_ms = now_ms;
+        return true;
+    }
+    a->start_at_ms =
+        min_u64(now_ms + backoff_fail(&a->backoff, rng_u64()), latest_ms);
+    return false;
+}
+
+/* Offer a free slot to the oldest waiting attempt whose peer has responded. */
+static void offer_slot(struct quic *q)
+{
+    LIST_FOREACH (it, tmp, &q->attempts) {
+        struct attempt *a = LIST_ENTRY(it, struct attempt, node);
+
+        if (a->admitted_ms == 0 && a->has_pong && a->start_at_ms != 0) {
+            a->start_at_ms = 0;
+            timer_start(a->timer, 0);
+            return;
+        }
+    }
+}
+
+/* A peer that responded late is busy, and needs a multiple of that time for the handshake. Until
+ * then the attempt neither times out nor tries another path. */
+static void note_response(struct attempt *a, uint64_t at_ms)
+{
+    if (at_ms > a->begun_ms)
+        a->busy_until_ms = max_u64(a->busy_until_ms,
+                                   at_ms + BUSY_FACTOR * (at_ms - a->begun_ms));
+}
+
+/* Packets of any connection to the peer count, if they use a direct address that is being tried. */
+static void note_packets(struct attempt *a)
+{
+    LIST_FOREACH (it, tmp, &a->q->conns) {
+        const struct conn *c = LIST_ENTRY(it, struct conn, node);
+        struct addr remote;
+
+        if (c->attempt != a &&
+            !(conn_is_open(c) && node_id_equal(&c->peer, &a->peer)))
+            continue;
+        conn_remote(c, &remote);
+        for (size_t i = 0; i < a->len && quic_detour_id(&remote) == NULL; i++)
+            if (a->candidates[i].state == CANDIDATE_TRYING &&
+                addr_equal(&a->candidates[i].addr, &remote))
+                note_response(a, conn_heard_ms(c));
+    }
+}
 
 static void release_candidates(struct attempt *a)
 {
@@ -456,6 +554,8 @@ static void attempt_free(struct attempt *a)
     assert(list_is_empty(&a->dials));
     release_candidates(a);
     list_remove(&a->node);
+    if (a->admitted_ms != 0)
+        offer_slot(a->q);
     timer_free(a->timer);
     free(a);
 }
@@ -551,7 +651,7 @@ static void start(struct attempt *a, struct candidate *k)
 
     if (k->udp == NULL)
         e = ERR_UNREACHABLE;
-    else if (q->conns_len >= q->cfg.max_conns)
+    else if (quic_is_full(q))
         quic_count_limit(q);
     else
         e = conn_new_client(q, a->is_blind ? NULL : &a->peer, &k->addr, k->udp,
@@ -576,6 +676,15 @@ static uint64_t earliest_start(const struct attempt *a,
     enum quic_detour_kind kind = quic_detour_kind(&k->addr);
     uint64_t at_ms = 0;
 
+    for (size_t i = 0; i < a->len; i++) {
+        const struct candidate *other = &a->candidates[i];
+
+        if (other->state != CANDIDATE_TRYING ||
+            quic_detour_id(&other->addr) != NULL)
+            continue;
+        if (other->has_pong || kind != QUIC_NO_DETOUR)
+            at_ms = a->busy_until_ms;
+    }
     for (size_t i = 0; i < a->len && kind != QUIC_NO_DETOUR; i++) {
         const struct candidate *other = &a->candidates[i];
         uint64_t until_ms =
@@ -596,13 +705,20 @@ static uint64_t earliest_start(const struct attempt *a,
     return at_ms;
 }
 
+/* Addresses that have responded to a ping come first. */
 static struct candidate *next_waiting(struct attempt *a)
 {
-    for (size_t i = 0; i < a->len; i++)
-        if (a->candidates[i].state == CANDIDATE_WAITING &&
-            earliest_start(a, &a->candidates[i]) <= loop_now_ms(a->q->loop))
-            return &a->candidates[i];
-    return NULL;
+    struct candidate *next = NULL;
+
+    for (size_t i = 0; i < a->len; i++) {
+        struct candidate *k = &a->candidates[i];
+
+        if (k->state == CANDIDATE_WAITING &&
+            (next == NULL || (k->has_pong && !next->has_pong)) &&
+            earliest_start(a, k) <= loop_now_ms(a->q->loop))
+            next = k;
+    }
+    return next;
 }
 
 /* UINT64_MAX: no candidate is waiting for a time. */
@@ -650,6 +766,8 @@ static void start_next(struct attempt *a, uint64_t now_ms)
     if (now_ms < a->start_at_ms)
         return;
     while ((k = next_waiting(a)) != NULL) {
+        if (!take_slot(a, now_ms))
+            return;
         start(a, k);
         if (k->state != CANDIDATE_TRYING || a->is_blind)
             continue;
@@ -686,6 +804,8 @@ static void attempt_step(struct attempt *a)
     uint64_t now_ms = loop_now_ms(a->q->loop);
     uint64_t at_ms;
 
+    if (a->admitted_ms != 0)
+        note_packets(a);
     dial_expire(a, now_ms);
     if (list_is_empty(&a->dials)) {
         attempt_free(a);
@@ -727,8 +847,13 @@ void dial_pong(struct quic *q, const struct node_id *from,
 
             if (memcmp(k->tx, tx, sizeof(k->tx)) != 0)
                 continue;
+            k->has_pong = true;
+            if (a->has_pong)
+                continue;
             a->has_pong = true;
-            if (k->state != CANDIDATE_WAITING)
+            note_response(a, loop_now_ms(q->loop));
+            if (k->state != CANDIDATE_WAITING ||
+                !take_slot(a, loop_now_ms(q->loop)))
                 continue;
             start(a, k);
             a->start_at_ms = loop_now_ms(q->loop) + NEXT_ADDRESS_MS;
@@ -782,6 +907,8 @@ static enum err attempt_new(struct quic *q, const struct node_id *peer,
         a->peer = *peer;
     a->ping_every_ms = FIRST_PING_AGAIN_MS;
     a->give_up_at_ms = UINT64_MAX;
+    a->begun_ms = loop_now_ms(q->loop);
+    backoff_init(&a->backoff, SLOT_WAIT_FIRST_MS, SLOT_WAIT_MAX_MS);
     snprintf(a->alpn, sizeof(a->alpn), "%s", alpn);
     list_init(&a->dials);
     list_push_back(&q->attempts, &a->node);

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "quic/conn_int.h"
 #include "quic/endpoint_int.h"
@@ -38,8 +39,8 @@ void quic_config_defaults(struct quic_config *cfg)
                                 .idle_timeout_ms = 30000,
                                 .keep_alive_ms = 10000,
                                 .handshake_timeout_ms = 10000,
-                                .max_conns = 1024,
-                                .max_conns_per_ip = 256,
+                                .max_conns = QUIC_DEFAULT_CONNS,
+                                .max_conns_per_ip = QUIC_DEFAULT_CONNS_PER_IP,
                                 .retry_above = 64,
                                 .max_streams = 100,
                                 .max_uni_streams = 256,
@@ -75,10 +76,12 @@ static void set_alarm(struct quic *q)
 
     if (first == NULL)
         return;
-    if (first->at_ns <= clock_mono_ns() + SPIN_NS)
+    if (first->at_ns <= clock_mono_ns() + SPIN_NS) {
         quic_wake(q);
-    else if (q->alarm != NULL)
+    } else if (q->alarm != NULL) {
         udp_alarm_set(q->alarm, first->at_ns);
+        q->alarm_ms = min_u64(q->alarm_ms, first->at_ns / CLOCK_NS_PER_MS);
+    }
 }
 
 static void flush_all(struct quic *q)
@@ -129,7 +132,13 @@ static void on_writable(struct udp *u, void *arg)
 
 static void on_alarm(void *arg)
 {
-    quic_wake(arg);
+    struct quic *q = arg;
+    uint64_t now_ms = loop_now_ms(q->loop);
+
+    q->behind_until_ms = overload_add_lag(
+        q->behind_until_ms, sub_or_zero(now_ms, q->alarm_ms), now_ms);
+    q->alarm_ms = UINT64_MAX;
+    quic_wake(q);
 }
 
 static enum err check_protocols(const struct quic_config *cfg,
@@ -206,6 +215,7 @@ static void init_tables(struct quic *q)
     expiry_heap_init(&q->expiries);
     ping_init(&q->ping);
     q->flush.fn = on_flush;
+    q->alarm_ms = UINT64_MAX;
 }
 
 /* Is it the fault of the address, and may the node do without? Then it is
@@ -493,7 +503,7 @@ uint64_t quic_dial_slack_ms(const struct quic *q)
 
 bool quic_is_behind(const struct quic *q)
 {
-    return loop_now_ms(q->loop) < q->behind_until_ms;
+    return overload_grace_ms(q) > 0;
 }
 
 void quic_get_stats(const struct quic *q, struct quic_stats *out)
@@ -564,6 +574,11 @@ void quic_remove_token(struct conn *c, const uint8_t *token)
         memmove(c->tokens[i], c->tokens[--c->tokens_len], sizeof(c->tokens[i]));
         return;
     }
+}
+
+bool quic_is_full(const struct quic *q)
+{
+    return q->conns_len - q->exempt_len >= q->cfg.max_conns;
 }
 
 void quic_count_limit(struct quic *q)
@@ -716,7 +731,8 @@ void quic_dispatch(struct quic *q, const struct quic_datagram *d)
     q->stats.datagrams_rx++;
     q->stats.bytes_rx += d->len;
     if (d->delay_ms > OVERLOAD_BACKGROUND_MS)
-        q->behind_until_ms = loop_now_ms(q->loop) + OVERLOAD_BEHIND_MS;
+        q->behind_until_ms = max_u64(q->behind_until_ms,
+                                     loop_now_ms(q->loop) + OVERLOAD_BEHIND_MS);
     if (disco_is(d->bytes, d->len))
         ping_received(q, d);
     else if (d->len == 0 || disco_is_stun(d->bytes, d->len))
@@ -733,6 +749,7 @@ void quic_received(struct udp *u, const struct udp_run *run, void *arg)
                               .remote = run->remote,
                               .ecn = run->ecn,
                               .delay_ms = run->delay_ms,
+                              .queued_ms = run->queued_ms,
                               .now_ns = clock_mono_ns()};
 
     if (quic_detour_id(&run->remote) != NULL)

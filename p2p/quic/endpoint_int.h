@@ -35,6 +35,14 @@ struct lossy_path {
 };
 #define QUIC_MAX_LOSSY 64
 
+/* See overload_prefer_peer(). */
+struct preferred_peer {
+    struct node_id id;
+    struct addr addr;
+    struct rate handshakes;
+};
+#define QUIC_MAX_PREFERRED 8
+
 struct quic {
     struct quic_config cfg; /* `listen` is not kept */
     struct quic_protocol *protocols;
@@ -46,6 +54,7 @@ struct quic {
     struct addr mapped; /* quic_set_mapped() */
     char unbound[QUIC_MAX_SOCKETS * (ADDR_TEXT_SIZE + 48)];
     struct udp_alarm *alarm;
+    uint64_t alarm_ms; /* when it is due; UINT64_MAX: it is not set */
     struct expiry_heap expiries;
 
     struct map by_cid;            /* id -> struct conn, ended ones included */
@@ -55,6 +64,7 @@ struct quic {
     struct map by_ip;             /* 16 bytes -> number of accepted ones */
     struct list conns;            /* not ended */
     size_t conns_len;
+    size_t exempt_len;     /* of these; see overload_exempt() */
     size_t half_open;      /* accepted, in handshake */
     struct list lingering; /* ended, oldest first */
     size_t lingering_len;
@@ -63,6 +73,8 @@ struct quic {
     struct list attempts; /* dial.c */
     size_t dials_len;
     uint64_t behind_until_ms; /* see quic_is_behind() */
+    struct preferred_peer preferred[QUIC_MAX_PREFERRED]; /* the latest first */
+    size_t preferred_len;
     struct ping ping;
     struct quic_detour detour; /* `send` NULL: there is none */
     struct lossy_path lossy[QUIC_MAX_LOSSY];
@@ -71,7 +83,7 @@ struct quic {
                                  restarted can tell peers that it has forgotten
                                  them */
     uint8_t token_secret[32]; /* random */
-    struct rate resets, versions, refusals, retries;
+    struct rate resets, versions, refusals, retries, handshakes;
     uint16_t probes[QUIC_MAX_PROBES]; /* path MTUs to try */
     size_t probes_len;
     uint8_t *tx; /* QUIC_TX_BUFFER, for what is being sent */
@@ -96,7 +108,7 @@ struct quic_datagram {
     struct addr remote;
     uint8_t ecn;
     uint64_t now_ns;
-    uint64_t delay_ms; /* as in struct udp_run */
+    uint64_t delay_ms, queued_ms; /* as in struct udp_run */
 };
 void quic_dispatch(struct quic *q, const struct quic_datagram *d);
 
@@ -112,6 +124,8 @@ void quic_remove_cid(struct quic *q, const ngtcp2_cid *cid);
 void quic_add_token(struct conn *c, const uint8_t *token);
 /* Harmless for one that was not added. */
 void quic_remove_token(struct conn *c, const uint8_t *token);
+/* Has the endpoint reached cfg.max_conns? */
+bool quic_is_full(const struct quic *q);
 /* A ceiling was met. */
 void quic_count_limit(struct quic *q);
 
@@ -171,6 +185,9 @@ void quic_crash(struct quic *q, quic_closed_fn *done, void *arg);
 /* Ids of the peer in use at a time, each with a stateless reset token. */
 #define QUIC_MAX_TOKENS 16
 
+#define QUIC_DEFAULT_CONNS 1024
+#define QUIC_DEFAULT_CONNS_PER_IP 256
+
 /* Incoming handshakes not yet finished. Above it new ones are dropped. */
 #define QUIC_MAX_HALF_OPEN 4096
 
@@ -198,8 +215,8 @@ void quic_crash(struct quic *q, quic_closed_fn *done, void *arg);
 #define QUIC_BOX_KEYS_PER_S 200
 #define QUIC_MAX_BOX_KEYS 256
 
-/* Validity of a Retry token. */
-#define QUIC_RETRY_VALID_NS (10 * UINT64_C(1000000000))
+/* Validity of a Retry token: longer than an extended handshake. */
+#define QUIC_RETRY_VALID_NS (30 * UINT64_C(1000000000))
 
 /* One readable socket: receive calls per wake-up, messages per call. A
  * message may hold 64 KiB of datagrams. */

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "quic/endpoint_int.h"
 #include "quic/overload.h"
 #include "quic/udp.h"
@@ -433,7 +434,7 @@ static uint64_t read_delay_ms(const void *data)
     return now_ms > at_ms ? now_ms - at_ms : 0;
 }
 
-static void read_control(struct msghdr *mh, bool has_backlog,
+static void read_control(struct msghdr *mh, uint64_t backlog_ms,
                          struct udp_run *run)
 {
     for (struct cmsghdr *c = CMSG_FIRSTHDR(mh); c != NULL;
@@ -467,9 +468,12 @@ static void read_control(struct msghdr *mh, bool has_backlog,
 
             memcpy(&tclass, data, sizeof(tclass));
             run->ecn = (uint8_t)(tclass & ECN_MASK);
-        } else if (has_backlog && c->cmsg_level == SOL_SOCKET &&
+        } else if (backlog_ms > 0 && c->cmsg_level == SOL_SOCKET &&
                    c->cmsg_type == SCM_TIMESTAMP) {
-            run->delay_ms = read_delay_ms(data);
+            uint64_t delay_ms = read_delay_ms(data);
+
+            run->queued_ms = min_u64(delay_ms, backlog_ms);
+            run->delay_ms = backlog_ms >= OVERLOAD_BACKLOG_MS ? delay_ms : 0;
         }
     }
 }
@@ -498,7 +502,7 @@ static void prepare(struct udp_io *io, struct rx_slot *slots,
 }
 
 static bool make_run(const struct udp_io *io, struct mmsghdr *m,
-                     bool has_backlog, struct udp_run *run)
+                     uint64_t backlog_ms, struct udp_run *run)
 {
     *run = (struct udp_run){.bytes = m->msg_hdr.msg_iov->iov_base,
                             .len = m->msg_len,
@@ -508,7 +512,7 @@ static bool make_run(const struct udp_io *io, struct mmsghdr *m,
         return false;
     if (addr_from_sockaddr(m->msg_hdr.msg_name, &run->remote) != ERR_OK)
         return false;
-    read_control(&m->msg_hdr, has_backlog, run);
+    read_control(&m->msg_hdr, backlog_ms, run);
     return true;
 }
 
@@ -517,8 +521,7 @@ static bool udp_io_receive(struct udp_io *io, udp_run_fn *fn, void *arg)
     struct rx_slot slots[QUIC_RX_MSGS];
     struct mmsghdr msgs[QUIC_RX_MSGS];
     uint64_t now_ms = clock_mono_ms();
-    bool has_backlog =
-        io->behind_ms != 0 && now_ms - io->behind_ms >= OVERLOAD_BACKLOG_MS;
+    uint64_t backlog_ms = io->behind_ms != 0 ? now_ms - io->behind_ms : 0;
     int n;
 
     prepare(io, slots, msgs);
@@ -530,7 +533,7 @@ static bool udp_io_receive(struct udp_io *io, udp_run_fn *fn, void *arg)
     for (int i = 0; i < n; i++) {
         struct udp_run run;
 
-        if (make_run(io, &msgs[i], has_backlog, &run))
+        if (make_run(io, &msgs[i], backlog_ms, &run))
             fn(&run, arg);
     }
     return n == QUIC_RX_MSGS;

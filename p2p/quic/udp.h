@@ -29,6 +29,8 @@ struct udp_run {
     uint8_t ecn;       /* the two ECN bits */
     /* How long it has waited in the socket; 0 unless the socket has a backlog (overload.h). */
     uint64_t delay_ms;
+    /* Its time in the socket since the reader last failed to empty it, however recently. */
+    uint64_t queued_ms;
 };
 
 struct udp_events {

@@ -23,6 +23,7 @@
 #include "base/rng.h"
 #include "quic/conn.h"
 #include "quic/framing.h"
+#include "quic/overload.h"
 #include "quic/stream.h"
 #include "raft/consensus_int.h"
 #include "raft/raft_message.h"
@@ -710,7 +711,7 @@ static bool has_conn(struct raft_link *l)
 
     l->is_dial_due = false;
     if (l->conn != NULL && conn_is_open(l->conn) &&
-        !is_silent(l, timeout_of(l)))
+        !is_silent(l, timeout_of(l) + overload_grace_ms(m->quic(m->arg))))
         return true;
     if (l->conn != NULL) {
         close_conn(l, RAFT_CLOSE_END, "nothing was heard");
@@ -1010,6 +1011,8 @@ static void check_conn(struct raft_link *l, bool is_kept)
         return;
     if (l->is_probed != is_kept)
         conn_set_probe(l->conn, is_kept ? PROBE_MS : 0);
+    if (is_kept && !l->is_probed)
+        overload_prefer_peer(l->conn);
     l->is_probed = is_kept;
     if (is_kept && conn_heard_ms(l->conn) + PROBE_MS < now)
         expect_packet(l);

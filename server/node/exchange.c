@@ -9,6 +9,7 @@
 #include "base/loop.h"
 #include "base/minmax.h"
 #include "quic/conn.h"
+#include "quic/overload.h"
 #include "quic/stream.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
@@ -253,7 +254,9 @@ static bool exceeds_limits(const struct exchanges *xs,
         total += x->done == NULL;
         of_peer += x->done == NULL && node_id_equal(&x->peer, peer);
     }
-    return total >= INCOMING_MAX || of_peer >= INCOMING_PER_PEER;
+    /* Every member may have one request, because a whole fleet can report at once. */
+    return (total >= INCOMING_MAX && of_peer > 0) ||
+           of_peer >= INCOMING_PER_PEER;
 }
 
 /* A stream that gets no callbacks is reset. */
@@ -374,14 +377,18 @@ void exchanges_tick(struct exchanges *xs)
         if (x->has_ended)
             continue;
         if (now - x->started_ms >=
-            (x->awaits_proof ? DIAL_MS : xs->protocol->timeout_ms))
+            (x->awaits_proof ? DIAL_MS : xs->protocol->timeout_ms) +
+                overload_grace_ms(xs->node->quic))
             e = ERR_TIMEOUT;
         else if (x->awaits_proof)
             e = dial_peer(x);
         if (e != ERR_OK)
             end_exchange(x, e);
     }
-    if (xs->has_dialled && xs->node->quic != NULL) {
+    /* A light consumer uses the same few members again; p2p/peers closes what stays unused. */
+    if (xs->has_dialled && xs->node->quic != NULL &&
+        !quic_is_behind(xs->node->quic) &&
+        !node_is_light(xs->node, &xs->node->key.id)) {
         xs->has_dialled = false;
         quic_each_conn(xs->node->quic, close_if_unused, xs);
     }

@@ -6,6 +6,7 @@
 #include "fuzz.h"
 #include "quic/conn.h"
 #include "quic/endpoint.h"
+#include "quic/overload.h"
 #include "quic/stream.h"
 
 #define MOCK_MAX 16 /* objects of each kind, for one input */
@@ -286,6 +287,11 @@ void __wrap_conn_close(struct conn *c, uint64_t code, const char *reason)
 
 MOCK(conn_set_probe);
 void __wrap_conn_set_probe(struct conn *c, uint64_t ms)
+{
+}
+
+MOCK(overload_prefer_peer);
+void __wrap_overload_prefer_peer(struct conn *c)
 {
 }
 

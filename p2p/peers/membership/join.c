@@ -489,8 +489,10 @@ static void on_accepted(struct conn *c, void *arg)
 
 struct quic_protocol join_protocol(struct join *j)
 {
-    return (struct quic_protocol){
-        .alpn = JOIN_ALPN, .accept = on_accepted, .arg = j};
+    return (struct quic_protocol){.alpn = JOIN_ALPN,
+                                  .accept = on_accepted,
+                                  .arg = j,
+                                  .is_low_volume = true};
 }
 
 /* ---- the joiner ---------------------------------------------------------*/

@@ -1,6 +1,7 @@
 /* An endpoint that cannot keep up, and the probes for a peer that cannot. */
 #include <unistd.h>
 
+#include "base/minmax.h"
 #include "quic/conn_int.h"
 #include "quic/endpoint_int.h"
 #include "quic/overload.h"
@@ -192,4 +193,96 @@ TEST(overload, dials_get_more_time_only_while_all_peers_are_slow)
     CHECK_EQ_U64(overload_slack_ms(300), 0);
     CHECK_EQ_U64(overload_slack_ms(700), 2000);
     CHECK_EQ_U64(overload_slack_ms(60000), 5000);
+}
+
+TEST(overload, one_pause_counts_briefly_and_repeated_lag_accumulates)
+{
+    uint64_t now = 1000000, until = 0;
+
+    CHECK_EQ_U64(overload_add_lag(0, 300, now), 0);
+    CHECK_EQ_U64(overload_add_lag(0, 600000, now), now + OVERLOAD_BEHIND_MS);
+    for (int i = 0; i < 20; i++) {
+        now += 3000;
+        until = overload_add_lag(until, 2000, now);
+    }
+    CHECK_EQ_U64(until, now + OVERLOAD_GRACE_MAX_MS);
+}
+
+TEST(overload, a_dial_survives_a_pause_of_its_own_node)
+{
+    struct pair *p = pair_new();
+
+    RUN_UNTIL(p->loop, p->a.q->alarm_ms != UINT64_MAX);
+    p->a.q->alarm_ms = loop_now_ms(p->loop) - 3000;
+    p->a.dialled = false;
+    CHECK_OK(quic_dial_fresh(p->a.q, &p->b.key.id, &p->b.addr, 1, PAIR_ALPN, 0,
+                             peer_on_dialled, &p->a, NULL));
+    RUN_UNTIL(p->loop, p->a.dialled);
+    CHECK_OK(p->a.status);
+    pair_free(p);
+}
+
+/* Dial `count` times at once. Returns the largest number of concurrent handshakes. */
+static size_t dial_many(struct pair *p, unsigned count)
+{
+    const struct quic *q = p->a.q;
+    unsigned done = p->a.dials_done + count;
+    size_t most = 0;
+
+    for (unsigned i = 0; i < count; i++)
+        CHECK_OK(quic_dial_fresh(p->a.q, &p->b.key.id, &p->b.addr, 1, PAIR_ALPN,
+                                 60000, peer_on_dialled, &p->a, NULL));
+    while (p->a.dials_done < done) {
+        loop_run_once(p->loop, 10);
+        most = max_u64(most, q->conns_len - q->stats.conns_open);
+    }
+    CHECK_EQ_U64(q->stats.handshakes_ok, done);
+    CHECK_EQ_U64(q->stats.handshakes_failed, 0);
+    return most;
+}
+
+TEST(overload, dials_share_a_budget_that_preferred_peers_bypass)
+{
+    struct pair *p = pair_new();
+
+    p->a.q->behind_until_ms = UINT64_MAX;
+    CHECK(dial_many(p, 12) <= OVERLOAD_DIALS_BEHIND);
+    overload_prefer_peer(p->a.c);
+    CHECK(dial_many(p, 12) > OVERLOAD_DIALS_BEHIND);
+    pair_free(p);
+}
+
+TEST(overload, a_flood_of_handshakes_is_paced_and_spares_preferred_peers)
+{
+    struct pair *p = pair_new();
+    struct quic_datagram d = {.remote = p->a.addr,
+                              .queued_ms = OVERLOAD_PACE_MS + 1};
+    unsigned admitted = 0;
+
+    for (uint64_t ms = 0; ms < 10000; ms++) {
+        d.now_ns = ms * CLOCK_NS_PER_MS;
+        admitted += overload_admits(p->b.q, &d);
+    }
+    CHECK_EQ_U64(admitted, 11 * OVERLOAD_PACED_PER_S); /* with the burst */
+    CHECK(!overload_admits(p->b.q, &d));
+    overload_prefer_peer(p->b.c);
+    CHECK(overload_admits(p->b.q, &d));
+    d.remote = p->b.addr;
+    CHECK(!overload_admits(p->b.q, &d));
+    d.queued_ms = 0;
+    CHECK(overload_admits(p->b.q, &d));
+    pair_free(p);
+}
+
+TEST(overload, an_exempt_connection_leaves_its_place_to_another)
+{
+    struct pair *p = pair_new();
+
+    overload_exempt(p->b.c);
+    p->b.q->cfg.max_conns = p->b.q->cfg.max_conns_per_ip = 1;
+    dial_many(p, 1);
+    RUN_UNTIL(p->loop, p->b.accepted == 2);
+    overload_exempt(p->b.c); /* a lowered limit is strict */
+    CHECK(quic_is_full(p->b.q));
+    pair_free(p);
 }
