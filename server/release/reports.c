@@ -27,6 +27,7 @@
 #include "store/store.h"
 
 #define GAP_MS 20 /* between two pushes to a peer */
+#define ROUND_CONSUMERS_PER_MS 2
 #define RETRY_FIRST_MS 200
 #define RETRY_MAX_MS 4000
 #define PUSHES_MAX 32            /* at a time */
@@ -77,6 +78,7 @@ struct host_reports {
     struct exchanges *exchanges;
     struct timer *timer;
     uint64_t timer_ms; /* when the timer fires, if it is active */
+    uint64_t round_ms; /* the timer is not set to an earlier time */
     struct stored_set *own;
     struct map sets;   /* node id -> struct stored_set */
     struct list order; /* struct stored_set, by `change` */
@@ -102,6 +104,7 @@ static bool is_self(const struct host_reports *k, const struct node_id *id)
 
 static void schedule_pushes(struct host_reports *k, uint64_t at_ms)
 {
+    at_ms = max_u64(at_ms, k->round_ms);
     if (k->kv == NULL || (timer_is_active(k->timer) && k->timer_ms <= at_ms))
         return;
     k->timer_ms = at_ms;
@@ -565,15 +568,19 @@ static void push_if_due(struct host_reports *k, struct report_peer *p,
     buf_clear(&request);
 }
 
-/* The gap grows with the number of full members, which bounds the collector's rate of messages. */
+/* The gap grows with the number of full members, which bounds the collector's rate of messages.
+ * A round visits every member, so the pause after it grows with the number of consumers. */
 static void push_to_members(struct host_reports *k)
 {
     const struct members *all = k->node->cluster.now->members;
     const struct cluster_member *m;
-    uint64_t gap_ms = 0;
+    uint64_t gap_ms = 0, consumers = 0;
 
-    for (size_t it = 0; (m = members_next(all, &it)) != NULL;)
+    for (size_t it = 0; (m = members_next(all, &it)) != NULL;) {
         gap_ms += m->is_consumer ? 0 : GAP_MS;
+        consumers += m->is_consumer;
+    }
+    k->round_ms = now_ms(k) + consumers / ROUND_CONSUMERS_PER_MS;
     for (size_t it = 0; (m = members_next(all, &it)) != NULL;)
         if (!is_self(k, &m->id))
             push_if_due(k, ensure_peer(k, &m->id), gap_ms);
