@@ -56,6 +56,8 @@
 #define ELECTION_MS 500
 #define ELECTION_MAX_MS 4000
 #define ELECTION_RTTS 4
+#define ELECTION_CONSUMERS 50 /* lengthen the timeout by ELECTION_MS */
+#define BATCH_PAUSE_PER_SERVER_MS 20
 #define HEARTBEAT_MS 100
 #define RESTART_FIRST_MS 100
 #define RESTART_MAX_MS 10000
@@ -1041,6 +1043,31 @@ static bool is_safe_change(struct consensus *c,
                                    map_get(&c->statuses, &next->server.node));
 }
 
+/* Add all waiting light consumers in one change. The pause grows with the list, so the lists reach
+ * each server at a constant rate of bytes, however many hosts join. */
+static void add_light_consumers(struct consensus *c)
+{
+    uint64_t now = loop_now_ms(c->cfg.loop);
+    struct consensus_server *batch;
+    const struct member_status *s;
+    size_t len = 0;
+
+    c->is_batch_waiting = now < c->batch_ms;
+    batch = c->is_batch_waiting ? NULL : calloc(c->statuses.len, sizeof *batch);
+    if (batch == NULL)
+        return;
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        if (status_is_light(c, s) && s->id != 0 && s->server_id == 0 &&
+            status_absent_ms(c, s) == 0)
+            batch[len++] =
+                (struct consensus_server){.id = s->id, .node = s->node};
+    c->batch_ms = now + BATCH_PAUSE_PER_SERVER_MS * c->state.servers_len;
+    (void)!call_with_frame(
+        c, &c->change, FRAME_STANDBYS,
+        (struct slice){(uint8_t *)batch, len * sizeof *batch});
+    free(batch);
+}
+
 static void change_servers(struct consensus *c)
 {
     struct voter_view *views = calloc(c->statuses.len + 1, sizeof *views);
@@ -1055,8 +1082,13 @@ static void change_servers(struct consensus *c)
         views[len++] = view_of(c, s);
     if (choose_change(c, views, len, &next) && is_safe_change(c, &next)) {
         c->change.done = on_changed;
-        (void)!call_with_frame(c, &c->change, FRAME_MEMBER,
-                               (struct slice){(uint8_t *)&next, sizeof next});
+        if (next.what == SERVER_ADD &&
+            status_is_light(c, map_get(&c->statuses, &next.server.node)))
+            add_light_consumers(c);
+        else
+            (void)!call_with_frame(
+                c, &c->change, FRAME_MEMBER,
+                (struct slice){(uint8_t *)&next, sizeof next});
     }
     free(views);
 }
@@ -1512,6 +1544,18 @@ static void free_forwarded(struct forwarded_call *x)
     free(x);
 }
 
+/* The local keys of a light consumer must soon show what it has written or read. */
+static void catch_up(struct consensus *c, const struct node_id *id)
+{
+    const struct member_status *s = map_get(&c->statuses, id);
+
+    if (c->frames != NULL && status_is_light(c, s))
+        (void)!frames_send(
+            c->frames, FRAME_CATCH_UP,
+            (struct slice){(const uint8_t *)&s->server_id, sizeof s->server_id},
+            (struct slice){0});
+}
+
 static void on_forwarded_result(struct process_call *call,
                                 const struct consensus_result *r,
                                 struct slice entries)
@@ -1519,6 +1563,7 @@ static void on_forwarded_result(struct process_call *call,
     struct forwarded_call *x = LIST_ENTRY(call, struct forwarded_call, call);
     struct raft_response a = {.result = *r, .entries = entries};
 
+    catch_up(x->c, conn_peer(stream_conn(x->stream)));
     stream_set_ops(x->stream, NULL, NULL);
     send_response(x->c, x->stream, &a);
     free_forwarded(x);
@@ -1681,7 +1726,10 @@ static void serve_request(struct consensus *c, struct stream *s,
             trailer[0] |= RAFT_FLAG_CAN_RECOVER;
     }
     send_response(c, s, &a);
-    if (kind == RAFT_REQUEST_LEADER)
+    /* One tick serves the polls of all consumers that are listed or must wait. */
+    if (kind == RAFT_REQUEST_LEADER ||
+        (status_is_light(c, m) &&
+         (m->id == m->server_id || c->is_batch_waiting)))
         consensus_wake(c);
     else
         reconcile(c);
@@ -1759,6 +1807,7 @@ static void reconcile(struct consensus *c)
     if (!c->is_in_cluster || c->is_closing || c->is_reconciling)
         return;
     c->is_reconciling = true;
+    c->is_batch_waiting = false;
     if (c->left != NULL)
         advance_leaving(c);
     recovery_advance(c);
@@ -1782,14 +1831,17 @@ static void reconcile(struct consensus *c)
 }
 
 /* No leader can stay in office if a round trip takes as long as the election timeout, for example
- * while many nodes join on a shared host. One slow voter does not lengthen the timeout. */
+ * while many nodes join on a shared host. One slow voter does not lengthen the timeout. A crowd of
+ * restarting consumers stalls the voters before any round trip shows it, so their number counts too. */
 static void adapt_election_timeout(struct consensus *c)
 {
     uint64_t rtt_ms, ms;
 
     if (c->frames == NULL || !links_voter_rtt_ms(c, &rtt_ms))
         return;
-    ms = (ELECTION_RTTS * rtt_ms / ELECTION_MS + 1) * ELECTION_MS;
+    ms = (ELECTION_RTTS * rtt_ms / ELECTION_MS +
+          c->light_len / ELECTION_CONSUMERS + 1) *
+         ELECTION_MS;
     if (ms > ELECTION_MAX_MS)
         ms = ELECTION_MAX_MS;
     if (ms != c->election_ms &&
@@ -1804,7 +1856,8 @@ static bool is_settled(const struct consensus *c)
 {
     if (!c->is_in_cluster)
         return c->pid == 0;
-    return c->state.has_leader && c->left == NULL && consensus_flags(c) == 0;
+    return c->state.has_leader && c->left == NULL && consensus_flags(c) == 0 &&
+           !c->is_batch_waiting;
 }
 
 void consensus_wake(struct consensus *c)
@@ -1819,7 +1872,7 @@ static void on_reconcile_timer(struct timer *t, void *arg)
     struct consensus *c = arg;
 
     reap_process(c);
-    statuses_refresh(c);
+    statuses_tick(c);
     adapt_election_timeout(c);
     reconcile(c);
     if (links_tick(c) || !is_settled(c)) {

@@ -157,10 +157,13 @@ struct consensus {
     struct map calls;           /* number -> struct process_call */
     struct process_call change; /* a change to the server list */
     uint64_t balance_ms; /* when to check the spread of the voters again */
+    uint64_t batch_ms;   /* no light consumer is added to the list earlier */
+    bool is_batch_waiting;
     uint64_t next_epoch; /* to begin once the process exits; 0: none */
     struct key_recovery recovery;
 
     struct map statuses; /* id of a member -> struct member_status */
+    size_t light_len;    /* the light consumers among them */
     struct leader_search search;
     bool has_hint;
     struct node_id hint; /* the leader according to another member */
@@ -243,6 +246,8 @@ struct member_status *consensus_member_status(struct consensus *c,
 const struct member_status *statuses_self(const struct consensus *c);
 /* Forget removed members, and record the role and the presence of the others. */
 void statuses_refresh(struct consensus *c);
+/* The periodic form of statuses_refresh(). */
+void statuses_tick(struct consensus *c);
 void statuses_clear(struct consensus *c);
 /* Has the member responded to a poll recently? */
 bool status_has_responded(const struct member_status *s);
@@ -269,7 +274,8 @@ void consensus_resume(struct consensus *c, const struct member_status *s);
 
 /* ---- consumers (consumers.c) ----------------------------------------------*/
 
-/* `s` may be NULL. In the other functions, `s` is a consumer. */
+/* In these two functions, `s` may be NULL. In the others, `s` is a consumer. */
+bool status_is_light(const struct consensus *c, const struct member_status *s);
 bool status_is_consumer(const struct member_status *s);
 void consumers_refuse(const struct consensus *c, const struct member_status *s,
                       const char *what);

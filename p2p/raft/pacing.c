@@ -29,6 +29,17 @@ static bool is_retry_due(const struct pacing *p, uint64_t now_ms)
                                         PACING_RETRY_MAX_MS);
 }
 
+void pacing_require(struct pacing *p, uint64_t index)
+{
+    if (index > p->needed)
+        p->needed = index;
+}
+
+static bool has_needed_entries(const struct pacing *p)
+{
+    return p->end >= p->needed && p->commit >= p->needed;
+}
+
 bool pacing_allows(const struct pacing *p, const struct raft_append_entries *a,
                    size_t servers, uint64_t now_ms)
 {
@@ -37,6 +48,9 @@ bool pacing_allows(const struct pacing *p, const struct raft_append_entries *a,
     if (p->sent_ms == 0 || p->was_rejected ||
         now_ms - p->sent_ms >= pacing_quiet_ms(servers))
         return true;
+    if (p->is_light && has_needed_entries(p) &&
+        a->leader_commit < p->end + PACING_DEFERRED_MAX)
+        return false;
     /* The follower would reject entries that follow a dropped message. It rejects the next
      * heartbeat instead, and libraft then sends all missing entries together. */
     if (a->n_entries > 0)
@@ -47,6 +61,9 @@ bool pacing_allows(const struct pacing *p, const struct raft_append_entries *a,
 void pacing_note_sent(struct pacing *p, const struct raft_append_entries *a,
                       uint64_t now_ms)
 {
+    /* The deferred entries may take several messages. */
+    if (has_needed_entries(p))
+        pacing_require(p, a->leader_commit);
     p->sent_ms = now_ms;
     if (p->silent_ms == 0)
         p->silent_ms = now_ms;

@@ -7,6 +7,7 @@
  *     idle follower    receives a heartbeat after pacing_quiet_ms()
  *     busy follower    has one message in transit, so the next message carries several writes
  *     silent follower  is retried with backoff
+ *     light consumer   receives entries that do not concern it with its next heartbeat or needed entry
  *
  * Thread: none of its own. No I/O and no clock. */
 #pragma once
@@ -18,6 +19,7 @@
 
 #define PACING_RETRY_FIRST_MS 500
 #define PACING_RETRY_MAX_MS 60000
+#define PACING_DEFERRED_MAX 256 /* entries; the log must still have them */
 
 /* The leader's state for one follower. A zeroed state lets the next message pass. */
 struct pacing {
@@ -26,6 +28,8 @@ struct pacing {
     uint64_t end;       /* the index of the last entry that was sent */
     uint64_t commit;    /* the commit index that was sent */
     bool was_rejected;  /* the follower rejected the last message */
+    bool is_light;      /* the follower is a light consumer */
+    uint64_t needed;    /* the index up to which no entry is deferred */
 };
 
 /* The interval of heartbeats to an idle non-voter, in a cluster of `servers` servers. */
@@ -36,6 +40,8 @@ uint64_t pacing_lost_ms(size_t servers);
 /* Should the leader send this message? Times are monotonic and never 0. */
 bool pacing_allows(const struct pacing *p, const struct raft_append_entries *a,
                    size_t servers, uint64_t now_ms);
+/* Do not defer the entries up to `index`, or their commit. */
+void pacing_require(struct pacing *p, uint64_t index);
 /* Record a message that was sent. */
 void pacing_note_sent(struct pacing *p, const struct raft_append_entries *a,
                       uint64_t now_ms);

@@ -232,19 +232,23 @@ void polls_search(struct consensus *c, enum raft_request_kind kind,
 
 /* ---- with a leader --------------------------------------------------------*/
 
+static void send_flags(struct consensus *c, struct member_status *s)
+{
+    if (s != NULL && (consensus_flags(c) != 0 || s->sent_flags != 0))
+        poll_member(c, s, RAFT_REQUEST_LEADER, slow_interval_ms(c));
+}
+
 void polls_publish_flags(struct consensus *c)
 {
-    uint8_t flags = consensus_flags(c);
     struct member_status *s;
 
-    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
-        bool is_concerned = c->state.is_leader
-                                ? s->disconnected_ms == 0
-                                : node_id_equal(&s->node, &c->state.leader);
-
-        if (is_concerned && (flags != 0 || s->sent_flags != 0))
-            poll_member(c, s, RAFT_REQUEST_LEADER, slow_interval_ms(c));
+    if (!c->state.is_leader) {
+        send_flags(c, map_get(&c->statuses, &c->state.leader));
+        return;
     }
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        if (s->disconnected_ms == 0)
+            send_flags(c, s);
 }
 
 void polls_announce_leaving(struct consensus *c)

@@ -293,7 +293,9 @@ static bool drops_message(struct raft_process *proc,
         p = calloc(1, sizeof *p);
         if (p == NULL || map_set(&proc->pacings, &m->server_id, p) != ERR_OK)
             process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
+        pacing_require(p, raft_last_index(&proc->raft));
     }
+    pacing_require(p, proc->urgent_index);
     if (!pacing_allows(p, &m->append_entries, r->configuration.n, now) &&
         m->server_id != r->leader_state.promotee_id &&
         !is_voter(r, m->server_id))
@@ -376,14 +378,24 @@ static void deliver_parts(struct raft_process *proc, struct raft_message *m)
     }
 }
 
-static void note_result(struct raft_process *proc, const struct raft_message *m)
+static void note_result(struct raft_process *proc, const struct raft_message *m,
+                        bool is_light)
 {
     struct pacing *p = map_get(&proc->pacings, &m->server_id);
 
     process_note_capacity(proc, m);
+    if (p == NULL)
+        return;
+    p->is_light = is_light;
+    pacing_note_result(p, &m->append_entries_result, loop_now_ms(proc->loop));
+}
+
+static void on_catch_up(struct raft_process *proc, struct slice id)
+{
+    struct pacing *p = map_get(&proc->pacings, id.ptr);
+
     if (p != NULL)
-        pacing_note_result(p, &m->append_entries_result,
-                           loop_now_ms(proc->loop));
+        pacing_require(p, proc->applied);
 }
 
 /* libraft aborts if a rejection goes back on entries that its sender has acknowledged. A consumer
@@ -403,7 +415,8 @@ static bool limit_rejection(struct raft_process *proc, struct raft_message *m)
     return r->rejected > match;
 }
 
-static void on_receive(struct raft_process *proc, struct slice content)
+static void on_receive(struct raft_process *proc, struct slice content,
+                       bool is_light)
 {
     struct process_peer_head from;
     char address[NODE_ID_HEX_SIZE];
@@ -428,7 +441,7 @@ static void on_receive(struct raft_process *proc, struct slice content)
     m.server_id = from.id;
     m.server_address = address;
     if (m.type == RAFT_APPEND_ENTRIES_RESULT)
-        note_result(proc, &m);
+        note_result(proc, &m, is_light);
     if (m.type == RAFT_APPEND_ENTRIES_RESULT && !limit_rejection(proc, &m))
         return;
     if (m.type == RAFT_APPEND_ENTRIES || m.type == RAFT_INSTALL_SNAPSHOT)
@@ -578,7 +591,7 @@ static enum err status_of(int rc)
 
 /* If this returns ERR_OK, on_written() is called later. */
 static enum err append_command(struct raft_process *proc, uint64_t number,
-                               struct slice command)
+                               struct slice command, bool is_urgent)
 {
     struct raft_buffer buf = {.len = command.len};
     struct pending_write *w = NULL;
@@ -593,6 +606,8 @@ static enum err append_command(struct raft_process *proc, uint64_t number,
         memcpy(buf.base, command.ptr, command.len);
         w->proc = proc;
         w->number = number;
+        if (is_urgent)
+            proc->urgent_index = index;
         rc = raft_apply(&proc->raft, &w->req, &buf, 1, on_written);
     }
     if (rc == 0)
@@ -605,7 +620,7 @@ static enum err append_command(struct raft_process *proc, uint64_t number,
 }
 
 static void handle_write(struct raft_process *proc, uint64_t number,
-                         struct slice command)
+                         struct slice command, bool is_urgent)
 {
 
     enum err status = ERR_UNREACHABLE;
@@ -626,7 +641,7 @@ static void handle_write(struct raft_process *proc, uint64_t number,
     else if (proc->is_started && raft_state(&proc->raft) == RAFT_LEADER)
         status = process_check_space(proc);
     if (status == ERR_OK)
-        status = append_command(proc, number, command);
+        status = append_command(proc, number, command, is_urgent);
     if (status != ERR_OK)
         send_status(proc, number, status);
 }
@@ -664,7 +679,7 @@ static void handle_report(struct raft_process *proc, uint64_t number,
         send_status(proc, number, status);
         return;
     }
-    handle_write(proc, number, command);
+    handle_write(proc, number, command, false);
     w = map_get(&proc->writes, &index);
     if (w != NULL)
         w->consumer = consumer;
@@ -680,8 +695,8 @@ static bool propose_command(struct raft_process *proc,
 
     buf_init(&out, KV_COMMAND_MAX);
     if (kv_put_command(&out, c) == ERR_OK)
-        is_taken =
-            append_command(proc, 0, process_bytes(out.ptr, out.len)) == ERR_OK;
+        is_taken = append_command(proc, 0, process_bytes(out.ptr, out.len),
+                                  true) == ERR_OK;
     buf_clear(&out);
     return is_taken;
 }
@@ -1348,13 +1363,21 @@ static void on_open(struct raft_process *proc, struct slice content)
 
 /* ---- changes to the server list -------------------------------------------*/
 
-static void on_member_changed(struct raft_change *req, int status)
+static void finish_change(struct raft_change *req, int status)
 {
     struct raft_process *proc = req->data;
 
     proc->is_changing = false;
     send_status(proc, proc->change_number, status == 0 ? ERR_OK : ERR_REFUSED);
     report_state(proc);
+}
+
+static void on_member_changed(struct raft_change *req, int status)
+{
+    struct raft_process *proc = req->data;
+
+    proc->urgent_index = raft_last_index(&proc->raft);
+    finish_change(req, status);
 }
 
 static void on_leadership_moved(struct raft_transfer *req)
@@ -1411,14 +1434,13 @@ static int change_member(struct raft_process *proc,
                        on_member_changed);
 }
 
-static void on_member(struct raft_process *proc, uint64_t number,
-                      struct slice content)
+static void on_member(struct raft_process *proc, enum frame_type type,
+                      uint64_t number, struct slice content)
 {
     enum err status = ERR_OK;
     struct server_change m;
     int rc = 0;
 
-    memcpy(&m, content.ptr, sizeof m);
     if (!proc->is_started || raft_state(&proc->raft) != RAFT_LEADER) {
         status = ERR_UNREACHABLE;
     } else if (proc->is_changing) {
@@ -1426,7 +1448,12 @@ static void on_member(struct raft_process *proc, uint64_t number,
     } else {
         proc->change.data = proc;
         proc->change_number = number;
-        rc = change_member(proc, &m);
+        if (type == FRAME_STANDBYS) {
+            rc = process_add_standbys(proc, content, finish_change);
+        } else {
+            memcpy(&m, content.ptr, sizeof m);
+            rc = change_member(proc, &m);
+        }
     }
     if (rc != 0) {
         /* After some errors libraft keeps the request and would run its callback later, so clear
@@ -1481,7 +1508,8 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
     uint64_t number = 0;
     struct slice rest = content;
 
-    if ((type >= FRAME_WRITE && type <= FRAME_MEMBER) || type == FRAME_REPORT) {
+    if ((type >= FRAME_WRITE && type <= FRAME_MEMBER) || type == FRAME_REPORT ||
+        type == FRAME_STANDBYS) {
         memcpy(&number, content.ptr, sizeof number);
         rest = process_bytes(content.ptr + sizeof number,
                              content.len - sizeof number);
@@ -1489,20 +1517,22 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
     proc->is_recovering |= type == FRAME_RECOVER;
     if (type == FRAME_OPEN)
         on_open(proc, content);
-    else if (type == FRAME_RECEIVE)
-        on_receive(proc, content);
+    else if (type == FRAME_RECEIVE || type == FRAME_LIGHT_ACK)
+        on_receive(proc, content, type == FRAME_LIGHT_ACK);
+    else if (type == FRAME_CATCH_UP)
+        on_catch_up(proc, content);
     else if (type == FRAME_SENT)
         (void)map_remove(&proc->snapshots, content.ptr);
     else if (type == FRAME_RESUME)
         free(map_remove(&proc->pacings, content.ptr));
     else if (type == FRAME_WRITE)
-        handle_write(proc, number, rest);
+        handle_write(proc, number, rest, true);
     else if (type == FRAME_REPORT)
         handle_report(proc, number, rest);
     else if (type == FRAME_READ)
         handle_read(proc, number, rest);
-    else if (type == FRAME_MEMBER)
-        on_member(proc, number, rest);
+    else if (type == FRAME_MEMBER || type == FRAME_STANDBYS)
+        on_member(proc, (enum frame_type)type, number, rest);
     else if (type == FRAME_LEVEL)
         memcpy(&proc->cfg.level, content.ptr, sizeof proc->cfg.level);
     else if (type == FRAME_ELECTION)

@@ -41,18 +41,21 @@
  * bytes, and a node id 32. */
 #define FRAME_TYPES(X)                                                         \
     /* to the process */                                                       \
-    X(1, OPEN)      /* struct process_config: the first frame */               \
-    X(2, RECEIVE)   /* id, node, message of raft_message.h */                  \
-    X(3, SENT)      /* id: its snapshot was sent or lost */                    \
-    X(4, WRITE)     /* number, command of kv.h */                              \
-    X(5, READ)      /* number, struct consensus_query */                       \
-    X(6, MEMBER)    /* number, struct server_change */                         \
-    X(7, CLOSE)     /* save the keys and exit */                               \
-    X(8, LEVEL)     /* uint32_t: the cluster's feature level has risen */      \
-    X(9, RESUME)    /* id: this server is reachable again; see pacing.h */     \
-    X(10, ELECTION) /* uint64_t: a new value of election_ms */                 \
-    X(11, REPORT)   /* as WRITE, for a consumer; see consumer_keys.h */        \
-    X(12, RECOVER)  /* as CLOSE, and write PROCESS_RECOVERY_FILE */            \
+    X(1, OPEN)       /* struct process_config: the first frame */              \
+    X(2, RECEIVE)    /* id, node, message of raft_message.h */                 \
+    X(3, SENT)       /* id: its snapshot was sent or lost */                   \
+    X(4, WRITE)      /* number, command of kv.h */                             \
+    X(5, READ)       /* number, struct consensus_query */                      \
+    X(6, MEMBER)     /* number, struct server_change */                        \
+    X(7, CLOSE)      /* save the keys and exit */                              \
+    X(8, LEVEL)      /* uint32_t: the cluster's feature level has risen */     \
+    X(9, RESUME)     /* id: this server is reachable again; see pacing.h */    \
+    X(10, ELECTION)  /* uint64_t: a new value of election_ms */                \
+    X(11, REPORT)    /* as WRITE, for a consumer; see consumer_keys.h */       \
+    X(12, RECOVER)   /* as CLOSE, and write PROCESS_RECOVERY_FILE */           \
+    X(13, STANDBYS)  /* number, struct consensus_server for each to add */     \
+    X(14, LIGHT_ACK) /* as RECEIVE, from a light consumer; see pacing.h */     \
+    X(15, CATCH_UP)  /* id: this light consumer needs the current keys */      \
     /* from the process */                                                     \
     X(20, SEND)    /* id, node, message */                                     \
     X(21, RESULT)  /* struct consensus_result, entries */                      \

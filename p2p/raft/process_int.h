@@ -56,6 +56,7 @@ struct raft_process {
     int (*append)(struct raft_io *io, struct raft_io_append *req,
                   const struct raft_entry entries[], unsigned len,
                   raft_io_append_cb done);
+    raft_time (*time)(struct raft_io *io);
     raft_io_tick_cb tick;
     raft_io_recv_cb receive;
     struct buf message;   /* being sent */
@@ -64,6 +65,7 @@ struct raft_process {
     struct raft_change change;
     uint64_t change_number;
     bool is_changing;
+    struct raft_configuration real_list; /* see process_standbys.c */
     struct raft_transfer transfer;
     uint64_t leader_seen_ms; /* when the leader's last message arrived */
 
@@ -105,7 +107,8 @@ struct raft_process {
     struct kv *old;  /* keys to import from an earlier log, or NULL */
     size_t old_next; /* 1 + the next index in `old`; 0: not started */
 
-    struct map pacings; /* id of a follower -> struct pacing */
+    struct map pacings;    /* id of a follower -> struct pacing */
+    uint64_t urgent_index; /* of the last entry that concerns all servers */
 
     /* the value of `applied` at the last dump to the file "state" */
     uint64_t dumped;
@@ -148,6 +151,13 @@ void process_extend_tail(struct raft_process *proc, raft_index begin,
 void process_trim_tail(struct raft_process *proc);
 /* A copy of the keys with the tail applied, which the caller frees. May call process_fail(). */
 struct kv *process_keys_with_tail(struct raft_process *proc);
+
+/* ---- new non-voters (process_standbys.c) -----------------------------------*/
+
+/* Submit `change`, which adds an array of struct consensus_server as standbys. Servers whose id or
+ * node is already listed are skipped. Returns an error code of libraft, or 0 if `done` will run. */
+int process_add_standbys(struct raft_process *proc, struct slice servers,
+                         raft_change_cb done);
 
 /* ---- the disk (process_disk.c) ---------------------------------------------*/
 

@@ -380,7 +380,8 @@ static void deliver_message(struct raft_in *in, struct slice message)
     note_round_trip(l, message);
     memcpy(head, &in->from, sizeof in->from);
     memcpy(head + sizeof in->from, l->node.b, NODE_ID_LEN);
-    (void)!frames_send(c->frames, FRAME_RECEIVE,
+    (void)!frames_send(c->frames,
+                       status_is_light(c, m) ? FRAME_LIGHT_ACK : FRAME_RECEIVE,
                        (struct slice){head, sizeof head}, message);
 }
 

@@ -205,17 +205,19 @@ static void refresh_roles(struct consensus *c)
     }
 }
 
-void statuses_refresh(struct consensus *c)
+static void refresh_presences(struct consensus *c)
 {
+    bool is_light = status_is_light(c, statuses_self(c));
     struct member_status *s;
     bool needs_presence;
 
-    refresh_roles(c);
+    c->light_len = 0;
     /* A non-voter with a leader decides nothing about other members, so it does not walk the
      * graph. */
     needs_presence = !c->state.has_leader || status_is_voter(statuses_self(c));
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
-        if (needs_presence)
+        c->light_len += status_is_light(c, s);
+        if (needs_presence && !(is_light && status_is_consumer(s)))
             refresh_presence(c, s);
         else
             s->disconnected_ms = 0;
@@ -230,4 +232,19 @@ void statuses_refresh(struct consensus *c)
         else if (s->present_since_ms == 0)
             s->present_since_ms = loop_now_ms(c->cfg.loop);
     }
+}
+
+void statuses_refresh(struct consensus *c)
+{
+    refresh_roles(c);
+    refresh_presences(c);
+}
+
+/* A light consumer relies on the refresh that follows each change of the members or servers. */
+void statuses_tick(struct consensus *c)
+{
+    if (!status_is_light(c, statuses_self(c)) || c->state.is_leader)
+        statuses_refresh(c);
+    else if (!c->state.has_leader)
+        refresh_presences(c);
 }

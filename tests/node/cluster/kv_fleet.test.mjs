@@ -58,6 +58,28 @@ describe('non-voters', { concurrency: true }, () => {
     await write(successor, 'after');
   });
 
+  test('receive no message for the reads of others, if they are consumers', async (t) => {
+    const [founder] = await startCluster(t, 1);
+    const consumer = await startNode(t, { discovery: ['exchange'] });
+    await consumer.quiet('cluster', 'join', await founder.quiet('cluster', 'invite', '--consumer'));
+    await write(founder, 'before');
+    await untilLocal(consumer, 'before');
+    const count = () => founder.metric('firn_raft_round_trip_seconds_count');
+    const began = performance.now();
+    const before = await count();
+    for (let i = 0; i < 100; i++) {
+      assert.equal((await callKey(founder, 'GET', 'before')).status, 200);
+      await untilLocal(consumer, 'before');
+    }
+    const messages = await count() - before;
+    // A heartbeat is due once a second, and the deferred entries follow it.
+    const heartbeats = 1 + Math.ceil((performance.now() - began) / 1000);
+    t.diagnostic(`${messages} messages`);
+    assert.ok(messages <= 3 * heartbeats, `${messages} messages for ${heartbeats} heartbeats`);
+    await write(founder, 'after');
+    await untilLocal(consumer, 'after');
+  });
+
   test('include every ephemeral member', async (t) => {
     const [founder] = await startCluster(t, 1);
     const code = await founder.quiet('cluster', 'invite', '--ephemeral', '--reusable');

@@ -88,6 +88,40 @@ TEST(pacing, entries_are_not_resent_after_a_partial_acknowledgement)
     CHECK(offer(210, 1, 210));
 }
 
+static void begin_light(void)
+{
+    begin();
+    (void)run_ticks(TICK_MS, 0, true);
+    pacing.is_light = true;
+}
+
+TEST(pacing, a_light_consumer_receives_other_entries_with_its_heartbeat)
+{
+    begin_light();
+    for (uint64_t i = 10; i < 210; i++)
+        CHECK(!offer(i, 1, i) && !offer(i + 1, 0, i + 1));
+    now_ms += pacing_quiet_ms(SERVERS);
+    CHECK(offer(210, 0, 210));
+    respond(10, 210);
+    CHECK(offer(10, 150, 210));
+    respond(160, 0);
+    CHECK(offer(160, 50, 210));
+    respond(210, 0);
+    CHECK(!offer(210, 1, 210));
+    CHECK(offer(211, 0, 210 + PACING_DEFERRED_MAX));
+}
+
+TEST(pacing, a_light_consumer_receives_a_needed_entry_and_its_commit_at_once)
+{
+    begin_light();
+    pacing_require(&pacing, 11);
+    CHECK(offer(10, 1, 10));
+    respond(11, 0);
+    CHECK(offer(11, 0, 11));
+    respond(11, 0);
+    CHECK(!offer(11, 1, 11));
+}
+
 TEST(pacing, a_dead_follower_is_retried_once_a_minute)
 {
     begin();

@@ -62,7 +62,7 @@ static enum frame_type receive_frame(void)
     return type;
 }
 
-static void start_process(uint32_t level)
+static void open_process(uint32_t level, bool is_first)
 {
     struct process_config open = {
         .id = 1, .election_ms = 500, .heartbeat_ms = 100, .level = level};
@@ -72,6 +72,7 @@ static void start_process(uint32_t level)
         "5866666666666666666666666666666666666666666666666666666666666666",
         &node, NULL));
     open.node = node;
+    open.is_first = is_first;
     snprintf(open.dir, sizeof open.dir, "%s", test_dir());
     CHECK(socketpair(AF_UNIX, SOCK_STREAM, 0, pair) == 0);
     process = fork();
@@ -82,6 +83,11 @@ static void start_process(uint32_t level)
     close(pair[1]);
     process_fd = pair[0];
     send_frame(FRAME_OPEN, &open, sizeof open, &(struct buf){0});
+}
+
+static void start_process(uint32_t level)
+{
+    open_process(level, false);
 }
 
 static int end_process(void)
@@ -296,6 +302,43 @@ TEST(process, a_server_list_in_the_middle_of_a_message_is_committed)
     start_process(FEATURE_LEVEL_MAX);
     send_lists(3, 2);
     CHECK_EQ_U64(receive_servers().changes, 3);
+    (void)end_process();
+}
+
+TEST(process, many_standbys_are_added_in_one_entry)
+{
+    struct process_state before, after;
+    struct consensus_result result;
+    uint64_t number = 1;
+    struct buf batch;
+
+    open_process(FEATURE_LEVEL_MAX, true);
+    do
+        before = receive_servers();
+    while (!before.is_leader);
+    buf_init(&batch, SIZE_MAX);
+    /* The first server claims the id of the leader. */
+    for (uint8_t i = 1; i <= 250; i++) {
+        struct consensus_server s = {
+            .id = i, .node = {{i}}, .role = CONSENSUS_VOTER};
+
+        CHECK_OK(buf_add(&batch, &s, sizeof s));
+    }
+    send_frame(FRAME_STANDBYS, &number, sizeof number, &batch);
+    /* The entry could not be committed if the new servers were voters. */
+    do
+        after = receive_servers();
+    while (after.servers_len == 1 || after.changes >> 32 != 0);
+    CHECK_EQ_U64(after.servers_len, 250);
+    CHECK_EQ_U64(after.changes, before.last_index + 1);
+    number++;
+    send_frame(FRAME_STANDBYS, &number, sizeof number, &batch);
+    do {
+        CHECK_EQ_U64(receive_frame(), FRAME_RESULT);
+        memcpy(&result, frame, sizeof result);
+    } while (result.number != number);
+    CHECK_EQ_U64(result.status, ERR_REFUSED);
+    buf_clear(&batch);
     (void)end_process();
 }
 
