@@ -25,6 +25,7 @@
 #define RETRY_DOUBLINGS 4
 #define REPAIRS_MAX 16 /* exchanges at a time, apart from those of a sync */
 #define REPAIRERS 3    /* about so many holders contact a member in one tick */
+#define TURN_MS UINT64_C(3000) /* see repair_delay_ms() */
 #define RESPONSE_NEWER_MS 2000 /* until a host report has caught up */
 #define TICKS_PER_REFRESH 10   /* of the listener and its address */
 
@@ -369,21 +370,44 @@ void cluster_access_sync(struct cluster_access *k, cluster_access_fn *done,
     release_round(r);
 }
 
+/* The holders contact a light consumer in turns, so that one exchange is usually enough. `place` is
+ * this node's position among the `holders` that are online. */
+static uint64_t repair_delay_ms(const struct cluster_access *k,
+                                const struct node_id *id, size_t place,
+                                size_t holders)
+{
+    return node_is_light(k->node, id)
+               ? TURN_MS * min_u64((place + id->b[0]) % holders, REPAIRERS)
+               : 0;
+}
+
 static void repair_members(struct cluster_access *k)
 {
-    size_t holders = count_holders(k);
+    size_t holders = 1, place = 0;
     const struct cluster_member *m;
 
+    if (!is_holder(k, &k->node->key.id))
+        return;
+    for (size_t it = 0; (m = next_member(k, &it)) != NULL;)
+        if (member_can_sign(m) && can_exchange(k, &m->id)) {
+            holders++;
+            place += node_id_compare(&m->id, &k->node->key.id) < 0;
+        }
     for (size_t it = 0; (m = next_member(k, &it)) != NULL;) {
         struct access_peer *p = map_get(&k->peers, &m->id);
 
         if (!can_exchange(k, &m->id) || cluster_access_is_current(k, &m->id)) {
             if (p != NULL)
                 p->due_ms = p->attempts = 0;
-        } else if (k->repairs.running < REPAIRS_MAX &&
-                   rng_below(holders) < REPAIRERS &&
-                   (p = ensure_peer(k, &m->id)) != NULL &&
-                   now_ms(k) >= p->due_ms) {
+            continue;
+        }
+        p = ensure_peer(k, &m->id);
+        if (p == NULL)
+            continue;
+        if (p->due_ms == 0)
+            p->due_ms = now_ms(k) + repair_delay_ms(k, &m->id, place, holders);
+        if (k->repairs.running < REPAIRS_MAX &&
+            rng_below(holders) < REPAIRERS && now_ms(k) >= p->due_ms) {
             p->due_ms =
                 now_ms(k) +
                 (RETRY_FIRST_MS << min_u64(p->attempts++, RETRY_DOUBLINGS));
