@@ -25,6 +25,10 @@ static void add_target(const struct addr *a, void *arg)
 
 static void add_sighting(const struct sighting *s, void *arg)
 {
+    const struct join_targets *t = arg;
+
+    if (node_is_consumer(t->node, &s->node.id))
+        return;
     for (size_t i = 0; i < s->node.len; i++)
         add_target(&s->node.addrs[i], arg);
 }
@@ -53,7 +57,9 @@ static void add_known_nodes(struct join_targets *t)
     for (size_t it = 0; (peer = peers_next(n->peers, &it)) != NULL;) {
         size_t len = peer_try_addrs(peer, addrs, ADDRS_PER_NODE);
 
-        for (size_t i = 0; i < len && !peer->is_banned; i++)
+        if (peer->is_banned || node_is_consumer(n, &peer->id))
+            continue;
+        for (size_t i = 0; i < len; i++)
             add_target(&addrs[i], t);
     }
 }

@@ -28,6 +28,7 @@
 #include "server/node/node.h"
 
 #define SECRET_BYTES 32
+#define HINT_CONSUMERS 8
 #define JOIN_MS 10000
 #define LEAVE_WAIT_MS 3000
 #define LEAVE_POLL_MS 20
@@ -267,7 +268,8 @@ static void add_hint(const struct node *n, const struct node_id *id,
                        peer_try_addrs(peer, addrs, PEER_MAX_ADDRS));
 }
 
-/* The voters come first, in case the hints cannot hold all members. */
+/* The voters come first, in case the hints cannot hold all members. Of the light consumers, the
+ * hints name a random sample of about HINT_CONSUMERS. */
 static void get_hints(struct join_hints *out, void *arg)
 {
     const struct node *n = arg;
@@ -279,7 +281,9 @@ static void get_hints(struct join_hints *out, void *arg)
         add_hint(n, &out->voters[i], out);
     for (size_t it = 0;
          (m = members_next(n->cluster.now->members, &it)) != NULL;)
-        add_hint(n, &m->id, out);
+        if (!node_is_light(n, &m->id) ||
+            rng_below(members_len(n->cluster.now->members)) < HINT_CONSUMERS)
+            add_hint(n, &m->id, out);
 }
 
 /* When an existing member presents a single-use invitation, no ADD record marks the invitation as

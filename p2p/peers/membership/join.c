@@ -10,6 +10,7 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/text.h"
 #include "crypto/cluster.h"
 #include "peers/membership/member_checkpoint.h"
@@ -23,8 +24,14 @@ static const char domain[] = "firn join 1";
 #define RESPONSE_MAX (MEMBERS_MAX_BYTES + (1u << 20))
 #define REASON_MAX 200
 
-/* The shortest interval between two batches of admissions. */
+/* The pause after a batch of admissions is a multiple of the time that the batch took, within these
+ * limits. A slow or busy member thus keeps most of its time for the cluster. */
 #define BATCH_MS 100
+#define BATCH_MAX_MS 1000
+#define PAUSE_FACTOR 8
+#define BATCH_GUESTS 32
+/* A light consumer needs a few neighbours in case all full members fail. */
+#define HINT_CONSUMERS 8
 #define RECENT_GUESTS 128
 #define WARNING_MS 60000
 
@@ -325,12 +332,17 @@ static bool admit_guest(struct guest *g, const struct join_cluster *c)
 static void collect_hints(const struct join *j, const struct join_cluster *c,
                           struct join_hints *out)
 {
+    size_t consumers = 0;
+
     if (j->cfg.hints != NULL)
         j->cfg.hints(out, j->cfg.arg);
     for (size_t age = 1; age <= RECENT_GUESTS && age <= j->recent_total;
          age++) {
         size_t slot = (j->recent_total - age) % RECENT_GUESTS;
 
+        if (members_is_light(c->members, &j->recent[slot].id) &&
+            ++consumers > HINT_CONSUMERS)
+            continue;
         if (members_has(c->members, &j->recent[slot].id))
             join_hints_add(out, &j->recent[slot].id, &j->recent[slot].at, 1);
     }
@@ -371,27 +383,33 @@ static void admit_batch(struct join *j)
 {
     const struct join_cluster *c = j->cfg.cluster(j->cfg.arg);
     uint64_t first = c != NULL ? members_serial(c->members) : 0;
+    uint64_t start_ms = clock_mono_ms(), pause_ms;
+    size_t len = 0;
     struct join_hints *hints;
     struct list admitted;
     struct guest *g;
 
     list_init(&admitted);
-    while ((g = pop_guest(&j->waiting)) != NULL)
-        if (check_guest(g, c) && admit_guest(g, c))
+    while (len < BATCH_GUESTS && (g = pop_guest(&j->waiting)) != NULL)
+        if (check_guest(g, c) && admit_guest(g, c)) {
             list_push_back(&admitted, &g->node);
+            len++;
+        }
     if (c != NULL && members_serial(c->members) > first &&
         j->cfg.publish != NULL)
         j->cfg.publish(j->cfg.arg);
     if (list_is_empty(&admitted))
         return;
     j->is_pausing = true;
-    timer_start(j->batch_timer, BATCH_MS);
     hints = calloc(1, sizeof *hints);
     if (hints != NULL)
         collect_hints(j, c, hints);
     while ((g = pop_guest(&admitted)) != NULL)
         welcome_guest(g, c, hints);
     free(hints);
+    pause_ms = PAUSE_FACTOR * (clock_mono_ms() - start_ms);
+    timer_start(j->batch_timer,
+                min_u64(max_u64(pause_ms, BATCH_MS), BATCH_MAX_MS));
 }
 
 static void on_batch_timer(struct timer *t, void *arg)
