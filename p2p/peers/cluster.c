@@ -11,6 +11,7 @@
 #include "crypto/cluster.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "peers/core_int.h"
 #include "peers/membership/member_checkpoint.h"
 #include "peers/peers_int.h"
@@ -34,6 +35,11 @@ bool cluster_is_foreign(const struct peers *p, const struct node_id *id)
 /* A node forwards the records of other nodes at most this often. When many nodes join, each link
  * then carries a few frames instead of one for each record. */
 #define FORWARD_MS 500
+/* From BATCH_MEMBERS members on, light consumers receive admissions at an interval that grows with
+ * the cluster, because each batch costs every consumer an evaluation and a write of its list. */
+#define BATCH_MEMBERS 16
+#define BATCH_PER_MEMBER_MS UINT64_C(25)
+#define BATCH_MAX_MS 5000
 /* No frame is added to a larger backlog, so that the other frames have space. */
 #define BACKLOG_MAX (NODE_BACKLOG_MAX / 4)
 
@@ -57,6 +63,19 @@ static void send_frames(struct link *l, enum err e, struct buf *frames)
     buf_clear(frames);
 }
 
+static void set_batching(struct link *l)
+{
+    const struct members *m = l->peers->cfg.members;
+    bool is_to_light = members_is_light(m, &l->id);
+
+    l->sync.is_upstream =
+        !is_to_light && members_is_light(m, &l->peers->cfg.key->id);
+    l->sync.batch_ms =
+        (is_to_light || l->sync.is_upstream) && members_len(m) >= BATCH_MEMBERS
+            ? min_u64(BATCH_PER_MEMBER_MS * members_len(m), BATCH_MAX_MS)
+            : 0;
+}
+
 static void send_next(struct link *l)
 {
     struct peers *p = l->peers;
@@ -66,6 +85,11 @@ static void send_next(struct link *l)
 
     if (l->is_over || !member_sync_has_more(&l->sync, m, now_ms))
         return;
+    set_batching(l);
+    if (member_sync_hold(&l->sync, m, now_ms)) {
+        send_soon(p, now_ms + FORWARD_MS);
+        return;
+    }
     buf_init(&frames, NODE_BACKLOG_MAX);
     if ((l->stream != NULL ? stream_unsent(l->stream) : l->out.len) <
         BACKLOG_MAX)
@@ -260,6 +284,7 @@ void cluster_hear(struct link *l, const struct node_frame *f)
         return;
     first = members_serial(m);
     l->sync.is_screened = members_is_consumer(m, &l->id);
+    set_batching(l);
     e = member_sync_receive(&l->sync, m, f, has_summaries, peers_now(p),
                             clock_wall_ms());
     if (l->sync.refused > 0 && p->cfg.records_refused != NULL)

@@ -10,6 +10,10 @@
 #define RECORDS_PER_BUCKET 8
 /* After the greeting, fingerprints usually differ only because records are still in transit. */
 #define COMPARE_PAUSE_MS 5000
+/* Held records keep the fingerprints different, so the pause grows by this many batch intervals. */
+#define COMPARE_PAUSE_BATCHES 10
+/* A list that is unchanged for this many batch intervals has reached all full members. */
+#define SETTLE_BATCHES 4
 
 static bool has_space(const struct buf *records, const struct member_record *r)
 {
@@ -149,9 +153,10 @@ static void note_fingerprint(struct member_sync *s, const struct members *m,
                              const struct hash *sum, uint64_t now_ms)
 {
     bool is_different = !hash_equal(sum, &m->sum);
+    uint64_t pause_ms = COMPARE_PAUSE_MS + COMPARE_PAUSE_BATCHES * s->batch_ms;
 
     if (is_different && !s->is_different)
-        s->compare_ms = now_ms + (s->has_peer_sum ? COMPARE_PAUSE_MS : 0);
+        s->compare_ms = now_ms + (s->has_peer_sum ? pause_ms : 0);
     if (!is_different)
         s->equal_until = m->next_serial;
     s->is_different = is_different;
@@ -213,6 +218,20 @@ bool member_sync_has_more(const struct member_sync *s, const struct members *m,
 {
     return (s->is_open && s->next < m->next_serial) ||
            member_sync_is_behind(s, m, now_ms);
+}
+
+bool member_sync_hold(struct member_sync *s, const struct members *m,
+                      uint64_t now_ms)
+{
+    if (s->is_upstream && s->hold_serial != m->next_serial)
+        s->hold_ms = now_ms + SETTLE_BATCHES * s->batch_ms;
+    s->hold_serial = m->next_serial;
+    if (now_ms >= s->hold_ms || member_sync_is_behind(s, m, now_ms))
+        return false;
+    for (size_t i = members_find_serial(m, s->next); i < m->len; i++)
+        if (m->at[i].kind != MEMBER_ADD || !m->at[i].is_consumer)
+            return false;
+    return true;
 }
 
 static bool is_wanted(const struct member_sync *s,
@@ -300,5 +319,8 @@ enum err member_sync_next(struct member_sync *s, const struct members *m,
         s->compared_own = m->sum;
         s->compared_peer = s->peer_sum;
     }
-    return write_records(s, m, wall_ms, out);
+    e = write_records(s, m, wall_ms, out);
+    if (s->next >= m->next_serial)
+        s->hold_ms = now_ms + s->batch_ms;
+    return e;
 }

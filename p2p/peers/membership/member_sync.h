@@ -16,7 +16,14 @@
 /* All fields are private. A zeroed struct is closed: it sends nothing. */
 struct member_sync {
     bool is_screened; /* set by the caller: the peer is a consumer */
-    size_t refused; /* records of the latest frame that failed the screening */
+    /* Set by the caller on a link of a light consumer; see member_sync_hold(). */
+    uint64_t batch_ms; /* 0: no record is held */
+    bool
+        is_upstream; /* this node is the consumer, and the peer a full member */
+    uint64_t hold_ms; /* admissions are held until this time */
+    uint64_t
+        hold_serial; /* the list's next serial number at the latest check */
+    size_t refused;  /* records of the latest frame that failed the screening */
     bool is_open;
     bool has_summaries; /* the peer reads them */
     uint64_t source;
@@ -58,6 +65,12 @@ ERR_RESULT enum err member_sync_receive(struct member_sync *s,
 /* True if the peer waits for records or a summary, as opposed to records that are only new. */
 bool member_sync_is_behind(const struct member_sync *s, const struct members *m,
                            uint64_t now_ms);
+
+/* Returns true if the caller should postpone member_sync_next(), because only admissions of consumers
+ * are due. They are sent once in `batch_ms`. A consumer sends them upstream only after its list has
+ * stopped changing; by then, the member has usually shown that it has them. */
+bool member_sync_hold(struct member_sync *s, const struct members *m,
+                      uint64_t now_ms);
 
 /* Append what is due to `out`: at most a summary and one frame of records.
  * ERR_NOMEM, ERR_TOO_LARGE */

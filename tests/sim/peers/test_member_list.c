@@ -308,3 +308,66 @@ TEST(member_list, three_hundred_lists_converge_under_churn_and_partitions)
     for (size_t i = 0; i < NODES; i++)
         members_free(nodes[i].list);
 }
+
+/* ---- a light consumer ---------------------------------------------------*/
+
+/* Returns true if the end `from` has sent a frame. */
+static bool send_unless_held(struct sim_link *l, size_t from)
+{
+    const struct members *m = nodes[l->node[from]].list;
+    uint64_t before = bytes_sent;
+    struct buf frames;
+
+    if (member_sync_hold(&l->sync[from], m, now_ms))
+        return false;
+    buf_init(&frames, 2 * NODE_FRAME_MAX);
+    CHECK_OK(member_sync_next(&l->sync[from], m, now_ms, WALL_MS, &frames));
+    deliver(l, 1 - from, &frames);
+    return bytes_sent > before;
+}
+
+TEST(member_list, consumers_get_admissions_in_batches_and_removals_at_once)
+{
+    enum { CONSUMER = PERMANENT, GUESTS = 40, BATCH_STEPS = 5 };
+    struct sim_node *member = &nodes[0];
+    const struct node_id *guest = &nodes[CONSUMER + 1].key.id;
+    struct sim_link two[2] = {0};
+    size_t batches = 0;
+
+    memset(nodes, 0, sizeof nodes);
+    founder = make_key(keys_made).id;
+    code = make_key(UINT32_MAX).id;
+    CHECK_OK(members_new(&cluster, &founder, &member->list));
+    admit(0, 0);
+    CHECK_OK(members_raise_level(member->list, &member->key,
+                                 FEATURE_LEVEL_RELEASES, WALL_MS));
+    CHECK_OK(members_invite_consumer(member->list, &member->key, &code,
+                                     UINT64_MAX, true, false, false, WALL_MS));
+    admit(CONSUMER, 0);
+    send_join_response(CONSUMER, 0);
+    /* The two links stand for two members with equal lists. */
+    for (size_t i = 0; i < 2; i++) {
+        dial(&two[i], CONSUMER, 0);
+        two[i].sync[0].is_upstream = true;
+        two[i].sync[0].batch_ms = two[i].sync[1].batch_ms =
+            BATCH_STEPS * STEP_MS;
+    }
+    for (size_t i = 0; i < 3 * GUESTS; i++, now_ms += STEP_MS) {
+        if (i < GUESTS)
+            admit(CONSUMER + 1, 0);
+        batches += send_unless_held(&two[0], 1);
+        CHECK(!send_unless_held(&two[1], 0));
+        (void)send_unless_held(&two[1], 1);
+    }
+    CHECK_EQ_U64(batches, GUESTS / BATCH_STEPS + 1);
+    CHECK_EQ_U64(members_len(nodes[CONSUMER].list), GUESTS + 2);
+
+    CHECK_OK(members_remove(member->list, &member->key, guest, WALL_MS));
+    CHECK(send_unless_held(&two[0], 1));
+    CHECK(members_was_removed(nodes[CONSUMER].list, guest));
+    CHECK(send_unless_held(&two[1], 0));
+    members_free(member->list);
+    members_free(nodes[CONSUMER].list);
+    memset(nodes, 0, sizeof nodes);
+    keys_made = 0;
+}
