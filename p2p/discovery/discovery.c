@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "discovery/discovery.h"
 #include "discovery/discovery_int.h"
+#include "discovery/quiet.h"
 #include "discovery/txt.h"
 
 /* What one source sees: a table of sightings with their ages, and the list of
@@ -101,6 +102,8 @@ struct discovery {
     struct addr *at;           /* addresses without an id, to be told */
     size_t at_len;
     bool is_looking;
+    bool is_quiet;
+    uint64_t quiet_until_ms;
     bool is_telling; /* the listener is being called */
 };
 
@@ -629,25 +632,45 @@ static bool is_announced(const struct discovery *d, const struct addr *addrs,
     return true;
 }
 
+static bool is_multicast(const struct source_host *h)
+{
+    return h->kind == DISCOVERY_LAN || h->kind == DISCOVERY_MDNS;
+}
+
+bool source_is_quiet(const struct source_host *h)
+{
+    return h->d->is_quiet && is_multicast(h);
+}
+
+static void announce_through(struct source_host *h)
+{
+    if (h->self != NULL && h->ops->announce != NULL)
+        h->ops->announce(h->self, h->d->addrs,
+                         source_is_quiet(h) ? 0 : h->d->addrs_len);
+}
+
+void discovery_keep_quiet(struct discovery *d, uint64_t period_ms)
+{
+    d->quiet_until_ms = loop_now_ms(d->loop) + period_ms;
+}
+
 void discovery_announce(struct discovery *d, const struct addr *addrs,
                         size_t len)
 {
     struct addr ours[NODE_ADDR_MAX];
     size_t n = pick_addrs(addrs, len, false, ours);
+    bool was_quiet = d->is_quiet, is_new;
 
     if (n == 0)
         n = pick_addrs(addrs, len, true, ours);
-    if (is_announced(d, ours, n))
-        return;
+    is_new = !is_announced(d, ours, n);
+    d->is_quiet = loop_now_ms(d->loop) < d->quiet_until_ms;
     if (n > 0)
         memcpy(d->addrs, ours, n * sizeof *ours);
     d->addrs_len = n;
-    for (size_t k = 0; k < DISCOVERY_KINDS; k++) {
-        struct source_host *h = &d->hosts[k];
-
-        if (h->self != NULL && h->ops->announce != NULL)
-            h->ops->announce(h->self, d->addrs, d->addrs_len);
-    }
+    for (size_t k = 0; k < DISCOVERY_KINDS; k++)
+        if (is_new || (d->is_quiet != was_quiet && is_multicast(&d->hosts[k])))
+            announce_through(&d->hosts[k]);
 }
 
 void discovery_set_looking(struct discovery *d, bool is_looking)

@@ -19,6 +19,7 @@
 #include "discovery/discovery_int.h"
 #include "discovery/lan_core.h"
 #include "discovery/lan_wire.h"
+#include "discovery/quiet.h"
 
 /* The sockets of the lan source: one per interface and family, joined to the
  * group of mDNS there.
@@ -77,6 +78,7 @@ static bool lan_links_send(struct lan_links *l, const uint8_t *bytes,
  * A node of ours speaks both generations, so each is heard twice; as the old
  * one has no relay, its word counts only where the new one knows nothing. */
 #define LAN_PORT 5353
+#define QUIET_QUERY_MS 500
 #define SCAN_EVERY_MS 1000
 #define FIRN "firn/" /* begins the user data of our nodes */
 
@@ -93,6 +95,8 @@ struct lan {
     struct buf answers[LAN_GENS];
     uint64_t window_ms; /* this second of the ceiling on datagrams */
     unsigned in_window;
+    bool is_looking;
+    uint64_t looking_ms; /* when `is_looking` last changed */
 };
 
 static void send_all(struct lan *l, const struct buf *b)
@@ -103,13 +107,21 @@ static void send_all(struct lan *l, const struct buf *b)
         source_fault(l->host, DISCOVERY_FAULT_SEND, "%s", em.text);
 }
 
+/* A quiet node looks only for Firn nodes, and first tries the addresses that it knows. */
+static bool may_query(const struct lan *l, enum lan_gen g)
+{
+    return !source_is_quiet(l->host) ||
+           (g == LAN_NEW && l->is_looking &&
+            loop_now_ms(l->loop) >= l->looking_ms + QUIET_QUERY_MS);
+}
+
 static void act(struct lan *l, enum lan_gen g, const struct lan_actions *acts)
 {
     l->next_ms[g] = acts->next_ms;
     /* Without a link there is nobody to hear it. */
     if (lan_links_count(l->links) == 0)
         return;
-    if (acts->query) {
+    if (acts->query && may_query(l, g)) {
         source_ran(l->host);
         send_all(l, &l->queries[g]);
     }
@@ -297,7 +309,11 @@ static void announce(void *self, const struct addr *addrs, size_t len)
 
 static void set_looking(void *self, bool is_looking)
 {
-    step_both(self, LAN_EVENT_LOOKING, is_looking);
+    struct lan *l = self;
+
+    l->is_looking = is_looking;
+    l->looking_ms = loop_now_ms(l->loop);
+    step_both(l, LAN_EVENT_LOOKING, is_looking);
 }
 
 /* Beginning and end. */

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
+#include "discovery/quiet.h"
 #include "quic/conn.h"
 #include "relay/relay.h"
 #include "server/node/node.h"
@@ -445,6 +446,11 @@ void node_p2p_get_stats(const struct node *n, struct quic_stats *out)
 
 /* The system does not tell when an interface appears or goes. */
 #define LOOK_EVERY_MS 3000
+/* A light consumer announces itself after this long without a full member. A large cluster needs
+ * longer to reconnect, and its announcements cost more. */
+#define QUIET_MS 2000
+#define QUIET_PER_MEMBER_MS UINT64_C(200)
+#define QUIET_JOINING_MS 30000 /* covers the first link of a new consumer */
 
 /* ---- what transfers need from peers -------------------------------------*/
 
@@ -504,6 +510,31 @@ static void adopt(struct conn *c, void *arg)
 
 /* ---- the table of peers -------------------------------------------------*/
 
+static bool is_linked_upstream(struct node *n)
+{
+    struct node_id id;
+
+    return node_upstream(n, 0, &id) &&
+           peers_get(n->peers, &id)->state == PEER_CONNECTED;
+}
+
+/* A founder announces itself, because existing members respond to that before it creates a second
+ * cluster. */
+static void update_quiet(struct node *n, bool is_starting)
+{
+    const struct config *c = n->config;
+
+    if (node_awaits_cluster(n) && *c->cluster_founder == '\0' &&
+        *c->cluster_founder_file == '\0')
+        discovery_keep_quiet(n->discovery, QUIET_JOINING_MS);
+    else if (!node_is_light(n, &n->key.id))
+        discovery_keep_quiet(n->discovery, 0);
+    else if (is_starting || is_linked_upstream(n))
+        discovery_keep_quiet(
+            n->discovery, QUIET_MS + QUIET_PER_MEMBER_MS *
+                                         members_len(n->cluster.now->members));
+}
+
 static void tell_addresses(struct node *n)
 {
     struct addr addrs[NODE_ADDR_MAX];
@@ -519,8 +550,10 @@ static void on_look(struct timer *t, void *arg)
     (void)t;
     n->around.looks.runs++;
     n->around.looks.last_run_ms = clock_wall_ms();
-    if (n->quic != NULL && n->discovery != NULL)
+    if (n->quic != NULL && n->discovery != NULL) {
+        update_quiet(n, false);
         tell_addresses(n);
+    }
 }
 
 static uint64_t space_needed(const struct hash *h, void *arg)
@@ -605,6 +638,7 @@ void node_peers_close(struct node *n)
 void node_peers_attach(struct node *n)
 {
     peers_attach(n->peers, n->quic, n->discovery);
+    update_quiet(n, true);
     tell_addresses(n);
     timer_start_repeat(n->around.watch, LOOK_EVERY_MS);
 }
@@ -623,6 +657,9 @@ static void on_seen(const struct sighting *s, enum discovery_kind k, void *arg)
 {
     struct node *n = arg;
 
+    /* Members would refuse the link. The sightings are reported again after the join. */
+    if (node_awaits_cluster(n) && (k == DISCOVERY_LAN || k == DISCOVERY_MDNS))
+        return;
     peers_seen(n->peers, s, k);
 }
 
