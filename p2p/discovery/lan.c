@@ -13,6 +13,7 @@
 
 #include "base/addr.h"
 #include "base/err.h"
+#include "base/interface_watch.h"
 #include "base/list.h"
 #include "base/loop.h"
 #include "base/rng.h"
@@ -448,6 +449,8 @@ struct lan_links {
     char only[IF_NAMESIZE];
     struct list links; /* struct lan_link */
     size_t count;
+    size_t wanted; /* places at the last scan */
+    struct interface_watch watch;
 };
 
 /* One socket. */
@@ -728,9 +731,13 @@ static bool has_link(const struct lan_links *l, const struct lan_place *p)
 static bool lan_links_scan(struct lan_links *l, struct errmsg *em)
 {
     struct lan_place places[LAN_LINKS_MAX];
-    size_t n = find_places(l, places);
     bool is_new = false;
+    size_t n;
 
+    if (!interface_watch_check(&l->watch) && l->count == l->wanted &&
+        l->count > 0)
+        return false;
+    n = l->wanted = find_places(l, places);
     LIST_FOREACH (it, tmp, &l->links) {
         struct lan_link *k = LIST_ENTRY(it, struct lan_link, node);
 
@@ -789,5 +796,6 @@ static void lan_links_free(struct lan_links *l)
         return;
     LIST_FOREACH (it, tmp, &l->links)
         close_link(LIST_ENTRY(it, struct lan_link, node));
+    interface_watch_clear(&l->watch);
     free(l);
 }

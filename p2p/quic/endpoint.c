@@ -274,6 +274,7 @@ static void free_endpoint(struct quic *q)
     gcm_free(q->gcm);
     free(q->protocols);
     free(q->tx);
+    own_addrs_free(q->own_addrs);
     explicit_bzero(q->reset_secret, sizeof(q->reset_secret));
     free(q);
 }
@@ -313,7 +314,8 @@ static enum err build(struct quic *q, const struct quic_config *cfg,
     if (e != ERR_OK)
         return e;
     q->tx = malloc(QUIC_TX_BUFFER);
-    if (q->tx == NULL)
+    q->own_addrs = own_addrs_new();
+    if (q->tx == NULL || q->own_addrs == NULL)
         return ERR_NOMEM;
     e = tls_new(cfg->key, q->protocols, cfg->protocols_len, &q->tls, em);
     if (e != ERR_OK)

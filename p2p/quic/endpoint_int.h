@@ -51,6 +51,7 @@ struct quic {
     struct gcm *gcm; /* NULL: GnuTLS protects all packets */
     struct udp *sockets[QUIC_MAX_SOCKETS];
     size_t sockets_len;
+    struct own_addrs *own_addrs;
     struct addr mapped; /* quic_set_mapped() */
     char unbound[QUIC_MAX_SOCKETS * (ADDR_TEXT_SIZE + 48)];
     struct udp_alarm *alarm;
@@ -134,6 +135,10 @@ void quic_wake(struct quic *q);
 
 /* Send one datagram or run, counting it. */
 enum err quic_send(struct quic *q, struct udp *u, const struct udp_out *o);
+
+/* The cache of the sockets' addresses. NULL: out of memory. */
+struct own_addrs *own_addrs_new(void);
+void own_addrs_free(struct own_addrs *own); /* may be NULL */
 
 /* The socket to reach `remote` from, NULL when there is none of its kind. */
 struct udp *quic_socket_for(const struct quic *q, const struct addr *remote);

@@ -14,6 +14,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "base/interface_watch.h"
 #include "quic/endpoint_int.h"
 
 /* Bridges are listed only up to this total. Peers keep no more addresses of one
@@ -40,6 +41,25 @@ struct ranked_list {
     struct ranked_addr *at;
     size_t len;
 };
+
+struct own_addrs {
+    struct interface_watch watch;
+    struct ranked_list bound; /* valid until the watch reports a change */
+};
+
+struct own_addrs *own_addrs_new(void)
+{
+    return calloc(1, sizeof(struct own_addrs));
+}
+
+void own_addrs_free(struct own_addrs *own)
+{
+    if (own == NULL)
+        return;
+    interface_watch_clear(&own->watch);
+    free(own->bound.at);
+    free(own);
+}
 
 /* ---- ranks ----------------------------------------------------------------*/
 
@@ -150,13 +170,17 @@ static void push_interfaces(struct ranked_list *list, const struct ifaddrs *all,
 }
 
 /* List all addresses of the sockets, sorted by rank. The list is empty if
- * memory runs out. The caller frees `at`. */
+ * memory runs out. It is valid until the next call. */
 static struct ranked_list list_bound(const struct quic *q)
 {
     struct ranked_list list = {0};
     struct ifaddrs *all = NULL;
     size_t per_socket = 1;
 
+    if (q->sockets_len == 0)
+        return list;
+    if (!interface_watch_check(&q->own_addrs->watch))
+        return q->own_addrs->bound;
     if (getifaddrs(&all) != 0)
         all = NULL;
     for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next)
@@ -170,10 +194,14 @@ static struct ranked_list list_bound(const struct quic *q)
         else
             push_ranked(&list, a, addr_is_loopback(a) ? RANK_INTERNAL : 0);
     }
+    if (all == NULL || list.at == NULL) /* the next call tries again */
+        interface_watch_clear(&q->own_addrs->watch);
     if (all != NULL)
         freeifaddrs(all);
     if (list.at != NULL)
         qsort(list.at, list.len, sizeof *list.at, compare_ranks);
+    free(q->own_addrs->bound.at);
+    q->own_addrs->bound = list;
     return list;
 }
 
@@ -228,7 +256,6 @@ static size_t list_addresses(const struct quic *q, bool with_internal,
         if ((rank & (RANK_BRIDGE | RANK_INTERNAL)) == 0 || len < FILL_MAX)
             len = add_unique(out, len, &bound.at[i].addr);
     }
-    free(bound.at);
     return len;
 }
 
@@ -254,7 +281,6 @@ bool quic_is_own_address(const struct quic *q, const struct addr *a)
         is_own |= addr_equal(&external[i], a);
     for (size_t i = 0; i < bound.len; i++)
         is_own |= addr_equal(&bound.at[i].addr, a);
-    free(bound.at);
     return is_own;
 }
 
