@@ -16,6 +16,10 @@
 
 #include "base/clock.h"
 
+/* A wake-up costs more than most periodic work. Repeating timers whose period is a multiple of
+ * this time therefore fire together, from their second call on. */
+#define GRID_MS 500
+
 struct loop {
     uv_loop_t uv;
     uv_prepare_t prepare;
@@ -25,6 +29,7 @@ struct loop {
     struct list defers;         /* struct defer */
     uint64_t now_ns;            /* 0: to be read when next asked for */
     const struct timer *firing; /* whose callback is running, or NULL */
+    uint64_t origin_ms;         /* of the grid, by the clock of libuv */
     _Atomic(pthread_t) thread;
 };
 
@@ -226,14 +231,31 @@ void *loop_uv(struct loop *l)
     return &l->uv;
 }
 
+/* The delay that is nearest to `every_ms` and ends on the grid. Each loop has its own origin, so
+ * that the nodes on one machine do not wake up together. */
+static uint64_t align_delay(struct loop *l, uint64_t every_ms)
+{
+    uint64_t now_ms = uv_now(&l->uv);
+
+    if (l->origin_ms == 0)
+        l->origin_ms = now_ms;
+    return every_ms + GRID_MS / 2 -
+           (now_ms - l->origin_ms + GRID_MS / 2) % GRID_MS;
+}
+
 static void on_timer(uv_timer_t *h)
 {
     struct timer *t = h->data;
     struct loop *l = t->loop;
+    uint64_t every_ms;
 
     l->firing = t;
     t->fn(t, t->arg);
     l->firing = NULL;
+    /* A freed timer is inactive, and its memory lasts until the end of the round. */
+    every_ms = timer_is_active(t) ? uv_timer_get_repeat(h) : 0;
+    if (every_ms > 0 && every_ms % GRID_MS == 0)
+        uv_timer_start(h, on_timer, align_delay(l, every_ms), every_ms);
 }
 
 enum err timer_new(struct loop *l, timer_fn *fn, void *arg, struct timer **out)

@@ -96,7 +96,7 @@ static void check_list(struct timer *t, void *arg)
     size_t accepted;
     enum err e;
 
-    timer_start(t, choose_interval(n, m));
+    timer_start_repeat(t, choose_interval(n, m));
     if (m == NULL || n->cluster.is_changing || !members_has(m, &n->key.id)) {
         c->voters_ms = loop_now_ms(n->loop);
         return;

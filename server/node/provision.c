@@ -433,7 +433,7 @@ static void on_timer(struct timer *t, void *arg)
     struct node *n = p->node;
     uint64_t now_ms = loop_now_ms(n->loop);
 
-    timer_start(t, POLL_MS);
+    timer_start_repeat(t, POLL_MS);
     if (n->cluster.is_changing || n->p2p.is_ending)
         return;
     if (is_member(n)) {

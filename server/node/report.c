@@ -282,7 +282,7 @@ static void on_look(struct timer *t, void *arg)
     struct store_stats s;
     enum err e;
 
-    timer_start(t, LOOK_MS);
+    timer_start_repeat(t, LOOK_MS);
     store_get_stats(n->store, &s);
     if (r->is_writing || docs_is_changing(n->docs) ||
         (facts == r->facts && !is_report_due(n, &s)))
