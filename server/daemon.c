@@ -127,7 +127,8 @@ static void on_tick(struct timer *t, void *arg)
     if (d->expiry != NULL) {
         member_expiry_tick(
             d->expiry, node_settings_now(d->settings)->cluster_expire_after_ms);
-        replacement_tick(d);
+        if (!node_is_consumer(d->node, &d->node->key.id))
+            replacement_tick(d);
     }
     if (d->api != NULL)
         api_sweep(d->api);

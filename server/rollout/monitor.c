@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "server/kv/kv.h"
+#include "server/node/node.h"
 #include "server/published/configs.h"
 #include "server/rollout/image_status.h"
 #include "server/rollout/rules.h"
@@ -20,6 +21,7 @@
 struct known_rollout {
     struct rollout_summary summary;
     char version[IMAGE_NAME_SIZE];
+    char goal[IMAGE_NAME_SIZE]; /* unlike `version`, also without targets */
     uint64_t revision;
     unsigned stage;
     bool is_preload, is_paused, has_failed, has_ended;
@@ -103,8 +105,12 @@ static void compare_image(const struct rollout_monitor *m,
     char text[ROLLOUT_MESSAGE_SIZE];
     bool is_news;
 
+    memcpy(k->goal, s->version, sizeof k->goal);
     k->summary.state = state;
-    k->summary.is_stuck = state != ROLLOUT_IDLE && rollout_is_stuck(s);
+    /* Without the fleet view, a target that has failed may since have gone offline. */
+    k->summary.is_stuck = fleet_view_is_complete(m->rollouts->cfg.node)
+                              ? state != ROLLOUT_IDLE && rollout_is_stuck(s)
+                              : s->is_halted;
     if (state == ROLLOUT_IDLE)
         return;
     if (strcmp(k->version, s->version) != 0 || k->is_preload != s->is_preload) {
@@ -117,6 +123,10 @@ static void compare_image(const struct rollout_monitor *m,
         snprintf(text, sizeof text, "%s %s to %zu target%s.",
                  s->is_preload ? "Preloading" : "Delivering", s->title, s->len,
                  s->len == 1 ? "" : "s");
+        if (!fleet_view_is_complete(m->rollouts->cfg.node) &&
+            !host_reports_are_current(m->rollouts->cfg.reports))
+            snprintf(text, sizeof text, "%s %s.",
+                     s->is_preload ? "Preloading" : "Delivering", s->title);
         report(m, k, "started", text);
     }
     k->is_observed = host_reports_are_current(m->rollouts->cfg.reports);
@@ -170,6 +180,29 @@ void rollout_monitor_check_images(struct rollout_monitor *m)
         rollout_status_clear(&s);
     }
     m->has_checked_images = true;
+}
+
+bool rollout_monitor_is_outdated(struct rollout_monitor *m)
+{
+    const struct rollouts *r = m->rollouts;
+    const struct rollout_rule *rule;
+
+    if (!m->has_checked_images || !m->has_checked_configs)
+        return true;
+    for (size_t it = 0; (rule = rollout_rules_next(r->rules, &it)) != NULL;) {
+        const struct known_rollout *k =
+            find_or_add(m, rule->name, rule->channel);
+        struct rollout_goal goal =
+            rollout_rule_choose(rule, r->cfg.catalogue, "");
+
+        if (k == NULL || strcmp(k->goal, goal.version) != 0)
+            return true;
+        if (k->summary.state != ROLLOUT_IDLE &&
+            (k->is_paused != rule->is_paused ||
+             k->is_preload != (goal.kind == GOAL_PRELOAD)))
+            return true;
+    }
+    return false;
 }
 
 bool rollout_monitor_awaits_reports(const struct rollout_monitor *m)

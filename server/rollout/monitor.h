@@ -37,3 +37,7 @@ struct rollout_summary {
 /* Start with *it = 0. The result is valid until the next check, and NULL at the end. */
 const struct rollout_summary *
 rollout_monitor_next(const struct rollout_monitor *m, size_t *it);
+
+/* Has a rule changed its goal since the last check of images? Unlike that check, this call does
+ * not visit the members. */
+bool rollout_monitor_is_outdated(struct rollout_monitor *m);

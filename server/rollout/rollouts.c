@@ -38,7 +38,9 @@ struct rollout_target rollouts_make_target(const struct rollouts *r,
     return (struct rollout_target){
         .node = m->id,
         .name = rollouts_node_name(r, &m->id),
-        .is_online = config_node_is_online(r->cfg.node, &m->id),
+        /* A target in an unknown state must keep the rollout from ending. */
+        .is_online = config_node_is_online(r->cfg.node, &m->id) ||
+                     (m->is_consumer && !fleet_view_is_complete(r->cfg.node)),
         .is_consumer = m->is_consumer,
         .is_ephemeral = m->is_ephemeral};
 }
@@ -130,7 +132,9 @@ void rollouts_tick(struct rollouts *r, bool has_listeners)
     progress_queries_tick(r->progress);
     deliveries_reconcile(r->deliveries);
     stage_driver_reconcile(r->driver);
-    rollout_monitor_check_images(r->monitor);
+    if (has_listeners || fleet_view_is_complete(r->cfg.node) ||
+        rollout_monitor_is_outdated(r->monitor))
+        rollout_monitor_check_images(r->monitor);
 }
 
 static void on_rules_changed(void *arg)

@@ -86,6 +86,8 @@ void member_describe(struct daemon *d, const struct node_id *id,
         memcpy(out->known.name, m->name, sizeof out->known.name);
     out->labels =
         out->is_self ? n->labels.text : catalogue_node_labels(d->images, id);
+    out->is_unknown = !out->known.is_online && out->is_consumer &&
+                      !fleet_view_is_complete(d->node);
     if (!out->known.is_online)
         out->state = MEMBER_OFFLINE;
     else if (survey_is_draining(copies_survey(d->copies), id))
@@ -153,6 +155,9 @@ enum err member_count(struct daemon *d, struct member_counts *out)
     if (node_has_cluster(d->node) && node_is_member(d->node, &d->node->key.id))
         e = member_describe_all(d, &all, &len);
     for (size_t i = 0; i < len; i++) {
+        out->unknown += all[i].is_unknown;
+        if (all[i].is_unknown)
+            continue;
         out->members[all[i].state]++;
         out->has_lost_member |=
             all[i].state == MEMBER_OFFLINE &&

@@ -34,6 +34,7 @@ enum member_role {
 struct member_report {
     struct node_id id;
     bool is_self, is_linked, is_consumer;
+    bool is_unknown; /* it appears offline only for lack of the fleet view */
     bool is_stalled; /* its disk is not responding */
     enum member_state state;
     enum member_role role;
@@ -57,6 +58,7 @@ json_t *json_member_state(const struct member_report *m);
 /* The number of members in each state. All are 0 if this node is not in a cluster. */
 struct member_counts {
     size_t members[MEMBER_STATES], voters[MEMBER_STATES];
+    size_t unknown; /* these are in no state */
     bool
         has_lost_member; /* one is offline that was online since this node started */
 };

@@ -358,7 +358,9 @@ static void check_services(struct findings *f, const struct daemon *d)
     if (directory_list(d->directory, NULL, &all, &len) != ERR_OK)
         return;
     for (size_t i = 0; i < len; i++) {
-        is_online |= all[i].is_online;
+        is_online |=
+            all[i].is_online || (node_is_light(d->node, &all[i].node) &&
+                                 !fleet_view_is_complete(d->node));
         /* The list is sorted by name. */
         if (i + 1 < len && strcmp(all[i].name, all[i + 1].name) == 0)
             continue;

@@ -349,7 +349,7 @@ void check_members(struct findings *f)
         bool is_full = m->known.has_free_bytes && m->known.free_bytes == 0;
 
         node_id_short(&m->id, id);
-        if (m->state == MEMBER_OFFLINE && has_list) {
+        if (m->state == MEMBER_OFFLINE && !m->is_unknown && has_list) {
             name_list_add(&offline, name);
             node_id_hex(&m->id, offline_id);
             misses_permanent |= m->role != MEMBER_ROLE_EPHEMERAL;

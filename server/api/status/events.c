@@ -432,6 +432,22 @@ static enum err subscribe_doc(struct events *ev, struct event_sink *sink,
     return ERR_OK;
 }
 
+static void request_view(struct events *ev, const struct event_sink *sink)
+{
+    const unsigned types = 1u << EVENT_MEMBER | 1u << EVENT_SERVICE |
+                           1u << EVENT_CONFIG | 1u << EVENT_ROLLOUT;
+
+    if (!sink->one_transfer && !sink->one_doc && sink->source == NULL &&
+        (sink->types == 0 || (sink->types & types) != 0))
+        fleet_view_request(ev->daemon->node);
+}
+
+void events_request_view(struct events *ev)
+{
+    LIST_FOREACH (it, tmp, &ev->sinks.all)
+        request_view(ev, LIST_ENTRY(it, struct event_sink, node));
+}
+
 enum err events_subscribe(struct events *ev, struct event_sink *sink,
                           const struct event_since *since)
 {
@@ -448,6 +464,7 @@ enum err events_subscribe(struct events *ev, struct event_sink *sink,
     e = sink->source != NULL ? sink->source->check(sink) : ERR_OK;
     if (e != ERR_OK)
         return e;
+    request_view(ev, sink);
     sinks_add(&ev->sinks, sink, since);
     if (sink->source == NULL)
         replay_events(ev, sink, since);

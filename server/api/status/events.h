@@ -153,6 +153,9 @@ void events_publish(struct events *ev, const struct event_facts *facts);
 /* Record and send an event of the types from IMAGE on. Takes over `data`, which may be NULL. */
 void events_publish_json(struct events *ev, enum event_type type, json_t *data);
 
+/* Keep the fleet view open if a client listens for events about other hosts. */
+void events_request_view(struct events *ev);
+
 /* How many clients listen now. */
 size_t events_sinks(const struct events *ev);
 

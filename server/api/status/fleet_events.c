@@ -210,6 +210,11 @@ static void check_member(struct fleet_events *f, const struct node_id *id,
         snprintf(known->name, sizeof known->name, "%s", name);
     if (is_new && has_joined)
         publish_member(f, "joined", id, known->name);
+    /* Such a consumer is presumed online. If it is not, the event follows when the view opens. */
+    if (node_is_light(n, id) && !fleet_view_is_complete(n)) {
+        known->is_online |= is_new && !n->view.is_open;
+        return;
+    }
     if (known->is_online == node_is_online(n, id))
         return;
     known->is_online = !known->is_online;
@@ -276,6 +281,17 @@ static void check_members(struct fleet_events *f, bool is_first)
             check_member(f, &p->id, false);
 }
 
+/* Without the fleet view, only the state of full members changes while the list does not. */
+static void check_full_members(struct fleet_events *f)
+{
+    const struct members *list = f->daemon->node->cluster.now->members;
+    const struct cluster_member *m;
+
+    for (size_t it = 0; (m = members_next(list, &it)) != NULL;)
+        if (!m->is_consumer)
+            check_member(f, &m->id, true);
+}
+
 static void on_check(struct defer *d)
 {
     check_members(LIST_ENTRY(d, struct fleet_events, check), false);
@@ -292,7 +308,11 @@ void fleet_events_tick(struct fleet_events *f)
 {
     for (int type = 0; type < EVENT_TYPE_COUNT; type++)
         end_second(f, (enum event_type)type);
-    check_members(f, false);
+    events_request_view(f->daemon->events);
+    if (f->is_member && !fleet_view_is_complete(f->daemon->node))
+        check_full_members(f);
+    else
+        check_members(f, false);
 }
 
 enum err fleet_events_new(struct daemon *d, struct fleet_events **out)

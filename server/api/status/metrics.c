@@ -988,6 +988,10 @@ static void metrics_members(struct metrics *m, const struct member_counts *c)
     add_by_state(m, "firn_cluster_members",
                  "Members of the cluster including this node, by state.",
                  c->members);
+    metrics_gauge(m, "firn_cluster_members_unknown",
+                  "Other consumers whose state this consumer does not track. "
+                  "They are not counted in firn_cluster_members.",
+                  c->unknown);
     add_by_state(m, "firn_cluster_voters",
                  "Raft voters including the leader, by state.", c->voters);
 }
@@ -1135,7 +1139,7 @@ static enum err list_offline(struct metrics_job *job)
         member_describe_all(job->findings.stats.job.daemon, &all, &len);
 
     for (size_t i = 0; i < len && job->offline_len < OFFLINE_MAX; i++)
-        if (all[i].state == MEMBER_OFFLINE &&
+        if (all[i].state == MEMBER_OFFLINE && !all[i].is_unknown &&
             all[i].role != MEMBER_ROLE_EPHEMERAL)
             prometheus_instance(&all[i], all, len,
                                 job->offline[job->offline_len++]);
@@ -1145,6 +1149,7 @@ static enum err list_offline(struct metrics_job *job)
 
 static enum err count_services(struct metrics_job *job)
 {
+    struct node *n = job->findings.stats.job.node;
     struct service_offer *all = NULL;
     size_t len = 0;
     enum err e = directory_list(job->findings.stats.job.daemon->directory, NULL,
@@ -1153,8 +1158,10 @@ static enum err count_services(struct metrics_job *job)
     for (size_t i = 0; i < len; i++) {
         job->own_services += all[i].is_self;
         job->online_services += all[i].is_online;
+        job->offline_services +=
+            !all[i].is_online &&
+            (!node_is_light(n, &all[i].node) || fleet_view_is_complete(n));
     }
-    job->offline_services = len - job->online_services;
     free(all);
     return e;
 }
@@ -1275,6 +1282,9 @@ static void count_rollouts(struct metrics_job *job)
     const struct rollout_summary *s;
     size_t it = 0;
 
+    /* A light consumer does not check periodically. */
+    if (r != NULL && node_is_light(r->cfg.node, &r->cfg.node->key.id))
+        rollout_monitor_check_images(r->monitor);
     while (r != NULL && (s = rollout_monitor_next(r->monitor, &it)) != NULL) {
         job->rollouts[s->state]++;
         if (s->is_stuck && job->stuck_len < STUCK_MAX)
