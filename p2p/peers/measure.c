@@ -320,7 +320,10 @@ static uint64_t calm_ping_ms(const struct peers *p)
     uint64_t ms = p->by_number.len * PING_PER_LINK_MS;
     uint64_t max = p->cfg.dead_ms - p->cfg.dead_ms / 3;
 
-    ms = ms < max ? ms : max;
+    /* A light consumer has few links, but its members respond to the whole fleet. */
+    if (ms > max || (p->cfg.members != NULL &&
+                     members_is_light(p->cfg.members, &p->cfg.key->id)))
+        ms = max;
     return ms > p->cfg.ping_ms ? ms : p->cfg.ping_ms;
 }
 

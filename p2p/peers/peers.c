@@ -97,6 +97,11 @@ static void log_state(const struct peers *p, const struct peer *peer)
     /* Each refused connection of another protocol changes the state twice. */
     if (cluster_is_refused_by(p, &peer->id))
         return;
+    /* Consumers connect to each other for every download, and each line is shipped to members. */
+    if (p->cfg.members != NULL && !log_enabled(LOG_DEBUG) &&
+        members_is_light(p->cfg.members, &p->cfg.key->id) &&
+        members_is_light(p->cfg.members, &peer->id))
+        return;
     node_id_short(&peer->id, id);
     if (peer->state == PEER_CONNECTED)
         log_info(LOG_PEERS, "peer %s: connected", id);
