@@ -30,9 +30,10 @@ const CASES = [
   { hosts: 32, mbit: 20, impaired: 'slow', ways: ['policy'] },
   { hosts: 32, mbit: 20, impaired: 'killed', ways: ['policy'] },
   ...[8, 32, 64, 100].map((hosts) => ({ hosts, ways: ['policy', 'get', ...hosts === 32 ? ['rollout'] : [], 'libtorrent'] })),
+  ...[64, 100].map((hosts) => ({ hosts, hasConsumers: true, ways: ['get', 'rollout', 'libtorrent'] })),
 ];
 
-const titleOf = (c) => `${c.hosts} hosts, ${c.mbit ? `${c.mbit} Mbit/s` : 'no limit'}${c.impaired ? `, ${c.impaired}` : ''}`;
+const titleOf = (c) => `${c.hosts} ${c.hasConsumers ? 'consumers' : 'hosts'}, ${c.mbit ? `${c.mbit} Mbit/s` : 'no limit'}${c.impaired ? `, ${c.impaired}` : ''}`;
 const copySeconds = (c) => SIZE * 8 / (c.mbit * 1e6);
 const countUnimpaired = (c) => c.hosts - (c.impaired ? Math.round(c.hosts / 5) : 0);
 const sum = (values) => values.reduce((all, value) => all + value, 0);
@@ -45,7 +46,7 @@ function cpuSeconds(processes) {
 }
 
 /** Wait until the nodes use less than about 1 % of a core each. */
-const untilIdle = (nodes) => until('the nodes are idle', async () => {
+export const untilIdle = (nodes) => until('the nodes are idle', async () => {
   const before = cpuSeconds(nodes);
   await sleep(2000);
   return cpuSeconds(nodes) - before < 0.02 * (nodes.length + 1);
@@ -151,7 +152,7 @@ async function runCase(scope, c, ways, runs) {
   // Idle nodes would take CPU time from libtorrent, so it runs before they start.
   for (let i = 0; i < runs && results.libtorrent; i++) record('libtorrent', await withLibtorrent(scope, c, hosts));
   for (const flags of [[], ['--consumer']]) {
-    const own = ways.filter((way) => way !== 'libtorrent' && (way === 'rollout') === (flags.length > 0));
+    const own = ways.filter((way) => way !== 'libtorrent' && (c.hasConsumers || way === 'rollout') === (flags.length > 0));
     if (own.length === 0) continue;
     await scoped(async (fleet) => {
       const nodes = await startFleet(fleet, hosts, ...flags);

@@ -16,6 +16,7 @@ import { compareDocs } from './docs.mjs';
 import { measureEngine } from './engine.mjs';
 import { compareFiles } from './files.mjs';
 import { compareFleets } from './fleet.mjs';
+import { measureFleetGrowth } from './fleet_growth.mjs';
 import { measureFleetRebuild } from './fleet_rebuild.mjs';
 import { compareFolderUpdates } from './folder_again.mjs';
 import { compareGets } from './get.mjs';
@@ -49,6 +50,7 @@ const PARTS = {
   'disks-bytes': compareDisks,
   'disks-swarm': compareSwarms,
   fleet: compareFleets,
+  'fleet-growth': measureFleetGrowth,
   'fleet-rebuild': measureFleetRebuild,
   'large-disk': compareLargeDisk,
   commit: compareCommit,
@@ -91,6 +93,7 @@ function options() {
       size: { type: 'string', default: '1000000000' },
       pairs: { type: 'string', default: '5' },
       versions: { type: 'string', default: '30000' },
+      hosts: { type: 'string', default: '30,60,100,250' },
       only: { type: 'string', default: USUAL.join() },
       path: { type: 'string', default: '' },
       images: { type: 'string', default: fileURLToPath(new URL('../../build/images', import.meta.url)) },
@@ -101,6 +104,7 @@ function options() {
     size: Number(values.size),
     pairs: Number(values.pairs),
     versions: Number(values.versions),
+    hosts: values.hosts.split(',').map(Number),
     only: values.only.split(','),
     path: values.path,
     images: resolve(values.images),

@@ -44,7 +44,7 @@ export async function untilEach(nodes, what, check, ms = STEP_MS) {
 }
 
 /** The daemon and its Raft process. */
-const processesOf = (node) => [node.pid, ...children(node.pid)];
+export const processesOf = (node) => [node.pid, ...children(node.pid)];
 
 /** CPU time of the running threads in seconds, with the scheduler's resolution. */
 export const cpuOf = (node) => sum(processesOf(node).flatMap((pid) =>

@@ -1,0 +1,40 @@
+// The work of a consumer does not depend on the number of other consumers.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { countersOf, Deployment } from '../lib/deployment.mjs';
+import { until } from '../lib/wait.mjs';
+
+const [FEW, MANY] = [3, 12];
+
+/** A consumer that has repeated a request on a busy machine does not change the median. */
+const medianOf = (counters, name) => counters.map((c) => c[name]).sort((a, b) => a - b)[counters.length >> 1];
+
+test(`fleets of ${FEW} and ${MANY} consumers`, async (t) => {
+  // Both fleets run for the same time and under the same load, so periodic messages count equally.
+  const fleets = [await Deployment.create(t, 1), await Deployment.create(t, 1)];
+  await Promise.all([FEW, MANY].map((count, i) => fleets[i].join(count)));
+  await Promise.all(fleets.map(async (fleet) => {
+    await fleet.addVersion(Buffer.alloc(4096, 1));
+    for (const node of fleet.consumers)
+      await until('the consumer has the version', async () => await node.metric('firn_images') === 1);
+    await fleet.spreadKey();
+  }));
+  const counters = await Promise.all(fleets.map(({ consumers }) => Promise.all(consumers.map(countersOf))));
+
+  for (const name of ['handshakes', 'messages', 'entries']) {
+    await t.test(`a consumer's ${name} do not grow with the fleet`, () => {
+      const [few, many] = counters.map((all) => medianOf(all, name));
+      t.diagnostic(`${name}: ${few} and ${many}`);
+      // Each admission may reach a consumer in a message of its own.
+      assert.ok(many <= 1.5 * few + (name === 'messages' ? MANY : 2), `${few} have become ${many}`);
+    });
+  }
+
+  await t.test('a consumer does not report the others as offline', async () => {
+    const { body } = await fleets[1].consumers[0].call('GET', '/metrics');
+    assert.match(String(body), /^firn_cluster_members\{state="offline"\} 0$/m);
+    assert.doesNotMatch(String(body), /^firn_cluster_member_offline|^firn_findings\{code="members_.* [1-9]/m);
+  });
+});
