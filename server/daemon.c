@@ -6,9 +6,9 @@
 
 #include "base/disk_monitor.h"
 #include "base/feature_level.h"
-#include "base/heap.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/pages.h"
 #include "base/rng.h"
 #include "images/boot_profiles.h"
 #include "images/copies.h"

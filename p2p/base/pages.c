@@ -1,5 +1,6 @@
 #include "base/pages.h"
 
+#include <malloc.h>
 #include <stdint.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -12,4 +13,11 @@ void pages_release(const void *at, size_t len)
     if (len > 0)
         (void)madvise((void *)((uintptr_t)at - before), before + len,
                       MADV_DONTNEED);
+}
+
+void heap_trim(void)
+{
+#ifdef __GLIBC__
+    (void)malloc_trim(0);
+#endif
 }

@@ -16,10 +16,10 @@
 
 #include "base/clock.h"
 #include "base/feature_level.h"
-#include "base/heap.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/minmax.h"
+#include "base/pages.h"
 #include "base/workers.h"
 #include "crypto/hash.h"
 #include "raft/consumer_keys.h"
