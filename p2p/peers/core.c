@@ -245,6 +245,7 @@ enum err core_new(const struct core_config *cfg, struct core **out)
         c->random = 1;
     c->own[RECORD_ADDRESSES].due_ms = UINT64_MAX;
     c->own[RECORD_LINKS].due_ms = UINT64_MAX;
+    c->own[RECORD_LEAVES].due_ms = UINT64_MAX;
     core_set_name(c->name, cfg->name, strlen(cfg->name));
     core_set_name(c->agent, cfg->agent, strlen(cfg->agent));
     if (cfg->site != NULL)
@@ -557,6 +558,7 @@ static void do_due(struct core *c)
 {
     if (c->now >= c->tick_ms)
         tick(c);
+    core_update_view(c);
     core_update_reachable(c);
     core_choose_mesh(c);
     core_dial_due(c);
@@ -608,6 +610,7 @@ uint64_t core_next_ms(const struct core *c)
     next = min_u64(next, c->dial_ms);
     next = min_u64(next, c->own[RECORD_ADDRESSES].due_ms);
     next = min_u64(next, c->own[RECORD_LINKS].due_ms);
+    next = min_u64(next, c->own[RECORD_LEAVES].due_ms);
     if (!list_is_empty(&c->lookups) || c->forwards_len > 0)
         next = min_u64(next, c->lookups_ms);
     if (c->has_offers)

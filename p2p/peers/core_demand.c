@@ -134,7 +134,7 @@ void core_release_link(struct core *c, struct core_peer *cp)
     struct core_conn *conn = core_conn(c, cp->p.conn);
 
     if (conn == NULL || !conn->was_dialled || core_wants(c, cp) ||
-        c->links_len <= 2 * c->cfg.max_links)
+        c->links_len - core_count_leaves(c) <= 2 * c->cfg.max_links)
         return;
     cp->is_failed = false;
     core_close(c, conn, NODE_CLOSE_UNWANTED);

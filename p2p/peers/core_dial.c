@@ -88,6 +88,11 @@ static int by_weight(const void *a, const void *b)
     return node_id_compare(&x->id, &y->id);
 }
 
+void mesh_sort(struct mesh_peer *peers, size_t len)
+{
+    qsort(peers, len, sizeof *peers, by_weight);
+}
+
 /* Does `a` come before `b` on the way up from `self` round the ring? */
 static bool is_sooner(const struct node_id *self, const struct node_id *a,
                       const struct node_id *b)
@@ -131,7 +136,7 @@ void mesh_choose(const struct node_id *self, struct mesh_peer *peers,
         choose_next(self, peers, len);
     for (size_t i = 0; i < len; i++)
         peers[i].weight = mix_bits(mine ^ hash_id(&peers[i].id));
-    qsort(peers, len, sizeof *peers, by_weight);
+    mesh_sort(peers, len);
     for (size_t i = 0; i < left; i++)
         peers[i].is_wanted = true;
 }
@@ -161,8 +166,12 @@ static bool is_absent(const struct core_peer *cp)
 
 /* An absent peer is dialled if ALL_FIRN chooses it, but it does not take a place
  * in the other choices. */
-static bool is_candidate(const struct core_peer *cp, enum choice what)
+static bool is_candidate(const struct core *c, const struct core_peer *cp,
+                         enum choice what)
 {
+    if (core_is_leaf(c, &cp->p.id) ||
+        (what != ALL_IROH && core_is_leaf(c, &c->self)))
+        return false;
     if (cp->p.is_banned || !peer_is_trusted(&cp->p) ||
         (cp->p.kind == PEER_IROH) != (what == ALL_IROH))
         return false;
@@ -178,7 +187,7 @@ static void choose_from(struct core *c, struct mesh_peer *room,
     size_t max = c->cfg.max_links, len = 0;
 
     for (size_t i = 0; i < c->table_len; i++)
-        if (is_candidate(c->table[i], what))
+        if (is_candidate(c, c->table[i], what))
             room[len++].id = c->table[i]->p.id;
     if (what == ALL_IROH && max / 4 >= MESH_MIN)
         max /= 4;
@@ -201,7 +210,7 @@ static void choose_recent(struct core *c)
             struct core_peer *cp = c->table[i];
 
             if (!cp->is_wanted && !cp->is_reachable && cp->p.is_lost &&
-                is_candidate(cp, ALL_FIRN) &&
+                is_candidate(c, cp, ALL_FIRN) &&
                 (last == NULL || cp->lost_ms > last->lost_ms))
                 last = cp;
         }
@@ -267,6 +276,7 @@ void core_choose_mesh(struct core *c)
     choose_from(c, room, REACHABLE_FIRN);
     choose_from(c, room, ALL_IROH);
     choose_recent(c);
+    core_choose_leaf_links(c, room);
     free(room);
     for (size_t i = 0; i < c->table_len; i++) {
         c->failing += c->table[i]->is_wanted &&

@@ -17,6 +17,12 @@
 #define MAX_REQUESTS 64
 #define REQUEST_MS 30000
 
+/* A full member sends a query to about this many of its leaves at first. */
+#define ASKED_LEAVES 4
+/* With more leaves, it does not announce smaller blobs to them. Most of these are reports of other
+ * leaves, and a query finds the rest. */
+#define LEAF_ANNOUNCE_BYTES (64u << 10)
+
 /* ---- limits -------------------------------------------------------------*/
 
 bool core_may(const struct core *c, const struct core_conn *conn,
@@ -230,6 +236,28 @@ bool core_takes_question(const struct core *c, const struct core_conn *conn,
            !core_is_consumer(c, &conn->peer->p.id);
 }
 
+/* A few leaves that have announced the blob are asked. A lookup asks the others if no full member has
+ * the blob. Any other query has no second stage, and therefore goes to a sample of the leaves. */
+static void spare_leaves(struct core *c, const struct core_event *e)
+{
+    bool is_lookup = e->lookup != NULL && e->lookup->reach != LOOKUP_LINKS &&
+                     e->len == 1 && c->cfg.is_reconnect_on;
+    struct holder known[ASKED_LEAVES];
+    size_t len = holders_get(c->holders, e->hashes, known, ASKED_LEAVES);
+    size_t leaves = core_count_leaves(c);
+
+    LIST_FOREACH (it, tmp, &c->links) {
+        struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
+
+        conn->is_spared = e->conn == 0 && conn->peer->is_own_leaf &&
+                          leaves > ASKED_LEAVES &&
+                          (is_lookup || core_random(c, leaves) >= ASKED_LEAVES);
+        for (size_t i = 0; i < len; i++)
+            conn->is_spared &=
+                !node_id_equal(&known[i].peer, &conn->peer->p.id);
+    }
+}
+
 void core_on_ask_have(struct core *c, const struct core_event *e)
 {
     struct core_conn *only = e->conn == 0 ? NULL : core_conn(c, e->conn);
@@ -240,11 +268,13 @@ void core_on_ask_have(struct core *c, const struct core_event *e)
         c->out->is_short = true;
         return;
     }
+    spare_leaves(c, e);
     LIST_FOREACH (it, tmp, &c->links) {
         const struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
         size_t begin = core_begin(c);
 
-        if (!has_blobs(conn) || (e->conn != 0 && conn != only))
+        if (!has_blobs(conn) || conn->is_spared ||
+            (e->conn != 0 && conn != only))
             continue;
         core_send(
             c, conn, begin,
@@ -257,13 +287,24 @@ void core_on_ask_have(struct core *c, const struct core_event *e)
 static void send_announce(struct core *c, const struct node_have *haves,
                           size_t len)
 {
+    bool has_many_leaves = core_count_leaves(c) > ASKED_LEAVES;
+    struct node_have large[NODE_LIST_MAX];
+    size_t large_len = 0;
+
+    for (size_t i = 0; i < len; i++)
+        if (haves[i].size >= LEAF_ANNOUNCE_BYTES)
+            large[large_len++] = haves[i];
     LIST_FOREACH (it, tmp, &c->links) {
         const struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
+        bool is_filtered = has_many_leaves && conn->peer->is_own_leaf;
+        size_t n = is_filtered ? large_len : len;
         size_t begin = core_begin(c);
 
-        if (has_blobs(conn) && core_may(c, conn, PEER_SEES_ANNOUNCEMENTS))
+        if (n > 0 && has_blobs(conn) &&
+            core_may(c, conn, PEER_SEES_ANNOUNCEMENTS))
             core_send(c, conn, begin,
-                      node_write_announce(&c->out->bytes, haves, len));
+                      node_write_announce(&c->out->bytes,
+                                          is_filtered ? large : haves, n));
     }
 }
 

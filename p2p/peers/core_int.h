@@ -10,6 +10,7 @@
  *   core_lookup.c   queries of this node to unlinked members
  *   core_forward.c  such queries of other members
  *   core_demand.c   temporary links
+ *   core_leaves.c   links and records of light consumers
  *   clones.c        two nodes with one key
  *
  * Thread: the core's. */
@@ -22,6 +23,7 @@
 #include "base/map.h"
 #include "crypto/id.h"
 #include "peers/core.h"
+#include "peers/leaves.h"
 
 /* After this number of failed dials in a row, the mesh is chosen as if the peer
  * did not exist. */
@@ -56,6 +58,8 @@ struct core_conn {
     uint64_t unanswered_ms;
     struct record_key *offers; /* to be offered to it; at most a frame full */
     size_t offers_len, offers_cap;
+    struct node_id neighbours[LEAF_LINKS]; /* a leaf receives their addresses */
+    bool is_spared; /* the latest HAVE_ASK for all links skipped this leaf */
 };
 
 /* A process of the peer that said HELLO. */
@@ -91,6 +95,7 @@ struct core_peer {
     bool is_wanted;      /* by the mesh */
     bool is_reachable;   /* in core.reachable */
     bool is_listed;      /* belongs in this node's link record */
+    bool is_own_leaf;    /* belongs in its RECORD_LEAVES instead */
     bool is_asked;       /* CORE_WANT, and not yet connected nor failed */
     bool is_dialling, dial_is_node;
     bool is_refused;       /* refused NODE_ALPN, the last time it was tried */
@@ -181,7 +186,7 @@ struct core {
     uint64_t save_ms, sweep_ms, tick_ms;
 
     struct records *records;
-    struct core_own own[RECORD_LINKS + 1]; /* by kind */
+    struct core_own own[RECORD_LEAVES + 1]; /* by kind */
     size_t nodes;           /* with a link record; as of the last tick */
     size_t counted_records; /* when `nodes` was counted */
     bool has_offers;
@@ -191,6 +196,10 @@ struct core {
     struct buf body, record;
     struct record_links *links_body; /* large, so not on the stack */
     struct record_links *relays_body;
+
+    /* The records of all leaves: a client needs them; HELLO has requested them; a full member has
+     * offered them; they have arrived. */
+    bool is_view_open, wants_fleet, has_fleet_offers, has_fleet;
 
     struct holders *holders;
     struct list requests;
@@ -273,12 +282,14 @@ void core_on_deed(struct core *c, const struct node_id *id, enum peer_deed d);
  * connections. All ids must differ, and none may be `self`. */
 struct mesh_peer {
     struct node_id id;
-    uint64_t weight; /* private */
+    uint64_t weight; /* mesh_choose() sets it */
     bool is_wanted;  /* out */
 };
 #define MESH_MIN 4 /* least `max` */
 void mesh_choose(const struct node_id *self, struct mesh_peer *peers,
                  size_t len, size_t max);
+/* Sort by weight, highest first. */
+void mesh_sort(struct mesh_peer *peers, size_t len);
 /* Choose the mesh, if the choice may have changed. */
 void core_choose_mesh(struct core *c);
 /* A peer was discovered. More may follow, so the choice of the mesh waits for them. */
@@ -334,6 +345,7 @@ void core_drop_conns(struct core *c);
 void core_on_up(struct core *c, const struct core_event *e);
 void core_on_down(struct core *c, const struct core_event *e);
 void core_on_sample(struct core *c, const struct core_event *e);
+void core_send_hello(struct core *c, const struct core_conn *conn);
 /* HELLO arrived. This may close the connection. */
 void core_on_hello(struct core *c, struct core_conn *conn,
                    const struct node_hello *h);
@@ -348,6 +360,29 @@ void core_restore_name(const struct core *c, struct core_peer *cp);
 void core_update_member(struct core *c, struct core_peer *cp);
 /* Once a second: close connections without HELLO, and unwanted ones. */
 void core_check_links(struct core *c);
+
+/* ---- core_leaves.c ------------------------------------------------------*/
+
+bool core_is_leaf(const struct core *c, const struct node_id *id);
+/* Is `id` a leaf, while this node is not? */
+bool core_serves_leaf(const struct core *c, const struct node_id *id);
+/* The links to such leaves. They do not count towards max_links. */
+size_t core_count_leaves(const struct core *c);
+/* Mark the wanted links that have a leaf at either end. `room` has space for all peers. */
+void core_choose_leaf_links(struct core *c, struct mesh_peer *room);
+/* Must this full member keep a link that its own mesh does not want? */
+bool core_leaf_needs_link(const struct core *c, const struct core_conn *conn);
+/* Is this record offered on this link? */
+bool core_passes_record(const struct core *c, const struct core_conn *conn,
+                        const struct record_key *key);
+/* Append the body of RECORD_LEAVES, and offer each leaf its neighbours' addresses. ERR_NOMEM */
+enum err core_list_leaves(struct core *c, struct buf *body);
+/* In each step: request or cancel the records of all leaves. */
+void core_update_view(struct core *c);
+/* Is this node a leaf without those records? */
+bool core_lacks_fleet(const struct core *c);
+/* Append the links that each leaf would choose, in no order. Does nothing without memory. */
+void core_predict_links(const struct core *c, struct topology *graph);
 
 /* ---- core_reachable.c ---------------------------------------------------*/
 
@@ -448,6 +483,7 @@ void core_read_links_of(const struct core *c, const struct node_id *id,
 void core_count_nodes(struct core *c);
 /* What our records say changed: soon there will be new ones. */
 void core_links_changed(struct core *c);
+void core_leaves_changed(struct core *c);
 void core_addresses_changed(struct core *c);
 /* Links were measured: busy ones are published more often. */
 void core_links_measured(struct core *c);
@@ -458,6 +494,9 @@ void core_publish_due(struct core *c);
  * neighbour. */
 void core_offer_due(struct core *c);
 void core_offer_all(struct core *c, struct core_conn *conn);
+/* Offer one record, by `at_ms` at the latest. */
+void core_offer(struct core *c, struct core_conn *conn,
+                const struct record_key *key, uint64_t at_ms);
 
 /* Repeat requests for records that were not answered; or forget all. */
 void core_expire_asks(struct core *c);

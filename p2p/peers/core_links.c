@@ -142,7 +142,14 @@ static void update_listed(struct core *c, struct core_peer *cp)
         cp->p.state == PEER_CONNECTED &&
         (link != NULL ? !link->is_temporary
                       : cp->is_handover || !publishes_records(c, &cp->p.id));
+    bool is_own_leaf = is_listed && core_serves_leaf(c, &cp->p.id);
 
+    if (is_own_leaf != cp->is_own_leaf) {
+        core_leaves_changed(c);
+        c->is_mesh_stale = true;
+    }
+    cp->is_own_leaf = is_own_leaf;
+    is_listed &= !is_own_leaf;
     if (is_listed != cp->is_listed)
         core_links_changed(c);
     cp->is_listed = is_listed;
@@ -170,6 +177,8 @@ void core_update_state(struct core *c, struct core_peer *cp)
         core_notify(c, cp, CORE_NEWS_STATE);
     }
     update_listed(c, cp);
+    /* The choice of a leaf depends on the state and the path of its links. */
+    c->is_mesh_stale |= cp->is_wanted && core_is_leaf(c, &c->self);
     core_plan_dial(c, cp);
 }
 
@@ -302,7 +311,7 @@ void core_fail_conn(struct core *c, struct core_conn *conn,
 
 /* ---- up -----------------------------------------------------------------*/
 
-static void send_hello(struct core *c, const struct core_conn *conn)
+void core_send_hello(struct core *c, const struct core_conn *conn)
 {
     size_t begin = core_begin(c);
     struct node_hello h = {
@@ -310,6 +319,7 @@ static void send_hello(struct core *c, const struct core_conn *conn)
         .capabilities =
             NODE_CAPS |
             (c->cfg.members != NULL ? NODE_CAP_MEMBERS | NODE_CAP_SUMMARY : 0) |
+            (c->wants_fleet ? NODE_CAP_FLEET : 0) |
             (conn->is_temporary ? NODE_CAP_TEMPORARY : 0),
         .session = c->cfg.session,
         .name = {c->name, strlen(c->name)},
@@ -444,7 +454,7 @@ void core_on_up(struct core *c, const struct core_event *e)
     on_dialled(c, cp, e);
     if (conn->is_node && !conn->has_hello) {
         limit_greeting(c, cp);
-        send_hello(c, conn);
+        core_send_hello(c, conn);
     }
     conn->remote = e->remote; /* it may have moved */
     if (cp->p.conn == 0 || cp->p.conn == conn->number)
@@ -612,6 +622,7 @@ void core_on_cluster(struct core *c, const struct core_cluster *to)
 
         if (!core_is_foreign(c, &cp->p.id)) {
             core_restore_name(c, cp);
+            update_listed(c, cp);
             core_update_member(c, cp);
             /* Failures in the former cluster say nothing about this one. */
             if (c->cfg.members != NULL && to != NULL) {
@@ -711,6 +722,18 @@ static bool keep_one_conn(struct core *c, struct core_conn *conn)
     return true;
 }
 
+static void take_later_hello(struct core *c, struct core_conn *conn,
+                             const struct node_hello *h)
+{
+    uint64_t change = (conn->capabilities ^ h->capabilities) & NODE_CAP_FLEET;
+
+    take_hello(c, conn->peer, h);
+    conn->capabilities ^= change;
+    if ((change & h->capabilities) != 0 &&
+        (conn->capabilities & NODE_CAP_RECORDS) && !conn->is_temporary)
+        core_offer_all(c, conn);
+}
+
 void core_on_hello(struct core *c, struct core_conn *conn,
                    const struct node_hello *h)
 {
@@ -720,7 +743,7 @@ void core_on_hello(struct core *c, struct core_conn *conn,
         if (conn->session != h->session)
             core_malformed(c, conn, NODE_MSG_HELLO);
         else
-            take_hello(c, cp, h);
+            take_later_hello(c, conn, h);
         return;
     }
     conn->session = h->session;
@@ -893,7 +916,7 @@ static void close_unwanted(struct core *c, struct core_conn *conn)
 
 static void close_unwanted_links(struct core *c)
 {
-    size_t max = 2 * c->cfg.max_links;
+    size_t max = 2 * c->cfg.max_links + core_count_leaves(c);
 
     if (!c->has_unwanted && c->links_len <= max)
         return;
@@ -901,7 +924,8 @@ static void close_unwanted_links(struct core *c)
         struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
         uint64_t since = conn->peer->unwanted_ms;
 
-        if (since == 0 || core_wants(c, conn->peer))
+        if (since == 0 || core_wants(c, conn->peer) ||
+            core_leaf_needs_link(c, conn))
             continue;
         /* The side that dialled wants the link, so only that side closes it. */
         if (conn->was_dialled && c->now - since >= UNWANTED_MS) {

@@ -34,6 +34,9 @@
 #define FIRST_RESPONSE_MS 1000
 #define TREE_HOPS 4 /* response times that ROUND_MS and TREE_MS grow by */
 
+/* A busy full member is late for all its leaves at once, and their trees would add to its load. */
+#define LEAF_RESPONSE_MS 1500
+
 #define GAP_MS 500
 #define CACHE_FIRST_MS 7500 /* doubles with each repetition */
 #define TREE_COST_MS UINT64_C(100)
@@ -90,6 +93,7 @@ struct core_lookup {
     uint64_t numbers[MAX_ROUNDS]; /* request numbers of the rounds */
     unsigned rounds, copies;
     bool is_found, is_over;
+    bool spares_leaves; /* the current round is for the full members only */
     struct topology *graph;
     size_t len;
     struct tree_member *members;   /* sorted by id */
@@ -346,13 +350,16 @@ static bool takes_query(struct core *c, const struct node_id *id)
 
 static void read_graph(struct core *c, struct core_lookup *l)
 {
-    if (topology_make(c->records, &c->self, c->now, &l->graph) != ERR_OK)
+    if (core_topology(c, c->now, &l->graph) != ERR_OK)
         return;
+    if (core_lacks_fleet(c) && l->name_len == 0)
+        core_predict_links(c, l->graph);
     for (size_t i = 0; i < l->graph->nodes_len; i++) {
         const struct topology_node *n = &l->graph->nodes[i];
         struct lookup_target *t = find_target(l, &n->id);
 
-        if (t == NULL || n->state == TOPOLOGY_LOST)
+        if (t == NULL || n->state == TOPOLOGY_LOST ||
+            core_is_out_of_view(c, &n->id))
             continue;
         t->is_in_graph = true;
         t->takes_query = takes_query(c, &n->id);
@@ -385,10 +392,39 @@ static void send_queries(struct core *c, struct core_lookup *l,
     }
 }
 
+/* Must the leaves wait, because an online full member has yet to be asked? */
+static bool should_spare_leaves(const struct core *c,
+                                const struct core_lookup *l)
+{
+    bool has_leaf = false, has_full = false;
+
+    for (size_t i = 0; i < l->len; i++) {
+        const struct node_id *id = &l->members[i].id;
+
+        if (l->targets[i].state == TARGET_DONE ||
+            l->targets[i].state == TARGET_UNREACHABLE)
+            continue;
+        if (core_is_leaf(c, id))
+            has_leaf = true;
+        else
+            has_full |= (l->targets[i].state == TARGET_OPEN ||
+                         l->targets[i].is_likely) &&
+                        core_is_reachable(c, id);
+    }
+    return has_leaf && has_full && l->options.reach != LOOKUP_ALL;
+}
+
+static bool is_due(const struct core *c, const struct core_lookup *l, size_t i)
+{
+    return l->targets[i].state == TARGET_OPEN &&
+           !(l->spares_leaves && core_is_leaf(c, &l->members[i].id));
+}
+
 static void start_round(struct core *c, struct core_lookup *l)
 {
     struct node_branch *tree = calloc(l->len + 1, sizeof *tree);
 
+    l->spares_leaves = l->rounds == 0 && should_spare_leaves(c, l);
     l->rounds++;
     l->stage_ms = c->now;
     for (size_t i = 0; i < l->len; i++) {
@@ -397,8 +433,8 @@ static void start_round(struct core *c, struct core_lookup *l)
         bool is_usable;
 
         m->is_linked = core_query_link(c, &m->id) != NULL;
-        is_usable = m->is_linked || t->takes_query;
-        m->is_wanted = is_usable && t->state == TARGET_OPEN;
+        is_usable = m->is_linked || t->takes_query || core_is_leaf(c, &m->id);
+        m->is_wanted = is_usable && is_due(c, l, i);
         /* A link that has not responded may be dead. */
         m->may_forward =
             is_usable && t->failures == 0 && t->state != TARGET_ASKED;
@@ -408,7 +444,7 @@ static void start_round(struct core *c, struct core_lookup *l)
         send_queries(c, l, tree);
     free(tree);
     for (size_t i = 0; i < l->len; i++)
-        if (l->targets[i].state == TARGET_OPEN)
+        if (is_due(c, l, i))
             l->targets[i].state =
                 l->members[i].depth > 0 ? TARGET_IN_TREE : TARGET_DIRECT;
 }
@@ -439,7 +475,8 @@ static bool is_round_over(const struct core *c, const struct core_lookup *l)
     for (size_t i = 0; i < l->len; i++)
         if (l->targets[i].root_conn != 0)
             return false;
-    return true;
+    return !l->spares_leaves ||
+           count_confirming(l) + count_targets(l, TARGET_LIKELY) == 0;
 }
 
 /* Addresses from a signed record take precedence over the ones in a report. */
@@ -450,7 +487,8 @@ static void take_addresses(struct core *c, const struct node_result *r)
     struct core_event e = {
         .kind = CORE_SEEN, .node = &node, .source = PEER_SOURCE_EXCHANGE};
 
-    if (core_find(c, &r->id) != NULL && records_get(c->records, &key) != NULL)
+    if (core_find(c, &r->id) != NULL && records_get(c->records, &key) != NULL &&
+        !core_is_out_of_view(c, &r->id))
         return;
     node_addr_init(&node, &r->id);
     for (size_t i = 0; c->cfg.is_exchange_on && i < r->addrs_len; i++)
@@ -613,6 +651,8 @@ static bool is_waiting(const struct core_lookup *l)
 
 static bool are_links_done(const struct core *c, const struct core_lookup *l)
 {
+    if (core_is_leaf(c, &c->self) && c->now - l->begun_ms < LEAF_RESPONSE_MS)
+        return !is_waiting(l);
     return !is_waiting(l) ||
            c->now - l->begun_ms >=
                (l->link_ms != 0 ? l->link_ms + STAGE_MS : FIRST_RESPONSE_MS);
@@ -632,7 +672,9 @@ static void leave_links(struct core *c, struct core_lookup *l)
     for (size_t i = 0; i < l->options.hints_len; i++) {
         struct lookup_target *t = find_target(l, &l->options.hints[i]);
 
-        if (t != NULL && t->state == TARGET_OPEN)
+        /* The tree also returns the current addresses of a leaf. */
+        if (t != NULL && t->state == TARGET_OPEN &&
+            !core_is_out_of_view(c, &l->options.hints[i]))
             set_likely(t);
     }
 }
@@ -641,9 +683,8 @@ static void leave_links(struct core *c, struct core_lookup *l)
 static void ask_new_links(struct core *c, const struct core_lookup *l)
 {
     for (size_t i = 0; i < l->len; i++) {
-        const struct core_peer *cp = l->targets[i].state == TARGET_OPEN
-                                         ? core_find(c, &l->members[i].id)
-                                         : NULL;
+        const struct core_peer *cp =
+            is_due(c, l, i) ? core_find(c, &l->members[i].id) : NULL;
 
         if (cp != NULL && cp->p.conn != 0 && cp->p.is_member)
             ask_target(c, l, &l->targets[i], core_conn(c, cp->p.conn));
@@ -667,6 +708,7 @@ static void advance_stage(struct core *c, struct core_lookup *l)
     if (l->stage == STAGE_LINKS && is_searching(l) && are_links_done(c, l))
         leave_links(c, l);
     if (l->stage == STAGE_HINTS && is_searching(l)) {
+        l->spares_leaves = should_spare_leaves(c, l);
         ask_new_links(c, l);
         /* The links have had their time already. */
         if (count_confirming(l) + count_targets(l, TARGET_LIKELY) == 0 ||
@@ -753,7 +795,7 @@ static void mark_asked(const struct core *c, struct core_lookup *l)
         const struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
         struct lookup_target *t = find_target(l, &conn->peer->p.id);
 
-        if (t != NULL && core_takes_question(c, conn, type))
+        if (t != NULL && !conn->is_spared && core_takes_question(c, conn, type))
             *t = (struct lookup_target){
                 .state = TARGET_ASKED, .conn = conn->number, .asks = 1};
     }

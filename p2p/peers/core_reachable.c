@@ -33,6 +33,31 @@ static enum err visit(struct reach_search *s, const struct node_id *id)
     return map_set(&s->found, id, (void *)1);
 }
 
+static enum err visit_leaves(const struct core *c, struct reach_search *s,
+                             struct node_id of)
+{
+    const struct cluster_member *m;
+    enum err e = ERR_OK;
+    size_t it = 0;
+
+    if (c->cfg.members == NULL || core_lacks_fleet(c) || core_is_leaf(c, &of) ||
+        records_get(c->records, &(struct record_key){of, RECORD_LEAVES}) ==
+            NULL)
+        return ERR_OK;
+    while (e == ERR_OK && (m = members_next(c->cfg.members, &it)) != NULL)
+        if (records_has_leaf(c->records, &of, &m->id))
+            e = visit(s, &m->id);
+    return e;
+}
+
+/* A record that remains from an earlier view or link is no longer updated. */
+static bool has_current_record(const struct core *c, const struct node_id *id)
+{
+    const struct core_peer *cp = core_find(c, id);
+
+    return !core_is_out_of_view(c, id) || (cp != NULL && cp->is_listed);
+}
+
 static enum err run_search(struct core *c, struct reach_search *s)
 {
     enum err e = ERR_OK;
@@ -42,8 +67,10 @@ static enum err run_search(struct core *c, struct reach_search *s)
             e = visit(s, &c->table[i]->p.id);
     for (size_t at = 0; e == ERR_OK && at < s->len; at++) {
         /* The table is more recent than this node's own record. */
-        if (node_id_equal(&s->queue[at], &c->self))
+        if (node_id_equal(&s->queue[at], &c->self) ||
+            !has_current_record(c, &s->queue[at]))
             continue;
+        e = visit_leaves(c, s, s->queue[at]);
         core_read_links_of(c, &s->queue[at], c->links_body);
         for (size_t i = 0; e == ERR_OK && i < c->links_body->len; i++)
             e = visit(s, &c->links_body->links[i].to);

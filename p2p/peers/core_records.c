@@ -278,6 +278,7 @@ void core_drop_asks(struct core *c)
 static bool takes_kind(const struct core *c, uint8_t kind)
 {
     return kind == RECORD_LINKS ||
+           (kind == RECORD_LEAVES && c->cfg.members != NULL) ||
            (kind == RECORD_ADDRESSES && c->cfg.is_exchange_on);
 }
 
@@ -327,6 +328,15 @@ static void note_offer(struct core *c, struct core_conn *conn,
         return; /* another neighbour will offer it */
     conn->offers = at;
     conn->offers[conn->offers_len++] = *key;
+}
+
+void core_offer(struct core *c, struct core_conn *conn,
+                const struct record_key *key, uint64_t at_ms)
+{
+    note_offer(c, conn, key);
+    if (!c->has_offers || at_ms < c->offers_ms)
+        c->offers_ms = at_ms;
+    c->has_offers = true;
 }
 
 /* The neighbour has the record. */
@@ -403,18 +413,16 @@ static void spread_record(struct core *c, const struct record_key *key,
     LIST_FOREACH (it, tmp, &c->links) {
         struct core_conn *conn = LIST_ENTRY(it, struct core_conn, node);
 
-        if (!has_records(conn) ||
+        if (!has_records(conn) || !core_passes_record(c, conn, key) ||
             node_id_equal(&conn->peer->p.id, &key->origin) ||
             (ask != NULL &&
              (was_offered_by(ask, conn->number) ||
               has_link_to(c->links_body, &conn->peer->p.id) ||
+              records_has_leaf(c->records, &key->origin, &conn->peer->p.id) ||
               (ask->is_repeat &&
                has_relays(c, c->links_body, &conn->peer->p.id)))))
             continue;
-        note_offer(c, conn, key);
-        if (!c->has_offers || at_ms < c->offers_ms)
-            c->offers_ms = at_ms;
-        c->has_offers = true;
+        core_offer(c, conn, key, at_ms);
     }
 }
 
@@ -436,6 +444,7 @@ static int by_key(const void *a, const void *b)
     return memcmp(&x->key, &y->key, sizeof x->key);
 }
 
+/* A member that restarts without leaves must learn that its former list needs a successor. */
 static size_t list_offers(const struct core *c, const struct core_conn *conn,
                           struct node_offer *offers)
 {
@@ -444,7 +453,9 @@ static size_t list_offers(const struct core *c, const struct core_conn *conn,
 
     while ((r = records_next(c->records, &it)) != NULL)
         if (takes_kind(c, r->key.kind) &&
-            !node_id_equal(&r->key.origin, &conn->peer->p.id))
+            core_passes_record(c, conn, &r->key) &&
+            (r->key.kind == RECORD_LEAVES ||
+             !node_id_equal(&r->key.origin, &conn->peer->p.id)))
             offers[len++] = (struct node_offer){r->key, r->seq};
     return len;
 }
@@ -465,6 +476,12 @@ void core_offer_all(struct core *c, struct core_conn *conn)
         send_offers(c, conn, offers + at,
                     len - at < NODE_LIST_MAX ? len - at : NODE_LIST_MAX);
     free(offers);
+    if (conn->capabilities & NODE_CAP_FLEET) {
+        size_t begin = core_begin(c);
+
+        /* An empty offer marks the end. */
+        core_send(c, conn, begin, node_write_offer(&c->out->bytes, NULL, 0));
+    }
 }
 
 /* ---- records of other nodes ---------------------------------------------*/
@@ -494,6 +511,8 @@ enum err core_read_offer(struct core *c, struct core_conn *conn,
         return e;
     for (size_t i = 0; i < len; i++)
         on_offer(c, conn, &offers[i]);
+    c->has_fleet_offers |=
+        len == 0 && c->wants_fleet && !core_is_leaf(c, &conn->peer->p.id);
     ask_more(c);
     return ERR_OK;
 }
@@ -595,7 +614,8 @@ static void take_record(struct core *c, struct core_conn *conn,
 
     if (e == ERR_OK) {
         ask->is_repeat = before == sum_facts(c, &ask->key);
-        c->is_reachable_stale |= !ask->is_repeat && r->key.kind == RECORD_LINKS;
+        c->is_reachable_stale |=
+            !ask->is_repeat && r->key.kind != RECORD_ADDRESSES;
         if (node_id_equal(&r->key.origin, &c->self))
             continue_own(c, &r->record);
         else
@@ -647,6 +667,11 @@ void core_count_nodes(struct core *c)
     const struct records_entry *r;
     size_t it = 0;
 
+    /* A leaf has few records, but the full members receive those of all leaves. */
+    if (core_is_leaf(c, &c->self)) {
+        c->nodes = members_len(c->cfg.members);
+        return;
+    }
     /* Once a minute, the count also follows changes that cancel out. */
     if (records_len(c->records) == c->counted_records && c->now < c->sweep_ms)
         return;
@@ -786,21 +811,40 @@ static void publish_links(struct core *c)
         c->out->is_short = true;
 }
 
+static void publish_leaves(struct core *c)
+{
+    c->body.len = 0;
+    if (core_list_leaves(c, &c->body) == ERR_OK)
+        put_own(c, RECORD_LEAVES, ADDRESSES_TTL_S);
+    else
+        c->out->is_short = true;
+    c->own[RECORD_LEAVES].due_ms = c->now + ADDRESSES_MS;
+}
+
 static void publish_by(struct core_own *own, uint64_t at_ms)
 {
     if (at_ms < own->due_ms)
         own->due_ms = at_ms;
 }
 
-void core_links_changed(struct core *c)
+static void publish_change(struct core *c, struct core_own *own)
 {
-    struct core_own *own = &c->own[RECORD_LINKS];
     uint64_t gap = GAP_MS + c->nodes * GAP_PER_NODE_MS;
     uint64_t at = c->now + SETTLE_MS + c->nodes * SETTLE_PER_NODE_MS;
 
     if (own->seq != 0 && own->last_ms + gap > at)
         at = own->last_ms + gap;
     publish_by(own, at);
+}
+
+void core_links_changed(struct core *c)
+{
+    publish_change(c, &c->own[RECORD_LINKS]);
+}
+
+void core_leaves_changed(struct core *c)
+{
+    publish_change(c, &c->own[RECORD_LEAVES]);
 }
 
 bool core_set_stalled(struct core *c, bool is_stalled)
@@ -865,4 +909,6 @@ void core_publish_due(struct core *c)
         publish_addresses(c);
     if (c->now >= c->own[RECORD_LINKS].due_ms)
         publish_links(c);
+    if (c->now >= c->own[RECORD_LEAVES].due_ms)
+        publish_leaves(c);
 }

@@ -157,7 +157,8 @@ struct core_peer *core_add(struct core *c, const struct node_id *id,
     c->table[c->table_len++] = cp;
     c->count[PEER_DISCONNECTED]++;
     c->is_mesh_stale = true;
-    core_delay_mesh(c);
+    if (!core_is_leaf(c, id))
+        core_delay_mesh(c);
     return cp;
 }
 

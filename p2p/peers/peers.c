@@ -19,6 +19,7 @@
 #include "base/log.h"
 #include "base/rng.h"
 #include "crypto/cluster.h"
+#include "peers/leaves.h"
 #include "peers/peers_int.h"
 #include "peers/stall.h"
 
@@ -677,6 +678,13 @@ void peers_set_site(struct peers *p, const char *site)
         peers_step(p, &(struct core_event){.kind = CORE_TICK});
 }
 
+void peers_set_view(struct peers *p, bool is_open)
+{
+    core_set_view(p->core, is_open);
+    if (p->is_online)
+        peers_step(p, &(struct core_event){.kind = CORE_TICK});
+}
+
 void peers_set_services(struct peers *p, struct slice names)
 {
     if (core_set_services(p->core, names) && p->is_online)
@@ -711,8 +719,7 @@ const struct core *peers_core(const struct peers *p)
 
 enum err peers_topology(struct peers *p, struct topology **out)
 {
-    return topology_make(core_records(p->core), &p->cfg.key->id, peers_now(p),
-                         out);
+    return core_topology(p->core, peers_now(p), out);
 }
 
 bool peers_find(struct peers *p, const struct node_id *id,

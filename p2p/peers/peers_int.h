@@ -107,7 +107,7 @@ struct question {
 #define HAVE_PAUSE_MS 250
 
 /* Questions of all peers that wait for the store. */
-#define HAVE_MAX_ANSWERS 64
+#define HAVE_MAX_ANSWERS MEMBERS_MAX /* all leaves may ask at once */
 
 struct have {
     struct list answers; /* to questions of peers */

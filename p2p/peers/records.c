@@ -4,6 +4,7 @@
 
 #include "base/list.h"
 #include "base/map.h"
+#include "peers/leaves.h"
 #include "peers/records.h"
 
 /* Records: one map from (origin, kind) to an entry, live or dropped. Of a
@@ -152,7 +153,8 @@ void records_free(struct records *rs)
 
 static bool is_known_kind(uint8_t kind)
 {
-    return kind == RECORD_ADDRESSES || kind == RECORD_LINKS;
+    return kind == RECORD_ADDRESSES || kind == RECORD_LINKS ||
+           kind == RECORD_LEAVES;
 }
 
 bool records_wants(const struct records *rs, const struct record_key *key,
@@ -164,6 +166,21 @@ bool records_wants(const struct records *rs, const struct record_key *key,
            (e == NULL || seq > e->is.seq);
 }
 
+static int compare_prefixes(const void *a, const void *b)
+{
+    return memcmp(a, b, LEAF_PREFIX_LEN);
+}
+
+static bool is_leaf_list(const struct record *r)
+{
+    if (r->body_len % LEAF_PREFIX_LEN != 0)
+        return false;
+    for (size_t at = LEAF_PREFIX_LEN; at < r->body_len; at += LEAF_PREFIX_LEN)
+        if (compare_prefixes(r->body + at - LEAF_PREFIX_LEN, r->body + at) > 0)
+            return false;
+    return true;
+}
+
 /* Only records with a valid body are passed on. */
 static bool is_body_good(const struct record *r, struct slice *services)
 {
@@ -172,6 +189,8 @@ static bool is_body_good(const struct record *r, struct slice *services)
         struct record_links links;
     } body;
 
+    if (r->key.kind == RECORD_LEAVES)
+        return is_leaf_list(r);
     if (r->key.kind == RECORD_ADDRESSES)
         return record_read_addresses(r, &body.addresses) == ERR_OK;
     if (record_read_links(r, &body.links) != ERR_OK)
@@ -331,6 +350,17 @@ const struct records_entry *records_get(const struct records *rs,
     return e != NULL && is_live(e) ? &e->is : NULL;
 }
 
+bool records_has_leaf(const struct records *rs, const struct node_id *member,
+                      const struct node_id *leaf)
+{
+    const struct records_entry *e =
+        records_get(rs, &(struct record_key){*member, RECORD_LEAVES});
+
+    return e != NULL && bsearch(leaf->b, e->record.body,
+                                e->record.body_len / LEAF_PREFIX_LEN,
+                                LEAF_PREFIX_LEN, compare_prefixes) != NULL;
+}
+
 const struct records_entry *records_next(const struct records *rs, size_t *it)
 {
     const struct record_entry *e;
@@ -401,11 +431,12 @@ size_t records_expire(struct records *rs, uint64_t now)
     return count;
 }
 
-/* Both kinds of one origin. */
-static size_t find_both(const struct records *rs, const struct node_id *origin,
-                        struct record_entry *out[static 2])
+/* All kinds of one origin. */
+static size_t find_kinds(const struct records *rs, const struct node_id *origin,
+                         struct record_entry *out[static RECORD_LEAVES])
 {
-    static const uint8_t kinds[] = {RECORD_ADDRESSES, RECORD_LINKS};
+    static const uint8_t kinds[] = {RECORD_ADDRESSES, RECORD_LINKS,
+                                    RECORD_LEAVES};
     size_t len = 0;
 
     for (size_t i = 0; i < sizeof kinds; i++) {
@@ -419,24 +450,24 @@ static size_t find_both(const struct records *rs, const struct node_id *origin,
 
 void records_forget(struct records *rs, const struct node_id *origin)
 {
-    struct record_entry *both[2];
-    size_t len = find_both(rs, origin, both);
+    struct record_entry *all[RECORD_LEAVES];
+    size_t len = find_kinds(rs, origin, all);
 
     for (size_t i = 0; i < len; i++)
-        remove_entry(rs, both[i]);
+        remove_entry(rs, all[i]);
 }
 
 void records_set_proven(struct records *rs, const struct node_id *origin)
 {
-    struct record_entry *both[2];
-    size_t len = find_both(rs, origin, both);
+    struct record_entry *all[RECORD_LEAVES];
+    size_t len = find_kinds(rs, origin, all);
 
     for (size_t i = 0; i < len; i++) {
-        if (both[i]->is.is_proven)
+        if (all[i]->is.is_proven)
             continue;
-        unlink_entry(rs, both[i]);
-        both[i]->is.is_proven = true;
-        link_entry(rs, both[i]);
+        unlink_entry(rs, all[i]);
+        all[i]->is.is_proven = true;
+        link_entry(rs, all[i]);
     }
 }
 

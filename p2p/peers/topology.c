@@ -15,6 +15,8 @@
 #include <string.h>
 
 #include "base/map.h"
+#include "peers/leaves.h"
+#include "peers/membership/members.h"
 
 struct vertex {
     struct topology_node is;
@@ -48,6 +50,7 @@ _Static_assert(TOPOLOGY_MAX_CLAIMS <= 1 << PLACE_BITS &&
 
 struct maker {
     const struct records *records;
+    const struct members *members; /* see topology_make_partial() */
     uint64_t now;
     struct map by_id; /* position + 1 in vertices */
     struct vertex *vertices;
@@ -313,7 +316,13 @@ static enum err sort_claims(struct maker *m)
 static bool is_alone_believed(const struct maker *m, const struct link_claim *c)
 {
     const struct vertex *other = &m->vertices[c->to];
+    const struct node_id *by = &m->vertices[c->by].is.id;
 
+    /* The link record of a full member omits its leaves. */
+    if (records_has_leaf(m->records, &other->is.id, by) ||
+        (members_is_light(m->members, by) &&
+         !members_is_light(m->members, &other->is.id)))
+        return true;
     if (!other->is_fresh)
         return true;
     return other->made_ms < c->began_ms &&
@@ -480,7 +489,15 @@ static enum err make(struct maker *m, const struct node_id *id)
 enum err topology_make(const struct records *rs, const struct node_id *self,
                        uint64_t now, struct topology **out)
 {
-    struct maker m = {.records = rs, .now = now};
+    return topology_make_partial(rs, self, NULL, now, out);
+}
+
+enum err topology_make_partial(const struct records *rs,
+                               const struct node_id *self,
+                               const struct members *members, uint64_t now,
+                               struct topology **out)
+{
+    struct maker m = {.records = rs, .members = members, .now = now};
     enum err e = ERR_NOMEM;
 
     map_init(&m.by_id, sizeof *self, TOPOLOGY_MAX_NODES);

@@ -8,6 +8,7 @@
 #include "base/list.h"
 #include "base/loop.h"
 #include "base/minmax.h"
+#include "peers/leaves.h"
 #include "quic/conn.h"
 #include "quic/overload.h"
 #include "quic/stream.h"
@@ -63,23 +64,6 @@ bool exchange_is_available(struct node *n, const struct node_id *id)
            !node_level_is_below(n, id, FEATURE_LEVEL_FLEET);
 }
 
-/* Ephemeral members rank last, because they are expected to disappear. */
-static uint64_t score_member(const struct node *n, const struct node_id *sender,
-                             const struct node_id *id)
-{
-    const struct cluster_member *m =
-        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
-                               : NULL;
-    const struct node_id pair[2] = {*sender, *id};
-    uint64_t score = m == NULL || !m->is_ephemeral;
-    struct hash h;
-
-    hash_bytes(pair, sizeof pair, &h);
-    for (size_t i = 0; i < 7; i++)
-        score = score << 8 | h.b[i];
-    return score;
-}
-
 static int compare_ranks(const void *a, const void *b)
 {
     const struct member_rank *x = a, *y = b;
@@ -102,7 +86,9 @@ enum err exchange_rank_members(struct node *n, const struct node_id *sender,
 
         if (node_id_equal(&p->id, sender) || !exchange_is_available(n, &p->id))
             continue;
-        r.score = score_member(n, sender, &p->id);
+        r.score = upstream_score(
+            n->cluster.now != NULL ? n->cluster.now->members : NULL, sender,
+            &p->id);
         e = buf_add(&all, &r, sizeof r);
     }
     if (e != ERR_OK) {

@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "base/workers.h"
+#include "peers/leaves.h"
 #include "peers/membership/member_record.h"
 #include "server/config/config.h"
 #include "server/node/node.h"
@@ -35,6 +36,7 @@ struct presence_slot {
 
 struct presence {
     struct node *node;
+    struct fleet_source source;
     char path[PATH_MAX + 16];
     struct map slots; /* node id -> struct presence_slot */
     uint64_t polled_ms, saved_ms;
@@ -306,7 +308,9 @@ static void poll_members(struct presence *pr)
     }
     for (it = 0; n->cluster.now != NULL &&
                  (m = members_next(n->cluster.now->members, &it)) != NULL;)
-        if (!node_id_equal(&m->id, &n->key.id))
+        if (!node_id_equal(&m->id, &n->key.id) &&
+            (n->peers == NULL ||
+             !core_is_out_of_view(peers_core(n->peers), &m->id)))
             presence_get(pr, &m->id, &unused);
 }
 
@@ -321,6 +325,23 @@ void presence_tick(struct presence *pr)
     if (pr->is_outdated && !pr->is_writing &&
         (pr->has_changed || now_ms - pr->saved_ms >= SAVE_MS))
         start_write(pr);
+}
+
+/* ---- the fleet view -----------------------------------------------------*/
+
+static void set_view_open(struct fleet_source *s, bool is_open)
+{
+    struct node *n = LIST_ENTRY(s, struct presence, source)->node;
+
+    if (n->peers != NULL)
+        peers_set_view(n->peers, is_open);
+}
+
+static bool is_view_loading(struct fleet_source *s)
+{
+    const struct node *n = LIST_ENTRY(s, struct presence, source)->node;
+
+    return n->peers != NULL && core_is_view_loading(peers_core(n->peers));
 }
 
 /* ---- creation and shutdown ----------------------------------------------*/
@@ -341,6 +362,9 @@ enum err presence_new(struct node *n, struct presence **out)
     if (e != ERR_OK && e != ERR_NOT_FOUND)
         log_warn(LOG_NODE, "%s; details of offline members may be missing",
                  em.text);
+    pr->source = (struct fleet_source){.set_open = set_view_open,
+                                       .is_loading = is_view_loading};
+    fleet_view_add(n, &pr->source);
     *out = pr;
     return ERR_OK;
 }
@@ -351,6 +375,7 @@ void presence_free(struct presence *pr)
 
     if (pr == NULL)
         return;
+    fleet_view_remove(&pr->source);
     wait_for_write(pr);
     poll_members(pr);
     if (pr->is_outdated)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/loop.h"
+#include "peers/leaves.h"
 #include "peers/paths.h"
 #include "peers/peers.h"
 #include "quic/endpoint.h"
@@ -88,6 +89,11 @@ static bool find_next_hop(const struct node_id *target,
         *out = *target;
         return true;
     }
+    /* Only the full members know the path to another light consumer. */
+    if (core_is_out_of_view(peers_core(n->peers), target))
+        for (unsigned i = 0; i < LEAF_LINKS && node_upstream(n, i, out); i++)
+            if (is_direct(out, n) && !is_in(out, avoid, avoid_len))
+                return true;
     if (!node_is_online(n, target))
         return false;
     graph = graph_of(n);
@@ -122,6 +128,8 @@ static bool may_reach(const struct node_id *target, bool has_addrs, void *arg)
 {
     struct node *n = arg;
 
+    if (core_is_out_of_view(peers_core(n->peers), target))
+        return true;
     return node_is_online(n, target) &&
            (has_addrs || !awaits_addresses(n, target));
 }

@@ -4,6 +4,9 @@
 #define MAX_NODES 300
 #include "world.inc.h"
 
+#include "base/feature_level.h"
+#include "peers/leaves.h"
+
 #define TIMEOUT_MS 3000
 #define NAME "report.bin"
 #define NOBODY SIZE_MAX
@@ -520,4 +523,164 @@ TEST(lookup, a_member_whose_proof_once_looked_wrong_is_dialled)
     CHECK_EQ_U64(finish(w, 5, begin(w, 5, false, options))->holders, 1);
     world_free(w);
     members_free(list);
+}
+
+/* ---- light consumers ----------------------------------------------------*/
+
+static struct members *fleet_list;
+
+/* The first `full` nodes are full members, and the others are consumers. */
+static struct world *fleet(size_t full, uint32_t level)
+{
+    struct world *w = world_new(full);
+    const struct key *founder = &w->node[0].key;
+
+    memset(&sim, 0, sizeof sim);
+    sim.world = w;
+    sim.guard = NOBODY;
+    w->max_links = 6;
+    w->on_action = on_action;
+    w->may = may;
+    while (w->len < (is_long() ? MAX_NODES : 24))
+        (void)world_node(w);
+    CHECK_OK(members_new(&(struct hash){{1}}, &founder->id, &fleet_list));
+    w->members = fleet_list;
+    for (size_t i = 0; i < w->len; i++)
+        CHECK_OK(members_add(fleet_list, founder, &w->node[i].key.id, NULL, "",
+                             WALL));
+    CHECK_OK(members_raise_level(fleet_list, founder, level, WALL));
+    for (size_t i = full; i < w->len; i++)
+        CHECK_OK(members_demote(fleet_list, founder, &w->node[i].key.id, WALL));
+    for (size_t i = 0; i < w->len; i++) {
+        world_start(w, i);
+        if (i > 0)
+            world_see(w, i, 0);
+    }
+    world_run(w, 40000);
+    return w;
+}
+
+static void free_fleet(struct world *w)
+{
+    world_free(w);
+    members_free(fleet_list);
+}
+
+static size_t count_online(const struct world *w, size_t i)
+{
+    size_t n = 0;
+
+    for (size_t k = 0; k < w->len; k++)
+        n += k == i || core_is_reachable(w->node[i].core, &w->node[k].key.id);
+    return n;
+}
+
+static void check_leaves(const struct world *w, size_t full)
+{
+    for (size_t i = 0; i < w->len; i++) {
+        CHECK_EQ_U64(count_online(w, i), i < full ? w->len : full + 1);
+        if (i >= full)
+            CHECK_EQ_U64(world_connected(w, i), LEAF_LINKS);
+    }
+}
+
+static uint64_t received_from(const struct world *w, size_t first,
+                              enum node_msg_type type)
+{
+    struct core_stats s;
+    uint64_t n = 0;
+
+    for (size_t i = first; i < w->len; i++) {
+        core_get_stats(w->node[i].core, &s);
+        n += s.frames_rx[type];
+    }
+    return n;
+}
+
+TEST(lookup, a_leaf_sees_other_leaves_only_in_its_view)
+{
+    struct world *w = fleet(3, FEATURE_LEVEL_RELEASES);
+    struct core *leaf = w->node[9].core;
+    struct node_have haves[] = {{blob, NODE_HAVE_WHOLE, 5, 5},
+                                {blob, NODE_HAVE_WHOLE, 1 << 20, 1 << 20}};
+    size_t nodes, links;
+
+    check_leaves(w, 3);
+    CHECK(records_len(core_records(leaf)) <= 2 * 4 + 3 * LEAF_LINKS);
+    for (size_t i = 0; i < 2; i++) {
+        world_step(w, 0,
+                   &(struct core_event){
+                       .kind = CORE_ANNOUNCE, .haves = &haves[i], .len = 1});
+        world_run(w, 500);
+        CHECK_EQ_U64(received_from(w, 3, NODE_MSG_ANNOUNCE), i * (w->len - 3));
+    }
+    core_set_view(leaf, true);
+    world_step(w, 9, &(struct core_event){.kind = CORE_TICK});
+    for (int ms = 0; ms < 1000 && core_is_view_loading(leaf); ms++)
+        world_run(w, 1);
+    CHECK_EQ_U64(count_online(w, 9), w->len);
+    world_topology(w, 9, &nodes, &links);
+    CHECK_EQ_U64(nodes, w->len);
+    CHECK_EQ_U64(links, 3 + 3 * (w->len - 3));
+    world_kill(w, 10);
+    world_run(w, 20000);
+    CHECK_EQ_U64(count_online(w, 0), w->len - 1);
+    CHECK_EQ_U64(count_online(w, 9), w->len - 1);
+    core_set_view(leaf, false);
+    world_run(w, 3000);
+    CHECK_EQ_U64(count_online(w, 9), 4);
+    free_fleet(w);
+}
+
+TEST(lookup, leaves_are_asked_after_the_full_members)
+{
+    struct world *w = fleet(6, FEATURE_LEVEL_RELEASES);
+
+    check_leaves(w, 6);
+    sim.holds[1] = true;
+    for (size_t i = 2; i < 16; i++)
+        CHECK_EQ_U64(look(w, i, false, LOOKUP_MEMBERS)->holders, 1);
+    CHECK_EQ_U64(received_from(w, 6, NODE_MSG_HAVE_ASK), 0);
+    CHECK_EQ_U64(received_from(w, 6, NODE_MSG_QUERY), 0);
+    sim.holds[1] = false;
+    CHECK_EQ_U64(count_missing(look(w, 9, false, LOOKUP_MEMBERS)), 0);
+    sim.holds[20] = true;
+    for (size_t i = 0; i < 16; i++)
+        CHECK_EQ_U64(look(w, i, false, LOOKUP_MEMBERS)->holders, 1);
+    free_fleet(w);
+}
+
+TEST(lookup, leaves_link_to_neighbours_until_the_members_return)
+{
+    struct world *w = fleet(3, FEATURE_LEVEL_RELEASES);
+
+    for (size_t i = 0; i < w->len; i++)
+        world_kill(w, i);
+    for (size_t i = 3; i < w->len; i++)
+        world_start(w, i);
+    world_run(w, 15000);
+    for (size_t i = 3; i < w->len; i++)
+        CHECK_EQ_U64(world_connected(w, i), 2 * LEAF_LINKS);
+    for (size_t i = 0; i < 3; i++) {
+        w->node[i].addr.in.sin_port++;
+        world_start(w, i);
+        world_see(w, i, 0);
+    }
+    world_run(w, is_long() ? 120000 : 50000);
+    check_leaves(w, 3);
+    free_fleet(w);
+}
+
+TEST(lookup, consumers_become_leaves_when_the_level_rises)
+{
+    struct world *w = fleet(3, FEATURE_LEVEL_CONSUMERS);
+
+    CHECK_EQ_U64(count_online(w, 9), w->len);
+    CHECK_OK(members_raise_level(fleet_list, &w->node[0].key,
+                                 FEATURE_LEVEL_RELEASES, WALL));
+    for (size_t i = 0; i < w->len; i++)
+        world_step(w, i, &(struct core_event){.kind = CORE_CLUSTER});
+    world_run(w, 30000);
+    check_leaves(w, 3);
+    free_fleet(w);
 }

@@ -135,7 +135,12 @@ TEST(records, what_is_malformed_unknown_or_forged_is_not_taken)
 
     buf_init(&b, RECORD_MAX);
     CHECK_ERR(records_put(rs, 0, NULL, 0, 0, true, NULL), ERR_PROTO);
-    CHECK_OK(record_write(&b, &key, 3, 5, TTL_S, "", 0));
+    /* A list of leaves that is truncated, or not sorted. */
+    for (size_t len = 31; len <= 32; len++, b.len = 0) {
+        CHECK_OK(record_write(&b, &key, 3, 5, TTL_S, (uint8_t[32]){1}, len));
+        CHECK_ERR(records_put(rs, 0, b.ptr, b.len, 0, true, NULL), ERR_PROTO);
+    }
+    CHECK_OK(record_write(&b, &key, 4, 5, TTL_S, "", 0));
     CHECK_ERR(records_put(rs, 0, b.ptr, b.len, 0, true, NULL), ERR_PROTO);
     b.len = 0;
     CHECK_OK(record_write(&b, &key, RECORD_LINKS, 5, TTL_S, "\1", 1));

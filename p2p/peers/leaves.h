@@ -1,0 +1,54 @@
+/* A light consumer (members_is_light()) is a leaf of the mesh. It links to a few full members, and
+ * receives the records of other leaves only on request. See docs/protocol.md, "Leaves".
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+
+struct core;
+struct members;
+struct node_id;
+struct peers;
+struct records;
+struct topology;
+
+/* The kind of record in which a full member lists its leaves. Its link record omits them. The body
+ * is the first LEAF_PREFIX_LEN bytes of each id, in ascending order. */
+#define RECORD_LEAVES 3
+#define LEAF_PREFIX_LEN 16
+
+/* A flag among the capabilities of HELLO: the sender requests the records of all leaves. */
+#define NODE_CAP_FLEET (1u << 8)
+
+#define LEAF_LINKS 3 /* to full members, or else to neighbours */
+
+/* Does the latest RECORD_LEAVES of `member` list `leaf`? */
+bool records_has_leaf(const struct records *rs, const struct node_id *member,
+                      const struct node_id *leaf);
+
+/* As topology_make(), for a node that receives no RECORD_LEAVES: a link from a leaf in `members` to
+ * a full member needs no confirmation. `members` may be NULL. ERR_NOMEM */
+ERR_RESULT enum err topology_make_partial(const struct records *rs,
+                                          const struct node_id *self,
+                                          const struct members *members,
+                                          uint64_t now, struct topology **out);
+/* The graph as far as this node knows it. The caller frees `*out`. ERR_NOMEM */
+ERR_RESULT enum err core_topology(const struct core *c, uint64_t now,
+                                  struct topology **out);
+
+/* The rendezvous order of the full members for `sender`, highest score first. `list` may be NULL. */
+uint64_t upstream_score(const struct members *list,
+                        const struct node_id *sender, const struct node_id *id);
+
+/* Start or stop receiving the records of all leaves. The core acts in its next step. */
+void core_set_view(struct core *c, bool is_open);
+void peers_set_view(struct peers *p, bool is_open);
+/* Are those records still on their way? */
+bool core_is_view_loading(const struct core *c);
+
+/* Is `id` a leaf that may be online although core_is_reachable() is false? */
+bool core_is_out_of_view(const struct core *c, const struct node_id *id);
