@@ -3,7 +3,9 @@
 #include "base/minmax.h"
 #include "blobs/blob_wire.h"
 #include "blobs/blobs_limits.h"
+#include "crypto/node_addr.h"
 #include "quic/conn.h"
+#include "quic/endpoint.h"
 #include "quic/stream.h"
 
 #define GRANT_MAX_BYTES (8u << 10)
@@ -53,6 +55,52 @@ enum err demand_read(struct cursor *c, struct demand *out)
     return e;
 }
 
+void grant_set_addrs(struct grant *g, size_t i, const struct node_addr *node)
+{
+    size_t len = 0;
+
+    for (size_t k = 0; k < node->len && len < GRANT_MAX_ADDRS; k++)
+        if (quic_detour_kind(&node->addrs[k]) == QUIC_NO_DETOUR)
+            g->addrs[i].at[len++] = node->addrs[k];
+    g->addrs[i].len = len;
+}
+
+void grant_get_peer(const struct grant *g, size_t i, struct node_addr *out)
+{
+    node_addr_init(out, &g->peers[i]);
+    for (size_t k = 0; k < g->addrs[i].len; k++)
+        (void)!node_addr_add(out, &g->addrs[i].at[k]);
+}
+
+static enum err write_addrs(struct buf *b, const struct grant *g)
+{
+    size_t len = g->peers_len;
+    struct node_addr node;
+    enum err e = ERR_OK;
+
+    while (len > 0 && g->addrs[len - 1].len == 0)
+        len--;
+    for (size_t i = 0; e == ERR_OK && i < len; i++) {
+        grant_get_peer(g, i, &node);
+        e = node_addr_put_hints(b, NODE_ADDR_0_35, &node);
+    }
+    return e;
+}
+
+static enum err read_addrs(struct cursor *c, struct grant *g)
+{
+    struct node_addr node;
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; e == ERR_OK && i < g->peers_len && cursor_left(c) > 0;
+         i++) {
+        node_addr_init(&node, &g->peers[i]);
+        e = node_addr_take_hints(c, NODE_ADDR_0_35, &node);
+        grant_set_addrs(g, i, &node);
+    }
+    return e;
+}
+
 enum err grant_write(struct buf *b, const struct grant *g)
 {
     const uint64_t fields[] = {g->is_rationed, g->peers_len};
@@ -60,12 +108,15 @@ enum err grant_write(struct buf *b, const struct grant *g)
 
     for (size_t i = 0; e == ERR_OK && i < g->peers_len; i++)
         e = buf_add(b, g->peers[i].b, NODE_ID_LEN);
-    return e == ERR_OK ? range_spec_write(b, &g->units) : e;
+    if (e == ERR_OK)
+        e = range_spec_write(b, &g->units);
+    return e == ERR_OK ? write_addrs(b, g) : e;
 }
 
 enum err grant_read(struct cursor *c, struct grant *out)
 {
     uint64_t peers = 0;
+    enum err e;
 
     if (!cursor_bool(c, &out->is_rationed) || !cursor_varint(c, &peers))
         return ERR_PARSE;
@@ -74,7 +125,8 @@ enum err grant_read(struct cursor *c, struct grant *out)
     for (; out->peers_len < peers; out->peers_len++)
         if (!cursor_bytes(c, out->peers[out->peers_len].b, NODE_ID_LEN))
             return ERR_PARSE;
-    return read_set(c, GRANT_MAX_RANGES, &out->units);
+    e = read_set(c, GRANT_MAX_RANGES, &out->units);
+    return e == ERR_OK ? read_addrs(c, out) : e;
 }
 
 /* ---- the request --------------------------------------------------------*/

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/addr.h"
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/ranges.h"
@@ -16,11 +17,13 @@
 #include "crypto/id.h"
 
 struct conn;
+struct node_addr;
 struct stream;
 
 #define DEMAND_MAX_RANGES 1024 /* in each set */
 #define GRANT_MAX_RANGES 256
 #define GRANT_MAX_PEERS 8
+#define GRANT_MAX_ADDRS 16 /* of each peer */
 
 /* The units are groups, or the children of a sequence. The order is that of the wire. */
 enum demand_set {
@@ -46,8 +49,17 @@ struct grant {
     bool is_rationed; /* if not, the getter requests whatever it needs */
     size_t peers_len;
     struct node_id peers[GRANT_MAX_PEERS]; /* other nodes that fetch the blob */
+    struct {
+        size_t len;
+        struct addr at[GRANT_MAX_ADDRS];
+    } addrs[GRANT_MAX_PEERS]; /* of those nodes, for a light consumer */
     struct ranges units;
 };
+
+/* Set the addresses of referral `i`, or get its id and addresses. The address of a relayed path has
+ * a meaning only on one node, and is left out. */
+void grant_set_addrs(struct grant *g, size_t i, const struct node_addr *node);
+void grant_get_peer(const struct grant *g, size_t i, struct node_addr *out);
 
 void demand_clear(struct demand *d);
 

@@ -7,6 +7,7 @@
 #include "blobs/answer.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/ration.h"
+#include "crypto/node_addr.h"
 #include "crypto/tree.h"
 #include "quic/conn.h"
 #include "store/store.h"
@@ -33,6 +34,18 @@ static void free_blob(struct rationed_blob *b)
     free(b);
 }
 
+static void locate_referrals(const struct answer *a, struct grant *g)
+{
+    const struct provider_config *p = &a->provider->cfg;
+    struct node_addr node;
+
+    for (size_t i = 0; p->locate != NULL && i < g->peers_len; i++) {
+        node_addr_init(&node, &g->peers[i]);
+        p->locate(conn_peer(a->conn->conn), &node, p->arg);
+        grant_set_addrs(g, i, &node);
+    }
+}
+
 static void on_timer(struct timer *t, void *arg)
 {
     struct rationed_blob *b = arg;
@@ -42,6 +55,7 @@ static void on_timer(struct timer *t, void *arg)
 
     while ((a = ration_next(&b->ration, now_ms, &g)) != NULL) {
         a->rationed = NULL;
+        locate_referrals(a, &g);
         answer_grant(a, &g);
         ranges_clear(&g.units);
     }

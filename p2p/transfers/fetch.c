@@ -773,6 +773,7 @@ static void on_timer(struct timer *t, void *arg)
     struct fetch *f = arg;
 
     check_pace(f);
+    fetch_poll_site(f);
     fetch_feed(f, (struct fetch_event){.kind = FETCH_TIME});
     arm_timer(f); /* also if stop_stalled() has only moved a deadline */
 }

@@ -242,6 +242,8 @@ void fetch_place_source(struct fetch *f, size_t source);
 
 /* Begin to share the fetch with the neighbours, if the conditions hold by now. */
 void fetch_share(struct fetch *f);
+/* Call this from the timer. It shares the fetch once a light consumer has learnt its site. */
+void fetch_poll_site(struct fetch *f);
 
 /* ---- fetch_swarm.c ------------------------------------------------------*/
 
@@ -257,7 +259,10 @@ void fetch_send_demand(struct fetch *f, size_t source, const struct demand *d);
 
 /* Add a node that may have nothing yet, unless it is a source or has a bad reputation. It gets no
  * request before its first report. */
-void fetch_add_peer(struct fetch *f, const struct node_id *id);
+void fetch_add_peer(struct fetch *f, const struct node_addr *node);
+
+/* Start or restart the watch of one source, if the fetch watches its sources. */
+void fetch_watch_source(struct fetch *f, size_t source);
 
 /* FETCH_DIAL, FETCH_HANG_UP. */
 void fetch_dial_source(struct fetch *f, size_t source);

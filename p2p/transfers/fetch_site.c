@@ -83,24 +83,66 @@ static bool add_gateways(struct fetch *f)
         qsort(nodes, len, sizeof *nodes, compare_ranks);
     is_gateway = len < SITE_GATEWAYS ||
                  rank_of(f, p->self) < nodes[SITE_GATEWAYS - 1].rank;
-    for (size_t i = 0; i < len && i + is_gateway < SITE_GATEWAYS; i++)
-        fetch_add_peer(f, &nodes[i].id);
+    for (size_t i = 0; i < len && i + is_gateway < SITE_GATEWAYS; i++) {
+        struct node_addr node;
+
+        node_addr_init(&node, &nodes[i].id);
+        fetch_add_peer(f, &node);
+    }
     free(nodes);
     free(ids);
     return is_gateway;
 }
 
-void fetch_share(struct fetch *f)
+/* Returns true while the fetch must wait. For a small fetch, learning the site would cost more
+ * than it saves. */
+static bool load_site(const struct fetch *f)
 {
-    if (f->is_shared || !f->is_watching || f->scheduler.is_done ||
-        sources_count_outside(f->cfg.sources) == 0)
-        return;
+    const struct transfers_peers *p = &f->cfg.transfers->peers;
+    uint64_t few = f->cfg.is_sequence
+                       ? SWARM_MIN_CHILDREN
+                       : PLAN_PIECE_FIRST / f->scheduler.cfg.unit_bytes;
+
+    return p->load_site != NULL && ranges_count(&f->scheduler.missing) > few &&
+           p->load_site(p->arg);
+}
+
+static void begin_sharing(struct fetch *f)
+{
     f->is_shared = true;
     fetch_feed(f, (struct fetch_event){
                       .kind = FETCH_SHARE,
                       .begin = add_gateways(f),
                       .end = rank_of(f, f->cfg.transfers->peers.self)});
     loop_defer(fetch_loop(f), &f->report);
+}
+
+void fetch_share(struct fetch *f)
+{
+    if (f->is_shared || !f->is_watching || f->scheduler.is_done ||
+        f->scheduler.site.is_loading ||
+        sources_count_outside(f->cfg.sources) == 0)
+        return;
+    f->scheduler.site.is_loading = load_site(f);
+    if (!f->scheduler.site.is_loading)
+        begin_sharing(f);
+}
+
+void fetch_poll_site(struct fetch *f)
+{
+    /* Later sources must be placed too, so the site has to stay known. */
+    if (f->is_shared)
+        (void)load_site(f);
+    if (!f->scheduler.site.is_loading || f->scheduler.is_done || load_site(f))
+        return;
+    for (size_t i = 0; i < f->scheduler.sources; i++) {
+        enum peer_site before = f->cfg.sources->at[i]->site;
+
+        fetch_place_source(f, i);
+        if (f->cfg.sources->at[i]->site != before)
+            fetch_watch_source(f, i);
+    }
+    begin_sharing(f);
 }
 
 /* ---- reporting to the neighbours ----------------------------------------*/

@@ -17,6 +17,25 @@ unsigned transfers_circle_of(const struct node_id *peer, void *transfers)
     return transfers_site_of(transfers, peer) == PEER_SITE_OTHER ? 2 : 1;
 }
 
+static bool is_light(const struct transfers *ts, const struct node_id *id)
+{
+    return ts->peers.is_light != NULL && ts->peers.is_light(id, ts->peers.arg);
+}
+
+bool transfers_is_light(const struct transfers *ts)
+{
+    return is_light(ts, ts->peers.self);
+}
+
+void transfers_locate(const struct node_id *getter, struct node_addr *node,
+                      void *transfers)
+{
+    const struct transfers *ts = transfers;
+
+    if (is_light(ts, getter) && ts->peers.find != NULL)
+        ts->peers.find(node, ts->peers.arg);
+}
+
 bool transfers_is_in_swarm(const struct transfers *ts, const struct sources *of)
 {
     LIST_FOREACH (it, tmp, &ts->watching) {
@@ -66,9 +85,11 @@ enum err transfers_hide_groups(const struct node_id *peer, const struct hash *h,
     return ERR_OK;
 }
 
+/* A light consumer has no links on which it could notice a crowd, so it assumes one. */
 void fetch_invite_source(struct fetch *f, size_t source)
 {
-    if (!f->scheduler.is_crowded && sources_are_crowd(f->cfg.sources))
+    if (!f->scheduler.is_crowded && (sources_are_crowd(f->cfg.sources) ||
+                                     transfers_is_light(f->cfg.transfers)))
         fetch_feed(f, (struct fetch_event){.kind = FETCH_CROWD});
     if (f->cfg.sources->at[source]->is_invited)
         fetch_feed(f, (struct fetch_event){
@@ -88,17 +109,18 @@ void fetch_invite_first_source(struct fetch *f)
 
 /* `c` is a connection that the peer has dialled, or NULL. Using it saves a handshake, and
  * acknowledgements then travel with data. */
-static void invite_peer(struct fetch *f, const struct node_id *id,
+static void invite_peer(struct fetch *f, const struct node_addr *node,
                         struct conn *c)
 {
     const struct transfers *ts = f->cfg.transfers;
     struct sources *all = f->cfg.sources;
+    const struct node_id *id = &node->id;
     size_t source;
 
     if (f->scheduler.is_done || !is_member(ts, id) ||
         node_id_equal(id, ts->peers.self))
         return;
-    fetch_add_peer(f, id);
+    fetch_add_peer(f, node);
     source = sources_find(all, id);
     if (source == all->len || all->at[source]->is_reserve)
         return;
@@ -112,7 +134,9 @@ void transfers_note_observer(struct conn *c, const struct hash *h,
                              bool is_sequence, void *transfers)
 {
     struct transfers *ts = transfers;
+    struct node_addr node;
 
+    node_addr_init(&node, conn_peer(c));
     LIST_FOREACH (it, tmp, &ts->watching) {
         struct fetch *f = LIST_ENTRY(it, struct fetch, watching_node);
 
@@ -120,7 +144,7 @@ void transfers_note_observer(struct conn *c, const struct hash *h,
             sources_find(f->cfg.sources, conn_peer(c)) <
                 TRANSFER_MAX_SOURCES - SITE_GATEWAYS &&
             scheduler_is_in_swarm(&f->scheduler))
-            invite_peer(f, conn_peer(c), c);
+            invite_peer(f, &node, c);
     }
 }
 
@@ -142,8 +166,12 @@ static void on_grant(const struct grant *g, void *arg)
     }
     if (g->is_rationed)
         fetch_watch(fw->fetch);
-    for (size_t i = 0; i < g->peers_len; i++)
-        invite_peer(fw->fetch, &g->peers[i], NULL);
+    for (size_t i = 0; i < g->peers_len; i++) {
+        struct node_addr node;
+
+        grant_get_peer(g, i, &node);
+        invite_peer(fw->fetch, &node, NULL);
+    }
     fetch_feed(fw->fetch, (struct fetch_event){.kind = FETCH_GRANT,
                                                .source = fw->source,
                                                .begin = g->is_rationed,

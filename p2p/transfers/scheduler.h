@@ -324,6 +324,7 @@ struct site_source {
 struct scheduler_site {
     struct site_source source[FETCH_MAX_SOURCES];
     bool is_shared, is_gateway; /* see FETCH_SHARE */
+    bool is_loading;            /* outside sources wait for FETCH_SHARE */
     uint64_t rank;
     uint64_t units;        /* of the blob; 0: not known */
     struct ranges stripes; /* that this node owns */

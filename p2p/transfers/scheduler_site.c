@@ -24,6 +24,7 @@
 
 #define PATIENCE_MS 2000
 #define GRACE_MS 300 /* for the first reports of the neighbours */
+#define LOADING_POLL_MS 25
 #define HELP_MS 400
 #define HELP_STEP_MS                                                           \
     100 /* for each node of lower rank, so that helpers take turns */
@@ -187,6 +188,7 @@ void scheduler_site_tick(struct scheduler *c, uint64_t now)
 void scheduler_share(struct scheduler *c, uint64_t now,
                      const struct fetch_event *ev)
 {
+    c->site.is_loading = false;
     c->site.is_shared = true;
     c->site.is_gateway = ev->begin != 0;
     c->site.rank = ev->end;
@@ -428,6 +430,11 @@ enum err scheduler_withhold(struct scheduler *c, uint64_t now, size_t source,
     if (!c->is_count_known) {
         wish->piece =
             min_u64(wish->piece, max_u64(PROOF_BYTES / c->cfg.unit_bytes, 1));
+        return ERR_OK;
+    }
+    if (c->site.is_loading) {
+        units->len = 0;
+        wake_at(c, now + LOADING_POLL_MS);
         return ERR_OK;
     }
     if (!c->site.is_shared)

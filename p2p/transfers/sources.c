@@ -355,7 +355,7 @@ static void on_holds(const struct ranges *groups, void *arg)
 }
 
 /* A source that cannot be watched counts as holding everything. */
-static void start_watch(struct fetch *f, size_t source)
+void fetch_watch_source(struct fetch *f, size_t source)
 {
     struct fetch_watch *fw = &f->watch[source];
     struct holds_watch_config cfg = {
@@ -380,7 +380,7 @@ static void start_watch(struct fetch *f, size_t source)
 void fetch_holds_again(struct fetch *f, size_t source)
 {
     if (f->watch[source].is_refused)
-        start_watch(f, source);
+        fetch_watch_source(f, source);
 }
 
 void fetch_watch(struct fetch *f)
@@ -390,22 +390,21 @@ void fetch_watch(struct fetch *f)
     f->is_watching = true;
     list_push_back(&f->cfg.transfers->watching, &f->watching_node);
     for (size_t i = 0; i < f->scheduler.sources; i++)
-        start_watch(f, i);
+        fetch_watch_source(f, i);
     fetch_share(f);
 }
 
-void fetch_add_peer(struct fetch *f, const struct node_id *id)
+void fetch_add_peer(struct fetch *f, const struct node_addr *node)
 {
     static const struct ranges none;
     const struct transfers_peers *p = &f->cfg.transfers->peers;
     struct sources *all = f->cfg.sources;
     size_t source = all->len;
-    struct node_addr node;
+    const struct node_id *id = &node->id;
 
-    node_addr_init(&node, id);
     if (sources_find(all, id) < all->len ||
         (p->is_trusted != NULL && !p->is_trusted(id, p->arg)) ||
-        sources_add_named(all, p, &node) != ERR_OK)
+        sources_add_named(all, p, node) != ERR_OK)
         return;
     all->at[source]->is_asked_only = true;
     fetch_feed(f, (struct fetch_event){.kind = FETCH_SOURCE, .units = &none});
@@ -474,7 +473,7 @@ static void source_ready(struct fetch *f, size_t source)
                (struct fetch_event){.kind = FETCH_CONNECTED,
                                     .source = source,
                                     .begin = st.rtt_min_ns / CLOCK_NS_PER_MS});
-    start_watch(f, source);
+    fetch_watch_source(f, source);
 }
 
 static void mark_idle(struct source *s)

@@ -254,6 +254,9 @@ void transfer_end_import(struct transfer *t);
 
 /* ---- swarms (fetch_swarm.c) ---------------------------------------------*/
 
+/* Is this node a light consumer? */
+bool transfers_is_light(const struct transfers *ts);
+
 /* Is a fetch with these sources in a swarm? */
 bool transfers_is_in_swarm(const struct transfers *ts,
                            const struct sources *of);
@@ -264,6 +267,8 @@ ERR_RESULT enum err transfers_hide_groups(const struct node_id *peer,
                                           struct ranges *groups,
                                           void *transfers);
 unsigned transfers_circle_of(const struct node_id *peer, void *transfers);
+void transfers_locate(const struct node_id *getter, struct node_addr *node,
+                      void *transfers);
 void transfers_note_observer(struct conn *c, const struct hash *h,
                              bool is_sequence, void *transfers);
 ERR_RESULT enum err transfers_list_children(const struct hash *h,

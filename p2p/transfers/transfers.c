@@ -808,6 +808,7 @@ enum err transfers_new(const struct transfers_config *cfg,
         .list_children = transfers_list_children,
         .hide_groups = transfers_hide_groups,
         .circle_of = transfers_circle_of,
+        .locate = transfers_locate,
         .observed = transfers_note_observer,
         .arg = ts,
     };

@@ -467,6 +467,11 @@ void node_peers_find(struct node_addr *node, void *arg)
         relay_find(n->relays.relay, node);
 }
 
+static bool is_light_getter(const struct node_id *id, void *arg)
+{
+    return node_is_light(arg, id);
+}
+
 static bool has_clones(const struct node_id *peer, void *arg)
 {
     const struct node *n = arg;
@@ -587,6 +592,8 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
                                     .relay = node_find_relay,
                                     .is_trusted = node_sources_is_trusted,
                                     .is_member = node_sources_is_member,
+                                    .is_light = is_light_getter,
+                                    .load_site = node_site_load,
                                     .site = node_site_of,
                                     .neighbours = node_site_neighbours,
                                     .self = &n->key.id,

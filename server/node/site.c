@@ -45,6 +45,16 @@ enum peer_site node_site_of(const struct node_id *peer, void *arg)
                : PEER_SITE_OTHER;
 }
 
+bool node_site_load(void *arg)
+{
+    struct node *n = arg;
+
+    if (own_site(n) == NULL)
+        return false;
+    fleet_view_request(n);
+    return fleet_view_is_loading(n);
+}
+
 size_t node_site_neighbours(struct node_id *out, size_t max, void *arg)
 {
     struct node *n = arg;

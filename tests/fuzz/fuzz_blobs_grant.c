@@ -22,6 +22,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
             again.peers_len != g.peers_len ||
             !ranges_equal(&again.units, &g.units))
             abort();
+        for (size_t i = 0; i < g.peers_len; i++)
+            if (again.addrs[i].len != g.addrs[i].len)
+                abort();
     }
     ranges_clear(&g.units);
     ranges_clear(&again.units);

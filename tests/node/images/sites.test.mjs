@@ -115,6 +115,27 @@ test('a site fetches an image from outside about once', async (t) => {
   });
 });
 
+test('consumers that do not know each other share an image, in a swarm and in a site', async (t) => {
+  const start = (...args) => startNode(t, { args, discovery: ['exchange'] });
+  const [origin, ...hosts] = await Promise.all([start('--limits.upload=3MiB'), start(), start(), start(), start(),
+    start('--node.labels=site=oslo'), start('--node.labels=site=oslo')]);
+  await formCluster([origin]);
+  for (const host of hosts) await admit(origin, host, '--consumer');
+  const sent = () => origin.metric('firn_transfer_bytes_total{direction="out",kind="verified"}');
+
+  // Two nodes are too few for a swarm.
+  for (const [nodes, limit] of [[hosts.slice(0, 4), 2.5], [hosts.slice(4), 1.7]]) {
+    const bytes = randomBytes(SIZE);
+    const { hash } = await origin.addBytes(bytes);
+    const before = await sent();
+    await Promise.all(nodes.map((node) => node.fetch({ hash })));
+    const copies = (await sent() - before) / SIZE;
+    t.diagnostic(`${copies.toFixed(2)} copies`);
+    assert.ok(copies < limit, `${copies} copies for ${nodes.length} nodes`);
+    for (const node of nodes) assert.ok(bytes.equals(await node.getBytes(hash)));
+  }
+});
+
 test('a cluster that began in one site comes to survive the loss of that site', async (t) => {
   const optionsOf = (site) => ({ discovery: ['exchange'], args: [`--node.labels=site=${site}`, '--cluster.replace_after=3s'] });
   const home = await startCluster(t, 3, { options: optionsOf('home') });
