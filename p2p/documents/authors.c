@@ -208,6 +208,32 @@ static bool is_own_status(const struct doc *doc, const struct node_id *consumer,
     return false;
 }
 
+bool authors_has_consumer_keys(const struct doc *doc)
+{
+    const struct docs_shared *shared = members_get_shared(doc);
+
+    return shared != NULL && shared->consumer_keys != NULL;
+}
+
+bool authors_is_of_consumer(const struct doc *doc, const struct node_id *author,
+                            struct slice key)
+{
+    return authors_is_consumer(doc, author) ||
+           (doc->shared != NULL &&
+            get_role(doc->docs, author) == DOC_ROLE_NONE &&
+            is_own_status(doc, author, key, 0));
+}
+
+bool authors_is_omitted(const struct doc *doc, const struct node_id *author,
+                        struct slice key)
+{
+    const struct docs *d = doc->docs;
+
+    return docs_is_light(d, NULL) && !d->feeds.wants_fleet &&
+           !node_id_equal(author, &d->cfg.self) &&
+           authors_is_of_consumer(doc, author, key);
+}
+
 bool authors_allows_writes(const struct doc *doc,
                            const struct doc_write *writes, size_t len)
 {
@@ -250,7 +276,8 @@ enum entry_fault authors_check(struct doc *doc, const struct doc_entry *e,
             d->cfg.roles->refused(from, ENTRY_FORBIDDEN, d->cfg.access_arg);
         return ENTRY_FORBIDDEN;
     }
-    if (authors_is_expired(doc, &e->author, e->size, e->timestamp))
+    if (authors_is_expired(doc, &e->author, e->size, e->timestamp) ||
+        authors_is_omitted(doc, &e->author, e->key))
         return ENTRY_OBSOLETE;
     if (!authors_is_consumer(doc, from))
         return ENTRY_GOOD;

@@ -51,8 +51,8 @@ struct catch_up {
 };
 
 /* Check an entry that the peer `from` has sent; entry_check() verifies its signatures. Returns
- * ENTRY_GOOD, ENTRY_FORBIDDEN, ENTRY_UNBOUND or, for an expired tombstone, ENTRY_OBSOLETE. Reports a
- * refusal or schedules a sync. */
+ * ENTRY_GOOD, ENTRY_FORBIDDEN, ENTRY_UNBOUND or, for an expired or omitted entry, ENTRY_OBSOLETE.
+ * Reports a refusal or schedules a sync. */
 enum entry_fault authors_check(struct doc *doc, const struct doc_entry *e,
                                const struct node_id *from);
 
@@ -63,6 +63,15 @@ bool authors_is_forbidden(const struct doc *doc, const struct node_id *author,
 /* Is this a tombstone of a consumer that is older than AUTHORS_TOMBSTONE_US? */
 bool authors_is_expired(const struct doc *doc, const struct node_id *author,
                         uint64_t size, uint64_t timestamp_us);
+
+/* May consumers write in this document? */
+bool authors_has_consumer_keys(const struct doc *doc);
+/* Has a consumer written this entry? The consumer need not be on the member list yet. */
+bool authors_is_of_consumer(const struct doc *doc, const struct node_id *author,
+                            struct slice key);
+/* Is this another consumer's entry, which this light consumer does not want at present? */
+bool authors_is_omitted(const struct doc *doc, const struct node_id *author,
+                        struct slice key);
 
 bool authors_has_consumers(const struct docs *d);
 /* Is `id` a consumer, and `doc` a document of the cluster? */

@@ -400,6 +400,17 @@ void contents_came(struct doc *doc, const struct hash *h, bool is_along)
     want_drop(w);
 }
 
+bool contents_is_fetching(const struct doc *doc)
+{
+    const struct content_want *w;
+
+    for (size_t it = 0;
+         (w = map_next(&doc->contents.by_hash, &it, NULL)) != NULL;)
+        if (w->is_asked)
+            return true;
+    return false;
+}
+
 /* ---- asking a random node ----------------------------------------------*/
 
 static void probe(struct doc *doc, const struct node_id *id)

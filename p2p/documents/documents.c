@@ -67,8 +67,10 @@ void docs_notify(struct docs *d, const struct doc_event *e)
 {
     struct doc *doc = e->entry != NULL ? doc_table_get(d, e->doc) : NULL;
 
-    if (doc != NULL)
+    if (doc != NULL) {
         authors_note(doc, &e->entry->author, e->entry->key);
+        scope_note_author(doc, &e->entry->author);
+    }
     LIST_FOREACH (it, tmp, &d->listeners) {
         struct docs_listener *l = LIST_ENTRY(it, struct docs_listener, list);
 
@@ -140,6 +142,7 @@ struct doc *doc_new(struct docs *d, const struct doc_row *row)
     partners_init(&doc->partners);
     contents_init(&doc->contents);
     value_index_init(&doc->values);
+    map_init(&doc->authors.ids, sizeof(struct node_id), SCOPE_AUTHORS_MAX);
     d->alive++;
     return doc;
 }
@@ -156,6 +159,7 @@ void doc_drop(struct doc *doc)
     doc->docs->stats.contents_missing -= doc->contents.by_hash.len;
     contents_clear(&doc->contents);
     value_index_drop(&doc->values);
+    map_clear(&doc->authors.ids);
     partners_clear(&doc->partners);
     writer_clear(&doc->writer);
     live_clear(&doc->live);
@@ -178,6 +182,8 @@ static void add_known(struct doc *doc)
     struct node_addr at;
 
     for (size_t i = 0; i < doc->known_len; i++) {
+        if (members_skips_gossip(doc, &doc->known[i].id))
+            continue;
         node_addr_init(&at, &doc->known[i].id);
         parse_addrs(doc->known[i].addrs, &at);
         live_add_peer(doc, &at);
@@ -187,7 +193,7 @@ static void add_known(struct doc *doc)
 
 void doc_open(struct doc *doc)
 {
-    if (doc->docs->quic == NULL)
+    if (doc->docs->quic == NULL || members_skips_gossip(doc, NULL))
         return;
     live_open(doc);
     add_known(doc);
@@ -323,7 +329,8 @@ static void on_round_time(struct timer *t, void *arg)
     (void)t;
     for (size_t i = 0; i < d->len; i++) {
         partners_round(d->at[i]);
-        authors_sync(d->at[i]);
+        if (!docs_is_light(d, NULL))
+            authors_sync(d->at[i]);
         value_index_drop(&d->at[i]->values);
     }
     members_round(d);
@@ -537,6 +544,8 @@ enum err docs_new(const struct docs_config *cfg, struct docs **out,
     entry_proofs_init(&d->proofs);
     e = keyring_open(&d->keys, cfg->keys_dir, em);
     if (e == ERR_OK)
+        e = feeds_init(d);
+    if (e == ERR_OK)
         e = timer_new(cfg->loop, on_alarm, d, &d->alarm);
     if (e == ERR_OK)
         e = timer_new(cfg->loop, on_round_time, d, &d->rounds);
@@ -582,6 +591,7 @@ void docs_free(struct docs *d)
     while (d->alive > 0)
         loop_run_once(d->cfg.loop, 100);
     assert(d->syncing == 0 && list_is_empty(&d->waiting));
+    feeds_clear(d);
     members_clear(d);
     authors_clear(d);
     map_clear(&d->member_authors);
@@ -615,12 +625,14 @@ struct quic_protocol docs_streams_protocol(struct docs *d)
     return (struct quic_protocol){.alpn = SYNC_STREAMS_ALPN,
                                   .accept = on_accept_streams,
                                   .arg = d,
+                                  .is_low_volume = true,
                                   .is_background = true};
 }
 
 void docs_attach(struct docs *d, struct quic *q)
 {
     d->quic = q;
+    feeds_update(d);
     for (size_t i = 0; i < d->len; i++) {
         if (q != NULL)
             doc_open(d->at[i]);

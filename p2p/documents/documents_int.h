@@ -19,11 +19,13 @@
 #include "documents/contents.h"
 #include "documents/documents.h"
 #include "documents/entry.h"
+#include "documents/feed.h"
 #include "documents/keyring.h"
 #include "documents/live.h"
 #include "documents/partners.h"
 #include "documents/purge.h"
 #include "documents/renew.h"
+#include "documents/scope.h"
 #include "documents/value_index.h"
 #include "documents/write.h"
 
@@ -49,6 +51,7 @@ struct doc {
     struct purge purge;
     struct catch_up catch_up;
     struct value_index values;
+    struct doc_authors authors;
 };
 
 struct docs {
@@ -71,6 +74,7 @@ struct docs {
     struct list waiting; /* struct partner: syncs above max_syncs */
     size_t syncing;
     bool is_turning; /* partners_turn() runs */
+    struct feeds feeds;
     struct clock_watch clock;
     struct timer *clock_looks;
     struct timer *rounds;
@@ -137,6 +141,11 @@ bool docs_clock_fault(const struct docs *d, char *out, size_t size);
 void docs_find_addrs(const struct docs *d, struct node_addr *node);
 void docs_own_addrs(const struct docs *d, struct node_addr *node);
 
+/* ---- contents.c --------------------------------------------------------*/
+
+/* Is a request for a missing content running? */
+bool contents_is_fetching(const struct doc *doc);
+
 /* ---- make.c: making and deleting documents -----------------------------*/
 
 struct making_config {
@@ -187,6 +196,10 @@ void members_neighbor(struct doc *doc, const struct node_id *id, bool is_up);
 /* Sync the cluster's documents with a random connected member. That member need not be a
  * neighbour, so entries also pass between the parts of a divided swarm. */
 void members_round(struct docs *d);
+/* Sync the cluster's documents with this member. */
+void members_sync(struct docs *d, const struct node_id *id);
+/* Does this node (NULL: the local one) stay out of the document's gossip, as a light consumer? */
+bool members_skips_gossip(const struct doc *doc, const struct node_id *id);
 
 /* Ask docs_config.may_access. `remote` is NULL if the address was checked before. For
  * `is_chosen` see struct doc_access. */

@@ -93,6 +93,7 @@ void live_put(struct doc *doc, const struct doc_entry *e, struct slice content)
 {
     struct live_msg m;
 
+    feeds_put(doc, e, content, NULL);
     if (doc->live.is_behind || !has_neighbors(doc))
         return;
     m.kind = LIVE_PUT;
@@ -101,6 +102,18 @@ void live_put(struct doc *doc, const struct doc_entry *e, struct slice content)
     m.content = content;
     if (!take_token(doc, 0) || send_put(doc, &m) != ERR_OK)
         live_fall_behind(doc);
+}
+
+/* Send the entry of a light consumer to the other full members. */
+static void relay_entry(struct doc *doc, const struct doc_entry *e,
+                        struct slice content)
+{
+    struct live_msg m = {
+        .kind = LIVE_PUT, .doc = doc->row.id, .entry = *e, .content = content};
+
+    if (has_neighbors(doc) &&
+        (!take_token(doc, 0) || send_put(doc, &m) != ERR_OK))
+        live_sync(doc);
 }
 
 void live_fall_behind(struct doc *doc)
@@ -237,18 +250,21 @@ static void on_received(struct gossip_topic *t, const struct gossip_message *m,
     }
 }
 
-static void on_neighbor(struct gossip_topic *t, const struct node_id *peer,
-                        bool is_up, void *arg)
+void live_set_neighbor(struct doc *doc, const struct node_id *peer, bool is_up)
 {
-    struct doc *doc = arg;
     struct doc_event e = {.news = is_up ? DOC_NEIGHBOR_UP : DOC_NEIGHBOR_DOWN,
                           .doc = &doc->row.id,
                           .peer = peer};
 
-    (void)t;
     partners_neighbor(doc, peer, is_up);
     members_neighbor(doc, peer, is_up);
     docs_notify(doc->docs, &e);
+}
+
+static void on_neighbor(struct gossip_topic *t, const struct node_id *peer,
+                        bool is_up, void *arg)
+{
+    live_set_neighbor(arg, peer, is_up);
 }
 
 static bool is_welcome(const struct node_id *peer, const struct addr *remote,
@@ -262,6 +278,23 @@ static bool may_publish(const struct node_id *peer, void *arg)
     return members_may_write(arg, peer);
 }
 
+static bool accepts_author(struct doc *doc, const struct doc_entry *e,
+                           const struct node_id *from)
+{
+    enum entry_fault fault = authors_check(doc, e, from);
+
+    doc->docs->stats.refused += fault == ENTRY_FORBIDDEN;
+    return fault == ENTRY_GOOD;
+}
+
+void live_receive_pushed(struct doc *doc, const struct live_msg *m,
+                         const struct node_id *from)
+{
+    if (accepts_author(doc, &m->entry, from) &&
+        !purge_ignores(doc, m->entry.key))
+        intake_add(doc, m, from);
+}
+
 /* Gossip forwards a message before its entry is stored, and the next node trusts what a full member
  * forwards. The author must therefore be checked here. */
 static bool may_send(const struct node_id *peer, struct slice content,
@@ -269,16 +302,13 @@ static bool may_send(const struct node_id *peer, struct slice content,
 {
     struct doc *doc = arg;
     struct live_msg m;
-    enum entry_fault fault;
 
     /* on_check() refuses a malformed message. */
     if (doc->shared == NULL ||
         live_msg_read(content.ptr, content.len, &m) != ERR_OK ||
         m.kind != LIVE_PUT)
         return true;
-    fault = authors_check(doc, &m.entry, peer);
-    doc->docs->stats.refused += fault == ENTRY_FORBIDDEN;
-    return fault == ENTRY_GOOD;
+    return accepts_author(doc, &m.entry, peer);
 }
 
 static const struct gossip_ops topic_ops = {.is_welcome = is_welcome,
@@ -302,20 +332,20 @@ void live_clear(struct live *l)
 
 void live_add_peer(struct doc *doc, const struct node_addr *peer)
 {
-    if (doc->live.topic != NULL &&
+    if (doc->live.topic != NULL && !members_skips_gossip(doc, &peer->id) &&
         gossip_add_peer(doc->live.topic, peer) != ERR_OK)
         log_debug(LOG_DOCS, "cannot add a peer to a document: out of memory");
 }
 
-static bool is_removed(const struct node_id *peer, void *arg)
+static bool is_unwanted(const struct node_id *peer, void *arg)
 {
-    return partners_is_obsolete(arg, peer);
+    return partners_is_obsolete(arg, peer) || members_skips_gossip(arg, peer);
 }
 
 void live_prune(struct doc *doc)
 {
     if (doc->live.topic != NULL)
-        gossip_forget_peers(doc->live.topic, is_removed, doc);
+        gossip_forget_peers(doc->live.topic, is_unwanted, doc);
 }
 
 void live_open(struct doc *doc)
@@ -342,6 +372,19 @@ void live_close(struct doc *doc)
 {
     gossip_leave(doc->live.topic);
     doc->live.topic = NULL;
+}
+
+void live_leave(struct doc *doc)
+{
+    const struct partner *p;
+
+    if (doc->live.topic == NULL)
+        return;
+    live_close(doc);
+    for (size_t it = 0;
+         (p = map_next(&doc->partners.by_id, &it, NULL)) != NULL;)
+        if (p->is_neighbor)
+            live_set_neighbor(doc, &p->id, false);
 }
 
 /* ---- messages ----------------------------------------------------------*/
@@ -480,6 +523,7 @@ struct intake_item {
     struct node_id from;
     /* The author is a consumer. The forwarding peer has not checked the quota. */
     bool has_quota;
+    bool was_held; /* the store already had the content */
     enum entry_fault fault;
     enum err err;
     struct doc_put put;
@@ -527,8 +571,11 @@ static void finish_item(struct doc *doc, const struct intake_item *it)
     partners_changed(doc, 1);
     resync_entry(doc, &it->entry);
     value_index_add(doc, &it->entry);
+    feeds_put(doc, &it->entry, it->content, &it->from);
+    if (members_skips_gossip(doc, &it->from))
+        relay_entry(doc, &it->entry, it->content);
     docs_notify(d, &e);
-    if (it->content.len > 0) {
+    if (it->content.len > 0 && !it->was_held) {
         contents_came(doc, &it->entry.hash, true);
         return;
     }
@@ -550,17 +597,15 @@ static bool is_good(const struct intake_item *it)
 static enum err store_content(struct db *db, struct intake_item *it,
                               bool is_system)
 {
-    bool is_held;
     enum err e;
 
     if (it->content.len == 0)
         return ERR_OK;
-    e = doc_has_content(db, &it->entry.hash, &is_held);
-    if (e == ERR_OK && is_held)
-        it->content.len = 0;
-    return e == ERR_OK ? doc_put_content(db, &it->entry.hash, it->content.ptr,
-                                         it->content.len, is_system)
-                       : e;
+    e = doc_has_content(db, &it->entry.hash, &it->was_held);
+    return e == ERR_OK
+               ? doc_put_content(db, &it->entry.hash, it->content.ptr,
+                                 it->was_held ? 0 : it->content.len, is_system)
+               : e;
 }
 
 /* Remove what deletions displace, as far as one step may. */

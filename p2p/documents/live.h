@@ -53,6 +53,11 @@ void live_clear(struct live *l);
 /* Join and leave the gossip topic of a document. */
 void live_open(struct doc *doc);
 void live_close(struct doc *doc);
+/* Leave the topic of a document that stays open. */
+void live_leave(struct doc *doc);
+
+/* A neighbour on the topic, or the upstream of a light consumer, has come or gone. */
+void live_set_neighbor(struct doc *doc, const struct node_id *peer, bool is_up);
 
 /* Disconnect the neighbours that may no longer read the document. */
 void live_check_access(struct doc *doc);
@@ -140,6 +145,10 @@ void intake_init(struct intake *in);
  * Copies. */
 void intake_add(struct doc *doc, const struct live_msg *m,
                 const struct node_id *from);
+
+/* The same for an entry from a feed (feed.h), whose author is not checked yet. */
+void live_receive_pushed(struct doc *doc, const struct live_msg *m,
+                         const struct node_id *from);
 
 /* Drop the entries that wait. */
 void intake_close(struct doc *doc);

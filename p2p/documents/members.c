@@ -23,6 +23,24 @@ static bool is_public(const struct docs *d, const struct node_id *doc)
     return false;
 }
 
+bool members_skips_gossip(const struct doc *doc, const struct node_id *id)
+{
+    return (doc->shared != NULL || is_public(doc->docs, &doc->row.id)) &&
+           docs_is_light(doc->docs, id);
+}
+
+/* This node may have become a light consumer, or may have ceased to be one. */
+static void update_topics(struct docs *d)
+{
+    for (size_t i = 0; i < d->len; i++) {
+        if (members_skips_gossip(d->at[i], NULL))
+            live_leave(d->at[i]);
+        else if (d->at[i]->live.topic == NULL)
+            doc_open(d->at[i]);
+    }
+    feeds_update(d);
+}
+
 /* The first document of the cluster chooses the gossip neighbours for all of them. */
 static bool is_leader(const struct doc *doc)
 {
@@ -82,6 +100,13 @@ void members_neighbor(struct doc *doc, const struct node_id *id, bool is_up)
             gossip_prefer(d->at[i]->live.topic, id, is_up);
 }
 
+void members_sync(struct docs *d, const struct node_id *id)
+{
+    for (size_t i = 0; i < d->len; i++)
+        if (d->at[i]->shared != NULL)
+            partners_sync(d->at[i], id);
+}
+
 void members_round(struct docs *d)
 {
     const struct node_addr *at, *chosen = NULL;
@@ -89,11 +114,11 @@ void members_round(struct docs *d)
     uint64_t n = 0;
 
     while ((at = map_next(&d->members, &it, NULL)) != NULL)
-        if (rng_below(++n) == 0)
+        if ((docs_is_light(d, NULL) || !docs_is_light(d, &at->id)) &&
+            rng_below(++n) == 0)
             chosen = at;
-    for (size_t i = 0; i < d->len && chosen != NULL; i++)
-        if (d->at[i]->shared != NULL)
-            partners_sync(d->at[i], &chosen->id);
+    if (chosen != NULL && !d->feeds.upstream.is_subscribed)
+        members_sync(d, &chosen->id);
 }
 
 static bool may_access(const struct doc *doc, struct doc_access a)
@@ -157,6 +182,7 @@ bool members_may_write(const struct doc *doc, const struct node_id *peer)
 
 void docs_check_access(struct docs *d)
 {
+    update_topics(d);
     for (size_t i = 0; i < d->len; i++) {
         struct doc *doc = d->at[i];
         struct partner *p;
@@ -204,6 +230,7 @@ void docs_member(struct docs *d, const struct node_addr *peer, bool is_there)
 {
     struct node_addr *at = map_get(&d->members, &peer->id);
 
+    feeds_note_link(d, &peer->id, is_there);
     if (!is_there) {
         for (size_t i = 0; i < d->len && at != NULL; i++)
             if (d->at[i]->shared != NULL && d->at[i]->live.topic != NULL)
@@ -330,6 +357,9 @@ static void end_change(struct docs_change *x, enum err e)
     x->docs->alive--;
     x->docs->is_changing = false;
     value_index_forget_authors(x->docs);
+    for (size_t i = 0; i < x->docs->len; i++)
+        scope_track_authors(x->docs->at[i]);
+    update_topics(x->docs);
     notify_cluster_changed(x->docs);
     x->done(e, &x->em, x->arg);
     buf_clear(&x->keys);
@@ -582,6 +612,7 @@ void docs_change_cluster(struct docs *d, const char *secret, bool takes_along,
     buf_init(&x->after, 1u << 16);
     d->alive++;
     d->is_changing = true;
+    feeds_update(d);
     d->cfg.cluster_secret = secret;
     change_next(x);
 }

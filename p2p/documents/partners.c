@@ -304,7 +304,7 @@ static void save_partner(struct partner *p)
     struct peer_save *s;
 
     doc->row.synced_ms = clock_wall_ms();
-    if (is_saved(p, doc->row.synced_ms))
+    if (is_saved(p, doc->row.synced_ms) || members_skips_gossip(doc, &p->id))
         return;
     s = calloc(1, sizeof *s);
     if (s == NULL)
@@ -465,6 +465,9 @@ static void plan_pause(struct partner *p, const struct session_result *r)
 
 static void note_unstored(struct partner *p)
 {
+    /* This node cannot pass on the entries that it fails to store. */
+    if (p->doc->shared != NULL && !p->doc->partners.lacks_entries)
+        feeds_dismiss(p->doc->docs);
     p->unstored_ms = loop_now_ms(p->doc->docs->cfg.loop);
     p->doc->partners.lacks_entries = true;
 }
@@ -566,6 +569,8 @@ void partners_neighbor(struct doc *doc, const struct node_id *id, bool is_up)
     if (!is_up) {
         if (purge_is_removed(doc->docs, id))
             purge_soon(doc->docs);
+    } else if (members_skips_gossip(doc, NULL)) {
+        request_sync(p);
     } else if (doc->shared != NULL && p->out == NULL && p->in == NULL &&
                node_id_compare(&doc->docs->cfg.self, id) > 0) {
         p->retry_ms = loop_now_ms(doc->docs->cfg.loop) + SECOND_SYNC_MS;
@@ -623,9 +628,10 @@ void partners_note_unstored(struct doc *doc, const struct node_id *id)
 {
     struct partner *p = partner_get(doc, id);
 
-    doc->partners.lacks_entries = true;
-    if (p == NULL)
+    if (p == NULL) {
+        doc->partners.lacks_entries = true;
         return;
+    }
     note_unstored(p);
     if (p->retry_ms == 0)
         plan_retry(p, true);
@@ -686,13 +692,16 @@ size_t partners_list(const struct doc *doc, struct node_addr *out, size_t max)
 {
     struct partner *p;
     size_t it = 0, len = 0;
+    bool has_neighbor;
 
     while (len < max && (p = map_next(&doc->partners.by_id, &it, NULL)) != NULL)
         if (p->is_neighbor)
             node_addr_init(&out[len++], &p->id);
+    has_neighbor = len > 0;
     it = 0;
     while (len < max && (p = map_next(&doc->partners.by_id, &it, NULL)) != NULL)
-        if (!p->is_neighbor && p->stats.last_ok_ms > 0)
+        if (!p->is_neighbor && p->stats.last_ok_ms > 0 &&
+            (!has_neighbor || !members_skips_gossip(doc, &p->id)))
             node_addr_init(&out[len++], &p->id);
     return len;
 }

@@ -121,10 +121,11 @@ size_t partners_list(const struct doc *doc, struct node_addr *out, size_t max);
 
 /* A peer connected with SYNC_ALPN. */
 void partners_accept(struct docs *d, struct conn *c);
-/* A peer connected with SYNC_STREAMS_ALPN. */
+/* Handle the streams of a connection of SYNC_STREAMS_ALPN. */
 void partners_accept_streams(struct docs *d, struct conn *c);
 /* Close the connections of SYNC_STREAMS_ALPN that this node has dialled and no longer uses. */
 void partners_sweep(struct docs *d);
+void partners_sweep_soon(struct docs *d);
 /* Start syncs that wait, as many as max_syncs allows. */
 void partners_turn(struct docs *d);
 

@@ -231,6 +231,7 @@ static void on_keys_read(enum err e, void *arg)
          * bindings must be read. */
         authors_note(s->doc, &k->author, key_of(k));
         if (is_obsolete(s->doc, key_of(k)) ||
+            authors_is_omitted(s->doc, &k->author, key_of(k)) ||
             authors_is_forbidden(s->doc, &k->author, key_of(k), k->size) ||
             authors_is_expired(s->doc, &k->author, k->size, k->timestamp_us))
             memmove(&s->keys[len++], k, sizeof *k);

@@ -174,6 +174,7 @@ static void finish_renewal(struct renewal *r, enum err e)
                  "have the current time",
                  doc->row.name, r->renewed);
         live_sync(doc);
+        feeds_fall_behind(doc);
     }
     key_wipe(&r->doc_key);
     key_wipe(&r->author);

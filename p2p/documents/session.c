@@ -110,6 +110,7 @@ static void free_session(struct session *s)
         id_range_clear(&s->ahead.ranges[i]);
     frame_reader_clear(&s->reader);
     recon_free(s->recon);
+    scope_free(s->scope);
     timer_free(s->timer);
     free(s);
 }
@@ -288,6 +289,8 @@ static enum err read_step(struct db *db, void *arg)
     struct recon_set set = db_set_ops(&at);
     enum err e = ERR_OK;
 
+    if (s->scope != NULL)
+        set = scope_restrict(s->scope, set);
     if (s->reading == READ_BEGIN) {
         s->is_answered = true;
         return recon_begin(s->recon, &set);
@@ -492,6 +495,8 @@ static enum err set_doc(struct session *s, int64_t doc,
 
     s->doc = doc;
     s->doc_id = *id;
+    if (s->cfg.ops->scope != NULL)
+        s->scope = s->cfg.ops->scope(s->cfg.arg);
     return recon_new(&cfg, &s->recon);
 }
 

@@ -96,6 +96,8 @@ struct session_ops {
      * May set *has_quota, to which authors_check_quota() then applies. NULL: none is dropped. */
     enum entry_fault (*screen)(const struct doc_entry *e, bool *has_quota,
                                void *arg);
+    /* Returns the authors to compare (scope.h), which the session frees. NULL: all. */
+    struct sync_scope *(*scope)(void *arg);
 };
 
 struct session_config {

@@ -18,6 +18,7 @@
 #include "base/workers.h"
 #include "documents/document_wire.h"
 #include "documents/recon.h"
+#include "documents/scope.h"
 #include "documents/session.h"
 #include "documents/session_store.h"
 
@@ -78,7 +79,8 @@ struct session {
     struct node_id peer;
     struct stream *stream; /* NULL: not open yet, or closed */
     struct timer *timer;
-    struct recon *recon; /* NULL until the document is known */
+    struct recon *recon;      /* NULL until the document is known */
+    struct sync_scope *scope; /* used like `recon`; NULL: all authors */
     int64_t doc;
     struct node_id doc_id;
 

@@ -482,7 +482,12 @@ static enum err store_parcel(struct db *db, void *arg)
         return e;
     if (p->forgets)
         recon_drop(p->s->recon);
-    return batch_take(&p->batch, p->s->recon, &set);
+    /* A quota counts all entries of an author, so `set` is not restricted to the scope. */
+    e = batch_take(&p->batch, p->s->recon, &set);
+    for (size_t i = 0;
+         e == ERR_OK && p->s->scope != NULL && i < p->batch.result.stored; i++)
+        e = scope_add(p->s->scope, &p->batch.result.entries[i].author);
+    return e;
 }
 
 static void on_stored(enum err e, void *arg)

@@ -115,7 +115,8 @@ static enum sync_refusal on_asked(struct session *s,
     struct addr remote;
 
     session_remote(s, &remote);
-    if (doc == NULL || doc->live.topic == NULL ||
+    if (doc == NULL ||
+        (doc->live.topic == NULL && !members_skips_gossip(doc, NULL)) ||
         !members_may_read(doc, session_peer(s), &remote,
                           partners_is_origin(doc, session_peer(s))))
         return SYNC_NOT_FOUND;
@@ -150,9 +151,13 @@ static void on_stored(struct session *s, const struct doc_entry *entries,
         return;
     run->docs->stats.entries_remote += len;
     partners_changed(doc, len);
+    /* A report of dates would miss entries that are older than one from the consumer's feed. */
+    if (members_skips_gossip(doc, peer) && doc->live.topic != NULL)
+        live_sync(doc);
     for (size_t i = 0; i < len; i++) {
         e.entry = &entries[i];
         value_index_add(doc, &entries[i]);
+        feeds_put(doc, &entries[i], (struct slice){0}, peer);
         docs_notify(run->docs, &e);
         contents_entry(doc, &entries[i], &puts[i], peer, status[i]);
         resync_entry(doc, &entries[i]);
@@ -203,13 +208,21 @@ static enum entry_fault on_screen(const struct doc_entry *e, bool *has_quota,
     return authors_check(p->doc, e, &p->id);
 }
 
+static struct sync_scope *on_scope(void *arg)
+{
+    const struct partner *p = ((const struct sync_run *)arg)->partner;
+
+    return scope_new(p->doc, &p->id);
+}
+
 static const struct session_ops run_ops = {.asked = on_asked,
                                            .stored = on_stored,
                                            .ended = on_ended,
                                            .now_us = on_clock,
                                            .yields = on_yields,
                                            .may_store = on_may_store,
-                                           .screen = on_screen};
+                                           .screen = on_screen,
+                                           .scope = on_scope};
 
 static void configure(struct sync_run *run, struct session_config *cfg)
 {
@@ -242,14 +255,15 @@ static void on_sync_stream(struct conn *c, struct stream *stream, void *arg)
         free(run);
 }
 
-static const struct conn_ops shared_conn_ops = {.stream = on_sync_stream};
+static const struct conn_ops shared_conn_ops = {
+    .stream = on_sync_stream, .uni_stream = feeds_accept_stream};
 
 void partners_accept_streams(struct docs *d, struct conn *c)
 {
     conn_set_ops(c, &shared_conn_ops, d);
 }
 
-static void sweep_soon(struct docs *d)
+void partners_sweep_soon(struct docs *d)
 {
     if (!d->is_closing && !timer_is_active(d->sweep))
         timer_start(d->sweep, UNUSED_MS);
@@ -257,12 +271,15 @@ static void sweep_soon(struct docs *d)
 
 static void close_if_unused(struct conn *c, void *arg)
 {
-    if (!conn_was_dialled(c) || strcmp(conn_alpn(c), SYNC_STREAMS_ALPN) != 0)
+    const struct docs *d = arg;
+
+    if (c == d->feeds.upstream.conn || !conn_was_dialled(c) ||
+        strcmp(conn_alpn(c), SYNC_STREAMS_ALPN) != 0)
         return;
     if (conn_unused_ms(c) >= UNUSED_MS)
         conn_close(c, 0, "");
     else
-        sweep_soon(arg);
+        partners_sweep_soon(arg);
 }
 
 void partners_sweep(struct docs *d)
@@ -303,7 +320,7 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
     }
     if (e == ERR_OK && run->shares_conn) {
         conn_set_ops(c, &shared_conn_ops, run->docs);
-        sweep_soon(run->docs);
+        partners_sweep_soon(run->docs);
     }
     if (e == ERR_OK) {
         /* A sync gives the peer our entries, whichever side has dialled. */

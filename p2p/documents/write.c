@@ -134,8 +134,10 @@ static void set_dates(struct write_batch *b)
  * entries before the shorter key, or they would remove the old ones. */
 static void send_kept(struct doc *doc, const struct write_keep *k)
 {
-    if (k->has_more)
+    if (k->has_more) {
         live_fall_behind(doc);
+        feeds_fall_behind(doc);
+    }
     for (size_t i = 0; i < k->told_len; i++)
         live_put(doc, &k->told[i]->entry, (struct slice){0});
 }
@@ -162,8 +164,10 @@ static void send_written(struct doc *doc, const struct write_step *s)
         value_index_add(doc, &s->entries[i]);
         docs_notify(doc->docs, &e);
     }
-    if (s->has_led)
+    if (s->has_led) {
         live_sync(doc);
+        feeds_fall_behind(doc);
+    }
 }
 
 static void finish_batch(struct write_batch *b)

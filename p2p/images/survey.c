@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "documents/light.h"
 #include "images/catalogue_int.h"
 #include "images/pins.h"
 #include "images/usage.h"
@@ -125,7 +126,9 @@ void survey_nodes(struct survey *s)
     survey_format_day(oldest, FORGET_DAYS);
     s->self = ROSTER_NONE;
     s->fingerprint = 0;
-    s->queries_progress = !c->is_guarded && c->nodes_len > SMALL_CLUSTER;
+    s->queries_progress =
+        !c->is_guarded && (c->nodes_len > SMALL_CLUSTER ||
+                           docs_count_fleet(c->cfg.docs) > SMALL_CLUSTER);
     if (reserve_nodes(s, c->nodes_len) == ERR_OK)
         for (size_t i = 0; i < c->nodes_len; i++)
             if (c->nodes[i]->kind == ENTRY_NODE)

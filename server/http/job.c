@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/loop.h"
+#include "documents/light.h"
 
 #define VIEW_POLL_MS 10
 
@@ -166,6 +167,9 @@ static void on_post(struct mail *m, void *arg)
     assert(loop_is_here(q->node->loop));
     job->daemon = q->daemon;
     job->node = q->node;
+    if (job->reads_doc != NULL && !job_queue_is_closed(q))
+        job->needs_fleet_view |=
+            docs_shows_fleet(q->node->docs, job->reads_doc);
     if (!job->needs_fleet_view || job_queue_is_closed(q)) {
         start_job(q, job);
         return;

@@ -1,6 +1,9 @@
 #include "server/node/doc_roles.h"
 
+#include <stdlib.h>
+
 #include "base/rng.h"
+#include "documents/light.h"
 #include "server/node/node.h"
 
 static const struct cluster_member *next_member(const struct node *n,
@@ -57,3 +60,69 @@ const struct docs_roles node_doc_roles = {.get = get_role,
                                           .choose_full_member =
                                               choose_full_member,
                                           .refused = report_refusal};
+
+/* ---- light consumers ----------------------------------------------------*/
+
+struct docs_source {
+    struct fleet_source source;
+    struct docs *docs;
+};
+
+static bool is_light(const struct node_id *id, void *arg)
+{
+    return node_is_light(arg, id);
+}
+
+static bool choose_upstream(unsigned attempt, struct node_id *out, void *arg)
+{
+    return node_upstream(arg, attempt, out);
+}
+
+static size_t count_members(void *arg)
+{
+    const struct node *n = arg;
+
+    return members_len(n->cluster.now->members);
+}
+
+static void set_view_open(struct fleet_source *s, bool is_open)
+{
+    docs_set_fleet_view(LIST_ENTRY(s, struct docs_source, source)->docs,
+                        is_open);
+}
+
+static bool is_view_loading(struct fleet_source *s)
+{
+    return docs_is_loading_fleet(
+        LIST_ENTRY(s, struct docs_source, source)->docs);
+}
+
+enum err node_light_docs_open(struct node *n)
+{
+    static const struct docs_light_ops ops = {.is_light = is_light,
+                                              .count_members = count_members,
+                                              .choose_upstream =
+                                                  choose_upstream};
+    struct docs_source *s = malloc(sizeof *s);
+
+    if (s == NULL)
+        return ERR_NOMEM;
+    *s = (struct docs_source){
+        .source = {.set_open = set_view_open, .is_loading = is_view_loading},
+        .docs = n->docs};
+    docs_enable_light(n->docs, &ops);
+    fleet_view_add(n, &s->source);
+    return ERR_OK;
+}
+
+void node_light_docs_close(struct node *n)
+{
+    LIST_FOREACH (it, tmp, &n->view.sources) {
+        struct fleet_source *s = LIST_ENTRY(it, struct fleet_source, node);
+
+        if (s->set_open == set_view_open) {
+            fleet_view_remove(s);
+            free(LIST_ENTRY(s, struct docs_source, source));
+        }
+    }
+}

@@ -7,3 +7,9 @@
 
 /* For docs_config.roles. The argument of each function is the struct node. */
 extern const struct docs_roles node_doc_roles;
+
+struct node;
+
+/* Enable light consumers in n->docs, and add the documents to the fleet view. ERR_NOMEM */
+ERR_RESULT enum err node_light_docs_open(struct node *n);
+void node_light_docs_close(struct node *n);

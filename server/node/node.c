@@ -373,6 +373,8 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
     cfg.shared = shared;
     cfg.shared_len = n->config->is_alone ? 0 : sizeof shared / sizeof *shared;
     e = docs_new(&cfg, &n->docs, em);
+    if (e == ERR_OK)
+        e = node_light_docs_open(n);
     if (e != ERR_OK)
         err_wrap(em, "start documents");
     return e;
@@ -380,6 +382,7 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
 
 void node_docs_close(struct node *n)
 {
+    node_light_docs_close(n);
     docs_free(n->docs);
     n->docs = NULL;
     gossip_free(n->gossip);

@@ -688,6 +688,7 @@ void handle_doc_get(struct call *c)
     if (get == NULL)
         return;
     doc_ref_init(&get->ref, c->args[0]);
+    get->job.reads_doc = get->ref.text;
     call_run(c, SUBJECT_DOC, get_answered);
 }
 

@@ -362,6 +362,7 @@ void handle_doc_entries(struct call *c)
     if (f == NULL)
         return;
     doc_ref_init(&f->ref, c->args[0]);
+    f->job.reads_doc = f->ref.text;
     buf_init(&f->prefix, DOC_KEY_MAX);
     buf_init(&f->after, DOC_KEY_MAX);
     buf_init(&f->next, DOC_KEY_MAX);
@@ -441,6 +442,7 @@ static void fetch_value(struct call *c, const struct doc_item *it)
         return;
     f->job.timeout_ms = 0;
     doc_ref_init(&f->ref, c->args[0]);
+    f->job.reads_doc = f->ref.text;
     f->item = *it;
     f->wait_ms = wait_ms;
     call_run_any(c, fetch_answered);
@@ -482,6 +484,7 @@ void handle_doc_value(struct call *c)
     if (v == NULL)
         return;
     doc_ref_init(&v->ref, c->args[0]);
+    v->job.reads_doc = v->ref.text;
     buf_init(&v->key, DOC_KEY_MAX);
     v->skips_value = c->is_head;
     if (read_doc_key(c, &v->key) &&

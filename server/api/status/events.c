@@ -8,6 +8,7 @@
 
 #include "base/map.h"
 #include "base/units.h"
+#include "documents/light.h"
 #include "server/api/network/transfers.h"
 #include "server/api/routes.h"
 #include "server/api/status/event_feed.h"
@@ -28,6 +29,7 @@ struct event {
 };
 
 struct events {
+    struct timer *view_timer; /* NULL until a sink watches a document */
     struct daemon *daemon;
     struct event_feed feed;
     struct doc_events docs;
@@ -416,6 +418,24 @@ static enum err subscribe_transfer(struct events *ev, struct event_sink *sink,
     return ERR_OK;
 }
 
+/* Keep the fleet view open while a client watches a document that consumers write. */
+static void keep_fleet_view(struct timer *t, void *arg)
+{
+    struct events *ev = arg;
+    struct node *n = ev->daemon->node;
+
+    LIST_FOREACH (it, tmp, &ev->docs.listening) {
+        const struct event_sink *sink =
+            LIST_ENTRY(it, struct event_sink, of_doc);
+
+        if (docs_shows_fleet(n->docs, sink->doc.text)) {
+            fleet_view_request(n);
+            timer_start(t, FLEET_VIEW_MS / 2);
+            return;
+        }
+    }
+}
+
 static enum err subscribe_doc(struct events *ev, struct event_sink *sink,
                               const struct event_since *since)
 {
@@ -424,6 +444,11 @@ static enum err subscribe_doc(struct events *ev, struct event_sink *sink,
 
     if (doc == NULL)
         return ERR_NOT_FOUND;
+    if (ev->view_timer == NULL &&
+        timer_new(ev->daemon->node->loop, keep_fleet_view, ev,
+                  &ev->view_timer) != ERR_OK)
+        return ERR_NOMEM;
+    timer_start(ev->view_timer, 0);
     doc_get_info(doc, &info);
     sink->doc_id = info.id;
     sinks_add(&ev->sinks, sink, since);
@@ -554,6 +579,7 @@ void events_free(struct events *ev)
     map_clear(&ev->last);
     doc_events_clear(&ev->docs);
     timer_free(ev->sinks.heartbeat);
+    timer_free(ev->view_timer);
     mailbox_free(ev->sinks.leaving);
     free(ev);
 }

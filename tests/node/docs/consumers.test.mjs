@@ -76,7 +76,8 @@ async function send(entries, { by = 'sync', doc, to, from = hostile, authors = f
 
 before(async () => {
   [a, b, former, honest, hostile] = await startNodes(scope,
-    ['a', 'b', 'former', 'honest', 'hostile'], { discovery: ['exchange'] });
+    ['a', 'b', 'former', 'honest', 'hostile'],
+    { discovery: ['exchange'], args: ['--cluster.max_feature_level=4'] });
   await formCluster([a]);
   await until('the feature level has risen',
     async () => (await clusterOf(a)).feature_level.current >= 4);
