@@ -34,7 +34,7 @@ enum standing {
 };
 
 /* The inputs of a decision. */
-struct fleet_view {
+struct stage_input {
     const struct release *release;
     const struct rollout_target *targets;
     size_t len;
@@ -76,7 +76,7 @@ bool release_mark(const struct release *r, struct rollout_target *t)
 }
 
 /* A host that was lost at the previous decision gets no new period of grace. */
-static bool is_silent(const struct fleet_view *v,
+static bool is_silent(const struct stage_input *v,
                       const struct rollout_target *t)
 {
     if (t->skip == SKIP_LOST &&
@@ -87,7 +87,7 @@ static bool is_silent(const struct fleet_view *v,
                max_u64(t->seen_ms, v->timer->since_ms) + RELEASE_SILENCE_MS;
 }
 
-static enum standing rate_done(const struct fleet_view *v,
+static enum standing rate_done(const struct stage_input *v,
                                const struct rollout_target *t)
 {
     if (!t->is_watched)
@@ -104,7 +104,7 @@ static enum standing rate_done(const struct fleet_view *v,
     return is_silent(v, t) ? HOST_SILENT : HOST_UNCHECKED;
 }
 
-static enum standing rate_target(const struct fleet_view *v,
+static enum standing rate_target(const struct stage_input *v,
                                  const struct rollout_target *t)
 {
     const struct release *r = v->release;
@@ -122,7 +122,7 @@ static enum standing rate_target(const struct fleet_view *v,
     return t->is_stalled || is_silent(v, t) ? HOST_LOST : HOST_WORKING;
 }
 
-static enum standing rate_in_time(const struct fleet_view *v,
+static enum standing rate_in_time(const struct stage_input *v,
                                   const struct rollout_target *t)
 {
     const struct release *r = v->release;
@@ -144,7 +144,7 @@ static bool is_lost(enum standing s)
     return s == HOST_SILENT || s >= HOST_LOST;
 }
 
-static struct host_tally tally_hosts(const struct fleet_view *v)
+static struct host_tally tally_hosts(const struct stage_input *v)
 {
     const struct rollout_target *t = v->targets;
     struct host_tally tally = {0};
@@ -211,7 +211,7 @@ static bool is_candidate(const struct release *r,
            release_stage_of(r, &t->node) == 0 && labels_have(t->labels, label);
 }
 
-static bool has_candidate(const struct fleet_view *v, const char *label)
+static bool has_candidate(const struct stage_input *v, const char *label)
 {
     for (size_t i = 0; i < v->len; i++)
         if (is_candidate(v->release, &v->targets[i], label))
@@ -220,7 +220,7 @@ static bool has_candidate(const struct fleet_view *v, const char *label)
 }
 
 /* Returns the number of nodes that the new stage admits. */
-static size_t start_stage(struct release *r, const struct fleet_view *v)
+static size_t start_stage(struct release *r, const struct stage_input *v)
 {
     struct stage_size size = plan_stage_size(&r->plan, ++r->stage);
     size_t limit = max_u64(
@@ -246,7 +246,7 @@ unsigned release_forecast(const struct release *r,
                           struct rollout_target *targets, size_t len)
 {
     struct release rest = *r;
-    const struct fleet_view v = {&rest, targets, len};
+    const struct stage_input v = {&rest, targets, len};
 
     while (rest.is_staged && has_candidate(&v, ""))
         (void)start_stage(&rest, &v);
@@ -294,7 +294,7 @@ static void halt_for_failure(struct release *r, const struct host_tally *tally)
 }
 
 /* A decision names the hosts that it was made without. */
-static void record_lost(struct release *r, const struct fleet_view *v)
+static void record_lost(struct release *r, const struct stage_input *v)
 {
     for (size_t i = 0; i < v->len; i++)
         if (v->targets[i].skip == SKIP_LOST)
@@ -309,7 +309,7 @@ static void record_lost(struct release *r, const struct fleet_view *v)
 }
 
 /* A label may select only nodes that an earlier stage has admitted. */
-static bool is_label_verified(const struct fleet_view *v, const char *label)
+static bool is_label_verified(const struct stage_input *v, const char *label)
 {
     for (size_t i = 0; i < v->len; i++)
         if (rate_target(v, &v->targets[i]) == HOST_DONE &&
@@ -320,7 +320,7 @@ static bool is_label_verified(const struct fleet_view *v, const char *label)
 
 /* A stage without a healthy host has verified nothing, so it is repeated. So is the stage of a label
  * that further hosts have by now. */
-static void start_next_stage(struct release *r, const struct fleet_view *v,
+static void start_next_stage(struct release *r, const struct stage_input *v,
                              unsigned verified)
 {
     struct stage_size size = plan_stage_size(&r->plan, max_u64(verified, 1));
@@ -381,7 +381,7 @@ static enum release_state find_outcome(const struct host_tally *t,
 }
 
 /* No stage remains to be started. Returns whether `r` has changed. */
-static bool conclude(struct release *r, const struct fleet_view *v,
+static bool conclude(struct release *r, const struct stage_input *v,
                      struct host_tally t, size_t budget)
 {
     enum release_state outcome = find_outcome(&t, budget);
@@ -413,7 +413,7 @@ static bool conclude(struct release *r, const struct fleet_view *v,
 }
 
 /* After the stages, nothing needs protection, so a release that can end better runs again. */
-static bool reopen(struct release *r, const struct fleet_view *v,
+static bool reopen(struct release *r, const struct stage_input *v,
                    const struct host_tally *t, size_t budget)
 {
     if (r->is_staged || r->state == RELEASE_PAUSED || !is_ready(t, budget) ||
@@ -429,7 +429,7 @@ bool release_step(struct release *r, struct release_timer *timer,
                   const struct rollout_target *targets, size_t len,
                   size_t others, uint64_t now_ms)
 {
-    const struct fleet_view v = {r, targets, len, timer, now_ms};
+    const struct stage_input v = {r, targets, len, timer, now_ms};
     size_t budget = release_budget(r->plan.tolerance, targets, len);
     struct host_tally t;
 
@@ -505,7 +505,7 @@ enum rollout_outcome release_judge(const struct release *r,
                                    const struct rollout_target *targets,
                                    size_t len)
 {
-    struct host_tally t = tally_hosts(&(struct fleet_view){r, targets, len});
+    struct host_tally t = tally_hosts(&(struct stage_input){r, targets, len});
     size_t budget = release_budget(terms.tolerance, targets, len);
     size_t absent = terms.allows_offline ? 0 : t.count[HOST_ABSENT];
     size_t failed = t.count[HOST_FAILED];
