@@ -14,6 +14,11 @@
 #define GAP_PER_NODE_MS 20 /* at most 50 queries per second for each blob */
 #define RECENT_MS 2000     /* in addition to the gap */
 #define WAIT_MS 750
+/* The first query to a node costs a handshake. If no caller waits for the responses of more than
+ * FEW_NODES, the queries begin late and one by one, so that short downloads end without any. */
+#define FEW_NODES 8
+#define FIRST_MS 4000
+#define FIRST_PER_NODE_MS 250
 #define FORGET_MS 60000
 #define DOWNLOADS_MAX 8192
 #define RESPONSE_MAX 1024 /* bytes */
@@ -28,6 +33,8 @@ struct queried_download {
     struct progress_queries *queries;
     struct download_key key;
     uint64_t queried_ms, ended_ms; /* of the last query; 0 if there was none */
+    uint64_t first_ms;             /* when it is first queried as one of many */
+    uint64_t wanted_ms;            /* of the latest refresh */
     bool is_pending;
     bool is_awaited; /* the last response was not recent when the query began */
     bool has_report;
@@ -164,6 +171,7 @@ void progress_queries_refresh(struct progress_queries *q,
                               const struct node_id *nodes, size_t len,
                               progress_queries_fn *done, void *arg)
 {
+    uint64_t now = loop_now_ms(q->node->loop);
     struct progress_wait *w;
 
     for (size_t i = 0; i < len; i++) {
@@ -172,7 +180,12 @@ void progress_queries_refresh(struct progress_queries *q,
                 ? NULL
                 : ensure_download(q, &(struct download_key){nodes[i], *hash});
 
-        if (d != NULL)
+        if (d == NULL)
+            continue;
+        d->wanted_ms = now;
+        if (d->first_ms == 0)
+            d->first_ms = now + FIRST_MS + i * FIRST_PER_NODE_MS;
+        if (done != NULL || len <= FEW_NODES || now >= d->first_ms)
             query_if_due(d, max_u64(GAP_MIN_MS, len * GAP_PER_NODE_MS));
     }
     if (done == NULL)
@@ -182,11 +195,8 @@ void progress_queries_refresh(struct progress_queries *q,
         done(ERR_OK, arg);
         return;
     }
-    *w =
-        (struct progress_wait){.hash = *hash,
-                               .until_ms = loop_now_ms(q->node->loop) + WAIT_MS,
-                               .done = done,
-                               .arg = arg};
+    *w = (struct progress_wait){
+        .hash = *hash, .until_ms = now + WAIT_MS, .done = done, .arg = arg};
     list_push_back(&q->waits, &w->node);
 }
 
@@ -210,7 +220,7 @@ void progress_queries_tick(struct progress_queries *q)
     exchanges_tick(q->exchanges);
     end_waits(q);
     for (size_t it = 0; (d = map_next(&q->downloads, &it, NULL)) != NULL;)
-        if (!d->is_pending && now > d->queried_ms + FORGET_MS)
+        if (!d->is_pending && now > d->wanted_ms + FORGET_MS)
             free(map_remove(&q->downloads, &d->key));
 }
 

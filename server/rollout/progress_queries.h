@@ -32,7 +32,8 @@ void progress_queries_tick(struct progress_queries *q);
 
 /* Query those of `nodes` whose last response is too old. The more nodes there are, the less often each
  * is queried. `done` may be NULL. It runs once with ERR_OK, perhaps inside the call, when every node
- * has a recent response or after about a second. */
+ * has a recent response or after about a second. Without `done`, a large set is first queried after
+ * some seconds. */
 typedef void progress_queries_fn(enum err e, void *arg);
 void progress_queries_refresh(struct progress_queries *q,
                               const struct hash *hash,
