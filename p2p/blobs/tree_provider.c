@@ -24,12 +24,15 @@
 
 struct tree_provider {
     struct provider_config cfg;
-    struct list running; /* answers that have a request */
-    size_t running_len;
+    struct list running; /* answers that have a request and a place */
+    struct list waiting; /* for a place, in order */
+    size_t running_len, waiting_len;
+    struct defer next;
 };
 
 struct tree_answer {
-    struct list node; /* in `running` */
+    struct list node; /* in `running` or `waiting` */
+    bool is_waiting;
     struct tree_provider *provider;
     struct stream *stream; /* NULL: closed */
     struct node_id peer;
@@ -45,10 +48,32 @@ struct tree_answer {
 
 /* ---- the end ------------------------------------------------------------*/
 
+static void give_place(struct tree_answer *a);
+
+static void stop_waiting(struct tree_answer *a)
+{
+    if (!a->is_waiting)
+        return;
+    a->is_waiting = false;
+    list_remove(&a->node);
+    a->provider->waiting_len--;
+}
+
+static void run_waiting(struct defer *d)
+{
+    struct tree_provider *p = LIST_ENTRY(d, struct tree_provider, next);
+
+    while (p->waiting_len > 0 && p->running_len < TREE_ANSWERS_MAX)
+        give_place(LIST_ENTRY(p->waiting.next, struct tree_answer, node));
+}
+
 static void free_if_over(struct tree_answer *a)
 {
     if (a->stream != NULL || a->is_busy)
         return;
+    stop_waiting(a);
+    if (a->provider->waiting_len > 0)
+        loop_defer(a->provider->cfg.loop, &a->provider->next);
     a->provider->running_len -= list_is_linked(&a->node);
     list_remove(&a->node);
     timer_free(a->timer);
@@ -59,6 +84,7 @@ static void free_if_over(struct tree_answer *a)
 
 static void refuse(struct tree_answer *a, uint64_t code)
 {
+    stop_waiting(a);
     a->is_undecided = false;
     if (a->stream == NULL)
         return;
@@ -202,7 +228,10 @@ static bool has_room(const struct tree_answer *a)
     LIST_FOREACH (it, tmp, &p->running)
         of_peer += node_id_equal(
             &LIST_ENTRY(it, struct tree_answer, node)->peer, &a->peer);
-    return p->running_len < TREE_ANSWERS_MAX &&
+    LIST_FOREACH (it, tmp, &p->waiting)
+        of_peer += node_id_equal(
+            &LIST_ENTRY(it, struct tree_answer, node)->peer, &a->peer);
+    return p->waiting_len < ANSWERS_MAX_WAITING &&
            of_peer < TREE_ANSWERS_MAX_PER_PEER;
 }
 
@@ -236,6 +265,14 @@ static void admit_request(struct tree_answer *a)
         refuse(a, ANSWER_REFUSED);
 }
 
+static void give_place(struct tree_answer *a)
+{
+    stop_waiting(a);
+    list_push_back(&a->provider->running, &a->node);
+    a->provider->running_len++;
+    admit_request(a);
+}
+
 void tree_provider_resume(struct tree_provider *p)
 {
     LIST_FOREACH (it, tmp, &p->running) {
@@ -261,9 +298,11 @@ static void on_request(struct tree_answer *a)
         refuse(a, ANSWER_LIMIT);
         return;
     }
-    list_push_back(&p->running, &a->node);
-    p->running_len++;
-    admit_request(a);
+    /* A getter that is refused would fetch the complete blob instead. */
+    a->is_waiting = true;
+    list_push_back(&p->waiting, &a->node);
+    p->waiting_len++;
+    run_waiting(&p->next);
 }
 
 static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
@@ -343,12 +382,17 @@ enum err tree_provider_new(const struct provider_config *cfg,
         return ERR_NOMEM;
     p->cfg = *cfg;
     list_init(&p->running);
+    list_init(&p->waiting);
+    p->next.fn = run_waiting;
     *out = p;
     return ERR_OK;
 }
 
 void tree_provider_free(struct tree_provider *p)
 {
-    assert(p == NULL || p->running_len == 0);
+    if (p == NULL)
+        return;
+    assert(p->running_len == 0 && p->waiting_len == 0);
+    loop_defer_cancel(&p->next);
     free(p);
 }

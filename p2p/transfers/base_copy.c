@@ -40,10 +40,13 @@
 #include "transfers/transfer_int.h"
 #include "transfers/tree_query.h"
 
+#define HOLDER_DIALS 3 /* by a light consumer, for each complete holder */
+
 /* The state of the source with the same index. */
 struct tree_source {
     struct tree_link link;
-    bool is_tried; /* it is dialled only once */
+    unsigned dials;
+    bool is_dropped;
 };
 
 /* Does a source have block lists? The question is asked once. */
@@ -453,10 +456,13 @@ static bool dial_source(struct base_copy *bc, size_t source)
 {
     const struct source *of = bc->cfg.sources->at[source];
     struct tree_source *s = &bc->sources[source];
+    /* A holder that a fleet keeps busy would only get busier from sending the complete blob. */
+    unsigned max =
+        of->is_complete && transfers_is_light(module_of(bc)) ? HOLDER_DIALS : 1;
 
-    if (s->is_tried)
+    if (s->is_dropped || s->link.dial != NULL || s->dials >= max)
         return false;
-    s->is_tried = true;
+    s->dials++;
     return !of->is_reserve && of->info.err != ERR_MISMATCH &&
            tree_link_open(&s->link, module_of(bc), of, on_dialled, bc) ==
                ERR_OK;
@@ -488,6 +494,7 @@ static void drop_source(struct base_copy *bc, const char *why)
     node_id_short(&bc->cfg.sources->at[bc->asked]->node.id, id);
     log_debug(LOG_BLOBS, "hash tree from peer %s: %s", id, why);
     tree_link_close(&bc->sources[bc->asked].link);
+    bc->sources[bc->asked].is_dropped = true;
 }
 
 /* It gave no whole answer: go on with another. */
@@ -568,6 +575,9 @@ static void on_response(struct tree_query *q, enum err e)
         if (e == ERR_OK)
             tree_diff_skip_leaves(&bc->diff);
         submit_work(bc, STEP_COMPARE);
+    } else if (e == ERR_TIMEOUT || e == ERR_LIMIT || e == ERR_CLOSED) {
+        tree_link_close(&bc->sources[bc->asked].link);
+        request_tree(bc);
     } else if (e != ERR_OK) {
         leave_source(bc, err_text(e));
     } else if (bc->size == 0) {

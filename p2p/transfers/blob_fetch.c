@@ -762,6 +762,13 @@ static void on_blob(enum err e, struct blob *b, void *arg)
     admit_claims(bf);
 }
 
+/* Observing and a swarm would cost more than a small update itself. */
+static void watch_unless_small(struct fetch *f)
+{
+    if (ranges_count(&f->scheduler.missing) > FETCH_FEW_GROUPS)
+        fetch_watch(f);
+}
+
 /* Make the last group urgent: it proves the size to the store. */
 static void urge_last(struct blob_fetch *bf, uint64_t size)
 {
@@ -770,7 +777,7 @@ static void urge_last(struct blob_fetch *bf, uint64_t size)
 
     if (groups <= GROUPS_AT_ONCE)
         return;
-    fetch_watch(bf->fetch);
+    watch_unless_small(bf->fetch);
     if (is_proven(bf))
         return;
     ranges_init(&last);
@@ -971,7 +978,7 @@ static void start_fetch(struct blob_fetch *bf, const struct ranges *first)
         reserve_room(bf);
     fetch_count(bf->fetch, tree_groups(bf->size));
     if (tree_groups(bf->size) > GROUPS_AT_ONCE)
-        fetch_watch(bf->fetch);
+        watch_unless_small(bf->fetch);
     announce(bf);
 }
 

@@ -959,7 +959,8 @@ static bool is_large(const struct fetch_config *cfg)
 {
     if (cfg->is_sequence)
         return ranges_count(cfg->missing) > SWARM_MIN_CHILDREN;
-    return transfers_known_space(cfg->transfers, &cfg->hash) > PLAN_PIECE_FIRST;
+    return ranges_count(cfg->missing) > FETCH_FEW_GROUPS &&
+           transfers_known_space(cfg->transfers, &cfg->hash) > PLAN_PIECE_FIRST;
 }
 
 enum err fetch_new(const struct fetch_config *cfg, struct fetch **out)

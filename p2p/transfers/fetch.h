@@ -214,6 +214,8 @@ struct fetch {
     enum err result;
 };
 
+#define FETCH_FEW_GROUPS 16 /* missing groups that need no swarm */
+
 /* Tell the scheduler. Its actions are carried out within the call, or after
  * those that are being carried out. */
 void fetch_feed(struct fetch *f, struct fetch_event ev);

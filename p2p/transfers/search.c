@@ -219,6 +219,17 @@ static void on_done(void *to)
 
 /* ---- asking peers -------------------------------------------------------*/
 
+/* `s` is NULL if the holder is not a source yet. A light consumer cannot see a crowd. */
+static bool may_be_busy(const struct transfer *t, const struct source *s)
+{
+    enum err e = s != NULL ? s->info.err : ERR_OK;
+
+    if (sources_are_crowd(&t->sources))
+        return e != ERR_NOT_FOUND || s->info.state != SOURCE_FAILED;
+    return transfers_is_light(t->transfers) &&
+           (e == ERR_OK || e == ERR_TIMEOUT || e == ERR_LIMIT);
+}
+
 /* Returns true if one of them may only be busy with a crowd. It is then tried again, and a search of all
  * members by each node of the crowd would make it slower still. */
 static bool add_recorded_holders(struct search *s)
@@ -235,8 +246,8 @@ static bool add_recorded_holders(struct search *s)
         size_t at = sources_find(all, &ids[i]);
         bool has_failed =
             at < all->len && all->at[at]->info.state == SOURCE_FAILED;
-        bool is_busy = sources_are_crowd(all) &&
-                       !(has_failed && all->at[at]->info.err == ERR_NOT_FOUND);
+        bool is_busy =
+            may_be_busy(s->transfer, at < all->len ? all->at[at] : NULL);
         struct node_addr node;
 
         node_addr_init(&node, &ids[i]);

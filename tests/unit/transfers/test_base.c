@@ -3,12 +3,15 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "blobs/blobs_limits.h"
 #include "blobs/tree_wire.h"
 #include "crypto/tree.h"
 #include "crypto/tree_diff.h"
 #include "nodes.h"
 #include "store/blob.h"
 #include "transfers/pull.h"
+#include "transfers/sources.h"
+#include "transfers/tree_query.h"
 
 #define GROUPS 400
 #define SIZE (GROUPS * TREE_GROUP + 5000)
@@ -332,6 +335,78 @@ TEST(base, the_tree_is_as_private_as_the_blob)
         free(v.new);
         node_close(&secret);
     }
+    close_all();
+}
+
+enum {
+    CROWD = TREE_ANSWERS_MAX / TREE_ANSWERS_MAX_PER_PEER + 1,
+    QUERIES = CROWD * TREE_ANSWERS_MAX_PER_PEER
+};
+
+static size_t responses;
+
+static void on_crowd_dialled(struct tree_link *l, void *arg)
+{
+    CHECK(l->conn != NULL);
+}
+
+static void on_crowd_response(struct tree_query *q, enum err e)
+{
+    CHECK_OK(e);
+    CHECK(q->response.len > 0);
+    responses++;
+}
+
+static uint64_t count_requests(const struct node *n)
+{
+    struct blobs_stats st;
+
+    transfers_get_stats(n->transfers, &st);
+    return st.requests_rx;
+}
+
+TEST(base, tree_requests_beyond_the_limit_wait_for_a_place)
+{
+    static struct node crowd[CROWD];
+    static struct tree_link links[CROWD];
+    static struct tree_query queries[QUERIES];
+    struct sources sources = {0};
+    struct tree_request r = {.kind = TREE_REQUEST_END};
+    enum err access = ERR_AGAIN;
+    uint8_t *bytes = make_bytes(4 * TREE_GROUP, 1);
+
+    open_all();
+    r.hash = node_add(&server, bytes, 4 * TREE_GROUP);
+    transfers_set_peers(
+        server.transfers,
+        &(struct transfers_peers){.may_read = refuse, .arg = &access});
+    CHECK_OK(sources_add(&sources, &server.at));
+    for (size_t i = 0; i < CROWD; i++) {
+        node_open(&crowd[i], &world, (uint8_t)(3 + i));
+        CHECK_OK(tree_link_open(&links[i], crowd[i].transfers, sources.at[0],
+                                on_crowd_dialled, NULL));
+        RUN_UNTIL(world.loop, links[i].conn != NULL);
+    }
+    for (size_t i = 0; i < QUERIES; i++) {
+        queries[i] =
+            (struct tree_query){.transfers = crowd[i % CROWD].transfers,
+                                .sources = &sources,
+                                .timeout_ms = 60000,
+                                .done = on_crowd_response};
+        CHECK_OK(tree_query_start(&queries[i], links[i % CROWD].conn, &r));
+    }
+    RUN_UNTIL(world.loop, count_requests(&server) == QUERIES);
+    access = ERR_OK;
+    transfers_check_access(server.transfers);
+    RUN_UNTIL(world.loop, responses == QUERIES);
+    for (size_t i = 0; i < QUERIES; i++)
+        tree_query_clear(&queries[i]);
+    for (size_t i = 0; i < CROWD; i++) {
+        tree_link_close(&links[i]);
+        node_close(&crowd[i]);
+    }
+    sources_clear(&sources);
+    free(bytes);
     close_all();
 }
 
