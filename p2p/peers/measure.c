@@ -314,15 +314,22 @@ static void measure_links(struct peers *p, uint64_t now_ms)
 
 /* ---- each connection ----------------------------------------------------*/
 
+/* Pings are most of the work of an idle light consumer, so both sides send few. */
+static bool is_light_link(const struct peers *p, const struct link *l)
+{
+    const struct members *m = p->cfg.members;
+
+    return m != NULL && (members_is_light(m, &p->cfg.key->id) ||
+                         members_is_light(m, &l->id));
+}
+
 /* QUIC repeats a lost ping, so a third of `dead_ms` is enough time for the response. */
-static uint64_t calm_ping_ms(const struct peers *p)
+static uint64_t calm_ping_ms(const struct peers *p, const struct link *l)
 {
     uint64_t ms = p->by_number.len * PING_PER_LINK_MS;
     uint64_t max = p->cfg.dead_ms - p->cfg.dead_ms / 3;
 
-    /* A light consumer has few links, but its members respond to the whole fleet. */
-    if (ms > max || (p->cfg.members != NULL &&
-                     members_is_light(p->cfg.members, &p->cfg.key->id)))
+    if (ms > max || is_light_link(p, l))
         ms = max;
     return ms > p->cfg.ping_ms ? ms : p->cfg.ping_ms;
 }
@@ -342,13 +349,14 @@ static const struct link *find_older_control(const struct peers *p,
 
 static void adapt_ping(struct peers *p, struct link *l, uint64_t now_ms)
 {
-    uint64_t ms = calm_ping_ms(p);
+    uint64_t ms = calm_ping_ms(p, l);
 
     if (l->meter == NULL || l->is_over)
         return;
     if (ms < BESIDE_MS && find_older_control(p, l) != NULL)
         ms = BESIDE_MS;
-    if (l->is_node && now_ms - l->up_ms < YOUNG_MS && !quic_is_behind(p->quic))
+    if (l->is_node && now_ms - l->up_ms < YOUNG_MS && !is_light_link(p, l) &&
+        !quic_is_behind(p->quic))
         ms = ms / PING_FACTOR > 0 ? ms / PING_FACTOR : 1;
     if (!conn_was_dialled(l->conn))
         ms += ms / SECOND_PART;
