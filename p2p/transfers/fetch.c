@@ -146,11 +146,14 @@ static uint64_t unit_of(const struct fetch_request *rq, size_t part)
 /* Its time limit begins again. */
 static void note_activity(struct fetch_request *rq)
 {
+    struct fetch_event ev = {
+        .kind = FETCH_BYTES, .id = rq->id, .bytes = rq->unreported};
+
+    rq->unreported = 0;
     rq->told_ms = loop_now_ms(fetch_loop(rq->fetch));
     source_mark(rq->fetch->cfg.sources->at[rq->source],
                 loop_now_ms(fetch_loop(rq->fetch)));
-    fetch_feed(rq->fetch,
-               (struct fetch_event){.kind = FETCH_BYTES, .id = rq->id});
+    fetch_feed(rq->fetch, ev);
 }
 
 /* Called for every packet. */
@@ -163,6 +166,7 @@ static void on_bytes(struct getter *g, size_t len, void *arg)
     tally_site(rq->fetch->cfg.transfers,
                rq->fetch->cfg.sources->at[rq->source]->site, len);
     source_mark(rq->fetch->cfg.sources->at[rq->source], now_ms);
+    rq->unreported += len;
     if (now_ms - rq->told_ms >= ALIVE_EVERY_MS)
         note_activity(rq);
 }

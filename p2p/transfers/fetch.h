@@ -167,9 +167,10 @@ struct fetch_request {
     bool has_omission; /* fetch_ops.omit has run */
     struct omission omission;
     struct getter *getter;
-    unsigned stalls;   /* timeouts that a busy holder was excused */
-    uint64_t verified; /* content bytes */
-    uint64_t told_ms;  /* when the scheduler last heard of bytes */
+    unsigned stalls;     /* timeouts that a busy holder was excused */
+    uint64_t verified;   /* content bytes */
+    uint64_t told_ms;    /* when the scheduler last heard of bytes */
+    uint64_t unreported; /* bytes received since then */
 };
 
 /* What a source holds (observe.h), and its wait for a stream. */

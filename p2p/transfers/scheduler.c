@@ -212,10 +212,8 @@ static void init_source(struct scheduler *c, size_t source)
 {
     struct scheduler_source *s = &c->source[source];
 
-    *s = (struct scheduler_source){.cursor = UINT64_MAX,
-                                   .quiet_ms = UINT64_MAX,
-                                   .silent_ms = UINT64_MAX,
-                                   .slow_ms = UINT64_MAX};
+    *s = (struct scheduler_source){
+        .cursor = UINT64_MAX, .quiet_ms = UINT64_MAX, .silent_ms = UINT64_MAX};
     ranges_init(&s->lacks);
     ranges_init(&s->holds);
     if (c->cfg.redial_first_ms > 0)
@@ -248,6 +246,7 @@ static void on_bytes(struct scheduler *c, uint64_t now,
     c->requests[i].deadline_ms =
         now + (ev->begin != 0 ? c->cfg.first_byte_ms : c->cfg.stall_ms);
     c->requests[i].is_stalled = false;
+    c->source[c->requests[i].source].trial.received += ev->bytes;
     scheduler_bytes(c, now, c->requests[i].source);
 }
 

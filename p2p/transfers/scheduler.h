@@ -114,7 +114,8 @@ enum fetch_event_kind {
     FETCH_CONNECTED,     /* source; begin: its round-trip time in ms */
     FETCH_NOT_CONNECTED, /* source, err; also when a connection was lost */
     FETCH_BYTES,         /* id: something came, or this node is the slow one;
-                            begin 1: this node has delayed the request itself */
+                            begin 1: this node has delayed the request itself;
+                            `bytes` were received since the previous event */
     FETCH_GOT,           /* [begin, end): verified and kept, by request `id`, or
                             0: in another way. Of a sequence `bytes` long */
     FETCH_COUNT,         /* there are `end` units, which is proven */
@@ -248,6 +249,13 @@ enum fetch_source_state {
     FETCH_FAILED
 };
 
+/* What a source with requests has delivered since it was last found fast enough. Received bytes
+ * show the progress within a large child; verified bytes are more if the data is compressed. */
+struct source_trial {
+    uint64_t since_ms;
+    uint64_t received, verified;
+};
+
 struct scheduler_source {
     enum fetch_source_state state;
     enum err err;        /* why FAILED */
@@ -276,9 +284,8 @@ struct scheduler_source {
                                 then; UINT64_MAX: no request */
     uint64_t silent_ms;      /* it has requests and sent no byte since then */
     uint64_t silence_ms;     /* length of such silence before, in a row */
-    uint64_t slow_ms;        /* far slower than the others since then;
-                                UINT64_MAX: not so */
-    uint64_t small_units;    /* demoted: units per request; 0: not demoted */
+    struct source_trial trial;
+    uint64_t small_units; /* demoted: units per request; 0: not demoted */
 };
 
 struct scheduler_request {
@@ -340,7 +347,7 @@ struct scheduler_site {
 /* See scheduler_swarm.c. */
 struct swarm_source {
     bool is_invited;
-    uint64_t paused_until_ms; /* after a late request */
+    uint64_t paused_until_ms; /* after it was too slow */
 
     /* The source was complete when it was found, and has refused no demand. The other fields apply
      * only then. */
@@ -575,11 +582,11 @@ void scheduler_follow_long_read(struct scheduler *c);
 /* Do the rules of a swarm apply to the source? */
 bool scheduler_follows_swarm(const struct scheduler *c, size_t source);
 
-/* A request is complete; and drop the requests of a source that take too long. */
+/* A request is complete; and drop the requests of a source that is too slow. */
 void scheduler_note_duration(struct scheduler *c, uint64_t now,
                              const struct scheduler_request *q);
-void scheduler_drop_late(struct scheduler *c, uint64_t now, size_t source,
-                         struct fetch_actions *a);
+void scheduler_pause_slow(struct scheduler *c, uint64_t now, size_t source,
+                          struct fetch_actions *a);
 
 /* In a swarm: may the source get an ordinary request, and for how many bytes? */
 bool scheduler_swarm_has_room(const struct scheduler *c, uint64_t now,
@@ -612,6 +619,15 @@ void scheduler_idle(struct scheduler *c, uint64_t now, size_t source);
  * fetch. */
 void scheduler_compare(struct scheduler *c, uint64_t now,
                        struct fetch_actions *a);
+
+/* source_is_too_slow() for the current trial of a source that has requests. */
+bool scheduler_is_too_slow(const struct scheduler *c, uint64_t now,
+                           size_t source, uint64_t grace_ms,
+                           uint64_t available);
+
+/* The same, but a source that has passed its trial begins another. */
+bool scheduler_fails_trial(struct scheduler *c, uint64_t now, size_t source,
+                           uint64_t grace_ms, uint64_t available);
 
 /* Bytes per second; 0: never measured. */
 uint64_t scheduler_rate(const struct scheduler *c, size_t source, uint64_t now);

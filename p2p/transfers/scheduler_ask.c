@@ -15,6 +15,9 @@
  *   3. without any request: the tail of the request that would end last, if
  *      that saves a fifth of the time                                steal()
  *
+ * A child of a sequence cannot come from two sources, so case 3 instead replaces
+ * a source that is too slow: replace_slow().
+ *
  * In cases 1 and 3 two sources may bring the same units, and the first to do so
  * counts. At most a quarter of the blob and TWICE_MIN units are requested
  * twice. */
@@ -95,6 +98,10 @@ enum err scheduler_request(struct scheduler *c, uint64_t now, size_t source,
     s->state = FETCH_ASKING;
     s->is_barren = false;
     if (s->quiet_ms == UINT64_MAX) {
+        /* The trial spans consecutive requests, because each may be stolen before it ends. */
+        if (s->pace.since_ms < now || s->small_units > 0 ||
+            scheduler_follows_swarm(c, source))
+            s->trial = (struct source_trial){.since_ms = now};
         pace_start(&s->pace, now);
         s->quiet_ms = s->silent_ms = now;
     }
@@ -635,6 +642,41 @@ static enum err steal(struct scheduler *c, uint64_t now, size_t thief,
     return e;
 }
 
+/* Give an idle source the children of a source that is too slow compared with it. A demoted source
+ * replaces none, so a child does not move back and forth. */
+static enum err replace_slow(struct scheduler *c, uint64_t now, size_t idle,
+                             struct fetch_actions *a)
+{
+    struct ranges units = {0};
+    enum err e = ERR_OK;
+
+    if (c->source[idle].state != FETCH_READY ||
+        c->source[idle].small_units > 0 || scheduler_follows_swarm(c, idle) ||
+        c->is_paced)
+        return ERR_OK;
+    for (size_t i = 0; e == ERR_OK && i < c->requests_len; i++) {
+        const struct scheduler_request *q = &c->requests[i];
+        /* Bytes between sites cost more than a short wait. */
+        uint64_t grace_ms = scheduler_is_outside(c, idle)
+                                ? SCHEDULER_SLOW_MS
+                                : pace_piece_ms(&c->source[q->source].pace);
+
+        if (q->asked_ms == now || ranges_is_empty(&q->units) ||
+            !scheduler_is_too_slow(c, now, q->source, grace_ms,
+                                   scheduler_rate(c, idle, now)))
+            continue;
+        e = shared_units(c, idle, q, &units);
+        if (e != ERR_OK || !ranges_equal(&units, &q->units))
+            continue;
+        c->source[q->source].small_units = 1;
+        scheduler_act(a, FETCH_DROP)->id = q->id;
+        scheduler_remove_request(c, now, i);
+        return scheduler_request(c, now, idle, &units, a);
+    }
+    ranges_clear(&units);
+    return e;
+}
+
 /* ---- a reader -----------------------------------------------------------*/
 
 /* The request of another source that delays the unit the reader waits for. */
@@ -815,6 +857,8 @@ enum err scheduler_ask(struct scheduler *c, uint64_t now,
         if (c->source[i].state == FETCH_READY && is_worth_asking(c, i) &&
             !scheduler_follows_swarm(c, i) && may_steal(c))
             e = steal(c, now, i, a);
+    for (size_t i = 0; e == ERR_OK && c->cfg.is_sequence && i < c->sources; i++)
+        e = replace_slow(c, now, i, a);
     if (e == ERR_OK)
         e = scheduler_send_demands(c, now, a);
     for (size_t i = 0; i < c->sources; i++)

@@ -7,14 +7,15 @@
  *                the rest is free again, and counts as lacking in this source
  *
  * Every SCHEDULER_TICK_MS the speeds are compared. A source is demoted when it
- * brings less than a tenth of the median of the others, or nothing while they
- * do. It is then asked for one unit, then two, four ..., as long as each answer
+ * is too slow (base/slow_source.h) compared with the median of the others.
+ * It is then asked for one unit, then two, four ..., as long as each answer
  * comes within PLAN_PIECE_MS; from PLAN_PIECE_MIN on it is as good as any. */
 #include <assert.h>
 
+#include "base/minmax.h"
+#include "base/slow_source.h"
 #include "transfers/scheduler.h"
 
-#define SLOW_RATIO 10     /* so much slower than the others is slow */
 #define EMPTY_ANSWERS 4   /* in a row: the source has nothing at all */
 #define EMPTY_CHILDREN 64 /* the same, where an answer is about one child */
 #define LACKS_MS 2000     /* then a source is asked again for what it lacked; */
@@ -162,38 +163,49 @@ uint64_t scheduler_others(const struct scheduler *c, size_t source,
     return n > 0 ? rate[n / 2] : 0;
 }
 
+bool scheduler_is_too_slow(const struct scheduler *c, uint64_t now,
+                           size_t source, uint64_t grace_ms, uint64_t available)
+{
+    const struct source_trial *t = &c->source[source].trial;
+
+    return source_is_too_slow(max_u64(t->received, t->verified),
+                              now - t->since_ms, grace_ms, available);
+}
+
+bool scheduler_fails_trial(struct scheduler *c, uint64_t now, size_t source,
+                           uint64_t grace_ms, uint64_t available)
+{
+    struct source_trial *t = &c->source[source].trial;
+
+    if (scheduler_is_too_slow(c, now, source, grace_ms, available))
+        return true;
+    if (now - t->since_ms >= grace_ms && t->verified > 0)
+        *t = (struct source_trial){.since_ms = now};
+    return false;
+}
+
 static void demote(struct scheduler *c, uint64_t now, size_t source,
                    struct fetch_actions *a)
 {
     scheduler_drop_requests(c, now, source, a);
     c->source[source].small_units = 1;
-    c->source[source].slow_ms = UINT64_MAX;
 }
 
 static void judge_source(struct scheduler *c, uint64_t now, size_t source,
                          struct fetch_actions *a)
 {
     struct scheduler_source *s = &c->source[source];
-    uint64_t others;
 
     if (s->silence_ms + (now - s->silent_ms) >= c->cfg.stall_ms &&
         s->silence_ms > 0) {
         scheduler_fail_source(c, now, source, ERR_TIMEOUT, a);
         return;
     }
-    if (scheduler_follows_swarm(c, source)) {
-        scheduler_drop_late(c, now, source, a);
-        return;
-    }
-    if (s->small_units > 0)
-        return;
-    others = scheduler_others(c, source, now);
-    if (scheduler_rate(c, source, now) >= others / SLOW_RATIO)
-        s->slow_ms = UINT64_MAX;
-    else if (s->slow_ms == UINT64_MAX)
-        s->slow_ms = now;
-    if ((others > 0 && now - s->quiet_ms >= SCHEDULER_SLOW_MS) ||
-        (s->slow_ms != UINT64_MAX && now - s->slow_ms >= SCHEDULER_SLOW_MS))
+    if (scheduler_follows_swarm(c, source))
+        scheduler_pause_slow(c, now, source, a);
+    else if (s->small_units == 0 &&
+             scheduler_fails_trial(c, now, source, SCHEDULER_SLOW_MS,
+                                   scheduler_others(c, source, now)))
         demote(c, now, source, a);
 }
 
@@ -211,7 +223,7 @@ void scheduler_compare(struct scheduler *c, uint64_t now,
         }
         /* This node delays the data: the time does not count. */
         c->source[i].quiet_ms = now;
-        c->source[i].slow_ms = UINT64_MAX;
+        c->source[i].trial = (struct source_trial){.since_ms = now};
         scheduler_bytes(c, now, i);
     }
 }
@@ -252,6 +264,9 @@ static void credit_request(struct scheduler *c, uint64_t now,
 {
     struct scheduler_source *s = &c->source[q->source];
     uint64_t before = q->wire_units;
+    uint64_t bytes = c->cfg.is_sequence
+                         ? ev->bytes
+                         : (ev->end - ev->begin) * c->cfg.unit_bytes;
     enum err e;
 
     learn_size(c, ev);
@@ -262,10 +277,8 @@ static void credit_request(struct scheduler *c, uint64_t now,
     if (2 * before >= q->asked_units && 2 * q->wire_units < q->asked_units)
         c->is_plan_stale = true;
     if (!q->is_zeros)
-        pace_got(&s->pace, now,
-                 c->cfg.is_sequence
-                     ? ev->bytes
-                     : (ev->end - ev->begin) * c->cfg.unit_bytes);
+        pace_got(&s->pace, now, bytes);
+    s->trial.verified += bytes;
     scheduler_bytes(c, now, q->source);
     s->quiet_ms = s->got_ms = now;
     s->got_units += fresh;

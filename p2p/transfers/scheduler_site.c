@@ -20,6 +20,7 @@
  * In a site that is too large for every node to observe every other, only the gateways fetch from
  * outside. The other nodes do so only while no neighbour does. */
 #include "base/minmax.h"
+#include "base/slow_source.h"
 #include "transfers/scheduler.h"
 
 #define PATIENCE_MS 2000
@@ -33,7 +34,6 @@
 #define IGNORE_MAX_MS 64000
 #define READ_WAIT_MS 150 /* plus two round trips to the outside */
 #define IGNORE_READS_MS 5000
-#define SLOW_RATIO 10
 /* Each node needs its own proof of the size, so the first request is not shared. */
 #define PROOF_BYTES (64u << 10)
 /* An outside source counts as at most UNPROVEN_RATE until it has sent PROVEN_BYTES. */
@@ -132,8 +132,8 @@ static bool is_wait_too_slow(const struct scheduler *c, uint64_t now)
         return false;
     if (units == 0 || (c->read_ms != UINT64_MAX && c->read_ms >= site->wait_ms))
         return units == 0;
-    return units * c->cfg.unit_bytes / (now - site->wait_ms) <
-           site->outside_rate / 1000 / SLOW_RATIO;
+    return source_is_too_slow(units * c->cfg.unit_bytes, now - site->wait_ms, 0,
+                              site->outside_rate);
 }
 
 static void judge_wait(struct scheduler *c, uint64_t now)

@@ -6,9 +6,8 @@
  *
  * - The fetch dials only invited sources: referrals, the nodes that observe this one, and a few
  *   further holders. Its work therefore does not depend on the size of the swarm.
- * - It has at most one request to each source, and requests nothing twice. Rates say little, because each link
- *   carries several pieces at once. Instead, a request that takes far longer than usual is dropped,
- *   and its source pauses.
+ * - It has at most one request to each source, and requests nothing twice. A source that is too slow
+ *   (base/slow_source.h) compared with the best other one loses its request and pauses.
  * - A long read counts as a reader, so that its units come from several sources.
  *
  * The proof of the size, zeros and short reads need no grant. Neither does one piece after
@@ -21,9 +20,10 @@
 #define SWARM_PEERS 6
 #define FIRST_PEERS 3
 
-/* A request is late after LATE_RATIO times the usual duration, and after half of that at the end of the
- * fetch. Its source then pauses for PAUSE_RATIO times the duration of that request. */
-#define LATE_RATIO 4
+/* Another getter is judged after GRACE_RATIO times the usual duration of a request, and after half of
+ * that at the end of the fetch. A source that is too slow pauses for PAUSE_RATIO times the duration of
+ * its request. */
+#define GRACE_RATIO 4
 #define USUAL_MIN_MS 400
 #define USUAL_FIRST_MS 1000
 #define PAUSE_RATIO 10
@@ -216,6 +216,46 @@ static bool is_ordinary(const struct scheduler_request *q)
     return !q->is_zeros && !q->is_read;
 }
 
+static bool holds_rest(const struct scheduler *c, size_t source)
+{
+    const struct scheduler_source *s = &c->source[source];
+
+    if (c->swarm[source].is_holder)
+        return true;
+    for (size_t i = 0; i < c->missing.len && !s->holds_all; i++)
+        if (!ranges_has_all(&s->holds, c->missing.at[i].begin,
+                            c->missing.at[i].end))
+            return false;
+    return ranges_is_empty(&s->lacks);
+}
+
+/* The best rate of the sources that could replace this one; 0: there are none. A rationed holder is
+ * replaced only by a source that has all missing units. */
+static uint64_t available_rate(const struct scheduler *c, uint64_t now,
+                               size_t source)
+{
+    uint64_t rate = 0;
+
+    for (size_t i = 0; i < c->sources; i++) {
+        if (i == source || !is_connected(&c->source[i]) ||
+            c->source[i].is_liar || now < c->swarm[i].paused_until_ms)
+            continue;
+        if (!c->swarm[source].is_rationed ||
+            (scheduler_is_outside(c, i) == scheduler_is_outside(c, source) &&
+             holds_rest(c, i)))
+            rate = max_u64(rate, scheduler_rate(c, i, now));
+    }
+    return rate;
+}
+
+/* The last holder may be the only source of a piece, so it does not pause. */
+static bool is_pausing(const struct scheduler *c, uint64_t now, size_t source)
+{
+    return now < c->swarm[source].paused_until_ms &&
+           (!c->swarm[source].is_rationed ||
+            available_rate(c, now, source) > 0);
+}
+
 bool scheduler_swarm_has_room(const struct scheduler *c, uint64_t now,
                               size_t source)
 {
@@ -231,7 +271,7 @@ bool scheduler_swarm_has_room(const struct scheduler *c, uint64_t now,
         open += is_ordinary(&c->requests[i]) &&
                 now - c->requests[i].asked_ms < 2 * c->usual_ms;
     }
-    return now >= c->swarm[source].paused_until_ms &&
+    return !is_pausing(c, now, source) &&
            (c->swarm[source].is_holder ||
             (s->holds_known && open < max_u64(window, WINDOW_MIN)));
 }
@@ -246,20 +286,26 @@ void scheduler_note_duration(struct scheduler *c, uint64_t now,
             (7 * (c->usual_ms > 0 ? c->usual_ms : USUAL_FIRST_MS) + ms) / 8;
 }
 
-/* A holder may be the only source of its piece, so it does not pause. */
-void scheduler_drop_late(struct scheduler *c, uint64_t now, size_t source,
-                         struct fetch_actions *a)
+static uint64_t grace_ms(const struct scheduler *c, size_t source)
 {
     uint64_t usual_ms = max_u64(c->usual_ms > 0 ? c->usual_ms : USUAL_FIRST_MS,
                                 pace_piece_ms(&c->source[source].pace));
-    uint64_t late_ms =
-        usual_ms * LATE_RATIO / (ranges_is_empty(&c->free) ? 2 : 1);
 
-    for (size_t i = c->requests_len;
-         i-- > 0 && !c->swarm[source].is_rationed;) {
+    if (c->swarm[source].is_rationed)
+        return usual_ms;
+    return usual_ms * GRACE_RATIO / (ranges_is_empty(&c->free) ? 2 : 1);
+}
+
+void scheduler_pause_slow(struct scheduler *c, uint64_t now, size_t source,
+                          struct fetch_actions *a)
+{
+    if (!scheduler_fails_trial(c, now, source, grace_ms(c, source),
+                               available_rate(c, now, source)))
+        return;
+    for (size_t i = c->requests_len; i-- > 0;) {
         const struct scheduler_request *q = &c->requests[i];
 
-        if (q->source != source || q->is_zeros || now - q->asked_ms < late_ms)
+        if (q->source != source || q->is_zeros)
             continue;
         scheduler_note_duration(c, now, q);
         c->swarm[source].paused_until_ms =
@@ -313,7 +359,7 @@ enum err scheduler_plan_rationed(struct scheduler *c, uint64_t now,
         e = plan_held(wish->free, &c->urgent, wish->lacks, out);
     if (e != ERR_OK || !ranges_is_empty(out))
         return e;
-    if (!c->is_count_known && c->requests_len == 0) {
+    if (!c->is_count_known && c->source[source].state == FETCH_READY) {
         wish->piece = 1;
         wish->early = &none;
     } else if (!is_out_of_patience(c, now, s)) {

@@ -86,6 +86,7 @@ struct node {
     enum manner manner;
     unsigned site;    /* 0: none */
     bool is_released; /* Firn 0.3.0, which knows no sites */
+    bool is_crawling; /* its pieces are too sparse to occupy a downlink */
     bool is_dead;
     bool is_fetching; /* has a core */
     bool is_done;
@@ -118,6 +119,7 @@ struct node {
 struct world {
     uint64_t seed, now, order, trace;
     uint64_t units, unit_bytes, burst; /* units sent at once */
+    bool is_folder;                    /* the units are its files */
     uint64_t window, delay_us;
     uint64_t loss_us; /* a connection lives about so long; 0: for ever */
     struct node node[MAX_NODES];
@@ -249,7 +251,8 @@ static void send_some(struct world *w, size_t node, size_t i)
     if (came_us < to->down_free_us)
         came_us = to->down_free_us;
     came_us += bytes * SECOND / to->down;
-    to->down_free_us = came_us;
+    if (!n->is_crawling)
+        to->down_free_us = came_us;
     if (sent_us - w->now > 10 * SECOND)
         to->down_free_us = w->now;
     a->under_way += bytes;
@@ -480,7 +483,8 @@ static void on_delivered(struct world *w, const struct happens *h)
              (struct fetch_event){.kind = FETCH_GOT,
                                   .id = w->answer[h->x].id,
                                   .begin = h->y,
-                                  .end = end});
+                                  .end = end,
+                                  .bytes = bytes});
         read_on(w, h->node);
     }
     send_more(w, w->answer[h->x].from);
@@ -872,17 +876,19 @@ static void world_fetch(struct world *w, size_t node, const size_t *peers,
                                    .dial_stagger_ms = 500,
                                    .first_byte_ms = 4000,
                                    .stall_ms = 10000,
+                                   .is_sequence = w->is_folder,
                                    .unit_bytes = w->unit_bytes,
                                    .want_sources = 8,
                                    .max_dials = 4,
                                    .wait_ms = 5000,
                                    .may_swarm = !n->is_released,
+                                   .is_large = true,
                                    .starve_ms = 30000};
     struct ranges all;
 
     cfg.seed = draw(w, UINT64_MAX);
     ranges_init(&all);
-    CHECK_OK(ranges_add(&all, 0, UINT64_MAX));
+    CHECK_OK(ranges_add(&all, 0, w->is_folder ? w->units : UINT64_MAX));
     CHECK_OK(scheduler_init(&n->core, &cfg, &all));
     ranges_clear(&all);
     for (size_t i = 0; i < len; i++)
