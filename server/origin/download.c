@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/minmax.h"
 #include "base/rng.h"
+#include "base/slow_source.h"
 #include "base/units.h"
 #include "server/origin/request.h"
 #include "server/origin/spool.h"
@@ -27,6 +28,7 @@
 #define SNIFF_BYTES 512 /* that are searched for the beginning of HTML */
 #define DELAYS_MAX 10   /* in a row that an origin requests with Retry-After */
 #define DELAY_MAX_MS (15 * 60000) /* of one of them */
+#define TRIAL_MS 4000 /* over which the rate of a connection is measured */
 #define SUMS_MAX (8u << 20)
 #define PIECE 65536
 
@@ -143,6 +145,11 @@ struct response_version {
     uint64_t resource;
 };
 
+struct connection_trial {
+    uint64_t since_ms, bytes;
+    uint64_t own_ms; /* spent on this node's disk and speed limits */
+};
+
 struct origin_download {
     const struct download_config *cfg;
     struct spool *spool;
@@ -150,6 +157,8 @@ struct origin_download {
     gnutls_hash_hd_t hash; /* of all bytes in the spool */
     uint64_t at;           /* the offset of the next byte of the response */
     uint64_t saved_ms;
+    struct connection_trial trial;
+    uint64_t expected_rate; /* of a new connection, in bytes per second */
     struct addr remote;
     struct response_version version; /* of a response with status 200 */
     bool is_version_pending;         /* the spool does not have it yet */
@@ -256,6 +265,7 @@ static enum err on_file_head(void *arg, const struct response_head *head)
     enum err e;
 
     d->at = 0;
+    d->trial = (struct connection_trial){.since_ms = clock_mono_ms()};
     d->is_version_pending = head->status == 200;
     d->remote = head->remote;
     d->is_declared_html = strncasecmp(head->content_type, "text/html", 9) == 0;
@@ -329,9 +339,9 @@ static enum err append_new(struct origin_download *d, const uint8_t *bytes,
     return e;
 }
 
-static enum err on_file_body(void *arg, const void *bytes, size_t len)
+static enum err store_body(struct origin_download *d, const void *bytes,
+                           size_t len)
 {
-    struct origin_download *d = arg;
     uint64_t ahead = d->spool->len - d->at;
     size_t known = ahead < len ? (size_t)ahead : len;
     enum err e = compare_known(d, bytes, known);
@@ -369,6 +379,81 @@ static struct request_condition get_condition(void *arg, uint64_t resource)
         .offset = validator != NULL || has_checksum(d) ? s->len : 0,
         .if_range = validator,
         .if_none_match = is_known ? d->known_etag : NULL};
+}
+
+static struct origin_request describe_request(struct origin_download *d)
+{
+    return (struct origin_request){.url = d->cfg->url,
+                                   .policy = d->cfg->policy,
+                                   .must_stop = d->cfg->must_stop,
+                                   .headers = d->cfg->headers,
+                                   .may_leave_https = has_checksum(d),
+                                   .get_condition = get_condition,
+                                   .arg = d};
+}
+
+/* Ends the request before its body. ERR_AGAIN: the response continues the spool. */
+static enum err on_probe_head(void *arg, const struct response_head *head)
+{
+    struct origin_download *d = arg;
+    uint64_t first, total;
+
+    parse_content_range(head->content_range, &first, &total);
+    return head->status == 206 && first == d->spool->len &&
+                   check_version(d, head, total) == ERR_OK
+               ? ERR_AGAIN
+               : ERR_UNSUPPORTED;
+}
+
+/* Only a request can tell: Accept-Ranges is optional, a signed URL expires, and a file may have
+ * been replaced. The slow connection stays open meanwhile. */
+static bool can_resume(struct origin_download *d)
+{
+    struct origin_request r = describe_request(d);
+    struct errmsg ignored = {0};
+    enum err e;
+
+    if (get_condition(d, d->spool->resource).offset == 0)
+        return false;
+    r.on_head = on_probe_head;
+    e = send_request(d->cfg, &r, &ignored);
+    err_set(d->em, "%s", "");
+    return e == ERR_AGAIN;
+}
+
+/* Each attempt lowers the expectation, so a link that has become slow costs only a few requests. */
+static enum err end_trial(struct origin_download *d, uint64_t ms)
+{
+    const struct connection_trial *t = &d->trial;
+    bool ends_soon =
+        d->spool->total != 0 && d->spool->total - d->at <= t->bytes;
+
+    if (!ends_soon && source_is_too_slow(t->bytes, ms - t->own_ms, TRIAL_MS / 2,
+                                         d->expected_rate)) {
+        d->expected_rate /= 4;
+        if (can_resume(d)) {
+            err_set(d->em, "the connection to %s has become slow",
+                    d->cfg->url->host);
+            log_info(LOG_BLOBS, "import: %s; resuming on a new one",
+                     d->em->text);
+            return ERR_TRUNCATED;
+        }
+    }
+    d->expected_rate = max_u64(d->expected_rate, t->bytes * 1000 / ms);
+    d->trial = (struct connection_trial){.since_ms = clock_mono_ms()};
+    return ERR_OK;
+}
+
+static enum err on_file_body(void *arg, const void *bytes, size_t len)
+{
+    struct origin_download *d = arg;
+    uint64_t arrived_ms = clock_mono_ms();
+    enum err e = store_body(d, bytes, len);
+    uint64_t now_ms = clock_mono_ms(), ms = now_ms - d->trial.since_ms;
+
+    d->trial.bytes += len;
+    d->trial.own_ms += now_ms - arrived_ms;
+    return e == ERR_OK && ms >= TRIAL_MS ? end_trial(d, ms) : e;
 }
 
 static bool has_expected_bytes(const struct origin_download *d)
@@ -409,18 +494,12 @@ static enum err complete_spool(struct origin_download *d,
                                struct download_result *result)
 {
     struct spool *s = d->spool;
-    struct origin_request r = {.url = d->cfg->url,
-                               .policy = d->cfg->policy,
-                               .must_stop = d->cfg->must_stop,
-                               .headers = d->cfg->headers,
-                               .may_leave_https = has_checksum(d),
-                               .get_condition = get_condition,
-                               .on_head = on_file_head,
-                               .on_body = on_file_body,
-                               .arg = d};
+    struct origin_request r = describe_request(d);
     struct download_retry retry;
     enum err e = ERR_OK;
 
+    r.on_head = on_file_head;
+    r.on_body = on_file_body;
     reset_retry(&retry);
     while (s->total == 0 || s->len < s->total) {
         uint64_t before = s->len;

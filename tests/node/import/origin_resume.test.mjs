@@ -39,6 +39,33 @@ test('a dropped connection is resumed, with or without support by the origin', a
   }));
 });
 
+test('a connection that has become slow is replaced only if the origin can resume', async (t) => {
+  const origin = await startOrigin(t);
+  const node = await startImporter(t, '127.0.0.1');
+  const raw = randomBytes(SIZE);
+
+  await Promise.all([
+    ['/ranges', file(raw), true],
+    ['/no-ranges', file(raw, { ranges: false }), false],
+    ['/replaced', file(randomBytes(SIZE)), false],
+    ['/expired', (req, res) => res.writeHead(403).end(), false],
+  ].map(async ([path, later, canResume]) => {
+    const trickle = (socket) => {
+      let at = CUT;
+      const timer = setInterval(() => {
+        const recovers = !canResume && rangesOf(origin, path).length > 1;
+        socket.write(raw.subarray(at, at += recovers ? SIZE : 20));
+      }, 100);
+      socket.on('close', () => clearInterval(timer));
+    };
+    const url = origin.serve(path, inOrder(file(raw, { upTo: CUT, then: trickle }), later));
+
+    assert.ok(raw.equals(await imported(node, { url })), path);
+    const offsets = rangesOf(origin, path).slice(1).map((range) => Number(range.match(/\d+/)));
+    assert.deepEqual(offsets.map((offset) => offset > CUT), canResume ? [true, true] : [true], path);
+  }));
+});
+
 test('kill -9, a stop and a pause lose no downloaded byte', async (t) => {
   const origin = await startOrigin(t);
   const node = await startImporter(t, '127.0.0.1');
