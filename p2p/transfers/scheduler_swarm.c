@@ -13,6 +13,7 @@
  * The proof of the size, zeros and short reads need no grant. Neither does one piece after
  * PATIENCE_MS without progress, so a holder cannot stall the fetch by granting nothing. */
 #include "base/minmax.h"
+#include "blobs/blobs_limits.h"
 #include "transfers/scheduler.h"
 
 /* A fetch wants this many other getters. It asks for fewer at first, because later getters will be
@@ -296,9 +297,23 @@ static uint64_t grace_ms(const struct scheduler *c, size_t source)
     return usual_ms * GRACE_RATIO / (ranges_is_empty(&c->free) ? 2 : 1);
 }
 
+/* A sequence may begin with only one invited holder. If that one is too slow compared with the other
+ * getters, the next sources are dialled too, because they are probably complete. */
+static void invite_replacements(struct scheduler *c, uint64_t now,
+                                size_t source)
+{
+    if (!c->cfg.is_sequence || !c->swarm[source].is_rationed ||
+        !scheduler_is_too_slow(c, now, source, USUAL_MIN_MS,
+                               scheduler_others(c, source, now)))
+        return;
+    for (size_t i = 0; i < min_u64(c->sources, SWARM_HOLDERS); i++)
+        c->swarm[i].is_invited |= !c->source[i].is_reserve;
+}
+
 void scheduler_pause_slow(struct scheduler *c, uint64_t now, size_t source,
                           struct fetch_actions *a)
 {
+    invite_replacements(c, now, source);
     if (!scheduler_fails_trial(c, now, source, grace_ms(c, source),
                                available_rate(c, now, source)))
         return;
