@@ -231,11 +231,9 @@ void core_set_view(struct core *c, bool is_open)
     c->is_view_open = is_open;
 }
 
-/* The hosts of a site divide a download among themselves, so each must know the others. */
 void core_update_view(struct core *c)
 {
-    bool wants_fleet =
-        (c->is_view_open || c->site[0] != '\0') && core_is_leaf(c, &c->self);
+    bool wants_fleet = c->is_view_open && core_is_leaf(c, &c->self);
     struct list *const lists[] = {&c->greeting, &c->links};
 
     if (wants_fleet != c->wants_fleet) {
