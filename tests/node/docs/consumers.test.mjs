@@ -33,9 +33,12 @@ let authorOfA;
 let forbiddenHashes;
 
 /** The entries of a document, including tombstones, as "AUTHOR KEY HASH". */
-const entriesOf = async (node, doc) => (await sql(node,
-  `SELECT lower(hex(e.author)) || ' ' || cast(e.key AS text) || ' ' || lower(hex(e.hash))
-   FROM doc_entries e JOIN docs d USING (doc) WHERE d.name = ? ORDER BY 1`, doc)).flat();
+async function entriesOf(node, doc) {
+  await node.api('GET', '/docs/node-state'); // a consumer now also receives other consumers' entries
+  return (await sql(node,
+    `SELECT lower(hex(e.author)) || ' ' || cast(e.key AS text) || ' ' || lower(hex(e.hash))
+     FROM doc_entries e JOIN docs d USING (doc) WHERE d.name = ? ORDER BY 1`, doc)).flat();
+}
 const hasKey = async (node, doc, key) =>
   (await entriesOf(node, doc)).some((entry) => entry.split(' ')[1] === key);
 const untilKey = (node, doc, key) => until(`${key} has arrived`, () => hasKey(node, doc, key));
@@ -76,8 +79,7 @@ async function send(entries, { by = 'sync', doc, to, from = hostile, authors = f
 
 before(async () => {
   [a, b, former, honest, hostile] = await startNodes(scope,
-    ['a', 'b', 'former', 'honest', 'hostile'],
-    { discovery: ['exchange'], args: ['--cluster.max_feature_level=4'] });
+    ['a', 'b', 'former', 'honest', 'hostile'], { discovery: ['exchange'] });
   await formCluster([a]);
   await until('the feature level has risen',
     async () => (await clusterOf(a)).feature_level.current >= 4);
@@ -147,16 +149,19 @@ test('an honest consumer reads images and reports its state without a refusal', 
 
 test('no forbidden entry is stored or relayed', async () => {
   for (const by of ['sync', 'gossip']) {
-    for (const to of [a, honest]) {
+    // A consumer takes no part in gossip, and relays entries only in a sync.
+    for (const to of by === 'sync' ? [a, honest] : [a]) {
       for (const [doc, rows] of Object.entries(forbiddenEntries())) {
         const entries = ['default', 'new', authorOfA, 'node']
           .flatMap((author) => rows.map((row) => [author, ...row]));
+        await entriesOf(to, doc);
         const refused = await to.metric('firn_docs_refused_total');
         // The control, which is sent last, is an entry that the consumer may write.
         const control = doc === CATALOGUE && `lease/${by}/${to.id}/${image.hash}/${hostile.id}/`;
         const done = async () => await to.metric('firn_docs_refused_total') >= refused + rows.length &&
-          (!control || hasKey(b, doc, control));
+          (!control || hasKey(to === a ? b : to, doc, control));
         await send([...entries, ...control ? [['node', control, '{}']] : []], { by, doc, to, done });
+        if (to === honest) await honest.api('POST', `/docs/${doc}/sync`);
       }
       await assertUnchanged();
     }
