@@ -29,7 +29,6 @@ struct event {
 };
 
 struct events {
-    struct timer *view_timer; /* NULL until a sink watches a document */
     struct daemon *daemon;
     struct event_feed feed;
     struct doc_events docs;
@@ -418,24 +417,6 @@ static enum err subscribe_transfer(struct events *ev, struct event_sink *sink,
     return ERR_OK;
 }
 
-/* Keep the fleet view open while a client watches a document that consumers write. */
-static void keep_fleet_view(struct timer *t, void *arg)
-{
-    struct events *ev = arg;
-    struct node *n = ev->daemon->node;
-
-    LIST_FOREACH (it, tmp, &ev->docs.listening) {
-        const struct event_sink *sink =
-            LIST_ENTRY(it, struct event_sink, of_doc);
-
-        if (docs_shows_fleet(n->docs, sink->doc.text)) {
-            fleet_view_request(n);
-            timer_start(t, FLEET_VIEW_MS / 2);
-            return;
-        }
-    }
-}
-
 static enum err subscribe_doc(struct events *ev, struct event_sink *sink,
                               const struct event_since *since)
 {
@@ -444,11 +425,6 @@ static enum err subscribe_doc(struct events *ev, struct event_sink *sink,
 
     if (doc == NULL)
         return ERR_NOT_FOUND;
-    if (ev->view_timer == NULL &&
-        timer_new(ev->daemon->node->loop, keep_fleet_view, ev,
-                  &ev->view_timer) != ERR_OK)
-        return ERR_NOMEM;
-    timer_start(ev->view_timer, 0);
     doc_get_info(doc, &info);
     sink->doc_id = info.id;
     sinks_add(&ev->sinks, sink, since);
@@ -462,8 +438,9 @@ static void request_view(struct events *ev, const struct event_sink *sink)
     const unsigned types = 1u << EVENT_MEMBER | 1u << EVENT_SERVICE |
                            1u << EVENT_CONFIG | 1u << EVENT_ROLLOUT;
 
-    if (!sink->one_transfer && !sink->one_doc && sink->source == NULL &&
-        (sink->types == 0 || (sink->types & types) != 0))
+    if (sink->one_doc ? docs_shows_fleet(ev->daemon->node->docs, sink->doc.text)
+                      : !sink->one_transfer && sink->source == NULL &&
+                            (sink->types == 0 || (sink->types & types) != 0))
         fleet_view_request(ev->daemon->node);
 }
 
@@ -482,6 +459,7 @@ enum err events_subscribe(struct events *ev, struct event_sink *sink,
         return ERR_CLOSED;
     if (ev->sinks.len >= ev->daemon->node->config->events_max_clients)
         return ERR_LIMIT;
+    request_view(ev, sink);
     if (sink->one_transfer)
         return subscribe_transfer(ev, sink, since);
     if (sink->one_doc)
@@ -489,7 +467,6 @@ enum err events_subscribe(struct events *ev, struct event_sink *sink,
     e = sink->source != NULL ? sink->source->check(sink) : ERR_OK;
     if (e != ERR_OK)
         return e;
-    request_view(ev, sink);
     sinks_add(&ev->sinks, sink, since);
     if (sink->source == NULL)
         replay_events(ev, sink, since);
@@ -579,7 +556,6 @@ void events_free(struct events *ev)
     map_clear(&ev->last);
     doc_events_clear(&ev->docs);
     timer_free(ev->sinks.heartbeat);
-    timer_free(ev->view_timer);
     mailbox_free(ev->sinks.leaving);
     free(ev);
 }
