@@ -9,6 +9,8 @@
 
 #define RUN_PACKETS 10                 /* the initial congestion window */
 #define QUEUE_NS (5 * CLOCK_NS_PER_MS) /* of delay shows a queue on the path */
+#define OUTDATED_RTT_NS (50 * CLOCK_NS_PER_MS)
+#define OUTDATED_RTT_FACTOR 8
 
 /* Reading, writing and deadlines.
  *
@@ -296,6 +298,15 @@ static size_t turn_bytes(const struct conn *c, const ngtcp2_conn_info *info)
     return bytes < QUIC_TX_TURN ? bytes : QUIC_TX_TURN;
 }
 
+/* After a peer has stalled, the smoothed round-trip time needs dozens of acknowledgements to
+ * recover, and pacing by it would spread those over many seconds. */
+static bool is_rtt_outdated(const ngtcp2_conn_info *info)
+{
+    return info->min_rtt != UINT64_MAX &&
+           info->smoothed_rtt > OUTDATED_RTT_NS &&
+           info->smoothed_rtt > OUTDATED_RTT_FACTOR * info->latest_rtt;
+}
+
 static int write_packets(struct conn *c, uint64_t now_ns)
 {
     struct packet_batch b = {.q = c->q, .c = c};
@@ -322,7 +333,8 @@ static int write_packets(struct conn *c, uint64_t now_ns)
         add_packet(&b, &p.ps, p.pi.ecn, (size_t)n);
     }
     send_batch(&b);
-    ngtcp2_conn_update_pkt_tx_time(c->ng, now_ns);
+    if (!is_rtt_outdated(&info))
+        ngtcp2_conn_update_pkt_tx_time(c->ng, now_ns);
     return n < 0 ? (int)n : 0;
 }
 
