@@ -750,7 +750,8 @@ void quic_received(struct udp *u, const struct udp_run *run, void *arg)
                               .local = run->local,
                               .remote = run->remote,
                               .ecn = run->ecn,
-                              .delay_ms = run->delay_ms,
+                              .delay_ms =
+                                  run->is_backlog_short ? 0 : run->delay_ms,
                               .queued_ms = run->queued_ms,
                               .now_ns = clock_mono_ns()};
 

@@ -25,6 +25,9 @@ struct quic_datagram;
 /* A socket has a backlog if it was never empty during this time. A process that was only paused
  * catches up sooner, and drops nothing. */
 #define OVERLOAD_BACKLOG_MS 1000
+/* So many runs of a backlog are read in any case. They cost milliseconds, whereas a sender whose
+ * round trips have become long needs many seconds to repair their loss. */
+#define OVERLOAD_BACKLOG_RUNS 512
 #define OVERLOAD_BACKGROUND_MS 500
 #define OVERLOAD_HANDSHAKE_MS 4000  /* most dials have been abandoned by then */
 #define OVERLOAD_BEHIND_MS 5000     /* see quic_is_behind() */

@@ -39,6 +39,7 @@ struct udp_io {
     uint8_t *rx; /* QUIC_RX_MSGS * UDP_RUN_MAX */
     uint64_t
         behind_ms; /* since when the socket has not been empty; 0: it was */
+    uint64_t backlog_runs; /* read since then */
     bool blocked;
     struct udp_pending pending;
 };
@@ -507,7 +508,9 @@ static bool make_run(const struct udp_io *io, struct mmsghdr *m,
     *run = (struct udp_run){.bytes = m->msg_hdr.msg_iov->iov_base,
                             .len = m->msg_len,
                             .segment = m->msg_len,
-                            .local = io->bound};
+                            .local = io->bound,
+                            .is_backlog_short =
+                                io->backlog_runs < OVERLOAD_BACKLOG_RUNS};
     if (m->msg_len == 0 || (m->msg_hdr.msg_flags & MSG_TRUNC) != 0)
         return false;
     if (addr_from_sockaddr(m->msg_hdr.msg_name, &run->remote) != ERR_OK)
@@ -536,6 +539,7 @@ static bool udp_io_receive(struct udp_io *io, udp_run_fn *fn, void *arg)
         if (make_run(io, &msgs[i], backlog_ms, &run))
             fn(&run, arg);
     }
+    io->backlog_runs = n == QUIC_RX_MSGS ? io->backlog_runs + QUIC_RX_MSGS : 0;
     return n == QUIC_RX_MSGS;
 }
 

@@ -31,6 +31,7 @@ struct udp_run {
     uint64_t delay_ms;
     /* Its time in the socket since the reader last failed to empty it, however recently. */
     uint64_t queued_ms;
+    bool is_backlog_short; /* see OVERLOAD_BACKLOG_RUNS */
 };
 
 struct udp_events {

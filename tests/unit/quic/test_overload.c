@@ -120,7 +120,7 @@ uint64_t __wrap_clock_wall_ms(void)
 struct slow_reader {
     unsigned received;
     uint64_t first_ms, last_ms; /* the delays of the datagrams */
-    bool is_slow, is_closed;
+    bool is_slow, is_closed, is_backlog_short;
 };
 
 static void on_received(struct udp *u, const struct udp_run *run, void *arg)
@@ -130,6 +130,7 @@ static void on_received(struct udp *u, const struct udp_run *run, void *arg)
     if (r->received++ == 0)
         r->first_ms = run->delay_ms;
     r->last_ms = run->delay_ms;
+    r->is_backlog_short = run->is_backlog_short;
     if (r->is_slow)
         skipped_ms += OVERLOAD_BACKLOG_MS;
     r->is_slow = false;
@@ -167,6 +168,7 @@ TEST(overload, only_a_lasting_backlog_counts_as_delay)
     RUN_UNTIL(l, r.received == SENT);
     CHECK_EQ_U64(r.first_ms, 0);
     CHECK(r.last_ms >= skipped_ms);
+    CHECK(r.is_backlog_short);
     send_to_self(u, 1);
     RUN_UNTIL(l, r.received == SENT + 1);
     CHECK_EQ_U64(r.last_ms, 0);
