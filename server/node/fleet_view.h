@@ -28,6 +28,7 @@ struct fleet_view {
     uint64_t opened_ms, requested_ms; /* by the loop's clock */
 };
 
+/* `s` is borrowed until it is removed. If the view is open, `set_open` runs inside the call. */
 void fleet_view_add(struct node *n, struct fleet_source *s);
 void fleet_view_remove(struct fleet_source *s);
 
