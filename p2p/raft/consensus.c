@@ -58,6 +58,7 @@
 #define ELECTION_RTTS 4
 #define ELECTION_CONSUMERS 50 /* lengthen the timeout by ELECTION_MS */
 #define BATCH_PAUSE_PER_SERVER_MS 20
+#define TICK_PER_CONSUMER_MS 4
 #define HEARTBEAT_MS 100
 #define RESTART_FIRST_MS 100
 #define RESTART_MAX_MS 10000
@@ -1860,10 +1861,19 @@ static bool is_settled(const struct consensus *c)
            !c->is_batch_waiting;
 }
 
+/* A tick visits every member, and all consumers may be searching for the leader at once. Their
+ * interval therefore grows with their number. */
+static uint64_t tick_interval_ms(const struct consensus *c)
+{
+    if (!status_is_light(c, statuses_self(c)))
+        return RAFT_TICK_MS;
+    return min_u64(max_u64(TICK_PER_CONSUMER_MS * c->light_len, RAFT_TICK_MS), REST_MS);
+}
+
 void consensus_wake(struct consensus *c)
 {
     if (c->is_resting)
-        timer_start_repeat(c->reconcile_timer, RAFT_TICK_MS);
+        timer_start_repeat(c->reconcile_timer, tick_interval_ms(c));
     c->is_resting = false;
 }
 
@@ -1876,7 +1886,8 @@ static void on_reconcile_timer(struct timer *t, void *arg)
     adapt_election_timeout(c);
     reconcile(c);
     if (links_tick(c) || !is_settled(c)) {
-        consensus_wake(c);
+        c->is_resting = false;
+        timer_start_repeat(t, tick_interval_ms(c));
     } else if (!c->is_resting) {
         c->is_resting = true;
         timer_start_repeat(t, REST_MS);
