@@ -1867,7 +1867,8 @@ static uint64_t tick_interval_ms(const struct consensus *c)
 {
     if (!status_is_light(c, statuses_self(c)))
         return RAFT_TICK_MS;
-    return min_u64(max_u64(TICK_PER_CONSUMER_MS * c->light_len, RAFT_TICK_MS), REST_MS);
+    return min_u64(max_u64(TICK_PER_CONSUMER_MS * c->light_len, RAFT_TICK_MS),
+                   REST_MS);
 }
 
 void consensus_wake(struct consensus *c)

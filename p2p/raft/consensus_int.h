@@ -198,7 +198,7 @@ void consensus_retire(struct consensus *c, uint64_t epoch, const char *why);
 void consensus_begin_epoch(struct consensus *c, uint64_t epoch);
 /* The revision of those keys; 0 if there are none. May read and hash a file. */
 uint64_t consensus_saved_revision(const struct consensus *c);
-/* Run the periodic work within RAFT_TICK_MS. */
+/* Run the periodic work within RAFT_TICK_MS, or within a second on a light consumer. */
 #define RAFT_TICK_MS 100
 void consensus_wake(struct consensus *c);
 /* The flags that this member must publish even when it has no other request to send. */

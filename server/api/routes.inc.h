@@ -275,7 +275,8 @@ ROUTE("DELETE", V1 "/images/{name}", "deleteOldImages",
       handle_image_keep, .rule = RULE_BY_PATH, .forwarded = WRITE_ALLOWED,
       .consumer_cannot = "change images")
 ROUTE("GET", V1 "/images/{name}/{version}", "getImage", "channel", BODY_NONE,
-      SCOPE_IMAGES_READ, handle_image_get, .rule = RULE_BY_PATH)
+      SCOPE_IMAGES_READ, handle_image_get, .rule = RULE_BY_PATH,
+      .shows_fleet = true)
 ROUTE_IF("PUT", V1 "/images/{name}/{version}", "putImage",
          "format os arch description labels signature_b64", BODY_UPLOAD,
          SCOPE_IMAGES_WRITE, handle_image_put, .rule = RULE_BY_PATH,
