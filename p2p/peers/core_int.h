@@ -200,6 +200,8 @@ struct core {
     /* The records of all leaves: a client needs them; HELLO has requested them; a full member has
      * offered them; they have arrived. */
     bool is_view_open, wants_fleet, has_fleet_offers, has_fleet;
+    bool needs_leaf_lists;  /* see core_track_leaves() */
+    uint64_t leaf_lists_ms; /* when they count as received; 0: not requested */
 
     struct holders *holders;
     struct list requests;

@@ -7,6 +7,7 @@
 
 /* Of the leaves that do not respond, a node keeps dialling this many. */
 #define RETRIED_LEAVES 6
+#define LEAF_LISTS_MS 3000 /* for the full members to send their lists */
 
 _Static_assert(MEMBERS_MAX <= RECORD_BODY_MAX / LEAF_PREFIX_LEN,
                "a record can list every member");
@@ -175,7 +176,7 @@ bool core_passes_record(const struct core *c, const struct core_conn *conn,
         !core_is_leaf(c, &conn->peer->p.id))
         return true;
     if (key->kind == RECORD_LEAVES)
-        return false;
+        return (conn->capabilities & NODE_CAP_LEAF_LISTS) != 0;
     return !core_is_leaf(c, &key->origin) ||
            node_id_equal(&key->origin, &c->self) ||
            (key->kind == RECORD_ADDRESSES && is_neighbour(conn, &key->origin));
@@ -231,18 +232,50 @@ void core_set_view(struct core *c, bool is_open)
     c->is_view_open = is_open;
 }
 
+void core_track_leaves(struct core *c)
+{
+    c->needs_leaf_lists = true;
+}
+
+bool core_tracks_leaves(const struct core *c)
+{
+    return c->leaf_lists_ms != 0 && c->now >= c->leaf_lists_ms;
+}
+
+bool core_is_listed_leaf(const struct core *c, const struct node_id *id)
+{
+    const struct cluster_member *m;
+
+    for (size_t it = 0; (m = members_next(c->cfg.members, &it)) != NULL;)
+        if (!m->is_consumer && core_is_reachable(c, &m->id) &&
+            records_has_leaf(c->records, &m->id, id))
+            return true;
+    return false;
+}
+
+static void send_capabilities(struct core *c)
+{
+    struct list *const lists[] = {&c->greeting, &c->links};
+
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
+        LIST_FOREACH (it, tmp, lists[i])
+            core_send_hello(c, LIST_ENTRY(it, struct core_conn, node));
+}
+
 void core_update_view(struct core *c)
 {
     bool wants_fleet = c->is_view_open && core_is_leaf(c, &c->self);
-    struct list *const lists[] = {&c->greeting, &c->links};
 
+    if (c->needs_leaf_lists && c->leaf_lists_ms == 0 &&
+        core_is_leaf(c, &c->self)) {
+        c->leaf_lists_ms = c->now + LEAF_LISTS_MS;
+        send_capabilities(c);
+    }
     if (wants_fleet != c->wants_fleet) {
         c->wants_fleet = wants_fleet;
         c->has_fleet_offers = c->has_fleet = false;
         c->is_reachable_stale = true;
-        for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
-            LIST_FOREACH (it, tmp, lists[i])
-                core_send_hello(c, LIST_ENTRY(it, struct core_conn, node));
+        send_capabilities(c);
     }
     if (c->has_fleet_offers && !c->has_fleet && list_is_empty(&c->asked)) {
         c->has_fleet = c->is_reachable_stale = true;

@@ -320,6 +320,7 @@ void core_send_hello(struct core *c, const struct core_conn *conn)
             NODE_CAPS |
             (c->cfg.members != NULL ? NODE_CAP_MEMBERS | NODE_CAP_SUMMARY : 0) |
             (c->wants_fleet ? NODE_CAP_FLEET : 0) |
+            (c->leaf_lists_ms != 0 ? NODE_CAP_LEAF_LISTS : 0) |
             (conn->is_temporary ? NODE_CAP_TEMPORARY : 0),
         .session = c->cfg.session,
         .name = {c->name, strlen(c->name)},
@@ -725,7 +726,8 @@ static bool keep_one_conn(struct core *c, struct core_conn *conn)
 static void take_later_hello(struct core *c, struct core_conn *conn,
                              const struct node_hello *h)
 {
-    uint64_t change = (conn->capabilities ^ h->capabilities) & NODE_CAP_FLEET;
+    uint64_t change = (conn->capabilities ^ h->capabilities) &
+                      (NODE_CAP_FLEET | NODE_CAP_LEAF_LISTS);
 
     take_hello(c, conn->peer, h);
     conn->capabilities ^= change;

@@ -23,6 +23,8 @@ struct topology;
 
 /* A flag among the capabilities of HELLO: the sender requests the records of all leaves. */
 #define NODE_CAP_FLEET (1u << 8)
+/* Likewise: the sender requests each RECORD_LEAVES. */
+#define NODE_CAP_LEAF_LISTS (1u << 9)
 
 #define LEAF_LINKS 3 /* to full members, or else to neighbours */
 
@@ -49,6 +51,14 @@ void core_set_view(struct core *c, bool is_open);
 void peers_set_view(struct peers *p, bool is_open);
 /* Are those records still on their way? */
 bool core_is_view_loading(const struct core *c);
+
+/* From now on, receive the lists of leaves, which show who is online. They cost far less than the view. */
+void core_track_leaves(struct core *c);
+void peers_track_leaves(struct peers *p);
+/* Have those lists had time to arrive? */
+bool core_tracks_leaves(const struct core *c);
+/* Does an online full member list the leaf `id`? */
+bool core_is_listed_leaf(const struct core *c, const struct node_id *id);
 
 /* Is `id` a leaf that may be online although core_is_reachable() is false? */
 bool core_is_out_of_view(const struct core *c, const struct node_id *id);

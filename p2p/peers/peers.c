@@ -685,6 +685,11 @@ void peers_set_view(struct peers *p, bool is_open)
         peers_step(p, &(struct core_event){.kind = CORE_TICK});
 }
 
+void peers_track_leaves(struct peers *p)
+{
+    core_track_leaves(p->core);
+}
+
 void peers_set_services(struct peers *p, struct slice names)
 {
     if (core_set_services(p->core, names) && p->is_online)

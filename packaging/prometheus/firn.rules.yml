@@ -34,18 +34,11 @@ groups:
           description: "Check the node that forwards the scrapes, and the token and certificate that Prometheus uses."
       - alert: FirnMemberOffline
         # An isolated node reports all other members as offline, so half of the members must agree.
-        # Consumers do not track each other, so half of the nodes that track everyone also suffice.
         expr: >
           label_replace(
             count by (job, cluster, member) (firn_cluster_member_offline)
             >= on (job, cluster) group_left ()
-            count by (job, cluster) (sum by (job, cluster, instance) (firn_cluster_members) > 0) / 2
-            or
-            count by (job, cluster, member) (firn_cluster_member_offline
-              unless on (job, cluster, instance) firn_cluster_members_unknown > 0)
-            >= on (job, cluster) group_left ()
-            count by (job, cluster) (sum by (job, cluster, instance) (firn_cluster_members) > 0
-              unless on (job, cluster, instance) firn_cluster_members_unknown > 0) / 2,
+            count by (job, cluster) (sum by (job, cluster, instance) (firn_cluster_members) > 0) / 2,
             "instance", "$1", "member", "(.*)")
           unless on (job, cluster, instance) up == 0
         for: 5m

@@ -224,23 +224,6 @@ tests:
         exp_samples:
           - {labels: '{alertname="FirnMemberOffline", instance="c", member="c"}', value: 1}
 
-  - name: an offline consumer, which the other consumers do not track
-    interval: 1m
-    input_series:
-      - {series: 'up{job="firn", instance="a"}', values: 1x9}
-      - {series: 'firn_cluster_members{job="firn", instance="a", state="online"}', values: 3x9}
-      - {series: 'firn_cluster_members_unknown{job="firn", instance="a"}', values: 0x9}
-      - {series: 'firn_cluster_members{job="firn", instance="b", state="online"}', values: 2x9}
-      - {series: 'firn_cluster_members_unknown{job="firn", instance="b"}', values: 2x9}
-      - {series: 'firn_cluster_members{job="firn", instance="c", state="online"}', values: 2x9}
-      - {series: 'firn_cluster_members_unknown{job="firn", instance="c"}', values: 2x9}
-      - {series: 'firn_cluster_member_offline{job="firn", instance="a", member="d"}', values: 1x9}
-    promql_expr_test:
-      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
-        eval_time: 5m
-        exp_samples:
-          - {labels: '{alertname="FirnMemberOffline", instance="d", member="d"}', value: 1}
-
   - name: no majority
     interval: 1m
     input_series:

@@ -11,6 +11,7 @@
 #include "images/copies.h"
 #include "images/labels.h"
 #include "images/survey.h"
+#include "peers/leaves.h"
 #include "peers/stall.h"
 #include "server/api/routes.h"
 #include "server/forward/forward.h"
@@ -88,6 +89,13 @@ void member_describe(struct daemon *d, const struct node_id *id,
         out->is_self ? n->labels.text : catalogue_node_labels(d->images, id);
     out->is_unknown = !out->known.is_online && out->is_consumer &&
                       !fleet_view_is_complete(d->node);
+    if (m != NULL && out->is_unknown && n->peers != NULL &&
+        core_tracks_leaves(peers_core(n->peers))) {
+        out->is_unknown = false;
+        out->known = (struct presence_entry){
+            .is_online = core_is_listed_leaf(peers_core(n->peers), id)};
+        memcpy(out->known.name, m->name, sizeof out->known.name);
+    }
     if (!out->known.is_online)
         out->state = MEMBER_OFFLINE;
     else if (survey_is_draining(copies_survey(d->copies), id))

@@ -25,6 +25,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "documents/documents.h"
+#include "peers/leaves.h"
 #include "server/api/findings/findings.h"
 #include "server/api/routes.h"
 #include "server/api/status/node.h"
@@ -989,7 +990,8 @@ static void metrics_members(struct metrics *m, const struct member_counts *c)
                  "Members of the cluster including this node, by state.",
                  c->members);
     metrics_gauge(m, "firn_cluster_members_unknown",
-                  "Other consumers whose state this consumer does not track. "
+                  "Other consumers whose state is unknown during a consumer's "
+                  "first scrape. "
                   "They are not counted in firn_cluster_members.",
                   c->unknown);
     add_by_state(m, "firn_cluster_voters",
@@ -1138,6 +1140,9 @@ static enum err list_offline(struct metrics_job *job)
     enum err e =
         member_describe_all(job->findings.stats.job.daemon, &all, &len);
 
+    /* Alerts compare the nodes' views, so a consumer that is scraped must know who is online. */
+    if (job->findings.stats.job.node->peers != NULL)
+        peers_track_leaves(job->findings.stats.job.node->peers);
     for (size_t i = 0; i < len && job->offline_len < OFFLINE_MAX; i++)
         if (all[i].state == MEMBER_OFFLINE && !all[i].is_unknown &&
             all[i].role != MEMBER_ROLE_EPHEMERAL)

@@ -32,9 +32,14 @@ test(`fleets of ${FEW} and ${MANY} consumers`, async (t) => {
     });
   }
 
-  await t.test('a consumer does not report the others as offline', async () => {
-    const { body } = await fleets[1].consumers[0].call('GET', '/metrics');
-    assert.match(String(body), /^firn_cluster_members\{state="offline"\} 0$/m);
-    assert.doesNotMatch(String(body), /^firn_cluster_member_offline|^firn_findings\{code="members_.* [1-9]/m);
+  await t.test('the metrics of a consumer name only a stopped one as offline', async () => {
+    const [watcher, stopped] = fleets[1].consumers;
+    const metricsWith = (online) => until(`${online} nodes are online`, async () => {
+      const text = String((await watcher.call('GET', '/metrics')).body);
+      return text.includes(`firn_cluster_members{state="online"} ${online}\n`) && text;
+    });
+    assert.doesNotMatch(await metricsWith(MANY + 1), /^firn_cluster_member_offline/m);
+    await stopped.stop();
+    assert.equal((await metricsWith(MANY)).match(/^firn_cluster_member_offline/gm).length, 1);
   });
 });
