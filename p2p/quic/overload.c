@@ -127,11 +127,11 @@ void overload_exempt(struct conn *c)
 
     if (!conn_is_open(c))
         return;
-    if (!c->is_exempt && q->cfg.max_conns >= QUIC_DEFAULT_CONNS) {
+    if (!c->is_exempt && q->cfg.max_conns == QUIC_DEFAULT_CONNS) {
         c->is_exempt = true;
         q->exempt_len++;
     }
-    if (c->counted_ip && q->cfg.max_conns_per_ip >= QUIC_DEFAULT_CONNS_PER_IP) {
+    if (c->counted_ip && q->cfg.max_conns_per_ip == QUIC_DEFAULT_CONNS_PER_IP) {
         c->counted_ip = false;
         quic_ip_release(q, c->ip_key);
     }

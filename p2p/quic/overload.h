@@ -70,6 +70,6 @@ size_t overload_dial_limit(const struct quic *q, const struct node_id *peer,
  * budget. The endpoint remembers the latest QUIC_MAX_PREFERRED peers. */
 void overload_prefer_peer(struct conn *c);
 
-/* Stop counting `c` against the connection limits, unless they were lowered from their defaults.
+/* Stop counting `c` against the connection limits, unless they differ from their defaults.
  * The caller must bound the number of such connections. May be repeated. */
 void overload_exempt(struct conn *c);

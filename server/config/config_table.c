@@ -211,11 +211,11 @@ const struct setting config_settings[] = {
              10 * MINUTE, "abort a QUIC handshake that takes longer than this"),
     INT("p2p.max_connections", quic.max_conns, "1024", 1, 100000,
         "maximum number of QUIC connections, incoming and outgoing; at the "
-        "default or above, up to 16 connections of each cluster member are not "
+        "default, up to 16 connections of each cluster member are not "
         "counted"),
     INT("p2p.max_connections_per_ip", quic.max_conns_per_ip, "256", 1, 100000,
         "maximum number of incoming QUIC connections from one IP address; at "
-        "the default or above, up to 16 connections of each cluster member are "
+        "the default, up to 16 connections of each cluster member are "
         "not counted"),
     INT("p2p.retry_above", quic.retry_above, "64", 0, 100000,
         "if more than this many incoming handshakes are pending, a new client "
