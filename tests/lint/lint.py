@@ -80,7 +80,9 @@ ARROWS: dict[str, set[str]] = {
     "cli": {*CLI, "cli/util", "cli/client", "cli/cmd"},
 }
 # The codec of the node protocol is a module without a folder of its own.
-PEERS_WIRE = re.compile(r"p2p/peers/(peer_wire|record|peers_limits|stall)\.[ch]$")
+PEERS_WIRE = re.compile(
+    r"p2p/peers/(peer_wire|record|peers_limits|stall)\.[ch]$"
+)
 
 FOLDER_MAX_FILES = 35  # .c files; subfolders count separately
 LONG_LINES = 1500  # of a .c file: a longer one may have a second subject
