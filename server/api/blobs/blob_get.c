@@ -238,7 +238,7 @@ static void reply_blob(struct call *c, struct blob *b,
     bool is_complete;
 
     if (sparse_is_chosen(c, b, get != NULL ? get->reading : NULL)) {
-        uint64_t wait_ms = is_fetching(get) ? get->wait_ms : 0;
+        uint64_t wait_ms = get != NULL && is_fetching(get) ? get->wait_ms : 0;
 
         reply_sparse(c, blob_hash(b), b, take_feed(c, get).reading, wait_ms);
         return;
