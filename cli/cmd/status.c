@@ -592,9 +592,6 @@ static void put_machine(struct machines *m, const json_t *v)
 {
     bool is_full = strcmp(api_str(v, "storage_problem"), "full") == 0;
 
-    if (is_full)
-        cli_note(m->c, "%s has no free space, so its figures may be outdated.",
-                 api_str(v, "name"));
     table_cell(&m->table, api_str(v, "name"));
     put_state(&m->table, v);
     put_bytes(m, api_u64(json_object_get(v, "blobs"), "bytes", 0));
@@ -615,6 +612,22 @@ static enum err print_machine(struct machines *m, const json_t *v)
     else
         put_machine(m, v);
     return ERR_OK;
+}
+
+/* A member whose disk was full before its first report may have no row. */
+static void note_full_members(const struct machines *m)
+{
+    const char *id;
+    json_t *member;
+
+    json_object_foreach(m->states, id, member)
+    {
+        if (strcmp(api_str(member, "storage_problem"), "full") == 0)
+            cli_note(m->c,
+                     "%s has no free space, so its figures may be outdated or "
+                     "missing.",
+                     api_str(member, "name"));
+    }
 }
 
 /* Adds the members whose report has not arrived. */
@@ -675,6 +688,7 @@ static enum err print_machines(struct cli *c, struct errmsg *em)
     enum err e;
 
     read_states(&m);
+    note_full_members(&m);
     table_init(&m.table, columns, COLUMNS, m.is_tty, stdout);
     e = pages_walk_all(c, "/api/v1/docs/" STATE_DOC "/entries", on_entry, &m,
                        em);
