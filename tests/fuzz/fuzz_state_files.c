@@ -228,6 +228,7 @@ static void check_presence(const char *path)
     struct presence *r;
 
     n = (struct node){.config = &real.config, .loop = real.node->loop};
+    list_init(&n.view.sources);
     snprintf(n.data_dir, sizeof n.data_dir, "%s", fuzz_dir());
     REQUIRE_OK(presence_new(&n, &r));
     presence_get(r, &fuzz_key(FUZZ_SELF)->id, &e);
