@@ -249,7 +249,7 @@ enum fetch_source_state {
     FETCH_FAILED
 };
 
-/* What a source with requests has delivered since it was last found fast enough. Received bytes
+/* The bytes that a busy source has delivered since it was last found fast enough. Received bytes
  * show the progress within a large child; verified bytes are more if the data is compressed. */
 struct source_trial {
     uint64_t since_ms;

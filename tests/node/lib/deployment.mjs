@@ -12,7 +12,7 @@ import { STEP_MS, within } from './wait.mjs';
 
 const CONCURRENT_STARTS = 8;
 
-/** What a node has counted since its start. Unlike most routes, /metrics does not open the fleet view. */
+/** The counters of a node since its start. Unlike most routes, /metrics does not open the fleet view. */
 export async function countersOf(node) {
   const text = String((await node.call('GET', '/metrics')).body);
   const total = (series) => [...text.matchAll(new RegExp(`^firn_${series}\\S* (\\d+)$`, 'gm'))]

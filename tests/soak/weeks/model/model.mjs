@@ -9,7 +9,7 @@ import { liveThroughRound } from './round.mjs';
 
 const BACKUP_DISK = 256 << 20;
 
-/** Those of `fileSystems` with which this machine can make a failing disk. */
+/** The entries of `fileSystems` with which this machine can make a failing disk. */
 async function available(fileSystems) {
   const found = [];
   for (const type of fileSystems) {
