@@ -133,8 +133,8 @@ function(firn_test kind folder file)
   if(name MATCHES "^unit/(base|formats|store|cli|lib)/|^fault/store/(disk|power)$")
     set(place)
   endif()
-  # Simulations and injected faults take the same course in each build.
-  if(place AND NOT kind STREQUAL "unit" AND "ci" IN_LIST labels)
+  # The other tests take the same course in each build, unless the optimiser vectorises their code.
+  if(place AND NOT name MATCHES "^unit/crypto/" AND "ci" IN_LIST labels)
     list(APPEND labels asan_suffices)
   endif()
   set(quarters 4)
