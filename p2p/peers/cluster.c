@@ -14,6 +14,7 @@
 #include "base/minmax.h"
 #include "peers/core_int.h"
 #include "peers/membership/member_checkpoint.h"
+#include "peers/membership/member_traffic.h"
 #include "peers/peers_int.h"
 #include "quic/conn.h"
 #include "quic/stream.h"
@@ -58,6 +59,7 @@ static void send_frames(struct link *l, enum err e, struct buf *frames)
 {
     if (e != ERR_OK)
         log_warn(LOG_PEERS, "cannot send member records: %s", err_text(e));
+    member_traffic_add(l->peers->cfg.members, &l->id, frames->len);
     if (frames->len > 0)
         link_send(l, frames->ptr, frames->len);
     buf_clear(frames);
@@ -283,6 +285,7 @@ void cluster_hear(struct link *l, const struct node_frame *f)
         node_read_members(f, &sum, &part, &records) != ERR_OK)
         return;
     first = members_serial(m);
+    member_traffic_add(m, &l->id, f->len);
     l->sync.is_screened = members_is_consumer(m, &l->id);
     set_batching(l);
     e = member_sync_receive(&l->sync, m, f, has_summaries, peers_now(p),

@@ -2,12 +2,14 @@
 // the cores, so the CPU time and the counters compare sizes better than the seconds do.
 
 import { randomBytes, randomFillSync } from 'node:crypto';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { countersOf, Deployment } from '../node/lib/deployment.mjs';
-import { cpuOf, mapLimited, processesOf, untilEach } from '../node/lib/fleet.mjs';
+import { openBrowser, openPage } from '../node/lib/browser.mjs';
+import { Deployment } from '../node/lib/deployment.mjs';
+import { cpuOf, processesOf, untilEach } from '../node/lib/fleet.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { untilIdle } from './fleet.mjs';
 import { createLan } from './lan.mjs';
@@ -20,6 +22,8 @@ const IDLE_MS = 20_000;
 const STARVED_MS = 60_000;
 const STARVED_CORES = 0.1;
 const SLICE_MS = 10;
+const MEMBER_NICE = -15;
+const STEPS = ['idle', 'image', 'config', 'ask', 'restart', 'starve'];
 
 const sum = (values) => values.reduce((all, value) => all + value, 0);
 
@@ -49,65 +53,128 @@ async function startFollowers(scope, { consumers }) {
   await untilEach(consumers, 'every host follows', (node) => existsSync(join(dir, node.name, 'app.conf')), LIMIT_MS);
 }
 
+/** Linux keeps a priority for each thread, and new threads inherit it. */
+function givePriority(nodes) {
+  for (const pid of nodes.flatMap(processesOf))
+    for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), MEMBER_NICE);
+}
+
+/** The frames that the node's host has sent and the IP packets that it has received, which excludes the ARP
+ * requests of other hosts. The kernel counts them, because a scrape makes a consumer fetch other hosts' state. */
+function bytesOf({ pid }) {
+  const rows = (file, label) => readFileSync(`/proc/${pid}/net/${file}`, 'latin1').split('\n')
+    .map((line) => line.trim().split(/[: ]+/)).filter(([first]) => first === label);
+  const [[names, values], [loopback], [link]] = [rows('netstat', 'IpExt'), rows('dev', 'lo'), rows('dev', 'eth0')];
+  const [received, sent] = [1, 9];
+  return Number(values[names.indexOf('InOctets')]) - Number(loopback[received]) + Number(link[sent]);
+}
+
+async function secondsOf(run) {
+  const start = performance.now();
+  await run();
+  return (performance.now() - start) / 1000;
+}
+
 /** The costs include the work that follows the step. They are means for one consumer, except `memberCpu`. */
 async function measure(fleet, run) {
   const all = () => [...fleet.members, ...fleet.consumers];
-  const readCounters = async () => new Map(await mapLimited(fleet.consumers, 4, async (node) => [node.pid, await countersOf(node)]));
-  const readCpu = () => new Map(all().map((node) => [node.pid, cpuOf(node)]));
-  const readTerm = () => fleet.members[0].metric('firn_raft_term');
-  const [term, before, cpuBefore, start] = [await readTerm(), await readCounters(), readCpu(), performance.now()];
-  await run();
-  const seconds = (performance.now() - start) / 1000;
+  const ofMembers = (name) => Promise.all(fleet.members.map((node) => node.metric(name)));
+  const read = async () => ({
+    cpu: new Map(all().map((node) => [node.pid, cpuOf(node)])),
+    bytes: sum(fleet.consumers.map(bytesOf)),
+    listBytes: sum(await ofMembers('firn_cluster_member_list_bytes_total')),
+    term: Math.max(...await ofMembers('firn_raft_term')),
+  });
+  const before = await read();
+  const seconds = await secondsOf(run);
   await untilIdle(all());
-  const [cpuAfter, after] = [readCpu(), await readCounters()];
-  const cpu = ({ pid }) => 1000 * (cpuAfter.get(pid) - (cpuBefore.get(pid) ?? 0));
-  const mean = (of) => sum(fleet.consumers.map(of)) / fleet.consumers.length;
-  const counted = (name) => mean(({ pid }) => after.get(pid)[name] - (before.get(pid)?.[name] ?? 0));
-  return { seconds, cpu: mean(cpu), kB: counted('bytes') / 1000, messages: counted('messages'), handshakes: counted('handshakes'),
-    memberCpu: Math.max(...fleet.members.map(cpu)), elections: await readTerm() - term };
+  const after = await read();
+  const cpu = ({ pid }) => 1000 * (after.cpu.get(pid) - (before.cpu.get(pid) ?? 0));
+  const kB = (field) => (after[field] - before[field]) / 1000 / fleet.consumers.length;
+  return { seconds, cpu: sum(fleet.consumers.map(cpu)) / fleet.consumers.length, kB: kB('bytes') - kB('listBytes'),
+    listKB: kB('listBytes'), memberCpu: Math.max(...fleet.members.map(cpu)), elections: after.term - before.term };
 }
 
-async function runSteps(scope, count) {
-  const fleet = await Deployment.create(scope, MEMBERS, { hosts: await createLan(scope, count, () => undefined), ms: LIMIT_MS });
-  const [image, folder, results] = [randomBytes(SIZE), tempDir(scope), {}];
-  const step = async (name, run) => {
-    results[name] = await measure(fleet, run);
-    note(`${count} hosts, ${name}: ${JSON.stringify(results[name])}`);
-    return results[name];
+/** The seconds until a browser with an empty cache shows the health of the cluster. */
+const timeOverview = (node) => scoped(async (scope) => {
+  const page = await openPage(await (await openBrowser(scope)).newContext(), node.url('/'));
+  const shown = await page.waitForFunction(() => document.querySelector('.verdict[data-tone]') && performance.now());
+  return await shown.jsonValue() / 1000;
+});
+
+/** Each query goes to another consumer, so that none finds the fleet view open. */
+async function timeQueries({ members, consumers }) {
+  const command = (name) => (node) => secondsOf(() => node.succeed([name]));
+  const queries = { status: command('status'), doctor: command('doctor'), 'the overview page': timeOverview };
+  const times = {};
+  for (const [i, [name, time]] of Object.entries(queries).entries()) {
+    times[`${name} on a member`] = await time(members[0]);
+    times[`${name} on a consumer`] = await time(consumers[i % consumers.length]);
+  }
+  note(`${members.length + consumers.length} hosts: ${JSON.stringify(times)}`);
+  return times;
+}
+
+async function runSteps(scope, count, { steps = STEPS, priority }) {
+  const hosts = await createLan(scope, count, () => undefined);
+  // bytesOf() counts only IPv4.
+  for (const host of hosts) await host.ip('-6', 'address', 'flush', 'dev', 'eth0');
+  const fleet = await Deployment.create(scope, MEMBERS, { hosts, ms: LIMIT_MS });
+  const [image, folder, costs] = [randomBytes(SIZE), tempDir(scope), {}];
+  const step = async (name, run, uncountedMs = 0) => {
+    costs[name] = await measure(fleet, run);
+    costs[name].seconds -= uncountedMs / 1000;
+    note(`${count} hosts, ${name}: ${Object.entries(costs[name]).map(([field, value]) => `${field} ${value.toFixed(1)}`).join(', ')}`);
   };
   const publish = (text, ...flags) => {
     writeFileSync(join(folder, 'app.conf'), text);
     return fleet.run('publish', 'app', folder, ...flags);
   };
+  if (priority) givePriority(fleet.members);
   await step('all join', () => fleet.join(count - MEMBERS));
-  await step('idle', () => sleep(IDLE_MS));
-  await step('an image of 8 MiB', () => fleet.release(image));
-  await step('an update of 4 KiB', () => fleet.release(randomFillSync(image, 0, 4096)));
-  await step('followers start', () => publish('1').then(() => startFollowers(scope, fleet)));
-  await step('a revision in stages', () => publish('2', '--stages', '1,25%,100%', '--settle', '1s', '--wait'));
-  for (const command of ['status', 'doctor']) await step(command, () => fleet.run(command));
-  await step('all restart', () => fleet.restart());
-  const deliver = await fleet.addVersion(randomBytes(SIZE));
-  const starved = await step('an image, after a minute on a tenth of a core',
-    () => Promise.all([starve([...fleet.members, ...fleet.consumers]), deliver()]));
-  starved.seconds -= STARVED_MS / 1000;
-  return results;
+  if (steps.includes('idle')) await step('idle', () => sleep(IDLE_MS));
+  if (steps.includes('image')) {
+    await step('an image of 8 MiB', () => fleet.release(image));
+    await step('an update of 4 KiB', () => fleet.release(randomFillSync(image, 0, 4096)));
+  }
+  if (steps.includes('config')) {
+    await step('followers start', () => publish('1').then(() => startFollowers(scope, fleet)));
+    await step('a revision in stages', () => publish('2', '--stages', '1,25%,100%', '--settle', '1s', '--wait'));
+  }
+  const times = steps.includes('ask') ? await timeQueries(fleet) : {};
+  if (steps.includes('restart')) await step('all restart', () => fleet.restart());
+  if (steps.includes('starve')) {
+    const deliver = await fleet.addVersion(randomBytes(SIZE));
+    await step('an image, after a minute on a tenth of a core',
+      () => Promise.all([starve([...fleet.members, ...fleet.consumers]), deliver()]), STARVED_MS);
+  }
+  // An orderly stop of one host after another would take longer than the steps.
+  await Promise.all(fleet.consumers.map((node) => node.kill9()));
+  return { costs, times };
+}
+
+function costTable(sizes, runs) {
+  const rows = Object.keys(runs[0][0].costs).flatMap((step) => sizes.map((count, size) => {
+    const values = (field, at = size) => runs[at].map((run) => run.costs[step][field]);
+    const cell = (field) => median(values(field)).toFixed(0);
+    const growth = (field) => size > 0 ? (median(values(field)) / median(values(field, 0))).toFixed(2) : '';
+    return [`${step}, ${count} hosts`, spread(values('seconds')), cell('cpu'), growth('cpu'), cell('kB'), growth('kB'),
+      cell('listKB'), cell('memberCpu'), sum(values('elections'))];
+  }));
+  const ratio = `divided by ${sizes[0]} hosts`;
+  return table('The cost for each consumer', ['', 'seconds', 'CPU ms', ratio, 'kB in and out, without the member list', ratio,
+    'kB of the member list', 'CPU ms of the busiest member', 'elections'], rows);
 }
 
 export async function measureFleetGrowth(o) {
   if (!o.hosts.every((count) => Number.isInteger(count) && count > MEMBERS))
     throw new Error(`--hosts must be whole numbers above ${MEMBERS}`);
-  const runs = o.hosts.map(() => []);
+  if (o.steps?.some((step) => !STEPS.includes(step))) throw new Error(`--steps must be some of ${STEPS}`);
+  const sizes = o.hosts.toSorted((a, b) => a - b);
+  const runs = sizes.map(() => []);
   for (let i = 0; i < o.pairs; i++)
-    for (const [size, count] of o.hosts.entries()) runs[size].push(await scoped((scope) => runSteps(scope, count)));
-  const rows = Object.keys(runs[0][0]).flatMap((step) => o.hosts.map((count, size) => {
-    const values = (field, at = size) => runs[at].map((run) => run[step][field]);
-    const cell = (field) => median(values(field)).toFixed(0);
-    const growth = (field) => median(values(field, 0)) > 0 ? (median(values(field)) / median(values(field, 0))).toFixed(2) : '';
-    return [`${step}, ${count} hosts`, spread(values('seconds')), cell('cpu'), growth('cpu'), cell('kB'), growth('kB'),
-      cell('messages'), cell('handshakes'), cell('memberCpu'), sum(values('elections'))];
-  }));
-  const ratio = `divided by ${o.hosts[0]} hosts`;
-  return table('The cost for each consumer', ['', 'seconds', 'CPU ms', ratio, 'kB in and out', ratio, 'messages', 'handshakes',
-    'CPU ms of the busiest member', 'elections'], rows);
+    for (const [size, count] of sizes.entries()) runs[size].push(await scoped((scope) => runSteps(scope, count, o)));
+  const queries = Object.keys(runs[0][0].times).map((name) => [name, ...runs.map((all) => spread(all.map((run) => run.times[name])))]);
+  return costTable(sizes, runs) +
+    (queries.length ? `\n\n${table('Seconds for a query', ['', ...sizes.map((count) => `${count} hosts`)], queries)}` : '');
 }

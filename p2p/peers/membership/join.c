@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "crypto/cluster.h"
 #include "peers/membership/member_checkpoint.h"
+#include "peers/membership/member_traffic.h"
 #include "peers/peer_wire.h"
 #include "quic/conn.h"
 #include "quic/stream.h"
@@ -234,6 +235,7 @@ static const char *check_invitation(const struct join *j,
 
 /* `hints` is NULL for a guest that cannot parse them. */
 static enum err write_cluster(const struct join_cluster *c,
+                              const struct node_id *guest,
                               const struct join_hints *hints, struct buf *out)
 {
     struct field_writer w = field_begin(out);
@@ -252,6 +254,7 @@ static enum err write_cluster(const struct join_cluster *c,
             continue;
         field_put_varint(&w, r.len);
         field_put_bytes(&w, r.ptr, r.len);
+        member_traffic_add(c->members, guest, r.len);
     }
     return field_end(&w);
 }
@@ -358,8 +361,8 @@ static void welcome_guest(struct guest *g, const struct join_cluster *c,
     struct buf response;
 
     buf_init(&response, RESPONSE_MAX);
-    if (write_cluster(c, g->parsed.has_founder ? hints : NULL, &response) ==
-        ERR_OK)
+    if (write_cluster(c, guest_id(g), g->parsed.has_founder ? hints : NULL,
+                      &response) == ERR_OK)
         send_bytes(g->stream, response.ptr, response.len);
     else
         refuse_guest(g, JOIN_REFUSED, err_text(ERR_NOMEM));

@@ -16,6 +16,7 @@ struct members {
     uint64_t next_serial;
     struct map by_hash; /* the set of record hashes */
     struct hash sum;
+    uint64_t consumer_traffic; /* see member_traffic.h */
 
     /* The entries of the accepted checkpoints, which point into their records. The first
      * `ended_sorted` are in ascending order. */

@@ -26,6 +26,7 @@
 #include "base/text.h"
 #include "documents/documents.h"
 #include "peers/leaves.h"
+#include "peers/membership/member_traffic.h"
 #include "server/api/findings/findings.h"
 #include "server/api/routes.h"
 #include "server/api/status/node.h"
@@ -55,6 +56,7 @@ struct metrics_job {
     char offline[OFFLINE_MAX][PROMETHEUS_INSTANCE_SIZE];
     size_t offline_len;
     uint64_t consumer_refusals[CONSUMER_PROTOCOLS];
+    uint64_t member_list_bytes;
     uint64_t failed_import_ms;
     uint64_t configs, short_configs, config_failures;
     struct config_follower_counts followers;
@@ -1328,8 +1330,11 @@ static void add_findings(struct metrics *m, const struct findings *f)
 static void metrics_run(void *arg)
 {
     struct metrics_job *job = arg;
+    const struct node *n = job->findings.stats.job.node;
     enum err e = list_offline(job);
 
+    if (n->cluster.now != NULL)
+        job->member_list_bytes = member_traffic_bytes(n->cluster.now->members);
     count_configs(job);
     count_rollouts(job);
     count_refusals(job, job->findings.stats.job.node);
@@ -1378,6 +1383,10 @@ static void answered(struct call *c)
     metrics_peers(&m, s);
     metrics_members(&m, &s->members);
     add_offline(&m, job);
+    metrics_counter(&m, "firn_cluster_member_list_bytes_total",
+                    "Bytes of the member list that this node has sent to "
+                    "consumers or received from them.",
+                    job->member_list_bytes);
     add_consumer_refusals(&m, job);
     metrics_keys(&m, s);
     add_services(&m, job);

@@ -78,7 +78,7 @@ export class Deployment {
   /** Kills all consumers, and starts them again. */
   async restart() {
     await Promise.all(this.consumers.map((node) => node.kill9()));
-    await mapLimited(this.consumers, CONCURRENT_STARTS, (node) => node.restart({ samePort: true }));
+    await mapLimited(this.consumers, CONCURRENT_STARTS, (node) => node.restart({ samePort: true, sameHttp: true }));
     await this.spreadKey();
   }
 }

@@ -116,11 +116,11 @@ export class Firnd extends Client {
     return node;
   }
 
-  async #launch() {
+  async #launch(knownHttp) {
     if (!this.#program) throw new Error('FIRND must name the daemon');
     this.log = '';
     // The same port inside and outside: a node answers to its own name only.
-    const http = await this.#ns?.reach();
+    const http = knownHttp ?? await this.#ns?.reach();
     const args = [
       `--http.listen=${[http ?? '127.0.0.1:0', this.#open ?? []].flat()}`,
       `--http.insecure=${this.#open !== undefined}`,
@@ -278,12 +278,12 @@ export class Firnd extends Client {
 
   /** Start again over the same folder, after stop() or kill9(). `samePort`:
    * where others knew it to be, as a node with a fixed port does. `program`:
-   * another version of the daemon. */
-  async restart({ samePort = false, program = this.#program } = {}) {
+   * another version of the daemon. `sameHttp`: running clients can reconnect. */
+  async restart({ samePort = false, sameHttp = false, program = this.#program } = {}) {
     if (this.isRunning) throw new Error('it is running');
     this.#program = program;
     if (samePort) this.#listen = this.p2p[0];
-    await this.#launch();
+    await this.#launch(sameHttp ? this.http : undefined);
   }
 
   async stopAndRestart(options) {
