@@ -2,8 +2,22 @@
 #include <stdlib.h>
 
 #include "blobs/demand.h"
+#include "quic/endpoint.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
+
+/* A peer must not be able to name a relayed path of this node. */
+static void check_addrs(const struct grant *g, const struct grant *again,
+                        size_t i)
+{
+    if (g->addrs[i].len > GRANT_MAX_ADDRS ||
+        again->addrs[i].len != g->addrs[i].len)
+        abort();
+    for (size_t k = 0; k < g->addrs[i].len; k++)
+        if (quic_detour_kind(&g->addrs[i].at[k]) != QUIC_NO_DETOUR ||
+            !addr_equal(&again->addrs[i].at[k], &g->addrs[i].at[k]))
+            abort();
+}
 
 /* Whatever is accepted as a grant is the same when written and read again. */
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
@@ -23,8 +37,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
             !ranges_equal(&again.units, &g.units))
             abort();
         for (size_t i = 0; i < g.peers_len; i++)
-            if (again.addrs[i].len != g.addrs[i].len)
-                abort();
+            check_addrs(&g, &again, i);
     }
     ranges_clear(&g.units);
     ranges_clear(&again.units);

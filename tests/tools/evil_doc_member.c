@@ -13,6 +13,7 @@
 #include "documents/entry.h"
 #include "documents/keyring.h"
 #include "documents/live.h"
+#include "documents/session.h"
 #include "gossip/gossip.h"
 #include "quic/conn.h"
 #include "quic/stream.h"
@@ -175,6 +176,52 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
     send_frame(m, s);
 }
 
+/* ---- a feed ---------------------------------------------------------------*/
+
+static void on_feed_reply(struct conn *c, struct stream *s, void *arg)
+{
+    static const struct stream_ops ops = {.data = on_data};
+
+    stream_set_ops(s, &ops, arg);
+}
+
+static void on_feed_closed(struct stream *s, enum err e, void *arg)
+{
+    struct evil_member *m = arg;
+
+    m->is_over = true;
+    m->is_refused = !conn_is_open(m->conn);
+}
+
+static void on_feed_dialled(struct conn *c, enum err e, const struct errmsg *em,
+                            void *arg)
+{
+    static const struct conn_ops conn_ops = {.uni_stream = on_feed_reply};
+    static const struct stream_ops ops = {.closed = on_feed_closed};
+    static const uint8_t subscribe[] = {1, 0}, malformed[] = {2, LIVE_PUT, 0};
+    static struct live_msg msg;
+    struct evil_member *m = arg;
+    struct stream *s = NULL;
+
+    m->conn = c;
+    require(e == ERR_OK && conn_open_uni_stream(c, &ops, m, &s) == ERR_OK,
+            "connect");
+    conn_set_ops(c, &conn_ops, m);
+    send_bytes(s, subscribe, sizeof subscribe);
+    while (read_entry(m, &msg)) {
+        struct buf head = {.max = LINE_SIZE}, body = {.max = LINE_SIZE};
+
+        require(live_msg_write(&msg, &body) == ERR_OK &&
+                    buf_add_varint(&head, body.len) == ERR_OK,
+                "encode an entry");
+        send_bytes(s, head.ptr, head.len);
+        send_bytes(s, body.ptr, body.len);
+        buf_clear(&head);
+        buf_clear(&body);
+    }
+    send_bytes(s, malformed, sizeof malformed);
+}
+
 /* ---- gossip ---------------------------------------------------------------*/
 
 static void on_message(struct gossip_topic *t, const struct gossip_message *m,
@@ -241,12 +288,13 @@ static void start_gossip(struct evil_member *m)
 
 /* ---- the command ----------------------------------------------------------*/
 
-static void start_sync(struct evil_member *m)
+static void dial_target(struct evil_member *m, const char *alpn,
+                        quic_dial_fn *done)
 {
     open_endpoint(m, NULL, 0);
     require(quic_dial_fresh(m->quic, &m->target.id, m->target.addrs,
-                            m->target.len, SYNC_ALPN, LIFETIME_MS, on_dialled,
-                            m, NULL) == ERR_OK,
+                            m->target.len, alpn, LIFETIME_MS, done, m,
+                            NULL) == ERR_OK,
             "dial");
 }
 
@@ -270,8 +318,10 @@ int evil_member_main(int argc, char **argv)
     require(loop_new(&m.loop) == ERR_OK, "create the loop");
     if (strcmp(argv[0], "gossip") == 0)
         start_gossip(&m);
+    else if (strcmp(argv[0], "feed") == 0)
+        dial_target(&m, SYNC_STREAMS_ALPN, on_feed_dialled);
     else
-        start_sync(&m);
+        dial_target(&m, SYNC_ALPN, on_dialled);
     while (!m.is_over) {
         require(clock_mono_ms() < end_ms, "finish in time");
         loop_run_once(m.loop, 100);

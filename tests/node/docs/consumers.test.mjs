@@ -21,7 +21,7 @@ const DOCUMENTS = [CATALOGUE, 'node-state', 'cluster-config', 'metadata'];
 const QUOTA = 8192;
 const MARKED = '{"version":"1","replicas":1}'; // the value of the forbidden entries
 const TOO_LARGE = 'x'.repeat(257);
-const SYNC_REFUSED = 3; // an exit code of the tool
+const REFUSED = 3; // an exit code of the tool
 
 const scope = fileScope();
 let a, b; // full members
@@ -50,8 +50,8 @@ const untilConverged = (doc) => until(`all nodes have the same ${doc}`, async ()
 });
 
 /** Send `entries`, each [author, key, value], to the node `to`. Returns once the condition
- * `done` holds. */
-async function send(entries, { by = 'sync', doc, to, from = hostile, authors = from, done }) {
+ * `done` holds. `status` is the expected exit code after a feed. */
+async function send(entries, { by = 'sync', doc, to, from = hostile, authors = from, done, status = 0 }) {
   const start = () => {
     const child = spawn(process.env.EVIL_DOC, ['member', by, doc, to.peer, from.dir, authors.dir],
       { stdio: ['pipe', 'inherit', 'inherit'] });
@@ -61,16 +61,17 @@ async function send(entries, { by = 'sync', doc, to, from = hostile, authors = f
   if (by === 'sync') {
     // The protocol allows one sync between two nodes, and `to` may be dialling the stopped node.
     await until('the node accepts a sync', async () => {
-      const [status] = await start().exit;
-      assert.ok(status === 0 || status === SYNC_REFUSED);
-      return status === 0;
+      const [result] = await start().exit;
+      assert.ok(result === 0 || result === REFUSED);
+      return result === 0;
     });
     if (done) await until('the entries are processed', done);
     return;
   }
   const { child, exit } = start();
   try {
-    await until('the entries are processed', done);
+    if (by === 'feed') assert.equal((await exit)[0], status);
+    if (done) await until('the entries are processed', done);
   } finally {
     child.kill();
     await exit;
@@ -148,7 +149,7 @@ test('an honest consumer reads images and reports its state without a refusal', 
 });
 
 test('no forbidden entry is stored or relayed', async () => {
-  for (const by of ['sync', 'gossip']) {
+  for (const by of ['sync', 'gossip', 'feed']) {
     // A consumer takes no part in gossip, and relays entries only in a sync.
     for (const to of by === 'sync' ? [a, honest] : [a]) {
       for (const [doc, rows] of Object.entries(forbiddenEntries())) {
@@ -166,6 +167,12 @@ test('no forbidden entry is stored or relayed', async () => {
       await assertUnchanged();
     }
   }
+});
+
+test('only a consumer can open a feed, and only at a full member', async () => {
+  for (const [from, to] of [[former, a], [former, honest], [hostile, honest]])
+    await send([['default', 'dns', MARKED]], { by: 'feed', doc: 'cluster-config', from, to, status: REFUSED });
+  await assertUnchanged();
 });
 
 test('a full member that relays the forbidden entries of a consumer is refused too', async () => {
