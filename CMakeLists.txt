@@ -45,7 +45,7 @@ firn_folder(server/node firn_server_config firn_server_auth)
 include(cmake/library.cmake)
 
 if(FIRN_PROGRAMS)
-  firn_folder(p2p/raft firn_quic PkgConfig::raft)
+  firn_folder(p2p/raft firn_quic PkgConfig::raft PkgConfig::zstd)
   target_sources(firn_server_config PRIVATE server/config/config_yaml.c)
   target_link_libraries(firn_server_config PUBLIC PkgConfig::yaml)
   include(cmake/embed.cmake)

@@ -25,6 +25,7 @@
 #include "quic/framing.h"
 #include "quic/overload.h"
 #include "quic/stream.h"
+#include "raft/compression.h"
 #include "raft/consensus_int.h"
 #include "raft/raft_message.h"
 
@@ -89,7 +90,8 @@ struct raft_link {
     struct stream *out; /* messages */
     uint64_t out_to;    /* the Raft id in the header of `out` */
     uint64_t out_run;   /* the run in that header */
-    struct list requests; /* struct raft_request */
+    struct raft_dictionary dictionary; /* of `out` */
+    struct list requests;              /* struct raft_request */
     /* How much of the log the member has acknowledged under this Raft id. This is used to detect
      * that the member has lost entries. */
     uint64_t id, run, term, last_index;
@@ -115,6 +117,7 @@ struct raft_in {
     struct conn *conn; /* borrowed while the stream exists */
     struct buf bytes;  /* the head, a snapshot or a request */
     struct framing_reader messages;
+    struct raft_dictionary dictionary;
     enum raft_stream kind; /* 0: the head has not arrived */
     uint64_t from, to;     /* Raft ids */
 };
@@ -202,6 +205,7 @@ static void release_conn(struct raft_link *l)
         stream_set_ops(l->out, NULL, NULL);
     l->out = NULL;
     l->conn = NULL;
+    raft_dictionary_clear(&l->dictionary);
     if (l->is_probed && conn_is_open(conn))
         conn_set_probe(conn, 0);
     l->is_probed = false;
@@ -385,6 +389,27 @@ static void deliver_message(struct raft_in *in, struct slice message)
                        (struct slice){head, sizeof head}, message);
 }
 
+/* A consumer's compressed message stays as it is, and is refused for its type. Returns false if the
+ * connection was closed. */
+static bool receive_message(struct raft_in *in, struct slice message)
+{
+    enum err e = ERR_OK;
+    struct buf plain;
+
+    buf_init(&plain, RAFT_COMPRESS_MAX);
+    if (message.len > 0 && message.ptr[0] == RAFT_COMPRESSED &&
+        find_consumer(in->c, conn_peer(in->conn)) == NULL) {
+        e = raft_expand(&in->dictionary, message, &plain);
+        message = (struct slice){plain.ptr, plain.len};
+    }
+    if (e == ERR_OK)
+        deliver_message(in, message);
+    else
+        conn_close(in->conn, RAFT_CLOSE_PROTO, "malformed");
+    buf_clear(&plain);
+    return e == ERR_OK;
+}
+
 /* A consumer never announces a recovery, and never sends a snapshot. */
 static bool accepts_consumer_head(struct consensus *c, struct member_status *s,
                                   const struct raft_head *h)
@@ -437,7 +462,8 @@ static void read_messages(struct raft_in *in, struct slice bytes)
     enum err e;
 
     while ((e = framing_reader_next(&in->messages, &bytes, &message)) == ERR_OK)
-        deliver_message(in, message);
+        if (!receive_message(in, message))
+            return;
     if (e != ERR_AGAIN)
         conn_close(in->conn, RAFT_CLOSE_PROTO, "malformed");
 }
@@ -469,7 +495,7 @@ static void on_in_data(struct stream *s, const uint8_t *bytes, size_t len,
         read_messages(in, (struct slice){in->bytes.ptr, in->bytes.len});
         buf_clear(&in->bytes);
     } else if (fin) {
-        deliver_message(in, (struct slice){in->bytes.ptr, in->bytes.len});
+        (void)receive_message(in, (struct slice){in->bytes.ptr, in->bytes.len});
     }
 }
 
@@ -479,6 +505,7 @@ static void on_in_closed(struct stream *s, enum err e, void *arg)
 
     buf_clear(&in->bytes);
     framing_reader_clear(&in->messages);
+    raft_dictionary_clear(&in->dictionary);
     free(in);
 }
 
@@ -815,10 +842,19 @@ static bool send_bytes(struct stream *s, struct buf *b)
     return false;
 }
 
+/* Returns true if the message was appended to `out` in compressed form. */
+static bool add_compressed(const struct raft_link *l, struct raft_dictionary *d,
+                           struct slice message, struct buf *out)
+{
+    return status_is_light(l->c, map_get(&l->c->statuses, &l->node)) &&
+           raft_compress(d, message, out) == ERR_OK;
+}
+
 static void send_snapshot(struct raft_link *l, uint64_t to,
                           struct slice message)
 {
     struct snapshot_send *p = calloc(1, sizeof *p);
+    struct raft_dictionary dictionary = {0};
     struct stream *s = NULL;
     struct buf out;
     enum err e = p == NULL ? ERR_NOMEM : ERR_OK;
@@ -828,8 +864,9 @@ static void send_snapshot(struct raft_link *l, uint64_t to,
         *p = (struct snapshot_send){.c = l->c, .to = to, .run = l->c->run};
         e = begin_stream(l, STREAM_SNAPSHOT, to, &out);
     }
-    if (e == ERR_OK)
+    if (e == ERR_OK && !add_compressed(l, &dictionary, message, &out))
         e = buf_add(&out, message.ptr, message.len);
+    raft_dictionary_clear(&dictionary);
     if (e == ERR_OK)
         e = conn_open_uni_stream(l->conn, &snapshot_ops, p, &s);
     if (e != ERR_OK) {
@@ -856,8 +893,25 @@ static bool open_messages(struct raft_link *l, uint64_t to, struct buf *out)
     l->out_to = to;
     l->out_run = l->c->run;
     l->sent_len = 0;
+    raft_dictionary_clear(&l->dictionary);
     return begin_stream(l, STREAM_MESSAGES, to, out) == ERR_OK &&
            conn_open_uni_stream(l->conn, &out_ops, l, &l->out) == ERR_OK;
+}
+
+/* If a compressed message is then lost for lack of memory, the receiver's checksum fails, and the
+ * receiver closes the connection. */
+static enum err add_message(struct raft_link *l, struct slice message,
+                            struct buf *out)
+{
+    struct buf compressed;
+    enum err e;
+
+    buf_init(&compressed, SIZE_MAX);
+    if (add_compressed(l, &l->dictionary, message, &compressed))
+        message = (struct slice){compressed.ptr, compressed.len};
+    e = buf_add_sized(out, message.ptr, message.len);
+    buf_clear(&compressed);
+    return e;
 }
 
 void links_send(struct consensus *c, const struct node_id *to, uint64_t id,
@@ -887,9 +941,7 @@ void links_send(struct consensus *c, const struct node_id *to, uint64_t id,
     if (l->out != NULL && stream_unsent(l->out) > UNSENT_MAX)
         return;
     buf_init(&out, SIZE_MAX);
-    if (!open_messages(l, id, &out) ||
-        buf_add_varint(&out, message.len) != ERR_OK ||
-        buf_add(&out, message.ptr, message.len) != ERR_OK)
+    if (!open_messages(l, id, &out) || add_message(l, message, &out) != ERR_OK)
         buf_clear(&out);
     else if (send_bytes(l->out, &out))
         note_sent(l, message);

@@ -6,6 +6,7 @@
  * Input: the flags below, the size of a piece (0: all), then the bytes. */
 #include "base/feature_level.h"
 #include "mock_quic.inc.h"
+#include "raft/compression.h"
 #include "raft/consensus_int.h"
 #include "raft/consumer_keys.h"
 #include "raft/raft_message.h"
@@ -55,7 +56,10 @@ static void check_message(struct slice head, struct slice message)
                        (struct slice){fuzz_key(FUZZ_PEER)->id.b, NODE_ID_LEN}));
     REQUIRE(input.ptr[0] == STREAM_SNAPSHOT || cursor_varint(&expected, &len));
     REQUIRE(cursor_slice(&expected, (size_t)len, &next));
-    REQUIRE(fuzz_equal(message, next));
+    if (next.len > 0 && next.ptr[0] == RAFT_COMPRESSED)
+        REQUIRE(message.len > 0 && message.len <= RAFT_COMPRESS_MAX);
+    else
+        REQUIRE(fuzz_equal(message, next));
     if (raft_read_message(message.ptr, message.len, &m) == ERR_OK)
         raft_clear_message(&m);
 }

@@ -97,7 +97,7 @@ FOREIGN = [
     ("ngtcp2/", r"p2p/quic/"),
     ("intel-ipsec-mb.h", r"p2p/quic/gcm"),
     ("sqlite3.h", r"p2p/store/"),
-    ("zstd", r"p2p/(blobs|unpack)/"),
+    ("zstd", r"p2p/(blobs|raft|unpack)/"),
     ("zlib.h", r"p2p/unpack/"),
     ("lzma.h", r"p2p/unpack/"),
     ("bzlib.h", r"p2p/unpack/"),
