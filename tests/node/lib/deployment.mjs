@@ -33,7 +33,9 @@ export class Deployment {
   static async create(scope, members, { hosts, ms = STEP_MS } = {}) {
     const publisher = newPublisher(scope);
     const args = [`--trust.publishers=${publisher.entry()}`];
-    return Object.assign(new Deployment(), { scope, hosts, ms, publisher, args, dir: tempDir(scope),
+    // Each relay is a process, whose start would compete with the joining nodes.
+    const relays = await mapLimited(hosts?.slice(members) ?? [], 2, (host) => host.reach());
+    return Object.assign(new Deployment(), { scope, hosts, relays, ms, publisher, args, dir: tempDir(scope),
       members: await startCluster(scope, members, { hosts, options: { args } }) });
   }
 
@@ -49,7 +51,7 @@ export class Deployment {
     const names = Array.from({ length: count }, (_, i) => `host${i}`);
     this.consumers = await mapLimited(names, CONCURRENT_STARTS, async (name, i) => Object.assign(await startNode(this.scope, {
       name, ns: this.hosts?.[this.members.length + i], discovery: this.hosts ? ['lan', 'exchange'] : ['exchange'],
-      args: [...this.args, '--node.labels=role=hv'], env: { FIRN_CLUSTER_JOIN: invitation },
+      args: [...this.args, '--node.labels=role=hv'], env: { FIRN_CLUSTER_JOIN: invitation }, relay: this.relays[i],
     }), { name }));
     await this.spreadKey();
     await this.run('images', 'rollout', 'web:stable', '--where', 'role=hv');

@@ -86,9 +86,10 @@ export class Firnd extends Client {
    * `http`: an address there that serves HTTP to other namespaces as well.
    * `shell`: a line for sh that becomes the node by `exec "$0" "$@"`.
    * `program`: instead of $FIRND. `listen`: the address for peers. `cli`: the
-   * default options of cli() and the other methods of Client. */
+   * default options of cli() and the other methods of Client. `relay`: the result
+   * of an earlier ns.reach(). */
   static async start(scope, { dir, args = [], env = {}, discovery = [],
-    cluster = randomUUID(), ns, http, shell, program, listen, cli } = {}) {
+    cluster = randomUUID(), ns, http, shell, program, listen, cli, relay } = {}) {
     const node = new Firnd(undefined, cli);
     node.#ns = ns;
     node.#shell = shell;
@@ -112,7 +113,7 @@ export class Firnd extends Client {
         if (dir === undefined) removeDir(node.dir);
       }
     });
-    await node.#launch();
+    await node.#launch(relay);
     return node;
   }
 
