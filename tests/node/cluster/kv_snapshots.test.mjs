@@ -5,7 +5,7 @@ import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSyn
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
-import { addMember, startCluster } from '../lib/cluster.mjs';
+import { addMember, startCluster, startNode } from '../lib/cluster.mjs';
 import { callKey, raftProcess, untilLocal } from '../lib/kv.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -62,6 +62,13 @@ describe('snapshots', { concurrency: true }, () => {
     flipBit(`${snapshotsOf(a)[0]}.meta`, 40);
     assert.equal(await untilLocal(await addMember(t, a), 'released'), VALUE);
     assert.equal(raftProcess(a), pid);
+
+    await t.test('a consumer receives the snapshot, which is compressed for it', async () => {
+      const consumer = await startNode(t);
+      await consumer.quiet('cluster', 'join', await a.quiet('cluster', 'invite', '--consumer'));
+      assert.equal(await untilLocal(consumer, 'released'), VALUE);
+      assert.notDeepEqual(snapshotsOf(consumer), []);
+    });
   });
 
   test('a single node rebuilds a damaged snapshot, and loads one without a hash', async (t) => {
