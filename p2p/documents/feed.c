@@ -16,6 +16,7 @@
 #define CONGESTED_MS 250
 #define RETRY_FIRST_MS 200
 #define RETRY_MAX_MS 10000
+#define UNREACHABLE_FAILURES 3
 
 /* A frame of one byte is a signal; every other frame is a LIVE_PUT. The numbers are on the wire. */
 enum feed_signal { FEED_SUBSCRIBE, FEED_SUBSCRIBE_FLEET, FEED_BEHIND };
@@ -161,9 +162,9 @@ static void flush_soon(struct doc_feed *f)
     if (f->out == NULL || list_is_linked(&f->pending))
         return;
     list_push_back(&fs->pending, &f->pending);
-    if (!timer_is_active(fs->flush))
-        timer_start(fs->flush, sub_or_zero(fs->next_flush_ms,
-                                           loop_now_ms(f->docs->cfg.loop)));
+    /* The timer may be waiting for a congested feed, which must not delay this one. */
+    timer_start(fs->flush,
+                sub_or_zero(fs->next_flush_ms, loop_now_ms(f->docs->cfg.loop)));
 }
 
 /* An empty `frame` stands for entries that need a sync. */
@@ -414,6 +415,10 @@ static void on_retry_time(struct timer *t, void *arg)
         retry_later(d);
         return;
     }
+    /* The member is online, but only the neighbours reach it, and they do not relay. */
+    if (d->feeds.failures >= UNREACHABLE_FAILURES &&
+        map_get(&d->members, &id) == NULL)
+        members_round(d);
     d->feeds.upstream.peer = id;
     node_addr_init(&at, &id);
     docs_find_addrs(d, &at);
@@ -528,6 +533,9 @@ void feeds_update(struct docs *d)
             close_feed(f);
     if (fs->upstream.conn != NULL && !is_allowed(&fs->upstream))
         close_feed(&fs->upstream);
+    /* The queued entries must not reach a member of another cluster. */
+    if (d->is_changing)
+        fs->upstream.queue.len = 0;
     if (lacks_upstream(d) && !timer_is_active(fs->retry))
         timer_start(fs->retry, 0);
 }
