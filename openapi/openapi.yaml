@@ -2090,6 +2090,7 @@ paths:
           in: query
           description: List the versions that lack a signature that `trust.publishers` requires, instead of the others.
           schema: {type: boolean}
+        - {$ref: "#/components/parameters/FleetView"}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
       responses:
@@ -2252,6 +2253,7 @@ paths:
           in: query
           description: Add the `warnings` that an unsigned move of this channel to the version would cause. Nothing is changed.
           schema: {$ref: "#/components/schemas/ImageWord"}
+        - {$ref: "#/components/parameters/FleetView"}
       responses:
         "200":
           description: The image.
@@ -7260,6 +7262,14 @@ components:
       in: query
       description: The same as `Last-Event-ID`, for clients that cannot set headers.
       schema: {$ref: "#/components/schemas/EventId"}
+    FleetView:
+      name: X-Firn-Fleet-View
+      in: header
+      description: |
+        With `skip`, a consumer does not fetch the state of other consumers, so the response may omit
+        their replicas and leases. Send it if many hosts make the request. Other values are ignored.
+      schema: {type: string}
+      example: skip
     LastEventId:
       name: Last-Event-ID
       in: header

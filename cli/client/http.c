@@ -22,6 +22,7 @@
 #include "base/redact.h"
 #include "cli/client/api.h"
 #include "cli/client/failover.h"
+#include "cli/client/fleet_view.h"
 #include "cli/client/http.h"
 #include "cli/client/logins.h"
 #include "cli/util/output.h"
@@ -39,6 +40,7 @@
 #define FORWARD_PATH "/api/v1/nodes/"
 
 struct http {
+    bool skips_fleet_view;
     const atomic_bool *stop;   /* see http_set_stop() */
     struct failover *failover; /* NULL: a single URL */
     CURL *curl;
@@ -542,6 +544,11 @@ static void set_body(struct http *h)
     curl_easy_setopt(h->curl, CURLOPT_WRITEDATA, h);
 }
 
+void http_skip_fleet_view(struct http *h, bool skips)
+{
+    h->skips_fleet_view = skips;
+}
+
 /* Adds one header; on failure the list is freed and NULL. */
 static bool add_line(struct curl_slist **list, const char *line)
 {
@@ -588,6 +595,8 @@ static enum err set_headers(struct http *h, struct curl_slist **list)
     if (id != NULL && *id != '\0' && !add_header(list, "Last-Event-ID", id))
         return ERR_NOMEM;
     if (rq->range != NULL && !add_header(list, "Range", rq->range))
+        return ERR_NOMEM;
+    if (h->skips_fleet_view && !add_header(list, "X-Firn-Fleet-View", "skip"))
         return ERR_NOMEM;
     if (rq->is_continued && !add_header(list, "X-Firn-Continued", "true"))
         return ERR_NOMEM;

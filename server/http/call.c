@@ -62,6 +62,16 @@ bool call_has_login(const struct call *c)
 
 /* ---- running a job ------------------------------------------------------*/
 
+static bool needs_fleet_view(const struct call *c)
+{
+    const char *view;
+
+    if (!c->route->shows_fleet)
+        return false;
+    view = call_header(c, "X-Firn-Fleet-View");
+    return view == NULL || strcmp(view, "skip") != 0;
+}
+
 void *call_job(struct call *c, size_t size, job_fn *run, job_fn *release)
 {
     struct http_job *job = job_new(size, run, release);
@@ -76,7 +86,7 @@ void *call_job(struct call *c, size_t size, job_fn *run, job_fn *release)
     job->timeout_ms = c->config->http_request_timeout_ms;
     job->client_fd = call_socket(c);
     job->caller = c->caller;
-    job->needs_fleet_view = c->route->shows_fleet;
+    job->needs_fleet_view = needs_fleet_view(c);
     c->job = job;
     return job;
 }

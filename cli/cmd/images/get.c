@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "cli/client/fleet_view.h"
 #include "cli/client/get_list.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/access/login.h"
@@ -76,8 +77,10 @@ enum err image_source(struct cli *c, struct image_ref *ref,
                       struct get_source *out, struct errmsg *em)
 {
     json_auto_t *image = NULL;
-    enum err e = image_find(c, ref, &image, em);
+    enum err e;
 
+    http_skip_fleet_view(c->http, true);
+    e = image_find(c, ref, &image, em);
     if (e != ERR_OK)
         return e;
     read_source(image, out);
@@ -143,8 +146,10 @@ static enum err get_by_name(struct cli *c, const struct opts *o,
                             struct image_ref *ref, struct errmsg *em)
 {
     json_auto_t *image = NULL;
-    enum err e = image_find(c, ref, &image, em);
+    enum err e;
 
+    http_skip_fleet_view(c->http, true);
+    e = image_find(c, ref, &image, em);
     return e == ERR_OK ? get_disk(c, o, image, em) : e;
 }
 
@@ -172,6 +177,7 @@ static void explain_lost(struct cli *c, const struct image_ref *ref,
     path_auto_t p = {0};
     size_t i;
 
+    http_skip_fleet_view(c->http, false);
     image_path(&p, ref->name,
                *ref->version != '\0' ? ref->version : IMAGE_LATEST,
                "/placement");

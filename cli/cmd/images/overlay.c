@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/subprocess.h"
+#include "cli/client/fleet_view.h"
 #include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/secret.h"
@@ -510,6 +511,7 @@ static enum err create_overlay(struct cli *c, const struct opts *o,
         err_set(em, "--nbd cannot be combined with --http or a token.");
         e = ERR_INVALID;
     }
+    http_skip_fleet_view(c->http, true);
     if (e == ERR_OK)
         e = image_find(c, ref, &image, em);
     if (e == ERR_OK)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/addr.h"
+#include "cli/client/fleet_view.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
 
@@ -162,6 +163,7 @@ enum err cmd_images_url(struct cli *c, const struct opts *o, struct errmsg *em)
     struct image_ref ref;
     enum err e = image_ref_read(opts_arg(o, 0), opts_arg(o, 1), &ref, em);
 
+    http_skip_fleet_view(c->http, true);
     if (e == ERR_OK)
         e = image_find(c, &ref, &image, em);
     if (e == ERR_OK)

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "cli/client/fleet_view.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/mount/fs.h"
 #include "cli/cmd/mount/mount_point.h"
@@ -119,10 +120,13 @@ static enum err probe_node(struct cli *c, struct errmsg *em)
                                     .path = "/api/v1/images?limit=1",
                                     .deadline_ms = clock_mono_ms() + PROBE_MS};
     struct http_reply reply;
-    enum err e = http_send(c->http, &rq, &reply, em);
-    bool is_down = e == ERR_UNREACHABLE || e == ERR_TIMEOUT || e == ERR_RESET ||
-                   (e == ERR_OK && reply.status >= 500);
+    bool is_down;
+    enum err e;
 
+    http_skip_fleet_view(c->http, true);
+    e = http_send(c->http, &rq, &reply, em);
+    is_down = e == ERR_UNREACHABLE || e == ERR_TIMEOUT || e == ERR_RESET ||
+              (e == ERR_OK && reply.status >= 500);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     http_reply_clear(&reply);

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/client/fleet_view.h"
 
 #define RUNNING_MAX 32 /* requests of one open file */
 #define SPARE_MAX 32   /* connections that are kept for later requests */
@@ -105,8 +106,10 @@ static enum err start_attempt(struct fs_request *r, struct errmsg *em)
                               .range = r->len > 0 ? r->range : NULL,
                               .stall_s = API_STALL_S};
     http_reply_clear(&r->reply);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        http_skip_fleet_view(h, true);
         e = http_begin(h, &r->rq, &r->reply, &r->curl);
+    }
     if (e != ERR_OK) {
         http_free(h);
         return e;

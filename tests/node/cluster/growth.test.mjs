@@ -32,6 +32,16 @@ test(`fleets of ${FEW} and ${MANY} consumers`, async (t) => {
     });
   }
 
+  await t.test('a download fetches no entries of other consumers', async () => {
+    const node = fleets[1].consumers.at(-1);
+    const { items: [{ name, version }] } = await fleets[1].members[0].api('GET', '/images');
+    const before = await countersOf(node);
+    await node.succeed(['images', 'get', '--keep', `${name}:${version}`]);
+    await node.succeed(['images', 'url', `${name}:${version}`]);
+    const added = (await countersOf(node)).entries - before.entries;
+    assert.ok(added < MANY - 1, `${added} entries have arrived`);
+  });
+
   await t.test('the metrics of a consumer name only a stopped one as offline', async () => {
     const [watcher, stopped] = fleets[1].consumers;
     const metricsWith = (online) => until(`${online} nodes are online`, async () => {
