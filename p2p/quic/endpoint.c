@@ -69,6 +69,20 @@ static void expire_due(struct quic *q)
 /* A sender that is paced waits for some microseconds between two runs; that
  * is less than the timer costs, so the loop goes round without waiting. */
 #define SPIN_NS 50000
+#define POSTPONE_MIN_MS 100
+#define POSTPONEMENTS_PER_S 50
+
+/* Each acknowledged packet leaves an obsolete alarm. On a quiet endpoint, moving that alarm costs
+ * less than waking up for it. An overdue alarm stays, because it measures the node's lag. */
+static bool should_postpone(struct quic *q, uint64_t at_ns)
+{
+    uint64_t now_ns = clock_mono_ns();
+
+    return q->alarm_ms >= now_ns / CLOCK_NS_PER_MS &&
+           sub_or_zero(at_ns / CLOCK_NS_PER_MS, q->alarm_ms) >=
+               POSTPONE_MIN_MS &&
+           rate_take(&q->postponements, POSTPONEMENTS_PER_S, now_ns);
+}
 
 static void set_alarm(struct quic *q)
 {
@@ -78,6 +92,9 @@ static void set_alarm(struct quic *q)
         return;
     if (first->at_ns <= clock_mono_ns() + SPIN_NS) {
         quic_wake(q);
+    } else if (q->alarm != NULL && should_postpone(q, first->at_ns)) {
+        udp_alarm_postpone(q->alarm, first->at_ns);
+        q->alarm_ms = first->at_ns / CLOCK_NS_PER_MS;
     } else if (q->alarm != NULL) {
         udp_alarm_set(q->alarm, first->at_ns);
         q->alarm_ms = min_u64(q->alarm_ms, first->at_ns / CLOCK_NS_PER_MS);

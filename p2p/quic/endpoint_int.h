@@ -55,7 +55,8 @@ struct quic {
     struct addr mapped; /* quic_set_mapped() */
     char unbound[QUIC_MAX_SOCKETS * (ADDR_TEXT_SIZE + 48)];
     struct udp_alarm *alarm;
-    uint64_t alarm_ms; /* when it is due; UINT64_MAX: it is not set */
+    uint64_t alarm_ms;         /* when it is due; UINT64_MAX: it is not set */
+    struct rate postponements; /* of the alarm */
     struct expiry_heap expiries;
 
     struct map by_cid;            /* id -> struct conn, ended ones included */

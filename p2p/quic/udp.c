@@ -274,6 +274,12 @@ void udp_alarm_set(struct udp_alarm *a, uint64_t at_ns)
     (void)rc;
 }
 
+void udp_alarm_postpone(struct udp_alarm *a, uint64_t at_ns)
+{
+    a->at_ns = UINT64_MAX;
+    udp_alarm_set(a, at_ns);
+}
+
 static void on_alarm_closed(uv_handle_t *h)
 {
     struct udp_alarm *a = h->data;

@@ -88,4 +88,6 @@ ERR_RESULT enum err udp_alarm_new(struct loop *l, udp_alarm_fn *fn, void *arg,
  * dear, above all in a virtual machine), so the alarm may fire too early, and
  * whoever is woken sets it anew. */
 void udp_alarm_set(struct udp_alarm *a, uint64_t at_ns);
+/* As udp_alarm_set(), but replaces an earlier time. `at_ns` is not UINT64_MAX. */
+void udp_alarm_postpone(struct udp_alarm *a, uint64_t at_ns);
 void udp_alarm_free(struct udp_alarm *a, udp_closed_fn *done, void *arg);

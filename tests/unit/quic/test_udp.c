@@ -201,6 +201,11 @@ TEST(udp, the_alarm_rings_in_microseconds)
     udp_alarm_set(a, begun + 1000000);
     udp_alarm_set(a, begun + 3600 * CLOCK_NS_PER_S);
     RUN_UNTIL(l, rung == 3);
+    begun = clock_mono_ns();
+    udp_alarm_set(a, begun);
+    udp_alarm_postpone(a, begun + 20 * CLOCK_NS_PER_MS);
+    RUN_UNTIL(l, rung == 4);
+    CHECK(clock_mono_ns() - begun >= 20 * CLOCK_NS_PER_MS);
     udp_alarm_free(a, peer_on_gone, &gone);
     RUN_UNTIL(l, gone);
     loop_free(l);
