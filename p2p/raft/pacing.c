@@ -3,6 +3,9 @@
 #define QUIET_PER_SERVER_MS 50
 #define QUIET_MIN_MS 1000
 #define QUIET_MAX_MS 2500
+/* A resting consumer tolerates less delay, so a slow response ends the rest. */
+#define CALM_BEATS 4
+#define CALM_RESPONSE_MS 250
 
 static uint64_t clamp_ms(uint64_t ms, uint64_t min, uint64_t max)
 {
@@ -17,6 +20,28 @@ uint64_t pacing_quiet_ms(size_t servers)
 uint64_t pacing_lost_ms(size_t servers)
 {
     return 3 * pacing_quiet_ms(servers);
+}
+
+uint64_t pacing_rest_ms(size_t servers)
+{
+    return clamp_ms(pacing_lost_ms(servers) - QUIET_MAX_MS,
+                    pacing_quiet_ms(servers), UINT64_MAX);
+}
+
+static bool has_news(const struct pacing *p,
+                     const struct raft_append_entries *a)
+{
+    return a->n_entries > 0 || a->prev_log_index != p->end ||
+           a->leader_commit != p->commit;
+}
+
+static uint64_t heartbeat_ms(const struct pacing *p,
+                             const struct raft_append_entries *a,
+                             size_t servers)
+{
+    return p->is_light && p->calm_beats >= CALM_BEATS && !has_news(p, a)
+               ? pacing_rest_ms(servers)
+               : pacing_quiet_ms(servers);
 }
 
 /* Each pause is as long as the silence before it, so the pauses double. */
@@ -46,7 +71,7 @@ bool pacing_allows(const struct pacing *p, const struct raft_append_entries *a,
     if (p->silent_ms != 0)
         return is_retry_due(p, now_ms);
     if (p->sent_ms == 0 || p->was_rejected ||
-        now_ms - p->sent_ms >= pacing_quiet_ms(servers))
+        now_ms - p->sent_ms >= heartbeat_ms(p, a, servers))
         return true;
     if (p->is_light && has_needed_entries(p) &&
         a->leader_commit < p->end + PACING_DEFERRED_MAX)
@@ -55,7 +80,7 @@ bool pacing_allows(const struct pacing *p, const struct raft_append_entries *a,
      * heartbeat instead, and libraft then sends all missing entries together. */
     if (a->n_entries > 0)
         return a->prev_log_index <= p->end;
-    return a->prev_log_index != p->end || a->leader_commit != p->commit;
+    return has_news(p, a);
 }
 
 void pacing_note_sent(struct pacing *p, const struct raft_append_entries *a,
@@ -64,6 +89,7 @@ void pacing_note_sent(struct pacing *p, const struct raft_append_entries *a,
     /* The deferred entries may take several messages. */
     if (has_needed_entries(p))
         pacing_require(p, a->leader_commit);
+    p->calm_beats = has_news(p, a) ? 0 : p->calm_beats + 1;
     p->sent_ms = now_ms;
     if (p->silent_ms == 0)
         p->silent_ms = now_ms;
@@ -76,6 +102,8 @@ void pacing_note_result(struct pacing *p,
                         uint64_t now_ms)
 {
     p->was_rejected = r->rejected != 0;
+    if (p->silent_ms != 0 && now_ms - p->silent_ms > CALM_RESPONSE_MS)
+        p->calm_beats = 0;
     /* A follower may acknowledge a message in several parts. */
     p->silent_ms = p->was_rejected || r->last_log_index >= p->end ? 0 : now_ms;
     if (!p->was_rejected && r->last_log_index > p->end)

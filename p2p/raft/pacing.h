@@ -8,6 +8,7 @@
  *     busy follower    has one message in transit, so the next message carries several writes
  *     silent follower  is retried with backoff
  *     light consumer   receives entries that do not concern it with its next heartbeat or needed entry
+ *     resting consumer has promptly confirmed several heartbeats, and receives one after pacing_rest_ms()
  *
  * Thread: none of its own. No I/O and no clock. */
 #pragma once
@@ -23,17 +24,20 @@
 
 /* The leader's state for one follower. A zeroed state lets the next message pass. */
 struct pacing {
-    uint64_t sent_ms;   /* 0: nothing was sent */
-    uint64_t silent_ms; /* since when a response is awaited; 0: none is */
-    uint64_t end;       /* the index of the last entry that was sent */
-    uint64_t commit;    /* the commit index that was sent */
-    bool was_rejected;  /* the follower rejected the last message */
-    bool is_light;      /* the follower is a light consumer */
-    uint64_t needed;    /* the index up to which no entry is deferred */
+    uint64_t sent_ms;    /* 0: nothing was sent */
+    uint64_t silent_ms;  /* since when a response is awaited; 0: none is */
+    uint64_t end;        /* the index of the last entry that was sent */
+    uint64_t commit;     /* the commit index that was sent */
+    bool was_rejected;   /* the follower rejected the last message */
+    bool is_light;       /* the follower is a light consumer */
+    uint64_t needed;     /* the index up to which no entry is deferred */
+    uint64_t calm_beats; /* consecutive heartbeats without news or delay */
 };
 
 /* The interval of heartbeats to an idle non-voter, in a cluster of `servers` servers. */
 uint64_t pacing_quiet_ms(size_t servers);
+/* The same for a resting consumer. It is never shorter, and is longer only in a large cluster. */
+uint64_t pacing_rest_ms(size_t servers);
 /* A leader and a non-voter consider each other lost after this long without a message. */
 uint64_t pacing_lost_ms(size_t servers);
 

@@ -73,6 +73,7 @@ struct key_lease {
 };
 
 static void begin_leadership(struct raft_process *proc);
+static void tick_after_message(struct raft_process *proc, bool is_heartbeat);
 
 struct slice process_bytes(const void *at, size_t len)
 {
@@ -450,6 +451,8 @@ static void on_receive(struct raft_process *proc, struct slice content,
         deliver_parts(proc, &m);
     deliver_to_raft(proc, &m);
     report_state(proc);
+    tick_after_message(proc, m.type == RAFT_APPEND_ENTRIES &&
+                                 m.append_entries.n_entries == 0);
 }
 
 /* Make the leader send heartbeats on every tick. Otherwise libraft would skip a heartbeat shortly
@@ -1209,6 +1212,13 @@ static void expire_leases(struct raft_process *proc, uint64_t now)
     }
 }
 
+static void resume_timer(struct raft_process *proc)
+{
+    if (proc->is_timer_postponed)
+        timer_start_repeat(proc->timer, proc->timer_ms);
+    proc->is_timer_postponed = false;
+}
+
 static void on_timer(struct timer *t, void *arg)
 {
     struct raft_process *proc = arg;
@@ -1216,6 +1226,7 @@ static void on_timer(struct timer *t, void *arg)
 
     if (!proc->is_started)
         return;
+    resume_timer(proc);
     tick_raft(proc);
     expire_leases(proc, clock_mono_ms());
     (void)process_check_space(proc);
@@ -1232,6 +1243,29 @@ static void on_timer(struct timer *t, void *arg)
         proc->dump.done = on_dumped;
         workers_submit(proc->workers, &proc->dump);
     }
+}
+
+static bool is_idle_non_voter(struct raft_process *proc)
+{
+    struct raft *r = &proc->raft;
+
+    return raft_state(r) == RAFT_FOLLOWER && !is_voter(r, r->id) &&
+           proc->applied == proc->dumped &&
+           raft_last_applied(r) == raft_last_index(r);
+}
+
+/* An idle non-voter does its periodic work when a heartbeat has woken it. Its timer then fires only
+ * if the next heartbeat is late. */
+static void tick_after_message(struct raft_process *proc, bool is_heartbeat)
+{
+    if (!is_heartbeat || !is_idle_non_voter(proc)) {
+        resume_timer(proc);
+        return;
+    }
+    on_timer(proc->timer, proc);
+    timer_start(proc->timer, pacing_rest_ms(proc->raft.configuration.n) +
+                                 NON_VOTER_TIMER_MS / 2);
+    proc->is_timer_postponed = true;
 }
 
 /* ---- the state machine ----------------------------------------------------*/

@@ -36,7 +36,8 @@ struct raft_process {
     struct workers *workers;
     int lock; /* descriptor of the file "lock" */
     bool is_started, is_ending;
-    uint64_t timer_ms; /* the interval of `timer` */
+    uint64_t timer_ms;       /* the interval of `timer` */
+    bool is_timer_postponed; /* until the next heartbeat is late */
     enum process_exit exit;
 
     struct raft raft;

@@ -122,6 +122,37 @@ TEST(pacing, a_light_consumer_receives_a_needed_entry_and_its_commit_at_once)
     CHECK(!offer(11, 1, 11));
 }
 
+static void begin_resting(void)
+{
+    begin_light();
+    (void)run_ticks(MINUTE_MS, 0, true);
+    CHECK_EQ_U64(run_ticks(MINUTE_MS, 0, true), 12);
+}
+
+TEST(pacing, a_resting_consumer_receives_deferred_entries_in_the_normal_time)
+{
+    begin_resting();
+    now_ms = pacing.sent_ms + pacing_quiet_ms(SERVERS);
+    CHECK(!offer(10, 0, 10));
+    CHECK(offer(11, 0, 11));
+}
+
+TEST(pacing, a_slow_response_ends_the_rest)
+{
+    begin_resting();
+    now_ms += pacing_rest_ms(SERVERS);
+    CHECK(offer(10, 0, 10));
+    now_ms += 1000;
+    respond(10, 0);
+    CHECK_EQ_U64(run_ticks(10000, 0, true), 4);
+}
+
+TEST(pacing, a_resting_consumer_tolerates_a_delay_of_two_seconds)
+{
+    for (size_t servers = 1; servers <= SERVERS; servers++)
+        CHECK(pacing_rest_ms(servers) + 2000 <= pacing_lost_ms(servers));
+}
+
 TEST(pacing, a_dead_follower_is_retried_once_a_minute)
 {
     begin();
