@@ -78,6 +78,13 @@ static void tick_logs(struct daemon *d)
     shipper_tick(d->shipper, (enum log_level)(LOG_INFO + now->log_ship_level));
 }
 
+/* A light consumer omits every other tick unless a client is waiting for changes. */
+static bool may_skip_tick(const struct daemon *d)
+{
+    return node_is_light(d->node, &d->node->key.id) &&
+           list_is_empty(&d->long_polls) && events_sinks(d->events) == 0;
+}
+
 static void on_tick(struct timer *t, void *arg)
 {
     struct daemon *d = arg;
@@ -132,6 +139,14 @@ static void on_tick(struct timer *t, void *arg)
     }
     if (d->api != NULL)
         api_sweep(d->api);
+    if (may_skip_tick(d)) {
+        d->ticks++;
+        if (d->config_followers != NULL)
+            config_followers_tick(d->config_followers, TICK_MS);
+        timer_start_repeat(t, 2 * TICK_MS);
+    } else {
+        timer_start_repeat(t, TICK_MS);
+    }
 }
 
 static bool is_api_port(uint16_t port, void *arg)

@@ -17,7 +17,8 @@
 #include "base/clock.h"
 
 /* A wake-up costs more than most periodic work. Repeating timers whose period is a multiple of
- * this time therefore fire together, from their second call on. */
+ * this time therefore fire together, from their second call on. Periods of whole seconds share
+ * every other point of the grid. */
 #define GRID_MS 500
 
 struct loop {
@@ -236,11 +237,12 @@ void *loop_uv(struct loop *l)
 static uint64_t align_delay(struct loop *l, uint64_t every_ms)
 {
     uint64_t now_ms = uv_now(&l->uv);
+    uint64_t grid_ms = every_ms % (2 * GRID_MS) == 0 ? 2 * GRID_MS : GRID_MS;
 
     if (l->origin_ms == 0)
         l->origin_ms = now_ms;
-    return every_ms + GRID_MS / 2 -
-           (now_ms - l->origin_ms + GRID_MS / 2) % GRID_MS;
+    return every_ms + grid_ms / 2 -
+           (now_ms - l->origin_ms + grid_ms / 2) % grid_ms;
 }
 
 static void on_timer(uv_timer_t *h)

@@ -378,6 +378,9 @@ static void handle_event(struct core *c, const struct core_event *e)
 {
     switch (e->kind) {
     case CORE_TICK:
+        /* On a leaf, an early tick costs less than another wake-up. */
+        if (core_is_leaf(c, &c->self))
+            c->tick_ms = c->now;
         break;
     case CORE_ROW:
         core_on_row(c, e->peer);

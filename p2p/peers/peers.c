@@ -17,6 +17,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "crypto/cluster.h"
 #include "peers/leaves.h"
@@ -312,18 +313,22 @@ void peers_step(struct peers *p, const struct core_event *e)
 static void on_timer(struct timer *t, void *arg)
 {
     struct peers *p = arg;
-    struct core_event tick = {.kind = CORE_TICK};
-    uint64_t every_ms = p->cfg.dead_ms / 4;
 
+    if (!timer_is_active(p->measure_timer))
+        timer_start(p->measure_timer, 0);
     p->armed_ms = UINT64_MAX;
-    if (peers_now(p) >= p->measure_ms) {
-        every_ms = every_ms < MEASURE_MS ? every_ms : MEASURE_MS;
-        p->measure_ms = peers_now(p) + (every_ms > 0 ? every_ms : 1);
-        peers_measure(p);
-        cluster_tick(p);
-    }
-    peers_step(p, &tick);
-    set_timer(p, p->measure_ms);
+    peers_step(p, &(struct core_event){.kind = CORE_TICK});
+}
+
+/* A repeating timer shares its wake-up with the node's other periodic work. */
+static void on_measure_timer(struct timer *t, void *arg)
+{
+    struct peers *p = arg;
+
+    timer_start_repeat(t, max_u64(min_u64(p->cfg.dead_ms / 4, MEASURE_MS), 1));
+    peers_measure(p);
+    cluster_tick(p);
+    on_timer(p->timer, p);
 }
 
 static void on_notify(struct defer *d)
@@ -403,8 +408,7 @@ static void go_offline(struct peers *p)
 void peers_loaded(struct peers *p)
 {
     p->is_loaded = true;
-    p->measure_ms = peers_now(p);
-    set_timer(p, p->measure_ms);
+    timer_start(p->measure_timer, 0);
     if (p->quic == NULL)
         adds_close(p, false);
     go_online(p);
@@ -517,6 +521,8 @@ enum err peers_new(const struct peers_config *cfg, struct peers **out)
     init_tables(p);
     e = timer_new(cfg->loop, on_timer, p, &p->timer);
     if (e == ERR_OK)
+        e = timer_new(cfg->loop, on_measure_timer, p, &p->measure_timer);
+    if (e == ERR_OK)
         e = new_core(p);
     if (e == ERR_OK)
         e = have_init(p);
@@ -566,6 +572,7 @@ void peers_free(struct peers *p)
     have_clear(p);
     cluster_clear(p);
     timer_free(p->timer);
+    timer_free(p->measure_timer);
     loop_defer_cancel(&p->notify);
     meters_clear(p);
     strangers_clear(p);

@@ -169,7 +169,8 @@ struct peers {
     enum discovery_kind seeing;  /* while its sightings are listed */
     struct timer *timer;
     uint64_t armed_ms; /* what the timer is set to */
-    uint64_t measure_ms, own_ms;
+    struct timer *measure_timer;
+    uint64_t own_ms;
 
     struct list links;    /* struct link */
     struct map link_of;   /* struct conn *: struct link */

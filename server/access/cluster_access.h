@@ -19,7 +19,7 @@ ERR_RESULT enum err cluster_access_new(struct api *api,
 /* Ends all syncs, and runs the loop. May be NULL. */
 void cluster_access_free(struct cluster_access *k);
 
-/* Call this twice a second. */
+/* Call this on every tick. */
 void cluster_access_tick(struct cluster_access *k);
 /* Call this as soon as the cluster or its member list has changed. */
 void cluster_access_note_members(struct cluster_access *k);

@@ -39,7 +39,7 @@ struct holds_config {
 /* ERR_NOMEM. If `*out` is set, it must be closed and freed even then. */
 ERR_RESULT enum err holds_new(const struct holds_config *cfg,
                               struct holds **out);
-/* Call this twice a second. */
+/* Call this on every tick. */
 void holds_tick(struct holds *h);
 /* The node begins to stop: loss reports no longer wait. The next two functions end all calls with
  * ERR_CLOSED. All three accept NULL. */

@@ -31,7 +31,7 @@ ERR_RESULT enum err shipper_new(struct node *n, const struct own_log *log,
 /* Call this after log_exchanges_close(). Runs the loop. May be NULL. */
 void shipper_free(struct shipper *s);
 
-/* Call this twice a second. `level` is log.ship_level; LOG_OFF also stops audit lines. The settings
+/* Call this on every tick. `level` is log.ship_level; LOG_OFF also stops audit lines. The settings
  * access.calls and access.peers can restrict shipping further. */
 void shipper_tick(struct shipper *s, enum log_level level);
 

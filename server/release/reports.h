@@ -32,7 +32,7 @@ ERR_RESULT enum err host_reports_new(struct node *n, struct node_kv *kv,
 void host_reports_close(struct host_reports *k);
 void host_reports_free(struct host_reports *k); /* after closing; may be NULL */
 
-/* Call this twice a second. */
+/* Call this on every tick. */
 void host_reports_tick(struct host_reports *k);
 
 /* The key and the value are untrusted, but only `node` or a full member can have chosen them. */

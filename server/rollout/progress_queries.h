@@ -27,7 +27,7 @@ ERR_RESULT enum err progress_queries_new(struct node *n,
 /* Ends all waits, and runs the loop. May be NULL. */
 void progress_queries_free(struct progress_queries *q);
 
-/* Call this at least twice a second. */
+/* Call this on every tick. */
 void progress_queries_tick(struct progress_queries *q);
 
 /* Query those of `nodes` whose last response is too old. The more nodes there are, the less often each

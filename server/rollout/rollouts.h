@@ -65,7 +65,7 @@ ERR_RESULT enum err rollouts_new(const struct rollouts_config *cfg,
 void rollouts_close(struct rollouts *r);
 void rollouts_free(struct rollouts *r);
 
-/* Call this twice a second. `has_listeners`: a client receives this node's events. */
+/* Call this on every tick. `has_listeners`: a client receives this node's events. */
 void rollouts_tick(struct rollouts *r, bool has_listeners);
 /* As host_reports_refresh(), if the cluster has a rule or a configuration. `r` may be NULL, but
  * `done` may not. */
