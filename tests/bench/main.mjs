@@ -17,6 +17,7 @@ import { measureEngine } from './engine.mjs';
 import { compareFiles } from './files.mjs';
 import { compareFleets } from './fleet.mjs';
 import { measureFleetGrowth } from './fleet_growth.mjs';
+import { measureFleetIdle } from './fleet_idle.mjs';
 import { measureFleetRebuild } from './fleet_rebuild.mjs';
 import { compareFolderUpdates } from './folder_again.mjs';
 import { compareGets } from './get.mjs';
@@ -51,6 +52,7 @@ const PARTS = {
   'disks-swarm': compareSwarms,
   fleet: compareFleets,
   'fleet-growth': measureFleetGrowth,
+  'fleet-idle': measureFleetIdle,
   'fleet-rebuild': measureFleetRebuild,
   'large-disk': compareLargeDisk,
   commit: compareCommit,
@@ -90,6 +92,7 @@ function options() {
   const { values } = parseArgs({
     options: {
       build: { type: 'string', default: process.env.FIRN_BUILD ?? 'build' },
+      baseline: { type: 'string' },
       size: { type: 'string', default: '1000000000' },
       pairs: { type: 'string', default: '5' },
       versions: { type: 'string', default: '30000' },
@@ -103,6 +106,7 @@ function options() {
   });
   const o = {
     build: resolve(values.build),
+    baseline: values.baseline && resolve(values.baseline),
     size: Number(values.size),
     pairs: Number(values.pairs),
     versions: Number(values.versions),
