@@ -23,7 +23,7 @@
 #include "server/node/exchange.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
-#include "server/release/report_set.h"
+#include "server/release/report_file.h"
 #include "store/store.h"
 
 #define GAP_MS 20 /* between two pushes to a peer */
@@ -76,6 +76,7 @@ struct host_reports {
     struct node *node;
     struct node_kv *kv; /* NULL after closing */
     struct exchanges *exchanges;
+    struct report_file *file; /* NULL after closing */
     struct timer *timer;
     uint64_t timer_ms; /* when the timer fires, if it is active */
     uint64_t round_ms; /* the timer is not set to an earlier time */
@@ -177,6 +178,8 @@ static void swap_set(struct host_reports *k, struct stored_set *s,
 
     s->set = *other;
     *other = old;
+    if (k->file != NULL && old.len + s->set.len > 0)
+        report_file_note_change(k->file);
     for (size_t i = 0; i < s->set.len; i++) {
         struct report_entry *r = s->set.at[i];
         const struct report_entry *was = report_set_find(&old, r->report.key);
@@ -697,6 +700,34 @@ void host_reports_refresh(struct host_reports *k, host_reports_fn *done,
         start_pull(k);
 }
 
+/* ---- the file -------------------------------------------------------------*/
+
+static void restore_set(struct report_set *stored, void *arg)
+{
+    struct host_reports *k = arg;
+    struct stored_set *s = ensure_set(k, &stored->node);
+
+    if (s == NULL || s == k->own)
+        return;
+    s->source = k->own->source;
+    mark_changed(k, s);
+    swap_set(k, s, stored);
+}
+
+static const struct report_set *next_other_set(size_t *it, void *arg)
+{
+    const struct host_reports *k = arg;
+    const struct stored_set *s;
+
+    while ((s = map_next(&k->sets, it, NULL)) != NULL)
+        if (s != k->own)
+            return &s->set;
+    return NULL;
+}
+
+static const struct report_file_ops file_ops = {.restore = restore_set,
+                                                .next = next_other_set};
+
 /* ---- the module -----------------------------------------------------------*/
 
 static void forget_non_members(struct host_reports *k)
@@ -727,6 +758,8 @@ void host_reports_tick(struct host_reports *k)
     exchanges_tick(k->exchanges);
     end_waits(k, ERR_TIMEOUT, now_ms(k));
     forget_non_members(k);
+    if (k->file != NULL)
+        report_file_tick(k->file);
     host_reports_update(k, DISK_FULL_KEY, slice_of_string(is_full ? "1" : ""));
     if (k->changes > 0)
         push_changes(k->timer, k);
@@ -769,6 +802,11 @@ enum err host_reports_new(struct node *n, struct node_kv *kv,
     /* The empty set withdraws the reports of the previous run. */
     if (k->has_restarted)
         mark_changed(k, k->own);
+    if (report_file_open(n, &file_ops, k, &k->file) != ERR_OK) {
+        host_reports_close(k);
+        host_reports_free(k);
+        return ERR_NOMEM;
+    }
     *out = k;
     return ERR_OK;
 }
@@ -781,6 +819,8 @@ void host_reports_close(struct host_reports *k)
     timer_free(k->timer);
     k->timer = NULL;
     exchanges_close(k->exchanges);
+    report_file_close(k->file);
+    k->file = NULL;
 }
 
 void host_reports_free(struct host_reports *k)

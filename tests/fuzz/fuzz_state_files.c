@@ -14,6 +14,7 @@
 #include "server/kv/shared_settings.h"
 #include "server/node/audit.h"
 #include "server/node/presence.h"
+#include "server/release/report_file.h"
 #include "server/services/registry.h"
 
 /* No ticket may expire between two reads. */
@@ -237,6 +238,23 @@ static void check_presence(const char *path)
     presence_free(r);
 }
 
+static void check_report_set(struct report_set *s, void *arg)
+{
+    REQUIRE(s->run != 0 && s->started_ms <= (int64_t)loop_now_ms(arg));
+}
+
+static void check_reports(const char *path)
+{
+    static const struct report_file_ops ops = {.restore = check_report_set};
+    static struct node n;
+    struct report_file *f;
+
+    n = (struct node){.loop = real.node->loop};
+    snprintf(n.data_dir, sizeof n.data_dir, "%s", fuzz_dir());
+    REQUIRE_OK(report_file_open(&n, &ops, n.loop, &f));
+    report_file_close(f);
+}
+
 static void check_labels(const char *path)
 {
     static struct node n;
@@ -282,6 +300,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         {"audit", check_audit},        {"key", check_key},
         {"presence", check_presence},  {"services", check_services},
         {"overlays", check_overlays},  {"labels", check_labels},
+        {"reports", check_reports},
     };
     const struct slice in = {data, len};
     char path[PATH_MAX + 16];
