@@ -1,5 +1,6 @@
 /* The checks of images, rollouts, drains, configurations, services and signatures. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,6 +13,7 @@
 #include "server/http/json.h"
 #include "server/kv/kv.h"
 #include "server/published/replicas.h"
+#include "server/rollout/deliveries.h"
 #include "server/rollout/monitor.h"
 #include "server/rollout/rollouts.h"
 #include "server/services/directory.h"
@@ -58,6 +60,39 @@ static size_t check_downloads(struct findings *f, const struct survey *s,
     return refusing.len;
 }
 
+/* The copy of a rollout is not a replica, but its node can read it. A full member speaks for the
+ * cluster, and so reports the version nevertheless. */
+static bool is_delivered(const struct daemon *d, const struct image *im)
+{
+    return node_is_consumer(d->node, &d->node->key.id) && d->rollouts != NULL &&
+           d->rollouts->deliveries != NULL &&
+           deliveries_has_copy(d->rollouts->deliveries, &im->hash);
+}
+
+static void omit_delivered(const struct daemon *d, struct copies_shortage *out)
+{
+    struct survey *s = copies_survey(d->copies);
+    struct copies_shortage rest = *out;
+    const struct image *im;
+    size_t delivered = 0, len = 0;
+
+    rest.unreadable = 0;
+    survey_nodes(s);
+    for (size_t it = 0; (im = catalogue_next(s->catalogue, &it)) != NULL;) {
+        if (!survey_image(s, im).count.is_unreadable)
+            continue;
+        if (is_delivered(d, im))
+            delivered++;
+        else if (rest.unreadable++ < COPIES_NAMED_MAX)
+            len += (size_t)snprintf(
+                rest.unreadable_names + len, sizeof rest.unreadable_names - len,
+                "%s%s:%s", len > 0 ? ", " : "", im->name, im->version);
+    }
+    /* A higher count includes the deleted bases of overlays, which must stay reported. */
+    if (delivered > 0 && out->unreadable <= delivered + rest.unreadable)
+        *out = rest;
+}
+
 /* Surveys each version, which is slow in a large cluster and so is done only during a shortage.
  * Returns whether nodes are fetching all missing replicas. `summary` may be NULL. */
 static bool survey_shortage(struct findings *f, json_t *summary)
@@ -71,7 +106,8 @@ static bool survey_shortage(struct findings *f, json_t *summary)
     for (size_t it = 0; (im = catalogue_next(s->catalogue, &it)) != NULL;) {
         struct assignment a = survey_image(s, im);
 
-        if (a.count.is_unreadable && json_array_size(unreadable) < 100)
+        if (a.count.is_unreadable && json_array_size(unreadable) < 100 &&
+            !is_delivered(f->stats.job.daemon, im))
             (void)json_array_append_new(
                 unreadable, json_sprintf("%s:%s", im->name, im->version));
         else if (!a.count.is_unreadable && a.count.is_short)
@@ -85,11 +121,15 @@ static bool survey_shortage(struct findings *f, json_t *summary)
 
 void check_replicas(struct findings *f)
 {
-    const struct copies_shortage *s = &f->stats.copies.shortage;
-    bool is_one = s->unreadable == 1, is_supplied;
+    struct copies_shortage shortage = f->stats.copies.shortage, *s = &shortage;
+    const struct daemon *d = f->stats.job.daemon;
+    bool is_one, is_supplied;
     struct errmsg more = {0};
     json_t *item = NULL;
 
+    if (s->unreadable > 0 && node_is_consumer(d->node, &d->node->key.id))
+        omit_delivered(d, s);
+    is_one = s->unreadable == 1;
     if (s->unreadable > COPIES_NAMED_MAX)
         err_set(&more, " and %" PRIu64 " more",
                 s->unreadable - COPIES_NAMED_MAX);
