@@ -7733,13 +7733,14 @@ components:
         name: {type: [string, "null"]}
         since: {type: [string, "null"], format: date-time}
         added_by: {type: [string, "null"]}
-        connected: {type: boolean, description: This node has a direct link to the member.}
+        connected: {type: boolean, description: "This node has a direct link to the member. Consumers rarely link to each other; `state` shows whether a member is running."}
         self: {type: boolean, description: The member is this node.}
         state: {$ref: "#/components/schemas/MemberState"}
         last_seen: {$ref: "#/components/schemas/MemberLastSeen"}
         role: {$ref: "#/components/schemas/MemberRole"}
         consumer: {$ref: "#/components/schemas/MemberConsumer"}
         storage_problem: {$ref: "#/components/schemas/MemberStorageProblem"}
+        state_unknown: {$ref: "#/components/schemas/MemberStateUnknown"}
         replace: {type: boolean, description: The member was admitted by an invitation with `replace`.}
     MemberState:
       type: string
@@ -7751,6 +7752,9 @@ components:
       type: [string, "null"]
       format: date-time
       description: When an offline member was last known to be running; up to `peers.dead_after` earlier for a member without a link to this node. Null if the member is online or was never seen.
+    MemberStateUnknown:
+      type: boolean
+      description: Present if the member may be running although `state` is `offline`, because this consumer reaches no full member.
     MemberStorageProblem:
       type: string
       enum: [full, stalled]
@@ -8023,6 +8027,8 @@ components:
         role: {$ref: "#/components/schemas/MemberRole"}
         consumer: {$ref: "#/components/schemas/MemberConsumer"}
         storage_problem: {$ref: "#/components/schemas/MemberStorageProblem"}
+        state_unknown: {$ref: "#/components/schemas/MemberStateUnknown"}
+        labels_unknown: {type: boolean, description: Present if `labels` is empty because this consumer reaches no full member.}
     Token:
       type: object
       required: [name, scopes, created, expires, used]

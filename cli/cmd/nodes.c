@@ -50,6 +50,8 @@ void nodes_format_state(const json_t *member, char out[static NODES_STATE_SIZE])
 
     if (*state == '\0')
         state = nodes_is_offline(member) ? "no contact" : "online";
+    if (api_flag(member, "state_unknown"))
+        state = "unknown";
     if (!when_parse(api_str(member, "last_seen"), &seen_ms)) {
         snprintf(out, NODES_STATE_SIZE, "%s", state);
         return;
@@ -70,7 +72,8 @@ size_t nodes_name_offline(const json_t *items,
     {
         const char *name = api_str(node, "name");
 
-        if (nodes_is_offline(node) && offline++ < NAMES_MAX)
+        if (nodes_is_offline(node) && !api_flag(node, "state_unknown") &&
+            offline++ < NAMES_MAX)
             len += (size_t)snprintf(out + len, NODES_NAMES_SIZE - len,
                                     "%s%.64s", offline > 1 ? ", " : "",
                                     *name != '\0' ? name : api_str(node, "id"));
@@ -84,14 +87,18 @@ size_t nodes_name_offline(const json_t *items,
 void nodes_print_summary(const json_t *items)
 {
     char names[NODES_NAMES_SIZE];
-    size_t i, offline = nodes_name_offline(items, names), draining = 0;
+    size_t i, offline = nodes_name_offline(items, names), draining = 0,
+              unknown = 0;
     const json_t *node;
 
     json_array_foreach(items, i, node)
     {
         draining += strcmp(api_str(node, "state"), "draining") == 0;
+        unknown += api_flag(node, "state_unknown");
     }
-    printf("%zu online", json_array_size(items) - offline - draining);
+    printf("%zu online", json_array_size(items) - offline - draining - unknown);
+    if (unknown > 0)
+        printf(", %zu unknown", unknown);
     if (draining > 0)
         printf(", %zu draining", draining);
     if (offline > 0)
@@ -160,7 +167,10 @@ static void put_node(struct table *t, const json_t *node, const json_t *items)
     table_cell(t, api_str(node, "address"));
     table_cell(t, api_str(node, "version"));
     table_cell(t, t->is_tty && nodes_is_stalled(node) ? "stalled" : free_bytes);
-    put_labels(t, json_object_get(node, "labels"));
+    if (t->is_tty && api_flag(node, "labels_unknown"))
+        table_cell(t, "unknown");
+    else
+        put_labels(t, json_object_get(node, "labels"));
 }
 
 static enum err print_table(const json_t *items)

@@ -201,6 +201,7 @@ struct core {
      * offered them; they have arrived. */
     bool is_view_open, wants_fleet, has_fleet_offers, has_fleet;
     bool needs_leaf_lists;  /* see core_track_leaves() */
+    bool has_list_offers;   /* since the request */
     uint64_t leaf_lists_ms; /* when they count as received; 0: not requested */
 
     struct holders *holders;

@@ -232,14 +232,29 @@ void core_set_view(struct core *c, bool is_open)
     c->is_view_open = is_open;
 }
 
-void core_track_leaves(struct core *c)
+static bool has_full_member_link(const struct core *c)
+{
+    for (size_t i = 0; i < c->table_len; i++)
+        if (c->table[i]->is_listed && is_full_member(c, &c->table[i]->p.id))
+            return true;
+    return false;
+}
+
+bool core_track_leaves(struct core *c)
 {
     c->needs_leaf_lists = true;
+    return c->leaf_lists_ms == 0 && core_is_leaf(c, &c->self);
 }
 
 bool core_tracks_leaves(const struct core *c)
 {
-    return c->leaf_lists_ms != 0 && c->now >= c->leaf_lists_ms;
+    return c->leaf_lists_ms != 0 && c->now >= c->leaf_lists_ms &&
+           has_full_member_link(c);
+}
+
+bool core_awaits_leaf_lists(const struct core *c)
+{
+    return c->now < c->leaf_lists_ms && has_full_member_link(c);
 }
 
 bool core_is_listed_leaf(const struct core *c, const struct node_id *id)
@@ -271,13 +286,22 @@ void core_update_view(struct core *c)
         c->leaf_lists_ms = c->now + LEAF_LISTS_MS;
         send_capabilities(c);
     }
+    if (c->has_list_offers && c->now < c->leaf_lists_ms &&
+        list_is_empty(&c->asked))
+        c->leaf_lists_ms = c->now;
+    /* The next link to a full member loads the view again. */
+    if (c->has_fleet && !has_full_member_link(c)) {
+        c->has_fleet_offers = c->has_fleet = false;
+        c->is_reachable_stale = true;
+    }
     if (wants_fleet != c->wants_fleet) {
         c->wants_fleet = wants_fleet;
         c->has_fleet_offers = c->has_fleet = false;
         c->is_reachable_stale = true;
         send_capabilities(c);
     }
-    if (c->has_fleet_offers && !c->has_fleet && list_is_empty(&c->asked)) {
+    if (c->has_fleet_offers && !c->has_fleet && list_is_empty(&c->asked) &&
+        has_full_member_link(c)) {
         c->has_fleet = c->is_reachable_stale = true;
         c->reachable_ms = c->now;
     }
@@ -285,12 +309,7 @@ void core_update_view(struct core *c)
 
 bool core_is_view_loading(const struct core *c)
 {
-    if (!c->wants_fleet || c->has_fleet)
-        return false;
-    for (size_t i = 0; i < c->table_len; i++)
-        if (c->table[i]->is_listed && is_full_member(c, &c->table[i]->p.id))
-            return true;
-    return false;
+    return c->wants_fleet && !c->has_fleet && has_full_member_link(c);
 }
 
 bool core_lacks_fleet(const struct core *c)

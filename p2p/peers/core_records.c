@@ -491,6 +491,7 @@ static void on_offer(struct core *c, struct core_conn *conn,
 {
     const struct records_entry *r = records_get(c->records, &o->key);
 
+    c->has_list_offers |= o->key.kind == RECORD_LEAVES && c->leaf_lists_ms != 0;
     if (r != NULL && o->seq >= r->seq)
         remove_offer(conn, &o->key);
     if (r != NULL && o->seq <= r->seq)

@@ -52,10 +52,13 @@ void peers_set_view(struct peers *p, bool is_open);
 /* Are those records still on their way? */
 bool core_is_view_loading(const struct core *c);
 
-/* From now on, receive the lists of leaves, which show who is online. They cost far less than the view. */
-void core_track_leaves(struct core *c);
+/* From now on, receive the lists of leaves, which show who is online. They cost far less than the view.
+ * Returns whether the next step requests them. */
+bool core_track_leaves(struct core *c);
 void peers_track_leaves(struct peers *p);
-/* Have those lists had time to arrive? */
+/* Are those lists on their way? This is true for a few seconds at most. */
+bool core_awaits_leaf_lists(const struct core *c);
+/* Have they arrived, and does a full member keep them current? */
 bool core_tracks_leaves(const struct core *c);
 /* Does an online full member list the leaf `id`? */
 bool core_is_listed_leaf(const struct core *c, const struct node_id *id);

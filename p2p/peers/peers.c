@@ -694,7 +694,8 @@ void peers_set_view(struct peers *p, bool is_open)
 
 void peers_track_leaves(struct peers *p)
 {
-    core_track_leaves(p->core);
+    if (core_track_leaves(p->core) && p->is_online)
+        peers_step(p, &(struct core_event){.kind = CORE_TICK});
 }
 
 void peers_set_services(struct peers *p, struct slice names)

@@ -7,6 +7,7 @@
 
 #include "base/loop.h"
 #include "documents/light.h"
+#include "peers/leaves.h"
 
 #define VIEW_POLL_MS 10
 
@@ -143,17 +144,26 @@ static void start_job(struct http_job_queue *q, struct http_job *job)
     job->run(job);
 }
 
+static bool must_wait(const struct http_job *job)
+{
+    struct node *n = job->node;
+
+    if (job->needs_fleet_view)
+        return fleet_view_is_loading(n);
+    return n->peers != NULL && core_awaits_leaf_lists(peers_core(n->peers));
+}
+
 static void start_held_jobs(struct timer *t, void *arg)
 {
     struct http_job_queue *q = arg;
 
-    if (!job_queue_is_closed(q) && fleet_view_is_loading(q->node)) {
-        timer_start(t, VIEW_POLL_MS);
-        return;
-    }
     while (!list_is_empty(&q->held)) {
         struct http_job *job = LIST_ENTRY(q->held.next, struct http_job, open);
 
+        if (!job_queue_is_closed(q) && must_wait(job)) {
+            timer_start(t, VIEW_POLL_MS);
+            return;
+        }
         list_remove(&job->open);
         start_job(q, job);
     }
@@ -170,11 +180,19 @@ static void on_post(struct mail *m, void *arg)
     if (job->reads_doc != NULL && !job_queue_is_closed(q))
         job->needs_fleet_view |=
             docs_shows_fleet(q->node->docs, job->reads_doc);
-    if (!job->needs_fleet_view || job_queue_is_closed(q)) {
+    if ((!job->needs_fleet_view && !job->needs_leaf_lists) ||
+        job_queue_is_closed(q)) {
         start_job(q, job);
         return;
     }
-    fleet_view_request(q->node);
+    if (job->needs_fleet_view)
+        fleet_view_request(q->node);
+    else if (q->node->peers != NULL)
+        peers_track_leaves(q->node->peers);
+    if (!must_wait(job)) {
+        start_job(q, job);
+        return;
+    }
     list_push_back(&q->held, &job->open);
     start_held_jobs(q->view_timer, q);
 }

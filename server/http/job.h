@@ -53,6 +53,7 @@ struct http_job {
     void *owner;  /* for use by `done` */
     uint64_t timeout_ms;        /* 0: no timeout */
     bool needs_fleet_view;      /* `run` waits for server/node/fleet_view.h */
+    bool needs_leaf_lists;      /* `run` waits for peers_track_leaves() */
     const char *reads_doc;      /* id or name, which may imply that; or NULL */
     int client_fd;              /* for job_watch_client(); -1: none */
     struct caller caller;       /* for job_may() */

@@ -1,6 +1,7 @@
 #include "server/node/fleet_view.h"
 
 #include "base/loop.h"
+#include "peers/leaves.h"
 #include "server/node/node.h"
 
 #define LOAD_MAX_MS 4000
@@ -57,7 +58,9 @@ bool fleet_view_is_loading(struct node *n)
 bool fleet_view_is_complete(struct node *n)
 {
     return !node_is_light(n, &n->key.id) ||
-           (n->view.is_open && !has_loading_source(&n->view));
+           (n->view.is_open && n->peers != NULL &&
+            !core_is_out_of_view(peers_core(n->peers), &n->key.id) &&
+            !has_loading_source(&n->view));
 }
 
 void fleet_view_tick(struct node *n)

@@ -74,6 +74,11 @@ enum err identities_add_target(const struct rollouts *r,
 {
     struct errmsg reason;
 
+    if (t->state == TARGET_PENDING &&
+        !node_id_equal(&t->node, &r->cfg.node->key.id) &&
+        rollouts_is_cut_off(r))
+        t->reason =
+            "its state is unknown, because this node reaches no full member";
     if (t->is_online && explain_clone(r, t, &reason)) {
         t->state = TARGET_FAILED;
         t->is_stalled = false;

@@ -123,9 +123,12 @@ static enum err is_target(struct rollouts *r, const struct rollout_rule *rule,
     e = rollouts_node_labels(r, &m->id, &labels);
     *out = e == ERR_OK && labels_have((const char *)labels.ptr, rule->where);
     buf_clear(&labels);
-    if (e != ERR_OK || *out || !node_is_online(r->cfg.node, &m->id) ||
+    if (e != ERR_OK || *out ||
         rollouts_node_release(r, &m->id) != NODE_UNREPORTED)
         return e;
+    *out = m->is_consumer && rollouts_is_cut_off(r);
+    if (*out || !node_is_online(r->cfg.node, &m->id))
+        return ERR_OK;
     *out = clock_wall_ms() < m->since_ms + LABELS_MS ||
            catalogue_age_ms(r->cfg.catalogue) < LABELS_MS;
     if (!*out)

@@ -107,8 +107,8 @@ static void compare_image(const struct rollout_monitor *m,
 
     memcpy(k->goal, s->version, sizeof k->goal);
     k->summary.state = state;
-    /* Without the fleet view, a target that has failed may since have gone offline. */
-    k->summary.is_stuck = fleet_view_is_complete(m->rollouts->cfg.node)
+    /* A target that has failed may since have gone offline. */
+    k->summary.is_stuck = rollouts_knows_presence(m->rollouts)
                               ? state != ROLLOUT_IDLE && rollout_is_stuck(s)
                               : s->is_halted;
     if (state == ROLLOUT_IDLE)

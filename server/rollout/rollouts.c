@@ -5,6 +5,7 @@
 
 #include "images/catalogue.h"
 #include "images/copies.h"
+#include "peers/leaves.h"
 #include "server/kv/labels.h"
 #include "server/node/node.h"
 #include "server/published/configs.h"
@@ -32,17 +33,45 @@ const char *rollouts_node_name(const struct rollouts *r,
     return m != NULL && m->is_consumer ? m->name : node_name_of(n, node);
 }
 
+bool rollouts_knows_presence(const struct rollouts *r)
+{
+    struct node *n = r->cfg.node;
+
+    return fleet_view_is_complete(n) ||
+           (n->peers != NULL && core_tracks_leaves(peers_core(n->peers)));
+}
+
+bool rollouts_is_cut_off(const struct rollouts *r)
+{
+    struct node *n = r->cfg.node;
+
+    return n->view.is_open && !fleet_view_is_loading(n) &&
+           !fleet_view_is_complete(n) &&
+           !host_reports_are_current(r->cfg.reports);
+}
+
+/* A target in an unknown state must keep the rollout from ending. */
+static bool may_be_online(const struct rollouts *r,
+                          const struct cluster_member *m)
+{
+    struct node *n = r->cfg.node;
+
+    if (config_node_is_online(n, &m->id))
+        return true;
+    if (!m->is_consumer || fleet_view_is_complete(n))
+        return false;
+    return !rollouts_knows_presence(r) ||
+           core_is_listed_leaf(peers_core(n->peers), &m->id);
+}
+
 struct rollout_target rollouts_make_target(const struct rollouts *r,
                                            const struct cluster_member *m)
 {
-    return (struct rollout_target){
-        .node = m->id,
-        .name = rollouts_node_name(r, &m->id),
-        /* A target in an unknown state must keep the rollout from ending. */
-        .is_online = config_node_is_online(r->cfg.node, &m->id) ||
-                     (m->is_consumer && !fleet_view_is_complete(r->cfg.node)),
-        .is_consumer = m->is_consumer,
-        .is_ephemeral = m->is_ephemeral};
+    return (struct rollout_target){.node = m->id,
+                                   .name = rollouts_node_name(r, &m->id),
+                                   .is_online = may_be_online(r, m),
+                                   .is_consumer = m->is_consumer,
+                                   .is_ephemeral = m->is_ephemeral};
 }
 
 static bool has_releases(const struct rollouts *r)

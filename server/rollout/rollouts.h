@@ -78,6 +78,10 @@ void rollouts_note_configs(struct rollouts *r);
 /* The name of this node or of a member, or "". */
 const char *rollouts_node_name(const struct rollouts *r,
                                const struct node_id *node);
+/* Does this node know which consumers are online? */
+bool rollouts_knows_presence(const struct rollouts *r);
+/* Has a client asked this consumer for the state of other hosts, which no full member has sent? */
+bool rollouts_is_cut_off(const struct rollouts *r);
 /* The fields of a target that describe the member, except for the labels. */
 struct rollout_target rollouts_make_target(const struct rollouts *r,
                                            const struct cluster_member *m);

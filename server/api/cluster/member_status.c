@@ -87,6 +87,9 @@ void member_describe(struct daemon *d, const struct node_id *id,
         memcpy(out->known.name, m->name, sizeof out->known.name);
     out->labels =
         out->is_self ? n->labels.text : catalogue_node_labels(d->images, id);
+    out->lacks_labels =
+        out->is_consumer && !out->is_self && !fleet_view_is_complete(d->node) &&
+        catalogue_node_release(d->images, id) == NODE_UNREPORTED;
     out->is_unknown = !out->known.is_online && out->is_consumer &&
                       !fleet_view_is_complete(d->node);
     if (m != NULL && out->is_unknown && n->peers != NULL &&
@@ -195,11 +198,12 @@ json_t *json_member_state(const struct member_report *m)
                                         [MEMBER_ROLE_MEMBER] = "member",
                                         [MEMBER_ROLE_EPHEMERAL] = "ephemeral"};
 
-    return json_pack("{s:s, s:o, s:s, s:b, s:s*}", "state",
+    return json_pack("{s:s, s:o, s:s, s:b, s:s*, s:o*}", "state",
                      member_state_name(m->state), "last_seen",
                      json_time(m->known.is_online ? 0 : m->known.last_seen_ms),
                      "role", roles[m->role], "consumer", (int)m->is_consumer,
-                     "storage_problem", find_storage_problem(m));
+                     "storage_problem", find_storage_problem(m),
+                     "state_unknown", m->is_unknown ? json_true() : NULL);
 }
 
 static json_t *json_node(const struct node *n, const struct member_report *m)
@@ -208,13 +212,14 @@ static json_t *json_node(const struct node *n, const struct member_report *m)
     bool is_connected = m->is_self || (k->is_online && may_call(n, &m->id));
 
     return json_merge(
-        json_pack("{s:o, s:s, s:b, s:b, s:b, s:o, s:o, s:o, s:o}", "id",
+        json_pack("{s:o, s:s, s:b, s:b, s:b, s:o, s:o, s:o, s:o*, s:o}", "id",
                   json_node_id(&m->id), "name", m->is_self ? n->name : k->name,
                   "self", (int)m->is_self, "connected", (int)is_connected,
                   "linked", (int)m->is_linked, "address",
                   k->has_address ? json_address(&k->address) : json_null(),
                   "version", json_text(k->version), "labels",
-                  labels_to_json(m->labels), "free_bytes",
+                  labels_to_json(m->labels), "labels_unknown",
+                  m->lacks_labels ? json_true() : NULL, "free_bytes",
                   k->has_free_bytes ? json_u64(k->free_bytes) : json_null()),
         json_member_state(m));
 }

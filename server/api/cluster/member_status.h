@@ -34,8 +34,9 @@ enum member_role {
 struct member_report {
     struct node_id id;
     bool is_self, is_linked, is_consumer;
-    bool is_unknown; /* it appears offline only for lack of the fleet view */
-    bool is_stalled; /* its disk is not responding */
+    bool is_unknown;   /* it appears offline only for lack of the fleet view */
+    bool lacks_labels; /* for the same reason */
+    bool is_stalled;   /* its disk is not responding */
     enum member_state state;
     enum member_role role;
     struct presence_entry known;

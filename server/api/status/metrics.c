@@ -25,7 +25,6 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "documents/documents.h"
-#include "peers/leaves.h"
 #include "peers/membership/member_traffic.h"
 #include "server/api/findings/findings.h"
 #include "server/api/routes.h"
@@ -38,6 +37,7 @@
 #include "server/published/replicas.h"
 #include "server/rollout/monitor.h"
 #include "server/rollout/rollouts.h"
+#include "server/rollout/rules.h"
 #include "server/services/directory.h"
 #include "server/services/registry.h"
 #include "store/cache_stats.h"
@@ -992,8 +992,8 @@ static void metrics_members(struct metrics *m, const struct member_counts *c)
                  "Members of the cluster including this node, by state.",
                  c->members);
     metrics_gauge(m, "firn_cluster_members_unknown",
-                  "Other consumers whose state is unknown during a consumer's "
-                  "first scrape. "
+                  "Other consumers whose state is unknown, because this "
+                  "consumer reaches no full member. "
                   "They are not counted in firn_cluster_members.",
                   c->unknown);
     add_by_state(m, "firn_cluster_voters",
@@ -1142,9 +1142,6 @@ static enum err list_offline(struct metrics_job *job)
     enum err e =
         member_describe_all(job->findings.stats.job.daemon, &all, &len);
 
-    /* Alerts compare the nodes' views, so a consumer that is scraped must know who is online. */
-    if (job->findings.stats.job.node->peers != NULL)
-        peers_track_leaves(job->findings.stats.job.node->peers);
     for (size_t i = 0; i < len && job->offline_len < OFFLINE_MAX; i++)
         if (all[i].state == MEMBER_OFFLINE && !all[i].is_unknown &&
             all[i].role != MEMBER_ROLE_EPHEMERAL)
@@ -1289,9 +1286,6 @@ static void count_rollouts(struct metrics_job *job)
     const struct rollout_summary *s;
     size_t it = 0;
 
-    /* A light consumer does not check periodically. */
-    if (r != NULL && node_is_light(r->cfg.node, &r->cfg.node->key.id))
-        rollout_monitor_check_images(r->monitor);
     while (r != NULL && (s = rollout_monitor_next(r->monitor, &it)) != NULL) {
         job->rollouts[s->state]++;
         if (s->is_stuck && job->stuck_len < STUCK_MAX)
@@ -1356,7 +1350,15 @@ static void metrics_run(void *arg)
 
 static void start_metrics(void *arg)
 {
-    findings_refresh(arg, metrics_run);
+    const struct rollouts *r = ((struct http_job *)arg)->daemon->rollouts;
+
+    /* Only the metrics of image rollouts depend on the reports of other hosts. */
+    if (r != NULL && rollout_rules_next(r->rules, &(size_t){0}) == NULL) {
+        rollout_monitor_check_images(r->monitor);
+        metrics_run(arg);
+    } else {
+        findings_refresh(arg, metrics_run);
+    }
 }
 
 static void answered(struct call *c)
@@ -1411,7 +1413,12 @@ static void answered(struct call *c)
 
 void handle_metrics(struct call *c)
 {
-    if (call_job(c, sizeof(struct metrics_job), start_metrics,
-                 findings_release))
-        call_run(c, SUBJECT_NODE, answered);
+    struct http_job *job = call_job(c, sizeof(struct metrics_job),
+                                    start_metrics, findings_release);
+
+    if (job == NULL)
+        return;
+    /* Alerts compare the nodes' views, so a consumer that is scraped must know who is online. */
+    job->needs_leaf_lists = true;
+    call_run(c, SUBJECT_NODE, answered);
 }

@@ -56,7 +56,7 @@ export const states = /** @type {const} */ ({
   offline: ['Offline', 'bad'], failed: ['Failed', 'bad'], blocked: ['Drain blocked', 'bad'],
   draining: ['Draining', 'warn'], drained: ['Drained', 'busy'], connecting: ['Connecting', 'busy'],
   disconnecting: ['Disconnecting', ''], online: ['Online', 'good'], connected: ['Connected', 'good'],
-  disconnected: ['Disconnected', ''], banned: ['Banned', 'bad'],
+  disconnected: ['Disconnected', ''], banned: ['Banned', 'bad'], unknown: ['Unknown', ''],
 });
 
 /**
@@ -82,7 +82,7 @@ export const states = /** @type {const} */ ({
 /** @type {(member?: Rest.ClusterNode, peer?: Rest.Peer, drawn?: NodeData, drain?: Rest.Drain) => NodeRow['state']} */
 function stateOf(member, peer, drawn, drain) {
   if (peer?.banned) return 'banned';
-  if (member?.state === 'offline') return 'offline';
+  if (member?.state === 'offline') return member.state_unknown ? 'unknown' : 'offline';
   if (!member && clusterState.value === 'secret' && peer && isMissed(peer) && drawn?.state === 'lost')
     return 'offline';
   if (drain?.state === 'done') return 'drained';
