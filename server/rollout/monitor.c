@@ -25,7 +25,9 @@ struct known_rollout {
     uint64_t revision;
     unsigned stage;
     bool is_preload, is_paused, has_failed, has_ended;
-    bool is_observed;  /* the reports were current at the latest check */
+    bool is_observed; /* the reports were current at the latest check */
+    bool
+        has_gap; /* since then or since its start, nobody has requested them for a time */
     bool is_inherited; /* it began before the node started */
 };
 
@@ -118,7 +120,7 @@ static void compare_image(const struct rollout_monitor *m,
             report_replacement(m, k);
         memcpy(k->version, s->version, sizeof k->version);
         k->is_preload = s->is_preload;
-        k->has_failed = k->has_ended = false;
+        k->has_failed = k->has_ended = k->has_gap = false;
         k->is_inherited = !m->has_checked_images;
         snprintf(text, sizeof text, "%s %s to %zu target%s.",
                  s->is_preload ? "Preloading" : "Delivering", s->title, s->len,
@@ -144,11 +146,19 @@ static void compare_image(const struct rollout_monitor *m,
         report(m, k, "failed", text);
     if (!k->has_ended && state >= ROLLOUT_WAITING &&
         s->counts[TARGET_DONE] > 0) {
-        if (is_news)
+        /* After a gap, the time of the event would not be that of the completion. */
+        if (is_news && !k->has_gap)
             report(m, k, "completed", text);
         k->has_ended = true;
     }
     k->has_failed = s->counts[TARGET_FAILED] > 0;
+    k->has_gap = false;
+}
+
+void rollout_monitor_note_gap(struct rollout_monitor *m)
+{
+    for (size_t i = 0; i < m->len; i++)
+        m->at[i].has_gap = true;
 }
 
 void rollout_monitor_check_images(struct rollout_monitor *m)

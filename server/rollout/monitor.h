@@ -23,6 +23,9 @@ void rollout_monitor_free(struct rollout_monitor *m); /* may be NULL */
 void rollout_monitor_check_images(struct rollout_monitor *m);
 void rollout_monitor_check_configs(struct rollout_monitor *m);
 
+/* This consumer does not receive reports now, so it cannot tell when a rollout ends. */
+void rollout_monitor_note_gap(struct rollout_monitor *m);
+
 /* Has the rollout of an image started, and not been seen to end? */
 bool rollout_monitor_awaits_reports(const struct rollout_monitor *m);
 

@@ -164,6 +164,8 @@ void rollouts_tick(struct rollouts *r, bool has_listeners)
     if (has_listeners || fleet_view_is_complete(r->cfg.node) ||
         rollout_monitor_is_outdated(r->monitor))
         rollout_monitor_check_images(r->monitor);
+    if (!has_listeners && !host_reports_are_current(r->cfg.reports))
+        rollout_monitor_note_gap(r->monitor);
 }
 
 static void on_rules_changed(void *arg)
