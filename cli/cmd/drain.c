@@ -707,9 +707,17 @@ enum err drain_before_removal(struct cli *c, const char *name, const char *id,
     return e;
 }
 
+static bool is_consumer(const json_t *members, const char *id)
+{
+    for (size_t i = 0; i < json_array_size(members); i++)
+        if (has_field(json_array_get(members, i), "id", id))
+            return api_flag(json_array_get(members, i), "consumer");
+    return false;
+}
+
 static enum err drain_member(struct cli *c, const struct opts *o,
-                             const char *name, const char *id,
-                             struct errmsg *em)
+                             const json_t *members, const char *name,
+                             const char *id, struct errmsg *em)
 {
     const char *method = opts_has(o, "undo")     ? "DELETE"
                          : opts_has(o, "status") ? "GET"
@@ -718,7 +726,9 @@ static enum err drain_member(struct cli *c, const struct opts *o,
     enum err e = call_drain(c, method, id, &drain, em);
 
     if (e == ERR_OK && opts_has(o, "undo")) {
-        cli_note(c, "%s takes replicas again.", name);
+        cli_note(c, "%s %s.", name,
+                 is_consumer(members, id) ? "is no longer draining"
+                                          : "takes replicas again");
     } else if (e == ERR_OK &&
                (opts_has(o, "status") || opts_has(o, "no-wait"))) {
         e = show_status(c, name, drain);
@@ -762,7 +772,7 @@ enum err cmd_cluster_drain(struct cli *c, const struct opts *o,
     e = list_members(c, &members, em);
     if (e == ERR_OK)
         e = cluster_find_member(members, name, &id, em);
-    return e == ERR_OK ? drain_member(c, o, name, id, em) : e;
+    return e == ERR_OK ? drain_member(c, o, members, name, id, em) : e;
 }
 
 /* ---- options ---- */
