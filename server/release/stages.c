@@ -18,6 +18,8 @@
 #include "base/text.h"
 #include "images/labels.h"
 
+#define FRESH_REPORT_MS 300
+
 /* ---- the standing of hosts --------------------------------------------------*/
 
 /* A host has the highest standing among its targets. */
@@ -349,6 +351,20 @@ static bool is_ready(const struct host_tally *t, size_t budget)
            t->lost - t->count[HOST_SILENT] <= budget;
 }
 
+/* No host has settled after the latest report. If that report has just arrived, the
+ * round starts with it, which spares its host another check. */
+static uint64_t find_round_start(const struct stage_input *v)
+{
+    uint64_t latest_ms = 0;
+
+    for (size_t i = 0; i < v->len; i++)
+        latest_ms = max_u64(latest_ms, v->targets[i].seen_ms);
+    return latest_ms > v->timer->since_ms &&
+                   latest_ms + FRESH_REPORT_MS >= v->now_ms
+               ? min_u64(latest_ms, v->now_ms)
+               : v->now_ms;
+}
+
 /* Returns whether all checks of a round have passed. If the round was long, its first checks are old
  * by now, so another round follows. That one may be longer, because a check itself may be slow. */
 static bool run_round(struct release_timer *timer, const struct host_tally *t,
@@ -451,6 +467,12 @@ bool release_step(struct release *r, struct release_timer *timer,
         halt(r, "No follower can take part in stages, because each runs with "
                 "--once or has an older version of Firn.");
         return true;
+    }
+    /* Without a time to settle, the first check after the change would be the only one. */
+    if (timer->round_ms == 0 && r->is_staged && r->plan.settle_ms > 0 &&
+        is_ready(&t, budget)) {
+        timer->round_ms = find_round_start(&v);
+        t = tally_hosts(&v);
     }
     if (!run_round(timer, &t, budget, now_ms))
         return false;

@@ -207,6 +207,10 @@ void follow_on_probe(struct follow_core *f, enum follow_result result,
         if (f->healthy_ms >= FOLLOW_RECOVERY_MS)
             f->exec = (struct follow_retry){0};
         set_health(f, FOLLOW_UP);
+        /* The stage waits for the probe that ends the time to settle. */
+        if (!is_settled(f))
+            f->probe_due_ms = min_u64(
+                f->probe_due_ms, now_ms + f->content.settle_ms - f->healthy_ms);
     } else if (f->has_skipped_exec) {
         f->content.needs_exec = true;
         begin_grace(f, recovery_grace(f), now_ms);
