@@ -17,6 +17,7 @@ test(`fleets of ${FEW} and ${MANY} consumers`, async (t) => {
   await Promise.all([FEW, MANY].map((count, i) => fleets[i].join(count)));
   await Promise.all(fleets.map(async (fleet) => {
     await fleet.addVersion(Buffer.alloc(4096, 1));
+    assert.equal(await fleet.consumers[0].metric('firn_cluster_members_unknown'), 0, 'the first scrape is complete');
     for (const node of fleet.consumers)
       await until('the consumer has the version', async () => await node.metric('firn_images') === 1);
     await fleet.spreadKey();

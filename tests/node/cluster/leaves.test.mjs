@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { admit, clusterOf, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
+import { configHelpers, report } from '../lib/configs.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -23,6 +24,20 @@ test('consumers exchange blobs after a restart while all full members are down',
     (await a.topology()).nodes.some(({ id, state }) => id === b.id && state === 'reachable'));
   assert.equal(await a.isLinkedTo(b.id), false);
 
+  await member.addImage('os:1');
+  await member.addImage('other:1');
+  await member.api('PUT', '/images/os/stable/rollout', { json: { where: {} } });
+  await member.quiet('images', 'promote', 'os:1', 'stable', '--wait');
+  for (const revision of [1, 2]) {
+    const { hash } = await configHelpers(t).put(member, 'app', { a: `${revision}` });
+    await until('the consumer has the revision',
+      async () => (await a.call('GET', '/api/v1/configs/app')).body.revision === revision);
+    await report(a, 'app', { path: '/app', revision, hash, stages: true, health: 'none' });
+  }
+  const applied = async () => (await member.api('GET', '/configs/app/followers')).items[0]?.revision;
+  await until('the member has the report', async () => await applied() === 2);
+  assert.match((await member.succeed(['cluster', 'drain', 'b', '--undo'])).err, /b is no longer draining/);
+
   await member.stop();
   await b.stopAndRestart();
   const content = randomBytes(100_000);
@@ -31,4 +46,25 @@ test('consumers exchange blobs after a restart while all full members are down',
   const file = join(tempDir(t), 'copy');
   await b.quiet('get', hash, '-o', file);
   assert.deepEqual(readFileSync(file), content);
+
+  await a.stop();
+  await t.test('a consumer says what it does not know', async () => {
+    const other = await until('the link has ended',
+      async () => (await b.api('GET', '/nodes')).items.find(({ id, connected }) => id === a.id && !connected));
+    assert.deepEqual([other.state_unknown, other.labels_unknown], [true, true]);
+    const { targets } = await b.api('GET', '/images/os/stable/rollout');
+    assert.match(targets.find(({ node }) => node === a.id).reason, /its state is unknown/);
+  });
+
+  await t.test('only a version without a local copy is unreadable', async () => {
+    await until('no replica is online', async () => await b.metric('firn_images_unreadable') === 2);
+    const { items } = await b.api('GET', '/findings');
+    assert.match(items.find(({ code }) => code === 'images_unreadable').text, /^other:1 has no replica/);
+  });
+
+  await t.test('the reports of an offline host survive the restart of all full members', async () => {
+    await member.restart({ samePort: true });
+    await member.quiet('images', 'rollout', 'os:stable', '--wait', '--timeout', '30s');
+    assert.equal(await applied(), 2);
+  });
 });

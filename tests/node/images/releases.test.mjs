@@ -95,6 +95,9 @@ describe('rollouts', { concurrency: 3 }, () => {
     assert.match((await job('promote', 'web:1', 'stable', '--preload')).err, /2 of 2 targets have web:1/);
     const second = await add(2);
     await job('promote', 'web:2', 'stable', '--wait', '--timeout', '40s');
+    await hosts[0].untilLogged(/started: Delivering web:2/);
+    await until('a host learns of the completion', async () => await hosts[0].metric('firn_rollouts{state="completed"}') > 0);
+    assert.doesNotMatch(await hosts[0].output(['logs']), /web:stable: completed/, 'its time is unknown');
     for (const host of hosts) assert.deepEqual(await tagsOf(host), { current: second.hash, previous: first.hash });
     assert.equal((await hub.api('GET', '/images/web/2/placement')).online, 1, 'a copy is no replica');
     assert.match(await hosts[0].output(['ls', '--why', second.hash]), /firn images rollout --remove web:stable/);
