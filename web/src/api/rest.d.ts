@@ -12,9 +12,10 @@ declare namespace Rest {
   type KeyTransactionResult = { "revision": number; "deleted": number; "writes": ({ "key": string; "revision": number })[] };
   type SharedSetting = { "name": string; "label": string | null; "value": string; "revision": number };
   type KeyChanges = { "items": (KeyChange)[]; "next": number; "lost": boolean };
-  type Member = { "id": string; "name": string | null; "since": string | null; "added_by": string | null; "connected": boolean; "self": boolean; "state": MemberState; "last_seen": MemberLastSeen; "role": MemberRole; "consumer"?: MemberConsumer; "storage_problem"?: MemberStorageProblem; "replace"?: boolean };
+  type Member = { "id": string; "name": string | null; "since": string | null; "added_by": string | null; "connected": boolean; "self": boolean; "state": MemberState; "last_seen": MemberLastSeen; "role": MemberRole; "consumer"?: MemberConsumer; "storage_problem"?: MemberStorageProblem; "state_unknown"?: MemberStateUnknown; "replace"?: boolean };
   type MemberState = "online" | "draining" | "offline";
   type MemberLastSeen = string | null;
+  type MemberStateUnknown = boolean;
   type MemberStorageProblem = "full" | "stalled";
   type MemberConsumer = boolean;
   type MemberRole = "leader" | "voter" | "member" | "ephemeral";
@@ -42,7 +43,7 @@ declare namespace Rest {
   type ServiceOffer = { "name": ServiceName; "node": NodeId; "node_name": string; "self": boolean; "online": boolean };
   type Registration = { "name": ServiceName; "address": string; "ttl_s": number | null; "expires": string | null; "problem"?: string | null };
   type RegistrationPut = { "address": string; "ttl_s"?: number | null };
-  type ClusterNode = { "id": NodeId; "name": string; "self": boolean; "connected": boolean; "linked": boolean; "address": string | null; "version": string | null; "labels": Record<string, string>; "free_bytes": number | null; "state": MemberState; "last_seen": MemberLastSeen; "role": MemberRole; "consumer"?: MemberConsumer; "storage_problem"?: MemberStorageProblem };
+  type ClusterNode = { "id": NodeId; "name": string; "self": boolean; "connected": boolean; "linked": boolean; "address": string | null; "version": string | null; "labels": Record<string, string>; "free_bytes": number | null; "state": MemberState; "last_seen": MemberLastSeen; "role": MemberRole; "consumer"?: MemberConsumer; "storage_problem"?: MemberStorageProblem; "state_unknown"?: MemberStateUnknown; "labels_unknown"?: boolean };
   type Token = { "name": string; "scopes": (Scope)[]; "rules"?: NameRules; "created": Time; "expires": string | null; "used": string | null; "cluster"?: boolean; "anonymous"?: boolean | null };
   type NewToken = { "name": string; "scopes": (Scope)[]; "rules"?: NameRules; "changed"?: boolean; "cluster"?: ClusterAccess; "urls"?: (string)[]; "token": string };
   type TokenAdd = { "name": string; "rules"?: NameRules; "scopes": (unknown)[]; "expires_s"?: number; "cluster"?: boolean; "if_needed"?: boolean };
