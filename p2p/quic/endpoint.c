@@ -147,6 +147,16 @@ static void on_writable(struct udp *u, void *arg)
     }
 }
 
+static bool is_urgent(const struct addr *remote, void *arg)
+{
+    const struct quic *q = arg;
+
+    for (size_t i = 0; i < q->preferred_len; i++)
+        if (remote == NULL || addr_equal(&q->preferred[i].addr, remote))
+            return true;
+    return false;
+}
+
 static void on_alarm(void *arg)
 {
     struct quic *q = arg;
@@ -262,6 +272,7 @@ static enum err open_sockets(struct quic *q, const struct quic_config *cfg,
     struct udp_events ev = {.received = quic_received,
                             .drained = on_drained,
                             .writable = on_writable,
+                            .is_urgent = is_urgent,
                             .arg = q};
     enum err e = udp_alarm_new(q->loop, on_alarm, q, &q->alarm);
 

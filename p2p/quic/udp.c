@@ -11,6 +11,7 @@
 #include <uv.h>
 
 #include "base/clock.h"
+#include "base/list.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/minmax.h"
@@ -39,7 +40,7 @@ struct udp_io {
     uint8_t *rx; /* QUIC_RX_MSGS * UDP_RUN_MAX */
     uint64_t
         behind_ms; /* since when the socket has not been empty; 0: it was */
-    uint64_t backlog_runs; /* read since then */
+    uint64_t backlog_runs; /* delivered since then */
     bool blocked;
     struct udp_pending pending;
 };
@@ -48,6 +49,13 @@ struct udp_io {
 static enum err udp_io_open(struct udp_io *io, const struct addr *bind_to,
                             size_t buffer, struct errmsg *em);
 static void udp_io_clear(struct udp_io *io);
+
+static void set_delay(struct udp_run *run, uint64_t delay_ms,
+                      uint64_t backlog_ms)
+{
+    run->queued_ms = min_u64(delay_ms, backlog_ms);
+    run->delay_ms = backlog_ms >= OVERLOAD_BACKLOG_MS ? delay_ms : 0;
+}
 
 /* One receive call; hands each run to `fn`. False when nothing was there. */
 typedef void udp_run_fn(const struct udp_run *run, void *arg);
@@ -66,33 +74,109 @@ static enum err udp_io_resume(struct udp_io *io);
  *
  * A wake-up receives at most QUIC_RX_CALLS times, so that a fast sender does
  * not starve the rest of the loop; libuv polls level-triggered and comes back
- * for what is left. */
+ * for what is left.
+ *
+ * Reading a datagram costs far less than handling it. A backlog is therefore moved from the
+ * kernel into `held`, so that the urgent runs in it can be handled first. */
 struct udp {
     uv_poll_t poll;
     struct udp_io io;
     struct udp_events ev;
+    struct loop *loop;
+    struct list held; /* struct held_run, oldest first */
+    size_t held_bytes, held_max;
+    struct defer resume; /* pending while runs are held */
+    unsigned delivered;  /* runs in this wake-up */
     bool closing;
     udp_closed_fn *closed;
     void *closed_arg;
 };
 
+struct held_run {
+    struct list node;
+    struct udp_run run;
+    uint64_t arrived_ms;
+    uint8_t bytes[];
+};
+
+#define TURN_RUNS (QUIC_RX_CALLS * QUIC_RX_MSGS)
+#define SORT_CALLS 256 /* replaces QUIC_RX_CALLS while runs are held */
+
 static void watch(struct udp *u);
 
-static void give_run(const struct udp_run *run, void *arg)
+static void give_run(struct udp *u, const struct udp_run *run)
 {
-    struct udp *u = arg;
-
+    u->delivered++;
+    u->io.backlog_runs++;
     if (!u->closing)
         u->ev.received(u, run, u->ev.arg);
 }
 
+/* A run that does not fit is lost, as in a full socket buffer. */
+static void hold_run(struct udp *u, const struct udp_run *run)
+{
+    size_t size = sizeof(struct held_run) + run->len;
+    struct held_run *h = u->held_bytes < u->held_max ? malloc(size) : NULL;
+
+    if (h == NULL)
+        return;
+    *h = (struct held_run){
+        .run = *run,
+        .arrived_ms = sub_or_zero(clock_mono_ms(),
+                                  max_u64(run->queued_ms, run->delay_ms))};
+    h->run.bytes = memcpy(h->bytes, run->bytes, run->len);
+    list_push_back(&u->held, &h->node);
+    u->held_bytes += size;
+}
+
+static void give_held_run(struct udp *u)
+{
+    struct held_run *h =
+        LIST_ENTRY(list_pop_front(&u->held), struct held_run, node);
+    uint64_t now_ms = clock_mono_ms();
+
+    u->held_bytes -= sizeof *h + h->run.len;
+    set_delay(&h->run, now_ms - h->arrived_ms, now_ms - u->io.behind_ms);
+    h->run.is_backlog_short = u->io.backlog_runs < OVERLOAD_BACKLOG_RUNS;
+    give_run(u, &h->run);
+    free(h);
+}
+
+static void sort_run(const struct udp_run *run, void *arg)
+{
+    struct udp *u = arg;
+
+    if ((u->held_bytes > 0 || run->queued_ms > OVERLOAD_PACE_MS) &&
+        u->ev.is_urgent != NULL && u->ev.is_urgent(NULL, u->ev.arg) &&
+        !u->ev.is_urgent(&run->remote, u->ev.arg))
+        hold_run(u, run);
+    else
+        give_run(u, run);
+}
+
 static void receive_some(struct udp *u)
 {
-    for (int i = 0; i < QUIC_RX_CALLS && !u->closing; i++)
-        if (!udp_io_receive(&u->io, give_run, u))
-            break;
-    if (!u->closing)
-        u->ev.drained(u, u->ev.arg);
+    bool has_more = true;
+
+    u->delivered = 0;
+    for (int i = 0; has_more && !u->closing && u->delivered < TURN_RUNS &&
+                    i < (u->held_bytes > 0 ? SORT_CALLS : QUIC_RX_CALLS);
+         i++)
+        has_more = udp_io_receive(&u->io, sort_run, u);
+    for (int i = 0; i < TURN_RUNS && u->held_bytes > 0; i++)
+        give_held_run(u);
+    if (u->closing)
+        return;
+    if (u->held_bytes > 0)
+        loop_defer(u->loop, &u->resume);
+    else if (!has_more)
+        u->io.behind_ms = u->io.backlog_runs = 0;
+    u->ev.drained(u, u->ev.arg);
+}
+
+static void on_resume(struct defer *d)
+{
+    receive_some(LIST_ENTRY(d, struct udp, resume));
 }
 
 static void resume_sending(struct udp *u)
@@ -111,7 +195,7 @@ static void on_poll(uv_poll_t *p, int status, int events)
     (void)status; /* an error shows up at the next system call */
     if ((events & UV_WRITABLE) != 0)
         resume_sending(u);
-    if ((events & UV_READABLE) != 0 && !u->closing)
+    if ((events & UV_READABLE) != 0 && !u->closing && u->held_bytes == 0)
         receive_some(u);
 }
 
@@ -138,6 +222,10 @@ enum err udp_open(struct loop *l, const struct addr *bind_to, size_t buffer,
     if (u == NULL)
         return ERR_NOMEM;
     u->ev = *ev;
+    u->loop = l;
+    u->held_max = 2 * buffer; /* as the kernel does */
+    u->resume.fn = on_resume;
+    list_init(&u->held);
     u->poll.data = u;
     e = udp_io_open(&u->io, bind_to, buffer, em);
     if (e != ERR_OK)
@@ -163,6 +251,8 @@ static void on_closed(uv_handle_t *h)
     udp_closed_fn *closed = u->closed;
     void *arg = u->closed_arg;
 
+    LIST_FOREACH (it, tmp, &u->held)
+        free(LIST_ENTRY(it, struct held_run, node));
     udp_io_clear(&u->io);
     free(u);
     closed(arg);
@@ -170,6 +260,7 @@ static void on_closed(uv_handle_t *h)
 
 void udp_close(struct udp *u, udp_closed_fn *done, void *arg)
 {
+    loop_defer_cancel(&u->resume);
     u->closing = true;
     u->closed = done;
     u->closed_arg = arg;
@@ -477,10 +568,7 @@ static void read_control(struct msghdr *mh, uint64_t backlog_ms,
             run->ecn = (uint8_t)(tclass & ECN_MASK);
         } else if (backlog_ms > 0 && c->cmsg_level == SOL_SOCKET &&
                    c->cmsg_type == SCM_TIMESTAMP) {
-            uint64_t delay_ms = read_delay_ms(data);
-
-            run->queued_ms = min_u64(delay_ms, backlog_ms);
-            run->delay_ms = backlog_ms >= OVERLOAD_BACKLOG_MS ? delay_ms : 0;
+            set_delay(run, read_delay_ms(data), backlog_ms);
         }
     }
 }
@@ -535,9 +623,7 @@ static bool udp_io_receive(struct udp_io *io, udp_run_fn *fn, void *arg)
 
     prepare(io, slots, msgs);
     n = recvmmsg(io->fd, msgs, QUIC_RX_MSGS, 0, NULL);
-    if (n < QUIC_RX_MSGS)
-        io->behind_ms = 0;
-    else if (io->behind_ms == 0)
+    if (n == QUIC_RX_MSGS && io->behind_ms == 0)
         io->behind_ms = now_ms;
     for (int i = 0; i < n; i++) {
         struct udp_run run;
@@ -545,7 +631,6 @@ static bool udp_io_receive(struct udp_io *io, udp_run_fn *fn, void *arg)
         if (make_run(io, &msgs[i], backlog_ms, &run))
             fn(&run, arg);
     }
-    io->backlog_runs = n == QUIC_RX_MSGS ? io->backlog_runs + QUIC_RX_MSGS : 0;
     return n == QUIC_RX_MSGS;
 }
 

@@ -40,6 +40,8 @@ struct udp_events {
     void (*drained)(struct udp *u, void *arg);
     /* A send that had to wait is done; sending may go on. */
     void (*writable)(struct udp *u, void *arg);
+    /* May runs from `remote` overtake a backlog? With NULL for `remote`: may any? Optional. */
+    bool (*is_urgent)(const struct addr *remote, void *arg);
     void *arg;
 };
 

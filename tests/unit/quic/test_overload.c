@@ -178,6 +178,65 @@ TEST(overload, only_a_lasting_backlog_counts_as_delay)
     loop_free(l);
 }
 
+struct sorting_reader {
+    struct addr urgent;
+    unsigned others, others_before_urgent;
+    uint64_t last_ms;
+};
+
+static bool is_urgent(const struct addr *remote, void *arg)
+{
+    const struct sorting_reader *r = arg;
+
+    return remote == NULL || addr_equal(remote, &r->urgent);
+}
+
+static void on_sorted(struct udp *u, const struct udp_run *run, void *arg)
+{
+    struct sorting_reader *r = arg;
+
+    skipped_ms += OVERLOAD_PACE_MS;
+    r->last_ms = run->delay_ms;
+    if (is_urgent(&run->remote, r))
+        r->others_before_urgent = r->others;
+    else
+        CHECK_EQ_U64(run->bytes[0], r->others++);
+}
+
+TEST(overload, an_urgent_datagram_overtakes_a_backlog_that_keeps_its_order)
+{
+    struct sorting_reader r = {.others_before_urgent = SENT};
+    const struct udp_events ev = {.received = on_sorted,
+                                  .drained = ignore_event,
+                                  .writable = ignore_event,
+                                  .is_urgent = is_urgent,
+                                  .arg = &r};
+    bool is_closed[2] = {0};
+    struct udp *u[2];
+    struct addr at;
+    struct loop *l;
+
+    CHECK_OK(loop_new(&l));
+    CHECK_OK(addr_parse("127.0.0.1:0", &at, NULL));
+    for (size_t i = 0; i < 2; i++)
+        CHECK_OK(udp_open(l, &at, 1 << 20, &ev, &u[i], NULL));
+    r.urgent = *udp_bound(u[1]);
+    for (uint8_t i = 0; i <= SENT; i++)
+        CHECK_OK(udp_send(u[i == SENT],
+                          &(struct udp_out){.bytes = &i,
+                                            .len = 1,
+                                            .segment = 1,
+                                            .remote = udp_bound(u[0])}));
+    RUN_UNTIL(l, r.others == SENT);
+    CHECK(r.others_before_urgent < SENT / 2);
+    CHECK(r.last_ms >= (SENT - 1) * OVERLOAD_PACE_MS);
+    skipped_ms = 0;
+    for (size_t i = 0; i < 2; i++)
+        udp_close(u[i], peer_on_gone, &is_closed[i]);
+    RUN_UNTIL(l, is_closed[0] && is_closed[1]);
+    loop_free(l);
+}
+
 TEST(overload, probes_back_off_while_the_peer_is_silent_or_slow)
 {
     unsigned probes = 0;
