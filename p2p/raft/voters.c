@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "base/map.h"
 #include "raft/raft_message.h"
 
 #define FEW_JOINING 4
@@ -13,24 +14,34 @@ struct voters {
     size_t members_len;
     const struct consensus_server *servers;
     size_t servers_len;
+    struct map member_of, server_of; /* by node id */
 };
 
 static const struct voter_view *find_member(const struct voters *v,
                                             const struct node_id *node)
 {
-    for (size_t i = 0; i < v->members_len; i++)
-        if (node_id_equal(&v->members[i].node, node))
-            return &v->members[i];
-    return NULL;
+    return map_get(&v->member_of, node);
 }
 
 static const struct consensus_server *find_server(const struct voters *v,
                                                   const struct node_id *node)
 {
-    for (size_t i = 0; i < v->servers_len; i++)
-        if (node_id_equal(&v->servers[i].node, node))
-            return &v->servers[i];
-    return NULL;
+    return map_get(&v->server_of, node);
+}
+
+static enum err index_nodes(struct voters *v)
+{
+    enum err e = ERR_OK;
+
+    map_init(&v->member_of, NODE_ID_LEN, SIZE_MAX);
+    map_init(&v->server_of, NODE_ID_LEN, SIZE_MAX);
+    for (size_t i = 0; e == ERR_OK && i < v->members_len; i++)
+        e = map_set(&v->member_of, &v->members[i].node,
+                    (void *)(uintptr_t)&v->members[i]);
+    for (size_t i = 0; e == ERR_OK && i < v->servers_len; i++)
+        e = map_set(&v->server_of, &v->servers[i].node,
+                    (void *)(uintptr_t)&v->servers[i]);
+    return e;
 }
 
 static bool is_self(const struct voters *v, const struct consensus_server *s)
@@ -335,11 +346,22 @@ bool voters_next(const struct voters_config *cfg, const struct node_id *self,
                  const struct consensus_server *servers, size_t servers_len,
                  struct server_change *out)
 {
-    struct voters v = {cfg, self, members, members_len, servers, servers_len};
+    struct voters v = {.cfg = cfg,
+                       .self = self,
+                       .members = members,
+                       .members_len = members_len,
+                       .servers = servers,
+                       .servers_len = servers_len};
+    bool has_change;
 
     /* Consumers come last, so that one which keeps changing its id cannot delay other changes. */
-    return demote_consumers(&v, out) || correct_list(&v, false, out) ||
-           start_followers(&v, false, out) ||
-           (!awaits_new_members(&v) && balance_voters(&v, out)) ||
-           correct_list(&v, true, out) || start_followers(&v, true, out);
+    has_change =
+        index_nodes(&v) == ERR_OK &&
+        (demote_consumers(&v, out) || correct_list(&v, false, out) ||
+         start_followers(&v, false, out) ||
+         (!awaits_new_members(&v) && balance_voters(&v, out)) ||
+         correct_list(&v, true, out) || start_followers(&v, true, out));
+    map_clear(&v.member_of);
+    map_clear(&v.server_of);
+    return has_change;
 }
