@@ -23,7 +23,8 @@
 
 struct watched_keys {
     struct follower_list list;
-    uint64_t revision; /* when the read began, plus 1; 0: it is incomplete */
+    uint64_t revision;   /* when the read began, plus 1; 0: it is incomplete */
+    uint64_t updated_ms; /* when the host reports were last applied to `list` */
 };
 
 struct follower_watch {
@@ -139,6 +140,20 @@ void follower_watch_free(struct follower_watch *w)
     free(w);
 }
 
+/* Parsing all reports for each batch would cost a quadratic amount of time. */
+static bool is_up_to_date(const struct follower_watch *w,
+                          const struct listed_follower *f)
+{
+    char key[CONFIG_KEY_SIZE];
+    const struct host_report *found;
+
+    config_report_key(w->name, &f->node, f->report.path, key);
+    found = host_reports_find(w->rollouts->cfg.reports, &f->node, key);
+    return found == NULL ||
+           (found->made_ms != 0 && found->made_ms == f->report.seen_ms &&
+            found->made_ms < w->current.updated_ms);
+}
+
 const struct follower_list *follower_watch_read(struct follower_watch *w,
                                                 uint64_t revision)
 {
@@ -150,8 +165,10 @@ const struct follower_list *follower_watch_read(struct follower_watch *w,
     if (w->current.revision <= revision)
         return NULL;
     for (size_t i = 0; i < l->len; i++)
-        (void)config_followers_update(w->rollouts->cfg.followers, w->name,
-                                      &l->at[i].node, &l->at[i].report);
+        if (!is_up_to_date(w, &l->at[i]))
+            (void)config_followers_update(w->rollouts->cfg.followers, w->name,
+                                          &l->at[i].node, &l->at[i].report);
+    w->current.updated_ms = loop_now_ms(w->rollouts->cfg.node->loop);
     return l;
 }
 
