@@ -45,6 +45,7 @@
 #include "quic/stream.h"
 #include "raft/consensus_int.h"
 #include "raft/consumer_keys.h"
+#include "raft/grace.h"
 
 #define REST_MS 1000 /* replaces RAFT_TICK_MS while nothing is pending */
 #define REQUEST_TIMEOUT_MS                                                     \
@@ -606,6 +607,7 @@ static void start_process(struct consensus *c)
     file_path(c, PROCESS_RECOVERY_FILE, recovery);
     (void)unlink(recovery);
     c->run = rng_u64();
+    c->grace_limit_ms = 0;
     c->has_started = false;
     c->exit_reason[0] = '\0';
     e = open_process(c);
@@ -1836,7 +1838,7 @@ static void reconcile(struct consensus *c)
  * restarting consumers stalls the voters before any round trip shows it, so their number counts too. */
 static void adapt_election_timeout(struct consensus *c)
 {
-    uint64_t rtt_ms, ms;
+    uint64_t rtt_ms, ms, limit_ms = grace_limit_ms(c->light_len);
 
     if (c->frames == NULL || !links_voter_rtt_ms(c, &rtt_ms))
         return;
@@ -1845,11 +1847,14 @@ static void adapt_election_timeout(struct consensus *c)
          ELECTION_MS;
     if (ms > ELECTION_MAX_MS)
         ms = ELECTION_MAX_MS;
-    if (ms != c->election_ms &&
+    if ((ms != c->election_ms || limit_ms != c->grace_limit_ms) &&
         frames_send(c->frames, FRAME_ELECTION,
                     (struct slice){(uint8_t *)&ms, sizeof ms},
-                    (struct slice){0}) == ERR_OK)
+                    (struct slice){(uint8_t *)&limit_ms, sizeof limit_ms}) ==
+            ERR_OK) {
         c->election_ms = ms;
+        c->grace_limit_ms = limit_ms;
+    }
 }
 
 /* Can the periodic work wait until something calls consensus_wake()? */
@@ -1931,6 +1936,7 @@ void consensus_enter(struct consensus *c, const struct hash *cluster,
     if (cluster != NULL && c->is_in_cluster &&
         hash_equal(cluster, &c->member.cluster)) {
         statuses_refresh(c); /* a demotion applies to the next message */
+        adapt_election_timeout(c);
         return;
     }
     if (c->is_in_cluster)

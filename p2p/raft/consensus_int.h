@@ -134,6 +134,7 @@ struct consensus {
     uint32_t level;
     uint64_t
         election_ms; /* the election timeout; longer while the voters are slow */
+    uint64_t grace_limit_ms;      /* as sent to the process; see grace.h */
     char why[CONSENSUS_WHY_SIZE]; /* why there is no Raft id yet */
 
     struct frames *frames; /* NULL: the process is not running */

@@ -125,6 +125,11 @@ static void send_state(struct raft_process *proc, const struct process_state *s)
     free(servers);
 }
 
+static uint64_t extension_ms(const struct raft_process *proc)
+{
+    return min_u64(grace_ms(&proc->grace), proc->grace_limit_ms);
+}
+
 /* libraft forgets a leader only in an election, and a non-voter never starts an election. */
 static bool is_leader_alive(const struct raft_process *proc, raft_id leader)
 {
@@ -132,7 +137,7 @@ static bool is_leader_alive(const struct raft_process *proc, raft_id leader)
 
     return leader == proc->raft.id ||
            silent_ms < pacing_lost_ms(proc->raft.configuration.n) ||
-           silent_ms < 3 * proc->cfg.election_ms;
+           silent_ms < 3 * proc->cfg.election_ms + extension_ms(proc);
 }
 
 /* NULL if the server is not in the server list. */
@@ -422,6 +427,7 @@ static void on_receive(struct raft_process *proc, struct slice content,
     struct process_peer_head from;
     char address[NODE_ID_HEX_SIZE];
     struct raft_message m;
+    bool is_heartbeat;
 
     memcpy(&from, content.ptr, sizeof from);
     if (!proc->is_started ||
@@ -441,6 +447,8 @@ static void on_receive(struct raft_process *proc, struct slice content,
     node_id_hex(&from.node, address);
     m.server_id = from.id;
     m.server_address = address;
+    is_heartbeat =
+        m.type == RAFT_APPEND_ENTRIES || m.type == RAFT_APPEND_ENTRIES_RESULT;
     if (m.type == RAFT_APPEND_ENTRIES_RESULT)
         note_result(proc, &m, is_light);
     if (m.type == RAFT_APPEND_ENTRIES_RESULT && !limit_rejection(proc, &m))
@@ -450,9 +458,33 @@ static void on_receive(struct raft_process *proc, struct slice content,
     if (m.type == RAFT_APPEND_ENTRIES)
         deliver_parts(proc, &m);
     deliver_to_raft(proc, &m);
+    if (is_heartbeat && is_voter(&proc->raft, from.id) &&
+        is_voter(&proc->raft, proc->raft.id))
+        grace_note_heartbeat(&proc->grace, proc->raft.current_term,
+                             loop_now_ms(proc->loop));
     report_state(proc);
     tick_after_message(proc, m.type == RAFT_APPEND_ENTRIES &&
                                  m.append_entries.n_entries == 0);
+}
+
+/* Has libraft's election timeout expired, but not its extension (grace.h)? */
+static bool is_in_grace(struct raft_process *proc)
+{
+    struct raft *r = &proc->raft;
+    uint64_t silent_ms = proc->io.time(&proc->io) - r->election_timer_start;
+    uint64_t timeout_ms = r->election_timeout, extra_ms = extension_ms(proc);
+    const char *address;
+    raft_id leader;
+
+    if (raft_state(r) == RAFT_FOLLOWER)
+        timeout_ms = r->follower_state.randomized_election_timeout;
+    else if (raft_state(r) == RAFT_CANDIDATE)
+        timeout_ms = r->candidate_state.randomized_election_timeout;
+    raft_leader(r, &leader, &address);
+    /* Slow voters need time to respond to a candidate, and a wider spread against split votes. */
+    if (leader == 0)
+        extra_ms = extra_ms / 4 * timeout_ms / r->election_timeout;
+    return silent_ms >= timeout_ms && silent_ms < timeout_ms + extra_ms;
 }
 
 /* Make the leader send heartbeats on every tick. Otherwise libraft would skip a heartbeat shortly
@@ -460,8 +492,18 @@ static void on_receive(struct raft_process *proc, struct slice content,
  * would delay the next write until the following heartbeat. */
 static void tick_raft(struct raft_process *proc)
 {
+    if (is_voter(&proc->raft, proc->raft.id))
+        grace_note_tick(&proc->grace, loop_now_ms(proc->loop));
+    else
+        proc->grace = (struct grace){0};
+    if (is_in_grace(proc)) {
+        if (raft_state(&proc->raft) != RAFT_LEADER)
+            return;
+        proc->raft.election_timeout += (unsigned)extension_ms(proc);
+    }
     raft_set_heartbeat_timeout(&proc->raft, 1);
     proc->tick(&proc->io);
+    proc->raft.election_timeout = (unsigned)proc->cfg.election_ms;
     raft_set_heartbeat_timeout(&proc->raft, (unsigned)proc->cfg.heartbeat_ms);
     report_state(proc);
 }
@@ -1533,6 +1575,8 @@ static void set_election_timeout(struct raft_process *proc,
                                  struct slice content)
 {
     memcpy(&proc->cfg.election_ms, content.ptr, sizeof proc->cfg.election_ms);
+    memcpy(&proc->grace_limit_ms, content.ptr + sizeof proc->cfg.election_ms,
+           sizeof proc->grace_limit_ms);
     raft_set_election_timeout(&proc->raft, (unsigned)proc->cfg.election_ms);
 }
 

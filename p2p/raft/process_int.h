@@ -10,6 +10,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/workers.h"
+#include "raft/grace.h"
 #include "raft/pacing.h"
 #include "raft/process.h"
 #include "raft/raft_message.h"
@@ -69,6 +70,8 @@ struct raft_process {
     struct raft_configuration real_list; /* see process_standbys.c */
     struct raft_transfer transfer;
     uint64_t leader_seen_ms; /* when the leader's last message arrived */
+    struct grace grace;
+    uint64_t grace_limit_ms;
 
     unsigned log_max; /* entries between two snapshots */
     /* The server lists that were committed since the last snapshot: their total size, and the

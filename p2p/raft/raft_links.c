@@ -739,7 +739,9 @@ static bool has_conn(struct raft_link *l)
 
     l->is_dial_due = false;
     if (l->conn != NULL && conn_is_open(l->conn) &&
-        !is_silent(l, timeout_of(l) + overload_grace_ms(m->quic(m->arg))))
+        !is_silent(l,
+                   timeout_of(l) + max_u64(l->c->grace_limit_ms,
+                                           overload_grace_ms(m->quic(m->arg)))))
         return true;
     if (l->conn != NULL) {
         close_conn(l, RAFT_CLOSE_END, "nothing was heard");
