@@ -27,9 +27,10 @@ struct candidate {
     uint8_t tx[DISCO_TX_LEN]; /* of our pings */
     enum candidate_state state;
     bool has_pong;
-    struct conn *c;    /* while trying */
-    uint64_t tried_ms; /* since when */
-    enum err err;      /* when failed, and why: */
+    struct conn *c;     /* while trying */
+    uint64_t tried_ms;  /* since when */
+    uint64_t probed_ms; /* by probe_stalled(); 0: never */
+    enum err err;       /* when failed, and why: */
     char why[160];
 };
 
@@ -462,6 +463,8 @@ void dial_close_all(struct quic *q)
 #define SLOT_MS 1000
 #define SLOT_WAIT_FIRST_MS 100
 #define SLOT_WAIT_MAX_MS 1000
+#define STALLED_MS 2000
+#define PROMPT_PONG_MS 300
 
 static size_t count_slots(const struct quic *q, uint64_t now_ms)
 {
@@ -759,6 +762,34 @@ static void send_pings(struct attempt *a, uint64_t now_ms)
     a->ping_every_ms = min_u64(2 * a->ping_every_ms, PING_AGAIN_MAX_MS);
 }
 
+/* A handshake that began during an overload has backed off, or its peer has abandoned it. Once this
+ * node has recovered, a ping shows whether the peer has recovered too. */
+static void probe_stalled(struct attempt *a, uint64_t now_ms)
+{
+    if (a->is_blind || !overload_is_recovering(a->q))
+        return;
+    for (size_t i = 0; i < a->len; i++) {
+        struct candidate *k = &a->candidates[i];
+
+        if (k->state != CANDIDATE_TRYING || now_ms < k->tried_ms + STALLED_MS ||
+            max_u64(k->tried_ms, k->probed_ms) > a->q->late_ms)
+            continue;
+        k->probed_ms = now_ms;
+        rng_bytes(k->tx, sizeof(k->tx));
+        ping(a, k);
+    }
+}
+
+static void restart_if_stalled(struct attempt *a, struct candidate *k)
+{
+    if (k->state != CANDIDATE_TRYING || k->probed_ms <= k->tried_ms ||
+        loop_now_ms(a->q->loop) > k->probed_ms + PROMPT_PONG_MS)
+        return;
+    k->c->attempt = NULL;
+    conn_close(k->c, 0, "");
+    start(a, k);
+}
+
 static void start_next(struct attempt *a, uint64_t now_ms)
 {
     struct candidate *k;
@@ -811,6 +842,7 @@ static void attempt_step(struct attempt *a)
         attempt_free(a);
         return;
     }
+    probe_stalled(a, now_ms);
     send_pings(a, now_ms);
     add_late_detours(a, now_ms);
     start_next(a, now_ms);
@@ -824,6 +856,8 @@ static void attempt_step(struct attempt *a)
     at_ms = a->give_up_at_ms < at_ms ? a->give_up_at_ms : at_ms;
     if (!a->has_late_detours && a->detour_at_ms < at_ms)
         at_ms = a->detour_at_ms;
+    if (quic_is_behind(a->q))
+        at_ms = min_u64(at_ms, now_ms + OVERLOAD_RECOVERY_MS);
     timer_start(a->timer, at_ms > now_ms ? at_ms - now_ms : 0);
 }
 
@@ -848,6 +882,7 @@ void dial_pong(struct quic *q, const struct node_id *from,
             if (memcmp(k->tx, tx, sizeof(k->tx)) != 0)
                 continue;
             k->has_pong = true;
+            restart_if_stalled(a, k);
             if (a->has_pong)
                 continue;
             a->has_pong = true;

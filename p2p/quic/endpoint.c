@@ -162,6 +162,8 @@ static void on_alarm(void *arg)
     struct quic *q = arg;
     uint64_t now_ms = loop_now_ms(q->loop);
 
+    if (sub_or_zero(now_ms, q->alarm_ms) > OVERLOAD_NORMAL_LAG_MS)
+        q->late_ms = now_ms;
     q->behind_until_ms = overload_add_lag(
         q->behind_until_ms, sub_or_zero(now_ms, q->alarm_ms), now_ms);
     q->alarm_ms = UINT64_MAX;
@@ -760,9 +762,11 @@ void quic_dispatch(struct quic *q, const struct quic_datagram *d)
 {
     q->stats.datagrams_rx++;
     q->stats.bytes_rx += d->len;
-    if (d->delay_ms > OVERLOAD_BACKGROUND_MS)
-        q->behind_until_ms = max_u64(q->behind_until_ms,
-                                     loop_now_ms(q->loop) + OVERLOAD_BEHIND_MS);
+    if (d->delay_ms > OVERLOAD_BACKGROUND_MS) {
+        q->late_ms = loop_now_ms(q->loop);
+        q->behind_until_ms =
+            max_u64(q->behind_until_ms, q->late_ms + OVERLOAD_BEHIND_MS);
+    }
     if (disco_is(d->bytes, d->len))
         ping_received(q, d);
     else if (d->len == 0 || disco_is_stun(d->bytes, d->len))

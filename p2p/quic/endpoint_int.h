@@ -75,6 +75,7 @@ struct quic {
     struct list attempts; /* dial.c */
     size_t dials_len;
     uint64_t behind_until_ms; /* see quic_is_behind() */
+    uint64_t late_ms; /* the latest lag or backlog that has counted for it */
     struct preferred_peer preferred[QUIC_MAX_PREFERRED]; /* the latest first */
     size_t preferred_len;
     struct ping ping;

@@ -12,8 +12,6 @@
 #define SLOW_RTT_MS 500
 #define SLACK_FACTOR 10
 #define SLACK_MAX_MS 5000
-/* A busy but healthy loop can be this late. */
-#define NORMAL_LAG_MS 300
 #define LAG_FACTOR 4
 
 static bool is_background(const struct quic *q, const char *alpn)
@@ -52,12 +50,13 @@ uint64_t overload_add_lag(uint64_t until_ms, uint64_t lag_ms, uint64_t now_ms)
 {
     uint64_t grace_ms;
 
-    if (lag_ms <= NORMAL_LAG_MS || until_ms >= now_ms + OVERLOAD_GRACE_MAX_MS)
+    if (lag_ms <= OVERLOAD_NORMAL_LAG_MS ||
+        until_ms >= now_ms + OVERLOAD_GRACE_MAX_MS)
         return until_ms;
     /* The time in which the node did not run is no evidence of its recovery. */
-    grace_ms =
-        sub_or_zero(until_ms + lag_ms, now_ms) +
-        min_u64(LAG_FACTOR * (lag_ms - NORMAL_LAG_MS), OVERLOAD_BEHIND_MS);
+    grace_ms = sub_or_zero(until_ms + lag_ms, now_ms) +
+               min_u64(LAG_FACTOR * (lag_ms - OVERLOAD_NORMAL_LAG_MS),
+                       OVERLOAD_BEHIND_MS);
     return now_ms + min_u64(grace_ms, OVERLOAD_GRACE_MAX_MS);
 }
 
@@ -72,6 +71,16 @@ uint64_t overload_grace_ms(const struct quic *q)
     until_ms = overload_add_lag(q->behind_until_ms,
                                 sub_or_zero(now_ms, q->alarm_ms), now_ms);
     return min_u64(sub_or_zero(until_ms, now_ms), OVERLOAD_GRACE_MAX_MS);
+}
+
+bool overload_is_recovering(const struct quic *q)
+{
+    uint64_t now_ms = loop_now_ms(q->loop);
+
+    return now_ms < q->behind_until_ms &&
+           q->behind_until_ms <= q->late_ms + OVERLOAD_GRACE_MAX_MS &&
+           now_ms >= q->late_ms + OVERLOAD_RECOVERY_MS &&
+           sub_or_zero(now_ms, q->alarm_ms) <= OVERLOAD_NORMAL_LAG_MS;
 }
 
 /* An address can be forged, so each preferred peer has a rate of its own rather than no limit. */
@@ -102,7 +111,9 @@ static size_t find_preferred(const struct quic *q, const struct node_id *peer)
 size_t overload_dial_limit(const struct quic *q, const struct node_id *peer,
                            const char *alpn, bool has_pong)
 {
-    size_t limit = quic_is_behind(q) ? OVERLOAD_DIALS_BEHIND : OVERLOAD_DIALS;
+    size_t limit = quic_is_behind(q) && !overload_is_recovering(q)
+                       ? OVERLOAD_DIALS_BEHIND
+                       : OVERLOAD_DIALS;
 
     if (find_preferred(q, peer) < q->preferred_len)
         return SIZE_MAX;

@@ -32,6 +32,8 @@ struct quic_datagram;
 #define OVERLOAD_HANDSHAKE_MS 4000  /* most dials have been abandoned by then */
 #define OVERLOAD_BEHIND_MS 5000     /* see quic_is_behind() */
 #define OVERLOAD_GRACE_MAX_MS 15000 /* the longest extension of a timeout */
+#define OVERLOAD_NORMAL_LAG_MS 300  /* of a busy but healthy loop */
+#define OVERLOAD_RECOVERY_MS 700    /* see overload_is_recovering() */
 /* Incoming handshakes are paced once datagrams wait this long in the socket. */
 #define OVERLOAD_PACE_MS 100
 #define OVERLOAD_PACED_PER_S 20
@@ -57,6 +59,10 @@ uint64_t overload_add_lag(uint64_t until_ms, uint64_t lag_ms, uint64_t now_ms);
 
 /* The time to add to a timeout because this node is behind; 0 if it is not, or if `q` is NULL. */
 uint64_t overload_grace_ms(const struct quic *q);
+
+/* Is this node behind, but punctual for OVERLOAD_RECOVERY_MS? It still excuses silent links, because
+ * its peers may be backing off, but it dials and replaces stalled sources at the normal pace. */
+bool overload_is_recovering(const struct quic *q);
 
 /* May the handshake that `d` begins be served now? If so, it is counted. */
 bool overload_admits(struct quic *q, const struct quic_datagram *d);

@@ -38,6 +38,7 @@
 #include "blobs/item_wire.h"
 #include "crypto/tree.h"
 #include "quic/conn.h"
+#include "quic/overload.h"
 #include "store/blob.h"
 #include "transfers/fetch.h"
 #include "transfers/transfer_int.h"
@@ -654,7 +655,8 @@ static void stop_stalled(struct fetch *f, uint32_t id)
     /* It waits for a stream, or its bytes wait for a worker, the disk or the
      * loop here. */
     if (rq->is_refused || (rq->getter != NULL && getter_is_busy(rq->getter)) ||
-        (quic != NULL && quic_is_behind(quic))) {
+        (quic != NULL && quic_is_behind(quic) &&
+         !overload_is_recovering(quic))) {
         note_activity(rq);
         return;
     }

@@ -313,6 +313,23 @@ TEST(overload, dials_share_a_budget_that_preferred_peers_bypass)
     pair_free(p);
 }
 
+TEST(overload, a_node_that_is_punctual_again_has_its_full_dial_budget)
+{
+    struct pair *p = pair_new();
+    struct quic *q = p->a.q;
+
+    q->alarm_ms = UINT64_MAX;
+    q->late_ms = loop_now_ms(p->loop);
+    q->behind_until_ms = q->late_ms + OVERLOAD_BEHIND_MS;
+    CHECK_EQ_U64(overload_dial_limit(q, &p->b.key.id, PAIR_ALPN, true),
+                 OVERLOAD_DIALS_BEHIND);
+    q->late_ms -= OVERLOAD_RECOVERY_MS;
+    CHECK_EQ_U64(overload_dial_limit(q, &p->b.key.id, PAIR_ALPN, true),
+                 OVERLOAD_DIALS);
+    CHECK(quic_is_behind(q));
+    pair_free(p);
+}
+
 TEST(overload, a_flood_of_handshakes_is_paced_and_spares_preferred_peers)
 {
     struct pair *p = pair_new();
