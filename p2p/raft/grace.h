@@ -17,6 +17,7 @@
 struct grace {
     uint64_t tick_ms, heartbeat_ms; /* the latest; 0: none */
     uint64_t term;                  /* of that heartbeat */
+    uint64_t late_ms;               /* the end of the latest abnormal pause */
     /* The longest pause in the period with the number `period`, and in the one before it. */
     uint64_t period, longest_ms[2];
 };
@@ -26,5 +27,7 @@ void grace_note_tick(struct grace *g, uint64_t now_ms);
 void grace_note_heartbeat(struct grace *g, uint64_t term, uint64_t now_ms);
 /* The extension as of the latest record. The caller applies grace_limit_ms(). */
 uint64_t grace_ms(const struct grace *g);
+/* The same for a voter without a leader. It ends soon after the pauses, because writes are waiting. */
+uint64_t grace_leaderless_ms(const struct grace *g);
 /* The longest extension in a cluster with so many light consumers; 0 if there are only a few. */
 uint64_t grace_limit_ms(size_t consumers);

@@ -483,7 +483,8 @@ static bool is_in_grace(struct raft_process *proc)
     raft_leader(r, &leader, &address);
     /* Slow voters need time to respond to a candidate, and a wider spread against split votes. */
     if (leader == 0)
-        extra_ms = extra_ms / 4 * timeout_ms / r->election_timeout;
+        extra_ms = min_u64(extra_ms, grace_leaderless_ms(&proc->grace)) / 4 *
+                   timeout_ms / r->election_timeout;
     return silent_ms >= timeout_ms && silent_ms < timeout_ms + extra_ms;
 }
 

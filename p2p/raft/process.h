@@ -50,7 +50,7 @@
     X(7, CLOSE)      /* save the keys and exit */                              \
     X(8, LEVEL)      /* uint32_t: the cluster's feature level has risen */     \
     X(9, RESUME)     /* id: this server is reachable again; see pacing.h */    \
-    X(10, ELECTION)  /* uint64_t: a new value of election_ms */                \
+    X(10, ELECTION)  /* two uint64_t: election_ms, grace_limit_ms() */         \
     X(11, REPORT)    /* as WRITE, for a consumer; see consumer_keys.h */       \
     X(12, RECOVER)   /* as CLOSE, and write PROCESS_RECOVERY_FILE */           \
     X(13, STANDBYS)  /* number, struct consensus_server for each to add */     \

@@ -45,6 +45,9 @@ TEST(grace, a_voter_does_not_count_its_own_pause_as_silence)
     now_ms += 3000;
     run_for(&g, 100, 0);
     CHECK(grace_ms(&g) > 3000);
+    CHECK(grace_leaderless_ms(&g) > 3000);
+    run_for(&g, 1000, 0);
+    CHECK_EQ_U64(grace_leaderless_ms(&g), 0);
 }
 
 TEST(grace, the_limit_grows_with_the_fleet)
