@@ -58,6 +58,8 @@
 #define ELECTION_MAX_MS 4000
 #define ELECTION_RTTS 4
 #define ELECTION_CONSUMERS 50 /* lengthen the timeout by ELECTION_MS */
+#define CROWD_CONSUMERS 8
+#define CROWD_MS 10000
 #define BATCH_PAUSE_PER_SERVER_MS 20
 #define TICK_PER_CONSUMER_MS 4
 #define HEARTBEAT_MS 100
@@ -1833,6 +1835,14 @@ static void reconcile(struct consensus *c)
     c->is_reconciling = false;
 }
 
+/* The first stall of a mass join comes without any earlier pause that grace.h could measure. */
+static bool is_admitting_crowd(const struct consensus *c)
+{
+    return c->light_len >= CROWD_CONSUMERS && c->state.has_leader &&
+           status_is_voter(statuses_self(c)) &&
+           loop_now_ms(c->cfg.loop) < c->grown_ms + CROWD_MS;
+}
+
 /* No leader can stay in office if a round trip takes as long as the election timeout, for example
  * while many nodes join on a shared host. One slow voter does not lengthen the timeout. A crowd of
  * restarting consumers stalls the voters before any round trip shows it, so their number counts too. */
@@ -1845,7 +1855,7 @@ static void adapt_election_timeout(struct consensus *c)
     ms = (ELECTION_RTTS * rtt_ms / ELECTION_MS +
           c->light_len / ELECTION_CONSUMERS + 1) *
          ELECTION_MS;
-    if (ms > ELECTION_MAX_MS)
+    if (ms > ELECTION_MAX_MS || is_admitting_crowd(c))
         ms = ELECTION_MAX_MS;
     if ((ms != c->election_ms || limit_ms != c->grace_limit_ms) &&
         frames_send(c->frames, FRAME_ELECTION,

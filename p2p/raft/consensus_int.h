@@ -165,6 +165,7 @@ struct consensus {
 
     struct map statuses; /* id of a member -> struct member_status */
     size_t light_len;    /* the light consumers among them */
+    uint64_t grown_ms;   /* when that number last rose */
     struct leader_search search;
     bool has_hint;
     struct node_id hint; /* the leader according to another member */

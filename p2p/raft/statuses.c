@@ -236,8 +236,12 @@ static void refresh_presences(struct consensus *c)
 
 void statuses_refresh(struct consensus *c)
 {
+    size_t light_len = c->light_len;
+
     refresh_roles(c);
     refresh_presences(c);
+    if (c->light_len > light_len)
+        c->grown_ms = loop_now_ms(c->cfg.loop);
 }
 
 /* A light consumer relies on the refresh that follows each change of the members or servers. */
