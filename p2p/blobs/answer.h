@@ -87,7 +87,7 @@ void answer_grant(struct answer *a, const struct grant *g);
 /* End it with a reset. */
 void answer_refuse(struct answer *a, uint64_t code);
 
-/* Called every OBSERVE_TICK_MS. */
+/* Called every OBSERVE_TICK_MS; for an observer, less often if the CPU is contended. */
 void answer_tick(struct answer *a, uint64_t now_ms);
 
 /* Report its state to the meter of its connection. */
@@ -124,8 +124,9 @@ struct provider {
     size_t rations_len;
     struct compressors compressors;
     struct cpu_meter cpu;
-    uint64_t trim_ms;  /* when the next trimming of `compressors` is due */
-    struct defer next; /* gives a free place to the next */
+    uint64_t reported_ms; /* when the observers last had a tick */
+    uint64_t trim_ms;     /* when the next trimming of `compressors` is due */
+    struct defer next;    /* gives a free place to the next */
     size_t serving;
     size_t observing;
     size_t request_bytes; /* of all requests that have not ended */

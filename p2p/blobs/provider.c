@@ -14,8 +14,11 @@
 #include "blobs/sender.h"
 #include "crypto/tree.h"
 #include "quic/conn.h"
+#include "quic/contention.h"
 #include "quic/stream.h"
 #include "store/store.h"
+
+#define CONTENDED_REPORT_MS 400 /* between two reports to observers */
 
 /* ---- places -------------------------------------------------------------*/
 
@@ -160,11 +163,22 @@ static void sample_meters(struct provider *p)
         send_meter_sample(&pc->meter, pc->conn, p->cpu.is_bound);
 }
 
+/* Each report costs a packet and its acknowledgement, and causes a small request. */
+static bool are_reports_due(struct provider *p, uint64_t now_ms)
+{
+    if (p->observing > 0 && thread_is_contended(now_ms) &&
+        now_ms < p->reported_ms + CONTENDED_REPORT_MS)
+        return false;
+    p->reported_ms = now_ms;
+    return true;
+}
+
 static void on_tick(struct timer *t, void *arg)
 {
     struct provider *p = arg;
     uint64_t now_ms = loop_now_ms(p->cfg.loop);
     bool is_idle = list_is_empty(&p->answers) && list_is_empty(&p->waiting);
+    bool reports = are_reports_due(p, now_ms);
 
     /* Compressors are freed soon after their last use, even if observers remain. A
      * worker can still hold one for a response that has ended. */
@@ -175,8 +189,12 @@ static void on_tick(struct timer *t, void *arg)
     if (is_idle && p->compressors.jobs == 0)
         timer_stop(t);
     sample_meters(p);
-    LIST_FOREACH (it, tmp, &p->answers)
-        answer_tick(LIST_ENTRY(it, struct answer, node), now_ms);
+    LIST_FOREACH (it, tmp, &p->answers) {
+        struct answer *a = LIST_ENTRY(it, struct answer, node);
+
+        if (reports || a->observer == NULL)
+            answer_tick(a, now_ms);
+    }
 }
 
 /* ---- connections --------------------------------------------------------*/

@@ -5,10 +5,12 @@
 #include "base/minmax.h"
 #include "base/rng.h"
 #include "quic/conn_int.h"
+#include "quic/contention.h"
 #include "quic/stream_int.h"
 
 #define RUN_PACKETS 10                 /* the initial congestion window */
 #define QUEUE_NS (5 * CLOCK_NS_PER_MS) /* of delay shows a queue on the path */
+#define NEAR_RTT_NS (20 * CLOCK_NS_PER_MS)
 #define OUTDATED_RTT_NS (50 * CLOCK_NS_PER_MS)
 #define OUTDATED_RTT_FACTOR 8
 
@@ -280,6 +282,14 @@ static void defer_bulk(struct conn *c, const ngtcp2_conn_info *info)
     }
 }
 
+static bool has_bulk(const struct conn *c, uint64_t run)
+{
+    LIST_FOREACH (it, tmp, &c->sending)
+        if (stream_unsent(LIST_ENTRY(it, struct stream, turn)) > run)
+            return true;
+    return false;
+}
+
 /* Bytes written before the connection waits for its pacing: what the path carries in
  * a millisecond. A longer run fills the buffer of a slow link on the way, which loses
  * what does not fit. On a path below a millisecond, as in one machine or one room, a
@@ -293,6 +303,10 @@ static size_t turn_bytes(const struct conn *c, const ngtcp2_conn_info *info)
         return QUIC_TX_TURN;
     bytes = info->cwnd * (CLOCK_NS_PER_MS * 5 / 4) / info->smoothed_rtt;
     least = run_bytes(c, info);
+    /* The short round trips of a contended node measure its scheduler rather than the path. */
+    if (info->min_rtt < NEAR_RTT_NS && has_bulk(c, least) &&
+        thread_is_contended(loop_now_ms(c->q->loop)))
+        return QUIC_TX_TURN;
     if (bytes < least)
         bytes = least;
     return bytes < QUIC_TX_TURN ? bytes : QUIC_TX_TURN;
