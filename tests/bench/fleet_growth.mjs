@@ -3,7 +3,7 @@
 
 import { randomBytes, randomFillSync } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { setPriority } from 'node:os';
+import { getPriority, setPriority } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -11,6 +11,7 @@ import { openBrowser, openPage } from '../node/lib/browser.mjs';
 import { Deployment } from '../node/lib/deployment.mjs';
 import { cpuOf, processesOf, untilEach } from '../node/lib/fleet.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
+import { until } from '../node/lib/wait.mjs';
 import { untilIdle } from './fleet.mjs';
 import { createLan } from './lan.mjs';
 import { median, MiB, note, spread, table } from './runs.mjs';
@@ -23,6 +24,7 @@ const STARVED_MS = 60_000;
 const STARVED_CORES = 0.1;
 const SLICE_MS = 10;
 const MEMBER_NICE = -15;
+const THROTTLE_NICE = -20; // or the resumed nodes would use the whole budget in one slice
 const STEPS = ['idle', 'image', 'config', 'ask', 'restart', 'starve'];
 
 const sum = (values) => values.reduce((all, value) => all + value, 0);
@@ -67,6 +69,19 @@ function bytesOf({ pid }) {
   const [[names, values], [loopback], [link]] = [rows('netstat', 'IpExt'), rows('dev', 'lo'), rows('dev', 'eth0')];
   const [received, sent] = [1, 9];
   return Number(values[names.indexOf('InOctets')]) - Number(loopback[received]) + Number(link[sent]);
+}
+
+/** Waits for the first blocks, because a write that begins during the starvation may time out. */
+async function starveRelease({ members, consumers }) {
+  const before = sum(members.map(bytesOf));
+  await until('the release is under way', () => sum(members.map(bytesOf)) > before + SIZE / 2, LIMIT_MS);
+  const usual = getPriority();
+  try {
+    setPriority(THROTTLE_NICE);
+  } catch {
+    note('without the right to raise its priority, the benchmark suspends the nodes in a few long pauses');
+  }
+  await starve([...members, ...consumers]).finally(() => setPriority(usual));
 }
 
 async function secondsOf(run) {
@@ -146,7 +161,7 @@ async function runSteps(scope, count, { steps = STEPS, priority }) {
   if (steps.includes('starve')) {
     const deliver = await fleet.addVersion(randomBytes(SIZE));
     await step('an image, after a minute on a tenth of a core',
-      () => Promise.all([starve([...fleet.members, ...fleet.consumers]), deliver()]), STARVED_MS);
+      () => Promise.all([starveRelease(fleet), deliver()]), STARVED_MS);
   }
   // An orderly stop of one host after another would take longer than the steps.
   await Promise.all(fleet.consumers.map((node) => node.kill9()));
