@@ -371,9 +371,18 @@ static bool is_gap(enum err e)
     return e == ERR_NOT_FOUND || e == ERR_TRUNCATED;
 }
 
+static bool is_node_late(const struct fetch *f)
+{
+    const struct quic *quic = f->cfg.transfers->quic;
+
+    return quic != NULL && quic_is_behind(quic) &&
+           !overload_is_recovering(quic);
+}
+
+/* A late node would find healthy sources too slow, and their pauses would outlast the overload. */
 static void check_pace(struct fetch *f)
 {
-    bool is_paced = false;
+    bool is_paced = is_node_late(f);
 
     LIST_FOREACH (it, tmp, &f->requests) {
         struct fetch_request *rq = LIST_ENTRY(it, struct fetch_request, node);
@@ -642,7 +651,6 @@ static void stop_stalled(struct fetch *f, uint32_t id)
 {
     struct fetch_request *rq = find_request(f, id);
     struct fetch_event ev = {.kind = FETCH_ENDED, .id = id, .err = ERR_TIMEOUT};
-    const struct quic *quic = f->cfg.transfers->quic;
     struct source *s;
     char what[80];
 
@@ -655,8 +663,7 @@ static void stop_stalled(struct fetch *f, uint32_t id)
     /* It waits for a stream, or its bytes wait for a worker, the disk or the
      * loop here. */
     if (rq->is_refused || (rq->getter != NULL && getter_is_busy(rq->getter)) ||
-        (quic != NULL && quic_is_behind(quic) &&
-         !overload_is_recovering(quic))) {
+        is_node_late(f)) {
         note_activity(rq);
         return;
     }
@@ -774,11 +781,33 @@ void fetch_feed(struct fetch *f, struct fetch_event ev)
         arm_timer(f);
 }
 
+/* Only a request would notice the loss, and a swarm sends none to a source until that source reports
+ * new units. */
+static void check_idle_sources(struct fetch *f)
+{
+    if (!scheduler_is_in_swarm(&f->scheduler))
+        return;
+    for (size_t i = 0; i < f->scheduler.sources; i++) {
+        struct source *s = f->cfg.sources->at[i];
+
+        if (f->scheduler.source[i].state != FETCH_READY || s->conn == NULL ||
+            conn_is_open(s->conn))
+            continue;
+        source_fail(s, ERR_CLOSED, "connection lost");
+        fetch_disconnect(f, i);
+        source_clear(s);
+        fetch_feed(f, (struct fetch_event){.kind = FETCH_NOT_CONNECTED,
+                                           .source = i,
+                                           .err = ERR_CLOSED});
+    }
+}
+
 static void on_timer(struct timer *t, void *arg)
 {
     struct fetch *f = arg;
 
     check_pace(f);
+    check_idle_sources(f);
     fetch_poll_site(f);
     fetch_feed(f, (struct fetch_event){.kind = FETCH_TIME});
     arm_timer(f); /* also if stop_stalled() has only moved a deadline */

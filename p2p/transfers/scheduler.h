@@ -154,10 +154,10 @@ enum fetch_event_kind {
     FETCH_EARLY,    /* `units` come after the urgent ones, in the same way */
     FETCH_READER,   /* a reader is at unit `begin`, in order; UINT64_MAX:
                        none. `units`: what short reads wait for; NULL: none */
-    FETCH_PACED,    /* begin 1: a speed limit of this node delays the data, so
+    FETCH_PACED, /* begin 1: this node's speed limit or lag delays the data, so
                        sources are not compared and nothing is requested twice;
                        0: no longer */
-    FETCH_PAUSE,    /* no requests; connections stay */
+    FETCH_PAUSE, /* no requests; connections stay */
     FETCH_RESUME
 };
 

@@ -3,9 +3,11 @@
  * are found on the way. */
 #include "../../tools/evil.h"
 #include "blobs/receiver.h"
+#include "limits/limits.h"
 #include "nodes.h"
 #include "quic/endpoint_int.h"
 #include "raw.h"
+#include "transfers/fetch.h"
 #include "transfers/transfer_int.h"
 
 #define LARGE 48000005
@@ -553,4 +555,75 @@ TEST(swarm, where_nobody_answers_it_is_a_matter_of_time)
     CHECK(strstr(info->error, "no peer was given") != NULL);
     free(info);
     close_good(GOOD);
+}
+
+/* ---- overload -----------------------------------------------------------*/
+
+static bool is_member(const struct node_id *peer, void *arg)
+{
+    return true;
+}
+
+static struct fetch *find_swarm_fetch(const struct node *n)
+{
+    LIST_FOREACH (it, tmp, &n->transfers->watching) {
+        struct fetch *f = LIST_ENTRY(it, struct fetch, watching_node);
+
+        if (scheduler_is_in_swarm(&f->scheduler))
+            return f;
+    }
+    return NULL;
+}
+
+/* Three nodes fetch from good[0], whose limit outlasts the test. good[GOOD] has nothing. */
+static struct fetch *open_slow_swarm(void)
+{
+    struct node *getters[] = {&node, &good[1], &good[2]}, *holder = &good[0];
+
+    world_open(&world);
+    node_open(&node, &world, 1);
+    for (size_t i = 0; i <= GOOD; i++)
+        node_open(&good[i], &world, (uint8_t)(10 + i));
+    for (size_t i = 0; i <= GOOD; i++) {
+        struct node *n = i < GOOD ? &good[i] : &node;
+
+        transfers_set_peers(n->transfers,
+                            &(struct transfers_peers){.self = &n->key.id,
+                                                      .find = find,
+                                                      .is_member = is_member});
+    }
+    hash = node_add_made(holder, SMALL, 1);
+    limits_set(transfers_limits(holder->transfers),
+               &(struct limits_config){.total = {[LIMIT_UP] = 200000}});
+    for (size_t i = 0; i < GOOD; i++)
+        node_start(getters[i], &hash, false, &holder, 1);
+    RUN_UNTIL(world.loop, find_swarm_fetch(&node) != NULL);
+    return find_swarm_fetch(&node);
+}
+
+TEST(swarm, an_idle_source_is_dialled_again_after_its_connection_is_lost)
+{
+    struct fetch *f = open_slow_swarm();
+    size_t idle = f->cfg.sources->len;
+    struct source *s;
+
+    fetch_add_peer(f, &good[GOOD].at);
+    fetch_feed(f, (struct fetch_event){.kind = FETCH_INVITE, .source = idle});
+    s = f->cfg.sources->at[idle];
+    RUN_UNTIL(world.loop, s->conn != NULL);
+    conn_close(s->conn, 0, "");
+    CHECK(!conn_is_open(s->conn));
+    RUN_UNTIL(world.loop, s->conn != NULL && conn_is_open(s->conn));
+    close_good(GOOD + 1);
+}
+
+TEST(swarm, a_late_node_does_not_compare_its_sources)
+{
+    struct fetch *f = open_slow_swarm();
+
+    node.quic->behind_until_ms = UINT64_MAX;
+    RUN_UNTIL(world.loop, f->scheduler.is_paced);
+    node.quic->behind_until_ms = 0;
+    RUN_UNTIL(world.loop, !f->scheduler.is_paced);
+    close_good(GOOD + 1);
 }
