@@ -43,6 +43,7 @@
 #include "transfers/fetch.h"
 #include "transfers/transfer_int.h"
 
+#define TINY_SEQUENCE_BYTES (64u << 10) /* what joining a swarm costs */
 #define PROBES 4 /* of a silent connection before it counts as stalled */
 #define BUSY_STALLS 3
 #define ALIVE_EVERY_MS 50 /* the scheduler hears of bytes at most so often */
@@ -144,17 +145,28 @@ static uint64_t unit_of(const struct fetch_request *rq, size_t part)
     return rq->order.units != NULL ? rq->order.units[part] : 0;
 }
 
+/* The size of a sequence is unknown until its end. A light consumer would have to dial its swarm, which
+ * costs more than a few small files. Only a shared fetch keeps to one copy per site. */
+static bool may_be_tiny(const struct fetch *f)
+{
+    return transfers_is_light(f->cfg.transfers) && !f->scheduler.cfg.is_large &&
+           f->cfg.sources->tally.wire < TINY_SEQUENCE_BYTES &&
+           sources_count_outside(f->cfg.sources) == 0;
+}
+
 /* Its time limit begins again. */
 static void note_activity(struct fetch_request *rq)
 {
+    struct fetch *f = rq->fetch;
     struct fetch_event ev = {
         .kind = FETCH_BYTES, .id = rq->id, .bytes = rq->unreported};
 
     rq->unreported = 0;
-    rq->told_ms = loop_now_ms(fetch_loop(rq->fetch));
-    source_mark(rq->fetch->cfg.sources->at[rq->source],
-                loop_now_ms(fetch_loop(rq->fetch)));
-    fetch_feed(rq->fetch, ev);
+    rq->told_ms = loop_now_ms(fetch_loop(f));
+    source_mark(f->cfg.sources->at[rq->source], loop_now_ms(fetch_loop(f)));
+    if (f->cfg.is_sequence && !f->is_watching && !may_be_tiny(f))
+        fetch_watch(f);
+    fetch_feed(f, ev);
 }
 
 /* Called for every packet. */
@@ -1070,8 +1082,7 @@ void fetch_start(struct fetch *f)
     if (f->cfg.is_sequence)
         fetch_invite_first_source(f);
     restore_sources(f);
-    /* The size of a sequence is unknown until its end. */
-    if (f->cfg.is_sequence)
+    if (f->cfg.is_sequence && !may_be_tiny(f))
         fetch_watch(f);
     fetch_feed(f, (struct fetch_event){.kind = FETCH_START});
 }
