@@ -57,6 +57,8 @@ struct http {
     bool is_for_output;
     bool is_worker; /* of a thread beside main */
     struct http_login login;
+    struct http_login found; /* `login` before any caller has changed it */
+    bool may_have_restarted; /* the node, since the latest response */
     struct proxy_evidence proxy;
     bool
         has_connected; /* a request has succeeded, so a proxy is not at fault */
@@ -276,6 +278,7 @@ enum err http_new(const char *base, struct http **out, struct errmsg *em)
                        em);
     if (e != ERR_OK)
         goto fail;
+    h->found = h->login;
     *out = h;
     return ERR_OK;
 
@@ -1006,6 +1009,21 @@ static enum err verify_node(struct http *h, const struct http_request *next,
     return e;
 }
 
+/* A node replaces its owner token at each start. Returns whether the login has changed. */
+static bool renew_owner_token(struct http *h)
+{
+    struct http_login fresh = {0};
+
+    if (!h->is_loopback || h->socket != NULL ||
+        (!h->found.is_owner && h->found.token[0] != '\0') ||
+        strcmp(h->login.token, h->found.token) != 0 ||
+        login_find_owner(&h->here, &fresh, NULL) != ERR_OK || !fresh.is_owner ||
+        strcmp(fresh.token, h->found.token) == 0)
+        return false;
+    h->login = h->found = fresh;
+    return true;
+}
+
 enum err http_begin(struct http *h, const struct http_request *rq,
                     struct http_reply *out, void **curl)
 {
@@ -1013,6 +1031,8 @@ enum err http_begin(struct http *h, const struct http_request *rq,
 
     if (e != ERR_OK)
         return e;
+    if (h->may_have_restarted)
+        (void)renew_owner_token(h);
     if (rq->path != NULL &&
         strncmp(rq->path, FORWARD_PATH, strlen(FORWARD_PATH)) == 0)
         http_prefer_socket(h);
@@ -1067,6 +1087,8 @@ enum err http_end(struct http *h, int result, struct errmsg *em)
     if (h->is_unpinned && rc == CURLE_OK)
         h->login.pin[0] = '\0';
     note_reply(h);
+    h->may_have_restarted =
+        rc != CURLE_OK || h->reply->status == 401 || h->reply->status == 429;
     curl_slist_free_all(h->headers);
     h->headers = NULL;
     e = h->cb_err != ERR_OK ? say_callback(h, em) : translate(h, rc, em);
@@ -1076,8 +1098,8 @@ enum err http_end(struct http *h, int result, struct errmsg *em)
     return e;
 }
 
-enum err http_attempt(struct http *h, const struct http_request *rq,
-                      struct http_reply *out, struct errmsg *em)
+static enum err perform(struct http *h, const struct http_request *rq,
+                        struct http_reply *out, struct errmsg *em)
 {
     CURL *curl;
     int result;
@@ -1091,6 +1113,19 @@ enum err http_attempt(struct http *h, const struct http_request *rq,
         result = (int)curl_easy_perform(curl);
     while (http_must_repeat(h, result));
     return http_end(h, result, em);
+}
+
+enum err http_attempt(struct http *h, const struct http_request *rq,
+                      struct http_reply *out, struct errmsg *em)
+{
+    enum err e = perform(h, rq, out, em);
+
+    /* The node may have restarted between two requests. A stream has been consumed. */
+    if (e != ERR_OK || out->status != 401 || out->is_from_service ||
+        rq->read != NULL || !renew_owner_token(h))
+        return e;
+    http_reply_clear(out);
+    return perform(h, rq, out, em);
 }
 
 enum err http_send(struct http *h, const struct http_request *rq,

@@ -15,7 +15,12 @@
 #include "cli/util/output.h"
 #include "cli/util/table.h"
 
-enum { PRESENCE_PAUSE_MS = 3000, LAST_REPORT_MS = 1000, WAIT_MAX_MS = 1000 };
+enum {
+    PRESENCE_PAUSE_MS = 3000,
+    OWNER_RETRIES = 3,
+    LAST_REPORT_MS = 1000,
+    WAIT_MAX_MS = 1000
+};
 
 struct follower {
     struct cli *c;
@@ -45,6 +50,7 @@ struct follower {
     bool is_unsuitable;                   /* as in struct follow_change */
     bool is_admitted;                     /* the node has accepted a request */
     bool is_missing;                      /* the configuration */
+    unsigned owner_retries;               /* see awaits_owner_token() */
 };
 
 static json_t *own_record(const struct follower *f)
@@ -419,6 +425,14 @@ static bool is_refusal(const struct cli *c, enum err e)
     return e == ERR_INVALID;
 }
 
+/* A starting node accepts requests shortly before it has saved its new owner token. */
+static bool awaits_owner_token(struct follower *f)
+{
+    return strcmp(f->reader.cli.problem, "token_required") == 0 &&
+           http_login(f->c->http)->is_owner &&
+           f->owner_retries++ < OWNER_RETRIES;
+}
+
 /* The reader may have changed from the node's port to its socket. */
 static enum err choose_node(struct follower *f, struct errmsg *em)
 {
@@ -476,7 +490,8 @@ static enum err end_read(struct follower *f, struct errmsg *em)
                                          : FOLLOW_NO_NODE);
     /* Later, a refusal can come from a node that is starting. */
     if (e != ERR_OK && (f->core.options.is_once ||
-                        (!f->is_admitted && is_refusal(&j->cli, e)))) {
+                        (!f->is_admitted && is_refusal(&j->cli, e) &&
+                         !awaits_owner_token(f)))) {
         *f->c = j->cli;
         *em = j->em;
         return e;
@@ -526,6 +541,12 @@ static void end_report(struct follower *f)
     follow_on_report(&f->core, j->result == ERR_OK, clock_mono_ms());
     if (j->result == ERR_OK)
         return;
+    /* The usual advice is about a lost write, and would seem to concern the files. */
+    if (strcmp(j->cli.problem, "kv_no_majority") == 0)
+        err_set(&j->em,
+                "the node reaches no majority of its cluster. This does not "
+                "affect %s.",
+                f->target->path);
     err_wrap(&j->em, "The status of %s was not reported", f->name);
     complain_once(f, FOLLOW_NO_CAUSE, j->result, &j->em);
 }

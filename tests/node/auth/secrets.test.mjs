@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
@@ -42,6 +42,24 @@ test('with localhost, the owner token goes only to the address of the node', { s
   await node.kill9();
   assert.notEqual((await firn(['user', 'ls'], owner)).code, code.ok);
   assert.deepEqual(tokens, []);
+});
+
+test('a follower reads the new owner token after each start of its node', async (t) => {
+  let follower;
+  t.after(() => follower.kill('SIGKILL') && follower.done); // before its folder is removed
+  const node = await startNode(t);
+  const source = tempDir(t), target = join(tempDir(t), 'app');
+  await node.succeed(['cluster', 'new']);
+  await setPassword(node);
+  const owner = asOwner(node);
+  for (const name of ['first', 'second']) {
+    await node.stop();
+    follower ??= node.spawn(['follow', 'app', target], owner);
+    await node.restart({ samePort: true, sameHttp: true });
+    writeFileSync(join(source, name), name);
+    await succeed(['publish', 'app', source], owner);
+    await until('the follower has the revision', () => existsSync(join(target, name)));
+  }
 });
 
 test('a node at 0.0.0.0 does not vouch for [::1]', { skip: noIPv6 }, async (t) => {
