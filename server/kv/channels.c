@@ -21,6 +21,7 @@
 #define KEY_SIZE (sizeof PREFIX SIGNATURE_MARK + 3 * IMAGE_NAME_SIZE)
 #define WRITE_MS 10000
 #define READ_MS 5000
+#define DEFERRAL_MS 500
 #define RETRY_MS 100 /* between the reads of a node that has just started */
 
 struct node_channels {
@@ -33,11 +34,13 @@ struct node_channels {
     /* node_kv_resets() when the latest read of each prefix began */
     uint64_t resets, history_resets;
     uint64_t
-        leader_revision; /* of the newest channel that the leader has sent */
-    struct list changes; /* struct channel_change, in progress */
-    struct list reads;   /* struct channel_read, likewise */
-    struct list retries; /* struct channel_read, until `retry_timer` fires */
-    struct timer *retry_timer;
+        leader_revision;   /* of the newest channel that the leader has sent */
+    bool has_deferred_key; /* see precedes_entry() */
+    bool is_read_current;  /* the deferred keys are being read again */
+    struct list changes;   /* struct channel_change, in progress */
+    struct list reads;     /* struct channel_read, likewise */
+    struct list retries;   /* struct channel_read, until `retry_timer` fires */
+    struct timer *retry_timer, *deferral_timer;
     struct settlement *settlement;
 };
 
@@ -132,6 +135,7 @@ static void begin_keys(void *arg)
         ch->leader_revision = 0;
     }
     ch->resets = node_kv_resets(ch->kv);
+    ch->is_read_current = ch->has_deferred_key && node_kv_is_current(ch->kv);
 }
 
 /* While this node applies old changes, they must not replace what the leader has sent. The change
@@ -141,13 +145,34 @@ static bool is_behind_leader(const struct node_channels *ch)
     return node_kv_revision(ch->kv) < ch->leader_revision;
 }
 
+/* A channel's catalogue entry can arrive while the local keys still pass through earlier states. Such
+ * a state would be reported as a replayed signature, so it is checked once the keys are current. */
+static bool precedes_entry(const struct node_channels *ch,
+                           const struct stored_channel *s)
+{
+    const struct image_channel *now;
+
+    if (*s->target.version == '\0' ||
+        !catalogue_protects(ch->catalogue, s->name) ||
+        catalogue_agreed_revision(ch->catalogue, s->name, s->channel) != 0)
+        return false;
+    now = catalogue_get_channel(ch->catalogue, s->name, s->channel);
+    return now != NULL && s->target.counter < now->target.counter &&
+           strcmp(now->stored, now->target.version) == 0 &&
+           !ch->is_read_current;
+}
+
 /* If memory runs out, the catalogue's own entry for the channel stays in effect. */
 static void take_key(const struct kv_entry *e, void *arg)
 {
     struct node_channels *ch = arg;
     struct stored_channel s;
 
-    if (read_key(ch->signatures, e, &s) && !is_behind_leader(ch))
+    if (!read_key(ch->signatures, e, &s) || is_behind_leader(ch))
+        return;
+    if (precedes_entry(ch, &s))
+        ch->has_deferred_key = true;
+    else
         (void)!catalogue_agree(ch->catalogue, s.name, s.channel, &s.target);
 }
 
@@ -156,8 +181,21 @@ static void end_keys(void *arg)
     struct node_channels *ch = arg;
 
     (void)json_object_clear(ch->signatures);
+    ch->has_deferred_key &= !ch->is_read_current;
+    if (ch->has_deferred_key && !timer_is_active(ch->deferral_timer))
+        timer_start(ch->deferral_timer, DEFERRAL_MS);
     if (!is_behind_leader(ch))
         catalogue_agreed(ch->catalogue);
+}
+
+static void on_deferral_timer(struct timer *t, void *arg)
+{
+    struct node_channels *ch = arg;
+
+    if (node_kv_is_current(ch->kv))
+        kv_follow_reread(ch->keys);
+    else
+        timer_start(t, DEFERRAL_MS);
 }
 
 static void begin_histories(void *arg)
@@ -483,6 +521,8 @@ enum err node_channels_new(struct node *n, struct node_kv *kv,
     if (ch->signatures != NULL)
         e = timer_new(n->loop, on_retry_timer, ch, &ch->retry_timer);
     if (e == ERR_OK)
+        e = timer_new(n->loop, on_deferral_timer, ch, &ch->deferral_timer);
+    if (e == ERR_OK)
         e = settlement_new(n->loop, ch->catalogue, ch, &ch->settlement);
     if (e == ERR_OK)
         e = follow_keys(ch);
@@ -509,6 +549,7 @@ void node_channels_free(struct node_channels *ch)
     while (list_pop_front(&ch->changes) != NULL)
         continue;
     timer_free(ch->retry_timer);
+    timer_free(ch->deferral_timer);
     kv_follow_free(ch->keys);
     kv_follow_free(ch->histories);
     json_decref(ch->signatures);
