@@ -139,7 +139,8 @@ static const struct advice {
      "To add a node, set the same cluster.secret on that node. To use "
      "invitations instead, remove the setting and restart the node."},
     {"cluster_refused", SHOW,
-     "To create a new invitation, run `firn cluster invite` on a member."},
+     "To create a new invitation, run `firn cluster invite` on a member. Add "
+     "--consumer if the node is to be a consumer."},
     {"cluster_ephemeral", SHOW,
      "Run the command on a permanent member. `firn nodes` shows the roles."},
     {"cluster_consumer", SHOW,

@@ -15,6 +15,7 @@
 #include "cli/cmd/nodes.h"
 #include "cli/util/secret.h"
 #include "cli/util/table.h"
+#include "cli/util/when.h"
 
 #define CLUSTER_PATH "/api/v1/cluster"
 #define EXPIRES_MAX_S (365 * 86400) /* the limit of the node */
@@ -707,10 +708,36 @@ static void report_removal(const struct cli *c, const char *name,
         "  the tokens and logins that were stored on it; see `firn token ls`");
 }
 
+/* Leaves `out` empty for the default lifetime of an hour. */
+static void suggest_lifetime(const json_t *invitation, struct errmsg *out)
+{
+    uint64_t from_ms, to_ms, minutes;
+
+    if (!when_parse(api_str(invitation, "created"), &from_ms) ||
+        !when_parse(api_str(invitation, "expires"), &to_ms) || to_ms < from_ms)
+        return;
+    minutes = (to_ms - from_ms + 30000) / 60000;
+    if (minutes != 0 && minutes != 60)
+        err_set(out, "; add `--expires %llu%c` for the same lifetime",
+                (unsigned long long)(minutes % 1440 == 0 ? minutes / 1440
+                                                         : minutes),
+                minutes % 1440 == 0 ? 'd' : 'm');
+}
+
 static void note_invitation(const struct cli *c, const json_t *invitation)
 {
+    static const char *const flags[] = {"reusable", "ephemeral", "consumer",
+                                        "replace"};
+    struct errmsg options = {0}, lifetime = {0};
+
+    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++)
+        if (api_flag(invitation, flags[i]))
+            err_append(&options, " --%s", flags[i]);
+    suggest_lifetime(invitation, &lifetime);
     cli_note(c, "  %.10s, created %.10s%s", api_str(invitation, "id"),
              api_str(invitation, "created"), format_limits(invitation));
+    cli_note(c, "    `firn cluster invite%s` creates a new one%s.",
+             options.text, lifetime.text);
 }
 
 static void report_revoked(const struct cli *c, const char *name,
@@ -719,7 +746,7 @@ static void report_revoked(const struct cli *c, const char *name,
     const json_t *revoked = json_object_get(response, "revoked_invitations");
     uint64_t reusable = api_u64(response, "withdrawn_codes", 0);
     const json_t *one;
-    size_t i, ephemeral = 0, consumer = 0;
+    size_t i;
 
     if (reusable == 0 && json_array_size(revoked) == 0)
         return;
@@ -733,21 +760,9 @@ static void report_revoked(const struct cli *c, const char *name,
         cli_note(c,
                  "These %sinvitations were revoked, because %s may know them:",
                  json_array_size(revoked) == reusable ? "reusable " : "", name);
-    json_array_foreach(revoked, i, one)
-    {
-        ephemeral += api_flag(one, "ephemeral");
-        consumer += api_flag(one, "consumer");
-        note_invitation(c, one);
-    }
-    if (ephemeral == 0 || ephemeral < json_array_size(revoked))
-        cli_note(c, "`firn cluster invite --reusable` creates a new one%s.",
-                 ephemeral > 0 ? " for permanent members" : "");
-    if (ephemeral > 0)
-        cli_note(c,
-                 "`firn cluster invite --reusable --ephemeral` creates a new "
-                 "one for ephemeral members.");
-    if (consumer > 0)
-        cli_note(c, "Add --consumer to replace an invitation for consumers.");
+    json_array_foreach(revoked, i, one) note_invitation(c, one);
+    if (revoked == NULL)
+        cli_note(c, "`firn cluster invite --reusable` creates a new one.");
     if (reusable > 0)
         cli_note(c, "`firn cluster remove --keep-invitations` removes a node "
                     "without revoking them.");

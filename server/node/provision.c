@@ -305,7 +305,8 @@ static const char *explain_round(const struct provision *p,
     if (p->refusal == JOIN_EXPELLED)
         return "This node was removed from the cluster. To admit it again, "
                "run `firn cluster invite` on a member and put the new "
-               "invitation into cluster.join or cluster.join_file.";
+               "invitation into cluster.join or cluster.join_file. Add "
+               "--consumer if the node is to be a consumer.";
     if (p->refusal == JOIN_CANNOT_ADMIT)
         return "Only ephemeral members respond, and they cannot admit nodes.";
     if (p->refusal >= JOIN_UNEXPLAINED && p->refusal_text.text[0] != '\0')

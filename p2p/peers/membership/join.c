@@ -260,13 +260,17 @@ static enum err write_cluster(const struct join_cluster *c,
 }
 
 static void refuse_invitation(struct guest *g, const struct join_cluster *c,
-                              const char *why)
+                              const struct node_id *id, const char *why)
 {
+    struct members_code code;
+    bool may_be_consumer =
+        !members_code(c->members, id, &code) || code.is_consumer;
     const char *name = members_get(c->members, &g->join->cfg.key->id)->name;
     char text[REASON_MAX + 1];
 
-    snprintf(text, sizeof text, "%s Run `firn cluster invite` on %.80s.", why,
-             *name != '\0' ? name : "a member");
+    snprintf(text, sizeof text, "%s Run `firn cluster invite` on %.64s%s.", why,
+             *name != '\0' ? name : "a member",
+             may_be_consumer ? ", with --consumer for a consumer" : "");
     refuse_guest(g,
                  members_was_expelled(c->members, guest_id(g)) ? JOIN_EXPELLED
                                                                : JOIN_REFUSED,
@@ -300,7 +304,7 @@ static bool check_guest(struct guest *g, const struct join_cluster *c)
                      "member, which cannot admit nodes.");
     else if ((why = check_invitation(g->join, c, guest_id(g), &r->code)) !=
              NULL)
-        refuse_invitation(g, c, why);
+        refuse_invitation(g, c, &r->code, why);
     else if (r->level < members_level(c->members))
         refuse_guest(
             g, JOIN_REFUSED,

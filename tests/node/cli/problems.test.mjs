@@ -230,8 +230,9 @@ test('errors of clusters name the node and the next command', async (t) => {
     /^firn: No key "nope"\. See `firn kv ls`\.\n$/);
 
   const { id } = await atlas.api('POST', '/cluster/invitations', { json: { reusable: true } });
-  assert.match((await atlas.cli(['cluster', 'remove', 'birch'])).err,
-    new RegExp(`reusable invitations were revoked.*\\n  ${id.slice(0, 10)}, created`));
+  const { err } = await atlas.cli(['cluster', 'remove', 'birch']);
+  assert.match(err, new RegExp(`reusable invitations were revoked.*\\n  ${id.slice(0, 10)}, created`));
+  assert.match(err, /`firn cluster invite --reusable` creates a new one\./);
 });
 
 test('with cluster.secret, invite advises setting the secret on the new node', async (t) => {
