@@ -162,18 +162,6 @@ static bool get_progress(const struct hold *h, struct progress_report *out)
     return true;
 }
 
-bool deliveries_has_copy(const struct deliveries *k, const struct hash *hash)
-{
-    const struct hold *h;
-
-    /* A goal that has its tag but is not kept is being repaired. */
-    for (size_t it = 0; (h = hold_next(&k->table, &it)) != NULL;)
-        if (hash_equal(&h->tagged, hash) &&
-            (!hold_has_tag(h) || h->state == HOLD_KEPT))
-            return true;
-    return false;
-}
-
 bool deliveries_get_progress(const struct deliveries *k,
                              const struct hash *hash,
                              struct progress_report *out)

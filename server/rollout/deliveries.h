@@ -44,9 +44,6 @@ void deliveries_free(struct deliveries *k);
  * once a second. */
 void deliveries_reconcile(struct deliveries *k);
 
-/* Does a rule keep this content on this node? */
-bool deliveries_has_copy(const struct deliveries *k, const struct hash *hash);
-
 /* Returns false unless a rule makes this node download this content now. */
 bool deliveries_get_progress(const struct deliveries *k,
                              const struct hash *hash,

@@ -35,6 +35,11 @@ const struct finding_code finding_codes[] = {
      "Check the disk and the log.", .component = "store", .is_unready = true},
     {"database_damaged", SEVERITY_WARNING, "health", "The database is damaged",
      "Check the disk and the log.", .component = "store"},
+    {"no_full_member", SEVERITY_ERROR, "cluster",
+     "All full members are offline or unreachable",
+     "Start them, or check the network. Until then, this consumer receives no "
+     "updates, and does not know the state of other hosts.",
+     .page = "nodes"},
     {"no_majority", SEVERITY_ERROR, "health", "The cluster has no majority",
      "Start the offline voters. Only if they are permanently lost, recover on "
      "one node.",

@@ -1,6 +1,5 @@
 /* The checks of images, rollouts, drains, configurations, services and signatures. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,7 +12,6 @@
 #include "server/http/json.h"
 #include "server/kv/kv.h"
 #include "server/published/replicas.h"
-#include "server/rollout/deliveries.h"
 #include "server/rollout/monitor.h"
 #include "server/rollout/rollouts.h"
 #include "server/services/directory.h"
@@ -60,39 +58,6 @@ static size_t check_downloads(struct findings *f, const struct survey *s,
     return refusing.len;
 }
 
-/* The copy of a rollout is not a replica, but its node can read it. A full member speaks for the
- * cluster, and so reports the version nevertheless. */
-static bool is_delivered(const struct daemon *d, const struct image *im)
-{
-    return node_is_consumer(d->node, &d->node->key.id) && d->rollouts != NULL &&
-           d->rollouts->deliveries != NULL &&
-           deliveries_has_copy(d->rollouts->deliveries, &im->hash);
-}
-
-static void omit_delivered(const struct daemon *d, struct copies_shortage *out)
-{
-    struct survey *s = copies_survey(d->copies);
-    struct copies_shortage rest = *out;
-    const struct image *im;
-    size_t delivered = 0, len = 0;
-
-    rest.unreadable = 0;
-    survey_nodes(s);
-    for (size_t it = 0; (im = catalogue_next(s->catalogue, &it)) != NULL;) {
-        if (!survey_image(s, im).count.is_unreadable)
-            continue;
-        if (is_delivered(d, im))
-            delivered++;
-        else if (rest.unreadable++ < COPIES_NAMED_MAX)
-            len += (size_t)snprintf(
-                rest.unreadable_names + len, sizeof rest.unreadable_names - len,
-                "%s%s:%s", len > 0 ? ", " : "", im->name, im->version);
-    }
-    /* A higher count includes the deleted bases of overlays, which must stay reported. */
-    if (delivered > 0 && out->unreadable <= delivered + rest.unreadable)
-        *out = rest;
-}
-
 /* Surveys each version, which is slow in a large cluster and so is done only during a shortage.
  * Returns whether nodes are fetching all missing replicas. `summary` may be NULL. */
 static bool survey_shortage(struct findings *f, json_t *summary)
@@ -106,8 +71,7 @@ static bool survey_shortage(struct findings *f, json_t *summary)
     for (size_t it = 0; (im = catalogue_next(s->catalogue, &it)) != NULL;) {
         struct assignment a = survey_image(s, im);
 
-        if (a.count.is_unreadable && json_array_size(unreadable) < 100 &&
-            !is_delivered(f->stats.job.daemon, im))
+        if (a.count.is_unreadable && json_array_size(unreadable) < 100)
             (void)json_array_append_new(
                 unreadable, json_sprintf("%s:%s", im->name, im->version));
         else if (!a.count.is_unreadable && a.count.is_short)
@@ -121,26 +85,28 @@ static bool survey_shortage(struct findings *f, json_t *summary)
 
 void check_replicas(struct findings *f)
 {
-    struct copies_shortage shortage = f->stats.copies.shortage, *s = &shortage;
-    const struct daemon *d = f->stats.job.daemon;
-    bool is_one, is_supplied;
+    const struct copies_shortage *s = &f->stats.copies.shortage;
+    bool is_one = s->unreadable == 1, is_supplied;
     struct errmsg more = {0};
     json_t *item = NULL;
+    struct node *n = f->stats.job.node;
+    bool is_light = node_is_light(n, &n->key.id);
 
-    if (s->unreadable > 0 && node_is_consumer(d->node, &d->node->key.id))
-        omit_delivered(d, s);
-    is_one = s->unreadable == 1;
+    /* Only full members have replicas, so no_full_member covers every shortage. */
+    if (f->is_cut_off)
+        return;
     if (s->unreadable > COPIES_NAMED_MAX)
         err_set(&more, " and %" PRIu64 " more",
                 s->unreadable - COPIES_NAMED_MAX);
     if (s->unreadable > 0)
-        item = findings_add(f, "images_unreadable", s->unreadable_names,
-                            "%s%s %s no replica online, and %s unreadable",
-                            s->unreadable_names, more.text,
-                            is_one ? "has" : "have", is_one ? "is" : "are");
+        item = findings_add(
+            f, "images_unreadable", s->unreadable_names,
+            "%s%s %s no replica online, and %s %s", s->unreadable_names,
+            more.text, is_one ? "has" : "have", is_one ? "is" : "are",
+            is_light ? "readable only if a consumer has a copy" : "unreadable");
     is_supplied = f->depth != FINDINGS_READINESS &&
                   s->unreadable + s->underreplicated > 0 &&
-                  survey_shortage(f, item);
+                  survey_shortage(f, is_light ? NULL : item);
     if (s->unreadable > 0 || s->underreplicated == 0)
         return;
     if (s->underreplicated > 1)
@@ -226,7 +192,7 @@ static void check_drains(struct findings *f, struct daemon *d)
         return;
     for (size_t i = 0; i < len && asked < DRAINS_MAX; i++) {
         if (!survey_is_draining(copies_survey(d->copies), &all[i].id) ||
-            (f->depth != FINDINGS_ALL && !all[i].is_self))
+            ((f->depth != FINDINGS_ALL || f->is_cut_off) && !all[i].is_self))
             continue;
         asked++;
         f->pending++;
@@ -275,6 +241,8 @@ static void count_follower(const struct config_key *key,
 
     if (!job_is_open(&f->stats.job) ||
         (c = configs_find(f->stats.job.daemon->configs, key->name)) == NULL)
+        return;
+    if (f->is_cut_off && !node_id_equal(&key->node, &f->stats.job.node->key.id))
         return;
     state = config_report_state(r, configuration_goal(c, &key->node));
     if (state == CONFIG_FOLLOWER_FAILED)
@@ -333,7 +301,7 @@ static bool check_config(struct findings *f, const struct configuration *c)
                         configuration_staged(c) != NULL ? "staged" : "current",
                         c->name, failed),
                     "page", "configurations/%s", c->name);
-    if (count.online < count.wanted)
+    if (count.online < count.wanted && !f->is_cut_off)
         findings_add(f, "config_underreplicated", c->name,
                      "%s has %zu of %zu replicas", c->name, count.online,
                      count.wanted);
@@ -358,7 +326,7 @@ static void on_followers_counted(enum err e, void *arg)
         config_replicas_survey(d->config_replicas);
         for (size_t it = 0; (c = configs_next(d->configs, &it)) != NULL;)
             problems += c->record.len > 0 && check_config(f, c);
-        if (e == ERR_OK && problems == 0 &&
+        if (e == ERR_OK && problems == 0 && !f->is_cut_off &&
             findings_may_show(f, SCOPE_CONFIGS_READ))
             findings_pass(f, "configs",
                           "each configuration (%zu) has its replicas, and no "
@@ -457,7 +425,8 @@ void check_content(struct findings *f)
     check_trust(f, d->node);
     check_drains(f, d);
     if (f->depth == FINDINGS_ALL || f->stats.leads) {
-        check_sites(f);
+        if (!f->is_cut_off)
+            check_sites(f);
         check_configs(f, d);
     }
 }

@@ -53,6 +53,8 @@ struct findings {
     struct follower_walk walk;
     job_fn *run;       /* see findings_refresh() */
     json_t *followers; /* the tally of `walk`, by configuration */
+    /* This light consumer reaches no full member, so its state of other nodes is stale. */
+    bool is_cut_off;
 };
 
 job_fn findings_run, findings_release;

@@ -2,8 +2,9 @@
 #include "server/access/cluster_access.h"
 #include "server/api/findings/findings.h"
 #include "server/daemon.h"
+#include "server/release/reports.h"
 
-void check_logins(struct findings *f)
+static void check_reports(struct findings *f, bool knows_others)
 {
     struct cluster_access *k = f->stats.job.daemon->access;
     struct node *n = f->stats.job.node;
@@ -19,7 +20,8 @@ void check_logins(struct findings *f)
                                ? n->name
                                : node_name_of(n, &m->id);
 
-        if (!cluster_access_find_report(k, &m->id, &r))
+        if ((!knows_others && !node_id_equal(&m->id, &n->key.id)) ||
+            !cluster_access_find_report(k, &m->id, &r))
             continue;
         name_list_add(r.requires_login && !r.trusts_local ? &closed : &open,
                       name);
@@ -35,4 +37,26 @@ void check_logins(struct findings *f)
         findings_add(f, "anonymous_tokens", NULL,
                      "tokens that were created without a login exist on %s",
                      name_list_end(&anonymous));
+}
+
+static void on_refreshed(enum err e, void *arg)
+{
+    struct findings *f = arg;
+
+    if (job_is_open(&f->stats.job))
+        check_reports(f, e == ERR_OK);
+    findings_resume(f);
+}
+
+/* A light consumer has only the reports that it last requested, which may be of any age. */
+void check_logins(struct findings *f)
+{
+    struct node *n = f->stats.job.node;
+
+    if (f->is_cut_off || !node_is_light(n, &n->key.id)) {
+        check_reports(f, !f->is_cut_off);
+        return;
+    }
+    f->pending++;
+    host_reports_refresh(f->stats.job.daemon->reports, on_refreshed, f);
 }

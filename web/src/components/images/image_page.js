@@ -8,7 +8,7 @@ import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { imageChanges, inTurn } from '../../state/images.js';
 import { useLoad } from '../../state/loading.js';
-import { session, whyNotForward } from '../../state/login.js';
+import { isConsumer, session, whyNotForward } from '../../state/login.js';
 import { now } from '../../state/node.js';
 import { complain, hrefOf, route } from '../../state/page.js';
 import { readRules, rolloutEvents, withTargets } from '../../state/rollouts.js';
@@ -31,6 +31,7 @@ const scope = 'images:write';
 export function replicaBadge(im) {
   if (!im.replicas) return 'unknown';
   const { wanted, online, fetching, refused = 0 } = im.replicas;
+  if (im.replicas.unreadable && isConsumer.value) return html`<${Badge} tone="warn">none online<//>`;
   if (im.replicas.unreadable) return html`<${Badge} tone="bad">unreadable<//>`;
   const missing = missingOf(im);
   return html`<${Badge} tone=${missing ? 'bad' : fetching ? 'busy' : wanted ? 'good' : ''}>${[

@@ -2,6 +2,7 @@
 import { html } from 'htm/preact';
 import { count, size, visible } from '../../lib/format.js';
 import { cellsOf, nodeName, refOf, someOf } from '../../lib/images.js';
+import { isConsumer } from '../../state/login.js';
 import { isOlderNode } from '../../state/node.js';
 import { hrefOf } from '../../state/page.js';
 import { Badge, Button, Fact } from '../controls.js';
@@ -72,7 +73,9 @@ export function Replicas({ im, of }) {
       ${of.later && html`<p>Later versions get ${policyText(of.later)}${' '}
         <${Button} kind="small" scope="images:write" aria-label="Change the policy for later versions"
           onClick=${() => changePlacement(im, { ...of, ...of.later }, true)}>Change<//></p>`}
-      ${im.replicas?.unreadable && html`<p class="problem">This version is unreadable, because no replica is online.</p>`}
+      ${im.replicas?.unreadable && (isConsumer.value
+        ? html`<p class="note warn">No replica is online. This version is readable if this consumer or a neighbour has a copy.</p>`
+        : html`<p class="problem">This version is unreadable, because no replica is online.</p>`)}
       <${Missing} of=${of} cells=${cells} />
       <ul class=${`image-grid ${shown.length > fewNodes ? 'dense' : ''}`} aria-label="Replica on each node"
         style=${{ '--name': `${nameLength + 2}ch` }}>
