@@ -9871,6 +9871,7 @@ components:
         size: {$ref: "#/components/schemas/Bytes", readOnly: true}
         release: {$ref: "#/components/schemas/Release", readOnly: true}
         tolerated: {type: integer, minimum: 0, readOnly: true, description: The number of hosts that may be missing.}
+        cut_off: {type: boolean, readOnly: true, description: "Present on a consumer that reaches no full member. `state`, `counts` and the other hosts in `targets` are then incomplete or out of date."}
         confirmed: {type: boolean, readOnly: true, description: "The node reaches a majority of the voters. Otherwise the status may be outdated, and `outcome` is `open`. The list omits this field and the next."}
         warnings:
           readOnly: true

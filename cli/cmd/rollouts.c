@@ -17,6 +17,7 @@
 /* The least and the most time between two lines of progress. */
 #define NOTE_MIN_MS 1000
 #define NOTE_MAX_MS 10000
+#define NAMED_MAX 3
 
 enum err rollout_call(struct cli *c, const char *method, struct path *path,
                       const json_t *body, json_t **out, struct errmsg *em)
@@ -49,7 +50,30 @@ static const char *name_of(const json_t *target)
     return api_str(target, *api_str(target, "name") != '\0' ? "name" : "node");
 }
 
-static void note_progress(const struct cli *c, const json_t *rollout)
+/* Append the targets for which the current stage waits. */
+static void add_awaited(const json_t *rollout, struct errmsg *line)
+{
+    const json_t *target;
+    size_t i, len = 0;
+
+    json_array_foreach(json_object_get(rollout, "targets"), i, target)
+    {
+        if (has(target, "state", "done") || api_flag(target, "skipped") ||
+            (api_flag(rollout, "staged") && api_u64(target, "stage", 0) == 0))
+            continue;
+        if (len++ < NAMED_MAX)
+            err_append(line, "%s%s", len == 1 ? " Waiting for " : ", ",
+                       name_of(target));
+    }
+    if (len > NAMED_MAX)
+        err_append(line, " and %zu more", len - NAMED_MAX);
+    if (len > 0)
+        err_append(line, ".");
+}
+
+/* The estimate for a configuration comes from its plan, and so is wrong once a stage is overdue. */
+static void note_progress(const struct cli *c, const json_t *rollout,
+                          bool is_overdue)
 {
     struct errmsg line = {0};
     char left[HUMAN_SIZE];
@@ -70,8 +94,12 @@ static void note_progress(const struct cli *c, const json_t *rollout)
     human_age(api_u64(rollout, "remaining_s", 0), left);
     if (json_is_true(json_object_get(rollout, "paused")))
         err_set(&line, "%s The rollout is paused.", line.text);
-    else if (api_u64(rollout, "remaining_s", 0) > 0)
+    else if (api_u64(rollout, "remaining_s", 0) > 0 &&
+             !(is_overdue && has(rollout, "kind", "config")))
         err_set(&line, "%s About %s left.", line.text, left);
+    if (is_overdue && !api_flag(rollout, "paused") &&
+        !api_flag(rollout, "cut_off"))
+        add_awaited(rollout, &line);
     cli_note(c, "%s", line.text);
 }
 
@@ -121,7 +149,7 @@ void rollout_note_summary(const struct cli *c, const json_t *rollout)
     size_t i;
 
     fflush(stdout);
-    note_progress(c, rollout);
+    note_progress(c, rollout, false);
     json_array_foreach(json_object_get(rollout, "targets"), i, target)
     {
         const char *reason = api_str(target, "reason");
@@ -273,7 +301,7 @@ static enum err poll_rollout(struct cli *c, struct path *path,
                              struct errmsg *em)
 {
     json_auto_t *noted = NULL;
-    uint64_t noted_ms = clock_mono_ms();
+    uint64_t noted_ms = clock_mono_ms(), advanced_ms = noted_ms;
 
     for (uint64_t ms = POLL_STEP_MS;;
          ms = min_u64(ms + POLL_STEP_MS, POLL_MAX_MS)) {
@@ -296,7 +324,12 @@ static enum err poll_rollout(struct cli *c, struct path *path,
         if (e == ERR_OK &&
             now >= noted_ms + (has_advanced(noted, rollout) ? NOTE_MIN_MS
                                                             : NOTE_MAX_MS)) {
-            note_progress(c, rollout);
+            uint64_t settle_s =
+                api_u64(json_object_get(rollout, "release"), "settle_s", 0);
+
+            if (has_advanced(noted, rollout))
+                advanced_ms = now;
+            note_progress(c, rollout, (now - advanced_ms) / 1000 > settle_s);
             json_decref(noted);
             noted = json_incref(rollout);
             noted_ms = now;
@@ -312,7 +345,7 @@ static void note_success(const struct cli *c, const json_t *rollout)
 {
     uint64_t ignored = api_u64(rollout, "ignored", 0);
 
-    note_progress(c, rollout);
+    note_progress(c, rollout, false);
     if (!c->quiet || api_u64(rollout, "tolerated", 0) > 0)
         list_missing(rollout);
     if (ignored > 0)

@@ -142,6 +142,13 @@ static void name_targets(const struct rollout_status *s,
 void rollout_summarize(const struct rollout_status *s,
                        char out[static ROLLOUT_MESSAGE_SIZE])
 {
+    if (s->is_cut_off && !s->is_halted) {
+        snprintf(out, ROLLOUT_MESSAGE_SIZE,
+                 "The progress of %s is unknown, because this node reaches no "
+                 "full member.",
+                 s->title);
+        return;
+    }
     if (*s->obstacle != '\0')
         snprintf(out, ROLLOUT_MESSAGE_SIZE, "%s", s->obstacle);
     else

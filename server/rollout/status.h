@@ -44,6 +44,7 @@ struct rollout_status {
     /* The client waits for an earlier release, which has ended in this state. */
     enum release_state earlier;
     bool is_unconfirmed; /* the node cannot reach a majority */
+    bool is_cut_off;     /* see rollouts_is_cut_off() */
     bool is_paused, is_halted;
     bool is_early; /* the first targets may still be about to report */
     /* A sentence that says why no wait can succeed, apart from the targets; or "". */

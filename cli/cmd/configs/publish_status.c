@@ -688,10 +688,12 @@ enum err publish_status(struct cli *c, const struct opts *o, struct errmsg *em)
         return is_staged ? wait_strictly(c, o, &own, em)
                          : publish_wait(c, o, &own, em);
     e = get_list(c, opts_arg(o, 0), "/followers", &list, em);
+    if (e == ERR_OK && api_flag(rollout, "cut_off"))
+        cli_warn("The rows of other hosts may be missing or out of date.");
     if (e == ERR_OK)
         e = print_followers(c, list);
-    if (e == ERR_OK &&
-        (is_staged || json_is_false(json_object_get(rollout, "confirmed"))))
+    if (e == ERR_OK && (is_staged || api_flag(rollout, "cut_off") ||
+                        json_is_false(json_object_get(rollout, "confirmed"))))
         rollout_note_summary(c, rollout);
     else if (e == ERR_OK)
         note_summary(c, opts_arg(o, 0), list);

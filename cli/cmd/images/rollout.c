@@ -37,9 +37,14 @@ static void put_rollout(struct table *t, const json_t *rollout)
     table_cellf(t, "%s%s", *version != '\0' ? version : "-",
                 t->is_tty && api_flag(rollout, "preloading") ? " (preload)"
                                                              : "");
-    table_cell(t, is_paused ? "paused" : api_str(rollout, "state"));
-    table_cellf(t, "%" PRIu64 "/%" PRIu64, api_u64(counts, "done", 0),
-                api_u64(counts, "total", 0));
+    if (api_flag(rollout, "cut_off")) {
+        table_cell(t, is_paused ? "paused" : "unknown");
+        table_cell(t, "-");
+    } else {
+        table_cell(t, is_paused ? "paused" : api_str(rollout, "state"));
+        table_cellf(t, "%" PRIu64 "/%" PRIu64, api_u64(counts, "done", 0),
+                    api_u64(counts, "total", 0));
+    }
     describe_where(rollout, &where);
     table_cell(t, where.text);
 }
@@ -67,6 +72,9 @@ static enum err list_rollouts(struct cli *c, struct errmsg *em)
     }
     e = table_print(&t);
     table_clear(&t);
+    if (api_flag(json_array_get(items, 0), "cut_off"))
+        cli_note(c, "The progress is unknown, because this node reaches no "
+                    "full member.");
     if (json_array_size(items) == 0)
         cli_note(c, "No rollouts. `firn images rollout NAME:CHANNEL --where "
                     "KEY=VALUE` creates one.");

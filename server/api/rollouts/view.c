@@ -110,7 +110,9 @@ static json_t *json_summary(const struct rollout_rule *rule,
         rollout_state_name(rollout_status_state(s)), "paused",
         (int)s->is_paused, "stuck", (int)rollout_is_stuck(s), "outcome",
         outcomes[*outcome], "summary", summary, "message", message, "counts",
-        counts, "remaining_s", json_count(s->remaining_s));
+        counts, "remaining_s", json_count(s->is_cut_off ? 0 : s->remaining_s));
+    if (s->is_cut_off)
+        out = json_put(out, "cut_off", json_true());
     out = json_merge(
         out, json_pack("{s:o, s:o, s:o, s:o}", "hash",
                        json_known_hash(&s->hash), "size", json_u64(s->bytes),
@@ -150,7 +152,7 @@ static json_t *json_attendance(const struct rollouts *r,
 
 json_t *json_rollout_rule(struct daemon *d, const struct rollout_rule *rule)
 {
-    struct rollout_status s = {0};
+    struct rollout_status s = {.is_cut_off = rollouts_is_cut_off(d->rollouts)};
     json_t *out = image_status_read(d->rollouts, rule, "", &s) == ERR_OK
                       ? json_summary(rule, &s, (struct release_terms){0},
                                      &(enum rollout_outcome){0})
@@ -274,6 +276,7 @@ enum err view_read(struct rollout_view *v, struct rollout_reading *out)
     confirm_view(v);
     e = is_image(&v->rule) ? read_image(v, &s) : read_config(v, &s);
     s.is_unconfirmed = !v->is_confirmed;
+    s.is_cut_off = rollouts_is_cut_off(v->daemon->rollouts);
     if (!v->has_tolerance && !is_image(&v->rule))
         v->terms.tolerance = s.release.plan.tolerance;
     out->json = NULL;

@@ -8,6 +8,7 @@ import { test } from 'node:test';
 
 import { admit, clusterOf, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { configHelpers, report } from '../lib/configs.mjs';
+import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -34,9 +35,15 @@ test('consumers exchange blobs after a restart while all full members are down',
       async () => (await a.call('GET', '/api/v1/configs/app')).body.revision === revision);
     await report(a, 'app', { path: '/app', revision, hash, stages: true, health: 'none' });
   }
-  const applied = async () => (await member.api('GET', '/configs/app/followers')).items[0]?.revision;
+  const applied = async () => (await member.api('GET', '/configs/app/followers')).items.find(({ node }) => node === a.id)?.revision;
   await until('the member has the report', async () => await applied() === 2);
   assert.match((await member.succeed(['cluster', 'drain', 'b', '--undo'])).err, /b is no longer draining/);
+
+  const follow = ['follow', 'app', join(tempDir(t), 'app'), '--once'];
+  const codesOf = async (node) => (await node.api('GET', '/findings', { headers: { authorization: `Bearer ${node.ownerToken()}` } }))
+    .items.map(({ code }) => code);
+  await b.succeed(follow);
+  await a.api('GET', '/configs/app/rollout'); // fetches the reports of the other hosts
 
   await member.stop();
   await b.stopAndRestart();
@@ -47,6 +54,12 @@ test('consumers exchange blobs after a restart while all full members are down',
   await b.quiet('get', hash, '-o', file);
   assert.deepEqual(readFileSync(file), content);
 
+  await t.test('the absence of the members replaces the findings about other nodes', async () => {
+    await setPassword(a);
+    await until('the consumer misses the member', async () => (await codesOf(a))[0] === 'no_full_member');
+    assert.doesNotMatch(`${await codesOf(a)}`, /member_open|unreadable|underreplicated/);
+  });
+
   await a.stop();
   await t.test('a consumer says what it does not know', async () => {
     const other = await until('the link has ended',
@@ -54,17 +67,37 @@ test('consumers exchange blobs after a restart while all full members are down',
     assert.deepEqual([other.state_unknown, other.labels_unknown], [true, true]);
     const { targets } = await b.api('GET', '/images/os/stable/rollout');
     assert.match(targets.find(({ node }) => node === a.id).reason, /its state is unknown/);
+    assert.match(await b.output(['images', 'rollout']), /^os:stable\t1\tunknown\t-/);
+    assert.match((await b.succeed(['publish', '--status', 'app'])).err, /out of date[^]*progress of revision 2 of app is unknown/);
   });
 
-  await t.test('only a version without a local copy is unreadable', async () => {
-    await until('no replica is online', async () => await b.metric('firn_images_unreadable') === 2);
-    const { items } = await b.api('GET', '/findings');
-    assert.match(items.find(({ code }) => code === 'images_unreadable').text, /^other:1 has no replica/);
+  await t.test('a follower that cannot report does not advise a recovery', async () => {
+    const { err } = await b.succeed(follow.with(2, join(tempDir(t), 'second')));
+    assert.match(err, /was not reported.*does not affect/);
+    assert.doesNotMatch(err, /Nothing was written|recover/);
   });
 
   await t.test('the reports of an offline host survive the restart of all full members', async () => {
     await member.restart({ samePort: true });
     await member.quiet('images', 'rollout', 'os:stable', '--wait', '--timeout', '30s');
     assert.equal(await applied(), 2);
+  });
+
+  await t.test('a wait that does not advance names the host', async () => {
+    await member.api('PUT', '/images/other/stable/rollout', { json: { where: {} } });
+    const job = member.spawn(['images', 'promote', 'other:1', 'stable', '--wait']);
+    let err = '';
+    job.stderr.on('data', (text) => { err += text; });
+    await until('the job names the host', () => /Waiting for a\./.test(err)).finally(() => job.kill());
+    await job.done;
+  });
+
+  await t.test('a removal says how to replace the revoked invitation', async () => {
+    const [other] = await startNodes(t, ['other']);
+    await admit(member, other);
+    const { out } = await member.succeed(['cluster', 'invite', '--reusable', '--consumer', '--replace', '--expires', '30d']);
+    assert.match((await member.succeed(['cluster', 'remove', 'other', '--yes'])).err,
+      /invite --reusable --consumer --replace` .*--expires 30d`/);
+    assert.match((await other.cli(['cluster', 'join', '-'], { input: out })).err, /was revoked.*with --consumer/);
   });
 });

@@ -58,7 +58,7 @@ const targetsText = (it) => pairsOf(it.where).join(', ') || 'all nodes';
 export const stateBadge = (state) => html`<${Badge} tone=${rolloutTones[state]}>${state[0].toUpperCase() + state.slice(1)}<//>`;
 
 /** Without a majority the outcome is unknown, so only a recorded halt is shown. @param {Rest.Rollout} it */
-export const rolloutBadges = (it) => (it.confirmed === false
+export const rolloutBadges = (it) => (it.cut_off || it.confirmed === false
   ? html`${stateOf(it) === 'halted' && stateBadge('halted')} <${Badge} tone="warn">Unconfirmed<//>` : stateBadge(stateOf(it)));
 
 /** @param {Rest.Rollout} it */
@@ -105,10 +105,10 @@ export function RolloutCard({ of, onRollBack, why }) {
         ${channel && ruleMenu(of)}</div>`}>
       <p class="wrap">${rolloutBadges(of)} <strong>${progressText(of)}</strong>
         ${channel && html` <span class="muted">Targets: ${targetsText(of)}.</span>`}</p>
-      <div><${Bar} percent=${bytes.percent} label=${title} tone=${rolloutTones[stateOf(of)] === 'bad' ? 'bad' : ''} />
-        <span class="hint num">${bytes.text}</span></div>
+      ${!of.cut_off && html`<div><${Bar} percent=${bytes.percent} label=${title} tone=${rolloutTones[stateOf(of)] === 'bad' ? 'bad' : ''} />
+        <span class="hint num">${bytes.text}</span></div>`}
       ${of.warnings?.map((it) => html`<p class="note warn">${
         visible(it.text).split('`').map((part, i) => (i % 2 ? html`<code>${part}</code>` : part))}</p>`)}
-      <${Release} of=${of} />
+      ${!of.cut_off && html`<${Release} of=${of} />`}
     <//>`;
 }
