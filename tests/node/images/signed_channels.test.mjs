@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { addMember, startCluster, untilNodes } from '../lib/cluster.mjs';
+import { addMember, admit, startCluster, startNode, untilNodes } from '../lib/cluster.mjs';
+import { callKey } from '../lib/kv.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { asOwner, releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -118,6 +119,27 @@ async function checkReplay(t, ci, member, host) {
 }
 
 describe('signed channels', { concurrency: 3 }, () => {
+  test('consumers that have missed a promotion refuse nothing', async (t) => {
+    const ci = newPublisher(t);
+    const [member] = await startCluster(t, 3);
+    const hosts = await Promise.all([1, 2, 3].map(() => startNode(t, { args: trusting(ci) })));
+    for (const host of hosts) await admit(member, host, '--consumer');
+    await addVersions(t, [member, ...hosts], ci, 4);
+    // The catalogue entry races with the keys, so there are several rounds.
+    for (const version of [1, 2, 3, 4]) {
+      for (const host of hosts) await host.kill9();
+      for (let i = 0; i < (version % 2 ? 300 : 10); i++) await callKey(member, 'PUT', 'filler', { body: 'x' });
+      await promote(member, version, '--sign', ci.file);
+      const revision = await member.metric('firn_keys_revision');
+      await Promise.all(hosts.map((host) => host.restart({ samePort: true })));
+      for (const host of hosts) {
+        await until('the keys have arrived', async () => await host.metric('firn_keys_revision') >= revision);
+        await serves(host, `stable=${version}`);
+        assert.doesNotMatch(host.log, /refused the channel/);
+      }
+    }
+  });
+
   test('a host refuses a replayed channel, also after a restart, and says why', async (t) => {
     const ci = newPublisher(t);
     const [member] = await startCluster(t, 1);
