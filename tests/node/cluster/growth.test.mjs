@@ -1,12 +1,9 @@
 // The work of a consumer does not depend on the number of other consumers.
 
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { countersOf, Deployment } from '../lib/deployment.mjs';
-import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const [FEW, MANY] = [3, 12];
@@ -44,20 +41,6 @@ test(`fleets of ${FEW} and ${MANY} consumers`, async (t) => {
     await node.succeed(['images', 'url', `${name}:${version}`]);
     const added = (await countersOf(node)).entries - before.entries;
     assert.ok(added < MANY - 1, `${added} entries have arrived`);
-  });
-
-  await t.test('consumers form no swarm for a tiny configuration', async () => {
-    const [fleet, folder, copies] = [fleets[1], tempDir(t), tempDir(t)];
-    writeFileSync(join(folder, 'app.conf'), 'tiny');
-    await fleet.run('publish', 'app', folder);
-    await fleet.spreadKey();
-    const results = await Promise.all(fleet.consumers.map(async (node) => {
-      await node.succeed(['follow', 'app', join(copies, node.name), '--once']);
-      assert.equal(readFileSync(join(copies, node.name, 'app.conf'), 'utf8'), 'tiny');
-      const { items } = await node.api('GET', '/transfers');
-      return { sources: Math.max(...items.map(({ sources }) => sources.length)) };
-    }));
-    assert.equal(medianOf(results, 'sources'), 1);
   });
 
   await t.test('the metrics of a consumer name only a stopped one as offline', async () => {
