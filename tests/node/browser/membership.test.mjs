@@ -140,11 +140,13 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await press(dialog(page), 'Remove');
     await row(page, dune).waitFor({ state: 'detached' });
     assert.equal((await atlas.api('GET', '/tags/ledger')).hash, hash, 'the member of the same site has the file');
+    // The page of another node may poll the drain once more before it learns of the removal.
+    await other.goto('about:blank');
+    other.complaints = other.complaints.filter((text) => !new RegExp(`${dune.id}/drain .*status of 404`).test(text));
   });
 
   await t.test('an offline member stays in the table and on the map, also after a restart', async () => {
     assertCalm(other);
-    await other.goto('about:blank');
     await birch.stop();
     await page.locator('.map-link.lost').waitFor({ state: 'attached' });
     assertCalm(page);
