@@ -7,13 +7,13 @@
 
 #include <assert.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/list.h"
 #include "base/loop.h"
+#include "base/thread.h"
 
 #define WORKERS_MAX 64
 
@@ -89,31 +89,17 @@ static void on_done(struct mail *m, void *arg)
 
 static enum err start_threads(struct workers *ws, size_t count)
 {
-    sigset_t all, old;
-    char name[16];
-    int rc = 0;
+    enum err e = ERR_OK;
 
-    /* Signals are for the loop's thread; new threads inherit the mask. */
-    sigfillset(&all);
-    /* But for what a thread brings on itself: a fault while it is blocked
-     * kills the process whatever handler there is. */
-    sigdelset(&all, SIGBUS);
-    sigdelset(&all, SIGSEGV);
-    sigdelset(&all, SIGFPE);
-    sigdelset(&all, SIGILL);
-    pthread_sigmask(SIG_SETMASK, &all, &old);
-    while (ws->thread_count < count && rc == 0) {
-        pthread_t *t = &ws->threads[ws->thread_count];
+    while (ws->thread_count < count && e == ERR_OK) {
+        char name[16];
 
-        rc = pthread_create(t, NULL, worker_main, ws);
-        if (rc != 0)
-            break;
-        snprintf(name, sizeof name, "firn-work-%zu", ws->thread_count);
-        pthread_setname_np(*t, name);
-        ws->thread_count++;
+        snprintf(name, sizeof name, "firn-work-%hhu",
+                 (unsigned char)ws->thread_count);
+        e = thread_start(name, worker_main, ws, &ws->threads[ws->thread_count]);
+        ws->thread_count += e == ERR_OK;
     }
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
-    return rc == 0 ? ERR_OK : ERR_LIMIT;
+    return e;
 }
 
 enum err workers_new(struct loop *l, size_t threads, struct workers **out)

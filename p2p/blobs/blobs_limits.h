@@ -47,9 +47,8 @@
 
 /* ---- asking -------------------------------------------------------------*/
 
-#define RUN_SIZE (1u << 20) /* received bytes handed to a worker */
-#define RUNS_PER_WORK 4     /* at once */
-#define RUN_DELAY_MS 4      /* then a run goes that is not full */
+#define RUNS_PER_WORK 4 /* runs (quic/run.h) that a worker takes at once */
+#define RUN_DELAY_MS 4  /* then a run goes that is not full */
 
 /* Bytes received and not yet verified, beyond which senders are slowed down:
  * of one request, and of all together. */

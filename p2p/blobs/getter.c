@@ -1,6 +1,7 @@
 /* The way of a received byte:
  *
  *   on_data()       copied into the run that is being filled
+ *   on_run()        or adopted in a run that a transport thread has filled
  *   queue_filling() the run is full, or RUN_DELAY_MS old, or the last
  *   submit_runs()   up to RUNS_PER_WORK runs go to a worker, when none has the
  *                   receiver; under a speed limit as much as was paid for
@@ -34,18 +35,14 @@
 #include "crypto/bao.h"
 #include "limits/limits.h"
 #include "quic/conn.h"
+#include "quic/run.h"
 #include "quic/stream.h"
 
 /* ---- runs ---------------------------------------------------------------*/
 
 #define RUNS_KEPT 12
-
-struct run {
-    struct list node;
-    size_t len; /* bytes in it */
-    size_t at;  /* of them taken by the receiver */
-    uint8_t bytes[RUN_SIZE];
-};
+#define RUN_ADOPT_MIN                                                          \
+    (RUN_SIZE / 16) /* fewer bytes are copied, to save memory */
 
 void run_pool_init(struct run_pool *p)
 {
@@ -75,7 +72,7 @@ static struct run *run_get(struct run_pool *p)
         p->len--;
         r = LIST_ENTRY(node, struct run, node);
     } else {
-        r = malloc(sizeof *r);
+        r = run_new(RUN_SIZE);
         if (r == NULL)
             return NULL;
     }
@@ -625,15 +622,26 @@ static bool add_to_run(struct getter *g, const uint8_t *bytes, size_t len)
                 return false;
             timer_start(g->timer, RUN_DELAY_MS);
         }
-        take = RUN_SIZE - g->filling->len;
-        take = take < len ? take : len;
-        memcpy(g->filling->bytes + g->filling->len, bytes, take);
-        g->filling->len += take;
+        take = run_append(g->filling, bytes, len);
         bytes += take;
         len -= take;
         if (g->filling->len == RUN_SIZE)
             queue_filling(g);
     }
+    return true;
+}
+
+/* Queue the first `len` bytes of `*run` without a copy, in exchange for an empty run. */
+static bool adopt_run(struct getter *g, struct run **run, size_t len)
+{
+    struct run *empty = run_get(g->cfg.runs);
+
+    if (empty == NULL)
+        return false;
+    queue_filling(g);
+    (*run)->len = len;
+    list_push_back(&g->queue, &(*run)->node);
+    *run = empty;
     return true;
 }
 
@@ -648,10 +656,10 @@ static size_t count_useful(const struct getter *g, size_t len)
     return len < left ? len : (size_t)left;
 }
 
-static void on_data(struct stream *s, const uint8_t *bytes, size_t all,
-                    bool fin, void *arg)
+/* `run` holds the bytes and is to be adopted, or it is NULL. */
+static void take_bytes(struct getter *g, const uint8_t *bytes, size_t all,
+                       bool fin, struct run **run)
 {
-    struct getter *g = arg;
     size_t len;
 
     if (opening_feed(&g->opening, bytes, all, &g->end.fault) != ERR_OK)
@@ -662,10 +670,11 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t all,
     g->pending += len;
     g->cfg.runs->pending += len;
     if (g->pending <= RUNS_EAGER && !is_limited(g) && !is_crowded(g))
-        stream_consume(s, len);
+        stream_consume(g->stream, len);
     else
         g->owed += len;
-    if (!add_to_run(g, bytes, len)) {
+    if (run != NULL && len > 0 ? !adopt_run(g, run, len)
+                               : !add_to_run(g, bytes, len)) {
         g->end.fault.is_ours = true;
         end_input(g, ERR_NOMEM);
         return;
@@ -678,6 +687,19 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t all,
         loop_defer(g->cfg.loop, &g->wake);
     if (len > 0)
         g->cfg.ops->bytes(g, len, g->cfg.arg);
+}
+
+static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
+                    bool fin, void *arg)
+{
+    take_bytes(arg, bytes, len, fin, NULL);
+}
+
+static void on_run(struct stream *s, struct run **run, bool fin, void *arg)
+{
+    size_t len = (*run)->len;
+
+    take_bytes(arg, (*run)->bytes, len, fin, len >= RUN_ADOPT_MIN ? run : NULL);
 }
 
 static void on_reset(struct stream *s, uint64_t code, void *arg)
@@ -699,6 +721,7 @@ static void on_closed(struct stream *s, enum err err, void *arg)
 
 static const struct stream_ops getter_stream_ops = {
     .data = on_data,
+    .run = on_run,
     .reset = on_reset,
     .closed = on_closed,
 };

@@ -63,6 +63,7 @@ void send_meter_sample(struct send_meter *m, const struct conn *c,
         cause = find_cause(m, &st);
         count_loss(m, &st);
         m->stalls = st.window_stalls;
+        is_cpu_bound |= st.is_cpu_bound;
     }
     if (cause == SEND_LINK && is_cpu_bound)
         cause = SEND_UNKNOWN;

@@ -236,6 +236,8 @@ static bool make_room(struct quic *q)
     if (oldest == NULL)
         return false;
     conn_close(oldest, 0, "idle, and others want in");
+    if (oldest->offload != NULL)
+        return true; /* its thread ends it in a moment */
     conn_end_by_user(oldest);
     return !quic_is_full(q);
 }
@@ -246,7 +248,8 @@ static void initial(struct quic *q, const struct quic_datagram *d)
     ngtcp2_cid odcid;
     enum token t;
 
-    if (q->closing || ngtcp2_accept(&hd, d->bytes, d->len) != 0) {
+    if (q->closing || q->thread != NULL ||
+        ngtcp2_accept(&hd, d->bytes, d->len) != 0) {
         drop(q);
         return;
     }
@@ -290,6 +293,9 @@ static void unknown_short(struct quic *q, const struct quic_datagram *d,
 
     if (c != NULL)
         quic_give_to(c, d);
+    else if (q->thread !=
+             NULL) /* the id may belong to a connection that is moving here */
+        drop(q);
     else
         send_reset(q, d, vc);
 }

@@ -9,6 +9,7 @@
 #include "base/rng.h"
 #include "quic/conn.h"
 #include "quic/conn_int.h"
+#include "quic/offload.h"
 #include "quic/overload.h"
 #include "quic/stream_int.h"
 
@@ -125,14 +126,14 @@ static enum err open_stream(struct conn *c, bool is_uni,
     e = stream_new(c, -1, &s);
     if (e != ERR_OK)
         return e;
-    e = open_id(c, s, is_uni);
+    s->ops = ops;
+    s->arg = arg;
+    e = c->offload != NULL ? proxy_open(s, is_uni) : open_id(c, s, is_uni);
     if (e != ERR_OK) {
         list_remove(&s->node);
         free(s);
         return e;
     }
-    s->ops = ops;
-    s->arg = arg;
     *out = s;
     return ERR_OK;
 }
@@ -193,6 +194,10 @@ void conn_get_stats(const struct conn *c, struct conn_stats *out)
 {
     ngtcp2_conn_info info;
 
+    if (c->offload != NULL) {
+        *out = c->offload->known.stats;
+        return;
+    }
     *out = (struct conn_stats){.since_ms = c->since_ms,
                                .bytes_rx = c->bytes_rx,
                                .bytes_tx = c->bytes_tx,
@@ -225,11 +230,24 @@ static uint64_t longest_silence_ms(const struct conn *c)
     return ms != 0 ? ms - ms / 4 : UINT64_MAX;
 }
 
+void conn_get_info(const struct conn *c, ngtcp2_conn_info *out)
+{
+    if (c->offload != NULL) {
+        const struct conn_stats *st = &c->offload->known.stats;
+
+        *out = (ngtcp2_conn_info){.min_rtt = st->rtt_min_ns,
+                                  .smoothed_rtt = st->rtt_ns,
+                                  .rttvar = st->rtt_var_ns};
+    } else {
+        ngtcp2_conn_get_conn_info(c->ng, out);
+    }
+}
+
 uint64_t conn_rtt_ms(const struct conn *c)
 {
     ngtcp2_conn_info info;
 
-    ngtcp2_conn_get_conn_info(c->ng, &info);
+    conn_get_info(c, &info);
     return info.smoothed_rtt / CLOCK_NS_PER_MS;
 }
 
@@ -248,9 +266,8 @@ void conn_update_keep_alive(struct conn *c)
 
 static void set_keep_alive(struct conn *c)
 {
-    if (c->ng == NULL)
-        return;
-    conn_update_keep_alive(c);
+    if (c->ng != NULL)
+        conn_update_keep_alive(c);
     conn_touch(c); /* the flush sets the deadline */
 }
 
@@ -286,6 +303,14 @@ bool conn_watch_opened(struct conn *c)
     return !c->want_close;
 }
 
+void conn_watch_moved(struct conn *c)
+{
+    const struct quic_watch *w = &c->q->cfg.watch;
+
+    if (c->is_watched && w->moved != NULL)
+        w->moved(c, w->arg);
+}
+
 static void conn_watch_closed(struct conn *c, const struct conn_end *end)
 {
     const struct quic_watch *w = &c->q->cfg.watch;
@@ -295,11 +320,24 @@ static void conn_watch_closed(struct conn *c, const struct conn_end *end)
     c->is_watched = false;
 }
 
+/* A protocol that this endpoint only dials has the default properties. */
+static const struct quic_protocol *find_protocol(const struct conn *c)
+{
+    static const struct quic_protocol unlisted;
+    const struct quic_config *cfg = &c->q->cfg;
+
+    for (size_t i = 0; i < cfg->protocols_len; i++)
+        if (strcmp(cfg->protocols[i].alpn, c->alpn) == 0)
+            return &cfg->protocols[i];
+    return &unlisted;
+}
+
 void conn_established(struct conn *c)
 {
     struct quic *q = c->q;
 
     c->state = CONN_OPEN;
+    c->may_offload = q->threads != NULL && find_protocol(c)->is_bulk;
     c->since_ms = loop_now_ms(q->loop);
     c->used_ns = loop_now_ns(q->loop);
     q->stats.handshakes_ok++;
@@ -394,7 +432,7 @@ static void fill_params(const struct quic *q, ngtcp2_transport_params *p)
 
 static ngtcp2_conn *get_ng(ngtcp2_crypto_conn_ref *ref)
 {
-    return ((struct conn *)ref->user_data)->ng;
+    return conn_from_user(ref->user_data)->ng;
 }
 
 /* The server takes any peer with a valid key, as does a client that asked for
@@ -413,6 +451,15 @@ static bool check_peer(void *user, const struct node_id *peer)
     return !c->wrong_peer;
 }
 
+void conn_init_lists(struct conn *c)
+{
+    list_init(&c->streams);
+    list_init(&c->sending);
+    list_init(&c->blocked);
+    list_init(&c->actions);
+    list_init(&c->waiting);
+}
+
 static struct conn *alloc_conn(struct quic *q)
 {
     struct conn *c = calloc(1, sizeof(*c));
@@ -424,11 +471,7 @@ static struct conn *alloc_conn(struct quic *q)
     c->link.ref.get_conn = get_ng;
     c->link.ref.user_data = c;
     c->link.check_peer = check_peer;
-    list_init(&c->streams);
-    list_init(&c->sending);
-    list_init(&c->blocked);
-    list_init(&c->actions);
-    list_init(&c->waiting);
+    conn_init_lists(c);
     return c;
 }
 
@@ -466,6 +509,25 @@ static enum err admit(struct conn *c)
     return ERR_OK;
 }
 
+enum err conn_join_endpoint(struct conn *c)
+{
+    struct quic *q = c->q;
+    size_t tokens_len = c->tokens_len;
+    enum err e;
+
+    list_push_back(&q->conns, &c->node);
+    q->conns_len++;
+    q->stats.conns_open++;
+    c->tokens_len = 0;
+    for (size_t i = 0; i < tokens_len; i++)
+        quic_add_token(c, c->tokens[i]);
+    e = expiry_reserve(&q->expiries, q->conns_len + q->lingering_len);
+    for (size_t i = 0; e == ERR_OK && i < c->cids_len; i++)
+        e = quic_add_cid(q, &c->cids[i], c);
+    conn_touch(c);
+    return e;
+}
+
 static enum err own_cid(struct conn *c, const ngtcp2_cid *cid)
 {
     enum err e = quic_add_cid(c->q, cid, c);
@@ -480,16 +542,6 @@ static enum err from_ng(int rc)
     return rc == 0 ? ERR_OK : rc == NGTCP2_ERR_NOMEM ? ERR_NOMEM : ERR_INTERNAL;
 }
 
-static bool is_low_volume(const struct conn *c)
-{
-    const struct quic_config *cfg = &c->q->cfg;
-
-    for (size_t i = 0; i < cfg->protocols_len; i++)
-        if (strcmp(cfg->protocols[i].alpn, c->alpn) == 0)
-            return cfg->protocols[i].is_low_volume;
-    return false;
-}
-
 static enum err start_client(struct conn *c, const ngtcp2_path *path,
                              uint64_t timeout_ms)
 {
@@ -502,7 +554,7 @@ static enum err start_client(struct conn *c, const ngtcp2_path *path,
     fill_settings(c, path, timeout_ms, &settings);
     fill_params(c->q, &params);
     /* Every path carries this size, so neither side probes. */
-    if (is_low_volume(c))
+    if (find_protocol(c)->is_low_volume)
         params.max_udp_payload_size = settings.max_tx_udp_payload_size =
             NGTCP2_MAX_UDP_PAYLOAD_SIZE;
     random_cid(&scid, QUIC_CID_LEN);
@@ -801,7 +853,7 @@ static void log_end(const struct conn *c, const struct conn_end *end)
 {
     char peer[NODE_ID_SHORT_SIZE];
 
-    if (!log_enabled(LOG_DEBUG) || !c->has_peer)
+    if (!log_enabled(LOG_DEBUG) || !c->has_peer || c->q->thread != NULL)
         return;
     node_id_short(&c->peer, peer);
     log_debug(LOG_QUIC, "%s %s: %s, code %llu%s%s", peer, c->alpn,
@@ -812,7 +864,7 @@ static void log_end(const struct conn *c, const struct conn_end *end)
 static void finish(struct conn *c, const struct conn_end *end, bool lingers)
 {
     enum conn_state was = c->state;
-    uint64_t pto_ns = ngtcp2_conn_get_pto(c->ng);
+    uint64_t pto_ns = lingers ? ngtcp2_conn_get_pto(c->ng) : 0;
 
     assert(was != CONN_ENDED);
     log_end(c, end);
@@ -822,7 +874,8 @@ static void finish(struct conn *c, const struct conn_end *end, bool lingers)
     list_remove(&c->node);
     list_remove(&c->dirty);
     c->state = CONN_ENDED;
-    free_engine(c);
+    if (c->ng != NULL)
+        free_engine(c);
     conn_ref(c);
     if (lingers)
         linger(c, pto_ns);
@@ -861,7 +914,10 @@ void conn_forget(struct conn *c)
 
 void conn_drop(struct conn *c, const struct conn_end *end)
 {
-    finish(c, end, false);
+    if (c->offload != NULL)
+        proxy_drop(c);
+    else
+        finish(c, end, false);
 }
 
 static void fail_with(struct conn *c, const ngtcp2_ccerr *e)

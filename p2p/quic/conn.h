@@ -76,6 +76,10 @@ bool conn_is_blind(const struct conn *c);
 /* Is its path known as long, or to lose packets without being full? */
 bool conn_is_lossy(const struct conn *c);
 
+/* The number of connections over which a large transfer with this peer should be spread. It is 1
+ * unless this connection is currently so fast that its transport thread may be the limit. */
+size_t conn_parallelism(const struct conn *c);
+
 /* For how long nobody has held it and it had no stream; 0: it is in use. */
 uint64_t conn_unused_ms(const struct conn *c);
 
@@ -118,6 +122,7 @@ void conn_set_probe(struct conn *c, uint64_t ms);
 /* When the last datagram of it came: base/clock.h, monotonic. */
 uint64_t conn_heard_ms(const struct conn *c);
 
+/* The figures of a connection on a transport thread are a few milliseconds old. */
 struct conn_stats {
     uint64_t since_ms; /* loop time at which it was established */
     uint64_t rtt_ns;   /* smoothed */
@@ -131,5 +136,6 @@ struct conn_stats {
      * window was closed. The count rises while the peer reads slowly. */
     uint64_t window_stalls;
     size_t udp_payload; /* present path MTU, as UDP payload */
+    bool is_cpu_bound;  /* it runs on a transport thread that is saturated */
 };
 void conn_get_stats(const struct conn *c, struct conn_stats *out);

@@ -130,7 +130,22 @@ struct conn {
     uint64_t lost_before; /* by streams that are gone */
     uint64_t lost_told;   /* already in the endpoint's counter */
     struct loss_watch losses;
+
+    bool
+        may_offload; /* its protocol is bulk, and the endpoint may have threads */
+    uint64_t measured_bytes; /* by offload_measure() */
+    /* Only in a proxy (offload.h), whose `ng` and `tls` are NULL. */
+    struct offload *offload;
+    struct conn *twin;
 };
+
+/* The connection that a callback of ngtcp2 is for. Its user data cannot be changed after a move. */
+static inline struct conn *conn_from_user(void *user)
+{
+    struct conn *c = user;
+
+    return c->twin != NULL ? c->twin : c;
+}
 
 /* conn.c: beginning */
 
@@ -151,6 +166,14 @@ struct conn_hello {
 ERR_RESULT enum err conn_new_server(struct quic *q, const struct conn_hello *h,
                                     struct conn **out);
 
+void conn_init_lists(struct conn *c);
+/* Enter a twin into the tables of its endpoint. After ERR_NOMEM, the caller must drop it. */
+ERR_RESULT enum err conn_join_endpoint(struct conn *c);
+
+/* move.c: start to migrate a dialled twin to its thread's private port.
+ * ERR_AGAIN: not possible yet; ERR_UNSUPPORTED. */
+ERR_RESULT enum err move_to_private_port(struct conn *c);
+
 extern const ngtcp2_callbacks conn_client_callbacks; /* conn_io.c */
 extern const ngtcp2_callbacks conn_server_callbacks;
 
@@ -159,6 +182,8 @@ void conn_read(struct conn *c, const ngtcp2_path *path, uint8_t ecn,
                const uint8_t *datagram, size_t len, uint64_t now_ns);
 void conn_expire(struct conn *c, uint64_t now_ns);
 void conn_flush(struct conn *c);
+/* Give the user a stream that the peer has opened, and refuse it unless the user takes it. */
+void conn_offer_stream(struct conn *c, struct stream *s);
 
 /* The time to tell ng: now, but not before what it was told last. */
 uint64_t conn_clock(struct conn *c, uint64_t now_ns);
@@ -201,6 +226,8 @@ void protect_update_keys(struct conn *c, uint64_t now_ns);
 
 /* lossy.c: is called before each turn of writing. */
 void lossy_look(struct conn *c, const ngtcp2_conn_info *info, uint64_t now_ns);
+/* Remember the path as lossy, and notify the watch. */
+void lossy_report(struct conn *c, const struct addr *remote, uint64_t now_ns);
 /* At the end of a connection: remembers its path if the peer closed it with
  * QUIC_CLOSE_LOSSY. */
 void lossy_closed(struct conn *c, const struct conn_end *end);
@@ -214,7 +241,7 @@ void conn_touch(struct conn *c);
 void conn_fail(struct conn *c, int liberr);
 /* The user's close, or the endpoint's: tell the peer, and end. */
 void conn_end_by_user(struct conn *c);
-/* End without a word. */
+/* End without notifying the peer. A proxy ends later, with ERR_CLOSED. */
 void conn_drop(struct conn *c, const struct conn_end *end);
 /* Something came for an ended connection. */
 void conn_repeat_last_words(struct conn *c);
@@ -240,11 +267,14 @@ void conn_path(const struct addr *local, const struct addr *remote,
                struct udp *udp, ngtcp2_path *out);
 /* Tell the endpoint's watch. False: it closed the connection. */
 bool conn_watch_opened(struct conn *c);
+void conn_watch_moved(struct conn *c);
 /* Packets with stream data that were declared lost. Others are not counted:
  * above all no path MTU probes, of which some are meant to get lost. */
 uint64_t conn_count_lost(const struct conn *c);
 
-/* The smoothed round-trip time. In these two functions, `c` must not have ended. */
+/* In the remaining functions, `c` must not have ended. A proxy knows only the round-trip times. */
+void conn_get_info(const struct conn *c, ngtcp2_conn_info *out);
+/* The smoothed round-trip time. */
 uint64_t conn_rtt_ms(const struct conn *c);
 /* Give ngtcp2 the current interval of PINGs. */
 void conn_update_keep_alive(struct conn *c);

@@ -6,6 +6,7 @@
 #include "base/rng.h"
 #include "quic/conn_int.h"
 #include "quic/contention.h"
+#include "quic/offload.h"
 #include "quic/stream_int.h"
 
 #define RUN_PACKETS 10                 /* the initial congestion window */
@@ -250,7 +251,8 @@ static ngtcp2_ssize write_packet(struct conn *c, struct packet *p)
  * touch the connection when there is some. */
 static bool is_blocked(const struct conn *c)
 {
-    return udp_is_blocked(ngtcp2_conn_get_path(c->ng)->user_data);
+    return udp_is_blocked(
+        quic_own_socket(c->q, ngtcp2_conn_get_path(c->ng)->user_data));
 }
 
 /* A run costs little more CPU time than one packet, at both ends, and gets one acknowledgement. It has
@@ -383,6 +385,10 @@ void conn_flush(struct conn *c)
 
     if (c->state == CONN_ENDED)
         return;
+    if (c->offload != NULL) {
+        proxy_flush(c);
+        return;
+    }
     if (c->want_close) {
         conn_end_by_user(c);
         return;
@@ -399,9 +405,13 @@ void conn_flush(struct conn *c)
         conn_update_keep_alive(c);
     expiry_set(&c->q->expiries, &c->expiry,
                is_blocked(c) ? EXPIRY_NEVER : ngtcp2_conn_get_expiry(c->ng));
-    if (c->may_have_moved && c->is_watched && c->q->cfg.watch.moved != NULL)
-        c->q->cfg.watch.moved(c, c->q->cfg.watch.arg);
+    if (c->may_have_moved)
+        conn_watch_moved(c);
     c->may_have_moved = false;
+    if (c->q->thread != NULL)
+        twin_flushed(c);
+    else if (c->may_offload)
+        offload_consider(c);
 }
 
 /* What ngtcp2 tells about a connection, turned into calls on it and its
@@ -415,7 +425,7 @@ static void fill_random(uint8_t *dest, size_t len, const ngtcp2_rand_ctx *ctx)
 static int on_new_cid(ngtcp2_conn *ng, ngtcp2_cid *cid, uint8_t *token,
                       size_t len, void *user)
 {
-    struct conn *c = user;
+    struct conn *c = conn_from_user(user);
 
     (void)ng;
     if (c->cids_len == QUIC_MAX_CIDS)
@@ -432,7 +442,7 @@ static int on_new_cid(ngtcp2_conn *ng, ngtcp2_cid *cid, uint8_t *token,
 
 static int on_remove_cid(ngtcp2_conn *ng, const ngtcp2_cid *cid, void *user)
 {
-    struct conn *c = user;
+    struct conn *c = conn_from_user(user);
 
     (void)ng;
     for (size_t i = 0; i < c->cids_len; i++) {
@@ -459,18 +469,19 @@ static int on_peer_cid(ngtcp2_conn *ng, ngtcp2_connection_id_status_type type,
                        uint64_t seq, const ngtcp2_cid *cid,
                        const uint8_t *token, void *user)
 {
+    struct conn *c = conn_from_user(user);
     bool is_active = type == NGTCP2_CONNECTION_ID_STATUS_TYPE_ACTIVATE;
 
     (void)ng;
     (void)cid;
-    if (is_active && is_retired_too_soon(user, seq))
+    if (is_active && is_retired_too_soon(c, seq))
         return NGTCP2_ERR_CALLBACK_FAILURE;
     if (token == NULL)
         return 0;
     if (is_active)
-        quic_add_token(user, token);
+        quic_add_token(c, token);
     else
-        quic_remove_token(user, token);
+        quic_remove_token(c, token);
     return 0;
 }
 
@@ -518,7 +529,7 @@ static int accepted_is_open(struct conn *c)
 
 static int on_handshake_completed(ngtcp2_conn *ng, void *user)
 {
-    struct conn *c = user;
+    struct conn *c = conn_from_user(user);
 
     (void)ng;
     return c->dialled ? dialled_is_open(c) : accepted_is_open(c);
@@ -538,19 +549,24 @@ static void tell_stream(struct conn *c, struct stream *s)
         c->ops->stream(c, s, c->arg);
 }
 
-static int on_stream_open(ngtcp2_conn *ng, int64_t id, void *user)
+void conn_offer_stream(struct conn *c, struct stream *s)
 {
-    struct conn *c = user;
-    struct stream *s;
-
-    if (stream_new(c, id, &s) != ERR_OK)
-        return NGTCP2_ERR_CALLBACK_FAILURE;
-    ngtcp2_conn_set_stream_user_data(ng, id, s);
     tell_stream(c, s);
     if (s->ops == NULL) {
         stream_reset(s, 0);
         stream_stop(s, 0);
     }
+}
+
+static int on_stream_open(ngtcp2_conn *ng, int64_t id, void *user)
+{
+    struct conn *c = conn_from_user(user);
+    struct stream *s;
+
+    if (stream_new(c, id, &s) != ERR_OK)
+        return NGTCP2_ERR_CALLBACK_FAILURE;
+    ngtcp2_conn_set_stream_user_data(ng, id, s);
+    conn_offer_stream(c, s);
     return 0;
 }
 
@@ -571,7 +587,7 @@ static int on_acked(ngtcp2_conn *ng, int64_t id, uint64_t offset, uint64_t len,
                     void *user, void *stream_user)
 {
     (void)ng;
-    conn_mtu_acked(user, id, offset + len);
+    conn_mtu_acked(conn_from_user(user), id, offset + len);
     stream_acked(stream_user, offset + len);
     return 0;
 }
@@ -590,7 +606,7 @@ static int on_stream_reset(ngtcp2_conn *ng, int64_t id, uint64_t final_size,
 static int on_stream_close(ngtcp2_conn *ng, uint32_t flags, int64_t id,
                            uint64_t code, void *user, void *stream_user)
 {
-    struct conn *c = user;
+    struct conn *c = conn_from_user(user);
 
     (void)flags;
     (void)code;
@@ -611,7 +627,7 @@ static int on_more_streams(ngtcp2_conn *ng, uint64_t max, void *user)
 {
     (void)ng;
     (void)max;
-    conn_wake_waiting(user);
+    conn_wake_waiting(conn_from_user(user));
     return 0;
 }
 
@@ -620,7 +636,7 @@ static int on_stateless_reset(ngtcp2_conn *ng,
 {
     (void)ng;
     (void)sr;
-    ((struct conn *)user)->was_reset = true;
+    conn_from_user(user)->was_reset = true;
     return 0;
 }
 
@@ -629,7 +645,7 @@ static int on_path_validated(ngtcp2_conn *ng, uint32_t flags,
                              const ngtcp2_path *old_path,
                              ngtcp2_path_validation_result result, void *user)
 {
-    ((struct conn *)user)->may_have_moved = true;
+    conn_from_user(user)->may_have_moved = true;
     return 0;
 }
 

@@ -1001,7 +1001,7 @@ static uint64_t detour_wait_ms(const struct quic *q)
 
         if (!conn_is_open(c))
             continue;
-        ngtcp2_conn_get_conn_info(c->ng, &info);
+        conn_get_info(c, &info);
         ms = DETOUR_RTTS * (info.smoothed_rtt + info.rttvar) / CLOCK_NS_PER_MS;
         more_ms = ms > more_ms ? ms : more_ms;
     }

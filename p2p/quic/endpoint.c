@@ -11,6 +11,7 @@
 #include "quic/endpoint_int.h"
 #include "quic/gcm.h"
 #include "quic/overload.h"
+#include "quic/threads.h"
 #include "quic/tls.h"
 
 /* The endpoint: opening, rounds, closing.
@@ -49,6 +50,7 @@ void quic_config_defaults(struct quic_config *cfg)
                                 .conn_window = UINT64_C(4) << 20,
                                 .max_conn_window = UINT64_C(16) << 20,
                                 .max_udp_payload = 65000,
+                                .thread_rate = UINT64_C(16) << 20,
                                 .socket_buffer = UINT64_C(8) << 20};
 }
 
@@ -202,6 +204,9 @@ static enum err check_config(const struct quic_config *cfg, struct errmsg *em)
              cfg->conn_window > cfg->max_conn_window ||
              cfg->max_conn_window > NGTCP2_MAX_VARINT)
         err_set(em, "a receive window is larger than its limit");
+    else if (cfg->threads > QUIC_MAX_THREADS)
+        err_set(em, "the number of transport threads must be at most %d",
+                QUIC_MAX_THREADS);
     else
         return check_protocols(cfg, em);
     return ERR_INVALID;
@@ -268,14 +273,19 @@ const char *quic_unbound(const struct quic *q)
     return q->unbound;
 }
 
+static struct udp_events socket_events(struct quic *q)
+{
+    return (struct udp_events){.received = quic_received,
+                               .drained = on_drained,
+                               .writable = on_writable,
+                               .is_urgent = is_urgent,
+                               .arg = q};
+}
+
 static enum err open_sockets(struct quic *q, const struct quic_config *cfg,
                              struct errmsg *em)
 {
-    struct udp_events ev = {.received = quic_received,
-                            .drained = on_drained,
-                            .writable = on_writable,
-                            .is_urgent = is_urgent,
-                            .arg = q};
+    struct udp_events ev = socket_events(q);
     enum err e = udp_alarm_new(q->loop, on_alarm, q, &q->alarm);
 
     if (e == ERR_OK)
@@ -327,11 +337,18 @@ static void close_handles(struct quic *q)
     struct udp_alarm *alarm = q->alarm;
     size_t n = q->sockets_len;
 
+    if (q->thread == NULL) {
+        threads_free(q->threads);
+        q->threads = NULL;
+    }
     q->alarm = NULL;
     q->sockets_len = 0;
     loop_defer_cancel(&q->flush);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
         udp_close(q->sockets[i], on_handle_closed, q);
+        if (q->private_sockets[i] != NULL)
+            udp_close(q->private_sockets[i], on_handle_closed, q);
+    }
     if (alarm != NULL)
         udp_alarm_free(alarm, on_handle_closed, q);
 }
@@ -354,7 +371,19 @@ static enum err build(struct quic *q, const struct quic_config *cfg,
     choose_probes(q);
     tls_derive_secret(cfg->key, "firn stateless reset", q->reset_secret);
     rng_bytes(q->token_secret, sizeof(q->token_secret));
-    return open_sockets(q, cfg, em);
+    e = open_sockets(q, cfg, em);
+    if (e != ERR_OK || cfg->threads == 0)
+        return e;
+    q->threads = threads_new(q);
+    return q->threads != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+static void discard_endpoint(struct quic *q)
+{
+    if (q->handles_open != 0)
+        close_handles(q);
+    else
+        free_endpoint(q);
 }
 
 enum err quic_open(const struct quic_config *cfg, struct quic **out,
@@ -378,11 +407,86 @@ enum err quic_open(const struct quic_config *cfg, struct quic **out,
         return ERR_OK;
     }
     err_wrap(em, "open QUIC endpoint");
-    if (q->handles_open != 0)
-        close_handles(q);
-    else
-        free_endpoint(q);
+    discard_endpoint(q);
     return e;
+}
+
+static enum err build_child(struct quic *q, struct quic *parent)
+{
+    struct udp_events ev = socket_events(q);
+    enum err e = copy_protocols(q, &parent->cfg);
+
+    q->tx = malloc(QUIC_TX_BUFFER);
+    if (e != ERR_OK || q->tx == NULL)
+        return ERR_NOMEM;
+    q->gcm = gcm_new();
+    memcpy(q->reset_secret, parent->reset_secret, sizeof q->reset_secret);
+    e = udp_alarm_new(q->loop, on_alarm, q, &q->alarm);
+    q->handles_open += e == ERR_OK;
+    for (size_t i = 0; e == ERR_OK && i < parent->sockets_len; i++) {
+        q->parent_sockets[i] = parent->sockets[i];
+        e = udp_open_beside(q->loop, parent->sockets[i], UDP_SHARED_PORT, &ev,
+                            &q->sockets[i]);
+        q->sockets_len += e == ERR_OK;
+        q->handles_open += e == ERR_OK;
+    }
+    return e;
+}
+
+enum err quic_open_child(struct quic *parent, struct quic_thread *t,
+                         struct quic **out)
+{
+    struct quic *q = calloc(1, sizeof(*q));
+    enum err e;
+
+    if (q == NULL)
+        return ERR_NOMEM;
+    q->cfg = parent->cfg;
+    q->loop = q->cfg.loop = t->loop;
+    q->threads = t->all;
+    q->thread = t;
+    init_tables(q);
+    e = build_child(q, parent);
+    if (e == ERR_OK)
+        *out = q;
+    else
+        discard_endpoint(q);
+    return e;
+}
+
+/* The index of `u` in one of a child's arrays of sockets; SIZE_MAX if it is absent. */
+static size_t find_socket(const struct quic *q, struct udp *const *sockets,
+                          const struct udp *u)
+{
+    for (size_t i = 0; q->thread != NULL && i < q->sockets_len; i++)
+        if (sockets[i] == u)
+            return i;
+    return SIZE_MAX;
+}
+
+struct udp *quic_own_socket(const struct quic *q, struct udp *u)
+{
+    size_t i = find_socket(q, q->parent_sockets, u);
+
+    return i != SIZE_MAX ? q->sockets[i] : u;
+}
+
+bool quic_is_private(const struct quic *q, const struct udp *u)
+{
+    return find_socket(q, q->private_sockets, u) != SIZE_MAX;
+}
+
+struct udp *quic_private_socket(struct quic *q, const struct udp *shared)
+{
+    struct udp_events ev = socket_events(q);
+    size_t i = find_socket(q, q->parent_sockets, shared);
+
+    assert(i != SIZE_MAX);
+    if (q->private_sockets[i] == NULL &&
+        udp_open_beside(q->loop, q->sockets[i], UDP_PRIVATE_PORT, &ev,
+                        &q->private_sockets[i]) == ERR_OK)
+        q->handles_open++;
+    return q->private_sockets[i];
 }
 
 static void forget_all(struct quic *q, struct list *conns)
@@ -541,31 +645,48 @@ bool quic_is_behind(const struct quic *q)
 void quic_get_stats(const struct quic *q, struct quic_stats *out)
 {
     *out = q->stats;
+    if (q->threads != NULL)
+        threads_add_stats(q->threads, out);
     quic_each_conn((struct quic *)(uintptr_t)q, add_lost, &out->packets_lost);
 }
 
 /* Where each datagram goes, by its connection id, and the tables for that. */
-static void cid_key(const uint8_t *bytes, size_t len, struct quic_cid_key *k)
+struct quic_cid_key quic_cid_key(const uint8_t *id, size_t len)
 {
-    memset(k, 0, sizeof(*k));
-    k->len = (uint8_t)len;
-    memcpy(k->bytes, bytes, len);
+    struct quic_cid_key k = {.len = (uint8_t)len};
+
+    memcpy(k.bytes, id, len);
+    return k;
+}
+
+struct quic_cid_key quic_token_key(const uint8_t *token)
+{
+    struct quic_cid_key k =
+        quic_cid_key(token, NGTCP2_STATELESS_RESET_TOKENLEN);
+
+    k.len = UINT8_MAX;
+    return k;
 }
 
 enum err quic_add_cid(struct quic *q, const ngtcp2_cid *cid, struct conn *c)
 {
-    struct quic_cid_key k;
+    struct quic_cid_key k = quic_cid_key(cid->data, cid->datalen);
+    enum err e = map_set(&q->by_cid, &k, c);
 
-    cid_key(cid->data, cid->datalen, &k);
     q->last_conn = NULL;
-    return map_set(&q->by_cid, &k, c);
+    if (e == ERR_OK && q->thread != NULL)
+        e = thread_add_route(q->thread, k);
+    if (e != ERR_OK)
+        map_remove(&q->by_cid, &k);
+    return e;
 }
 
 void quic_remove_cid(struct quic *q, const ngtcp2_cid *cid)
 {
-    struct quic_cid_key k;
+    struct quic_cid_key k = quic_cid_key(cid->data, cid->datalen);
 
-    cid_key(cid->data, cid->datalen, &k);
+    if (q->thread != NULL)
+        thread_remove_route(q->thread, k);
     map_remove(&q->by_cid, &k);
     q->last_conn = NULL;
 }
@@ -580,7 +701,7 @@ static struct conn *find_conn(struct quic *q, const ngtcp2_version_cid *vc)
     if (q->last_conn != NULL && vc->dcidlen == q->last_cid.len &&
         memcmp(vc->dcid, q->last_cid.bytes, vc->dcidlen) == 0)
         return q->last_conn;
-    cid_key(vc->dcid, vc->dcidlen, &k);
+    k = quic_cid_key(vc->dcid, vc->dcidlen);
     q->last_conn = map_get(&q->by_cid, &k);
     q->last_cid = k;
     return q->last_conn;
@@ -592,7 +713,9 @@ void quic_add_token(struct conn *c, const uint8_t *token)
     if (c->tokens_len == QUIC_MAX_TOKENS ||
         map_set(&c->q->by_token, token, c) != ERR_OK)
         return;
-    memcpy(c->tokens[c->tokens_len++], token, sizeof(c->tokens[0]));
+    if (c->q->thread != NULL)
+        (void)!thread_add_route(c->q->thread, quic_token_key(token));
+    memmove(c->tokens[c->tokens_len++], token, sizeof(c->tokens[0]));
 }
 
 void quic_remove_token(struct conn *c, const uint8_t *token)
@@ -603,6 +726,8 @@ void quic_remove_token(struct conn *c, const uint8_t *token)
         /* Another peer may have chosen the same. */
         if (map_get(&c->q->by_token, token) == c)
             map_remove(&c->q->by_token, token);
+        if (c->q->thread != NULL)
+            thread_remove_route(c->q->thread, quic_token_key(token));
         memmove(c->tokens[i], c->tokens[--c->tokens_len], sizeof(c->tokens[i]));
         return;
     }
@@ -715,7 +840,7 @@ enum err quic_send(struct quic *q, struct udp *u, const struct udp_out *o)
         return ERR_UNREACHABLE;
     q->stats.datagrams_tx += (o->len + o->segment - 1) / o->segment;
     q->stats.bytes_tx += o->len;
-    return udp_send(u, o);
+    return udp_send(quic_own_socket(q, u), o);
 }
 
 void quic_give_to(struct conn *c, const struct quic_datagram *d)
@@ -747,6 +872,8 @@ static void dispatch_quic(struct quic *q, const struct quic_datagram *d)
         return;
     }
     c = find_conn(q, &vc);
+    if (c == NULL && threads_forward(q, d, &vc))
+        return;
     if (overload_drops(c, d->delay_ms)) {
         q->stats.datagrams_dropped++;
         quic_count_limit(q);
@@ -757,7 +884,6 @@ static void dispatch_quic(struct quic *q, const struct quic_datagram *d)
     }
 }
 
-/* A circuit or a tunnel can deliver an empty datagram, which would make ngtcp2 abort. */
 void quic_dispatch(struct quic *q, const struct quic_datagram *d)
 {
     q->stats.datagrams_rx++;
@@ -767,18 +893,27 @@ void quic_dispatch(struct quic *q, const struct quic_datagram *d)
         q->behind_until_ms =
             max_u64(q->behind_until_ms, q->late_ms + OVERLOAD_BEHIND_MS);
     }
-    if (disco_is(d->bytes, d->len))
-        ping_received(q, d);
-    else if (d->len == 0 || disco_is_stun(d->bytes, d->len))
+    quic_route(q, d);
+}
+
+/* A circuit or a tunnel can deliver an empty datagram, which would make ngtcp2 abort. */
+void quic_route(struct quic *q, const struct quic_datagram *d)
+{
+    if (disco_is(d->bytes, d->len)) {
+        if (!threads_forward(q, d, NULL))
+            ping_received(q, d);
+    } else if (d->len == 0 || disco_is_stun(d->bytes, d->len)) {
         q->stats.datagrams_dropped++;
-    else
+    } else {
         dispatch_quic(q, d);
+    }
 }
 
 void quic_received(struct udp *u, const struct udp_run *run, void *arg)
 {
     struct quic *q = arg;
-    struct quic_datagram d = {.udp = u,
+    size_t i = find_socket(q, q->sockets, u);
+    struct quic_datagram d = {.udp = i != SIZE_MAX ? q->parent_sockets[i] : u,
                               .local = run->local,
                               .remote = run->remote,
                               .ecn = run->ecn,

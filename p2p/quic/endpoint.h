@@ -48,6 +48,8 @@ struct quic_protocol {
     /* The protocol carries few bytes. A dialled connection then has datagrams of Ethernet's size at
      * most, in both directions: the probes for larger ones take up to 280 kB. */
     bool is_low_volume;
+    /* Connections of this protocol may move to transport threads; see quic_config.threads. */
+    bool is_bulk;
 };
 
 struct quic_way {
@@ -153,12 +155,20 @@ struct quic_config {
     size_t max_udp_payload; /* 1200..65527: largest payload that path MTU
                                  discovery may try */
     size_t socket_buffer;   /* SO_RCVBUF and SO_SNDBUF asked for, bytes */
+    /* The most transport threads, up to QUIC_MAX_THREADS; 0: the loop handles all packets. Bulk
+     * connections move there once they carry `thread_rate` bytes per second together. */
+    size_t threads;
+    uint64_t thread_rate;
     struct quic_watch watch;
     bool is_partial_ok; /* an address that cannot be bound is left out, as long
                            as one can be: quic_unbound() */
 };
 
 #define QUIC_MAX_SOCKETS 8
+#define QUIC_MAX_THREADS 32
+
+/* A suitable quic_config.threads: half of the usable cores, and at most eight. */
+size_t quic_default_threads(void);
 
 /* Fill in the values recommended in docs/protocol.md and design. */
 void quic_config_defaults(struct quic_config *cfg);
@@ -297,6 +307,7 @@ bool quic_is_behind(const struct quic *q);
 /* Counters since the start, for the metrics; all only rise but the gauges. */
 struct quic_stats {
     uint64_t conns_open;    /* gauge */
+    uint64_t threads;       /* gauge: transport threads that have started */
     uint64_t handshakes_ok; /* both directions */
     uint64_t handshakes_failed;
     uint64_t retries_sent;

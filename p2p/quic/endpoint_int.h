@@ -28,6 +28,16 @@ struct quic_cid_key {
     uint8_t bytes[NGTCP2_MAX_CIDLEN];
 };
 
+struct quic_cid_key quic_cid_key(const uint8_t *id, size_t len);
+/* The key for a stateless reset token, which differs from that of any id. */
+struct quic_cid_key quic_token_key(const uint8_t *token);
+
+/* Detects that traffic exceeds a rate: offload.c. */
+struct rate_gauge {
+    uint64_t since_ms, bytes; /* of the current window */
+    uint64_t high_until_ms;
+};
+
 /* A path on which BBR is used: lossy.c. */
 struct lossy_path {
     uint8_t key[16];   /* quic_ip_key() */
@@ -91,6 +101,15 @@ struct quic {
     size_t probes_len;
     uint8_t *tx; /* QUIC_TX_BUFFER, for what is being sent */
 
+    struct quic_threads
+        *threads;         /* the parent owns them; NULL: none are allowed */
+    size_t offloaded_len; /* proxies in `conns` */
+    struct rate_gauge bulk;
+    /* Only in a child endpoint (threads.h). The arrays are parallel to `sockets`. */
+    struct quic_thread *thread;
+    struct udp *parent_sockets[QUIC_MAX_SOCKETS];  /* only for comparison */
+    struct udp *private_sockets[QUIC_MAX_SOCKETS]; /* NULL until needed */
+
     struct quic_stats stats;
     bool closing;
     enum { CLOSING_DETOURS, CLOSING_CARRIERS, CLOSING_ALL } closing_step;
@@ -112,8 +131,21 @@ struct quic_datagram {
     uint8_t ecn;
     uint64_t now_ns;
     uint64_t delay_ms, queued_ms; /* as in struct udp_run */
+    bool is_forwarded;            /* by another thread */
 };
 void quic_dispatch(struct quic *q, const struct quic_datagram *d);
+/* The same for a datagram that has been counted. */
+void quic_route(struct quic *q, const struct quic_datagram *d);
+
+/* Open the endpoint of a transport thread that is not running yet. Errors as for quic_open(). */
+ERR_RESULT enum err quic_open_child(struct quic *parent, struct quic_thread *t,
+                                    struct quic **out);
+/* Paths and datagrams name a shared port by the parent's socket, on every thread. Returns the socket
+ * that `q` uses in place of `u`. */
+struct udp *quic_own_socket(const struct quic *q, struct udp *u);
+/* A socket of the child `q` with the address of `shared` and an ephemeral port; NULL on failure. */
+struct udp *quic_private_socket(struct quic *q, const struct udp *shared);
+bool quic_is_private(const struct quic *q, const struct udp *u);
 
 /* A socket's event. */
 void quic_received(struct udp *u, const struct udp_run *run, void *arg);

@@ -101,7 +101,7 @@ static bool is_path_long(const struct quic *q, const struct addr *remote)
         conn_remote(c, &at);
         if (!conn_is_open(c) || !addr_equal(&at, remote))
             continue;
-        ngtcp2_conn_get_conn_info(c->ng, &info);
+        conn_get_info(c, &info);
         if (info.min_rtt < LONG_RTT_NS)
             return false;
     }
@@ -134,10 +134,14 @@ void lossy_look(struct conn *c, const ngtcp2_conn_info *info, uint64_t now_ns)
     w->due_ns = now_ns + info->smoothed_rtt;
     count_losses(c, info);
     conn_remote(c, &remote);
-    if (!is_lossy(c, info, &remote))
-        return;
-    remember(c->q, &remote, now_ns);
-    w->is_on = !notify_watch(c);
+    if (is_lossy(c, info, &remote))
+        lossy_report(c, &remote, now_ns);
+}
+
+void lossy_report(struct conn *c, const struct addr *remote, uint64_t now_ns)
+{
+    remember(c->q, remote, now_ns);
+    c->losses.is_on = !notify_watch(c);
 }
 
 void lossy_closed(struct conn *c, const struct conn_end *end)

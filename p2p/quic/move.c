@@ -1,5 +1,5 @@
 /* Moves connections from a relayed path to a direct address that responds, and
- * back. */
+ * back; and parallel connections to ports of their own. */
 #include <stdio.h>
 
 #include "base/clock.h"
@@ -38,6 +38,27 @@ bool quic_move(struct quic *q, const struct node_id *peer,
         }
     }
     return has_begun;
+}
+
+/* Network cards choose a receive queue, and bonds a link, by addresses and ports, and GRO joins datagrams
+ * that agree in them. Parallel connections therefore need different ports. If a firewall blocks the new
+ * path, its validation fails and the connection stays on the shared port. */
+enum err move_to_private_port(struct conn *c)
+{
+    struct udp *udp = quic_private_socket(c->q, c->udp);
+    struct addr local, remote;
+    ngtcp2_path path;
+
+    if (udp == NULL || ngtcp2_conn_get_remote_transport_params(c->ng)
+                           ->disable_active_migration)
+        return ERR_UNSUPPORTED;
+    conn_remote(c, &remote);
+    conn_path_from(udp, &remote, &local, &path);
+    if (ngtcp2_conn_initiate_migration(c->ng, &path,
+                                       conn_clock(c, clock_mono_ns())) != 0)
+        return ERR_AGAIN;
+    conn_touch(c);
+    return ERR_OK;
 }
 
 /* True if the connection has waited `silent_ms` for a response. */

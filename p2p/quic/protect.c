@@ -99,7 +99,7 @@ int protect_next_keys(ngtcp2_conn *ng, uint8_t *rx_secret, uint8_t *tx_secret,
                       const uint8_t *current_tx_secret, size_t secret_len,
                       void *user)
 {
-    struct conn *c = user;
+    struct conn *c = conn_from_user(user);
     uint8_t rx_key[KEY_MAX], tx_key[KEY_MAX];
     int rc = ngtcp2_crypto_update_key(
         ng, rx_secret, tx_secret, rx, rx_key, rx_iv, tx, tx_key, tx_iv,

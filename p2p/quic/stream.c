@@ -9,6 +9,8 @@
 #include <string.h>
 
 #include "quic/conn_int.h"
+#include "quic/offload.h"
+#include "quic/run.h"
 #include "quic/stream_int.h"
 
 #define CACHE_LINE 64
@@ -53,6 +55,21 @@ enum err sendq_add(struct sendq *q, const void *bytes, size_t len,
     /* Nothing of an empty piece is ever sent; do not wait for it. */
     if (len == 0 && q->next == q->len - 1)
         q->next++;
+    return ERR_OK;
+}
+
+enum err sendq_borrow(const struct sendq *q, struct sendq *out)
+{
+    struct sendq_piece *ring = NULL;
+
+    if (q->cap > 0 && (ring = malloc(q->cap * sizeof *ring)) == NULL)
+        return ERR_NOMEM;
+    *out = *q;
+    out->ring = ring;
+    for (size_t i = 0; i < q->len; i++) {
+        *piece_at(out, i) = *piece_at(q, i);
+        piece_at(out, i)->release = NULL;
+    }
     return ERR_OK;
 }
 
@@ -123,18 +140,23 @@ void sendq_clear(struct sendq *q)
 
 /* ---- the stream ------------------------------------------------------------*/
 
+void stream_attach(struct stream *s, struct conn *c)
+{
+    s->c = c;
+    s->low = true;
+    sendq_init(&s->out);
+    c->used_ns = loop_now_ns(c->q->loop);
+    list_push_back(&c->streams, &s->node);
+}
+
 enum err stream_new(struct conn *c, int64_t id, struct stream **out)
 {
     struct stream *s = calloc(1, sizeof(*s));
 
     if (s == NULL)
         return ERR_NOMEM;
-    s->c = c;
     s->id = id;
-    s->low = true;
-    sendq_init(&s->out);
-    c->used_ns = loop_now_ns(c->q->loop);
-    list_push_back(&c->streams, &s->node);
+    stream_attach(s, c);
     *out = s;
     return ERR_OK;
 }
@@ -146,10 +168,19 @@ static void act(struct stream *s)
         list_push_back(&s->c->actions, &s->action);
 }
 
+static void extend_conn_window(struct conn *c, uint64_t len)
+{
+    if (c->offload != NULL)
+        c->offload->credit += len;
+    else
+        ngtcp2_conn_extend_max_offset(c->ng, len);
+    conn_touch(c);
+}
+
 static void give_back_window(struct stream *s)
 {
-    if (s->unconsumed != s->kept && s->c->ng != NULL)
-        ngtcp2_conn_extend_max_offset(s->c->ng, s->unconsumed - s->kept);
+    if (s->unconsumed != s->kept && s->c->state != CONN_ENDED)
+        extend_conn_window(s->c, s->unconsumed - s->kept);
     s->unconsumed = 0;
     s->kept = 0;
 }
@@ -167,6 +198,8 @@ void stream_end(struct stream *s, enum err err)
         s->ops->closed(s, err, s->arg);
     /* A callback may have asked for one more action. */
     list_remove(&s->action);
+    if (s->pair != NULL)
+        proxy_free_pair(s);
     free(s);
 }
 
@@ -188,11 +221,10 @@ void stream_keep(struct stream *s, size_t len)
 {
     if (len > s->unconsumed - s->kept)
         len = (size_t)(s->unconsumed - s->kept);
-    if (len == 0 || s->c->ng == NULL)
+    if (len == 0 || s->c->state == CONN_ENDED)
         return;
     s->kept += len;
-    ngtcp2_conn_extend_max_offset(s->c->ng, len);
-    conn_touch(s->c);
+    extend_conn_window(s->c, len);
 }
 
 void stream_consume(struct stream *s, size_t len)
@@ -202,15 +234,17 @@ void stream_consume(struct stream *s, size_t len)
     /* Stopping or detaching gave everything back already. */
     if (len > s->unconsumed)
         len = (size_t)s->unconsumed;
-    if (len == 0 || s->c->ng == NULL)
+    if (len == 0 || s->c->state == CONN_ENDED)
         return;
     kept = s->kept < len ? s->kept : len;
     s->kept -= kept;
     s->unconsumed -= len;
     if (len > kept)
-        ngtcp2_conn_extend_max_offset(s->c->ng, len - kept);
-    /* Fails only without memory, and then the next write says so. */
-    (void)ngtcp2_conn_extend_max_stream_offset(s->c->ng, s->id, len);
+        extend_conn_window(s->c, len - kept);
+    if (s->pair != NULL)
+        proxy_extend_window(s, len);
+    else /* Fails only without memory, and then the next write says so. */
+        (void)ngtcp2_conn_extend_max_stream_offset(s->c->ng, s->id, len);
     conn_touch(s->c);
 }
 
@@ -226,14 +260,17 @@ enum err stream_send(struct stream *s, const void *bytes, size_t len,
 {
     enum err e;
 
-    if (s->tx_closed || s->c->ng == NULL)
+    if (s->tx_closed || s->c->state == CONN_ENDED)
         return ERR_CLOSED;
     e = sendq_add(&s->out, bytes, len, release, arg);
     if (e != ERR_OK)
         return e;
     if (sendq_unsent(&s->out) >= STREAM_LOW_WATER)
         s->low = false;
-    want_to_send(s);
+    if (s->pair != NULL)
+        proxy_send(s, bytes, len);
+    else
+        want_to_send(s);
     return ERR_OK;
 }
 
@@ -255,11 +292,14 @@ enum err stream_send_copy(struct stream *s, const void *bytes, size_t len)
 
 void stream_finish(struct stream *s)
 {
-    if (s->tx_closed || s->c->ng == NULL)
+    if (s->tx_closed || s->c->state == CONN_ENDED)
         return;
     s->tx_closed = true;
     s->fin_queued = true;
-    want_to_send(s);
+    if (s->pair != NULL)
+        proxy_finish(s);
+    else
+        want_to_send(s);
 }
 
 size_t stream_unsent(const struct stream *s)
@@ -269,10 +309,14 @@ size_t stream_unsent(const struct stream *s)
 
 void stream_reset(struct stream *s, uint64_t code)
 {
-    if (s->c->ng == NULL)
+    if (s->c->state == CONN_ENDED)
         return;
     s->tx_closed = true;
     s->fin_queued = false;
+    if (s->pair != NULL) {
+        proxy_reset(s, code);
+        return;
+    }
     list_remove(&s->turn);
     (void)ngtcp2_conn_shutdown_stream_write(s->c->ng, 0, s->id, code);
     s->tell_release = true;
@@ -282,24 +326,41 @@ void stream_reset(struct stream *s, uint64_t code)
 
 void stream_stop(struct stream *s, uint64_t code)
 {
-    if (s->c->ng == NULL || s->rx_dropped)
+    if (s->c->state == CONN_ENDED || s->rx_dropped)
         return;
     s->rx_dropped = true;
-    (void)ngtcp2_conn_shutdown_stream_read(s->c->ng, 0, s->id, code);
+    if (s->pair != NULL)
+        proxy_stop(s, code);
+    else
+        (void)ngtcp2_conn_shutdown_stream_read(s->c->ng, 0, s->id, code);
     give_back_window(s);
     conn_touch(s->c);
+}
+
+static bool has_reader(const struct stream *s)
+{
+    return s->ops != NULL && s->ops->data != NULL && !s->rx_dropped &&
+           !s->c->want_close;
 }
 
 void stream_received(struct stream *s, const uint8_t *bytes, size_t len,
                      bool fin)
 {
     s->unconsumed += len;
-    if (s->ops == NULL || s->ops->data == NULL || s->rx_dropped ||
-        s->c->want_close) {
+    if (has_reader(s))
+        s->ops->data(s, bytes, len, fin, s->arg);
+    else
         stream_consume(s, len);
-        return;
+}
+
+void stream_received_run(struct stream *s, struct run **run, bool fin)
+{
+    if (has_reader(s) && s->ops->run != NULL && (*run)->cap == RUN_SIZE) {
+        s->unconsumed += (*run)->len;
+        s->ops->run(s, run, fin, s->arg);
+    } else {
+        stream_received(s, (*run)->bytes, (*run)->len, fin);
     }
-    s->ops->data(s, bytes, len, fin, s->arg);
 }
 
 void stream_was_reset(struct stream *s, uint64_t code)

@@ -25,6 +25,7 @@
 #include "base/err.h"
 
 struct conn;
+struct run;
 struct stream;
 
 struct stream_ops {
@@ -44,6 +45,10 @@ struct stream_ops {
     /* The end. `err` is ERR_OK when both directions finished orderly, else
      * what happened to the connection. */
     void (*closed)(struct stream *s, enum err err, void *arg);
+    /* Optional, for a stream that this side opens. Replaces `data` when a transport thread has
+     * collected the bytes in a run of RUN_SIZE (run.h), which may delay them by a few milliseconds.
+     * To keep the run, put another one into `*run`. */
+    void (*run)(struct stream *s, struct run **run, bool fin, void *arg);
 };
 
 /* `ops` is borrowed and must stay. NULL detaches: whatever still comes is

@@ -47,6 +47,9 @@ void sendq_clear(struct sendq *q);
 ERR_RESULT enum err sendq_add(struct sendq *q, const void *bytes, size_t len,
                               sendq_release_fn *release, void *arg);
 
+/* Make `out` a copy of `q` that releases nothing. ERR_NOMEM leaves `out` unchanged. */
+ERR_RESULT enum err sendq_borrow(const struct sendq *q, struct sendq *out);
+
 static inline uint64_t sendq_unsent(const struct sendq *q)
 {
     return q->queued - q->sent;
@@ -71,6 +74,7 @@ void sendq_drop(struct sendq *q);
 struct stream {
     struct conn *c;
     int64_t id;
+    struct stream_pair *pair; /* only in a proxy: offload.h */
     const struct stream_ops *ops;
     void *arg;
     struct list node;   /* conn.streams */
@@ -96,12 +100,17 @@ struct stream {
 /* Make one for ngtcp2's id. ERR_NOMEM. */
 ERR_RESULT enum err stream_new(struct conn *c, int64_t id, struct stream **out);
 
+/* Add a zeroed stream to a connection. */
+void stream_attach(struct stream *s, struct conn *c);
+
 /* The last callback, then free. Gives back what was not consumed. */
 void stream_end(struct stream *s, enum err err);
 
 /* From ngtcp2's callbacks. */
 void stream_received(struct stream *s, const uint8_t *bytes, size_t len,
                      bool fin);
+/* The user may exchange `*run`; see stream_ops.run. */
+void stream_received_run(struct stream *s, struct run **run, bool fin);
 void stream_was_reset(struct stream *s, uint64_t code);
 void stream_acked(struct stream *s, uint64_t until);
 

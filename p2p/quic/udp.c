@@ -1,6 +1,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <limits.h>
+#include <linux/filter.h>
 #include <netinet/in.h>
 #include <netinet/udp.h>
 #include <stdlib.h>
@@ -47,7 +48,8 @@ struct udp_io {
 
 /* Socket with all options set and bound. As udp_open(). */
 static enum err udp_io_open(struct udp_io *io, const struct addr *bind_to,
-                            size_t buffer, struct errmsg *em);
+                            enum udp_port port, size_t buffer,
+                            struct errmsg *em);
 static void udp_io_clear(struct udp_io *io);
 
 static void set_delay(struct udp_run *run, uint64_t delay_ms,
@@ -85,6 +87,7 @@ struct udp {
     struct loop *loop;
     struct list held; /* struct held_run, oldest first */
     size_t held_bytes, held_max;
+    size_t buffer;       /* as requested */
     struct defer resume; /* pending while runs are held */
     unsigned delivered;  /* runs in this wake-up */
     bool closing;
@@ -211,9 +214,10 @@ static void watch(struct udp *u)
     (void)rc;
 }
 
-enum err udp_open(struct loop *l, const struct addr *bind_to, size_t buffer,
-                  const struct udp_events *ev, struct udp **out,
-                  struct errmsg *em)
+static enum err open_socket(struct loop *l, const struct addr *bind_to,
+                            enum udp_port port, size_t buffer,
+                            const struct udp_events *ev, struct udp **out,
+                            struct errmsg *em)
 {
     struct udp *u = calloc(1, sizeof(*u));
     enum err e;
@@ -223,11 +227,12 @@ enum err udp_open(struct loop *l, const struct addr *bind_to, size_t buffer,
         return ERR_NOMEM;
     u->ev = *ev;
     u->loop = l;
+    u->buffer = buffer;
     u->held_max = 2 * buffer; /* as the kernel does */
     u->resume.fn = on_resume;
     list_init(&u->held);
     u->poll.data = u;
-    e = udp_io_open(&u->io, bind_to, buffer, em);
+    e = udp_io_open(&u->io, bind_to, port, buffer, em);
     if (e != ERR_OK)
         goto fail;
     rc = uv_poll_init(loop_uv(l), &u->poll, u->io.fd);
@@ -243,6 +248,13 @@ fail:
     udp_io_clear(&u->io);
     free(u);
     return e;
+}
+
+enum err udp_open(struct loop *l, const struct addr *bind_to, size_t buffer,
+                  const struct udp_events *ev, struct udp **out,
+                  struct errmsg *em)
+{
+    return open_socket(l, bind_to, UDP_EXCLUSIVE_PORT, buffer, ev, out, em);
 }
 
 static void on_closed(uv_handle_t *h)
@@ -413,10 +425,50 @@ static enum err set_int(int fd, int level, int name, int value)
                : err_from_errno(errno);
 }
 
+/* The first socket gets SO_REUSEPORT only after its bind(), which therefore fails on a port in use. */
+enum err udp_open_beside(struct loop *l, const struct udp *first,
+                         enum udp_port port, const struct udp_events *ev,
+                         struct udp **out)
+{
+    struct addr at = first->io.bound;
+    enum err e = ERR_OK;
+
+    if (port == UDP_SHARED_PORT)
+        e = set_int(first->io.fd, SOL_SOCKET, SO_REUSEPORT, 1);
+    else
+        addr_set_port(&at, 0);
+    return e == ERR_OK ? open_socket(l, &at, port, first->buffer, ev, out, NULL)
+                       : e;
+}
+
+/* Classic BPF needs no privilege. The program sees the UDP payload, and returns a socket's index. */
+enum err udp_steer(struct udp *first, const struct udp_rule *rules, size_t len)
+{
+    struct sock_filter code[2 * UDP_MAX_RULES + 2] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 1)};
+    struct sock_fprog program = {.len = 1, .filter = code};
+
+    assert(len <= UDP_MAX_RULES);
+    for (size_t i = 0; i < len; i++) {
+        uint32_t prefix;
+
+        memcpy(&prefix, rules[i].prefix, sizeof prefix);
+        code[program.len++] = (struct sock_filter)BPF_JUMP(
+            BPF_JMP | BPF_JEQ | BPF_K, ntohl(prefix), 0, 1);
+        code[program.len++] =
+            (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, rules[i].socket);
+    }
+    code[program.len++] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0);
+    return setsockopt(first->io.fd, SOL_SOCKET, SO_ATTACH_REUSEPORT_CBPF,
+                      &program, sizeof program) == 0
+               ? ERR_OK
+               : err_from_errno(errno);
+}
+
 /* Ask for a buffer beyond the system's limit first (needs CAP_NET_ADMIN),
  * then within it. */
 static void ask_buffer(int fd, int force, int plain, const char *what,
-                       size_t size)
+                       size_t size, bool warns)
 {
     int want = size > INT_MAX / 2 ? INT_MAX / 2 : (int)size;
     int got = 0;
@@ -428,7 +480,7 @@ static void ask_buffer(int fd, int force, int plain, const char *what,
         getsockopt(fd, SOL_SOCKET, plain, &got, &len) != 0)
         got = 0;
     /* The kernel reports twice what may be used. */
-    if (got / 2 < want)
+    if (warns && got / 2 < want)
         log_warn(LOG_QUIC,
                  "socket: the %s buffer has only %d of the requested %d bytes; "
                  "raise net.core.%s",
@@ -482,7 +534,8 @@ static enum err bind_it(struct udp_io *io, const struct addr *to,
 }
 
 static enum err udp_io_open(struct udp_io *io, const struct addr *to,
-                            size_t buffer, struct errmsg *em)
+                            enum udp_port port, size_t buffer,
+                            struct errmsg *em)
 {
     enum err e;
 
@@ -494,6 +547,8 @@ static enum err udp_io_open(struct udp_io *io, const struct addr *to,
         return err_from_errno(errno);
     }
     e = addr_is_v6(to) ? set_v6_options(io->fd) : set_v4_options(io->fd);
+    if (e == ERR_OK && port == UDP_SHARED_PORT)
+        e = set_int(io->fd, SOL_SOCKET, SO_REUSEPORT, 1);
     if (e != ERR_OK) {
         err_set(em, "set up UDP socket");
         return e;
@@ -501,8 +556,10 @@ static enum err udp_io_open(struct udp_io *io, const struct addr *to,
     /* An old kernel without it gives datagrams one by one. */
     (void)!set_int(io->fd, IPPROTO_UDP, UDP_GRO, 1);
     (void)!set_int(io->fd, SOL_SOCKET, SO_TIMESTAMP, 1);
-    ask_buffer(io->fd, SO_RCVBUFFORCE, SO_RCVBUF, "receive", buffer);
-    ask_buffer(io->fd, SO_SNDBUFFORCE, SO_SNDBUF, "send", buffer);
+    ask_buffer(io->fd, SO_RCVBUFFORCE, SO_RCVBUF, "receive", buffer,
+               port == UDP_EXCLUSIVE_PORT);
+    ask_buffer(io->fd, SO_SNDBUFFORCE, SO_SNDBUF, "send", buffer,
+               port == UDP_EXCLUSIVE_PORT);
     e = bind_it(io, to, em);
     if (e != ERR_OK)
         return e;

@@ -53,6 +53,30 @@ ERR_RESULT enum err udp_open(struct loop *l, const struct addr *bind_to,
                              size_t buffer, const struct udp_events *ev,
                              struct udp **out, struct errmsg *em);
 
+/* Open another socket with the address and buffer sizes of `first`, on the thread of `first`. A shared
+ * port remains unavailable to udp_open(), in any process. Errors as for udp_open(). */
+enum udp_port {
+    UDP_EXCLUSIVE_PORT,
+    UDP_SHARED_PORT,
+    UDP_PRIVATE_PORT /* ephemeral */
+};
+ERR_RESULT enum err udp_open_beside(struct loop *l, const struct udp *first,
+                                    enum udp_port port,
+                                    const struct udp_events *ev,
+                                    struct udp **out);
+
+struct udp_rule {
+    uint8_t prefix[4]; /* of the connection id in a short header */
+    uint32_t
+        socket; /* 0 is `first`; the others follow in the order of their opening */
+};
+#define UDP_MAX_RULES 256
+
+/* Replace the rules by which the kernel distributes the datagrams of a shared port. Those that match no
+ * rule go to `first`. Errors are the kernel's. */
+ERR_RESULT enum err udp_steer(struct udp *first, const struct udp_rule *rules,
+                              size_t len);
+
 /* Stop at once; `done` runs from the loop when nothing is left. */
 typedef void udp_closed_fn(void *arg);
 void udp_close(struct udp *u, udp_closed_fn *done, void *arg);

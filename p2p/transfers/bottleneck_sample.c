@@ -140,7 +140,7 @@ static void sample_path(const struct transfers *ts, const struct source *s,
 
     conn_get_stats(s->conn, &st);
     conn_remote(s->conn, &remote);
-    if (ts->cpu.is_bound ||
+    if (ts->cpu.is_bound || st.is_cpu_bound ||
         (addr_is_loopback(&remote) && st.rtt_min_ns < CLOCK_NS_PER_MS))
         return;
     out->kind = is_relayed(s) ? BOTTLENECK_RELAY : BOTTLENECK_LINK;

@@ -180,8 +180,13 @@ static void on_bytes(struct getter *g, size_t len, void *arg)
                rq->fetch->cfg.sources->at[rq->source]->site, len);
     source_mark(rq->fetch->cfg.sources->at[rq->source], now_ms);
     rq->unreported += len;
-    if (now_ms - rq->told_ms >= ALIVE_EVERY_MS)
-        note_activity(rq);
+    if (now_ms - rq->told_ms >= ALIVE_EVERY_MS) {
+        struct fetch *f = rq->fetch;
+        size_t source = rq->source;
+
+        note_activity(rq); /* may end the request */
+        fetch_add_parallel(f, source);
+    }
 }
 
 static uint64_t count_missing(const struct fetch *f, uint64_t begin,

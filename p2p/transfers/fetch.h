@@ -270,6 +270,10 @@ void fetch_watch_source(struct fetch *f, size_t source);
 /* FETCH_DIAL, FETCH_HANG_UP. */
 void fetch_dial_source(struct fetch *f, size_t source);
 void fetch_disconnect(struct fetch *f, size_t source);
+/* Add connections to the node of a source that is too fast for one transport thread. */
+void fetch_add_parallel(struct fetch *f, size_t source);
+/* Close them, because they would bypass the rationing of a swarm. */
+void fetch_drop_parallel(struct fetch *f);
 
 /* There may be a stream for a watch that was refused one. */
 void fetch_holds_again(struct fetch *f, size_t source);

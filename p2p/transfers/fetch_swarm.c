@@ -176,6 +176,8 @@ static void on_grant(const struct grant *g, void *arg)
                                                .source = fw->source,
                                                .begin = g->is_rationed,
                                                .units = &g->units});
+    if (g->is_rationed)
+        fetch_drop_parallel(fw->fetch);
 }
 
 void fetch_send_demand(struct fetch *f, size_t source, const struct demand *d)

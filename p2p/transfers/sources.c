@@ -89,29 +89,34 @@ void sources_drop_asked(struct sources *all)
     all->len = kept;
 }
 
-/* The second connection to a node; NULL: there is none. */
-static const struct source *find_second(const struct sources *all,
-                                        const struct node_id *id)
+static bool is_second_to(const struct source *s, const struct node_id *id)
+{
+    return s->is_second && node_id_equal(&s->node.id, id);
+}
+
+static bool has_second(const struct sources *all, const struct node_id *id)
 {
     for (size_t i = 0; i < all->len; i++)
-        if (all->at[i]->is_second && node_id_equal(&all->at[i]->node.id, id))
-            return all->at[i];
-    return NULL;
+        if (is_second_to(all->at[i], id))
+            return true;
+    return false;
 }
 
 void source_total(const struct sources *all, size_t i,
                   struct transfer_source *out)
 {
-    const struct source *second = find_second(all, &all->at[i]->node.id);
-
     *out = all->at[i]->info;
-    if (second == NULL)
-        return;
-    out->bytes += second->info.bytes;
-    out->wasted += second->info.wasted;
-    out->rate_bps += second->info.rate_bps;
-    if (second->info.state == SOURCE_ACTIVE)
-        out->state = SOURCE_ACTIVE;
+    for (size_t k = 0; k < all->len; k++) {
+        const struct source *second = all->at[k];
+
+        if (!is_second_to(second, &all->at[i]->node.id))
+            continue;
+        out->bytes += second->info.bytes;
+        out->wasted += second->info.wasted;
+        out->rate_bps += second->info.rate_bps;
+        if (second->info.state == SOURCE_ACTIVE)
+            out->state = SOURCE_ACTIVE;
+    }
 }
 
 void sources_clear(struct sources *all)
@@ -193,6 +198,8 @@ enum err source_dial(struct transfers *ts, const struct source *s,
 void source_clear(struct source *s)
 {
     status_query_clear(&s->status);
+    if (s->is_parallel && s->conn != NULL)
+        conn_close(s->conn, 0, "");
     conn_unref(s->conn);
     s->conn = NULL;
 }
@@ -442,22 +449,67 @@ static void fail_dial(struct fetch *f, size_t source, enum err e,
                       .kind = FETCH_NOT_CONNECTED, .source = source, .err = e});
 }
 
-/* A second connection to the same node, on a path that loses packets at random. BBR
- * takes some of these losses for a full path, and then sends up to a third less for
- * seconds. Two connections seldom do so at the same time, and start faster. */
-static void add_second(struct fetch *f, const struct source *s)
+#define PARALLEL_MIN_BYTES                                                     \
+    (32u << 20) /* missing; fewer do not repay the handshakes */
+
+static void add_second(struct fetch *f, const struct source *s,
+                       bool is_parallel)
 {
     struct sources *all = f->cfg.sources;
     struct node_addr node = {.id = s->node.id, .len = 1};
 
-    if (s->is_second || !conn_is_lossy(s->conn) ||
-        find_second(all, &node.id) != NULL)
-        return;
     conn_remote(s->conn, &node.addrs[0]);
     if (sources_add(all, &node) != ERR_OK)
         return;
     all->at[all->len - 1]->is_second = true;
+    all->at[all->len - 1]->is_parallel = is_parallel;
     fetch_source_added(f);
+}
+
+/* A second connection to the same node, on a path that loses packets at random. BBR
+ * takes some of these losses for a full path, and then sends up to a third less for
+ * seconds. Two connections seldom do so at the same time, and start faster. */
+static void add_second_if_lossy(struct fetch *f, const struct source *s)
+{
+    if (conn_is_lossy(s->conn) && !has_second(f->cfg.sources, &s->node.id))
+        add_second(f, s, false);
+}
+
+/* A swarm, or a fetch from several nodes, already has connections for several threads. */
+void fetch_add_parallel(struct fetch *f, size_t source)
+{
+    const struct sources *all = f->cfg.sources;
+    const struct source *s = all->at[source];
+    const struct scheduler *c = &f->scheduler;
+    size_t wanted = s->conn != NULL ? conn_parallelism(s->conn) : 1, used = 0;
+
+    if (wanted == 1 || c->is_done || !c->is_count_known ||
+        scheduler_is_in_swarm(c) ||
+        ranges_count(&c->missing) < PARALLEL_MIN_BYTES / c->cfg.unit_bytes)
+        return;
+    for (size_t i = 0; i < all->len; i++)
+        used += all->at[i]->asked > 0 || all->at[i]->is_second;
+    for (; used < wanted && used < SWARM_SOURCES && s->conn != NULL; used++)
+        add_second(f, s, true);
+}
+
+static void drop_parallel(struct fetch *f, size_t source)
+{
+    fetch_disconnect(f, source);
+    source_clear(f->cfg.sources->at[source]);
+    fetch_feed(f, (struct fetch_event){.kind = FETCH_NOT_CONNECTED,
+                                       .source = source,
+                                       .err = ERR_CLOSED});
+}
+
+void fetch_drop_parallel(struct fetch *f)
+{
+    for (size_t i = 0; i < f->scheduler.sources; i++) {
+        const struct source *s = f->cfg.sources->at[i];
+
+        if (s->is_parallel && (s->conn != NULL || f->dials[i] != NULL))
+            drop_parallel(f, i);
+    }
 }
 
 /* The source has a connection: requests may begin. */
@@ -465,7 +517,7 @@ static void source_ready(struct fetch *f, size_t source)
 {
     struct conn_stats st;
 
-    add_second(f, f->cfg.sources->at[source]);
+    add_second_if_lossy(f, f->cfg.sources->at[source]);
     fetch_share(f);
     demand_query_cancel(&f->watch[source].demand);
     conn_get_stats(f->cfg.sources->at[source]->conn, &st);
@@ -535,6 +587,10 @@ void fetch_dial_source(struct fetch *f, size_t source)
 {
     struct source *s = f->cfg.sources->at[source];
 
+    if (s->is_parallel && scheduler_is_in_swarm(&f->scheduler)) {
+        drop_parallel(f, source);
+        return;
+    }
     if (s->conn != NULL && conn_is_open(s->conn)) {
         if (s->info.err == ERR_TIMEOUT)
             mark_idle(s);

@@ -41,8 +41,9 @@ struct source {
     bool is_asked_only;  /* listed only since it answered the search with no, or
                            did not answer, or is in the same site or swarm */
     enum peer_site site; /* as of the latest fetch */
-    /* The second connection to the node of an earlier source: sources.c. */
+    /* A further connection to the node of an earlier source: sources.c. */
     bool is_second;
+    bool is_parallel; /* such a connection, for the sake of transport threads */
     uint64_t sent_bytes; /* info.bytes minus the savings, in this process */
     uint64_t samples[SOURCE_RATE_SAMPLES]; /* of sent_bytes */
     size_t samples_len;
@@ -79,7 +80,7 @@ size_t sources_find(const struct sources *all, const struct node_id *id);
 void sources_drop_asked(struct sources *all);
 
 /* Writes to `*out` what is shown of a node: the `info` of source `i`, with the bytes and
- * the rate of the second connection to that node. Not for source `i` with `is_second`. */
+ * the rate of the further connections to that node. Not for source `i` with `is_second`. */
 void source_total(const struct sources *all, size_t i,
                   struct transfer_source *out);
 

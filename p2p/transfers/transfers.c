@@ -883,6 +883,7 @@ struct quic_protocol transfers_protocol(struct transfers *ts)
                                   .extended_alpn = ENCODED_ALPN,
                                   .accept = on_accept,
                                   .arg = ts,
+                                  .is_bulk = true,
                                   .is_background = true};
 }
 

@@ -236,6 +236,16 @@ const struct setting config_settings[] = {
     SIZE(
         "p2p.socket_buffer", quic.socket_buffer, "8MiB", 64 * KIB, GIB,
         "size of the kernel send buffer and receive buffer of each UDP socket"),
+    INT("p2p.threads", quic.threads, "0", 0, QUIC_MAX_THREADS,
+        "maximum number of transport threads, which send and receive the "
+        "packets of fast transfers; 0: half of the processors, and at most 8",
+        SHARED),
+    SIZE("p2p.thread_rate", quic.thread_rate, "16MiB", 0, 1024 * GIB,
+         "bytes per second of all transfers from which their connections move "
+         "to transport threads. A download that is 8 times as fast uses "
+         "several connections. A rate that no link reaches, such as 1TiB, "
+         "disables the threads",
+         SHARED),
 
     INT("peers.max_links", peers.max_links, "32", 4, 1000,
         "number of peers to which the node connects automatically, in addition "

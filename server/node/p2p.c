@@ -143,6 +143,8 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
     cfg.protocols_len = sizeof protocols / sizeof *protocols;
     cfg.watch = peers_watch(n->peers);
     cfg.is_partial_ok = true;
+    if (cfg.threads == 0)
+        cfg.threads = quic_default_threads();
     e = quic_open(&cfg, &n->quic, em);
     if (e == ERR_BUSY)
         err_wrap(em, "p2p.listen (is another node running? Stop that node, or "

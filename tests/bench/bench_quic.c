@@ -3,9 +3,13 @@
  * from a mapped buffer through one stream, nothing hashed or stored.
  *
  *     bench_quic [--bytes=N] [--payload=N] [--cc=cubic|bbr] [--streams=N]
- *                [--repeat=N] [--window=N] [--buffer=N]
+ *                [--repeat=N] [--window=N] [--buffer=N] [--threads=N]
  *
- * Prints per run: MB/s (10^6), CPU seconds of each side, path MTU, losses. */
+ * With --threads, each transport thread gets a connection with its own streams.
+ *
+ * Prints per run: MB/s (10^6), CPU seconds of each side, path MTU, losses, and
+ * the CPU seconds of each side's loop and busiest thread. */
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +24,7 @@
 #include "bench_cpu.h"
 #include "quic/conn.h"
 #include "quic/endpoint.h"
+#include "quic/run.h"
 #include "quic/stream.h"
 
 #define ALPN "/firn/bench/1"
@@ -32,6 +37,7 @@ struct options {
     enum quic_cc cc;
     unsigned streams;
     unsigned repeat;
+    unsigned threads, conns;
     uint64_t window; /* first one of a stream; 0: the default */
     size_t buffer;   /* of the sockets; 0: the default */
 };
@@ -47,12 +53,47 @@ static struct options opt = {.bytes = UINT64_C(4) << 30,
                              .payload = 65000,
                              .cc = QUIC_CC_CUBIC,
                              .streams = 1,
+                             .conns = 1,
                              .repeat = 3};
 
 static void die(const char *what)
 {
     fprintf(stderr, "bench_quic: %s\n", what);
     exit(1);
+}
+
+/* CPU seconds. */
+struct usage {
+    double all, loop, busiest;
+};
+
+/* The usage since `before`, at which time the loop was the only thread. */
+static struct usage usage_since(struct usage before)
+{
+    struct usage u = {.all = cpu_s() - before.all,
+                      .loop =
+                          (double)clock_thread_cpu_ns() / 1e9 - before.loop};
+    glob_t tasks;
+
+    if (glob("/proc/self/task/*/schedstat", 0, NULL, &tasks) != 0)
+        die("cannot list the threads");
+    for (size_t i = 0; i < tasks.gl_pathc; i++) {
+        FILE *f = fopen(tasks.gl_pathv[i], "r");
+        char line[80];
+        double seconds;
+
+        if (f == NULL || fgets(line, sizeof line, f) == NULL)
+            die("cannot read a thread's CPU time");
+        fclose(f);
+        seconds = strtod(line, NULL) / 1e9;
+        if (strtol(tasks.gl_pathv[i] + strlen("/proc/self/task/"), NULL, 10) ==
+            getpid())
+            seconds = u.loop;
+        if (seconds > u.busiest)
+            u.busiest = seconds;
+    }
+    globfree(&tasks);
+    return u;
 }
 
 static void open_peer(struct peer *p, uint8_t seed,
@@ -73,7 +114,9 @@ static void open_peer(struct peer *p, uint8_t seed,
     cfg.listen = &listen;
     cfg.listen_len = 1;
     cfg.protocols = protocol;
-    cfg.protocols_len = protocol != NULL ? 1 : 0;
+    cfg.protocols_len = 1;
+    cfg.threads = opt.threads;
+    cfg.thread_rate = 0;
     cfg.max_udp_payload = opt.payload;
     cfg.cc = opt.cc;
     if (opt.buffer != 0)
@@ -155,7 +198,7 @@ static void sender_stream(struct conn *c, struct stream *s, void *arg)
         die("out of memory");
     f->b = b;
     f->s = s;
-    f->left = opt.bytes / opt.streams;
+    f->left = opt.bytes / opt.streams / opt.conns;
     b->open++;
     stream_set_ops(s, &sender_ops, f);
     fill(f);
@@ -198,9 +241,9 @@ static void run_sender(int ready_fd)
 {
     struct sender b = {0};
     struct quic_protocol protocol = {
-        .alpn = ALPN, .accept = sender_accept, .arg = &b};
+        .alpn = ALPN, .accept = sender_accept, .arg = &b, .is_bulk = true};
     struct addr bound;
-    double cpu;
+    struct usage cpu;
 
     b.map = mmap(NULL, MAP_SIZE, PROT_READ | PROT_WRITE,
                  MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
@@ -211,9 +254,9 @@ static void run_sender(int ready_fd)
     quic_bound(b.peer.q, &bound, 1);
     if (write(ready_fd, &bound, sizeof(bound)) != (ssize_t)sizeof(bound))
         die("cannot tell the address");
-    cpu = cpu_s();
+    cpu = usage_since((struct usage){0});
     loop_run(b.peer.loop);
-    cpu = cpu_s() - cpu;
+    cpu = usage_since(cpu);
     if (write(ready_fd, &cpu, sizeof(cpu)) != (ssize_t)sizeof(cpu) ||
         write(ready_fd, &b.stats, sizeof(b.stats)) != (ssize_t)sizeof(b.stats))
         die("cannot tell the result");
@@ -226,7 +269,7 @@ struct receiver {
     uint64_t got;
     unsigned open;
     uint64_t begun_ns, ended_ns;
-    double cpu;
+    struct usage cpu;
 };
 
 static void receiver_data(struct stream *s, const uint8_t *bytes, size_t len,
@@ -240,6 +283,12 @@ static void receiver_data(struct stream *s, const uint8_t *bytes, size_t len,
     stream_consume(s, len);
 }
 
+static void receiver_run(struct stream *s, struct run **run, bool fin,
+                         void *arg)
+{
+    receiver_data(s, (*run)->bytes, (*run)->len, fin, arg);
+}
+
 static void receiver_closed(struct stream *s, enum err err, void *arg)
 {
     struct receiver *r = arg;
@@ -248,13 +297,13 @@ static void receiver_closed(struct stream *s, enum err err, void *arg)
     if (--r->open > 0)
         return;
     r->ended_ns = clock_mono_ns();
-    r->cpu = cpu_s() - r->cpu;
+    r->cpu = usage_since(r->cpu);
     conn_close(stream_conn(s), 0, "");
     loop_stop(r->peer.loop);
 }
 
-static const struct stream_ops receiver_ops = {.data = receiver_data,
-                                               .closed = receiver_closed};
+static const struct stream_ops receiver_ops = {
+    .data = receiver_data, .run = receiver_run, .closed = receiver_closed};
 
 static void on_dialled(struct conn *c, enum err status, const struct errmsg *em,
                        void *arg)
@@ -263,8 +312,10 @@ static void on_dialled(struct conn *c, enum err status, const struct errmsg *em,
 
     if (status != ERR_OK)
         die(em->text);
-    r->begun_ns = clock_mono_ns();
-    r->cpu = cpu_s();
+    if (r->begun_ns == 0) {
+        r->begun_ns = clock_mono_ns();
+        r->cpu = usage_since((struct usage){0});
+    }
     for (unsigned i = 0; i < opt.streams; i++) {
         struct stream *s;
 
@@ -272,7 +323,6 @@ static void on_dialled(struct conn *c, enum err status, const struct errmsg *em,
             stream_send_copy(s, "go", 2) != ERR_OK)
             die("cannot open a stream");
         stream_finish(s);
-        r->open++;
     }
     conn_unref(c);
 }
@@ -285,21 +335,23 @@ static void read_all(int fd, void *out, size_t len)
 
 static void run_receiver(int fd)
 {
-    struct receiver r = {0};
+    struct receiver r = {.open = opt.conns * opt.streams};
+    struct quic_protocol protocol = {.alpn = ALPN, .is_bulk = true};
     uint8_t seed[KEY_SEED_LEN] = {1};
     struct key sender;
     struct addr addr;
     struct conn_stats stats;
     struct quic_stats qs;
-    double cpu;
+    struct usage cpu;
     double s;
 
     key_from_seed(seed, &sender);
     read_all(fd, &addr, sizeof(addr));
-    open_peer(&r.peer, 2, NULL);
-    if (quic_dial(r.peer.q, &sender.id, &addr, 1, ALPN, 5000, on_dialled, &r,
-                  NULL) != ERR_OK)
-        die("cannot dial");
+    open_peer(&r.peer, 2, &protocol);
+    for (unsigned i = 0; i < opt.conns; i++)
+        if (quic_dial_fresh(r.peer.q, &sender.id, &addr, 1, ALPN, 5000,
+                            on_dialled, &r, NULL) != ERR_OK)
+            die("cannot dial");
     loop_run(r.peer.loop);
     quic_get_stats(r.peer.q, &qs);
     close_peer(&r.peer);
@@ -307,13 +359,15 @@ static void run_receiver(int fd)
     read_all(fd, &stats, sizeof(stats));
     s = (double)(r.ended_ns - r.begun_ns) / 1e9;
     printf("%8.1f MB/s  sender %.2f s  receiver %.2f s CPU  payload %zu  "
-           "lost %llu  cwnd %llu k  rtt %.0f us  datagrams %llu/%llu\n",
-           (double)r.got / s / 1e6, cpu, r.cpu, stats.udp_payload,
+           "lost %llu  cwnd %llu k  rtt %.0f us  datagrams %llu/%llu  "
+           "loop %.3f/%.3f s  busiest %.3f/%.3f s\n",
+           (double)r.got / s / 1e6, cpu.all, r.cpu.all, stats.udp_payload,
            (unsigned long long)stats.packets_lost,
            (unsigned long long)stats.cwnd / 1000, (double)stats.rtt_ns / 1e3,
            (unsigned long long)qs.datagrams_rx,
-           (unsigned long long)qs.datagrams_tx);
-    if (r.got != opt.bytes / opt.streams * opt.streams)
+           (unsigned long long)qs.datagrams_tx, cpu.loop, r.cpu.loop,
+           cpu.busiest, r.cpu.busiest);
+    if (r.got != opt.bytes / opt.streams / opt.conns * opt.conns * opt.streams)
         die("bytes are missing");
 }
 
@@ -357,6 +411,8 @@ int main(int argc, char **argv)
             opt.payload = (size_t)v;
         else if (parse(argv[i], "--streams=", &v) && v != 0)
             opt.streams = (unsigned)v;
+        else if (parse(argv[i], "--threads=", &v))
+            opt.threads = (unsigned)v;
         else if (parse(argv[i], "--repeat=", &v))
             opt.repeat = (unsigned)v;
         else if (parse(argv[i], "--window=", &v))
@@ -368,6 +424,8 @@ int main(int argc, char **argv)
         else if (strcmp(argv[i], "--cc=cubic") != 0)
             die("unknown option");
     }
+    if (opt.threads > 0)
+        opt.conns = opt.threads;
     for (unsigned i = 0; i < opt.repeat; i++)
         run_once();
     return 0;

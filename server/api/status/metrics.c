@@ -289,6 +289,8 @@ static void add_quic(struct metrics *m, const struct quic_stats *q)
 {
     metrics_gauge(m, "firn_quic_connections",
                   "Open QUIC connections to other nodes.", q->conns_open);
+    metrics_gauge(m, "firn_quic_threads",
+                  "Transport threads that have started.", q->threads);
     metrics_family(m, "firn_quic_handshakes_total", "counter",
                    "Incoming and outgoing QUIC handshakes, by result.");
     metrics_add(m, "{result=\"ok\"} %" PRIu64, q->handshakes_ok);

@@ -28,6 +28,10 @@ function withoutSettings(env) {
     Object.entries(env).filter(([name]) => !name.startsWith('FIRN_')));
 }
 
+// With TRANSPORT_THREADS=N, every transfer runs on transport threads from its first packet.
+const threadSettings = process.env.TRANSPORT_THREADS
+  ? { FIRN_P2P_THREADS: process.env.TRANSPORT_THREADS, FIRN_P2P_THREAD_RATE: '0' } : {};
+
 export function decoded(status, headers, bytes) {
   const isJson = /\bjson\b/.test(headers.get('content-type') ?? '');
   return { status, headers, body: isJson && bytes.length > 0 ? JSON.parse(bytes) : bytes };
@@ -100,7 +104,7 @@ export class Firnd extends Client {
     node.dir = dir ?? tempDir(own);
     node.#args = [...SOURCES.map((name) =>
       `--discovery.${name}.enabled=${discovery.includes(name)}`), ...args];
-    node.#env = { FIRN_CLUSTER_SECRET: cluster, ...env };
+    node.#env = { FIRN_CLUSTER_SECRET: cluster, ...threadSettings, ...env };
     scope.after(async () => {
       try {
         await node.#end();

@@ -232,7 +232,7 @@ static void peer_open_with(struct peer *p, struct quic_config *cfg)
     enum err e;
 
     protocol = (struct quic_protocol){
-        .alpn = PAIR_ALPN, .accept = peer_accept, .arg = p};
+        .alpn = PAIR_ALPN, .accept = peer_accept, .arg = p, .is_bulk = true};
     cfg->protocols = &protocol;
     cfg->protocols_len = 1;
     e = quic_open(cfg, &p->q, &em);

@@ -449,6 +449,7 @@ TEST(config, only_these_settings_are_shared)
     check_settings_with(SETTING_SHARED,
                         "nbd.max_connections audit.max_bytes events.history "
                         "events.max_clients events.backlog events.heartbeat "
+                        "p2p.threads p2p.thread_rate "
                         "docs.report_interval import.max_size import.lease "
                         "store.max_open blobs.max_size workers.threads "
                         "metrics.max_peers ");

@@ -2,6 +2,7 @@
 #include <semaphore.h>
 
 #include "nodes.h"
+#include "quic/run.h"
 #include "transfers/transfer_int.h"
 
 static struct world world;
