@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/pages.h"
+#include "base/workers.h"
 #include "store/blob.h"
 
 struct loan *loan_blob(struct blob *b)
@@ -34,6 +35,53 @@ struct loan *loan_ref(struct loan *l)
     return l;
 }
 
+#define RELEASE_WORK_MIN                                                       \
+    (1u << 20) /* bytes; fewer cost less than a work item */
+
+struct release_work {
+    struct work work;
+    struct blob *blob; /* keeps the mapping */
+    const void *at;
+    size_t len;
+    size_t *works;
+};
+
+static void run_release(struct work *w)
+{
+    const struct release_work *r = (struct release_work *)w;
+
+    pages_release(r->at, r->len);
+}
+
+static void release_done(struct work *w)
+{
+    struct release_work *r = (struct release_work *)w;
+
+    --*r->works;
+    blob_unref(r->blob);
+    free(r);
+}
+
+void loan_release_pages(const struct loan *l, const void *at, size_t len)
+{
+    struct release_work *r = l->workers != NULL && len >= RELEASE_WORK_MIN
+                                 ? malloc(sizeof *r)
+                                 : NULL;
+
+    if (r == NULL) {
+        pages_release(at, len);
+        return;
+    }
+    *r = (struct release_work){
+        .work = {.run = run_release, .done = release_done},
+        .blob = blob_ref(l->blob),
+        .at = at,
+        .len = len,
+        .works = l->works};
+    ++*r->works;
+    workers_submit(l->workers, &r->work);
+}
+
 void loan_unref(void *loan)
 {
     struct loan *l = loan;
@@ -43,7 +91,7 @@ void loan_unref(void *loan)
     assert(l->refs > 0);
     if (--l->refs > 0)
         return;
-    pages_release(l->pages, l->pages_len);
+    loan_release_pages(l, l->pages, l->pages_len);
     blob_unref(l->blob);
     free(l->bytes);
     free(l);

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 struct blob;
+struct workers;
 
 struct loan {
     size_t refs;
@@ -17,7 +18,9 @@ struct loan {
         pages; /* of the blob's mapping; returned to the system at the end, since
                     queued bytes still need them */
     size_t pages_len;
-    uint8_t *bytes; /* owned; or NULL */
+    struct workers *workers; /* that release many pages; NULL: the loop does */
+    size_t *works;           /* with `workers`: counts their items */
+    uint8_t *bytes;          /* owned; or NULL */
     size_t len;
 };
 
@@ -27,6 +30,9 @@ struct loan *loan_blob(struct blob *b);
 struct loan *loan_bytes(uint8_t *bytes, size_t len);
 
 struct loan *loan_ref(struct loan *l);
+
+/* pages_release() for a part of the blob's mapping, now or soon. */
+void loan_release_pages(const struct loan *l, const void *at, size_t len);
 
 /* Drop a reference; this is a stream_release_fn. `loan` may be NULL. */
 void loan_unref(void *loan);

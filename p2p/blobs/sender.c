@@ -22,7 +22,6 @@
 #include "base/err.h"
 #include "base/holes.h"
 #include "base/minmax.h"
-#include "base/pages.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/loan.h"
 #include "blobs/sender.h"
@@ -31,6 +30,7 @@
 #include "crypto/tree.h"
 #include "crypto/zeros.h"
 #include "limits/limits.h"
+#include "quic/conn.h"
 #include "quic/stream.h"
 #include "store/blob.h"
 #include "store/read/blob_read.h"
@@ -141,6 +141,7 @@ struct check_work {
     struct blob *blob;
     uint64_t begin, end;
     bool prepares_zeros;
+    bool scans, is_dense;
     struct range items; /* see zero_run_new() */
     struct zero_run *zero_run;
     enum err err;
@@ -161,6 +162,7 @@ void check_ahead_start(struct check_ahead *c, struct blob *b,
     c->blob = blob_ref(b);
     c->groups = groups;
     c->checked = 0;
+    c->dense = (struct range){0};
     c->failed = ERR_OK;
 }
 
@@ -185,6 +187,20 @@ void check_ahead_stop(struct check_ahead *c)
     c->blob = NULL;
 }
 
+static bool is_dense(struct blob *b, uint64_t begin, uint64_t end)
+{
+    const uint8_t *data = blob_data(b);
+    uint64_t to = min_u64(end * TREE_GROUP, blob_size(b, NULL));
+
+    if (blob_may_have_zeros(b, begin, end))
+        return false;
+    for (uint64_t at = begin * TREE_GROUP; at + BLOCK_BYTES <= to;
+         at += BLOCK_BYTES)
+        if (holes_is_zero(data + at, BLOCK_BYTES))
+            return false;
+    return true;
+}
+
 static void run_check(struct work *w)
 {
     struct check_work *cw = (struct check_work *)w;
@@ -200,6 +216,8 @@ static void run_check(struct work *w)
         blob_may_have_zeros(cw->blob, cw->begin, cw->end))
         cw->err = zero_run_new(cw->blob, cw->begin, cw->end, cw->items,
                                &cw->zero_run);
+    cw->is_dense = cw->err == ERR_OK && cw->scans &&
+                   is_dense(cw->blob, cw->begin, cw->end);
 }
 
 static void check_done(struct work *w)
@@ -216,6 +234,10 @@ static void check_done(struct work *w)
         while (*last != NULL)
             last = &(*last)->next;
         *last = cw->zero_run;
+        if (cw->is_dense && c->dense.end != cw->begin)
+            c->dense.begin = cw->begin;
+        if (cw->is_dense)
+            c->dense.end = cw->end;
         c->work = NULL;
         if (cw->err != ERR_OK)
             c->failed = cw->err;
@@ -275,6 +297,7 @@ static void submit_check(struct check_ahead *c, const struct range *run,
     cw->begin = run->begin;
     cw->end = run->end;
     cw->prepares_zeros = c->prepares_zeros;
+    cw->scans = c->scans;
     cw->items = find_item_range(c, sent);
     cw->works = c->works;
     c->work = cw;
@@ -327,7 +350,8 @@ static void go_ahead(struct check_ahead *c, uint64_t group)
                 return;
             run.end = run.begin + 1;
         }
-        if (blob_is_checked(c->blob, run.begin, run.end) &&
+        if (!(c->scans && run.end - run.begin == CHECK_RUN_GROUPS) &&
+            blob_is_checked(c->blob, run.begin, run.end) &&
             !blob_was_reloaded(c->blob) &&
             !blob_may_have_zeros(c->blob, run.begin, run.end) &&
             blob_is_resident(c->blob, run.begin, run.end))
@@ -594,8 +618,8 @@ static void tend_pages(struct sender *s, uint64_t offset, size_t len)
     s->step_bytes += len;
     if (s->step_bytes < PAGES_STEP)
         return;
-    pages_release(s->enc.source.data + s->mapped_from,
-                  s->step_from - s->mapped_from);
+    loan_release_pages(s->loan, s->enc.source.data + s->mapped_from,
+                       s->step_from - s->mapped_from);
     s->mapped_from = s->step_from;
     s->step_from = s->mapped_to;
     s->step_bytes = 0;
@@ -676,7 +700,8 @@ static void skip_subtree(struct sender *s, const struct bao_subtree *t)
 /* ERR_UNSUPPORTED: the walk continues with a piece of the encoder. */
 static enum err send_subtree(struct sender *s)
 {
-    const struct subtree_source source = {s->items, s->loan, s->omitted};
+    const struct subtree_source source = {s->items, s->loan, s->omitted,
+                                          s->ahead.dense};
     struct bao_subtree t;
     enum err e;
 
@@ -744,12 +769,24 @@ static enum err pump_one(struct sender *s, bool *is_end)
     return s->items != NULL ? send_item(s, is_end) : send_piece(s, is_end);
 }
 
+/* Once a transport thread sends the packets, mapping and unmapping pages is most of the loop's work. */
+static void relieve_loop(struct sender *s)
+{
+    if (!s->is_mapped || s->stage.stream == NULL ||
+        !conn_is_offloaded(stream_conn(s->stage.stream)))
+        return;
+    s->ahead.scans = s->items != NULL;
+    s->loan->workers = s->ahead.workers;
+    s->loan->works = s->ahead.works;
+}
+
 enum err sender_pump(struct sender *s)
 {
     enum err e = ERR_OK;
     enum err flushed = ERR_OK;
     bool is_end = false;
 
+    relieve_loop(s);
     while (e == ERR_OK && !is_end && stage_unsent(&s->stage) < SEND_AHEAD)
         e = pump_one(s, &is_end);
     if (e == ERR_OK && !is_end)

@@ -42,8 +42,11 @@ struct check_ahead {
     const struct ranges *groups; /* to be sent; borrowed; rising order */
     uint64_t checked;            /* all of them below this are good */
     struct check_work *work;     /* on a worker */
-    enum err failed;             /* ERR_CORRUPT, ERR_NOMEM; sticky */
-    bool prepares_zeros;         /* set by the owner: it needs `zero_runs` */
+    bool
+        scans; /* workers also map long runs, and search them for zero blocks */
+    struct range dense;  /* the latest groups in which they have found none */
+    enum err failed;     /* ERR_CORRUPT, ERR_NOMEM; sticky */
+    bool prepares_zeros; /* set by the owner: it needs `zero_runs` */
     bool
         skips_zeros; /* set by the owner: it sends subtrees of zeros as one item */
     struct zero_run *zero_runs; /* checked runs with zeros, in rising order */

@@ -44,6 +44,8 @@ static void classify_blocks(const struct subtree_source *s,
                             const struct bao_subtree *t, struct blocks *b)
 {
     uint64_t first = t->first * GROUP_BLOCKS, run_end = 0;
+    bool is_dense =
+        t->first >= s->dense.begin && t->first + t->groups <= s->dense.end;
     bool is_hole = false;
 
     for (size_t i = 0; i < b->len; i++) {
@@ -55,7 +57,8 @@ static void classify_blocks(const struct subtree_source *s,
         if (!is_hole && ranges_has(s->omitted, first + i))
             kind = BLOCK_OMITTED;
         else if (is_hole ||
-                 holes_is_zero(b->data + i * BLOCK_BYTES, BLOCK_BYTES))
+                 (!is_dense &&
+                  holes_is_zero(b->data + i * BLOCK_BYTES, BLOCK_BYTES)))
             kind = BLOCK_ZERO;
         b->kinds[i / GROUP_BLOCKS] |= (uint8_t)(kind << 2 * (i % GROUP_BLOCKS));
         b->count[kind]++;

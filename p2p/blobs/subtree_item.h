@@ -15,6 +15,7 @@ struct subtree_source {
     struct item_writer *writer; /* all borrowed; the writer must accept items */
     struct loan *loan;          /* of the blob */
     const struct ranges *omitted; /* blocks */
+    struct range dense; /* groups that are known to have no zero block */
 };
 
 /* Both functions take an inner subtree whose parents above have been written.

@@ -76,6 +76,9 @@ bool conn_is_blind(const struct conn *c);
 /* Is its path known as long, or to lose packets without being full? */
 bool conn_is_lossy(const struct conn *c);
 
+/* Has it moved to a transport thread? */
+bool conn_is_offloaded(const struct conn *c);
+
 /* The number of connections over which a large transfer with this peer should be spread. It is 1
  * unless this connection is currently so fast that its transport thread may be the limit. */
 size_t conn_parallelism(const struct conn *c);

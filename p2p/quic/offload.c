@@ -42,6 +42,11 @@ void offload_measure(struct conn *c)
         c->offload->active_ms = now_ms;
 }
 
+bool conn_is_offloaded(const struct conn *c)
+{
+    return c->offload != NULL;
+}
+
 size_t conn_parallelism(const struct conn *c)
 {
     return c->offload != NULL &&
