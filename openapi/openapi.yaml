@@ -8357,6 +8357,15 @@ components:
         path:
           description: Null if not connected.
           oneOf: [{type: "null"}, {$ref: "#/components/schemas/PeerPath"}]
+        data_path:
+          type: [object, "null"]
+          description: The path of the busiest connection for blobs, which can differ from `path`; null if no such connection is open.
+          required: [kind, addr]
+          properties:
+            kind: {$ref: "#/components/schemas/PathKind"}
+            addr:
+              description: Null for a relay or a tunnel.
+              oneOf: [{type: "null"}, {$ref: "#/components/schemas/Address"}]
         rtt_ms: {type: [number, "null"], minimum: 0, description: Null if not measured.}
         rtt_var_ms: {type: [number, "null"], minimum: 0}
         loss: {type: [number, "null"], minimum: 0, maximum: 1, description: Fraction of recently sent packets that were lost; null if not connected.}

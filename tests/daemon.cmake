@@ -42,7 +42,7 @@ set(computing blobs/base blobs/collections blobs/sizes browser/dist browser/keyb
 set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/sources blobs/swarm
   cli/errors cli/images cluster/cluster cluster/kv_locks cluster/nodes cluster/settings
   docs/gossip docs/partners http/listeners http/malformed http/tls images/images
-  network/bottleneck network/dht network/quiet
+  network/bottleneck network/dht network/networks network/quiet
   network/avahi network/discovery network/lan network/limits network/mesh network/mtu
   network/nat network/p2p network/peers network/relay_hostile network/transfers
   network/transfers_queue network/wan programs/examples status/diag status/prometheus

@@ -417,6 +417,51 @@ static void doctor_firewall(struct doctor *d)
     freeifaddrs(all);
 }
 
+/* ---- networks -----------------------------------------------------------*/
+
+static bool has_several_networks(const struct doctor *d)
+{
+    const char *first = NULL, *name;
+    bool has_several = false;
+    struct ifaddrs *all;
+    const json_t *v;
+    struct addr a;
+    size_t i;
+
+    if (getifaddrs(&all) != 0)
+        return false;
+    json_array_foreach(json_object_get(d->node, "addresses"), i, v)
+    {
+        if (!json_is_string(v) ||
+            addr_parse(json_string_value(v), &a, NULL) != ERR_OK ||
+            (name = find_outer_interface(all, a)) == NULL)
+            continue;
+        first = first != NULL ? first : name;
+        has_several |= strcmp(first, name) != 0;
+    }
+    freeifaddrs(all);
+    return has_several;
+}
+
+static void doctor_networks(struct doctor *d)
+{
+    const char *rules = doctor_setting(d, "p2p.networks");
+
+    if (json_object_get(d->settings, "p2p.networks") == NULL ||
+        !has_several_networks(d))
+        return;
+    if (*rules != '\0')
+        doctor_say(d, DOCTOR_OK, "networks", NULL,
+                   "this host has several networks, and p2p.networks is %s",
+                   rules);
+    else
+        doctor_say(d, DOCTOR_OK, "networks",
+                   "To prefer or forbid a subnet, set p2p.networks. `firn "
+                   "peers` shows the addresses in use.",
+                   "this host has several networks; the node prefers "
+                   "advertised addresses, and then the faster interface");
+}
+
 /* ---- multicast ----------------------------------------------------------*/
 
 /* Is multicast of use, by the settings? */
@@ -842,8 +887,8 @@ static void say_findings(struct doctor *d)
 /* ---- the command ---- */
 
 static doctor_check_fn *const of_machine[] = {
-    doctor_space,     doctor_buffers, doctor_firewall,
-    doctor_multicast, doctor_time,
+    doctor_space,    doctor_buffers,   doctor_firewall,
+    doctor_networks, doctor_multicast, doctor_time,
 };
 
 static doctor_check_fn *const without_node[] = {

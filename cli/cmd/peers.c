@@ -53,7 +53,16 @@ static void put_score(struct table *t, double score)
         table_cellf(t, "%.2f", score);
 }
 
-static void put_row(struct table *t, const struct peer_view *p)
+/* The address at which blobs are exchanged, or the kind of an indirect path; "": there is none. */
+static const char *data_path_of(const json_t *peer)
+{
+    const json_t *path = json_object_get(peer, "data_path");
+
+    return api_str(path, *api_str(path, "addr") != '\0' ? "addr" : "kind");
+}
+
+static void put_row(struct table *t, const struct peer_view *p,
+                    const char *data_path)
 {
     char id[PEER_SHORT_SIZE], rtt[32], since[HUMAN_SIZE];
 
@@ -70,7 +79,7 @@ static void put_row(struct table *t, const struct peer_view *p)
     put_rate(t, p, p->tx_bps);
     put_score(t, p->score);
     table_cell(t, since);
-    table_cell(t, p->address);
+    table_cell(t, *data_path != '\0' ? data_path : p->address);
     table_cell(t, p->last_error);
 }
 
@@ -112,7 +121,7 @@ static enum err on_peer(const json_t *v, void *arg)
     if (l->c->quiet) {
         term_line(stdout, p.id);
     } else if (l->is_tty) {
-        put_row(&l->table, &p);
+        put_row(&l->table, &p, data_path_of(v));
     } else {
         put_fields(&l->table, &p);
     }
@@ -652,12 +661,13 @@ const struct cmd peers_commands[] = {
          "state, kind (firn, or iroh for an unmodified iroh endpoint),\n"
          "round-trip time, loss, incoming and outgoing rate, score from 0 to\n"
          "1, time in this state, address and latest error. A narrow terminal\n"
-         "shows fewer columns.\n"
+         "shows fewer columns. The address is the one that file data uses.\n"
          "\n"
          "In a pipe, the same fields are separated by tabs, with the complete\n"
          "id, the round-trip time in milliseconds, loss from 0 to 1, rates in\n"
          "bytes per second, and the time at which the state began. Unknown\n"
-         "values are empty.\n"
+         "values are empty, and the address is that of the control "
+         "connection.\n"
          "\n"
          "In all commands, PEER is the name of a peer, its id, or an\n"
          "unambiguous prefix of its id.\n"

@@ -10,6 +10,7 @@
  */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/disk_monitor.h"
@@ -19,6 +20,7 @@
 #include "peers/stall.h"
 #include "quic/conn.h"
 #include "quic/overload.h"
+#include "quic/steer.h"
 #include "store/store.h"
 
 /* Entries and samples are at least this far apart. */
@@ -263,6 +265,16 @@ static bool is_control(const struct peers *p, const struct link *l)
     return peer != NULL && (peer->conn == l->number || peer->conn == 0);
 }
 
+static void note_data_path(struct link *l, uint64_t bytes)
+{
+    l->recent_bytes = l->recent_bytes / 2 + (bytes - l->bytes);
+    l->bytes = bytes;
+    if (l->recent_bytes < l->meter->busiest_bytes)
+        return;
+    l->meter->busiest_bytes = l->recent_bytes;
+    conn_remote(l->conn, &l->meter->last.data_remote);
+}
+
 static void count_traffic(struct peers *p, struct link *l, uint64_t now_ms)
 {
     struct conn_stats st;
@@ -278,6 +290,9 @@ static void count_traffic(struct peers *p, struct link *l, uint64_t now_ms)
     l->meter->now_tx += st.bytes_tx;
     l->meter->now_packets += st.packets_tx;
     l->meter->now_lost += st.packets_lost;
+    if (p->cfg.iroh_alpn != NULL &&
+        strcmp(conn_alpn(l->conn), p->cfg.iroh_alpn) == 0)
+        note_data_path(l, st.bytes_rx + st.bytes_tx);
     if (!is_control(p, l))
         return;
     l->meter->last.rtt_us = st.rtt_ns / 1000;
@@ -292,8 +307,11 @@ static void measure_links(struct peers *p, uint64_t now_ms)
     LIST_FOREACH (it, tmp, &p->links) {
         struct meter *m = LIST_ENTRY(it, struct link, node)->meter;
 
-        if (m != NULL)
-            m->now_rx = m->now_tx = m->now_packets = m->now_lost = 0;
+        if (m == NULL)
+            continue;
+        m->now_rx = m->now_tx = m->now_packets = m->now_lost = 0;
+        m->busiest_bytes = 0;
+        m->last.data_remote = (struct addr){0};
     }
     LIST_FOREACH (it, tmp, &p->links) {
         count_traffic(p, LIST_ENTRY(it, struct link, node), now_ms);
@@ -361,6 +379,19 @@ static void adapt_ping(struct peers *p, struct link *l, uint64_t now_ms)
     if (!conn_was_dialled(l->conn))
         ms += ms / SECOND_PART;
     link_set_ping(l, ms);
+}
+
+/* Stock iroh chooses its paths itself, and another address of a cloned peer may lead to the clone. */
+static void steer_link(const struct peers *p, const struct link *l)
+{
+    const struct peer *peer = core_peer(p->core, &l->id);
+
+    if (!conn_was_dialled(l->conn) || peer == NULL || peer->kind == PEER_IROH ||
+        peer_has_clones(peer, clock_wall_ms()))
+        return;
+    for (size_t i = 0; i < peer->addrs_len; i++)
+        steer_add(l->conn, &peer->addrs[i].addr, false);
+    steer_poll(l->conn);
 }
 
 /* The control connection shows that the peer is alive, so pings on this one
@@ -440,6 +471,7 @@ static void check_links(struct peers *p, uint64_t now_ms)
         }
         exempt_if_member(p, l);
         adapt_ping(p, l, now_ms);
+        steer_link(p, l);
         link_check_address(l);
         if (l->is_up && !l->is_over)
             send_sample(p, l);

@@ -88,6 +88,8 @@ struct peer_quality {
     uint64_t cwnd;                 /* bytes */
     uint64_t rx_bps[3], tx_bps[3]; /* bytes per second over 1, 10, 60 s */
     uint64_t rx_bytes, tx_bytes;   /* UDP payload in all since the start */
+    /* The remote address of the busiest connection for blobs; port 0: there is none. */
+    struct addr data_remote;
 };
 
 /* Two running nodes with one key: their addresses, and when this was last

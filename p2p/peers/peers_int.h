@@ -258,6 +258,7 @@ struct link {
     uint64_t up_ms;
     uint64_t packets_rx, heard_ms; /* heard_ms: when packets_rx last rose */
     uint64_t ping_ms;              /* keep-alive interval */
+    uint64_t bytes, recent_bytes;  /* in both directions; the latter decays */
 };
 
 /* Callbacks of struct quic_watch and struct quic_protocol; `arg` is the struct
@@ -338,7 +339,8 @@ struct meter {
     struct peers_sample samples[PEERS_MAX_SAMPLES];
     unsigned next, len;
     uint64_t sampled_ms;
-    uint64_t round_ms; /* when last measured */
+    uint64_t round_ms;      /* when last measured */
+    uint64_t busiest_bytes; /* recent_bytes of the link at last.data_remote */
 };
 
 /* Find the meter of a peer, or create it. NULL: no memory. */

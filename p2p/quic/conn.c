@@ -32,6 +32,7 @@ void conn_unref(struct conn *c)
     assert(c->ng == NULL && c->tls == NULL && c->q == NULL);
     assert(list_is_empty(&c->streams));
     free(c->last.bytes);
+    free(c->steering);
     free(c);
 }
 

@@ -119,6 +119,8 @@ struct conn {
     struct attempt *attempt; /* dialled, not finished: dial.c */
     size_t candidate;        /* which of its addresses */
 
+    struct steering *steering; /* owned; NULL: no other address is known */
+
     struct conn_last_words last;
 
     uint64_t keep_alive_ms; /* 0: never */
@@ -204,6 +206,12 @@ void lossy_look(struct conn *c, const ngtcp2_conn_info *info, uint64_t now_ns);
 /* At the end of a connection: remembers its path if the peer closed it with
  * QUIC_CLOSE_LOSSY. */
 void lossy_closed(struct conn *c, const struct conn_end *end);
+
+/* move.c: has the connection waited `silent_ms` for a response? */
+bool conn_is_cut(const struct conn *c, uint64_t silent_ms);
+/* Continue a dialled connection at another address of its peer: at once, or else after the path is
+ * validated. False: it cannot move now. */
+bool conn_move(struct conn *c, const struct addr *to, bool at_once);
 
 /* Put on the dirty list. */
 void conn_touch(struct conn *c);

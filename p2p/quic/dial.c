@@ -10,6 +10,8 @@
 #include "quic/disco.h"
 #include "quic/endpoint_int.h"
 #include "quic/overload.h"
+#include "quic/path_rank.h"
+#include "quic/steer.h"
 
 #define NO_CONNECTION "no connection"
 
@@ -27,6 +29,7 @@ struct candidate {
     uint8_t tx[DISCO_TX_LEN]; /* of our pings */
     enum candidate_state state;
     bool has_pong;
+    bool is_secondary;  /* according to the pong */
     struct conn *c;     /* while trying */
     uint64_t tried_ms;  /* since when */
     uint64_t probed_ms; /* by probe_stalled(); 0: never */
@@ -57,6 +60,7 @@ struct attempt {
     uint64_t ping_at_ms;
     uint64_t ping_every_ms;
     uint64_t begun_ms;
+    uint64_t pong_ms;       /* when the first pong arrived */
     uint64_t busy_until_ms; /* see note_response() */
     uint64_t admitted_ms;   /* by the dial budget; 0: not yet */
     struct backoff backoff; /* while the budget is exhausted */
@@ -218,6 +222,8 @@ void dial_established(struct conn *c)
     in_vain = attempt_won(a, c->candidate);
     c->attempt = NULL;
     c->is_fresh = a->is_fresh;
+    for (size_t i = 0; i < a->len && !a->is_blind; i++)
+        steer_add(c, &a->candidates[i].addr, a->candidates[i].is_secondary);
     while (!list_is_empty(&a->dials)) {
         struct dial *d = LIST_ENTRY(a->dials.next, struct dial, node);
 
@@ -433,6 +439,8 @@ void dial_close_all(struct quic *q)
  *   1.5 s    no direct address has responded: QUIC through a circuit
  *  refused   QUIC to all others at once; 250 ms later it is over
  *
+ * On a host with several networks, an address waits briefly for better ones: yield_until().
+ *
  * Without the peer's id there are no pings, and QUIC starts to all addresses at
  * once.
  *
@@ -444,6 +452,8 @@ void dial_close_all(struct quic *q)
 #define PONG_WAIT_MS 75
 #define PONG_WAIT_ONE_MS 25 /* with one address there is nothing to choose */
 #define NEXT_ADDRESS_MS 250
+#define BETTER_PONG_MS 25
+#define FORBIDDEN_WAIT_MS 500
 #define FIRST_PING_AGAIN_MS 300
 /* Each dial that joins the attempt doubles the interval too, so the interval could overflow. */
 #define PING_AGAIN_MAX_MS 30000
@@ -671,6 +681,60 @@ static void start(struct attempt *a, struct candidate *k)
         a->https_at_ms = k->tried_ms + RELAY_LEAD_MS;
 }
 
+static uint64_t rank_candidate(const struct attempt *a,
+                               const struct candidate *k)
+{
+    return quic_detour_id(&k->addr) != NULL
+               ? UINT64_MAX
+               : path_rank(quic_networks(a->q), &k->addr, k->is_secondary);
+}
+
+/* Until when a direct address leaves the lead to better ones; 0: it need not. */
+static uint64_t yield_until(const struct attempt *a, const struct candidate *k)
+{
+    const struct host_networks *h = quic_networks(a->q);
+    uint64_t rank;
+
+    if (!h->has_several || a->is_blind || quic_detour_id(&k->addr) != NULL)
+        return 0;
+    rank = rank_candidate(a, k);
+    for (size_t i = 0; i < a->len; i++) {
+        const struct candidate *other = &a->candidates[i];
+
+        if (other->state == CANDIDATE_FAILED ||
+            rank_candidate(a, other) >= rank)
+            continue;
+        if (path_is_forbidden(h, &k->addr))
+            return a->begun_ms + FORBIDDEN_WAIT_MS;
+        return a->has_pong ? a->pong_ms + BETTER_PONG_MS : 0;
+    }
+    return 0;
+}
+
+/* See quic_set_networks(). A circuit could cross the forbidden network too. */
+static void exclude_forbidden(struct attempt *a)
+{
+    const struct host_networks *h = quic_networks(a->q);
+    bool has_allowed = false, has_forbidden = false;
+
+    if (!quic_is_bulk_alpn(a->q, a->alpn))
+        return;
+    for (size_t i = 0; i < a->len; i++) {
+        const struct addr *at = &a->candidates[i].addr;
+
+        has_allowed |= path_is_allowed_neighbour(h, at);
+        has_forbidden |= quic_detour_id(at) == NULL && path_is_forbidden(h, at);
+    }
+    for (size_t i = 0; i < a->len && has_allowed && has_forbidden; i++) {
+        struct candidate *k = &a->candidates[i];
+
+        if (k->state == CANDIDATE_WAITING &&
+            (quic_detour_id(&k->addr) != NULL ||
+             path_is_forbidden(h, &k->addr)))
+            fail_candidate(k, ERR_UNREACHABLE, "forbidden by p2p.networks");
+    }
+}
+
 /* The earliest start of a candidate. A circuit is for a peer that UDP does not
  * reach, not for one that responds slowly. */
 static uint64_t earliest_start(const struct attempt *a,
@@ -705,10 +769,19 @@ static uint64_t earliest_start(const struct attempt *a,
             return UINT64_MAX;
         at_ms = until_ms > at_ms ? until_ms : at_ms;
     }
-    return at_ms;
+    return max_u64(at_ms, yield_until(a, k));
 }
 
 /* Addresses that have responded to a ping come first. */
+static bool precedes(const struct attempt *a, const struct candidate *k,
+                     const struct candidate *other)
+{
+    if (k->has_pong != other->has_pong)
+        return k->has_pong;
+    return quic_networks(a->q)->has_several &&
+           rank_candidate(a, k) < rank_candidate(a, other);
+}
+
 static struct candidate *next_waiting(struct attempt *a)
 {
     struct candidate *next = NULL;
@@ -717,7 +790,7 @@ static struct candidate *next_waiting(struct attempt *a)
         struct candidate *k = &a->candidates[i];
 
         if (k->state == CANDIDATE_WAITING &&
-            (next == NULL || (k->has_pong && !next->has_pong)) &&
+            (next == NULL || precedes(a, k, next)) &&
             earliest_start(a, k) <= loop_now_ms(a->q->loop))
             next = k;
     }
@@ -867,31 +940,55 @@ static void on_timer(struct timer *t, void *arg)
     attempt_step(arg);
 }
 
-void dial_pong(struct quic *q, const struct node_id *from,
-               const uint8_t tx[static DISCO_TX_LEN], const struct addr *remote)
+static bool is_trying_responder(const struct attempt *a)
 {
-    (void)remote; /* behind a translator it need not be the one pinged */
+    for (size_t i = 0; i < a->len; i++)
+        if (a->candidates[i].has_pong &&
+            a->candidates[i].state == CANDIDATE_TRYING)
+            return true;
+    return false;
+}
+
+static void note_pong(struct attempt *a, struct candidate *k)
+{
+    uint64_t now_ms = loop_now_ms(a->q->loop), until_ms;
+
+    k->has_pong = true;
+    restart_if_stalled(a, k);
+    if (!a->has_pong) {
+        a->has_pong = true;
+        a->pong_ms = now_ms;
+        note_response(a, now_ms);
+    } else if (!quic_networks(a->q)->has_several) {
+        return;
+    }
+    if (k->state != CANDIDATE_WAITING || is_trying_responder(a))
+        return;
+    until_ms = yield_until(a, k);
+    if (until_ms > now_ms) {
+        a->start_at_ms = min_u64(a->start_at_ms, until_ms);
+        timer_start(a->timer, 0);
+    } else if (take_slot(a, now_ms)) {
+        start(a, k);
+        a->start_at_ms = now_ms + NEXT_ADDRESS_MS;
+    }
+}
+
+/* Behind a translator, a pong need not come from the address that was pinged. */
+void dial_pong(struct quic *q, const struct disco_msg *pong)
+{
     LIST_FOREACH (it, tmp, &q->attempts) {
         struct attempt *a = LIST_ENTRY(it, struct attempt, node);
 
-        if (a->is_blind || !node_id_equal(&a->peer, from))
+        if (a->is_blind || !node_id_equal(&a->peer, &pong->sender))
             continue;
         for (size_t i = 0; i < a->len; i++) {
             struct candidate *k = &a->candidates[i];
 
-            if (memcmp(k->tx, tx, sizeof(k->tx)) != 0)
+            if (memcmp(k->tx, pong->tx, sizeof(k->tx)) != 0)
                 continue;
-            k->has_pong = true;
-            restart_if_stalled(a, k);
-            if (a->has_pong)
-                continue;
-            a->has_pong = true;
-            note_response(a, loop_now_ms(q->loop));
-            if (k->state != CANDIDATE_WAITING ||
-                !take_slot(a, loop_now_ms(q->loop)))
-                continue;
-            start(a, k);
-            a->start_at_ms = loop_now_ms(q->loop) + NEXT_ADDRESS_MS;
+            k->is_secondary = pong->is_secondary;
+            note_pong(a, k);
         }
     }
 }
@@ -921,6 +1018,7 @@ static void add_address(struct attempt *a, const struct addr *addr)
     k = &a->candidates[a->len++];
     *k = (struct candidate){.addr = *addr, .udp = quic_socket_for(a->q, addr)};
     rng_bytes(k->tx, sizeof(k->tx));
+    exclude_forbidden(a);
 }
 
 static enum err attempt_new(struct quic *q, const struct node_id *peer,

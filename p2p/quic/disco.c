@@ -7,12 +7,30 @@
 #include "base/rng.h"
 #include "quic/disco.h"
 #include "quic/endpoint_int.h"
+#include "quic/path_rank.h"
+#include "quic/steer.h"
 #include "quic/udp.h"
+
+#define HOLD_MS 30
+#define HELD_MAX 64
+
+struct held_pongs {
+    struct timer *timer;
+    struct held_pong {
+        uint8_t bytes[DISCO_SEAL_SIZE];
+        size_t len;
+        struct udp *udp;
+        struct addr local, remote;
+    } at[HELD_MAX];
+    size_t len;
+};
 
 struct ping_key {
     struct list node;
     struct node_id id;
     struct box_key key;
+    struct addr
+        best; /* of the addresses that the node has sent from; port 0: none */
 };
 
 void ping_init(struct ping *p)
@@ -36,6 +54,9 @@ void ping_clear(struct ping *p)
         drop_key(p, LIST_ENTRY(it, struct ping_key, node));
     }
     map_clear(&p->keys);
+    if (p->held != NULL)
+        timer_free(p->held->timer);
+    free(p->held);
 }
 
 void quic_forget_peer(struct quic *q, const struct node_id *peer)
@@ -113,14 +134,82 @@ static enum err send_msg(struct quic *q, struct udp *u,
     return quic_send(q, u, &o);
 }
 
+static void send_held(struct timer *t, void *arg)
+{
+    struct quic *q = arg;
+    struct held_pongs *held = q->ping.held;
+
+    for (size_t i = 0; i < held->len && !q->closing; i++) {
+        const struct held_pong *p = &held->at[i];
+        struct udp_out o = {.bytes = p->bytes,
+                            .len = p->len,
+                            .segment = p->len,
+                            .remote = &p->remote,
+                            .local = &p->local};
+
+        (void)!quic_send(q, p->udp, &o);
+    }
+    held->len = 0;
+}
+
+/* False: the pong cannot be delayed. */
+static bool hold_pong(struct quic *q, const struct quic_datagram *d,
+                      const struct box_key *key, const struct disco_msg *pong)
+{
+    struct held_pongs *held = q->ping.held;
+    struct held_pong *p;
+
+    if (held == NULL) {
+        held = calloc(1, sizeof *held);
+        if (held == NULL ||
+            timer_new(q->loop, send_held, q, &held->timer) != ERR_OK) {
+            free(held);
+            return false;
+        }
+        q->ping.held = held;
+    }
+    if (held->len == HELD_MAX)
+        return false;
+    if (held->len == 0)
+        timer_start(held->timer, HOLD_MS);
+    p = &held->at[held->len++];
+    *p = (struct held_pong){
+        .udp = d->udp, .local = d->local, .remote = d->remote};
+    p->len = disco_seal(key, pong, p->bytes);
+    return true;
+}
+
+/* Returns true if the node has reached this one on a better network before. */
+static bool note_source(struct quic *q, const struct node_id *sender,
+                        const struct addr *from)
+{
+    const struct host_networks *h = quic_networks(q);
+    struct ping_key *k = map_get(&q->ping.keys, sender);
+
+    if (k == NULL || !h->has_several || quic_detour_id(from) != NULL)
+        return false;
+    if (addr_port(&k->best) != 0 &&
+        path_rank(h, &k->best, false) < path_rank(h, from, false))
+        return true;
+    k->best = *from;
+    return false;
+}
+
+/* A node that does not rank paths connects to the address that responds first. */
 static void send_pong(struct quic *q, const struct quic_datagram *d,
                       const struct box_key *key, const struct disco_msg *m)
 {
-    struct disco_msg pong = {
-        .type = DISCO_PONG, .sender = q->cfg.key->id, .seen = d->remote};
+    struct disco_msg pong = {.type = DISCO_PONG,
+                             .sender = q->cfg.key->id,
+                             .seen = d->remote,
+                             .is_secondary = m->ranks_paths &&
+                                             quic_is_secondary(q, &d->local)};
 
     q->stats.disco_pings_rx++;
     memcpy(pong.tx, m->tx, sizeof(pong.tx));
+    if (!m->ranks_paths && note_source(q, &m->sender, &d->remote) &&
+        hold_pong(q, d, key, &pong))
+        return;
     /* If the pong is lost, the peer repeats its ping. */
     if (d->udp != NULL)
         (void)!send_msg(q, d->udp, key, &pong, &d->remote, &d->local);
@@ -173,7 +262,9 @@ void ping_received(struct quic *q, const struct quic_datagram *d)
         send_pong(q, d, key, &m);
     } else if (m.type == DISCO_PONG) {
         q->stats.disco_pongs_rx++;
-        dial_pong(q, &m.sender, m.tx, &d->remote);
+        (void)note_source(q, &m.sender, &d->remote);
+        dial_pong(q, &m);
+        steer_pong(q, &m);
     }
     notify_relay(q, d, &m);
 }
@@ -198,7 +289,8 @@ enum err ping_send(struct quic *q, struct udp *u, const struct node_id *peer,
                    const struct addr *remote,
                    const uint8_t tx[static DISCO_TX_LEN])
 {
-    struct disco_msg m = {.type = DISCO_PING, .sender = q->cfg.key->id};
+    struct disco_msg m = {
+        .type = DISCO_PING, .sender = q->cfg.key->id, .ranks_paths = true};
     const struct box_key *key;
     enum err e = get_key(q, peer, true, 0, &key);
 
@@ -268,6 +360,13 @@ static bool take_addr(struct cursor *c, struct addr *out)
     return addr_from_sockaddr((const struct sockaddr *)&in6, out) == ERR_OK;
 }
 
+static bool take_flag(struct cursor *c)
+{
+    uint8_t flags;
+
+    return cursor_u8(c, &flags) && (flags & 1) != 0;
+}
+
 static enum err read_ping(struct cursor *c, struct disco_msg *m)
 {
     uint8_t sender[NODE_ID_LEN];
@@ -279,6 +378,7 @@ static enum err read_ping(struct cursor *c, struct disco_msg *m)
      * it. */
     if (memcmp(sender, m->sender.b, sizeof sender) != 0)
         return ERR_PROTO;
+    m->ranks_paths = take_flag(c);
     return ERR_OK;
 }
 
@@ -292,6 +392,7 @@ static enum err read_pong(struct cursor *c, struct disco_msg *m)
     m->by_relay = by_relay == 1;
     if (!m->by_relay && !take_addr(c, &m->seen))
         return ERR_PROTO;
+    m->is_secondary = !m->by_relay && take_flag(c);
     return ERR_OK;
 }
 
@@ -353,19 +454,21 @@ static size_t write_plain(const struct disco_msg *m, uint8_t *out)
     memcpy(out + 2, m->tx, DISCO_TX_LEN);
     if (m->type == DISCO_PING) {
         memcpy(out + 2 + DISCO_TX_LEN, m->sender.b, NODE_ID_LEN);
-        return PING_LEN;
+        out[PING_LEN] = 1;
+        return PING_LEN + (size_t)m->ranks_paths;
     }
     assert(m->type == DISCO_PONG && !m->by_relay);
     out[2 + DISCO_TX_LEN] = 0;
     put_addr(out + 3 + DISCO_TX_LEN, &m->seen);
-    return PONG_LEN;
+    out[PONG_LEN] = 1;
+    return PONG_LEN + (size_t)m->is_secondary;
 }
 
 size_t disco_seal_with(const struct box_key *k, const struct disco_msg *m,
                        const uint8_t nonce[static BOX_NONCE_LEN],
                        uint8_t out[static DISCO_SEAL_SIZE])
 {
-    uint8_t plain[PING_LEN];
+    uint8_t plain[PING_LEN + 1];
     size_t len = write_plain(m, plain);
 
     memcpy(out, magic, sizeof magic);

@@ -81,6 +81,9 @@ struct disco_msg {
     struct addr seen;         /* pong by UDP: where the ping came from */
     struct addr addrs[DISCO_MAX_ADDRS]; /* CALL_ME_MAYBE: of the sender */
     size_t addrs_len;
+    /* Firn appends a byte for each of these; see path_rank.h. */
+    bool ranks_paths;  /* ping: the sender accepts `is_secondary` */
+    bool is_secondary; /* pong */
 };
 
 /* True if the magic and the length identify a DISCO datagram. */
@@ -133,6 +136,7 @@ struct ping {
     struct list used; /* most recently used last */
     struct rate pings;
     struct rate new_keys;
+    struct held_pongs *held; /* NULL until a pong is delayed */
 };
 
 void ping_init(struct ping *p);

@@ -11,6 +11,7 @@
 #include "quic/endpoint_int.h"
 #include "quic/gcm.h"
 #include "quic/overload.h"
+#include "quic/path_rank.h"
 #include "quic/tls.h"
 
 /* The endpoint: opening, rounds, closing.
@@ -807,12 +808,19 @@ size_t quic_bound(const struct quic *q, struct addr *out, size_t max)
 }
 
 /* A socket bound to one address reaches what that address reaches, so a
- * wildcard is the better choice; loopback speaks to loopback. */
-static int score(const struct addr *bound, const struct addr *remote)
+ * wildcard is the better choice; loopback speaks to loopback. The peer responds to the
+ * socket's address, which should therefore be on the same network. */
+static int score(const struct quic *q, const struct addr *bound,
+                 const struct addr *remote)
 {
+    const struct host_subnet *s;
+
     if (addr_is_v6(bound) != addr_is_v6(remote))
         return 0;
     if (addr_is_wildcard(bound))
+        return 4;
+    s = path_subnet(quic_networks(q), remote);
+    if (s != NULL && subnet_contains(&s->subnet, bound))
         return 3;
     return addr_is_loopback(bound) == addr_is_loopback(remote) ? 2 : 1;
 }
@@ -826,7 +834,7 @@ struct udp *quic_socket_for(const struct quic *q, const struct addr *remote)
     if (quic_detour_id(remote) != NULL)
         return q->sockets_len > 0 ? q->sockets[0] : NULL;
     for (size_t i = 0; i < q->sockets_len; i++) {
-        int s = score(udp_bound(q->sockets[i]), remote);
+        int s = score(q, udp_bound(q->sockets[i]), remote);
 
         if (s > best_score) {
             best_score = s;

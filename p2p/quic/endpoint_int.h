@@ -142,6 +142,13 @@ enum err quic_send(struct quic *q, struct udp *u, const struct udp_out *o);
 struct own_addrs *own_addrs_new(void);
 void own_addrs_free(struct own_addrs *own); /* may be NULL */
 
+/* This host's networks (path_rank.h), as of a second ago at most. Borrowed. */
+const struct host_networks *quic_networks(const struct quic *q);
+/* Does this node advertise the address of one of its interfaces, but not `local`? */
+bool quic_is_secondary(const struct quic *q, const struct addr *local);
+/* See quic_set_networks(). */
+bool quic_is_bulk_alpn(const struct quic *q, const char *alpn);
+
 /* The socket to reach `remote` from, NULL when there is none of its kind. */
 struct udp *quic_socket_for(const struct quic *q, const struct addr *remote);
 
@@ -165,8 +172,7 @@ struct attempt;
 void dial_established(struct conn *c);
 void dial_forbidden(struct conn *c); /* the watch closed it */
 void dial_failed(struct conn *c, const struct conn_end *end);
-void dial_pong(struct quic *q, const struct node_id *from,
-               const uint8_t tx[static 12], const struct addr *remote);
+void dial_pong(struct quic *q, const struct disco_msg *pong);
 bool dial_expects(const struct quic *q, const struct node_id *from);
 void dial_close_all(struct quic *q);
 

@@ -1,5 +1,4 @@
-/* Moves connections from a relayed path to a direct address that responds, and
- * back. */
+/* Moves connections between paths, such as from a relayed one to a direct one, and back. */
 #include <stdio.h>
 
 #include "base/clock.h"
@@ -14,34 +13,45 @@ static bool uses_detour(const struct conn *c)
     return quic_detour_id(&remote) != NULL;
 }
 
+bool conn_move(struct conn *c, const struct addr *to, bool at_once)
+{
+    struct udp *udp = quic_socket_for(c->q, to);
+    uint64_t now_ns = conn_clock(c, clock_mono_ns());
+    struct addr local, before;
+    ngtcp2_path path;
+
+    if (udp == NULL ||
+        addr_from_sockaddr(ngtcp2_conn_get_path(c->ng)->local.addr, &before) !=
+            ERR_OK)
+        return false;
+    conn_path_from(udp, to, &local, &path);
+    /* ngtcp2 requires a new local address. That of a dialled connection is never sent. */
+    if (addr_equal(&local, &before))
+        addr_set_port(&local, (uint16_t)(addr_port(&local) ^ 1));
+    if ((at_once
+             ? ngtcp2_conn_initiate_immediate_migration(c->ng, &path, now_ns)
+             : ngtcp2_conn_initiate_migration(c->ng, &path, now_ns)) != 0)
+        return false;
+    conn_touch(c);
+    return true;
+}
+
 bool quic_move(struct quic *q, const struct node_id *peer,
                const struct addr *to)
 {
-    struct udp *udp = quic_socket_for(q, to);
-    struct addr local;
-    ngtcp2_path path;
-
     bool has_begun = false;
 
-    if (udp == NULL)
-        return false;
-    conn_path_from(udp, to, &local, &path);
     LIST_FOREACH (it, tmp, &q->conns) {
         struct conn *c = LIST_ENTRY(it, struct conn, node);
 
         if (c->dialled && conn_is_open(c) && uses_detour(c) &&
-            node_id_equal(&c->peer, peer) &&
-            ngtcp2_conn_initiate_migration(
-                c->ng, &path, conn_clock(c, clock_mono_ns())) == 0) {
-            conn_touch(c);
+            node_id_equal(&c->peer, peer) && conn_move(c, to, false))
             has_begun = true;
-        }
     }
     return has_begun;
 }
 
-/* True if the connection has waited `silent_ms` for a response. */
-static bool is_cut(const struct conn *c, uint64_t silent_ms)
+bool conn_is_cut(const struct conn *c, uint64_t silent_ms)
 {
     ngtcp2_conn_info info;
 
@@ -56,20 +66,13 @@ size_t quic_move_back(struct quic *q, uint64_t silent_ms)
 
     LIST_FOREACH (it, tmp, &q->conns) {
         struct conn *c = LIST_ENTRY(it, struct conn, node);
-        struct addr local;
-        ngtcp2_path path;
 
         if (!conn_is_open(c) || quic_detour_id(&c->detour) == NULL ||
             uses_detour(c))
             continue;
         moved++;
-        if (!is_cut(c, silent_ms))
-            continue;
-        conn_path_from(quic_socket_for(q, &c->detour), &c->detour, &local,
-                       &path);
-        if (ngtcp2_conn_initiate_immediate_migration(
-                c->ng, &path, conn_clock(c, clock_mono_ns())) == 0)
-            conn_touch(c);
+        if (conn_is_cut(c, silent_ms))
+            (void)conn_move(c, &c->detour, true);
     }
     return moved;
 }

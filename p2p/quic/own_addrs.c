@@ -5,21 +5,25 @@
  * addresses, and a peer keeps eight of one source, so the order decides whether
  * the node can be reached at all. See rank_address(). */
 #include <ifaddrs.h>
-#include <linux/ethtool.h>
-#include <linux/sockios.h>
 #include <net/if.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/interface_watch.h"
 #include "quic/endpoint_int.h"
+#include "quic/interfaces.h"
+#include "quic/path_rank.h"
+#include "quic/steer.h"
 
 /* Bridges are listed only up to this total. Peers keep no more addresses of one
  * source, and choose without knowing the ranks. */
 #define FILL_MAX 8
+
+#define CHECK_MS 1000
+#define ROUTES_MS 60000 /* the watch does not report a new default route */
+#define UNKNOWN_MBIT_PER_S 1000
+#define VPN_MBIT_PER_S 1 /* it is slower than the network that carries it */
 
 /* The bits of a rank; the lower rank is the better one. */
 enum {
@@ -45,6 +49,9 @@ struct ranked_list {
 struct own_addrs {
     struct interface_watch watch;
     struct ranked_list bound; /* valid until the watch reports a change */
+    struct host_networks networks;
+    uint64_t checked_ms, read_ms; /* of `networks` */
+    const char *bulk_alpn;
 };
 
 struct own_addrs *own_addrs_new(void)
@@ -71,15 +78,19 @@ static bool has_any_prefix(const char *name, const char *const *prefixes)
     return false;
 }
 
-static bool is_internal(const struct ifaddrs *i)
+static bool is_for_guests(const struct ifaddrs *i)
 {
     static const char *const prefixes[] = {
         "docker", "br-",     "virbr",   "podman", "cni",   "lxcbr",
         "lxdbr",  "incusbr", "vboxnet", "vmnet",  "kube-", "flannel",
         "cali",   "cilium_", "tunl",    "weave",  NULL};
 
-    return (i->ifa_flags & IFF_RUNNING) == 0 ||
-           has_any_prefix(i->ifa_name, prefixes);
+    return has_any_prefix(i->ifa_name, prefixes);
+}
+
+static bool is_internal(const struct ifaddrs *i)
+{
+    return (i->ifa_flags & IFF_RUNNING) == 0 || is_for_guests(i);
 }
 
 static bool is_vpn(const struct ifaddrs *i)
@@ -89,17 +100,6 @@ static bool is_vpn(const struct ifaddrs *i)
 
     return (i->ifa_flags & IFF_POINTOPOINT) != 0 ||
            has_any_prefix(i->ifa_name, prefixes);
-}
-
-/* Queries the driver, because /sys may show another network namespace. */
-static bool is_bridge(int fd, const struct ifaddrs *i)
-{
-    struct ethtool_drvinfo info = {.cmd = ETHTOOL_GDRVINFO};
-    struct ifreq request = {.ifr_data = (void *)&info};
-
-    snprintf(request.ifr_name, sizeof request.ifr_name, "%s", i->ifa_name);
-    return ioctl(fd, SIOCETHTOOL, &request) == 0 &&
-           strcmp(info.driver, "bridge") == 0;
 }
 
 /* The address of an entry, if the interface is up and others can use it. A
@@ -127,7 +127,8 @@ static unsigned rank_address(int fd, const struct ifaddrs *all,
                              const struct ifaddrs *i, const struct addr *a)
 {
     return (addr_is_local(a) && !is_vpn(i) ? RANK_PRIVATE : 0u) |
-           (is_bridge(fd, i) ? RANK_BRIDGE : 0u) |
+           (interface_has_driver(fd, i->ifa_name, "bridge") ? RANK_BRIDGE
+                                                            : 0u) |
            (addr_is_v6(a) ? RANK_IPV6 : 0u) |
            (is_alias(all, i) ? RANK_ALIAS : 0u) |
            (is_internal(i) ? RANK_INTERNAL : 0u) |
@@ -141,6 +142,107 @@ static int compare_ranks(const void *a, const void *b)
     if (x->rank != y->rank)
         return x->rank < y->rank ? -1 : 1;
     return (x->position > y->position) - (x->position < y->position);
+}
+
+/* ---- the networks of the host ---------------------------------------------*/
+
+static bool has_same_ip(struct addr a, const struct addr *b)
+{
+    addr_set_port(&a, addr_port(b));
+    return addr_equal(&a, b);
+}
+
+static bool is_advertised(const struct quic *q, const struct addr *a)
+{
+    for (size_t i = 0; i < q->cfg.advertise_len; i++)
+        if (has_same_ip(q->cfg.advertise[i], a))
+            return true;
+    return false;
+}
+
+static bool listens_at(const struct quic *q, const struct addr *a)
+{
+    for (size_t i = 0; i < q->sockets_len; i++) {
+        const struct addr *bound = udp_bound(q->sockets[i]);
+
+        if (addr_is_wildcard(bound) ? addr_is_v6(bound) == addr_is_v6(a)
+                                    : has_same_ip(*bound, a))
+            return true;
+    }
+    return false;
+}
+
+/* Unlike read_interface(), this accepts an interface that is down. */
+static bool read_subnet(const struct ifaddrs *i, struct subnet *out)
+{
+    struct addr mask;
+
+    if (i->ifa_addr == NULL || i->ifa_netmask == NULL ||
+        (i->ifa_flags & IFF_LOOPBACK) != 0 ||
+        addr_from_sockaddr(i->ifa_addr, &out->addr) != ERR_OK ||
+        addr_from_sockaddr(i->ifa_netmask, &mask) != ERR_OK)
+        return false;
+    if (!addr_is_v6(&out->addr)) {
+        out->bits = (unsigned)__builtin_popcount(mask.in.sin_addr.s_addr);
+        return true;
+    }
+    out->bits = 0;
+    for (size_t k = 0; k < sizeof mask.in6.sin6_addr; k++)
+        out->bits +=
+            (unsigned)__builtin_popcount(mask.in6.sin6_addr.s6_addr[k]);
+    return !IN6_IS_ADDR_LINKLOCAL(&out->addr.in6.sin6_addr);
+}
+
+static uint32_t estimate_speed(int fd, const struct ifaddrs *i)
+{
+    uint32_t speed;
+
+    if (is_internal(i))
+        return 0;
+    speed = is_vpn(i) ? VPN_MBIT_PER_S : interface_speed(fd, i->ifa_name);
+    return speed != 0 ? speed : UNKNOWN_MBIT_PER_S;
+}
+
+/* Ignores the labels of aliases. */
+static bool is_same_interface(const char *a, const char *b)
+{
+    size_t len = strcspn(a, ":");
+
+    return len == strcspn(b, ":") && strncmp(a, b, len) == 0;
+}
+
+static void read_networks(const struct quic *q, const struct ifaddrs *all)
+{
+    struct host_networks *h = &q->own_addrs->networks;
+    int fd = socket(udp_bound(q->sockets[0])->sa.sa_family,
+                    SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    char default_route[IF_NAMESIZE];
+    const char *first = NULL;
+
+    q->own_addrs->read_ms = loop_now_ms(q->loop);
+    interface_of_default_route(default_route);
+    h->len = 0;
+    h->has_several = false;
+    for (const struct ifaddrs *i = all; i != NULL && h->len < HOST_SUBNETS_MAX;
+         i = i->ifa_next) {
+        struct host_subnet *s = &h->at[h->len];
+
+        /* Bridges of containers must not fill the table. */
+        if (!read_subnet(i, &s->subnet) || !listens_at(q, &s->subnet.addr) ||
+            (is_for_guests(i) && h->len >= HOST_SUBNETS_MAX / 2))
+            continue;
+        h->len++;
+        s->mbit_per_s = estimate_speed(fd, i);
+        s->is_internal = is_for_guests(i);
+        s->is_advertised = is_advertised(q, &s->subnet.addr);
+        s->has_default_route = is_same_interface(i->ifa_name, default_route);
+        if (is_internal(i))
+            continue;
+        first = first != NULL ? first : i->ifa_name;
+        h->has_several |= !is_same_interface(first, i->ifa_name);
+    }
+    if (fd >= 0)
+        close(fd);
 }
 
 /* ---- the addresses of the sockets -----------------------------------------*/
@@ -183,6 +285,7 @@ static struct ranked_list list_bound(const struct quic *q)
         return q->own_addrs->bound;
     if (getifaddrs(&all) != 0)
         all = NULL;
+    read_networks(q, all);
     for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next)
         per_socket++;
     list.at = calloc(per_socket * QUIC_MAX_SOCKETS, sizeof *list.at);
@@ -203,6 +306,44 @@ static struct ranked_list list_bound(const struct quic *q)
     free(q->own_addrs->bound.at);
     q->own_addrs->bound = list;
     return list;
+}
+
+const struct host_networks *quic_networks(const struct quic *q)
+{
+    struct own_addrs *own = q->own_addrs;
+    uint64_t now_ms = loop_now_ms(q->loop);
+
+    if (now_ms >= own->checked_ms + CHECK_MS) {
+        own->checked_ms = now_ms;
+        if (own->networks.has_several && now_ms >= own->read_ms + ROUTES_MS)
+            interface_watch_clear(&own->watch);
+        (void)list_bound(q);
+    }
+    return &own->networks;
+}
+
+void quic_set_networks(struct quic *q, const struct subnet_rules *rules,
+                       const char *bulk_alpn)
+{
+    q->own_addrs->networks.rules = *rules;
+    q->own_addrs->bulk_alpn = bulk_alpn;
+}
+
+bool quic_is_bulk_alpn(const struct quic *q, const char *alpn)
+{
+    return q->own_addrs->bulk_alpn != NULL &&
+           strcmp(alpn, q->own_addrs->bulk_alpn) == 0;
+}
+
+/* An address at a NAT does not count: neighbours should not send through the router. */
+bool quic_is_secondary(const struct quic *q, const struct addr *local)
+{
+    const struct host_networks *h = quic_networks(q);
+
+    for (size_t i = 0; i < h->len && h->has_several; i++)
+        if (h->at[i].is_advertised)
+            return !is_advertised(q, local);
+    return false;
 }
 
 /* ---- the addresses for others ---------------------------------------------*/

@@ -165,6 +165,27 @@ static enum err parse_addrs(const struct setting *s, const char *text,
     return ERR_OK;
 }
 
+static enum err parse_subnets(const char *text, struct subnet_rules *field)
+{
+    struct subnet_rules out = {0};
+    const char *rest = *text == '\0' ? NULL : text;
+    char *item;
+
+    while (next_item(&rest, &item)) {
+        bool is_valid;
+
+        if (item == NULL)
+            return ERR_NOMEM;
+        is_valid = out.len < SUBNET_RULES_MAX &&
+                   subnet_rule_parse(item, &out.at[out.len++]);
+        free(item);
+        if (!is_valid)
+            return ERR_INVALID;
+    }
+    *field = out;
+    return ERR_OK;
+}
+
 static void texts_clear(struct config_texts *t)
 {
     for (size_t i = 0; i < t->len; i++)
@@ -224,6 +245,8 @@ static enum err value_parse(const struct setting *s, const char *text,
         return parse_addrs(s, text, field, em);
     case SETTING_TEXTS:
         return parse_texts(s, text, field);
+    case SETTING_SUBNETS:
+        return parse_subnets(text, field);
     }
     return ERR_INTERNAL;
 }
@@ -275,6 +298,18 @@ static enum err format_texts(const struct config_texts *t, struct buf *out)
     return e;
 }
 
+static enum err format_subnets(const struct subnet_rules *r, struct buf *out)
+{
+    char text[ADDR_TEXT_SIZE];
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < r->len && e == ERR_OK; i++) {
+        subnet_rule_format(&r->at[i], text);
+        e = buf_printf(out, "%s%s", i > 0 ? "," : "", text);
+    }
+    return e;
+}
+
 static enum err value_format(const struct setting *s, const void *field,
                              struct buf *out)
 {
@@ -299,6 +334,8 @@ static enum err value_format(const struct setting *s, const void *field,
         return format_addrs(field, out);
     case SETTING_TEXTS:
         return format_texts(field, out);
+    case SETTING_SUBNETS:
+        return format_subnets(field, out);
     }
     return ERR_INTERNAL;
 }
@@ -377,6 +414,10 @@ void config_allowed(const struct setting *s, char *out, size_t size)
     case SETTING_TEXTS:
         snprintf(out, size, "up to %d strings", CONFIG_MAX_TEXTS);
         break;
+    case SETTING_SUBNETS:
+        snprintf(out, size, "up to %d of ip/bits or !ip/bits",
+                 SUBNET_RULES_MAX);
+        break;
     }
 }
 
@@ -389,6 +430,7 @@ const char *setting_type_name(enum setting_type t)
         [SETTING_SIZE] = "size",       [SETTING_DURATION] = "duration",
         [SETTING_CHOICE] = "choice",   [SETTING_TEXT] = "text",
         [SETTING_ADDRS] = "addresses", [SETTING_TEXTS] = "list",
+        [SETTING_SUBNETS] = "list",
     };
 
     return names[t];
@@ -649,6 +691,7 @@ static bool takes_empty(const struct setting *s)
     case SETTING_ADDRS:
         return s->min == 0;
     case SETTING_TEXTS:
+    case SETTING_SUBNETS:
         return *s->initial == '\0';
     default:
         return false;

@@ -8,6 +8,7 @@
 #include "base/addr.h"
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/subnet.h"
 #include "limits/limits.h"
 #include "peers/peers.h"
 #include "quic/endpoint.h"
@@ -106,6 +107,7 @@ struct config {
     bool p2p_enabled;
     struct config_addrs p2p_listen;
     struct config_texts p2p_advertise; /* as addr_parse_dialable() reads them */
+    struct subnet_rules p2p_networks;
 
     /* The settings of a module, as it takes them. The node adds the rest, such as
      * the loop, when it opens the module. */
@@ -178,7 +180,8 @@ enum setting_type {
     SETTING_CHOICE,
     SETTING_TEXT,
     SETTING_ADDRS,
-    SETTING_TEXTS
+    SETTING_TEXTS,
+    SETTING_SUBNETS
 };
 
 /* "bool", "int", ...: as `GET /config` and the reference page write it. */

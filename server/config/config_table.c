@@ -40,6 +40,8 @@
     {SETTING(name, SETTING_TEXTS, field, initial, __VA_ARGS__)}
 #define ADDRS(name, field, initial, min_, ...)                                 \
     {SETTING(name, SETTING_ADDRS, field, initial, __VA_ARGS__), .min = min_}
+#define SUBNETS(name, field, ...)                                              \
+    {SETTING(name, SETTING_SUBNETS, field, "", __VA_ARGS__)}
 #define LISTEN(name, field, initial, ...)                                      \
     {SETTING(name, SETTING_ADDRS, field, initial, __VA_ARGS__), .min = 1,      \
      .takes_socket = true}
@@ -191,6 +193,12 @@ const struct setting config_settings[] = {
           "up to 8 addresses (IP or IP:PORT) to list first in invitations, "
           "tickets and node records, such as the public address of a node "
           "behind 1:1 NAT"),
+    SUBNETS("p2p.networks", p2p_networks,
+            "subnets for the traffic between nodes, in order of preference. A "
+            "leading ! forbids a subnet, as in 10.0.5.0/24,!10.10.10.0/24. "
+            "Nodes that have no other path still stay in contact through a "
+            "forbidden subnet",
+            SHARED | LIVE),
     BOOL("p2p.port_mapping", p2p_port_mapping, "false",
          "request a port mapping from the router through UPnP"),
     CHOICE("p2p.congestion", quic.cc, "cubic", "cubic|bbr",

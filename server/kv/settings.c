@@ -60,6 +60,7 @@ static void configure_modules(struct node_settings *s)
     copies_set_grace(s->cfg.copies, now->images_grace_ms);
     boot_profiles_set_prefetch(s->cfg.profiles, now->images_prefetch);
     node_limits_configure(n, &now->limits);
+    node_p2p_set_networks(n, &now->p2p_networks);
 }
 
 static bool are_same(const struct shared_settings *a,

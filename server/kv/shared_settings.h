@@ -30,7 +30,7 @@
 #define SHARED_PREFIX "firn/settings/"
 /* the maximum size of a label, including the NUL */
 #define SHARED_LABEL_SIZE 304
-#define SHARED_VALUE_SIZE 64
+#define SHARED_VALUE_SIZE 192
 
 /* Indexed like config_settings. */
 struct shared_settings {

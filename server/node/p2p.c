@@ -9,6 +9,7 @@
 #include "base/rng.h"
 #include "discovery/quiet.h"
 #include "quic/conn.h"
+#include "quic/steer.h"
 #include "relay/relay.h"
 #include "server/node/node.h"
 #include "server/node/p2p.h"
@@ -170,6 +171,7 @@ static enum err try_start(struct node *n, struct errmsg *em)
         return e;
     note_listen(n);
     quic_set_mapped(n->quic, &n->p2p.mapped);
+    quic_set_networks(n->quic, &n->p2p.networks, BLOBS_ALPN);
     if (*quic_unbound(n->quic) != '\0')
         log_warn(LOG_NODE, "p2p.listen: some addresses could not be bound: %s",
                  quic_unbound(n->quic));
@@ -235,6 +237,7 @@ enum err node_p2p_open(struct node *n, struct errmsg *em)
     struct errmsg why = {0};
     enum err e = node_peers_open(n, em);
 
+    n->p2p.networks = n->config->p2p_networks;
     backoff_init(&n->p2p.backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
     if (e == ERR_OK)
         e = node_relay_open(n);
@@ -415,6 +418,13 @@ size_t node_p2p_bound(const struct node *n, struct addr *out, size_t max)
 size_t node_p2p_addresses(const struct node *n, struct addr *out, size_t max)
 {
     return n->quic != NULL ? quic_addresses(n->quic, out, max) : 0;
+}
+
+void node_p2p_set_networks(struct node *n, const struct subnet_rules *rules)
+{
+    n->p2p.networks = *rules;
+    if (n->quic != NULL)
+        quic_set_networks(n->quic, rules, BLOBS_ALPN);
 }
 
 void node_p2p_set_mapped(struct node *n, const struct addr *mapped)

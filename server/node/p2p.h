@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/list.h"
+#include "base/subnet.h"
 #include "discovery/discovery.h"
 #include "peers/peers.h"
 #include "quic/endpoint.h"
@@ -59,9 +60,13 @@ struct node_p2p {
     struct list wishes;
     struct addr mapped;        /* of a router, that leads here; port 0: none */
     struct quic_stats earlier; /* counters of endpoints that are gone */
+    struct subnet_rules networks; /* the current value of p2p.networks */
 };
 
 void node_p2p_init(struct node *n);
+
+/* Apply a new value of p2p.networks, also to open connections. `rules` is copied. */
+void node_p2p_set_networks(struct node *n, const struct subnet_rules *rules);
 
 /* Peers, discovery, and the first start; that this one may fail is no error.
  *   ERR_INVALID  a setting of discovery; `em` says which

@@ -53,6 +53,18 @@ static json_t *json_redacted(const char *text)
     return out;
 }
 
+static json_t *subnet_list(const struct subnet_rules *rules)
+{
+    json_t *list = json_array();
+    char text[ADDR_TEXT_SIZE];
+
+    for (size_t i = 0; i < rules->len; i++) {
+        subnet_rule_format(&rules->at[i], text);
+        list = json_push(list, json_string(text));
+    }
+    return list;
+}
+
 static json_t *text_list(const struct config_texts *t)
 {
     json_t *out = json_array();
@@ -82,6 +94,8 @@ static json_t *setting_value(const struct setting *s, const void *field,
                                json_sprintf("unix:%s", addrs->socket));
     case SETTING_TEXTS:
         return text_list(field);
+    case SETTING_SUBNETS:
+        return subnet_list(field);
     default:
         return json_redacted(text);
     }

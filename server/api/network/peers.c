@@ -251,7 +251,7 @@ static json_t *peer_address(const struct peer_addr *a)
                      json_time(a->last_ok_ms));
 }
 
-/* The rule is peer_dial_addrs() (peers/peer.h); this says how it came out. */
+/* The rule is path_rank() (quic/path_rank.h); this says how it came out. */
 static json_t *path_reason(const struct peer *p)
 {
     if (quic_detour_id(&p->remote) != NULL)
@@ -262,7 +262,7 @@ static json_t *path_reason(const struct peer *p)
     if (p->addrs_len <= 1)
         return json_string("this is the peer's only known address");
     return json_sprintf("of the peer's %zu known addresses, this one responded "
-                        "first; addresses that worked recently are tried first",
+                        "first on the best network that works",
                         p->addrs_len);
 }
 
@@ -278,6 +278,18 @@ json_t *json_peer_path(const struct peer *p)
                      path_reason(p));
 }
 
+/* Blobs have connections of their own, whose path can differ from that of the control connection. */
+static json_t *data_path(const struct peer *p)
+{
+    const struct addr *at = &p->quality.data_remote;
+
+    if (p->state != PEER_CONNECTED || at->sa.sa_family == AF_UNSPEC)
+        return json_null();
+    return json_pack(
+        "{s:s, s:o}", "kind", record_path_name(record_path_of(at)), "addr",
+        quic_detour_id(at) != NULL ? json_null() : json_address(at));
+}
+
 static uint64_t connected_for(const struct peer *p)
 {
     uint64_t now = clock_wall_ms();
@@ -290,7 +302,7 @@ static json_t *peer_state(const struct peer *p)
 {
     return json_pack(
         "{s:o, s:o, s:o, s:s, s:o, s:s, s:o, s:o, s:b, s:b, s:b, s:o, s:o, "
-        "s:o}",
+        "s:o, s:o}",
         "id", json_node_id(&p->id), "name", json_text(p->name), "agent",
         json_text(p->agent), "kind", peer_kind_name(p->kind), "version",
         version(p->agent), "state", peer_state_name(p->state), "since",
@@ -299,7 +311,7 @@ static json_t *peer_state(const struct peer *p)
         "pinned", (int)p->is_pinned, "banned", (int)p->is_banned, "member",
         (int)p->is_member, "addresses",
         json_list(p->addrs, p->addrs_len, peer_address), "path",
-        json_peer_path(p), "clones",
+        json_peer_path(p), "data_path", data_path(p), "clones",
         json_addresses(p->clones.at,
                        peer_has_clones(p, clock_wall_ms()) ? 2 : 0));
 }

@@ -454,6 +454,7 @@ TEST(config, only_these_settings_are_shared)
                         "metrics.max_peers ");
     check_settings_with(
         SETTING_SHARED | SETTING_LIVE,
+        "p2p.networks "
         "peers.max_links peers.ping_interval peers.dead_after "
         "peers.retry_max peers.connect_timeout peers.forget_after "
         "peers.reconnect topology.interval cluster.expire_after "

@@ -1,0 +1,84 @@
+#include "quic/path_rank.h"
+
+const struct host_subnet *path_subnet(const struct host_networks *h,
+                                      const struct addr *remote)
+{
+    const struct host_subnet *best = NULL;
+
+    for (size_t i = 0; i < h->len; i++)
+        if (subnet_contains(&h->at[i].subnet, remote) &&
+            (best == NULL || h->at[i].subnet.bits > best->subnet.bits))
+            best = &h->at[i];
+    return best;
+}
+
+bool path_is_forbidden(const struct host_networks *h, const struct addr *remote)
+{
+    const struct subnet_rule *rule = subnet_rules_match(&h->rules, remote);
+
+    return rule != NULL && rule->is_forbidden;
+}
+
+/* Hosts often have the same address on a private bridge for their guests. */
+static bool is_own(const struct host_subnet *s, const struct addr *remote)
+{
+    struct subnet host = {s->subnet.addr, addr_is_v6(remote) ? 128 : 32};
+
+    return subnet_contains(&host, remote);
+}
+
+bool path_is_allowed_neighbour(const struct host_networks *h,
+                               const struct addr *remote)
+{
+    const struct host_subnet *s = path_subnet(h, remote);
+
+    return s != NULL && !s->is_internal && !is_own(s, remote) &&
+           !path_is_forbidden(h, remote);
+}
+
+static uint64_t rank_by_rules(const struct subnet_rules *rules,
+                              const struct addr *remote)
+{
+    const struct subnet_rule *rule = subnet_rules_match(rules, remote);
+
+    if (rule == NULL)
+        return SUBNET_RULES_MAX;
+    return rule->is_forbidden ? SUBNET_RULES_MAX + 1
+                              : (uint64_t)(rule - rules->at);
+}
+
+static uint32_t speed_to(const struct host_networks *h,
+                         const struct host_subnet *s, const struct addr *remote)
+{
+    if (s != NULL)
+        return is_own(s, remote) ? 0 : s->mbit_per_s;
+    for (size_t i = 0; i < h->len; i++)
+        if (h->at[i].has_default_route)
+            return h->at[i].mbit_per_s;
+    return 0;
+}
+
+#define INTERFACE_RANK_BITS 36
+
+static uint64_t rank_by_interface(const struct host_networks *h,
+                                  const struct addr *remote)
+{
+    const struct host_subnet *s = path_subnet(h, remote);
+    uint64_t rank = s == NULL || !s->is_advertised;
+
+    rank = rank << 32 | (UINT32_MAX - speed_to(h, s, remote));
+    rank = rank << 1 | !addr_is_local(remote);
+    rank = rank << 1 | (s == NULL);
+    return rank << 1 | (s == NULL || !s->has_default_route);
+}
+
+uint64_t path_rank(const struct host_networks *h, const struct addr *remote,
+                   bool is_secondary)
+{
+    uint64_t rank = (rank_by_rules(&h->rules, remote) << 1 | is_secondary)
+                    << INTERFACE_RANK_BITS;
+
+    return h->has_several && !addr_is_loopback(remote)
+               ? rank | rank_by_interface(h, remote)
+               : rank;
+}

@@ -1,0 +1,54 @@
+// Hosts with two networks: the default choice, failover, and p2p.networks.
+
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { test } from 'node:test';
+
+import { startNode } from '../lib/cluster.mjs';
+import { Netns, netnsMissing } from '../lib/netns.mjs';
+import { until } from '../lib/wait.mjs';
+
+const [RING, LAN] = ['10.77.0', '10.77.1'];
+const SIZE = 512 * 1024;
+
+test('data takes the best network that works', { skip: netnsMissing() }, async (t) => {
+  const hosts = await Netns.pair(t);
+  await Netns.cable(hosts[0], hosts[1], { subnet: 1 });
+  for (const ns of hosts) await ns.ip('route', 'add', 'default', 'via', `${LAN}.254`);
+  const [a, b] = await Promise.all(hosts.map((ns) =>
+    startNode(t, { ns, discovery: ['exchange'], args: ['--p2p.listen=0.0.0.0:8421'] })));
+  await b.succeed(['cluster', 'join', await a.output(['cluster', 'new', '-q'])]);
+
+  const received = async (network) => {
+    const { stdout } = await hosts[1].run('ip', ['-s', '-j', 'link', 'show', network === RING ? 'eth0' : 'eth1']);
+    return JSON.parse(stdout)[0].stats64.rx.bytes;
+  };
+  const downloadThrough = async (network) => {
+    const before = await received(network);
+    const { hash } = await a.addBytes(randomBytes(SIZE));
+    await b.succeed(['get', await a.output(['ticket', '-q', hash]), '-o', '-']);
+    assert.ok(await received(network) - before > SIZE, `the file crossed ${network}.0/24`);
+  };
+  const dataPathIs = (network) => until(`the data path is in ${network}.0/24`, async () =>
+    (await b.api('GET', `/peers/${a.id}`)).data_path?.addr === `${network}.1:8421`);
+  const setNetworks = (value) => a.succeed(['config', 'set', '--all', `p2p.networks=${value}`]);
+
+  await downloadThrough(LAN);
+  await dataPathIs(LAN);
+
+  // The carrier stays, so only the silence shows the failure.
+  await hosts[0].ip('route', 'add', 'blackhole', `${LAN}.2`);
+  await downloadThrough(RING);
+  await dataPathIs(RING);
+  await hosts[0].ip('route', 'delete', 'blackhole', `${LAN}.2`);
+  await dataPathIs(LAN);
+
+  await setNetworks(`!${LAN}.0/24`);
+  await dataPathIs(RING);
+  await downloadThrough(RING);
+
+  // A value that forbids everything has no effect.
+  await setNetworks('!0.0.0.0/0');
+  await dataPathIs(LAN);
+  await downloadThrough(LAN);
+});
