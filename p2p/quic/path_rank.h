@@ -3,7 +3,7 @@
  * Thread: any; no state and no I/O. */
 #pragma once
 
-#include "base/subnet.h"
+#include "quic/subnet.h"
 
 #define HOST_SUBNETS_MAX 32
 

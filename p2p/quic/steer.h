@@ -7,8 +7,8 @@
  * Thread: the loop. */
 #pragma once
 
-#include "base/subnet.h"
 #include "quic/disco.h"
+#include "quic/subnet.h"
 
 /* Apply p2p.networks; `rules` is copied. A forbidden network is the last resort, so that no rule
  * can split a cluster. The protocol `bulk_alpn` (borrowed for ever) lacks this last resort if the

@@ -8,10 +8,10 @@
 #include "base/addr.h"
 #include "base/buf.h"
 #include "base/err.h"
-#include "base/subnet.h"
 #include "limits/limits.h"
 #include "peers/peers.h"
 #include "quic/endpoint.h"
+#include "quic/subnet.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 

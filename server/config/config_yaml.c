@@ -95,6 +95,19 @@ static const char *text_of(const yaml_event_t *ev)
     return (const char *)ev->data.scalar.value;
 }
 
+/* YAML reads an unquoted !10.0.0.0/8 as the tag of an empty value, which would forbid nothing. */
+static const char *value_of(const char *name, const yaml_event_t *ev)
+{
+    const char *tag = (const char *)ev->data.scalar.tag;
+    size_t at = config_find(name);
+
+    if (tag == NULL || *tag != '!' || at == config_settings_len ||
+        config_settings[at].type != SETTING_SUBNETS)
+        return text_of(ev);
+    /* If more follows the tag, the list is ambiguous; the bare "!" is rejected. */
+    return *text_of(ev) == '\0' ? tag : "!";
+}
+
 static bool has_nul(const yaml_event_t *ev)
 {
     return strlen(text_of(ev)) != ev->data.scalar.length;
@@ -198,7 +211,7 @@ static enum err read_list(struct yaml_reader *r, const char *name, size_t line)
             e = read_null(r, name, &ev);
         else
             e = buf_printf(&joined, "%s%s", joined.len > 0 ? "," : "",
-                           text_of(&ev));
+                           value_of(name, &ev));
         yaml_event_delete(&ev);
         if (e != ERR_OK)
             break;
@@ -284,7 +297,7 @@ static enum err read_value(struct yaml_reader *r, const char *name, int depth)
         else if (is_null(&ev))
             e = read_null(r, name, &ev);
         else
-            e = set(r, name, text_of(&ev), ev.start_mark.line + 1);
+            e = set(r, name, value_of(name, &ev), ev.start_mark.line + 1);
         break;
     case YAML_SEQUENCE_START_EVENT:
         e = read_list(r, name, ev.start_mark.line + 1);

@@ -6,10 +6,10 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/list.h"
-#include "base/subnet.h"
 #include "discovery/discovery.h"
 #include "peers/peers.h"
 #include "quic/endpoint.h"
+#include "quic/subnet.h"
 
 /* The p2p engine of the node: its QUIC endpoint, which can be stopped and
  * started while everything else goes on.

@@ -10,6 +10,7 @@ struct subnet {
     unsigned bits;    /* the length of the prefix */
 };
 
+/* False for an address of the other family. */
 bool subnet_contains(const struct subnet *s, const struct addr *a);
 
 #define SUBNET_RULES_MAX 8

@@ -1,4 +1,4 @@
-#include "base/subnet.h"
+#include "quic/subnet.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
