@@ -33,6 +33,7 @@ void conn_unref(struct conn *c)
     assert(c->ng == NULL && c->tls == NULL && c->q == NULL);
     assert(list_is_empty(&c->streams));
     free(c->last.bytes);
+    free(c->steering);
     free(c);
 }
 
@@ -237,7 +238,8 @@ void conn_get_info(const struct conn *c, ngtcp2_conn_info *out)
 
         *out = (ngtcp2_conn_info){.min_rtt = st->rtt_min_ns,
                                   .smoothed_rtt = st->rtt_ns,
-                                  .rttvar = st->rtt_var_ns};
+                                  .rttvar = st->rtt_var_ns,
+                                  .bytes_in_flight = st->bytes_in_flight};
     } else {
         ngtcp2_conn_get_conn_info(c->ng, out);
     }

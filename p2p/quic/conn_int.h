@@ -119,6 +119,8 @@ struct conn {
     struct attempt *attempt; /* dialled, not finished: dial.c */
     size_t candidate;        /* which of its addresses */
 
+    struct steering *steering; /* owned; NULL: no other address is known */
+
     struct conn_last_words last;
 
     uint64_t keep_alive_ms; /* 0: never */
@@ -232,6 +234,15 @@ void lossy_report(struct conn *c, const struct addr *remote, uint64_t now_ns);
  * QUIC_CLOSE_LOSSY. */
 void lossy_closed(struct conn *c, const struct conn_end *end);
 
+/* move.c: has the connection waited `silent_ms` for a response? */
+bool conn_is_cut(const struct conn *c, uint64_t silent_ms);
+/* Continue a dialled connection at another address of its peer: at once, or else after the path is
+ * validated. False: it cannot move now. A proxy does not learn of a failure. */
+bool conn_move(struct conn *c, const struct addr *to, bool at_once);
+/* The same from a given socket, and not for a proxy. */
+bool conn_migrate(struct conn *c, struct udp *udp, const struct addr *to,
+                  bool at_once);
+
 /* Put on the dirty list. */
 void conn_touch(struct conn *c);
 
@@ -272,7 +283,8 @@ void conn_watch_moved(struct conn *c);
  * above all no path MTU probes, of which some are meant to get lost. */
 uint64_t conn_count_lost(const struct conn *c);
 
-/* In the remaining functions, `c` must not have ended. A proxy knows only the round-trip times. */
+/* In the remaining functions, `c` must not have ended. A proxy knows only the round-trip times
+ * and the bytes in flight. */
 void conn_get_info(const struct conn *c, ngtcp2_conn_info *out);
 /* The smoothed round-trip time. */
 uint64_t conn_rtt_ms(const struct conn *c);

@@ -135,6 +135,7 @@ static void fill_twin(struct offload *o)
 
     *twin = *o->proxy;
     twin->refs = 1;
+    twin->steering = NULL;
     twin->q = o->thread->q;
     twin->node = twin->dirty = (struct list){0};
     twin->expiry = (struct expiry){0};

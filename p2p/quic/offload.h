@@ -63,7 +63,15 @@ struct stream_pair {
     bool is_closed; /* the thread must not use the pair any more */
 };
 
+/* The arguments of conn_migrate(). */
+struct move_order {
+    struct udp *udp; /* NULL: no move */
+    struct addr to;
+    bool at_once;
+};
+
 struct conn_orders {
+    struct move_order move;
     uint64_t credit; /* bytes to add to the connection's receive window */
     uint64_t keep_alive_ms, probe_ms;
     bool
@@ -128,6 +136,7 @@ void proxy_finish(struct stream *s);
 void proxy_reset(struct stream *s, uint64_t code);
 void proxy_stop(struct stream *s, uint64_t code);
 void proxy_free_pair(struct stream *s);
+void proxy_move(struct conn *c, const struct move_order *move);
 void proxy_drop(struct conn *c);
 void proxy_flush(struct conn *c);
 void proxy_take_report(struct task *t);

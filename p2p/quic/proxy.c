@@ -114,6 +114,14 @@ void proxy_flush(struct conn *c)
     post_orders(c->offload);
 }
 
+void proxy_move(struct conn *c, const struct move_order *move)
+{
+    pthread_mutex_lock(&c->offload->lock);
+    c->offload->orders.move = *move;
+    pthread_mutex_unlock(&c->offload->lock);
+    conn_touch(c);
+}
+
 void proxy_drop(struct conn *c)
 {
     pthread_mutex_lock(&c->offload->lock);

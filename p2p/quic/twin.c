@@ -329,6 +329,9 @@ static void execute_all(struct offload *o, const struct conn_orders *orders)
     ngtcp2_conn_extend_max_offset(c->ng, orders->credit);
     conn_set_keep_alive(c, orders->keep_alive_ms);
     conn_set_probe(c, orders->probe_ms);
+    if (orders->move.udp != NULL)
+        (void)conn_migrate(c, orders->move.udp, &orders->move.to,
+                           orders->move.at_once);
     conn_touch(c);
     if (orders->drop)
         conn_drop(c, &(struct conn_end){.err = ERR_CLOSED});
@@ -344,6 +347,7 @@ void twin_take_orders(struct task *t)
     pthread_mutex_lock(&o->lock);
     orders = o->orders;
     o->orders.credit = 0;
+    o->orders.move.udp = NULL;
     o->are_orders_posted = false;
     pthread_mutex_unlock(&o->lock);
     if (orders.is_last) {

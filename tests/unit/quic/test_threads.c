@@ -143,6 +143,29 @@ TEST(threads, parallel_connections_get_their_own_threads_and_ports)
     pair_free(p);
 }
 
+TEST(threads, a_connection_migrates_to_another_address_of_its_peer)
+{
+    struct pair *p = calloc(1, sizeof *p);
+    struct quic_config ca, cb;
+    struct addr at[2];
+
+    CHECK(p != NULL);
+    pair_defaults(p, &ca, &cb);
+    ca.threads = cb.threads = 1;
+    ca.thread_rate = cb.thread_rate = 0;
+    at[0] = at[1] = *cb.listen;
+    cb.listen = at;
+    cb.listen_len = 2;
+    pair_open_with(p, &ca, &cb);
+    CHECK_EQ_U64(quic_bound(p->b.q, at, 2), 2);
+    exchange(p, 300000);
+    CHECK(conn_is_offloaded(p->a.c) && !conn_is_cut(p->a.c, UNTIL_MS));
+    CHECK(conn_move(p->a.c, &at[1], true));
+    RUN_UNTIL(p->loop, remote_port(p->a.c) == addr_port(&at[1]));
+    exchange(p, 300000);
+    pair_free(p);
+}
+
 static void keep_run(struct stream *s, struct run **run, bool fin, void *arg)
 {
     struct run *kept = *run;
