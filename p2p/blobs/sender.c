@@ -24,6 +24,7 @@
 #include "base/minmax.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/loan.h"
+#include "blobs/omission.h"
 #include "blobs/sender.h"
 #include "blobs/subtree_item.h"
 #include "blobs/zero_run.h"

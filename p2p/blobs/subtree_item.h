@@ -5,11 +5,11 @@
 #pragma once
 
 #include "base/err.h"
+#include "base/ranges.h"
 #include "crypto/bao.h"
 
 struct item_writer;
 struct loan;
-struct ranges;
 
 struct subtree_source {
     struct item_writer *writer; /* all borrowed; the writer must accept items */
