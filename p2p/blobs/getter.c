@@ -41,8 +41,8 @@
 /* ---- runs ---------------------------------------------------------------*/
 
 #define RUNS_KEPT 12
-#define RUN_ADOPT_MIN                                                          \
-    (RUN_SIZE / 16) /* fewer bytes are copied, to save memory */
+/* Fewer bytes are copied, to save memory. */
+#define RUN_ADOPT_MIN (RUN_SIZE / 16)
 
 void run_pool_init(struct run_pool *p)
 {

@@ -35,8 +35,8 @@ struct loan *loan_ref(struct loan *l)
     return l;
 }
 
-#define RELEASE_WORK_MIN                                                       \
-    (1u << 20) /* bytes; fewer cost less than a work item */
+/* Bytes; fewer cost less than a work item. */
+#define RELEASE_WORK_MIN (1u << 20)
 
 struct release_work {
     struct work work;

@@ -131,8 +131,8 @@ struct conn {
     uint64_t lost_told;   /* already in the endpoint's counter */
     struct loss_watch losses;
 
-    bool
-        may_offload; /* its protocol is bulk, and the endpoint may have threads */
+    /* Its protocol is bulk, and the endpoint may have threads. */
+    bool may_offload;
     uint64_t measured_bytes; /* by offload_measure() */
     /* Only in a proxy (offload.h), whose `ng` and `tls` are NULL. */
     struct offload *offload;

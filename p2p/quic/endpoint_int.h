@@ -101,8 +101,8 @@ struct quic {
     size_t probes_len;
     uint8_t *tx; /* QUIC_TX_BUFFER, for what is being sent */
 
-    struct quic_threads
-        *threads;         /* the parent owns them; NULL: none are allowed */
+    /* The parent owns them; NULL: none are allowed. */
+    struct quic_threads *threads;
     size_t offloaded_len; /* proxies in `conns` */
     struct rate_gauge bulk;
     /* Only in a child endpoint (threads.h). The arrays are parallel to `sockets`. */

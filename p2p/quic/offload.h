@@ -66,9 +66,9 @@ struct stream_pair {
 struct conn_orders {
     uint64_t credit; /* bytes to add to the connection's receive window */
     uint64_t keep_alive_ms, probe_ms;
-    bool
-        close; /* with the proxy's code and reason, which are constant by now */
-    bool drop; /* without notifying the peer */
+    /* With the proxy's code and reason, which are constant by now. */
+    bool close;
+    bool drop;    /* without notifying the peer */
     bool is_last; /* the proxy has ended */
 };
 
@@ -86,7 +86,7 @@ struct conn_report {
 struct offload {
     struct quic_thread *thread;
     struct conn *proxy, *twin;
-    struct task adopt, take_orders, take_report;
+    struct quic_task adopt, take_orders, take_report;
 
     /* The loop's. */
     struct conn_report known; /* the latest that was taken */
@@ -130,13 +130,13 @@ void proxy_stop(struct stream *s, uint64_t code);
 void proxy_free_pair(struct stream *s);
 void proxy_drop(struct conn *c);
 void proxy_flush(struct conn *c);
-void proxy_take_report(struct task *t);
+void proxy_take_report(struct quic_task *t);
 
 /* twin.c; on the thread */
 
 extern const struct quic_watch twin_watch;
-void twin_adopt(struct task *t);
-void twin_take_orders(struct task *t);
+void twin_adopt(struct quic_task *t);
+void twin_take_orders(struct quic_task *t);
 /* Update o->draft. The loop may call this before the adoption. */
 void twin_describe(struct offload *o);
 /* At the end of a twin's flush. */

@@ -211,7 +211,7 @@ static void end_proxy(struct offload *o)
     quic_wake(q); /* a closing endpoint waits for its connections */
 }
 
-void proxy_take_report(struct task *t)
+void proxy_take_report(struct quic_task *t)
 {
     struct offload *o = LIST_ENTRY(t, struct offload, take_report);
     const struct conn_report before = o->known;

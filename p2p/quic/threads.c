@@ -9,23 +9,23 @@
 #include "quic/offload.h"
 #include "quic/run.h"
 
-#define ACTIVE_MS                                                              \
-    500 /* a connection counts as load for so long after bulk traffic */
+/* A connection counts as load for this long after bulk traffic. */
+#define ACTIVE_MS 500
 #define DEFAULT_THREADS_MAX 8
 #define STEERINGS_PER_S 100
-#define FORWARDED_MAX                                                          \
-    (16u << 20) /* bytes in transit; further datagrams are lost */
+/* Bytes in transit between threads; further datagrams are lost. */
+#define FORWARDED_MAX (16u << 20)
 #define SPARE_RUNS_PER_THREAD 4
-#define SPARE_RUNS_MS 2000 /* spare runs are freed this often */
+#define SPARE_RUNS_MS 2000 /* unused runs are freed after this time */
 
 struct quic_threads {
     struct quic *parent;
-    struct mailbox *inbox; /* struct task, for the parent */
+    struct mailbox *inbox; /* struct quic_task, for the parent */
     struct timer *trim;
     struct quic_thread at[QUIC_MAX_THREADS];
     size_t len, max;
-    struct quic_cid_key
-        steered[UDP_MAX_RULES]; /* known to the kernel, oldest first */
+    /* Known to the kernel, oldest first. */
+    struct quic_cid_key steered[UDP_MAX_RULES];
     size_t steered_len;
     struct rate steerings;
 
@@ -110,14 +110,14 @@ static void steer(struct quic_threads *all, struct quic_cid_key id,
 /* ---- forwarded datagrams ------------------------------------------------*/
 
 struct forwarded {
-    struct task task;
+    struct quic_task task;
     struct quic *to;
     void (*handle)(struct quic *q, const struct quic_datagram *d);
     struct quic_datagram d;
     uint8_t bytes[];
 };
 
-static void on_forwarded(struct task *task)
+static void on_forwarded(struct quic_task *task)
 {
     struct forwarded *f = LIST_ENTRY(task, struct forwarded, task);
     struct quic_threads *all = f->to->threads;
@@ -243,8 +243,7 @@ void threads_put_run(struct quic_threads *all, struct run *r)
     }
     pthread_mutex_unlock(&all->lock);
     free(r);
-    if (!timer_is_active(all->trim))
-        timer_start(all->trim, SPARE_RUNS_MS);
+    timer_start(all->trim, SPARE_RUNS_MS);
 }
 
 static void free_spare_runs(struct timer *timer, void *all)
@@ -285,12 +284,12 @@ void threads_add_stats(struct quic_threads *all, struct quic_stats *sum)
 
 static void run_task(struct mail *m, void *arg)
 {
-    struct task *task = LIST_ENTRY(m, struct task, mail);
+    struct quic_task *task = LIST_ENTRY(m, struct quic_task, mail);
 
     task->run(task);
 }
 
-void threads_post_to_parent(struct quic_threads *all, struct task *task)
+void threads_post_to_parent(struct quic_threads *all, struct quic_task *task)
 {
     mailbox_post(all->inbox, &task->mail);
 }
@@ -300,7 +299,7 @@ static void on_tick(struct timer *timer, void *t)
     twins_report(t);
 }
 
-static void on_stop(struct task *task)
+static void on_stop(struct quic_task *task)
 {
     loop_stop(LIST_ENTRY(task, struct quic_thread, stop)->loop);
 }

@@ -19,9 +19,9 @@
 struct run;
 
 /* A function call on another thread. */
-struct task {
+struct quic_task {
     struct mail mail;
-    void (*run)(struct task *t);
+    void (*run)(struct quic_task *t);
 };
 
 struct quic_thread {
@@ -29,12 +29,12 @@ struct quic_thread {
     struct quic_threads *all;
     pthread_t id;
     struct loop *loop;
-    struct mailbox *inbox; /* struct task */
+    struct mailbox *inbox; /* struct quic_task */
     struct quic *q;        /* the child endpoint */
     struct timer *tick;    /* runs twins_report() */
 
     struct cpu_meter cpu; /* the thread's */
-    struct task stop;
+    struct quic_task stop;
     struct quic_stats stats; /* a copy of q->stats, under the lock of `all` */
 };
 
@@ -53,7 +53,7 @@ void threads_add_stats(struct quic_threads *all, struct quic_stats *sum);
 void thread_publish_stats(struct quic_thread *t);
 
 /* [any] Run a task on the parent's loop. */
-void threads_post_to_parent(struct quic_threads *all, struct task *task);
+void threads_post_to_parent(struct quic_threads *all, struct quic_task *task);
 
 /* [any] Declare that a connection id or a stateless reset token belongs to `t`. ERR_NOMEM. */
 ERR_RESULT enum err thread_add_route(struct quic_thread *t,

@@ -210,8 +210,8 @@ static void on_stream(struct conn *c, struct stream *s, void *arg)
     p->twin = s;
     stream_set_ops(s, &twin_stream_ops, p);
     add_event(p, STREAM_OPENED);
-    report_stream(
-        s, false); /* streams are reported in the order of their arrival */
+    /* Streams are reported in the order of their arrival. */
+    report_stream(s, false);
 }
 
 static void on_conn_closed(struct conn *c, const struct conn_end *end,
@@ -240,7 +240,7 @@ static bool on_lossy(struct conn *c, void *arg)
 
 const struct quic_watch twin_watch = {.moved = on_moved, .lossy = on_lossy};
 
-void twin_adopt(struct task *t)
+void twin_adopt(struct quic_task *t)
 {
     struct offload *o = LIST_ENTRY(t, struct offload, adopt);
     struct conn *c = o->twin;
@@ -336,7 +336,7 @@ static void execute_all(struct offload *o, const struct conn_orders *orders)
         conn_close(c, o->proxy->close_code, o->proxy->close_reason);
 }
 
-void twin_take_orders(struct task *t)
+void twin_take_orders(struct quic_task *t)
 {
     struct offload *o = LIST_ENTRY(t, struct offload, take_orders);
     struct conn_orders orders;

@@ -449,8 +449,8 @@ static void fail_dial(struct fetch *f, size_t source, enum err e,
                       .kind = FETCH_NOT_CONNECTED, .source = source, .err = e});
 }
 
-#define PARALLEL_MIN_BYTES                                                     \
-    (32u << 20) /* missing; fewer do not repay the handshakes */
+/* Missing; fewer do not repay the handshakes. */
+#define PARALLEL_MIN_BYTES (32u << 20)
 
 static void add_second(struct fetch *f, const struct source *s,
                        bool is_parallel)
