@@ -15,7 +15,7 @@
 #define STEERINGS_PER_S 100
 /* Bytes in transit between threads; further datagrams are lost. */
 #define FORWARDED_MAX (16u << 20)
-#define SPARE_RUNS_PER_THREAD 4
+#define SPARE_RUNS_PER_THREAD 6
 #define SPARE_RUNS_MS 2000 /* unused runs are freed after this time */
 
 struct quic_threads {

@@ -6,7 +6,9 @@
 #include "quic/offload.h"
 #include "quic/run.h"
 
-#define TICK_MS 4
+#define TICK_MS 10
+/* After so much unreported traffic, a send queue may run empty or a window may close. */
+#define REPORT_BYTES (2u << 20)
 #define CPU_SAMPLE_NS (100 * CLOCK_NS_PER_MS)
 #define SMALL_RUN 16384 /* bytes, for a user without stream_ops.run */
 
@@ -14,23 +16,23 @@
 
 /* The caller holds the lock. While the loop has not taken the previous run, an incomplete one keeps
  * filling, so that a stalled loop does not accumulate nearly empty buffers. */
-static bool is_run_due(const struct stream_pair *p, bool is_tick)
+static bool is_run_due(const struct stream_pair *p, bool is_overdue)
 {
     if (p->filling->len == p->filling->cap || p->twin == NULL ||
         (p->events & (STREAM_FIN | STREAM_RESET)))
         return true;
-    return (is_tick || !p->wants_runs) && list_is_empty(&p->report.runs);
+    return (is_overdue || !p->wants_runs) && list_is_empty(&p->report.runs);
 }
 
 /* After the report of STREAM_CLOSED, the loop may free the pair at any moment. */
-static void report_stream(const struct stream *s, bool is_tick)
+static void report_stream(const struct stream *s, bool is_overdue)
 {
     struct stream_pair *p = s->arg;
     struct stream_report *r = &p->report;
     struct offload *o = p->offload;
 
     pthread_mutex_lock(&o->lock);
-    if (p->filling != NULL && is_run_due(p, is_tick)) {
+    if (p->filling != NULL && is_run_due(p, is_overdue)) {
         list_push_back(&r->runs, &p->filling->node);
         p->filling = NULL;
     }
@@ -67,7 +69,7 @@ void twin_describe(struct offload *o)
         o->twin_opened[true] + ngtcp2_conn_get_streams_uni_left(c->ng);
 }
 
-static void report(struct offload *o, bool is_tick)
+static void report(struct offload *o, bool is_overdue)
 {
     bool was_posted;
 
@@ -79,7 +81,7 @@ static void report(struct offload *o, bool is_tick)
         const struct stream *s = LIST_ENTRY(it, struct stream, node);
 
         if (s->ops != NULL) /* a refused stream has no pair */
-            report_stream(s, is_tick);
+            report_stream(s, is_overdue);
     }
     pthread_mutex_lock(&o->lock);
     o->report = o->draft;
@@ -116,7 +118,10 @@ void twin_flushed(struct conn *c)
     if (o->wants_private_port)
         o->wants_private_port = move_to_private_port(c) == ERR_AGAIN;
     o->is_stale = true;
-    if (o->is_urgent)
+    if (c->bytes_rx + c->bytes_tx >=
+        o->draft.stats.bytes_rx + o->draft.stats.bytes_tx + REPORT_BYTES)
+        report(o, true);
+    else if (o->is_urgent)
         report(o, false);
     schedule_tick(o);
 }
