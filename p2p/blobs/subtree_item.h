@@ -5,16 +5,17 @@
 #pragma once
 
 #include "base/err.h"
+#include "base/ranges.h"
 #include "crypto/bao.h"
 
 struct item_writer;
 struct loan;
-struct ranges;
 
 struct subtree_source {
     struct item_writer *writer; /* all borrowed; the writer must accept items */
     struct loan *loan;          /* of the blob */
     const struct ranges *omitted; /* blocks */
+    struct range dense; /* groups that are known to have no zero block */
 };
 
 /* Both functions take an inner subtree whose parents above have been written.

@@ -449,11 +449,13 @@ TEST(config, only_these_settings_are_shared)
     check_settings_with(SETTING_SHARED,
                         "nbd.max_connections audit.max_bytes events.history "
                         "events.max_clients events.backlog events.heartbeat "
+                        "p2p.threads p2p.thread_rate "
                         "docs.report_interval import.max_size import.lease "
                         "store.max_open blobs.max_size workers.threads "
                         "metrics.max_peers ");
     check_settings_with(
         SETTING_SHARED | SETTING_LIVE,
+        "p2p.networks "
         "peers.max_links peers.ping_interval peers.dead_after "
         "peers.retry_max peers.connect_timeout peers.forget_after "
         "peers.reconnect topology.interval cluster.expire_after "
