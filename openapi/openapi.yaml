@@ -8331,6 +8331,15 @@ components:
         kind: {$ref: "#/components/schemas/PathKind"}
         addr: {$ref: "#/components/schemas/Address"}
         why: {type: string}
+    PeerDataPath:
+      type: [object, "null"]
+      description: The path of the busiest connection for blobs, which can differ from `path`; null if no such connection is open.
+      required: [kind, addr]
+      properties:
+        kind: {$ref: "#/components/schemas/PathKind"}
+        addr:
+          description: Null for a relay or a tunnel.
+          oneOf: [{type: "null"}, {$ref: "#/components/schemas/Address"}]
     PeerAddress:
       type: object
       required: [addr, source, last_ok]
@@ -8357,15 +8366,7 @@ components:
         path:
           description: Null if not connected.
           oneOf: [{type: "null"}, {$ref: "#/components/schemas/PeerPath"}]
-        data_path:
-          type: [object, "null"]
-          description: The path of the busiest connection for blobs, which can differ from `path`; null if no such connection is open.
-          required: [kind, addr]
-          properties:
-            kind: {$ref: "#/components/schemas/PathKind"}
-            addr:
-              description: Null for a relay or a tunnel.
-              oneOf: [{type: "null"}, {$ref: "#/components/schemas/Address"}]
+        data_path: {$ref: "#/components/schemas/PeerDataPath"}
         rtt_ms: {type: [number, "null"], minimum: 0, description: Null if not measured.}
         rtt_var_ms: {type: [number, "null"], minimum: 0}
         loss: {type: [number, "null"], minimum: 0, maximum: 1, description: Fraction of recently sent packets that were lost; null if not connected.}
@@ -8401,6 +8402,7 @@ components:
         path:
           description: Null if not connected.
           oneOf: [{type: "null"}, {$ref: "#/components/schemas/PeerPath"}]
+        data_path: {$ref: "#/components/schemas/PeerDataPath"}
         rtt_ms: {type: [number, "null"], minimum: 0, description: Null if not measured.}
         rtt_var_ms: {type: [number, "null"], minimum: 0}
         loss: {type: [number, "null"], minimum: 0, maximum: 1, description: Fraction of recently sent packets that were lost; null if not connected.}
