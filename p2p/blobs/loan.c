@@ -5,15 +5,18 @@
 
 #include "base/pages.h"
 #include "store/blob.h"
+#include "store/read/residency.h"
 
 struct loan *loan_blob(struct blob *b)
 {
     struct loan *l = malloc(sizeof *l);
 
-    if (l != NULL)
-        *l = (struct loan){.refs = 1, .blob = b};
-    else
+    if (l == NULL) {
         blob_unref(b);
+        return NULL;
+    }
+    *l = (struct loan){.refs = 1, .blob = b};
+    residency_pin(b);
     return l;
 }
 
@@ -44,6 +47,8 @@ void loan_unref(void *loan)
     if (--l->refs > 0)
         return;
     pages_release(l->pages, l->pages_len);
+    if (l->blob != NULL)
+        residency_unpin(l->blob);
     blob_unref(l->blob);
     free(l->bytes);
     free(l);

@@ -1029,10 +1029,12 @@ static void row_made(struct job *j)
     a->has_landed = true;
     b->is_cached = a->owner == ROW_CACHED;
     /* Without memory for the table it is opened again when needed. */
-    if (table_add(j->store, b) == ERR_OK)
+    if (table_add(j->store, b) == ERR_OK) {
+        residency_schedule(b, RESIDENCY_ADDED_MS);
         blob_unref(b);
-    else
+    } else {
         blob_free(b);
+    }
     finish_add(a);
 }
 
@@ -1102,6 +1104,7 @@ static void row_filled(struct job *j)
         blob_free(b);
     } else {
         fill_done(b);
+        residency_schedule(b, RESIDENCY_ADDED_MS);
         blob_unref(b);
     }
     finish_add(a);

@@ -85,6 +85,7 @@ void blob_free(struct blob *b)
     ranges_clear(&b->held);
     ranges_clear(&b->checked);
     ranges_clear(&b->keep_held);
+    ranges_clear(&b->residency.read);
     ranges_clear(&b->zeros.groups);
     pthread_mutex_destroy(&b->flush_lock);
     pthread_mutex_destroy(&b->lock);

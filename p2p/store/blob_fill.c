@@ -670,6 +670,7 @@ enum err blob_copy_groups(struct blob *b, struct blob *from, uint64_t begin,
         e = blob_scan_other(b, from, begin, end - begin, &valid);
     for (size_t i = 0; e == ERR_OK && i < valid.len; i++)
         e = copy_groups(b, from, &valid.at[i], copied);
+    residency_schedule(from, RESIDENCY_QUIET_MS);
     ranges_clear(&valid);
     return e;
 }

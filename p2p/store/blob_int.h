@@ -14,6 +14,7 @@
 #include "store/db.h"
 #include "store/files.h"
 #include "store/list.h"
+#include "store/read/residency.h"
 #include "store/sparse/zero_list.h"
 
 struct mapping;
@@ -32,7 +33,8 @@ struct snapshot {
 enum blob_news {
     NEWS_ROW = 1,      /* the row is out of date */
     NEWS_COMPLETE = 2, /* the last group has come */
-    NEWS_DAMAGE = 4    /* groups were lost */
+    NEWS_DAMAGE = 4,   /* groups were lost */
+    NEWS_PAGES = 8     /* an eviction from the page cache was scheduled */
 };
 
 #define BLOB_RETURNED 1u /* the letter `returned` is on its way */
@@ -111,6 +113,7 @@ struct blob {
     struct mapping *tree;
     struct mapping *old[8]; /* maps of an earlier claim, still readable */
     size_t old_len;
+    struct residency residency;
     uint64_t unsent; /* bytes written since write-back was last asked for */
     atomic_bool is_complete;     /* written under the lock */
     atomic_bool is_unreserved;   /* see blob_set_unreserved() */
@@ -196,7 +199,7 @@ void blob_fill_small(struct blob *b, const void *bytes, size_t len);
 /* The handle's news_letter has arrived. */
 void blob_on_news(struct letter *l);
 
-/* Start the next step that is due: write the row, flush, or save. */
+/* Start the next step that is due: write the row, flush, save, or evict pages. */
 void blob_keep(struct blob *b);
 
 /* Are all groups, the tree, the directory entries and the row on the disk? */

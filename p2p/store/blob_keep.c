@@ -21,6 +21,7 @@
  *     row out of date            -> write it
  *     complete, not yet flushed  -> flush, perhaps postponed, then write the row
  *     to be closed, held changed -> flush, then write row and held
+ *     flushed, no longer in use  -> evict from the page cache (read/residency.h)
  *
  * Each step, when it has ended, starts the next one that is due. A step that fails
  * is retried later. A flush is retried only if it found no room, after all was
@@ -368,6 +369,7 @@ static void flushed(struct job *j)
             b->row_version++;
         }
         pthread_mutex_unlock(&b->lock);
+        residency_schedule(b, RESIDENCY_QUIET_MS);
     }
     step_done(j);
 }
@@ -426,6 +428,20 @@ static void start_save(struct blob *b)
         job_background(&b->keep, sync_files, saved_files);
 }
 
+static enum err evict_pages(struct job *j)
+{
+    residency_evict(to_blob(j));
+    return ERR_OK;
+}
+
+/* Locked; unlocks. */
+static void start_eviction(struct blob *b)
+{
+    begin_step(b);
+    pthread_mutex_unlock(&b->lock);
+    job_background(&b->keep, evict_pages, step_done);
+}
+
 static bool is_save_due(const struct blob *b)
 {
     return b->want_save && !b->is_complete && b->held_saved != b->held_version;
@@ -442,6 +458,8 @@ void blob_keep(struct blob *b)
         start_flush(b);
     else if (is_save_due(b))
         start_save(b);
+    else if (b->is_complete && b->is_flushed && residency_take_due(b))
+        start_eviction(b);
     else
         pthread_mutex_unlock(&b->lock);
 }

@@ -396,6 +396,8 @@ void table_detach(struct blob *b)
     pthread_mutex_unlock(&s->table_lock);
     count_held(b, false);
     b->in_table = false;
+    timer_free(b->residency.timer);
+    b->residency.timer = NULL;
     list_remove(&b->stale);
     leave_idle(b);
     if (atomic_load(&b->refs) == 0)

@@ -60,6 +60,7 @@ bool blob_try_read(struct blob *b, uint64_t at, void *out, size_t len)
         memcpy(out, blob_data(b) + at, len);
         return true;
     }
+    residency_note_read(b, at, at + len);
     for (size_t done = 0, n; done < len; done += n) {
         n = read_run(b, at + done, (uint8_t *)out + done, len - done);
         if (n == 0)

@@ -26,6 +26,7 @@
 #include "server/http/server.h"
 #include "store/read/blob_read.h"
 #include "store/read/checksums.h"
+#include "store/read/residency.h"
 #include "store/store.h"
 
 #define COPY_TIMEOUT_S 86400u
@@ -279,6 +280,7 @@ static enum err put_copy(struct sparse_reader *r, uint8_t *out, size_t *len)
 
     if (e != ERR_OK)
         return e;
+    residency_note_read(r->blob, r->at, r->data_end);
     *len = 0;
     if (r->sends_checksums)
         *len = sparse_put_header(out, SPARSE_CHECKSUM,

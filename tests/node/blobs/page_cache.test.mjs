@@ -1,0 +1,45 @@
+// Which parts of a large file stay in the page cache after a transfer.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { statfsSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { sha256, writeRandom } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { fileOf } from '../lib/stored.mjs';
+import { STEP_MS, until } from '../lib/wait.mjs';
+
+const MiB = 1 << 20;
+const DISK = '/var/tmp';
+const EVICTING = [0xef53, 0x58465342, 0x9123683e]; // ext4, XFS and Btrfs in statfs(2)
+const skip = !EVICTING.includes(statfsSync(DISK).type) && `${DISK} is not on ext4, XFS or Btrfs`;
+
+const MINCORE = `import ctypes, mmap, sys
+with open(sys.argv[1], "rb") as file:
+    data = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY)
+flags = ctypes.create_string_buffer(len(data) // mmap.PAGESIZE + 1)
+assert ctypes.CDLL(None).mincore(ctypes.byref(ctypes.c_char.from_buffer(data)), ctypes.c_size_t(len(data)), flags) == 0
+print(sum(flag & 1 for flag in flags.raw) * mmap.PAGESIZE)`;
+const cachedBytes = (node, hash) => Number(execFileSync('python3', ['-c', MINCORE, fileOf(node, hash)]));
+
+test('a transferred file leaves the page cache, except for what a client has read', { skip }, async (t) => {
+  const [sender, receiver] = await Promise.all([0, 1].map(() => Firnd.start(t, { dir: tempDir(t, DISK) })));
+  const file = writeRandom(join(tempDir(t), 'file'), 20 * MiB + 100);
+  const { hash } = await sender.addFile(file);
+  await receiver.fetch({ ticket: await sender.ticket(hash) });
+  const { status } = await receiver.call('GET', `/api/v1/blobs/${hash}`, { headers: { range: `bytes=0-${4 * MiB - 1}` } });
+  assert.equal(status, 206);
+
+  await until('both nodes have evicted the unread data', async () => {
+    await sleep(1000); // Each check starts a process.
+    return cachedBytes(sender, hash) < MiB && cachedBytes(receiver, hash) < 5 * MiB;
+  }, 10_000 + STEP_MS);
+  assert.ok(cachedBytes(receiver, hash) >= 4 * MiB);
+
+  await receiver.getFile(hash, `${file}.copy`);
+  assert.equal(await sha256(`${file}.copy`), await sha256(file));
+});
