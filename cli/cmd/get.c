@@ -505,6 +505,7 @@ enum err get_single(struct cli *c, const struct opts *o,
     if (e != ERR_OK)
         return e;
     out.download.path = file->path;
+    out.download.is_urgent = true;
     e = file->is_held ? output_fill(&out, c, em)
                       : fetch_start(c, o, &f, &transfer, em);
     if (e == ERR_OK && !file->is_held)

@@ -1267,6 +1267,14 @@ static enum err update_target(struct get_job *g, struct tree_config *config,
     return e;
 }
 
+static bool is_one_large_file(const struct get_job *g)
+{
+    uint64_t size = g->list.len == 1 ? g->list.entries[0].size : 0;
+
+    return (size != TREE_SIZE_UNKNOWN ? size : g->src->bytes) >=
+           FLUSH_EACH_BYTES;
+}
+
 /* If `to` is NULL, the target is the current directory. */
 static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
 {
@@ -1278,6 +1286,7 @@ static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
                                  .keeps_modes = !g->src->is_collection,
                                  .is_dry_run = g->is_dry_run,
                                  .flush_each_bytes = FLUSH_EACH_BYTES,
+                                 .is_one_large_file = is_one_large_file(g),
                                  .fetch = copy_fill,
                                  .compare = compare_file,
                                  .note = note_path,

@@ -1,5 +1,6 @@
 #include "cli/util/bulk_write.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <stdio.h>
@@ -52,26 +53,73 @@ static size_t write_direct(struct bulk_writer *w, const void *bytes, size_t len,
 
 /* ---- from memory ---- */
 
-enum err bulk_finish(struct bulk_writer *w)
+static void *write_full(void *arg)
 {
+    struct bulk_writer *w = arg;
     enum err e = ERR_OK;
 
-    for (size_t at = 0; at < w->run_len && e == ERR_OK;) {
-        uint64_t offset = w->run_at + at;
+    for (size_t at = 0; at < w->full_len && e == ERR_OK;) {
+        uint64_t offset = w->full_at + at;
         bool is_zero;
         size_t len =
-            holes_find_run(w->run + at, w->run_len - at, offset, &is_zero);
+            holes_find_run(w->full + at, w->full_len - at, offset, &is_zero);
         size_t done = is_zero ? len : 0;
 
         if (!is_zero && at % HOLES_BLOCK == 0 && is_direct(w, offset, len))
-            done = write_direct(w, w->run + at, len, offset);
-        e = io_write_at(w->fd, w->run + at + done, len - done, offset + done);
+            done = write_direct(w, w->full + at, len, offset);
+        e = io_write_at(w->fd, w->full + at + done, len - done, offset + done);
         if (e == ERR_OK)
             start_write_back(w, len - done);
         at += len;
     }
+    w->failed = e;
+    w->errnum = errno;
+    return NULL;
+}
+
+static enum err await_write(struct bulk_writer *w)
+{
+    if (w->has_thread)
+        pthread_join(w->thread, NULL);
+    w->has_thread = false;
+    if (w->failed != ERR_OK)
+        errno = w->errnum;
+    return w->failed;
+}
+
+/* Start to write the run, and continue in the other buffer. */
+static enum err submit_run(struct bulk_writer *w)
+{
+    uint8_t *run = w->run;
+    enum err e;
+
+    if (w->run_len == 0)
+        return ERR_OK;
+    e = await_write(w);
+    if (e != ERR_OK)
+        return e;
+    if (w->full == NULL)
+        w->full = aligned_alloc(HOLES_BLOCK, RUN_SIZE);
+    if (w->full == NULL)
+        return ERR_NOMEM;
+    w->run = w->full;
+    w->full = run;
+    w->full_at = w->run_at;
+    w->full_len = w->run_len;
     w->run_len = 0;
-    return e;
+    w->has_thread = w->size >= BULK_MIN && w->full_len >= DIRECT_MIN &&
+                    pthread_create(&w->thread, NULL, write_full, w) == 0;
+    if (w->has_thread)
+        return ERR_OK;
+    write_full(w);
+    return w->failed;
+}
+
+enum err bulk_finish(struct bulk_writer *w)
+{
+    enum err e = submit_run(w);
+
+    return e == ERR_OK ? await_write(w) : e;
 }
 
 enum err bulk_write(struct bulk_writer *w, const void *bytes, size_t len,
@@ -90,7 +138,7 @@ enum err bulk_write(struct bulk_writer *w, const void *bytes, size_t len,
         if (w->run_len == 0)
             w->run_at = offset;
         if (n == 0 || offset != w->run_at + w->run_len) {
-            e = bulk_finish(w);
+            e = submit_run(w);
             continue;
         }
         memcpy(w->run + w->run_len, in, n);
@@ -104,8 +152,10 @@ enum err bulk_write(struct bulk_writer *w, const void *bytes, size_t len,
 
 void bulk_clear(struct bulk_writer *w)
 {
+    (void)await_write(w);
     free(w->run);
-    w->run = NULL;
+    free(w->full);
+    w->run = w->full = NULL;
 }
 
 /* ---- from a file ---- */
@@ -159,7 +209,7 @@ static enum err copy_run(struct bulk_writer *w, int from, uint64_t offset,
     }
     w->run_at = offset;
     w->run_len = len;
-    return bulk_finish(w);
+    return submit_run(w);
 }
 
 enum err bulk_copy(struct bulk_writer *w, int from, uint64_t begin,
@@ -169,7 +219,7 @@ enum err bulk_copy(struct bulk_writer *w, int from, uint64_t begin,
 
     if (w->run == NULL)
         w->run = aligned_alloc(HOLES_BLOCK, RUN_SIZE);
-    e = w->run != NULL ? bulk_finish(w) : ERR_NOMEM;
+    e = w->run != NULL ? submit_run(w) : ERR_NOMEM;
     *checksum = 0;
     for (uint64_t at = begin; at < end && e == ERR_OK; at += RUN_SIZE)
         e = copy_run(w, from, at, min_u64(end - at, RUN_SIZE), checksum);

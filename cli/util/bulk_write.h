@@ -3,13 +3,15 @@
  *
  * The file is flushed at the end anyway, so long runs go straight to the disk (O_DIRECT).
  * That saves a copy, and a large image does not displace the page cache. The write-back of
- * short runs starts early, so that the flush has little left to do.
+ * short runs starts early, so that the flush has little left to do. A thread writes each
+ * long run while the caller gathers the next one, so a later call may report its error.
  *
  * Errors are reported as in base/io.h.
  *
  * Thread: one for each file. */
 #pragma once
 
+#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -21,11 +23,21 @@ struct bulk_writer {
     int fd;        /* a regular file without data; borrowed */
     uint64_t size; /* the expected length, as a hint */
 
-    bool cannot_clone, cannot_direct;
+    bool cannot_clone;
     uint8_t *run; /* gathers adjacent bytes; NULL: none yet */
     uint64_t run_at;
     size_t run_len;
+    bool has_thread;
+    pthread_t thread;
+
+    /* The thread's, while there is one. */
+    uint8_t *full; /* the previous run; may be NULL */
+    uint64_t full_at;
+    size_t full_len;
+    bool cannot_direct;
     uint64_t unflushed;
+    enum err failed; /* permanent, like its `errnum` */
+    int errnum;
 };
 
 /* Write `len` bytes at `offset`. They may stay in memory until bulk_finish(). */
@@ -41,4 +53,5 @@ ERR_RESULT enum err bulk_copy(struct bulk_writer *w, int from, uint64_t begin,
 /* Write what is still in memory. The caller sets the length of the file and flushes it. */
 ERR_RESULT enum err bulk_finish(struct bulk_writer *w);
 
+/* Waits for a write that is under way. */
 void bulk_clear(struct bulk_writer *w);

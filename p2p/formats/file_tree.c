@@ -1108,7 +1108,8 @@ static bool can_flush_each(const struct tree_writer *w)
     struct tree_cursor cursor = {0};
     size_t files = 0;
     bool ok = !w->config.is_dry_run && w->config.flush_each_bytes > 0 &&
-              w->replaced >= w->config.flush_each_bytes;
+              (w->replaced >= w->config.flush_each_bytes ||
+               w->config.is_one_large_file);
 
     for (size_t i = 0; ok && i < w->config.len; i++) {
         const struct manifest_entry *entry = &w->config.entries[i];

@@ -60,8 +60,9 @@ struct tree_config {
      * separately, so that it does not wait for what other programs write meanwhile.
      * tree_writer_link() must then not be used. */
     uint64_t flush_each_bytes;
-    const bool *absent;   /* NULL, or per entry: treat its path as free */
-    const bool *excluded; /* NULL, or per entry: leave its path as it is */
+    bool is_one_large_file; /* the same, even if it replaces nothing */
+    const bool *absent;     /* NULL, or per entry: treat its path as free */
+    const bool *excluded;   /* NULL, or per entry: leave its path as it is */
     tree_fetch_fn *fetch;
     tree_compare_fn *compare;
     tree_note_fn *note;

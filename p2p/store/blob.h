@@ -157,9 +157,9 @@ ERR_RESULT enum err blob_mark_held(struct blob *b, uint64_t begin,
 ERR_RESULT enum err blob_hold_zeros(struct blob *b, uint64_t first,
                                     uint64_t groups);
 
-/* Leave the disk to a reader that is writing its own copy of this partial blob. blob_copy_groups()
- * then starts no write-back, and the background flush begins up to a second after the blob is
- * complete, or when the store closes. Thread: any. */
+/* Leave the disk to a reader that is writing its own copy of this partial blob. Write-back then
+ * starts only after 1 GiB or an eighth of the memory, and the background flush begins up to a second
+ * after the blob is complete, or when the store closes. Thread: any. */
 void blob_postpone_flush(struct blob *b);
 
 /* Copy groups that are missing from another blob that holds them, where the same bytes

@@ -190,9 +190,9 @@ static void ask_write_back(struct blob *b, int fd, size_t bytes)
 
     pthread_mutex_lock(&b->lock);
     b->unsent += bytes;
-    is_due = b->unsent >= WRITE_BACK;
+    is_due = b->unsent >= max_u64(WRITE_BACK, b->unsent_max);
     if (is_due)
-        b->unsent = 0;
+        b->unsent = b->unsent_max = 0;
     pthread_mutex_unlock(&b->lock);
     /* Only a hint: errors are found by the flush. */
     if (is_due)
@@ -619,7 +619,7 @@ static enum err copy_run(struct blob *b, const struct blob *from, uint64_t *at,
     else
         e = ERR_TRUNCATED;
     store_note_write(b->store, e, false);
-    if (e == ERR_OK && !is_zero && !b->may_postpone)
+    if (e == ERR_OK && !is_zero)
         ask_write_back(b, b->data_fd, to - begin);
     return e;
 }

@@ -114,7 +114,8 @@ struct blob {
     struct mapping *old[8]; /* maps of an earlier claim, still readable */
     size_t old_len;
     struct residency residency;
-    uint64_t unsent; /* bytes written since write-back was last asked for */
+    uint64_t unsent;     /* bytes written since write-back was last asked for */
+    uint64_t unsent_max; /* of a postponed write-back; 0: none */
     atomic_bool is_complete;     /* written under the lock */
     atomic_bool is_unreserved;   /* see blob_set_unreserved() */
     atomic_llong reserved_bytes; /* by unreserved writes, until they are held */

@@ -9,6 +9,8 @@
 #include "base/io.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
+#include "base/pages.h"
 #include "crypto/tree.h"
 #include "store/blob_int.h"
 #include "store/db.h"
@@ -27,6 +29,7 @@
  * is retried later. A flush is retried only if it found no room, after all was
  * written again; see store_may_write(). */
 #define RETRY_MS 1000
+#define POSTPONED_MAX (UINT64_C(1) << 30) /* dirty bytes of one blob */
 
 /* ---- flushing ---------------------------------------------------------------
  *
@@ -376,7 +379,12 @@ static void flushed(struct job *j)
 
 void blob_postpone_flush(struct blob *b)
 {
+    uint64_t max = min_u64(memory_limit() / 8, POSTPONED_MAX);
+
+    pthread_mutex_lock(&b->lock);
     b->may_postpone = !blob_is_complete(b);
+    b->unsent_max = b->may_postpone ? max : 0;
+    pthread_mutex_unlock(&b->lock);
 }
 
 static void retry_later(struct blob *b);

@@ -64,9 +64,9 @@ async function measure(c, hosts, processes, run) {
   return { seconds, cpu, origin: copies[0], perHost: sum(copies) / (hosts.length - 1) };
 }
 
-async function withLibtorrent(scope, c, hosts) {
+export async function withLibtorrent(scope, c, hosts, size = SIZE) {
   const dirs = hosts.map(() => tempDir(scope));
-  const [file, torrent] = [writeRandom(join(tempDir(scope), 'file'), SIZE), join(dirs[0], 'torrent')];
+  const [file, torrent] = [writeRandom(join(tempDir(scope), 'file'), size), join(dirs[0], 'torrent')];
   copyFileSync(file, join(dirs[0], 'disk.raw'));
   await command(...PYTHON, dirs[0], torrent);
   const clients = hosts.map((host, i) => {

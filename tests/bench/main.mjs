@@ -27,6 +27,7 @@ import { placeImages } from './images.mjs';
 import { compareImports } from './import.mjs';
 import { checkKeyLimits, compareKeys } from './kv.mjs';
 import { compareLargeDisk } from './large_disk.mjs';
+import { compareFastSwarm, compareHttps, measureMemoryLimit } from './links.mjs';
 import { machine } from './machine.mjs';
 import { compareNbd } from './nbd.mjs';
 import { compareSignedLists } from './signed.mjs';
@@ -55,6 +56,9 @@ const PARTS = {
   'fleet-idle': measureFleetIdle,
   'fleet-rebuild': measureFleetRebuild,
   'large-disk': compareLargeDisk,
+  'links-https': compareHttps,
+  'links-swarm': compareFastSwarm,
+  'links-memory': measureMemoryLimit,
   commit: compareCommit,
   nbd: compareNbd,
   import: compareImports,
@@ -84,7 +88,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|commit|configs|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|large-disk|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|commit|configs|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|large-disk|links|nbd)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 
@@ -93,6 +97,7 @@ function options() {
     options: {
       build: { type: 'string', default: process.env.FIRN_BUILD ?? 'build' },
       baseline: { type: 'string' },
+      flags: { type: 'string', multiple: true, default: [] },
       size: { type: 'string', default: '1000000000' },
       pairs: { type: 'string', default: '5' },
       versions: { type: 'string', default: '30000' },
@@ -107,6 +112,7 @@ function options() {
   const o = {
     build: resolve(values.build),
     baseline: values.baseline && resolve(values.baseline),
+    flags: values.flags,
     size: Number(values.size),
     pairs: Number(values.pairs),
     versions: Number(values.versions),

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 
 import { children, cpuSeconds } from '../node/lib/proc.mjs';
 import { until } from '../node/lib/wait.mjs';
+import { command, inside } from './runs.mjs';
 
 /** A port that is free now; nginx cannot choose one itself. */
 export async function freePort() {
@@ -54,14 +55,14 @@ export const cpuOf = (pids) =>
   pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
 
 /** Serve the files below `root`, until the scope ends. `home` is a new folder for
- * nginx itself; `path` is that of a file that is there; `tls` as for config(). */
-export async function startNginx(scope, home, root, path, tls) {
+ * nginx itself; `path` is that of a file that is there; `tls` as for config(); `ns` is
+ * an optional network namespace. */
+export async function startNginx(scope, home, root, path, tls, ns) {
   const port = await freePort();
   mkdirSync(home);
   writeFileSync(join(home, 'conf'), config(home, root, port, tls));
-  const child = spawn('nginx',
-    ['-p', home, '-c', join(home, 'conf'), '-e', join(home, 'error.log')],
-    { stdio: 'ignore' });
+  const [file, ...args] = inside(ns, 'nginx', '-p', home, '-c', join(home, 'conf'), '-e', join(home, 'error.log'));
+  const child = spawn(file, args, { stdio: 'ignore' });
   // It ends its workers, unless it is killed.
   process.once('exit', () => child.kill('SIGTERM'));
   scope.after(async () => {
@@ -72,6 +73,6 @@ export async function startNginx(scope, home, root, path, tls) {
   });
   const url = (to) => `http://127.0.0.1:${port}${to}`;
   await until('nginx answers',
-    () => fetch(url(path), { method: 'HEAD' }).then((r) => r.ok, () => false));
+    () => command(...inside(ns, 'curl', '-fsI', '--noproxy', '*', url(path))).then(() => true, () => false));
   return { url, port, pids: [child.pid, ...children(child.pid)] };
 }

@@ -33,8 +33,9 @@
 #define PAUSE_MIN_MS 10
 #define PAUSE_MAX_MS 160
 #define BLOCK_BYTES (256u << 10)
-#define STEP_BYTES (UINT64_C(4) << 20) /* verified at once */
-#define SOURCE_MIN (UINT64_C(1) << 20) /* a smaller blob is faster to send */
+#define STEP_BYTES (UINT64_C(4) << 20)  /* verified at once */
+#define SOURCE_MIN (UINT64_C(1) << 20)  /* a smaller blob is faster to send */
+#define URGENT_MIN (UINT64_C(16) << 20) /* a smaller flush delays nobody */
 
 /* ---- on the loop: a pause -------------------------------------------------*/
 
@@ -237,12 +238,12 @@ static size_t put_begin(struct sparse_reader *r)
         return 0;
     len = sparse_put_header(r->held, SPARSE_BEGIN, r->size,
                             blob_space_minimum(r->blob));
+    if (r->uses_source && r->is_urgent && r->size >= URGENT_MIN)
+        blob_postpone_flush(r->blob);
     r->uses_source = r->uses_source && r->size >= SOURCE_MIN &&
                      socket_len > 0 && fstat(blob_fd(r->blob), &st) == 0;
     if (!r->uses_source)
         return len;
-    if (r->is_urgent)
-        blob_postpone_flush(r->blob);
     /* The records in a socket buffer can keep the client busy for hours. */
     (void)MHD_set_connection_option(r->conn, MHD_CONNECTION_OPTION_TIMEOUT,
                                     COPY_TIMEOUT_S);

@@ -20,6 +20,7 @@ struct source {
     size_t len;
     size_t fetched;
     uint64_t flush_each_bytes;
+    bool is_one_large_file;
     char notes[4000];
 };
 
@@ -88,6 +89,7 @@ static struct tree_config config(struct source *s, bool force)
                                 .len = s->len,
                                 .force = force,
                                 .flush_each_bytes = s->flush_each_bytes,
+                                .is_one_large_file = s->is_one_large_file,
                                 .fetch = fetch,
                                 .compare = compare,
                                 .note = note,
@@ -645,6 +647,17 @@ static const char *update_flushes(struct source *s)
     write_all(s, true);
     check_file("in/d/large", 0644, "new");
     return flushes;
+}
+
+TEST(file_tree, one_large_new_file_is_flushed_separately)
+{
+    struct source s = {.flush_each_bytes = 3, .is_one_large_file = true};
+
+    begin();
+    add(&s, "large", 0644, "new");
+    flushes[0] = '\0';
+    write_all(&s, false);
+    CHECK_STR(flushes, "* .large.firn-part in in ");
 }
 
 TEST(file_tree, every_change_of_an_update_is_flushed)
