@@ -45,11 +45,12 @@ function watchThreads({ pid }, size) {
 
 /** One rollout in a new cluster, from the first host to the others. `under` is the parent of the data directories. */
 const rollOut = ({ build, args }, { hosts, file, size, under, memory }) => scoped(async (scope) => {
-  const groups = memory ? hosts.map(() => createMemoryGroup(scope, join(build, 'firnd'), memory)) : [];
+  const groups = memory ? hosts.map(() => createMemoryGroup(scope, memory)) : [];
   const nodes = [];
   for (const [i, ns] of hosts.entries()) {
     nodes.push(await Firnd.start(scope, { ns, cluster: '', discovery: ['lan', 'exchange'], dir: tempDir(scope, under),
-      program: groups[i]?.program ?? join(build, 'firnd'), args: [...args, `--node.labels=role=${i > 0 ? 'target' : 'origin'}`] }));
+      program: join(build, 'firnd'), args: [...args, `--node.labels=role=${i > 0 ? 'target' : 'origin'}`] }));
+    groups[i]?.add(nodes[i].pid);
   }
   const [origin, ...targets] = nodes;
   const firn = (...words) => command(...inside(hosts[0], join(build, 'firn'), `--url=${origin.http}`, 'images', ...words, '-q'));
