@@ -3492,6 +3492,7 @@ paths:
               properties:
                 where: {type: object, additionalProperties: {type: string}, description: "The labels of the targets; `{}` selects all nodes."}
                 paused: {type: [boolean, "null"], description: Stop or continue the downloads.}
+                background: {type: [boolean, "null"], description: "Use only spare network capacity. If the field is absent, the rule keeps its value."}
                 preload: {type: [string, "null"], description: "A version that the targets fetch until the channel next moves. `null` ends the preload; with the parameter `version`, only the preload of that version."}
             example: {where: {role: hv}}
       responses:
@@ -3535,6 +3536,7 @@ paths:
               properties:
                 where: {type: object, additionalProperties: {type: string}, description: "The labels of the targets; `{}` selects all nodes."}
                 paused: {type: [boolean, "null"], description: Stop or continue the downloads.}
+                background: {type: [boolean, "null"], description: "Use only spare network capacity. If the field is absent, the rule keeps its value."}
                 preload: {type: [string, "null"], description: "A version that the targets fetch until the channel next moves. `null` ends the preload; with the parameter `version`, only the preload of that version."}
             example: {paused: true}
       responses:
@@ -9885,6 +9887,7 @@ components:
         channel: {$ref: "#/components/schemas/ImageWord", readOnly: true}
         where: {type: object, additionalProperties: {type: string}}
         version: {type: [string, "null"], readOnly: true}
+        background: {type: boolean, description: The downloads use only spare network capacity.}
         attended: {type: boolean, readOnly: true, description: "A job has polled the preload in the last five seconds. A job is a `GET` with `version` and without `hash`, or a change with `wait`."}
         polled_ms: {type: [integer, "null"], readOnly: true, description: The milliseconds since that poll.}
         preloading: {type: boolean, readOnly: true, description: "The channel does not point at `version` yet."}
@@ -9912,6 +9915,7 @@ components:
               stage: {type: [integer, "null"], description: The stage that has admitted the node.}
               planned_stage: {type: [integer, "null"], description: "The same, also after the last stage, or the stage that is expected to admit the node."}
               skipped: {type: boolean, description: The release has continued without this target.}
+              yielding: {type: boolean, description: "Present while other traffic slows the target's background download."}
               stalled: {type: boolean, description: "The target is pending, and its latest attempt has failed."}
               hash: {type: [string, "null"], description: "Of the content at a follower's path, even if it has not settled."}
               health: {$ref: "#/components/schemas/FollowerHealth"}

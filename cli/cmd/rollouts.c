@@ -175,8 +175,9 @@ static void put_target(struct table *t, const json_t *rollout,
         return;
     table_cell(t, api_str(target, "state"));
     if (has(target, "state", "pending") && done > 0)
-        table_cellf(t, "%u %%",
-                    human_percent(done, api_u64(rollout, "size", 0)));
+        table_cellf(
+            t, "%u %%%s", human_percent(done, api_u64(rollout, "size", 0)),
+            api_flag(target, "yielding") ? ", yielding to other traffic" : "");
     else
         table_cellf(t, "%.*s", (int)strcspn(reason, "\n"), reason);
 }

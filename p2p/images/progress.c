@@ -208,6 +208,7 @@ static bool parse_report(const json_t *item, struct progress_report *out)
     out->state = parse_state(state);
     if (!read_figure(item, "remaining", &out->remaining_s))
         out->remaining_s = 0;
+    out->is_yielding = json_is_true(json_object_get(item, "yielding"));
     read_sources(item, out);
     return out->state < PROGRESS_NO_SPACE &&
            read_figure(item, "done", &out->done) &&
@@ -409,12 +410,13 @@ static json_t *json_report(const struct progress_report *r)
 
     hash_format(&r->hash, hash);
     return json_pack(
-        "{s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:o*, s:o*}", "hash", hash,
+        "{s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:o*, s:o*, s:o*}", "hash", hash,
         "state", state_names[r->state], "done", (json_int_t)r->done, "wire",
         (json_int_t)r->wire, "copied", (json_int_t)r->copied, "zeros",
         (json_int_t)r->zeros, "compression", (json_int_t)r->compression,
         "sources", json_sources(r), "remaining",
-        r->remaining_s > 0 ? json_integer((json_int_t)r->remaining_s) : NULL);
+        r->remaining_s > 0 ? json_integer((json_int_t)r->remaining_s) : NULL,
+        "yielding", r->is_yielding ? json_true() : NULL);
 }
 
 static json_t *json_rollouts(const struct rollout_reports *l)

@@ -48,6 +48,7 @@ struct progress_report {
     enum progress_state state;
     uint64_t done, wire, copied, zeros, compression;
     uint64_t remaining_s; /* only of a rollout's download; 0: unknown */
+    bool is_yielding;     /* likewise; see transfer_is_yielding() */
     /* The peers that deliver most of a running download, the fastest first. A change of sources
      * causes no write. The ids are for display only: they are not checked to be public keys. */
     size_t sources_len;

@@ -205,10 +205,32 @@ void conn_get_stats(const struct conn *c, struct conn_stats *out)
     ngtcp2_conn_get_conn_info(c->ng, &info);
     out->rtt_ns = info.smoothed_rtt;
     out->rtt_min_ns = info.min_rtt != UINT64_MAX ? info.min_rtt : 0;
+    out->rtt_latest_ns = info.latest_rtt;
     out->rtt_var_ns = info.rttvar;
     out->cwnd = info.cwnd;
     out->bytes_in_flight = info.bytes_in_flight;
     out->udp_payload = ngtcp2_conn_get_path_max_tx_udp_payload_size(c->ng);
+}
+
+uint64_t conn_find_path_rtt_ns(const struct conn *c)
+{
+    struct addr remote, other_remote;
+    uint64_t least = 0;
+
+    conn_remote(c, &remote);
+    LIST_FOREACH (it, tmp, &c->q->conns) {
+        const struct conn *other = LIST_ENTRY(it, struct conn, node);
+        struct conn_stats st;
+
+        if (!conn_is_open(other))
+            continue;
+        conn_remote(other, &other_remote);
+        conn_get_stats(other, &st);
+        if (addr_equal(&remote, &other_remote) && st.rtt_min_ns != 0 &&
+            (least == 0 || st.rtt_min_ns < least))
+            least = st.rtt_min_ns;
+    }
+    return least;
 }
 
 /* The shorter idle timeout of both sides holds, and a PING may be lost. */

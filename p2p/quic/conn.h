@@ -122,6 +122,7 @@ struct conn_stats {
     uint64_t since_ms; /* loop time at which it was established */
     uint64_t rtt_ns;   /* smoothed */
     uint64_t rtt_min_ns;
+    uint64_t rtt_latest_ns;
     uint64_t rtt_var_ns;
     uint64_t cwnd; /* bytes */
     uint64_t bytes_in_flight;
@@ -133,3 +134,7 @@ struct conn_stats {
     size_t udp_payload; /* present path MTU, as UDP payload */
 };
 void conn_get_stats(const struct conn *c, struct conn_stats *out);
+
+/* The least round trip of all open connections to the address of `c`; 0: unknown. An older connection
+ * may have seen the path without a queue. The function visits every connection. */
+uint64_t conn_find_path_rtt_ns(const struct conn *c);

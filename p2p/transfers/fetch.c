@@ -32,6 +32,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/getter.h"
@@ -46,7 +47,8 @@
 #define TINY_SEQUENCE_BYTES (64u << 10) /* what joining a swarm costs */
 #define PROBES 4 /* of a silent connection before it counts as stalled */
 #define BUSY_STALLS 3
-#define ALIVE_EVERY_MS 50 /* the scheduler hears of bytes at most so often */
+#define YIELD_VALID_MS 3000 /* responses are rare at the lowest rate */
+#define ALIVE_EVERY_MS 50   /* the scheduler hears of bytes at most so often */
 
 struct loop *fetch_loop(const struct fetch *f)
 {
@@ -169,6 +171,31 @@ static void note_activity(struct fetch_request *rq)
     fetch_feed(f, ev);
 }
 
+/* The latest round trip is now that of the request, which its own response has not delayed. */
+static void measure_delay(const struct fetch_request *rq)
+{
+    struct fetch *f = rq->fetch;
+    const struct conn *conn = f->cfg.sources->at[rq->source]->conn;
+    uint64_t now_ms = loop_now_ms(fetch_loop(f));
+    uint64_t waited_ns;
+    struct delay_sample d = {0};
+    struct conn_stats st;
+
+    if (f->scheduler.spare == NULL || conn == NULL)
+        return;
+    conn_get_stats(conn, &st);
+    waited_ns = clock_mono_ns() - rq->sent_ns;
+    /* The acknowledgement may follow the first byte. */
+    d.rtt_us = min_u64(st.rtt_latest_ns, waited_ns) / 1000;
+    if (f->scheduler.source[rq->source].background.base.least == 0)
+        d.path_rtt_us = conn_find_path_rtt_ns(conn) / 1000;
+    if (rq->is_alone)
+        d.first_byte_us = waited_ns / 1000;
+    if (d.rtt_us != 0 &&
+        scheduler_note_delay(&f->scheduler, now_ms, rq->source, &d))
+        f->cfg.sources->yields_until_ms = now_ms + YIELD_VALID_MS;
+}
+
 /* Called for every packet. */
 static void on_bytes(struct getter *g, size_t len, void *arg)
 {
@@ -179,6 +206,9 @@ static void on_bytes(struct getter *g, size_t len, void *arg)
     tally_site(rq->fetch->cfg.transfers,
                rq->fetch->cfg.sources->at[rq->source]->site, len);
     source_mark(rq->fetch->cfg.sources->at[rq->source], now_ms);
+    if (!rq->has_bytes)
+        measure_delay(rq);
+    rq->has_bytes = true;
     rq->unreported += len;
     if (now_ms - rq->told_ms >= ALIVE_EVERY_MS)
         note_activity(rq);
@@ -515,6 +545,8 @@ static enum err open_stream(struct fetch *f, struct fetch_request *rq)
     if (e == ERR_OK) {
         getter_hold(rq->getter, f->is_held);
         s->info.state = SOURCE_ACTIVE;
+        rq->sent_ns = clock_mono_ns();
+        rq->is_alone = s->asked == 0;
         s->asked++;
         list_push_back(&s->requests, &rq->source_node);
         rq->is_open = true;
@@ -779,6 +811,9 @@ void fetch_feed(struct fetch *f, struct fetch_event ev)
     if (f->is_stepping)
         return;
     f->is_stepping = true;
+    scheduler_set_background(&f->scheduler, f->cfg.sources->is_background
+                                                ? &f->cfg.transfers->spare
+                                                : NULL);
     while (f->events_len > 0) {
         ev = f->events[f->events_begin];
         f->events_begin = (f->events_begin + 1) % FETCH_EVENTS;
@@ -788,8 +823,10 @@ void fetch_feed(struct fetch *f, struct fetch_event ev)
             carry_out(f, &acts->at[i]);
     }
     f->is_stepping = false;
-    /* Bytes only move the deadline away; the timer finds that out. */
-    if (ev.kind != FETCH_BYTES && ev.kind != FETCH_GOT)
+    /* Bytes only move the deadline away; the timer finds that out. In the background, they
+     * can make room for a request that is due later. */
+    if ((ev.kind != FETCH_BYTES && ev.kind != FETCH_GOT) ||
+        f->scheduler.spare != NULL)
         arm_timer(f);
 }
 

@@ -167,6 +167,9 @@ struct fetch_request {
     bool has_omission; /* fetch_ops.omit has run */
     struct omission omission;
     struct getter *getter;
+    bool has_bytes;
+    bool is_alone; /* the source had no other request */
+    uint64_t sent_ns;
     unsigned stalls;     /* timeouts that a busy holder was excused */
     uint64_t verified;   /* content bytes */
     uint64_t told_ms;    /* when the scheduler last heard of bytes */

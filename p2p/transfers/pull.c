@@ -172,6 +172,7 @@ static void set_reader(struct transfer *t)
     uint64_t at = UINT64_MAX;
     struct ranges reads;
 
+    transfer_update_background(t);
     if (t->blob_fetch == NULL)
         return;
     if (p != NULL)
@@ -194,6 +195,14 @@ void pulls_on_start(struct transfer *t)
 {
     if (!list_is_empty(&t->transfers->pulls))
         set_reader(t);
+}
+
+bool pulls_include(const struct transfers *ts, const struct hash *h)
+{
+    LIST_FOREACH (it, tmp, &ts->pulls)
+        if (is_for_blob(LIST_ENTRY(it, struct pull, node), h))
+            return true;
+    return false;
 }
 
 uint64_t pulls_waited_for(const struct transfers *ts, const struct hash *h,

@@ -198,6 +198,7 @@ static void on_connection(struct scheduler *c, uint64_t now,
         s->state = FETCH_READY;
         /* Perhaps by another path: its speed is measured anew. */
         s->pace = (struct pace){.rtt_ms = ev->begin};
+        s->background = (struct background_source){0};
         scheduler_reset_swarm(c, ev->source);
     } else if (is_worth_redialling(c, now, ev->source, ev->err)) {
         pause_dialling(c, now, ev->source);

@@ -7,6 +7,7 @@
  *     scheduler_zeros.c  requests for the runs of zeros that a source has reported
  *     scheduler_site.c   what is left to the other nodes of the site
  *     scheduler_swarm.c  what is left to the other nodes that fetch the blob
+ *     scheduler_background.c  the size and spacing of requests that use spare capacity
  *     plan.c             which units of those that a source could bring
  *
  * The parts are units, numbered from 0: the chunk groups of one blob, or the
@@ -48,6 +49,7 @@
 #include "base/err.h"
 #include "base/ranges.h"
 #include "blobs/demand.h"
+#include "limits/spare.h"
 #include "transfers/plan.h"
 
 /* ---- the speed of a source ----------------------------------------------*/
@@ -256,6 +258,14 @@ struct source_trial {
     uint64_t received, verified;
 };
 
+/* See scheduler_background.c. */
+struct background_source {
+    struct spare_rate rate;
+    struct recent_min base; /* the round trip in microseconds */
+    struct recent_min
+        latency; /* the same until the first byte, without queues */
+};
+
 struct scheduler_source {
     enum fetch_source_state state;
     enum err err;        /* why FAILED */
@@ -285,6 +295,7 @@ struct scheduler_source {
     uint64_t silent_ms;      /* it has requests and sent no byte since then */
     uint64_t silence_ms;     /* length of such silence before, in a row */
     struct source_trial trial;
+    struct background_source background;
     uint64_t small_units; /* demoted: units per request; 0: not demoted */
 };
 
@@ -415,7 +426,8 @@ struct scheduler {
     struct swarm_source swarm[FETCH_MAX_SOURCES];
     /* The mean duration of a request in a swarm; 0: unknown. */
     uint64_t usual_ms;
-    bool is_crowded; /* FETCH_CROWD */
+    bool is_crowded;          /* FETCH_CROWD */
+    struct spare_rate *spare; /* see scheduler_set_background() */
 };
 
 /* `missing` is copied; it may be without end. ERR_NOMEM */
@@ -446,6 +458,21 @@ ERR_RESULT enum err scheduler_list_pending(const struct scheduler *c,
 
 /* Does a holder ration the blob, because many nodes fetch it? The fetch then needs no search. */
 bool scheduler_is_in_swarm(const struct scheduler *c);
+
+/* Use only spare capacity from the next step on. `shared` is the node's rate, and is borrowed. NULL
+ * makes the fetch an ordinary one. */
+void scheduler_set_background(struct scheduler *c, struct spare_rate *shared);
+
+/* The measurements at the first byte of a response. */
+struct delay_sample {
+    uint64_t rtt_us;
+    uint64_t path_rtt_us;   /* the least that was ever seen; 0: unknown */
+    uint64_t first_byte_us; /* 0: the request has waited behind another */
+};
+
+/* Only for a background fetch. Returns whether it yields to other traffic. */
+bool scheduler_note_delay(struct scheduler *c, uint64_t now, size_t source,
+                          const struct delay_sample *d);
 
 /* ---- shared by the files of the scheduler only --------------------------*/
 
@@ -501,6 +528,14 @@ bool scheduler_may_ask_rest(struct scheduler *c, uint64_t now, size_t source);
 ERR_RESULT enum err scheduler_request(struct scheduler *c, uint64_t now,
                                       size_t source, struct ranges *units,
                                       struct fetch_actions *a);
+
+/* Background fetches (scheduler_background.c); the functions do not affect others. They check whether
+ * a request is due, or else set `rest_due_ms`; limit its size; and count it. */
+bool scheduler_has_spare(struct scheduler *c, uint64_t now, size_t source);
+void scheduler_shorten_wish(const struct scheduler *c, uint64_t now,
+                            size_t source, struct plan_wish *wish);
+void scheduler_spend_spare(struct scheduler *c, uint64_t now, size_t source,
+                           uint64_t bytes);
 
 /* Zeros (scheduler_zeros.c). The functions handle FETCH_ZEROS; make the requests for
  * zeros; replace `out` with the free units that are left for ordinary requests; and

@@ -429,6 +429,7 @@ enum err scheduler_wish(struct scheduler *c, uint64_t now, size_t source,
         .align = in_units(c, align),
         .max_ranges = c->cfg.max_ranges,
     };
+    scheduler_shorten_wish(c, now, source, out);
     return e == ERR_OK ? scheduler_withhold(c, now, source, free, out) : e;
 }
 
@@ -463,6 +464,8 @@ static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
     }
     c->chances++;
     c->rest_ms = now;
+    scheduler_spend_spare(c, now, source,
+                          ranges_count(&units) * c->cfg.unit_bytes);
     pace_asked(&s->pace, bytes, ranges_count(&units) * c->cfg.unit_bytes);
     return scheduler_request(c, now, source, &units, a);
 }
@@ -781,7 +784,9 @@ static enum err fill_source(struct scheduler *c, uint64_t now, size_t source,
         c->source[source].is_barren &= has_room(c, now, source);
     do {
         before = c->requests_len;
-        if (has_room(c, now, source) && scheduler_may_ask_rest(c, now, source))
+        if (has_room(c, now, source) &&
+            scheduler_may_ask_rest(c, now, source) &&
+            scheduler_has_spare(c, now, source))
             e = ask_source(c, now, source, a);
     } while (e == ERR_OK && c->requests_len > before);
     return e;
@@ -794,8 +799,8 @@ static bool may_steal(struct scheduler *c)
         return false;
     if (c->twice_max == 0 && c->is_count_known)
         c->twice_max = TWICE_MIN + ranges_count(&c->missing) / 4;
-    return !c->is_paced && c->requests_len < c->cfg.max_requests &&
-           c->twice < c->twice_max;
+    return !c->is_paced && c->spare == NULL &&
+           c->requests_len < c->cfg.max_requests && c->twice < c->twice_max;
 }
 
 /* Has anything changed for it since there was no unit for it? */
@@ -846,8 +851,9 @@ enum err scheduler_ask(struct scheduler *c, uint64_t now,
         e = serve_reads(c, now, &is_served, a);
     if (e == ERR_OK)
         e = scheduler_ask_zeros(c, now, a);
-    /* In a swarm, a new piece is often at several sources, so these take turns. */
-    first = scheduler_is_in_swarm(c)
+    /* In a swarm, a new piece is often at several sources, so these take turns. They also do
+     * in the background, where only one request is due at a time. */
+    first = scheduler_is_in_swarm(c) || (c->spare != NULL && c->sources > 0)
                 ? scheduler_random(c->cfg.seed, c->chances) % c->sources
                 : 0;
     for (size_t i = first; e == ERR_OK && i < first + c->sources; i++)

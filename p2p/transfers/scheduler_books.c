@@ -217,7 +217,7 @@ void scheduler_compare(struct scheduler *c, uint64_t now,
     for (size_t i = 0; i < c->sources; i++) {
         if (c->source[i].state != FETCH_ASKING)
             continue;
-        if (!c->is_paced) {
+        if (!c->is_paced && c->spare == NULL) {
             judge_source(c, now, i, a);
             continue;
         }

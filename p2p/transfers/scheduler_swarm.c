@@ -548,6 +548,10 @@ static bool is_demand_due(const struct scheduler *c, uint64_t now,
         return false;
     if (!s->is_rationed)
         return !s->is_open;
+    /* The grant waits for spare capacity. */
+    if (c->spare != NULL && c->rest_due_ms != UINT64_MAX &&
+        !ranges_is_empty(&s->grant))
+        return false;
     /* A grant that arrives during the request for the size would remain unused. */
     if (!scheduler_swarm_has_room(c, now, source))
         return !s->is_open && !c->is_count_known;

@@ -55,6 +55,8 @@ struct sources {
     struct source *at[TRANSFER_MAX_SOURCES]; /* in order of preference */
     size_t len;
     struct limit_own *own; /* speed limit of the transfer; borrowed, or NULL */
+    bool is_background;    /* at present; see background.h */
+    uint64_t yields_until_ms;    /* by the loop's clock */
     struct transfer_tally tally; /* of all sources and attempts */
 };
 

@@ -17,6 +17,7 @@
 #include "blobs/getter.h"
 #include "crypto/hash.h"
 #include "limits/limits.h"
+#include "limits/spare.h"
 #include "store/store.h"
 #include "transfers/sources.h"
 #include "transfers/transfer.h"
@@ -56,6 +57,7 @@ struct transfers {
     struct blobs_stats stats;
     struct traffic *traffic;
     struct limits *limits;
+    struct spare_rate spare; /* of all background transfers */
     struct provider *provider;
     struct tree_provider *trees;
     struct frame_cache *frames;
@@ -111,6 +113,7 @@ struct transfer {
     uint64_t expected_size;        /* of the request; only reported */
     bool is_name_due;      /* of the request; the end waits for its commit */
     bool is_transient;     /* see transfer_request */
+    bool is_background;    /* see background.h */
     bool is_restored;      /* from the store, at the start of the node */
     bool is_name_saved;    /* by transfer_save_name() */
     struct naming *naming; /* looks for the name */
@@ -143,7 +146,8 @@ struct transfer {
     bool is_row_due;         /* `ready` runs when it is written */
     unsigned attempts;       /* since the last that made progress */
     uint64_t fetched_before; /* `fetched` when the last attempt began */
-    bool had_room; /* an attempt began with room for all of the blob */
+    bool had_room;          /* an attempt began with room for all of the blob */
+    uint64_t read_until_ms; /* a reader suspends `is_background` until then */
     struct backoff backoff;
     uint64_t retry_ms;        /* next attempt, on the loop's clock; 0: none */
     uint64_t next_attempt_ms; /* the same, on the wall clock */
@@ -183,6 +187,9 @@ struct transfer {
     struct import_wait import_wait; /* as of the latest poll */
     unsigned ticks;                 /* paces the Status requests */
 };
+
+/* Decide whether the transfer must use only spare capacity at present. */
+void transfer_update_background(struct transfer *t);
 
 /* Ask the store what is held. */
 void transfer_look_up(struct transfer *t);
@@ -409,6 +416,9 @@ void transfers_wake_at(struct transfers *ts, uint64_t at_ms);
 
 /* The transfer fetches the blob from now on. */
 void pulls_on_start(struct transfer *t);
+
+/* Does the blob have a reader? */
+bool pulls_include(const struct transfers *ts, const struct hash *h);
 
 /* More of the blob is held, or its size is proven. */
 void pulls_on_progress(struct transfers *ts, struct blob *blob);

@@ -250,6 +250,7 @@ static void on_tick(struct timer *timer, void *arg)
 
         if (t->state != TRANSFER_RUNNING)
             continue;
+        transfer_update_background(t);
         transfer_sample(t);
         if (transfer_sample_bottleneck(t) || t->shown != before ||
             t->samples_len == 1 ||

@@ -47,7 +47,7 @@ _firn()
         images\ overlay) kind=images; options=" --nbd --http --token --token-file --register --unregister --url --node --json --quiet --verbose --help " ;;
         images\ commit) kind=files; options=" --os --arch --description --label --copies --sign --url --node --json --quiet --verbose --help " ;;
         images\ promote) kind=images; options=" --from --sign --expires --wait --preload --timeout --tolerate --allow-offline --url --node --json --quiet --verbose --help " ;;
-        images\ rollout) kind=images; options=" --where --all --status --pause --resume --remove --wait --timeout --tolerate --allow-offline --url --node --json --quiet --verbose --help " ;;
+        images\ rollout) kind=images; options=" --where --all --background --foreground --status --pause --resume --remove --wait --timeout --tolerate --allow-offline --url --node --json --quiet --verbose --help " ;;
         images\ history) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ rollback) kind=images; options=" --from --sign --expires --wait --preload --timeout --tolerate --allow-offline --url --node --json --quiet --verbose --help " ;;
         images\ sign) kind=images; options=" --sign --hash --url --node --json --quiet --verbose --help " ;;

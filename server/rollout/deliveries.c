@@ -19,6 +19,7 @@
 #include "server/node/node.h"
 #include "server/rollout/rules.h"
 #include "server/rollout/target_report.h"
+#include "transfers/background.h"
 #include "transfers/holds/hold.h"
 
 #define RETRY_FIRST_MS 500
@@ -42,6 +43,7 @@ struct rollout_copy {
         state;           /* until the content is kept: a failure, or RUNNING */
     uint64_t refused_ms; /* since when the goal is refused; 0: it is not */
     bool has_rule;       /* in this pass */
+    bool is_background;
 };
 
 struct deliveries {
@@ -117,12 +119,21 @@ static bool free_space(struct deliveries *k, struct rollout_copy *w)
     return has_released;
 }
 
+static void apply_mode(const struct rollout_copy *d)
+{
+    if (d->hold.state == HOLD_FETCHING)
+        transfer_set_background(d->hold.table->transfers, d->hold.transfer,
+                                d->is_background);
+}
+
 static void on_hold_changed(struct hold *h, enum hold_event event, enum err e)
 {
     struct rollout_copy *d = (struct rollout_copy *)h;
     enum progress_state state =
         e == ERR_NO_SPACE ? PROGRESS_NO_SPACE : progress_state_of_failure(e);
 
+    if (event == HOLD_STARTED)
+        apply_mode(d);
     if (event != HOLD_ENDED && event != HOLD_LOST)
         return;
     if (e == ERR_OK || event == HOLD_LOST) {
@@ -158,6 +169,7 @@ static bool get_progress(const struct hold *h, struct progress_report *out)
         return false;
     *out = progress_of_transfer(t);
     out->remaining_s = t->remaining_s != UINT64_MAX ? t->remaining_s + 1 : 0;
+    out->is_yielding = transfer_is_yielding(h->table->transfers, t->id);
     free(t);
     return true;
 }
@@ -299,6 +311,8 @@ static void follow_rule(struct deliveries *k, const struct rollout_rule *r,
             goal.image != NULL &&
             (!r->is_paused || is_tagged(slots, &goal.image->hash));
 
+        slots[goal_slots[kind]]->is_background = r->is_background;
+        apply_mode(slots[goal_slots[kind]]);
         pursue(slots[goal_slots[kind]], is_allowed ? goal.image : NULL);
         update_state(slots[goal_slots[kind]]);
         report_goal(slots[goal_slots[kind]], &goal, &report.goals[kind]);

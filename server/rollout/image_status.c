@@ -239,6 +239,8 @@ void image_status_add_progress(struct rollouts *r,
             continue;
         nodes[len++] = t->node;
         t->has_progress = find_progress(r, &im->hash, t);
+        if (t->has_progress && t->progress.is_yielding && !t->is_stalled)
+            t->reason = "it is yielding to other traffic";
         if (t->has_progress)
             s->remaining_s = max_u64(s->remaining_s, t->progress.remaining_s);
     }

@@ -79,6 +79,7 @@ enum err rollout_rule_parse_value(struct slice value, struct rollout_rule *out)
     memcpy(&out->digest, digest.b, sizeof out->digest);
     (void)release_parse(json_object_get(root, "release"), false, &out->release);
     out->is_paused = json_is_true(json_object_get(root, "paused"));
+    out->is_background = json_is_true(json_object_get(root, "background"));
     parse_preload(json_object_get(root, "preload"), out);
     return parse_where(json_object_get(root, "where"), out) ? ERR_OK
                                                             : ERR_PARSE;
@@ -108,9 +109,11 @@ enum err rollout_rule_format(const struct rollout_rule *r, struct buf *out)
 
     hash_format(&r->preload.hash, hash);
     root = json_pack(
-        "{s:o, s:o, s:b, s:o}", "where", labels_to_json(r->where), "release",
+        "{s:o, s:o, s:b, s:o*, s:o}", "where", labels_to_json(r->where),
+        "release",
         r->release.id != 0 ? release_format(&r->release) : json_null(),
-        "paused", (int)r->is_paused, "preload",
+        "paused", (int)r->is_paused, "background",
+        r->is_background ? json_true() : NULL, "preload",
         *r->preload.version == '\0'
             ? json_null()
             : json_pack("{s:s, s:s, s:I, s:I}", "version", r->preload.version,

@@ -25,6 +25,7 @@ struct rollout_rule {
     /* The labels of the targets, as in images/labels.h; "": all members. */
     char where[ROLLOUT_WHERE_MAX + 1];
     bool is_paused;
+    bool is_background; /* see transfers/background.h */
     /* A version that the targets fetch before the channel moves. It lapses once the channel's key
      * has a higher revision than `after`, so a promotion needs no second write. */
     struct {

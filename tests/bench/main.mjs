@@ -8,6 +8,7 @@ import { parseArgs } from 'node:util';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { writeRandom } from '../node/lib/content.mjs';
 import { compareArchives } from './archives.mjs';
+import { compareBackground } from './background.mjs';
 import { compareBuffers } from './buffers.mjs';
 import { compareConfigChanges, measureCatalogue } from './catalogue.mjs';
 import { compareCommit } from './commit.mjs';
@@ -70,6 +71,7 @@ const PARTS = {
   upload: compareUploads,
   paths: comparePaths,
   buffers: compareBuffers,
+  background: compareBackground,
   images: placeImages,
   sites: compareSites,
   signed: compareSignedLists,
@@ -84,7 +86,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|commit|configs|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|large-disk|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(background|catalogue|commit|configs|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|large-disk|nbd)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 

@@ -93,6 +93,8 @@ static const struct opt rollout_options[] = {
     {"where", 0, "KEY=VALUE", OPT_NOTHING,
      "the targets have this label; can be repeated"},
     {"all", 0, NULL, OPT_NOTHING, "all nodes are targets"},
+    {"background", 0, NULL, OPT_NOTHING, "use only spare network capacity"},
+    {"foreground", 0, NULL, OPT_NOTHING, "undo --background"},
     {"status", 0, NULL, OPT_NOTHING, "show each target; this is the default"},
     {"pause", 0, NULL, OPT_NOTHING, "stop the downloads on all targets"},
     {"resume", 0, NULL, OPT_NOTHING, "continue the downloads"},

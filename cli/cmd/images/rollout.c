@@ -46,7 +46,9 @@ static void put_rollout(struct table *t, const json_t *rollout)
                     api_u64(counts, "total", 0));
     }
     describe_where(rollout, &where);
-    table_cell(t, where.text);
+    table_cellf(t, "%s%s", where.text,
+                t->is_tty && api_flag(rollout, "background") ? " (background)"
+                                                             : "");
 }
 
 static enum err list_rollouts(struct cli *c, struct errmsg *em)
@@ -83,16 +85,24 @@ static enum err list_rollouts(struct cli *c, struct errmsg *em)
 
 /* ---- one rollout ---- */
 
+static bool sets_mode(const struct opts *o)
+{
+    return opts_has(o, "background") || opts_has(o, "foreground");
+}
+
 static enum err check_options(const struct opts *o, struct errmsg *em)
 {
     bool changes = opts_has(o, "where") || opts_has(o, "all") ||
-                   opts_has(o, "pause") || opts_has(o, "resume");
+                   opts_has(o, "pause") || opts_has(o, "resume") ||
+                   sets_mode(o);
     bool shows = opts_has(o, "status") || opts_has(o, "wait");
 
     if (opts_has(o, "where") && opts_has(o, "all"))
         err_set(em, "--where and --all exclude each other.");
     else if (opts_has(o, "pause") && opts_has(o, "resume"))
         err_set(em, "--pause and --resume exclude each other.");
+    else if (opts_has(o, "background") && opts_has(o, "foreground"))
+        err_set(em, "--background and --foreground exclude each other.");
     else if (opts_has(o, "remove") && (changes || shows))
         err_set(em, "--remove takes no other option.");
     else if (!opts_has(o, "wait") &&
@@ -114,9 +124,11 @@ static enum err send_rule(struct cli *c, const struct opts *o, struct path *p,
 {
     bool creates = opts_has(o, "where") || opts_has(o, "all");
     bool pauses = opts_has(o, "pause") || opts_has(o, "resume");
-    json_auto_t *body =
-        json_pack("{s:o*, s:o*}", "where", creates ? json_object() : NULL,
-                  "paused", pauses ? json_boolean(opts_has(o, "pause")) : NULL);
+    bool patches = pauses || sets_mode(o);
+    json_auto_t *body = json_pack(
+        "{s:o*, s:o*, s:o*}", "where", creates ? json_object() : NULL, "paused",
+        pauses ? json_boolean(opts_has(o, "pause")) : NULL, "background",
+        sets_mode(o) ? json_boolean(opts_has(o, "background")) : NULL);
     enum err e = body == NULL ? ERR_NOMEM
                  : creates
                      ? image_read_where(o, json_object_get(body, "where"), em)
@@ -125,10 +137,10 @@ static enum err send_rule(struct cli *c, const struct opts *o, struct path *p,
     if (e != ERR_OK)
         return e;
     return rollout_call(c,
-                        creates  ? "PUT"
-                        : pauses ? "PATCH"
-                                 : "GET",
-                        p, creates || pauses ? body : NULL, out, em);
+                        creates   ? "PUT"
+                        : patches ? "PATCH"
+                                  : "GET",
+                        p, creates || patches ? body : NULL, out, em);
 }
 
 static void note_rule(struct cli *c, const json_t *rollout)
@@ -193,6 +205,8 @@ static enum err run_rollout(struct cli *c, const struct opts *o, struct path *p,
     rollout_print_warnings(rollout);
     if (opts_has(o, "where") || opts_has(o, "all"))
         note_rule(c, rollout);
+    if (api_flag(rollout, "background"))
+        cli_note(c, "The downloads use only spare network capacity.");
     if (!opts_has(o, "wait"))
         return rollout_print(c, rollout);
     path_query(p, "version",

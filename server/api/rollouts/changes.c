@@ -29,7 +29,7 @@ struct rollout_change_job {
     /* Its rule has the names, and the fields of the body. */
     struct rollout_view view;
     enum rule_change change;
-    bool has_where, has_paused, has_preload;
+    bool has_where, has_paused, has_background, has_preload;
     uint64_t timeout_ms; /* of a release */
     struct kv_edit edit;
     struct config_change stages;
@@ -136,6 +136,8 @@ static enum err edit_rule(struct kv_edit *x, struct slice old, struct buf *out)
         memcpy(rule.where, j->view.rule.where, sizeof rule.where);
     if (j->has_paused)
         rule.is_paused = j->view.rule.is_paused;
+    if (j->has_background)
+        rule.is_background = j->view.rule.is_background;
     if (j->has_preload)
         change_preload(j, x->revision, &rule);
     memcpy(rule.name, j->view.rule.name, sizeof rule.name);
@@ -307,6 +309,15 @@ static void read_paused(struct json_in *in, struct rollout_change_job *j)
                          j->view.rule.is_paused ? "true" : "false");
 }
 
+static void read_background(struct json_in *in, struct rollout_change_job *j)
+{
+    j->has_background = json_is_boolean(json_in_any(in, "background"));
+    json_in_flag(in, "background", &j->view.rule.is_background);
+    if (j->has_background)
+        call_name_change(in->call, "background=%s",
+                         j->view.rule.is_background ? "true" : "false");
+}
+
 static void read_where(struct json_in *in, struct rollout_change_job *j)
 {
     struct buf where;
@@ -349,6 +360,7 @@ static void change_rule(struct call *c, enum rule_change change)
         return;
     read_where(&in, j);
     read_paused(&in, j);
+    read_background(&in, j);
     read_preload(&in, j);
     if (json_in_end(&in))
         call_run_any(c, change_answered);

@@ -84,6 +84,8 @@ static json_t *json_target(const struct rollout_status *s,
         "planned_stage", json_count(t->planned_stage), "skipped",
         (int)is_skipped, "stalled", (int)t->is_stalled);
 
+    if (t->has_progress && p->is_yielding)
+        out = json_put(out, "yielding", json_true());
     return t->report != NULL ? json_merge(out, json_follower_health(t->report))
                              : out;
 }
@@ -122,8 +124,9 @@ static json_t *json_summary(const struct rollout_rule *rule,
     return json_merge(
         out,
         is_image(rule)
-            ? json_pack("{s:s, s:o, s:o, s:b}", "channel", rule->channel,
-                        "where", labels_to_json(rule->where), "version",
+            ? json_pack("{s:s, s:b, s:o, s:o, s:b}", "channel", rule->channel,
+                        "background", (int)rule->is_background, "where",
+                        labels_to_json(rule->where), "version",
                         json_text(s->version), "preloading", (int)s->is_preload)
             : json_pack("{s:o, s:b, s:o, s:b, s:o, s:o, s:o}", "rollback_to",
                         json_count(s->rollback_to), "rollback",
@@ -167,8 +170,9 @@ void rule_etag(const struct rollout_rule *rule, char out[static ETAG_MAX])
 {
     char text[sizeof rule->where + IMAGE_NAME_SIZE + 4];
 
-    snprintf(text, sizeof text, "%d %s %s", rule->is_paused,
-             rule->preload.version, rule->where);
+    snprintf(text, sizeof text, "%d %s %s",
+             rule->is_paused + 2 * rule->is_background, rule->preload.version,
+             rule->where);
     etag_of_bytes(text, strlen(text), out);
 }
 
@@ -283,11 +287,12 @@ enum err view_read(struct rollout_view *v, struct rollout_reading *out)
     for (size_t i = 0; i < s.len; i++)
         targets = json_push(targets, json_target(&s, &s.targets[i]));
     if (e == ERR_OK)
-        out->json = json_merge(
-            json_summary(&v->rule, &s, v->terms, &out->outcome),
-            json_pack("{s:O, s:b, s:o}", "targets", targets, "confirmed",
-                      (int)v->is_confirmed, "warnings",
-                      json_rollout_warnings(v->daemon->rollouts, &s)));
+        out->json =
+            json_merge(json_summary(&v->rule, &s, v->terms, &out->outcome),
+                       json_pack("{s:O, s:b, s:o}", "targets", targets,
+                                 "confirmed", (int)v->is_confirmed, "warnings",
+                                 json_rollout_warnings(v->daemon->rollouts, &s,
+                                                       v->rule.is_background)));
     if (is_image(&v->rule))
         out->json = json_merge(
             out->json, json_attendance(v->daemon->rollouts, &v->rule, &s));

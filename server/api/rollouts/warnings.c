@@ -57,7 +57,8 @@ static bool name_older_members(const struct rollouts *r,
 }
 
 json_t *json_rollout_warnings(const struct rollouts *r,
-                              const struct rollout_status *s)
+                              const struct rollout_status *s,
+                              bool is_background)
 {
     bool has_stages = *s->release.plan.stages != '\0';
     json_t *list = json_array();
@@ -77,6 +78,13 @@ json_t *json_rollout_warnings(const struct rollouts *r,
                 s->unlabelled));
     if (node_level_is_reached(r->cfg.node, FEATURE_LEVEL_RELEASES))
         return list;
+    if (is_background && name_older_members(r, NODE_WITH_ROLLOUTS, &names))
+        list = add_warning(
+            list, "older_nodes",
+            json_sprintf(
+                "Upgrade %s: a node of 0.5.0 downloads at full speed, and a "
+                "preload or a change through it turns --background off.",
+                names.text));
     if (has_stages && name_older_members(r, NODE_WITHOUT_ROLLOUTS, &names))
         list = add_warning(
             list, "too_old_for_stages",

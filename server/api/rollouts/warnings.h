@@ -9,4 +9,5 @@
 
 /* The field `warnings` of the schema Rollout. NULL: out of memory. */
 json_t *json_rollout_warnings(const struct rollouts *r,
-                              const struct rollout_status *s);
+                              const struct rollout_status *s,
+                              bool is_background);

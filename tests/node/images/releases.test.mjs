@@ -76,6 +76,18 @@ describe('rollouts', { concurrency: 3 }, () => {
     assert.match(await (await fetch(node.url(`${config}/events?wait=0.1`))).text(), /^event: timeout$/m);
   });
 
+  test('a rule stays in the background until --foreground', async (t) => {
+    const [node] = await startCluster(t, 1);
+    const rollout = ['images', 'rollout', 'os:stable'];
+    const change = async (...args) => JSON.parse(await node.output([...rollout, '--json', ...args])).background;
+    assert.equal(await change('--all'), false);
+    assert.equal(await change('--background'), true);
+    assert.equal(await change('--all', '--pause'), true);
+    assert.equal(await change('--foreground'), false);
+    await node.fails([...rollout, '--background', '--foreground'], code.usage, /exclude each other/);
+    assert.equal((await node.call('PATCH', '/api/v1/images/os/stable/rollout', { json: { background: 1 } })).status, 400);
+  });
+
   test('a signed release reaches consumers before its channel moves, with the token of a job', async (t) => {
     const ci = newPublisher(t);
     const trust = `--trust.publishers=${ci.entry('web')}`;

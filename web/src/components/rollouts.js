@@ -43,6 +43,8 @@ const ruleMenu = (it) => html`<${Menu} label=${`More for the rollout of ${rollou
     title: `Rollout of ${rolloutName(it)}`, confirm: 'Save', body: whereField(it),
     run: ({ where }) => edit(call('PATCH', routes.rollout(it), { where: parseLabels(where) })),
   }) },
+  { label: it.background ? 'Run at full speed' : 'Run in the background', scope,
+    run: () => edit(call('PATCH', routes.rollout(it), { background: !it.background })) },
   ...it.preloading ? [{ label: 'End preload…', scope, run: () => endPreload(it) }] : [],
   { label: 'Remove…', scope, danger: true, run: () => confirmLoss({
     title: `Remove the rollout of ${rolloutName(it)}?`, confirm: 'Remove',

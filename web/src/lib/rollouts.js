@@ -29,11 +29,15 @@ export const newsOf = ({ news, text = '' }) => (news === 'failed' && haltSentenc
 /** @param {string} text */
 export const withoutHalt = (text) => text.replace(haltSentence, 'Revision $1 ·');
 
+const backgroundText = (yielding = 0) => (yielding === 0 ? 'Downloads use only spare capacity.'
+  : `${yielding} ${yielding === 1 ? 'host is' : 'hosts are'} yielding to other traffic.`);
+
 /** The sentences that every page shows after the state of a rollout. @param {Rest.Rollout} it */
 export const progressText = (it) => [
   visible(withoutHalt(it.summary)).replace(/\.?$/, '.'),
   it.stage && `Stage ${it.stage} of ${it.stages}.`,
   it.preloading && 'The channel has not moved yet.',
+  it.background && backgroundText(it.targets?.filter((target) => target.yielding).length),
   it.remaining_s && `About ${duration(it.remaining_s)} left.`,
 ].filter(Boolean).join(' ');
 

@@ -13,15 +13,18 @@ export class Rollouts {
     'images rollout': [6, (draw) => this.#create(draw)],
     'images rollout --pause': [1, (draw) => this.#change(draw, '--pause', { paused: true })],
     'images rollout --resume': [2, (draw) => this.#change(draw, '--resume', { paused: null })],
-    'images rollout --remove': [0.5, (draw) => this.#change(draw, '--remove', { role: null, paused: null })],
+    'images rollout --background': [2, (draw) => this.#change(draw, '--background', { background: true })],
+    'images rollout --foreground': [0.5, (draw) => this.#change(draw, '--foreground', { background: null })],
+    'images rollout --remove': [0.5, (draw) => this.#change(draw, '--remove', { role: null, paused: null, background: null })],
     'images rollout --wait': [2, (draw) => this.#wait(draw)],
   };
-  /** Two Registers for each image: `role` is "hv", "all", or null without a rollout; `paused` is true or null. */
+  /** Registers for each image: `role` is "hv", "all", or null without a rollout; the others are true or null. */
   #rules;
 
   constructor(cluster, images, labels) {
     Object.assign(this, { cluster, images, labels });
-    this.#rules = new Map(images.names.map((name) => [name, { role: new Register(), paused: new Register() }]));
+    this.#rules = new Map(images.names.map((name) => [name,
+      { role: new Register(), paused: new Register(), background: new Register() }]));
   }
 
   contents() {
@@ -135,7 +138,7 @@ export class Rollouts {
   async #checkRule(name, rule) {
     const found = await this.cluster.agreed(async (node) => {
       const listed = (await node.api('GET', '/rollouts')).items.find((item) => item.name === name);
-      return { role: listed ? listed.where.role ?? 'all' : null, paused: listed?.paused || null };
+      return { role: listed ? listed.where.role ?? 'all' : null, paused: listed?.paused || null, background: listed?.background || null };
     });
     for (const [field, { possible }] of Object.entries(rule))
       assert.ok(possible.includes(found[field]), `${name}: ${field} is ${found[field]} instead of ${possible.map(String)}`);
