@@ -13,6 +13,8 @@
 #define NODE_PIECE_MS 12
 #define SOURCE_PIECE_MS 32
 #define PIECE_LATENCIES 4
+/* A rationed source is also idle during the wait for each grant. */
+#define GRANT_PIECE_MS 100
 
 /* The base delay must outlast the other traffic, but follow a change of the route. */
 #define BASE_PERIOD_US UINT64_C(600000000)
@@ -69,6 +71,8 @@ void scheduler_shorten_wish(const struct scheduler *c, uint64_t now,
     if (c->spare == NULL)
         return;
     ms = min_u64(PIECE_LATENCIES * s->latency.least / US_PER_MS, PLAN_PIECE_MS);
+    if (scheduler_is_rationed(c, source))
+        ms = max_u64(ms, GRANT_PIECE_MS);
     bytes =
         min_u64(spare_get_rate(c->spare, now_us) * max_u64(ms, NODE_PIECE_MS),
                 spare_get_rate(&s->rate, now_us) *
