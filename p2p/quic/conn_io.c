@@ -292,6 +292,15 @@ static bool has_bulk(const struct conn *c, uint64_t run)
     return false;
 }
 
+/* A turn that ended just after a full run would need a further system call for one packet. */
+static size_t longest_turn_bytes(const struct conn *c)
+{
+    size_t packet = ngtcp2_conn_get_path_max_tx_udp_payload_size(c->ng);
+    size_t run = max_u64(QUIC_TX_BYTES / packet, 1) * packet;
+
+    return QUIC_TX_TURN / run * run;
+}
+
 /* Bytes written before the connection waits for its pacing: what the path carries in
  * a millisecond. A longer run fills the buffer of a slow link on the way, which loses
  * what does not fit. On a path below a millisecond, as in one machine or one room, a
@@ -302,16 +311,16 @@ static size_t turn_bytes(const struct conn *c, const ngtcp2_conn_info *info)
     uint64_t bytes, least;
 
     if (info->min_rtt < CLOCK_NS_PER_MS || info->min_rtt == UINT64_MAX)
-        return QUIC_TX_TURN;
+        return longest_turn_bytes(c);
     bytes = info->cwnd * (CLOCK_NS_PER_MS * 5 / 4) / info->smoothed_rtt;
     least = run_bytes(c, info);
     /* The short round trips of a contended node measure its scheduler rather than the path. */
     if (info->min_rtt < NEAR_RTT_NS && has_bulk(c, least) &&
         thread_is_contended(loop_now_ms(c->q->loop)))
-        return QUIC_TX_TURN;
+        return longest_turn_bytes(c);
     if (bytes < least)
         bytes = least;
-    return bytes < QUIC_TX_TURN ? bytes : QUIC_TX_TURN;
+    return min_u64(bytes, longest_turn_bytes(c));
 }
 
 /* After a peer has stalled, the smoothed round-trip time needs dozens of acknowledgements to

@@ -10,6 +10,7 @@
 #include "base/list.h"
 
 #define RUN_SIZE (1u << 20) /* the capacity of a run for bulk data */
+#define RUN_PREFETCH 1536   /* bytes; one Ethernet packet */
 
 struct run {
     struct list node;
@@ -35,5 +36,9 @@ static inline size_t run_append(struct run *r, const uint8_t *bytes, size_t len)
         len = r->cap - r->len;
     memcpy(r->bytes + r->len, bytes, len);
     r->len += len;
+    /* Another core has read this buffer last. Its next lines arrive during the next decryption. */
+    for (size_t at = r->len; at < r->len + RUN_PREFETCH && at < r->cap;
+         at += 64)
+        __builtin_prefetch(r->bytes + at, 1);
     return len;
 }
