@@ -153,8 +153,16 @@ static struct range first_held(const struct blob *b, struct range r)
 /* The end of the hole that begins at `group`, if all of it is held; otherwise `group`. */
 static uint64_t skip_zeros(const struct blob *b, uint64_t group)
 {
-    uint64_t end = block_list_next_data(b, group).begin;
+    uint8_t first[BLOCK_BYTES];
+    uint64_t end;
 
+    /* In dense data, the search would scan the rest of the file for each list. */
+    if (group * TREE_GROUP + sizeof first <= blob_size(b, NULL) &&
+        blob_has_groups(b, group, group + 1) &&
+        block_list_load(b, group * TREE_GROUP, first, sizeof first) == ERR_OK &&
+        !holes_is_zero(first, sizeof first))
+        return group;
+    end = block_list_next_data(b, group).begin;
     return end > group && blob_has_groups(b, group, end) ? end : group;
 }
 

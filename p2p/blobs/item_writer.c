@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "base/workers.h"
 #include "blobs/compression.h"
 #include "blobs/compressor.h"
@@ -52,6 +53,9 @@ struct item_writer {
 
     /* Its compression. */
     int level;
+    uint64_t
+        random_left; /* bytes of coming content that are known not to shrink */
+    bool is_random;  /* all content of the frame was among them */
     struct compressor *chain; /* of this response, or NULL */
     bool is_chained;
     bool has_key;
@@ -71,6 +75,7 @@ static void drop_pieces(struct item_writer *w)
     for (size_t i = 0; i < w->len; i++)
         loan_unref(w->loans[i]);
     w->len = w->at = w->bytes = 0;
+    w->is_random = false;
 }
 
 static enum err grow_pieces(struct item_writer *w)
@@ -147,6 +152,10 @@ enum err item_writer_add_plain(struct item_writer *w, struct loan *loan,
 
 void item_writer_count(struct item_writer *w, uint64_t content, uint64_t zeros)
 {
+    if (content > 0)
+        w->is_random = (w->is_random || w->count.content == 0) &&
+                       content <= w->random_left;
+    w->random_left = sub_or_zero(w->random_left, content);
     w->count.content += content;
     w->count.zeros += zeros;
 }
@@ -241,7 +250,7 @@ bool item_writer_compresses(const struct item_writer *w)
 }
 
 static bool may_shrink(const struct item_writer *w, const struct iovec *pieces,
-                       size_t len, size_t bytes)
+                       size_t len, size_t bytes, bool is_random)
 {
     struct byte_counts counts = {0};
 
@@ -249,17 +258,24 @@ static bool may_shrink(const struct item_writer *w, const struct iovec *pieces,
         (bytes >= LEAST_ATTEMPT &&
          compression_tries_random(w->cfg.compression)))
         return true;
+    if (is_random)
+        return false;
     for (size_t i = 0; i < len; i++)
         byte_counts_add(&counts, pieces[i].iov_base, pieces[i].iov_len);
     return !byte_counts_look_random(&counts);
 }
 
-bool item_writer_would_compress(const struct item_writer *w,
-                                const uint8_t *bytes, size_t len)
+bool item_writer_would_compress(struct item_writer *w, const uint8_t *bytes,
+                                size_t len, bool is_random)
 {
     struct iovec piece = {(void *)(uintptr_t)bytes, len};
 
-    return item_writer_compresses(w) && may_shrink(w, &piece, 1, len);
+    if (!item_writer_compresses(w))
+        return false;
+    if (may_shrink(w, &piece, 1, len, is_random))
+        return true;
+    w->random_left = len;
+    return false;
 }
 
 static struct link_mark mark_link(const struct item_writer *w)
@@ -385,7 +401,8 @@ void item_writer_close(struct item_writer *w, const struct frame_key *key)
         return;
     link = sample_link(w);
     w->level = choose_level(w);
-    if (w->level == 0 || !may_shrink(w, w->pieces, w->len, w->bytes)) {
+    if (w->level == 0 ||
+        !may_shrink(w, w->pieces, w->len, w->bytes, w->is_random)) {
         compression_note_plain(w->cfg.compression, w->mark.ns, &link);
         compression_note_skipped(w->cfg.compression, w->bytes);
         return;

@@ -97,10 +97,11 @@ void item_writer_close(struct item_writer *w, const struct frame_key *key);
  * larger frame would compress better. Returns true if the writer needs a pump. */
 bool item_writer_pause(struct item_writer *w);
 
-/* Returns true if frames are being compressed, and if these bytes are worth it. */
+/* Returns true if frames are being compressed, and if these bytes are worth it. They must be the
+ * next content. With `is_random`, the caller has already sampled them. */
 bool item_writer_compresses(const struct item_writer *w);
-bool item_writer_would_compress(const struct item_writer *w,
-                                const uint8_t *bytes, size_t len);
+bool item_writer_would_compress(struct item_writer *w, const uint8_t *bytes,
+                                size_t len, bool is_random);
 
 /* Send a frame from the cache instead of the open frame, which must be empty.
  * ERR_NOT_FOUND, ERR_NOMEM */

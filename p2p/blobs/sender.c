@@ -23,6 +23,7 @@
 #include "base/holes.h"
 #include "base/minmax.h"
 #include "blobs/blobs_limits.h"
+#include "blobs/compression.h"
 #include "blobs/loan.h"
 #include "blobs/omission.h"
 #include "blobs/sender.h"
@@ -135,6 +136,8 @@ static size_t stage_unsent(const struct stage *st)
 
 /* ---- checking ahead -----------------------------------------------------*/
 
+#define SCAN_MIN_GROUPS 16 /* a shorter run costs less than a work item */
+
 /* One run of groups on a worker. It may outlive its owner. */
 struct check_work {
     struct work work;
@@ -142,7 +145,7 @@ struct check_work {
     struct blob *blob;
     uint64_t begin, end;
     bool prepares_zeros;
-    bool scans, is_dense;
+    bool scans, samples, is_dense, is_random;
     struct range items; /* see zero_run_new() */
     struct zero_run *zero_run;
     enum err err;
@@ -163,7 +166,7 @@ void check_ahead_start(struct check_ahead *c, struct blob *b,
     c->blob = blob_ref(b);
     c->groups = groups;
     c->checked = 0;
-    c->dense = (struct range){0};
+    c->scanned = (struct scan_results){0};
     c->failed = ERR_OK;
 }
 
@@ -202,12 +205,24 @@ static bool is_dense(struct blob *b, uint64_t begin, uint64_t end)
     return true;
 }
 
+static bool looks_random(struct blob *b, uint64_t begin, uint64_t end)
+{
+    uint64_t to = min_u64(end * TREE_GROUP, blob_size(b, NULL));
+    struct byte_counts counts = {0};
+
+    byte_counts_add(&counts, blob_data(b) + begin * TREE_GROUP,
+                    to - begin * TREE_GROUP);
+    return byte_counts_look_random(&counts);
+}
+
 static void run_check(struct work *w)
 {
     struct check_work *cw = (struct check_work *)w;
     bool is_checked = blob_is_checked(cw->blob, cw->begin, cw->end);
 
-    if (is_checked)
+    /* A scan maps resident pages by faults, which costs less than loading them. */
+    if (is_checked &&
+        !(cw->scans && blob_is_resident(cw->blob, cw->begin, cw->end)))
         blob_load(cw->blob, cw->begin, cw->end);
     /* The receiver verifies everything; this check lets the node notice its own damage. Because of
      * read-ahead, all pages are suspect once one has come from the device again. */
@@ -219,6 +234,15 @@ static void run_check(struct work *w)
                                &cw->zero_run);
     cw->is_dense = cw->err == ERR_OK && cw->scans &&
                    is_dense(cw->blob, cw->begin, cw->end);
+    cw->is_random = cw->is_dense && cw->samples &&
+                    looks_random(cw->blob, cw->begin, cw->end);
+}
+
+static void extend_or_restart(struct range *r, const struct check_work *cw)
+{
+    if (r->end != cw->begin)
+        r->begin = cw->begin;
+    r->end = cw->end;
 }
 
 static void check_done(struct work *w)
@@ -235,10 +259,10 @@ static void check_done(struct work *w)
         while (*last != NULL)
             last = &(*last)->next;
         *last = cw->zero_run;
-        if (cw->is_dense && c->dense.end != cw->begin)
-            c->dense.begin = cw->begin;
         if (cw->is_dense)
-            c->dense.end = cw->end;
+            extend_or_restart(&c->scanned.dense, cw);
+        if (cw->is_random)
+            extend_or_restart(&c->scanned.random, cw);
         c->work = NULL;
         if (cw->err != ERR_OK)
             c->failed = cw->err;
@@ -299,6 +323,7 @@ static void submit_check(struct check_ahead *c, const struct range *run,
     cw->end = run->end;
     cw->prepares_zeros = c->prepares_zeros;
     cw->scans = c->scans;
+    cw->samples = c->samples;
     cw->items = find_item_range(c, sent);
     cw->works = c->works;
     c->work = cw;
@@ -351,7 +376,7 @@ static void go_ahead(struct check_ahead *c, uint64_t group)
                 return;
             run.end = run.begin + 1;
         }
-        if (!(c->scans && run.end - run.begin == CHECK_RUN_GROUPS) &&
+        if (!(c->scans && run.end - run.begin >= SCAN_MIN_GROUPS) &&
             blob_is_checked(c->blob, run.begin, run.end) &&
             !blob_was_reloaded(c->blob) &&
             !blob_may_have_zeros(c->blob, run.begin, run.end) &&
@@ -702,7 +727,7 @@ static void skip_subtree(struct sender *s, const struct bao_subtree *t)
 static enum err send_subtree(struct sender *s)
 {
     const struct subtree_source source = {s->items, s->loan, s->omitted,
-                                          s->ahead.dense};
+                                          &s->ahead.scanned};
     struct bao_subtree t;
     enum err e;
 
@@ -777,6 +802,7 @@ static void relieve_loop(struct sender *s)
         !conn_is_offloaded(stream_conn(s->stage.stream)))
         return;
     s->ahead.scans = s->items != NULL;
+    s->ahead.samples = s->ahead.scans && item_writer_compresses(s->items);
     s->loan->workers = s->ahead.workers;
     s->loan->works = s->ahead.works;
 }

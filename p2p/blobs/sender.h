@@ -13,6 +13,7 @@
 #include "base/ranges.h"
 #include "base/workers.h"
 #include "blobs/item_writer.h"
+#include "blobs/subtree_item.h"
 #include "crypto/bao.h"
 
 struct blob;
@@ -42,9 +43,9 @@ struct check_ahead {
     const struct ranges *groups; /* to be sent; borrowed; rising order */
     uint64_t checked;            /* all of them below this are good */
     struct check_work *work;     /* on a worker */
-    bool
-        scans; /* workers also map long runs, and search them for zero blocks */
-    struct range dense;  /* the latest groups in which they have found none */
+    bool scans;                  /* workers also map and examine long runs */
+    bool samples;                /* they also test whether a run would shrink */
+    struct scan_results scanned;
     enum err failed;     /* ERR_CORRUPT, ERR_NOMEM; sticky */
     bool prepares_zeros; /* set by the owner: it needs `zero_runs` */
     bool

@@ -39,13 +39,17 @@ struct blocks {
     size_t count[BLOCK_OMITTED + 1]; /* of each kind */
 };
 
+static bool is_within(const struct bao_subtree *t, struct range groups)
+{
+    return t->first >= groups.begin && t->first + t->groups <= groups.end;
+}
+
 /* Zero groups are holes, which are not read: each page would take memory. */
 static void classify_blocks(const struct subtree_source *s,
                             const struct bao_subtree *t, struct blocks *b)
 {
     uint64_t first = t->first * GROUP_BLOCKS, run_end = 0;
-    bool is_dense =
-        t->first >= s->dense.begin && t->first + t->groups <= s->dense.end;
+    bool is_dense = is_within(t, s->scanned->dense);
     bool is_hole = false;
 
     for (size_t i = 0; i < b->len; i++) {
@@ -116,7 +120,8 @@ enum err subtree_item_blocks(const struct subtree_source *s,
     }
     classify_blocks(s, t, &b);
     if (b.count[BLOCK_SENT] == b.len &&
-        !item_writer_would_compress(s->writer, b.data, b.len * BLOCK_BYTES))
+        !item_writer_would_compress(s->writer, b.data, b.len * BLOCK_BYTES,
+                                    is_within(t, s->scanned->random)))
         return ERR_UNSUPPORTED;
     if (!item_writer_has_room(s->writer, ITEM_HEAD + body_len(&b)))
         return close_frame(s);

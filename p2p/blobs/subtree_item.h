@@ -11,11 +11,17 @@
 struct item_writer;
 struct loan;
 
+/* The latest groups for which a worker has spared the loop from reading the data. */
+struct scan_results {
+    struct range dense;  /* they have no zero block */
+    struct range random; /* they would not shrink */
+};
+
 struct subtree_source {
     struct item_writer *writer; /* all borrowed; the writer must accept items */
     struct loan *loan;          /* of the blob */
     const struct ranges *omitted; /* blocks */
-    struct range dense; /* groups that are known to have no zero block */
+    const struct scan_results *scanned;
 };
 
 /* Both functions take an inner subtree whose parents above have been written.
