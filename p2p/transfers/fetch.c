@@ -200,6 +200,8 @@ static void measure_delay(const struct fetch_request *rq)
 static void on_bytes(struct getter *g, size_t len, void *arg)
 {
     struct fetch_request *rq = arg;
+    struct fetch *f = rq->fetch;
+    size_t source = rq->source;
     uint64_t now_ms = loop_now_ms(fetch_loop(rq->fetch));
 
     tally_wire(rq->fetch->cfg.transfers, rq->fetch->cfg.sources, len);
@@ -210,13 +212,10 @@ static void on_bytes(struct getter *g, size_t len, void *arg)
         measure_delay(rq);
     rq->has_bytes = true;
     rq->unreported += len;
-    if (now_ms - rq->told_ms >= ALIVE_EVERY_MS) {
-        struct fetch *f = rq->fetch;
-        size_t source = rq->source;
-
+    if (now_ms - rq->told_ms >= ALIVE_EVERY_MS)
         note_activity(rq); /* may end the request */
-        fetch_add_parallel(f, source);
-    }
+    /* Requests grow fast, so after any delay the first connection would have the longest ones. */
+    fetch_add_parallel(f, source);
 }
 
 static uint64_t count_missing(const struct fetch *f, uint64_t begin,

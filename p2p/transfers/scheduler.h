@@ -70,6 +70,8 @@
 #define PLAN_PIECE_FIRST_RATE (125u << 10) /* bytes per ms */
 #define PLAN_PIECE_MIN (256u << 10)
 #define PLAN_PIECE_MAX (256u << 20)
+/* The limit on a short path, so that a connection that joins later gets an equal share. */
+#define PLAN_PIECE_PER_RTT_MS (16u << 20)
 #define PLAN_PIECE_GROWTH 4
 
 struct pace {
