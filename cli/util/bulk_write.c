@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/holes.h"
@@ -19,6 +20,18 @@
 #define RUN_SIZE ((size_t)4 << 20)
 #define READ_SIZE ((size_t)256 << 10) /* stays in the processor's cache */
 #define WRITE_BACK (UINT64_C(16) << 20)
+#define HUGE_PAGE ((size_t)2 << 20)
+
+/* A direct write from huge pages is one request to the device, instead of several with hundreds
+ * of segments each. */
+static uint8_t *alloc_run(const struct bulk_writer *w)
+{
+    uint8_t *run = aligned_alloc(HUGE_PAGE, RUN_SIZE);
+
+    if (run != NULL && w->size >= BULK_MIN)
+        (void)madvise(run, RUN_SIZE, MADV_HUGEPAGE);
+    return run;
+}
 
 static void start_write_back(struct bulk_writer *w, uint64_t len)
 {
@@ -99,7 +112,7 @@ static enum err submit_run(struct bulk_writer *w)
     if (e != ERR_OK)
         return e;
     if (w->full == NULL)
-        w->full = aligned_alloc(HOLES_BLOCK, RUN_SIZE);
+        w->full = alloc_run(w);
     if (w->full == NULL)
         return ERR_NOMEM;
     w->run = w->full;
@@ -129,7 +142,7 @@ enum err bulk_write(struct bulk_writer *w, const void *bytes, size_t len,
     enum err e = ERR_OK;
 
     if (w->run == NULL && w->size >= BULK_MIN)
-        w->run = aligned_alloc(HOLES_BLOCK, RUN_SIZE);
+        w->run = alloc_run(w);
     if (w->run == NULL)
         return holes_write_at(w->fd, bytes, len, offset);
     while (len > 0 && e == ERR_OK) {
@@ -218,7 +231,7 @@ enum err bulk_copy(struct bulk_writer *w, int from, uint64_t begin,
     enum err e;
 
     if (w->run == NULL)
-        w->run = aligned_alloc(HOLES_BLOCK, RUN_SIZE);
+        w->run = alloc_run(w);
     e = w->run != NULL ? submit_run(w) : ERR_NOMEM;
     *checksum = 0;
     for (uint64_t at = begin; at < end && e == ERR_OK; at += RUN_SIZE)
