@@ -13,8 +13,7 @@
 #include "store/blob_int.h"
 
 #define ENTRIES (UINT64_C(1) << 21)
-#define LIST_MAX ((size_t)1 << 18) /* groups; they take 6 MiB */
-#define FILE_GROUPS 4              /* read at once, on the stack */
+#define FILE_GROUPS 4 /* read at once, on the stack */
 
 struct checksum_entry {
     _Atomic uint32_t lap; /* 0: unused */
@@ -149,7 +148,7 @@ void checksum_list_add(struct checksum_list *list, uint64_t offset,
                        const uint8_t *bytes, size_t len)
 {
     assert(offset % TREE_GROUP == 0);
-    for (size_t at = 0; at < len && list->len < LIST_MAX; at += TREE_GROUP) {
+    for (size_t at = 0; at < len && list->len < ENTRIES; at += TREE_GROUP) {
         if (ARRAY_GROW(list->at, list->len, list->cap) != ERR_OK)
             return;
         list->at[list->len++] = (struct listed_checksums){

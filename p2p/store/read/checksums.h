@@ -55,7 +55,7 @@ struct checksum_list {
 };
 
 /* Add the groups that were hashed from `bytes`; `offset` is that of a group. Groups are omitted
- * after the first 4 GiB, or if memory runs out. */
+ * beyond what the table covers, or if memory runs out. The list takes 1.5 MiB for each GiB. */
 void checksum_list_add(struct checksum_list *list, uint64_t offset,
                        const uint8_t *bytes, size_t len);
 void checksum_list_save(const struct checksum_list *list, struct blob *b);
