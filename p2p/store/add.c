@@ -300,6 +300,8 @@ static enum err begin_run(struct store_add *a, const void *bytes, size_t len,
         .starts_write_back = a->written % WRITE_BACK + out->data >= WRITE_BACK,
         .is_cloned = offset < a->cloned_to};
     a->data_end = offset + len;
+    if (out->write.starts_write_back)
+        store_drain_device(a->store, WRITE_BACK);
     return e;
 }
 

@@ -194,9 +194,11 @@ static void ask_write_back(struct blob *b, int fd, size_t bytes)
     if (is_due)
         b->unsent = b->unsent_max = 0;
     pthread_mutex_unlock(&b->lock);
+    if (!is_due)
+        return;
     /* Only a hint: errors are found by the flush. */
-    if (is_due)
-        (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+    (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+    store_drain_device(b->store, WRITE_BACK);
 }
 
 /* The bytes [begin, end) are zeros. The file is cleared, because it may hold damage. */

@@ -156,6 +156,8 @@ static void on_trouble(struct letter *l)
 
 /* ---- flushes --------------------------------------------------------------*/
 
+#define DRAIN_BYTES (UINT64_C(128) << 20)
+
 static enum err note_flush(struct store *s, int rc)
 {
     enum err e = rc == 0 ? ERR_OK : err_from_errno(errno);
@@ -179,6 +181,31 @@ enum err store_flush_dir_fd(struct store *s, int fd)
     enum err e = store_may_write(s);
 
     return e == ERR_OK ? note_flush(s, fsync(fd)) : e;
+}
+
+/* Write-back only moves data into the device's cache, which holds gigabytes for a virtual disk. Any
+ * flush empties that cache. Flushing a directory leaves each file's write errors to its own flush. */
+static enum err drain_device(struct job *j)
+{
+    return store_flush_dir_fd(j->store, j->store->files.tmp);
+}
+
+static void device_drained(struct job *j)
+{
+    struct store *s = j->store;
+
+    job_end(j);
+    atomic_store(&s->is_draining, false);
+}
+
+void store_drain_device(struct store *s, uint64_t bytes)
+{
+    if (atomic_fetch_add(&s->undrained, bytes) + bytes < DRAIN_BYTES ||
+        atomic_load(&s->is_closing) || atomic_exchange(&s->is_draining, true))
+        return;
+    atomic_store(&s->undrained, 0);
+    job_init(&s->drain, s);
+    job_background(&s->drain, drain_device, device_drained);
 }
 
 enum err store_flush_dir(struct store *s, const struct hash *h)

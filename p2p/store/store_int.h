@@ -61,6 +61,9 @@ struct store {
     struct letter trouble;   /* asks the loop to begin that */
     struct job probe;
     struct timer *probe_timer;
+    atomic_uint_least64_t undrained; /* bytes; see store_drain_device() */
+    atomic_bool is_draining;
+    struct job drain;
     atomic_bool is_closing;
     atomic_bool is_db_damaged; /* found by db_check.c */
     atomic_uint_least64_t damaged_groups;
@@ -154,6 +157,10 @@ void store_note_write(struct store *s, enum err e, bool is_flush);
 ERR_RESULT enum err store_flush(struct store *s, int fd);
 ERR_RESULT enum err store_flush_dir(struct store *s, const struct hash *h);
 ERR_RESULT enum err store_flush_dir_fd(struct store *s, int fd);
+
+/* The write-back of `bytes` has started. At intervals, this empties the device's write cache in the
+ * background, which shortens a later flush but does not replace it. Any thread. */
+void store_drain_device(struct store *s, uint64_t bytes);
 
 /* What the rows say of a blob. ERR_NOT_FOUND; then `item` holds nothing. On the
  * store thread. */

@@ -255,6 +255,30 @@ TEST(disk, a_failed_flush_stops_writing_for_good)
     fixture_close(&f);
 }
 
+TEST(disk, a_failed_flush_during_a_large_add_fails_the_add)
+{
+    enum { PIECE = 1 << 20, PIECES = 130 };
+    uint8_t *bytes = make_bytes(PIECE, 1);
+    struct fixture f;
+    struct store_add *add;
+    struct answer a = {0};
+
+    heal();
+    fixture_open(&f);
+    wait_for_check(&f);
+    add_made(&f, 100000, 1);
+    CHECK_OK(store_add_begin(f.store, &add));
+    atomic_store(&fail_flush_at, 1);
+    for (int i = 0; i < PIECES; i++)
+        (void)!store_add_write(add, bytes, PIECE);
+    WAIT_UNTIL(&f, health_of(&f) == ERR_IO);
+    store_add_finish(add, NULL, NULL, got_added, &a);
+    wait_for(&f, &a);
+    CHECK_ERR(a.e, ERR_IO);
+    free(bytes);
+    fixture_close(&f);
+}
+
 /* As quotas, NFS and btrfs have it. */
 TEST(disk, no_space_at_a_flush_ends_one_add)
 {
