@@ -347,12 +347,14 @@ static void count_rest_wasted(struct fetch *f, const struct fetch_request *rq,
 
 /* For the reputation of the peer. Faults of the network or of this node do not
  * count, and neither does having nothing. */
+/* A node that stalls does so on all its parallel connections, which must count as one failure. */
 static void report_peer(struct fetch *f, size_t source, enum err did)
 {
     const struct transfers_peers *p = &f->cfg.transfers->peers;
+    const struct source *s = f->cfg.sources->at[source];
 
-    if (p->did != NULL)
-        p->did(&f->cfg.sources->at[source]->node.id, did, p->arg);
+    if (p->did != NULL && (!s->is_parallel || did == ERR_MISMATCH))
+        p->did(&s->node.id, did, p->arg);
 }
 
 static void report_ended(struct fetch *f, const struct fetch_request *rq,
