@@ -262,11 +262,9 @@ static void send_up(struct link *l)
 /* A peer moves its parallel connections to ports on which it does not listen. */
 static bool is_private_port(const struct link *l, struct addr now)
 {
-    const struct peer *peer = core_peer(l->peers->core, &l->id);
-
     addr_set_port(&now, addr_port(&l->remote));
-    return !l->is_node && peer != NULL && peer->conn != 0 &&
-           peer->conn != l->number && addr_equal(&now, &l->remote);
+    return !l->is_node && !conn_was_dialled(l->conn) &&
+           conn_is_extended(l->conn) && addr_equal(&now, &l->remote);
 }
 
 void link_check_address(struct link *l)

@@ -135,6 +135,7 @@ struct conn {
 
     /* Its protocol is bulk, and the endpoint may have threads. */
     bool may_offload;
+    bool wants_private_port; /* once it is a twin */
     uint64_t measured_bytes; /* by offload_measure() */
     /* Only in a proxy (offload.h), whose `ng` and `tls` are NULL. */
     struct offload *offload;

@@ -202,6 +202,7 @@ static void send_pong(struct quic *q, const struct quic_datagram *d,
     struct disco_msg pong = {.type = DISCO_PONG,
                              .sender = q->cfg.key->id,
                              .seen = d->remote,
+                             .knows_private_ports = m->ranks_paths,
                              .is_secondary = m->ranks_paths &&
                                              quic_is_secondary(q, &d->local)};
 
@@ -360,11 +361,14 @@ static bool take_addr(struct cursor *c, struct addr *out)
     return addr_from_sockaddr((const struct sockaddr *)&in6, out) == ERR_OK;
 }
 
-static bool take_flag(struct cursor *c)
+enum { PING_RANKS_PATHS = 1 };
+enum { PONG_SECONDARY = 1, PONG_PRIVATE_PORTS = 2 };
+
+static uint8_t take_flags(struct cursor *c)
 {
     uint8_t flags;
 
-    return cursor_u8(c, &flags) && (flags & 1) != 0;
+    return cursor_u8(c, &flags) ? flags : 0;
 }
 
 static enum err read_ping(struct cursor *c, struct disco_msg *m)
@@ -378,13 +382,13 @@ static enum err read_ping(struct cursor *c, struct disco_msg *m)
      * it. */
     if (memcmp(sender, m->sender.b, sizeof sender) != 0)
         return ERR_PROTO;
-    m->ranks_paths = take_flag(c);
+    m->ranks_paths = take_flags(c) & PING_RANKS_PATHS;
     return ERR_OK;
 }
 
 static enum err read_pong(struct cursor *c, struct disco_msg *m)
 {
-    uint8_t by_relay;
+    uint8_t by_relay, flags;
 
     if (!cursor_bytes(c, m->tx, sizeof m->tx) || !cursor_u8(c, &by_relay) ||
         by_relay > 1)
@@ -392,7 +396,9 @@ static enum err read_pong(struct cursor *c, struct disco_msg *m)
     m->by_relay = by_relay == 1;
     if (!m->by_relay && !take_addr(c, &m->seen))
         return ERR_PROTO;
-    m->is_secondary = !m->by_relay && take_flag(c);
+    flags = m->by_relay ? 0 : take_flags(c);
+    m->is_secondary = flags & PONG_SECONDARY;
+    m->knows_private_ports = flags & PONG_PRIVATE_PORTS;
     return ERR_OK;
 }
 
@@ -454,14 +460,16 @@ static size_t write_plain(const struct disco_msg *m, uint8_t *out)
     memcpy(out + 2, m->tx, DISCO_TX_LEN);
     if (m->type == DISCO_PING) {
         memcpy(out + 2 + DISCO_TX_LEN, m->sender.b, NODE_ID_LEN);
-        out[PING_LEN] = 1;
+        out[PING_LEN] = PING_RANKS_PATHS;
         return PING_LEN + (size_t)m->ranks_paths;
     }
     assert(m->type == DISCO_PONG && !m->by_relay);
     out[2 + DISCO_TX_LEN] = 0;
     put_addr(out + 3 + DISCO_TX_LEN, &m->seen);
-    out[PONG_LEN] = 1;
-    return PONG_LEN + (size_t)m->is_secondary;
+    out[PONG_LEN] =
+        (uint8_t)((m->is_secondary ? PONG_SECONDARY : 0) |
+                  (m->knows_private_ports ? PONG_PRIVATE_PORTS : 0));
+    return PONG_LEN + (size_t)(out[PONG_LEN] != 0);
 }
 
 size_t disco_seal_with(const struct box_key *k, const struct disco_msg *m,

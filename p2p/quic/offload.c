@@ -180,8 +180,7 @@ static void move_to(struct conn *c, struct quic_thread *t)
                           .adopt.run = twin_adopt,
                           .take_orders.run = twin_take_orders,
                           .take_report.run = proxy_take_report,
-                          .active_ms = loop_now_ms(c->q->loop),
-                          .wants_private_port = c->is_fresh};
+                          .active_ms = loop_now_ms(c->q->loop)};
     if (prepare(o) != ERR_OK) {
         undo_prepare(o);
         free(o);

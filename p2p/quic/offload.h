@@ -108,7 +108,6 @@ struct offload {
     uint64_t twin_opened[2];
     bool is_urgent; /* the next report must not wait for the tick */
     bool is_stale;  /* the tick has something to report */
-    bool wants_private_port;
 
     pthread_mutex_t lock; /* guards the rest */
     struct conn_orders orders;

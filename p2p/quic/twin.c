@@ -115,8 +115,8 @@ void twin_flushed(struct conn *c)
 {
     struct offload *o = c->arg;
 
-    if (o->wants_private_port)
-        o->wants_private_port = move_to_private_port(c) == ERR_AGAIN;
+    if (c->wants_private_port)
+        c->wants_private_port = move_to_private_port(c) == ERR_AGAIN;
     o->is_stale = true;
     if (c->bytes_rx + c->bytes_tx >=
         o->draft.stats.bytes_rx + o->draft.stats.bytes_tx + REPORT_BYTES)
