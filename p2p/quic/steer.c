@@ -10,6 +10,8 @@
 #include "quic/path_rank.h"
 
 #define SILENT_MS 1000
+/* An overloaded node may not have read the responses yet. It moves only after this silence. */
+#define SILENT_BEHIND_MS 5000
 #define PONG_WAIT_MS 500
 #define PAUSE_FIRST_MS 1000
 #define PAUSE_MAX_MS 30000
@@ -142,7 +144,8 @@ void steer_poll(struct conn *c)
     uint64_t now_ms;
     bool is_cut;
 
-    if (s == NULL || !conn_is_open(c) || quic_is_behind(c->q))
+    if (s == NULL || !conn_is_open(c) ||
+        (quic_is_behind(c->q) && !conn_is_cut(c, SILENT_BEHIND_MS)))
         return;
     now_ms = loop_now_ms(c->q->loop);
     conn_remote(c, &remote);
