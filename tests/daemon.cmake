@@ -19,7 +19,8 @@ set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/swarm browser/u
   configs/stages docs/contract docs/hostile http/contract http/malformed images/contract
   images/drain images/holds images/host_reports images/nbd
   images/releases images/rollout import/imports
-  network/relay_hostile programs/process services/calls status/logs uploads/protocol)
+  network/relay_hostile network/threads programs/process services/calls status/logs
+  uploads/protocol)
 # scripts/test runs these and the quick ones by default, and the others with --rest.
 set(default ${quick} auth/tokens blobs/api blobs/interop browser/tour cli/basics cli/help
   cluster/kv docs/interop http/contract images/images images/nbd import/imports
@@ -28,7 +29,10 @@ set(default ${quick} auth/tokens blobs/api blobs/interop browser/tour cli/basics
 set(threaded "^(configs|http|import|services|uploads)/|^blobs/(api|collections|durability|folders|packs|\
 pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd|overlays|read_errors)$|\
 ^cli/(collections|folders|large_file|many_files)$|\
-^network/threads$|^status/(events|logs|stalled_disk)$|^auth/(audit|login)$|^cluster/(kv|nodes)$")
+^blobs/(crash|hostile|interop|page_cache|swarm)$|^network/(limits|networks|threads|transfers)$|\
+^status/(events|logs|stalled_disk)$|^auth/(audit|login)$|^cluster/(kv|nodes)$")
+# Under TSan, every test uses transport threads. Under ASan, these do; CI also runs them without.
+set(asan_with_threads blobs/interop images/nbd)
 # Tests whose results depend on the file system. The others keep their files in memory.
 set(on_disk "^blobs/(api|damage|packs|sparse|storage)$|^cli/(files|folders|get_again|large_file|many_files)$|\
 ^cluster/kv_(faults|snapshots)$|^configs/follow$|^images/(disks|mount|overlays|sparse)$|^uploads/protocol$|\
@@ -181,6 +185,9 @@ foreach(name ${names})
   set(log log_path=${PROJECT_BINARY_DIR}/reports/${log})
   set(options ASAN_OPTIONS=${asan}:${log} UBSAN_OPTIONS=print_stacktrace=1:${log}
     TSAN_OPTIONS=${tsan}:${log})
+  if(FIRN_SANITIZE STREQUAL thread OR (FIRN_SANITIZE AND name IN_LIST asan_with_threads))
+    list(APPEND options TRANSPORT_THREADS=4)
+  endif()
 
   # With this variable, each start of Node.js parses all certificates.
   if(isolated)

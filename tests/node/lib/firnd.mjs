@@ -104,7 +104,7 @@ export class Firnd extends Client {
     node.dir = dir ?? tempDir(own);
     node.#args = [...SOURCES.map((name) =>
       `--discovery.${name}.enabled=${discovery.includes(name)}`), ...args];
-    node.#env = { FIRN_CLUSTER_SECRET: cluster, ...threadSettings, ...env };
+    node.#env = { FIRN_CLUSTER_SECRET: cluster, ...env };
     scope.after(async () => {
       try {
         await node.#end();
@@ -139,7 +139,8 @@ export class Firnd extends Client {
         : [this.#program, args];
     this.#process = guard(spawn(...command, {
       env: {
-        ...withoutSettings(process.env), ...this.#ns?.env, ...this.#env,
+        ...withoutSettings(process.env), ...(this.#program === process.env.FIRND && threadSettings),
+        ...this.#ns?.env, ...this.#env,
       },
       stdio: ['ignore', 'pipe', 'pipe'],
     }));

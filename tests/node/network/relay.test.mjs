@@ -241,7 +241,8 @@ async function behindNats(t, kinds, prepare) {
   const nodes = {};
   for (const name of ['b', ...Object.keys(kinds)]) {
     nodes[name] = await startNode(t,
-      { ns: hosts[name], discovery: ['exchange'], name, args: [`--p2p.listen=0.0.0.0:8421`] });
+      { ns: hosts[name], discovery: ['exchange'], name,
+        args: ['--p2p.listen=0.0.0.0:8421', '--p2p.threads=1', '--p2p.thread_rate=0'] });
   }
   await prepare?.(nodes, world);
   await join(nodes, 'b', Object.keys(kinds).map((name) => [name, 'b']));
@@ -270,16 +271,17 @@ const nats = {
   symmetric: () => nat('masquerade fully-random'),
 };
 
-test('a transfer migrates to a direct path without refetching',
+test('a transfer migrates to a direct path and back without refetching',
   { skip: netnsMissing({ nft: true }) }, async (t) => {
     const size = Number(process.env.RELAY_BYTES ?? 100_000_000);
+    const cut = (ns) => ns.run('nft', ['add table ip cut; add chain ip cut c ' +
+      '{ type filter hook forward priority 0; }; ' +
+      'add rule ip cut c ip saddr 10.77.20.2 ip daddr 10.77.21.2 drop']);
     let hash;
     const { a, c, world } = await behindNats(t, { a: 'port-restricted', c: 'port-restricted' },
       async (nodes, between) => {
         ({ hash } = await nodes.c.addFile(writeRandom(`${tempDir(t)}/file`, size)));
-        await between.run('nft', ['add table ip cut; add chain ip cut c ' +
-          '{ type filter hook forward priority 0; }; ' +
-          'add rule ip cut c ip saddr 10.77.20.2 ip daddr 10.77.21.2 drop']);
+        await cut(between);
       });
     await until('a and c are connected', async () => await a.isConnectedTo(c.id));
     const before = (await pathOf(a, c)).kind;
@@ -290,11 +292,14 @@ test('a transfer migrates to a direct path without refetching',
     await setRate(1_000_000);
     await world.run('nft', ['delete table ip cut']);
     await until('the path is direct', async () => (await pathOf(a, c))?.kind === 'ipv4');
+    await until('the sender uses a transport thread', async () => await c.metric('firn_quic_threads') > 0);
+    const after = (await pathOf(a, c)).kind;
+    await cut(world);
     await setRate(0);
     const end = await a.ended(id);
-    t.diagnostic(`${before}, then ${(await pathOf(a, c)).kind}; ${end.bytes_fetched} bytes`);
+    t.diagnostic(`${before}, then ${after}; ${end.bytes_fetched} bytes`);
     assert.deepEqual([end.state, end.attempts], ['completed', 1]);
-    assert.deepEqual([before, (await pathOf(a, c)).kind], ['relay', 'ipv4']);
+    assert.deepEqual([before, after], ['relay', 'ipv4']);
     assert.ok(end.bytes_fetched < size * 1.01, `${end.bytes_fetched} of ${size}`);
   });
 

@@ -4,28 +4,136 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
+import { formCluster, untilLinked } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { Netns, netnsMissing } from '../lib/netns.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
-const THREADS = 3;
+const THREADS = 4;
+const STALL_POINTS = -10;
 const MIB = 1 << 20;
+const BYTES = randomBytes(40 * MIB);
+const released = releasedPrograms('0.5.0');
+
+const start = (t, { args = [], ...options } = {}) =>
+  Firnd.start(t, { args: [`--p2p.threads=${THREADS}`, '--p2p.thread_rate=0', ...args], ...options });
+const setLimits = (node, json) => node.api('PATCH', '/limits', { json });
+const portOf = (address) => address.split(':').at(-1);
+
+/** Start a download of `b` from `a`, and wait until it uses every thread. It is slow until finish(). */
+async function beginDownload(a, b, peer = a.peer) {
+  const { hash } = await a.addBytes(BYTES);
+  await setLimits(a, { upload_bytes_per_s: MIB });
+  const { id } = await b.startTransfer({ hash, peers: [peer] });
+  await until('all threads run', async () => await b.metric('firn_quic_threads') === THREADS);
+  const bytesDone = async () => (await b.transfer(id)).bytes_done;
+  return {
+    hash,
+    id,
+    async advance(bytes = MIB / 2) {
+      const goal = await bytesDone() + bytes;
+      await until('the download advances', async () => await bytesDone() >= goal);
+    },
+    async finish() {
+      await setLimits(a, { upload_bytes_per_s: 0 });
+      const done = await b.ended(id);
+      assert.equal(done.state, 'completed');
+      assert.ok((await b.getBytes(hash)).equals(BYTES));
+      return done;
+    },
+  };
+}
+
+async function assertKnowsOnePort(a, b) {
+  const ports = (await a.peerNamed(b.id)).addresses.map(({ addr }) => portOf(addr));
+  assert.deepEqual([...new Set(ports)], [portOf(b.peer)]);
+}
 
 test('a large download uses every thread of both nodes, and counts as one source', async (t) => {
-  const args = [`--p2p.threads=${THREADS}`, '--p2p.thread_rate=0'];
-  // The limit leaves time for the additional connections on a fast machine.
-  const [a, b] = await Promise.all([[...args, '--limits.upload=32MiB'], args]
-    .map((list) => Firnd.start(t, { args: list })));
-  const bytes = randomBytes(48 * MIB);
-  const { hash } = await a.addBytes(bytes);
-  await b.connect(a.peer);
+  const [a, b] = await Promise.all([start(t), start(t)]);
   assert.equal(await b.metric('firn_quic_threads'), 0);
-
-  const done = await b.fetch({ hash });
-  assert.deepEqual(done.sources.map((s) => [s.peer, s.bytes]), [[a.id, bytes.length]]);
-  assert.ok((await b.getBytes(hash)).equals(bytes));
-  for (const node of [a, b]) assert.equal(await node.metric('firn_quic_threads'), THREADS);
-  const ports = (await a.peerNamed(b.id)).addresses.map(({ addr }) => addr.split(':').at(-1));
-  assert.deepEqual([...new Set(ports)], [b.peer.split(':').at(-1)]);
+  const download = await beginDownload(a, b);
+  await download.advance();
+  const done = await download.finish();
+  assert.deepEqual(done.sources.map((s) => [s.peer, s.bytes]), [[a.id, BYTES.length]]);
+  assert.equal(await a.metric('firn_quic_threads'), THREADS);
+  await assertKnowsOnePort(a, b);
   await until('the additional connections are closed',
-    async () => await b.metric('firn_quic_connections') <= THREADS);
+    async () => await b.metric('firn_quic_connections') < THREADS);
 });
+
+test('a sender of 0.5.0 records no ephemeral port', { skip: released.skip }, async (t) => {
+  const [a, b] = await Promise.all([Firnd.start(t, { program: released.firnd }), start(t)]);
+  const download = await beginDownload(a, b);
+  await download.advance();
+  await download.finish();
+  await assertKnowsOnePort(a, b);
+});
+
+test('a new limit applies to all connections together', async (t) => {
+  const [a, b] = await Promise.all([start(t), start(t)]);
+  const download = await beginDownload(a, b);
+  await setLimits(b, { per_peer: { download_bytes_per_s: 2 * MIB } });
+  await setLimits(a, { upload_bytes_per_s: 0 });
+  await download.advance();
+  const began = performance.now();
+  await download.advance(4 * MIB);
+  assert.ok(performance.now() - began > 1000, 'the rate is less than twice the limit');
+  await setLimits(b, { per_peer: { download_bytes_per_s: 0 } });
+  assert.equal((await download.finish()).attempts, 1);
+});
+
+test('a sender that stalls loses reputation only once', async (t) => {
+  const [a, b] = await Promise.all([start(t), start(t, { args: ['--transfers.stall_timeout=1s'] })]);
+  const download = await beginDownload(a, b);
+  await download.advance();
+  await setLimits(a, { upload_bytes_per_s: 1 });
+  await until('an attempt fails', async () => (await b.transfer(download.id)).state !== 'running');
+  const { reputation } = await b.peerNamed(a.id);
+  assert.ok(reputation >= STALL_POINTS * (await b.transfer(download.id)).attempts, `reputation ${reputation}`);
+});
+
+test('a download survives a kill and a stop of either node', async (t) => {
+  const [a, b] = await Promise.all([start(t), start(t)]);
+  const download = await beginDownload(a, b);
+  for (const node of [a, b]) {
+    await node.killAndRestart({ samePort: true });
+    await download.advance();
+    assert.equal(await node.stop(), 0);
+    await node.restart({ samePort: true });
+    await download.advance();
+  }
+  await download.finish();
+});
+
+test('a download continues when a swarm forms', async (t) => {
+  const nodes = await Promise.all([1, 2, 3, 4].map(() => start(t, { cluster: '', discovery: ['exchange'] })));
+  const [a, b, ...late] = nodes;
+  await formCluster(nodes);
+  await untilLinked(...nodes);
+  const download = await beginDownload(a, b);
+  const transfers = await Promise.all(late.map((node) => node.startTransfer({ hash: download.hash })));
+  await until('the first node receives from a later one', async () =>
+    (await b.transfer(download.id)).sources.some((s) => s.peer !== a.id && s.bytes > 0));
+  assert.equal((await download.finish()).attempts, 1);
+  for (const [i, node] of late.entries()) assert.equal((await node.ended(transfers[i].id)).state, 'completed');
+});
+
+test('a download passes a firewall that admits only the listening port, and changes networks',
+  { skip: netnsMissing({ nft: true }) }, async (t) => {
+    const hosts = await Netns.pair(t);
+    await Netns.cable(...hosts, { subnet: 1 });
+    for (const ns of hosts) await ns.ip('route', 'add', 'default', 'via', '10.77.0.254');
+    await hosts[1].run('nft', ['add table ip f; add chain ip f c { type filter hook input priority 0; }; ' +
+      'add rule ip f c udp sport 8421 udp dport != 8421 counter drop']);
+    const [a, b] = await Promise.all(hosts.map((ns) =>
+      start(t, { ns, cluster: '', discovery: ['exchange'], listen: '0.0.0.0:8421' })));
+    await formCluster([a, b]);
+    const download = await beginDownload(a, b, a.id);
+    await until('the firewall drops a packet', async () =>
+      /counter packets [1-9]/.test((await hosts[1].run('nft', ['list ruleset'])).stdout));
+    await download.advance();
+    await hosts[0].ip('route', 'add', 'blackhole', hosts[1].address);
+    assert.equal((await download.finish()).attempts, 1);
+  });
