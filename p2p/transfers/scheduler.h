@@ -71,7 +71,8 @@
 #define PLAN_PIECE_MIN (256u << 10)
 #define PLAN_PIECE_MAX (256u << 20)
 /* The limit on a short path, so that a connection that joins later gets an equal share. */
-#define PLAN_PIECE_PER_RTT_MS (16u << 20)
+#define PLAN_PIECE_NEAR_MAX (48u << 20)
+#define PLAN_NEAR_RTT_MS 10
 #define PLAN_PIECE_GROWTH 4
 
 struct pace {

@@ -101,8 +101,8 @@ uint64_t pace_piece(const struct pace *p, uint64_t now_ms, bool is_asked)
         return first;
     if (piece > p->piece * PLAN_PIECE_GROWTH)
         piece = p->piece * PLAN_PIECE_GROWTH;
-    if (piece > (p->rtt_ms + 1) * PLAN_PIECE_PER_RTT_MS)
-        piece = (p->rtt_ms + 1) * PLAN_PIECE_PER_RTT_MS;
+    if (p->rtt_ms < PLAN_NEAR_RTT_MS && piece > PLAN_PIECE_NEAR_MAX)
+        piece = PLAN_PIECE_NEAR_MAX;
     /* The time of a few bytes tells the round trip, not the rate. */
     if (p->is_gap && piece < first)
         return first;
