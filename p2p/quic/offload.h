@@ -53,7 +53,8 @@ struct stream_pair {
     /* The thread's. */
     struct stream *twin;
     struct run *filling;
-    unsigned events; /* not yet in `report` */
+    uint64_t opened_ns; /* by this node; 0 after the first byte arrives */
+    unsigned events;    /* not yet in `report` */
     uint64_t reset_code;
 
     /* Under the lock. */
@@ -106,8 +107,9 @@ struct offload {
     /* The thread's. */
     struct conn_report draft;
     uint64_t twin_opened[2];
-    bool is_urgent; /* the next report must not wait for the tick */
-    bool is_stale;  /* the tick has something to report */
+    uint64_t response_rtt_ns; /* reported as `rtt_latest_ns`; 0: none yet */
+    bool is_urgent;           /* the next report must not wait for the tick */
+    bool is_stale;            /* the tick has something to report */
 
     pthread_mutex_t lock; /* guards the rest */
     struct conn_orders orders;

@@ -3,6 +3,7 @@
  *
  * Events that somebody may wait for are reported at the end of the flush. Mere progress, such as
  * acknowledgements and incomplete runs, waits for the thread's tick. */
+#include "base/minmax.h"
 #include "quic/offload.h"
 #include "quic/run.h"
 
@@ -58,6 +59,8 @@ void twin_describe(struct offload *o)
     struct conn_report *r = &o->draft;
 
     conn_get_stats(c, &r->stats);
+    if (o->response_rtt_ns != 0)
+        r->stats.rtt_latest_ns = o->response_rtt_ns;
     conn_remote(c, &r->remote);
     r->heard_ns = c->heard_ns;
     r->is_mtu_restricted = c->mtu.is_restricted;
@@ -139,6 +142,17 @@ static void add_event(struct stream_pair *p, enum stream_event event)
     p->offload->is_urgent = true;
 }
 
+/* When the loop learns of a response, that response has formed a queue and delayed later round trips. */
+static void time_response(struct stream_pair *p)
+{
+    struct conn_stats st;
+
+    conn_get_stats(p->offload->twin, &st);
+    p->offload->response_rtt_ns =
+        min_u64(st.rtt_latest_ns, clock_mono_ns() - p->opened_ns);
+    p->opened_ns = 0;
+}
+
 static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
                     bool fin, void *arg)
 {
@@ -146,6 +160,8 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
     struct offload *o = p->offload;
 
     s->unconsumed = 0; /* the proxy accounts for these bytes */
+    if (p->opened_ns != 0)
+        time_response(p);
     for (size_t at = 0; at < len;) {
         if (p->filling == NULL)
             p->filling = p->wants_runs ? threads_get_run(o->thread->all)
@@ -272,6 +288,7 @@ static void open_twin(struct stream_pair *p, bool is_uni)
                : conn_open_stream(o->twin, &twin_stream_ops, p, &p->twin);
 
     o->twin_opened[is_uni]++;
+    p->opened_ns = clock_mono_ns();
     if (e != ERR_OK)
         fail(o);
 }
