@@ -14,7 +14,8 @@
 
 #define ROUND_US 50000
 /* One prompt sample shows that no queue stands. The opposite needs more evidence, especially at first. */
-#define LATE_SAMPLES 4
+#define LATE_SAMPLES 2
+#define FIRST_LATE_SAMPLES 4
 #define FIRST_LATE_US 120000
 
 /* Fast links have short queues: a switch holds about a millisecond at 10 Gbit/s. The tolerated delay
@@ -83,6 +84,13 @@ static uint64_t target_us(uint64_t rate)
                    TARGET_MIN_US);
 }
 
+static bool is_queue_proven(const struct spare_rate *s, uint64_t passed_us)
+{
+    if (s->late_rounds > 0)
+        return s->round.samples >= LATE_SAMPLES;
+    return s->round.samples >= FIRST_LATE_SAMPLES && passed_us >= FIRST_LATE_US;
+}
+
 void spare_sample(struct spare_rate *s, uint64_t now_us, uint64_t rtt_us,
                   uint64_t base_us)
 {
@@ -98,8 +106,7 @@ void spare_sample(struct spare_rate *s, uint64_t now_us, uint64_t rtt_us,
     is_late = s->round.delay_us > target_us(s->rate);
     if (passed_us < max_u64(ROUND_US, 2 * base_us))
         return;
-    if (is_late && (s->round.samples < LATE_SAMPLES ||
-                    (s->late_rounds == 0 && passed_us < FIRST_LATE_US)))
+    if (is_late && !is_queue_proven(s, passed_us))
         return;
     used = s->round.bytes * 1000 / (passed_us / 1000);
     if (is_late)

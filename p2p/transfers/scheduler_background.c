@@ -14,7 +14,7 @@
 #define SOURCE_PIECE_MS 32
 #define PIECE_LATENCIES 4
 /* A rationed source is also idle during the wait for each grant. */
-#define GRANT_PIECE_MS 100
+#define GRANT_PIECE_MS 60
 
 /* The base delay must outlast the other traffic, but follow a change of the route. */
 #define BASE_PERIOD_US UINT64_C(600000000)
