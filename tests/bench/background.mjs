@@ -1,12 +1,13 @@
 // A TCP flow of a host's users beside a rollout, with and without --background.
 
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { formCluster, startNode } from '../node/lib/cluster.mjs';
 import { writeRandom } from '../node/lib/content.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
-import { createLan } from './lan.mjs';
+import { createLan, queueFairly } from './lan.mjs';
 import { note, spread, table } from './runs.mjs';
 
 const SETTLE_S = 4;
@@ -17,6 +18,9 @@ const CASES = [
   { title: 'download from 3 sources', mbit: 100, sources: 3, targets: 1 },
   { title: 'upload to 1 target', mbit: 100, sources: 1, targets: 1, isUpload: true },
   { title: 'upload to a swarm of 4', mbit: 100, sources: 1, targets: 4, isUpload: true },
+  { title: 'download from 1 source', mbit: 1000, sources: 1, targets: 1 },
+  { title: 'download with busy CPUs', mbit: 100, sources: 3, targets: 1, isBusy: true },
+  { title: 'upload to a swarm of 4 with fair queueing', mbit: 100, sources: 1, targets: 4, isUpload: true, isFair: true },
 ];
 
 async function runCase(scope, c, option) {
@@ -27,9 +31,10 @@ async function runCase(scope, c, option) {
     ns, name: `n${i}`, discovery: ['exchange'], args: [`--node.labels=role=${isSource(i) ? 'store' : 'hv'}`] })));
   await formCluster(nodes);
   const [origin, ...others] = nodes.filter((_, i) => isSource(i));
-  const size = c.mbit * 125_000 * 3 * (SETTLE_S + MEASURE_S);
+  const size = c.mbit * 125_000 * (option === '--background' && !c.isFair ? 1.6 : 3) * (SETTLE_S + MEASURE_S);
   await origin.quiet('images', 'add', 'os:1', writeRandom(join(tempDir(scope), 'disk.raw'), size));
   for (const node of others) await node.quiet('images', 'get', '--keep', 'os:1');
+  if (c.isFair) await queueFairly(host, c.mbit, [...hosts.slice(1), user]);
   host.spawn('iperf3', ['-s'], { stdio: 'ignore' });
   await origin.quiet('images', 'rollout', 'os:stable', '--where', 'role=hv', option);
   await sleep(1000);
@@ -38,6 +43,7 @@ async function runCase(scope, c, option) {
     '-O', `${omittedS}`, '-C', 'cubic', '-J', ...c.isUpload ? ['-R'] : []])).stdout).end.sum_received.bits_per_second;
   const count = async () => (c.isUpload ? host.sent() : await host.carried() - await host.sent());
   const alone = await flow();
+  for (let i = 0; c.isBusy && i < 2 * availableParallelism(); i++) host.spawn('sh', ['-c', 'while :; do :; done']);
   const [earlier] = await Promise.all([flow(2), sleep(1000).then(() => origin.quiet('images', 'promote', 'os:1', 'stable'))]);
   await sleep(SETTLE_S * 1000);
   const [before, start] = [await count(), performance.now()];

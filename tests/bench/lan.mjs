@@ -32,6 +32,20 @@ export async function createLan(scope, count, mbitOf = () => 200) {
   return hosts;
 }
 
+/** Gives each of `peers` its own queue and an equal share of what `host` sends. This resembles fq_codel,
+ * which some kernels lack. */
+export async function queueFairly(host, mbit, peers) {
+  const run = (verb, rest) => tc(host, ...`${verb} dev ${host.links[0].name} ${rest}`.split(' '));
+  await run('qdisc replace', 'root handle 1: htb');
+  await run('class add', `parent 1: classid 1:1 htb rate ${mbit}mbit burst 128k cburst 128k`);
+  for (const [i, peer] of peers.entries()) {
+    const id = `1:${i + 2}`;
+    await run('class add', `parent 1:1 classid ${id} htb rate 1mbit ceil ${mbit}mbit cburst 128k quantum 65536`);
+    await run('qdisc add', `parent ${id} bfifo limit ${mbit * 2500}`);
+    await run('filter add', `parent 1: protocol ip u32 match ip dst ${peer.address} flowid ${id}`);
+  }
+}
+
 /** Runs `copy()`, which returns seconds, and counts the bytes on the link of `host`. */
 export async function counted(host, copy) {
   const before = await host.carried();

@@ -106,6 +106,11 @@ test('rollouts', { skip: missing }, async (t) => {
     await shows(card, /Paused 1 of 2/);
     await press(card, 'Resume');
     await shows(card, /Running 1 of 2/);
+    await choose(card, 'Run in the background');
+    await shows(card, /Downloads use only spare capacity\.|1 host is yielding/);
+    await assertFits('background');
+    await choose(card, 'Run at full speed');
+    await until('the rule has changed', async () => !(await atlas.api('GET', '/images/web/stable/rollout')).background);
     await press(card, 'Roll back');
     await confirm('Roll back');
     await card.waitFor({ state: 'detached' });
