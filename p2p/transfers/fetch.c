@@ -729,11 +729,13 @@ static void stop_stalled(struct fetch *f, uint32_t id)
         ev.err = ERR_CLOSED;
         conn_close(s->conn, 0, "");
     }
-    source_fail(s, ERR_TIMEOUT, what);
-    log_info(LOG_BLOBS, "fetch: %s", s->info.error);
-    if (ev.err == ERR_TIMEOUT)
+    /* Several requests to the source can expire in the same step. */
+    if (ev.err == ERR_TIMEOUT &&
+        (s->info.state != SOURCE_FAILED || s->info.err != ERR_TIMEOUT))
         report_peer(f, rq->source,
                     rq->verified > 0 ? ERR_TRUNCATED : ERR_TIMEOUT);
+    source_fail(s, ERR_TIMEOUT, what);
+    log_info(LOG_BLOBS, "fetch: %s", s->info.error);
     if (ev.err == ERR_CLOSED)
         source_clear(s);
     count_rest_wasted(f, rq, getter_bytes(rq->getter));

@@ -11,7 +11,7 @@ import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
 const THREADS = 4;
-const STALL_POINTS = -10;
+const STALL_POINTS = 10;
 const MIB = 1 << 20;
 const BYTES = randomBytes(40 * MIB);
 const released = releasedPrograms('0.5.0');
@@ -84,14 +84,16 @@ test('a new limit applies to all connections together', async (t) => {
   assert.equal((await download.finish()).attempts, 1);
 });
 
-test('a sender that stalls loses reputation only once', async (t) => {
+test('a sender that stalls does not lose reputation for each connection', async (t) => {
   const [a, b] = await Promise.all([start(t), start(t, { args: ['--transfers.stall_timeout=1s'] })]);
   const download = await beginDownload(a, b);
   await download.advance();
+  const { reputation } = await b.peerNamed(a.id);
   await setLimits(a, { upload_bytes_per_s: 1 });
   await until('an attempt fails', async () => (await b.transfer(download.id)).state !== 'running');
-  const { reputation } = await b.peerNamed(a.id);
-  assert.ok(reputation >= STALL_POINTS * (await b.transfer(download.id)).attempts, `reputation ${reputation}`);
+  // A later request on the first connection can time out as well.
+  const lost = reputation - (await b.peerNamed(a.id)).reputation;
+  assert.ok(lost < (THREADS - 1) * STALL_POINTS, `it lost ${lost} points`);
 });
 
 test('a download survives a kill and a stop of either node', async (t) => {
