@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
@@ -160,6 +161,17 @@ static void pursue(struct rollout_copy *d, const struct image *im)
     hold_want(&d->hold, im != NULL);
 }
 
+/* A download starts slowly, so its first seconds do not support a long estimate. */
+static bool has_estimate(const struct transfer_info *t)
+{
+    enum { WARM_UP_S = 30, EXTRAPOLATION_MAX = 50 };
+    uint64_t elapsed_s = (clock_wall_ms() - t->started_ms) / 1000;
+
+    return t->remaining_s != UINT64_MAX &&
+           (elapsed_s >= WARM_UP_S ||
+            t->remaining_s <= (elapsed_s + 1) * EXTRAPOLATION_MAX);
+}
+
 static bool get_progress(const struct hold *h, struct progress_report *out)
 {
     struct transfer_info *t =
@@ -168,7 +180,7 @@ static bool get_progress(const struct hold *h, struct progress_report *out)
     if (t == NULL)
         return false;
     *out = progress_of_transfer(t);
-    out->remaining_s = t->remaining_s != UINT64_MAX ? t->remaining_s + 1 : 0;
+    out->remaining_s = has_estimate(t) ? t->remaining_s + 1 : 0;
     out->is_yielding = transfer_is_yielding(h->table->transfers, t->id);
     free(t);
     return true;

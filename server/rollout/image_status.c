@@ -230,6 +230,7 @@ void image_status_add_progress(struct rollouts *r,
         rollout_rule_choose(rule, r->cfg.catalogue, s->version).image;
     struct node_id *nodes =
         im != NULL && !s->is_paused ? calloc(s->len + 1, sizeof *nodes) : NULL;
+    bool lacks_estimate = false;
     size_t len = 0;
 
     if (nodes == NULL)
@@ -239,11 +240,18 @@ void image_status_add_progress(struct rollouts *r,
             continue;
         nodes[len++] = t->node;
         t->has_progress = find_progress(r, &im->hash, t);
-        if (t->has_progress && t->progress.is_yielding && !t->is_stalled)
-            t->reason = "it is yielding to other traffic";
+        if (t->has_progress && !t->is_stalled)
+            t->reason = t->progress.is_yielding
+                            ? "it is yielding to other traffic"
+                            : "it has not finished the download yet";
+        lacks_estimate |=
+            t->is_stalled || (t->has_progress && t->progress.remaining_s == 0 &&
+                              t->progress.done < im->size);
         if (t->has_progress)
             s->remaining_s = max_u64(s->remaining_s, t->progress.remaining_s);
     }
+    if (lacks_estimate)
+        s->remaining_s = 0;
     progress_queries_refresh(r->progress, &im->hash, nodes, len, NULL, NULL);
     free(nodes);
 }

@@ -112,7 +112,13 @@ static void end_waits(struct progress_queries *q)
     }
 }
 
-/* After a failure, the previous report stays. */
+/* Of a node that does not respond, only the byte counts remain true. */
+static void expire_report(struct queried_download *d)
+{
+    d->report.is_yielding = false;
+    d->report.remaining_s = 0;
+}
+
 static void on_response(enum err e, const struct node_id *peer,
                         struct slice response, void *arg)
 {
@@ -130,6 +136,8 @@ static void on_response(enum err e, const struct node_id *peer,
             list.len > 0 && hash_equal(&list.at[0].hash, &d->key.hash);
         if (d->has_report)
             d->report = list.at[0];
+    } else {
+        expire_report(d);
     }
     end_waits(d->queries);
 }
@@ -154,6 +162,8 @@ static void query_if_due(struct queried_download *d, uint64_t gap_ms)
     uint64_t now = loop_now_ms(d->queries->node->loop);
     struct buf request;
 
+    if (d->is_pending && now > d->queried_ms + gap_ms + RECENT_MS)
+        expire_report(d);
     if (d->is_pending || (d->queried_ms != 0 && now < d->queried_ms + gap_ms))
         return;
     d->queried_ms = now;

@@ -56,6 +56,16 @@ static bool name_older_members(const struct rollouts *r,
     return count > 0;
 }
 
+static bool has_older_target(const struct rollouts *r,
+                             const struct rollout_status *s)
+{
+    for (size_t i = 0; i < s->len; i++)
+        if (node_level_is_below(r->cfg.node, &s->targets[i].node,
+                                FEATURE_LEVEL_RELEASES))
+            return true;
+    return false;
+}
+
 json_t *json_rollout_warnings(const struct rollouts *r,
                               const struct rollout_status *s,
                               bool is_background)
@@ -81,10 +91,12 @@ json_t *json_rollout_warnings(const struct rollouts *r,
     if (is_background && name_older_members(r, NODE_WITH_ROLLOUTS, &names))
         list = add_warning(
             list, "older_nodes",
-            json_sprintf(
-                "Upgrade %s: a node of 0.5.0 downloads at full speed, and a "
-                "preload or a change through it turns --background off.",
-                names.text));
+            json_sprintf("Upgrade %s: a preload or a change through a node of "
+                         "0.5.0 turns --background off%s.",
+                         names.text,
+                         has_older_target(r, s)
+                             ? ", and such a target downloads at full speed"
+                             : ""));
     if (has_stages && name_older_members(r, NODE_WITHOUT_ROLLOUTS, &names))
         list = add_warning(
             list, "too_old_for_stages",
