@@ -8369,6 +8369,7 @@ components:
           description: Null if not connected.
           oneOf: [{type: "null"}, {$ref: "#/components/schemas/PeerPath"}]
         data_path: {$ref: "#/components/schemas/PeerDataPath"}
+        forbidden: {type: boolean, description: "Present in the list if `p2p.networks` forbids the address of `data_path`, or of `path` if `data_path` is null."}
         rtt_ms: {type: [number, "null"], minimum: 0, description: Null if not measured.}
         rtt_var_ms: {type: [number, "null"], minimum: 0}
         loss: {type: [number, "null"], minimum: 0, maximum: 1, description: Fraction of recently sent packets that were lost; null if not connected.}

@@ -448,12 +448,10 @@ static void doctor_networks(struct doctor *d)
     const char *rules = doctor_setting(d, "p2p.networks");
 
     if (json_object_get(d->settings, "p2p.networks") == NULL ||
-        !has_several_networks(d))
+        d->has_networks_finding || (*rules == '\0' && !has_several_networks(d)))
         return;
     if (*rules != '\0')
-        doctor_say(d, DOCTOR_OK, "networks", NULL,
-                   "this host has several networks, and p2p.networks is %s",
-                   rules);
+        doctor_say(d, DOCTOR_OK, "networks", NULL, "p2p.networks is %s", rules);
     else
         doctor_say(d, DOCTOR_OK, "networks",
                    "To prefer or forbid a subnet, set p2p.networks. `firn "
@@ -869,6 +867,7 @@ static void say_findings(struct doctor *d)
         if (has(finding, "code", "disk_stalled") ||
             has(finding, "code", "disk_slow"))
             d->is_here = false;
+        d->has_networks_finding |= has(finding, "check", "networks");
         is_degraded |=
             has_health_line(finding) || (has(finding, "component", "images") &&
                                          !is_running_rollout(d, finding));

@@ -25,6 +25,7 @@ struct doctor {
     char settings_error[ERRMSG_MAX];
     char data_dir[1024]; /* "" not known */
     bool has_broken_service;
+    bool has_networks_finding;
     size_t counts[DOCTOR_VERDICTS];
     enum err failed; /* of writing */
 };

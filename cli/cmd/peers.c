@@ -62,7 +62,7 @@ static const char *data_path_of(const json_t *peer)
 }
 
 static void put_row(struct table *t, const struct peer_view *p,
-                    const char *data_path)
+                    const char *data_path, bool is_forbidden)
 {
     char id[PEER_SHORT_SIZE], rtt[32], since[HUMAN_SIZE];
 
@@ -79,7 +79,8 @@ static void put_row(struct table *t, const struct peer_view *p,
     put_rate(t, p, p->tx_bps);
     put_score(t, p->score);
     table_cell(t, since);
-    table_cell(t, *data_path != '\0' ? data_path : p->address);
+    table_cellf(t, "%s%s", *data_path != '\0' ? data_path : p->address,
+                is_forbidden ? " (forbidden)" : "");
     table_cell(t, p->last_error);
 }
 
@@ -121,7 +122,7 @@ static enum err on_peer(const json_t *v, void *arg)
     if (l->c->quiet) {
         term_line(stdout, p.id);
     } else if (l->is_tty) {
-        put_row(&l->table, &p, data_path_of(v));
+        put_row(&l->table, &p, data_path_of(v), api_flag(v, "forbidden"));
     } else {
         put_fields(&l->table, &p);
     }

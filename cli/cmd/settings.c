@@ -244,6 +244,24 @@ static void note_trouble(struct cli *c)
                  api_str(v, "trouble"));
 }
 
+/* The finding networks_ignored appears only after the node has applied the value. */
+static void note_ignored_networks(struct cli *c)
+{
+    json_auto_t *v = NULL;
+    const json_t *finding;
+    size_t i;
+
+    if (api_call(c, "GET", "/api/v1/findings", NULL, &v, NULL) != ERR_OK)
+        return;
+    json_array_foreach(json_object_get(v, "items"), i, finding)
+    {
+        if (strcmp(api_str(finding, "code"), "members_outdated") == 0)
+            cli_note(c,
+                     "warning: %s; versions before 0.6.0 ignore p2p.networks",
+                     api_str(finding, "text"));
+    }
+}
+
 /* The values are keys of the cluster, which neither a consumer nor a forwarded request may write.
  * `label` selects the node that has refused, or is NULL if the options select the nodes. */
 static void advise_after_refusal(const struct cli *c, const char *label,
@@ -332,6 +350,9 @@ static enum err change_settings(struct cli *c, const struct opts *o,
         labels_warn_unmatched_one(c, opts_value(o, "label"));
     if (e == ERR_OK)
         note_trouble(c);
+    if (e == ERR_OK && !is_removed &&
+        json_object_get(values, "p2p.networks") != NULL)
+        note_ignored_networks(c);
     json_decref(label);
     json_decref(values);
     json_decref(answer);

@@ -14,11 +14,13 @@
 
 #include "base/clock.h"
 #include "base/disk_monitor.h"
+#include "base/feature_level.h"
 #include "base/minmax.h"
 #include "peers/dial_grace.h"
 #include "peers/peers_int.h"
 #include "peers/stall.h"
 #include "quic/conn.h"
+#include "quic/forbidden.h"
 #include "quic/overload.h"
 #include "quic/steer.h"
 #include "store/store.h"
@@ -53,6 +55,9 @@
 /* The same for a member without a link. Such a connection needs pings of its own, and one command
  * can open a connection to every member. */
 #define UNLINKED_UNUSED_MS 5000
+/* A node of 0.5.0 leaves a forbidden subnet only by dialling again. */
+#define FORBIDDEN_UNUSED_MS 3000
+#define DATA_MIN_BYTES 32768 /* more than a handshake and its MTU probes */
 
 /* A control connection that the core does not use is closed after this multiple
  * of the dial timeout. The core's own close action can be lost if memory runs
@@ -267,8 +272,12 @@ static bool is_control(const struct peers *p, const struct link *l)
 
 static void note_data_path(struct link *l, uint64_t bytes)
 {
+    bool has_data = bytes >= l->bytes + DATA_MIN_BYTES;
+
     l->recent_bytes = l->recent_bytes / 2 + (bytes - l->bytes);
     l->bytes = bytes;
+    if (has_data)
+        forbidden_note_data(l->conn);
     if (l->recent_bytes < l->meter->busiest_bytes)
         return;
     l->meter->busiest_bytes = l->recent_bytes;
@@ -386,8 +395,12 @@ static void steer_link(const struct peers *p, const struct link *l)
 {
     const struct peer *peer = core_peer(p->core, &l->id);
 
-    if (!conn_was_dialled(l->conn) || peer == NULL || peer->kind == PEER_IROH ||
+    if (peer == NULL || peer->kind == PEER_IROH ||
         peer_has_clones(peer, clock_wall_ms()))
+        return;
+    for (size_t i = 0; i < peer->addrs_len; i++)
+        forbidden_note_address(p->quic, &l->id, &peer->addrs[i].addr);
+    if (!conn_was_dialled(l->conn))
         return;
     for (size_t i = 0; i < peer->addrs_len; i++)
         steer_add(l->conn, &peer->addrs[i].addr, false);
@@ -407,6 +420,23 @@ static bool is_unused(const struct peers *p, const struct link *l)
         return conn_unused_ms(l->conn) > UNLINKED_UNUSED_MS;
     return find_older_control(p, l) != NULL &&
            conn_unused_ms(l->conn) > UNUSED_MS;
+}
+
+static bool ignores_networks(const struct peers *p, const struct node_id *id)
+{
+    struct record_key key = {.origin = *id, .kind = RECORD_LINKS};
+    const struct records_entry *r = records_get(core_records(p->core), &key);
+    struct record_links links;
+
+    return r != NULL && record_read_links(&r->record, &links) == ERR_OK &&
+           links.level < FEATURE_LEVEL_RELEASES;
+}
+
+static bool is_idle_and_forbidden(const struct peers *p, const struct link *l)
+{
+    return !conn_was_dialled(l->conn) && !is_control(p, l) &&
+           conn_unused_ms(l->conn) > FORBIDDEN_UNUSED_MS &&
+           forbidden_bars(l->conn) && ignores_networks(p, &l->id);
 }
 
 static bool is_stray(const struct peers *p, const struct link *l,
@@ -476,7 +506,8 @@ static void check_links(struct peers *p, uint64_t now_ms)
         if (l->is_up && !l->is_over)
             send_sample(p, l);
         if (l->is_up && !l->is_over &&
-            (is_stray(p, l, now_ms) || is_unused(p, l)))
+            (is_stray(p, l, now_ms) || is_unused(p, l) ||
+             is_idle_and_forbidden(p, l)))
             link_close(l, NODE_CLOSE_BYE, "");
     }
 }

@@ -9,6 +9,7 @@
 #include "quic/conn_int.h"
 #include "quic/disco.h"
 #include "quic/endpoint_int.h"
+#include "quic/forbidden.h"
 #include "quic/overload.h"
 #include "quic/path_rank.h"
 #include "quic/steer.h"
@@ -307,7 +308,7 @@ static struct conn *find_conn(struct quic *q, const struct node_id *peer,
 
         if (c->dialled && !c->is_fresh && !c->mtu.is_restricted &&
             conn_is_open(c) && !is_silent(c) && node_id_equal(&c->peer, peer) &&
-            strcmp(c->alpn, alpn) == 0)
+            strcmp(c->alpn, alpn) == 0 && !forbidden_bars(c))
             return c;
     }
     return NULL;
@@ -590,12 +591,13 @@ static void describe_candidate(const struct candidate *k, bool is_first,
              is_first ? ":" : ";", addr, why);
 }
 
-/* Is it an HTTPS path that failed for a known reason, such as a proxy? */
+/* Is it forbidden, or an HTTPS path that failed for a known reason, such as a proxy? */
 static bool has_local_cause(const struct candidate *k)
 {
     return k->state == CANDIDATE_FAILED && k->err == ERR_UNREACHABLE &&
-           quic_detour_kind(&k->addr) == QUIC_BY_HTTPS &&
-           strcmp(k->why, NO_CONNECTION) != 0;
+           (strcmp(k->why, FORBIDDEN_REASON) == 0 ||
+            (quic_detour_kind(&k->addr) == QUIC_BY_HTTPS &&
+             strcmp(k->why, NO_CONNECTION) != 0));
 }
 
 /* A local cause comes first, because users of the message truncate it. */
@@ -717,7 +719,8 @@ static uint64_t yield_until(const struct attempt *a, const struct candidate *k)
 static void exclude_forbidden(struct attempt *a)
 {
     const struct host_networks *h = quic_networks(a->q);
-    bool has_allowed = false, has_forbidden = false;
+    bool has_allowed = forbidden_find_alternative(a->q, &a->peer) != NULL;
+    bool has_forbidden = false;
 
     if (!quic_is_bulk_alpn(a->q, a->alpn))
         return;
@@ -725,7 +728,7 @@ static void exclude_forbidden(struct attempt *a)
         const struct addr *at = &a->candidates[i].addr;
 
         has_allowed |= path_is_allowed_neighbour(h, at);
-        has_forbidden |= quic_detour_id(at) == NULL && path_is_forbidden(h, at);
+        has_forbidden |= forbidden_contains(a->q, at);
     }
     for (size_t i = 0; i < a->len && has_allowed && has_forbidden; i++) {
         struct candidate *k = &a->candidates[i];
@@ -733,7 +736,7 @@ static void exclude_forbidden(struct attempt *a)
         if (k->state == CANDIDATE_WAITING &&
             (quic_detour_id(&k->addr) != NULL ||
              path_is_forbidden(h, &k->addr)))
-            fail_candidate(k, ERR_UNREACHABLE, "forbidden by p2p.networks");
+            fail_candidate(k, ERR_UNREACHABLE, FORBIDDEN_REASON);
     }
 }
 
@@ -1110,6 +1113,15 @@ static uint64_t detour_wait_ms(const struct quic *q)
            (more_ms < DETOUR_SLOW_MAX_MS ? more_ms : DETOUR_SLOW_MAX_MS);
 }
 
+/* The caller may know only a forbidden address, such as that of another connection. */
+static void add_alternative(struct attempt *a)
+{
+    const struct addr *allowed = forbidden_find_alternative(a->q, &a->peer);
+
+    if (allowed != NULL && quic_is_bulk_alpn(a->q, a->alpn) && is_hopeless(a))
+        add_address(a, allowed);
+}
+
 static void attempt_add(struct attempt *a, const struct addr *addrs, size_t len)
 {
     uint64_t now_ms = loop_now_ms(a->q->loop);
@@ -1123,6 +1135,7 @@ static void attempt_add(struct attempt *a, const struct addr *addrs, size_t len)
         a->start_at_ms = now_ms; /* no ping, no pong */
     for (size_t i = 0; i < len; i++)
         add_address(a, &addrs[i]);
+    add_alternative(a);
     add_detours(a, addrs, len);
     if (a->start_at_ms > now_ms + NEXT_ADDRESS_MS)
         a->start_at_ms = now_ms; /* a new address need not wait for a circuit */

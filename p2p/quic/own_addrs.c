@@ -11,7 +11,9 @@
 #include <unistd.h>
 
 #include "base/interface_watch.h"
+#include "base/map.h"
 #include "quic/endpoint_int.h"
+#include "quic/forbidden.h"
 #include "quic/interfaces.h"
 #include "quic/path_rank.h"
 #include "quic/steer.h"
@@ -52,11 +54,25 @@ struct own_addrs {
     struct host_networks networks;
     uint64_t checked_ms, read_ms; /* of `networks` */
     const char *bulk_alpn;
+    struct map peers; /* by struct node_id; see forbidden.h */
 };
 
 struct own_addrs *own_addrs_new(void)
 {
-    return calloc(1, sizeof(struct own_addrs));
+    struct own_addrs *own = calloc(1, sizeof *own);
+
+    if (own != NULL)
+        map_init(&own->peers, sizeof(struct node_id), FORBIDDEN_PEERS_MAX);
+    return own;
+}
+
+static void forget_peers(struct own_addrs *own)
+{
+    void *p;
+
+    for (size_t it = 0; (p = map_next(&own->peers, &it, NULL)) != NULL;)
+        free(p);
+    map_clear(&own->peers);
 }
 
 void own_addrs_free(struct own_addrs *own)
@@ -64,6 +80,7 @@ void own_addrs_free(struct own_addrs *own)
     if (own == NULL)
         return;
     interface_watch_clear(&own->watch);
+    forget_peers(own);
     free(own->bound.at);
     free(own);
 }
@@ -322,9 +339,27 @@ const struct host_networks *quic_networks(const struct quic *q)
     return &own->networks;
 }
 
+struct map *quic_forbidden_peers(const struct quic *q)
+{
+    return &q->own_addrs->peers;
+}
+
+static bool are_same_rules(const struct subnet_rules *a,
+                           const struct subnet_rules *b)
+{
+    for (size_t i = 0; i < a->len && i < b->len; i++)
+        if (a->at[i].is_forbidden != b->at[i].is_forbidden ||
+            a->at[i].subnet.bits != b->at[i].subnet.bits ||
+            !addr_equal(&a->at[i].subnet.addr, &b->at[i].subnet.addr))
+            return false;
+    return a->len == b->len;
+}
+
 void quic_set_networks(struct quic *q, const struct subnet_rules *rules,
                        const char *bulk_alpn)
 {
+    if (!are_same_rules(&q->own_addrs->networks.rules, rules))
+        forget_peers(q->own_addrs);
     q->own_addrs->networks.rules = *rules;
     q->own_addrs->bulk_alpn = bulk_alpn;
 }

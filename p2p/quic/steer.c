@@ -7,6 +7,7 @@
 #include "base/minmax.h"
 #include "base/rng.h"
 #include "quic/conn_int.h"
+#include "quic/forbidden.h"
 #include "quic/path_rank.h"
 
 #define SILENT_MS 1000
@@ -91,10 +92,12 @@ find_best(struct conn *c, const struct known_path *current, bool needs_pong)
         }
     }
     if (best != NULL && path_is_forbidden(h, &best->addr) &&
-        quic_is_bulk_alpn(c->q, c->alpn))
+        quic_is_bulk_alpn(c->q, c->alpn)) {
         for (size_t i = 0; i < s->len; i++)
-            if (path_is_allowed_neighbour(h, &s->paths[i].addr))
-                return NULL;
+            forbidden_note_address(c->q, &c->peer, &s->paths[i].addr);
+        if (forbidden_find_alternative(c->q, &c->peer) != NULL)
+            return NULL;
+    }
     return best;
 }
 

@@ -12,7 +12,7 @@
 
 /* Apply p2p.networks; `rules` is copied. A forbidden network is the last resort, so that no rule
  * can split a cluster. The protocol `bulk_alpn` (borrowed for ever) lacks this last resort if the
- * peer is also a neighbour on an allowed network. */
+ * peer has been a neighbour on an allowed network; see forbidden.h. */
 void quic_set_networks(struct quic *q, const struct subnet_rules *rules,
                        const char *bulk_alpn);
 

@@ -159,6 +159,14 @@ static void log_changes(const struct shared_settings *before,
     }
 }
 
+/* p2p.networks cannot isolate the node, and a restart or an outage must not lift its prohibitions. */
+static void exempt_networks(struct node_settings *s)
+{
+    for (size_t i = 0; i < config_settings_len; i++)
+        if (strcmp(config_settings[i].name, "p2p.networks") == 0)
+            s->old.at[i] = s->held.at[i];
+}
+
 static void begin_trial(struct node_settings *s)
 {
     struct shared_settings before = s->held;
@@ -171,6 +179,7 @@ static void begin_trial(struct node_settings *s)
     log_changes(&before, &s->held);
     if (s->trial_end_ms == 0)
         s->old = before;
+    exempt_networks(s);
     if (is_isolated(s->cfg.node)) {
         s->trial_end_ms = 0;
     } else {

@@ -156,6 +156,16 @@ const struct finding_code finding_codes[] = {
             "in either direction. `sudo firn doctor` checks the firewall of "
             "the machine on which it runs.",
      .page = "nodes"},
+    {"networks_mismatch", SEVERITY_WARNING, "networks",
+     "Subnets are misconfigured", "Correct p2p.networks.", .page = "nodes"},
+    {"networks_ignored", SEVERITY_WARNING, "networks",
+     "Members ignore p2p.networks", "Upgrade them.", .page = "nodes"},
+    {"allowed_network_down", SEVERITY_WARNING, "networks",
+     "An allowed network is down", "Repair it, or change p2p.networks.",
+     .page = "nodes"},
+    {"forbidden_network_used", SEVERITY_WARNING, "networks",
+     "Transfers used a forbidden subnet",
+     "Check both hosts' networks and versions.", .page = "nodes"},
     {"peers_relayed", SEVERITY_NOTICE, "peers", "Some paths are relayed",
      "For faster transfers, allow UDP between the nodes.",
      .cli = "`firn ping PEER` prints the path. A relayed path is only as fast "

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/feature_level.h"
+#include "quic/forbidden.h"
 #include "server/api/findings/findings.h"
 #include "server/daemon.h"
 #include "server/node/level.h"
@@ -146,6 +148,93 @@ static void check_nat(struct findings *f, const struct node *n,
             at);
 }
 
+static bool has_known_address(const struct node *n, const struct node_addr *own,
+                              const struct subnet *s)
+{
+    const struct peer *p;
+
+    for (size_t i = 0; i < own->len; i++)
+        if (subnet_contains(s, &own->addrs[i]))
+            return true;
+    for (size_t it = 0; (p = peers_next(n->peers, &it)) != NULL;)
+        for (size_t i = 0; i < p->addrs_len; i++)
+            if (subnet_contains(s, &p->addrs[i].addr))
+                return true;
+    return false;
+}
+
+static void check_network_rules(struct findings *f, const struct node *n,
+                                const struct node_addr *own)
+{
+    const struct subnet_rules *rules = &n->p2p.networks;
+    bool has_allowed = false, has_forbidden = false;
+    char text[ADDR_TEXT_SIZE];
+
+    for (size_t i = 0; i < rules->len; i++) {
+        subnet_rule_format(&rules->at[i], text);
+        if (!has_known_address(n, own, &rules->at[i].subnet))
+            findings_add(f, "networks_mismatch", text,
+                         "%s in p2p.networks matches no address of this node "
+                         "or its peers",
+                         text);
+    }
+    for (size_t i = 0; i < own->len; i++) {
+        if (forbidden_contains(n->quic, &own->addrs[i]))
+            has_forbidden = true;
+        else if (!addr_is_loopback(&own->addrs[i]))
+            has_allowed = true;
+    }
+    if (has_forbidden && !has_allowed)
+        findings_add(f, "networks_mismatch", NULL,
+                     "p2p.networks forbids every address of this node");
+}
+
+static void check_network_paths(struct findings *f, const struct node *n)
+{
+    struct name_list older = {0}, cut = {0}, unshared = {0}, used = {0};
+    const struct peer *p;
+
+    for (size_t it = 0; (p = peers_next(n->peers, &it)) != NULL;) {
+        char id[NODE_ID_SHORT_SIZE];
+        const char *name = *p->name != '\0' ? p->name : id;
+
+        node_id_short(&p->id, id);
+        if (forbidden_was_used(n->quic, &p->id))
+            name_list_add(&used, name);
+        if (!node_is_member(n, &p->id))
+            continue;
+        /* The connection of an older node stays on a forbidden subnet after a repair. */
+        if (node_level_is_below(n, &p->id, FEATURE_LEVEL_RELEASES))
+            name_list_add(&older, name);
+        else if (p->state == PEER_CONNECTED &&
+                 forbidden_contains(n->quic, &p->remote))
+            name_list_add(forbidden_find_alternative(n->quic, &p->id) != NULL
+                              ? &cut
+                              : &unshared,
+                          name);
+    }
+    if (*name_list_end(&older) != '\0')
+        findings_add(
+            f, "networks_ignored", older.names.text,
+            "p2p.networks is ignored by the older version of Firn on %s",
+            older.names.text);
+    if (*name_list_end(&cut) != '\0')
+        findings_add(
+            f, "allowed_network_down", cut.names.text,
+            "only a forbidden subnet leads to %s, so downloads from there wait",
+            cut.names.text);
+    if (*name_list_end(&unshared) != '\0')
+        findings_add(f, "networks_mismatch", unshared.names.text,
+                     "this node shares no allowed subnet with %s, so file data "
+                     "will use a forbidden one",
+                     unshared.names.text);
+    if (*name_list_end(&used) != '\0')
+        findings_add(f, "forbidden_network_used", used.names.text,
+                     "file data from or to %s has used a forbidden subnet in "
+                     "the last ten minutes",
+                     used.names.text);
+}
+
 void check_addresses(struct findings *f)
 {
     struct node *n = f->stats.job.node;
@@ -165,6 +254,10 @@ void check_addresses(struct findings *f)
                      "no other machine can reach this node: %s",
                      own.len > 0 ? text.text : "it has no address");
     check_nat(f, n, &own);
+    if (n->p2p.networks.len == 0)
+        return;
+    check_network_rules(f, n, &own);
+    check_network_paths(f, n);
 }
 
 /* Errors that differ only in a leading "192.0.2.7:8421: " count as one. */

@@ -685,6 +685,7 @@ struct peer_list_job {
     struct peer_place after;
     size_t limit;
     /* ---- */
+    struct subnet_rules networks;
     struct peer *items;
     size_t len;
     bool more;
@@ -870,8 +871,22 @@ static void list_run(void *arg)
 
     if (e == ERR_OK)
         e = take_page(list, all, len);
+    list->networks = list->job.node->p2p.networks;
     free(all);
     job_finish(&list->job, e);
+}
+
+static bool uses_forbidden(const struct subnet_rules *rules,
+                           const struct peer *p)
+{
+    const struct addr *data = &p->quality.data_remote;
+    const struct addr *at = data->sa.sa_family != AF_UNSPEC ? data : &p->remote;
+    const struct subnet_rule *rule =
+        p->state == PEER_CONNECTED && quic_detour_id(at) == NULL
+            ? subnet_rules_match(rules, at)
+            : NULL;
+
+    return rule != NULL && rule->is_forbidden;
 }
 
 static void list_release(void *arg)
@@ -885,14 +900,18 @@ static void list_answered(struct call *c)
 {
     const struct peer_list_job *list = c->job;
     char next[PEER_CURSOR_SIZE];
+    json_t *items = json_list(list->items, list->len, json_peer);
     struct peer_place last;
 
     if (list->more) {
         peer_place_of(&list->items[list->len - 1], list->sort, &last);
         peer_cursor_format(&last, list->sort, next);
     }
-    reply_page(c, json_list(list->items, list->len, json_peer),
-               list->more ? next : NULL);
+    for (size_t i = 0; i < list->len; i++)
+        if (uses_forbidden(&list->networks, &list->items[i]))
+            (void)json_object_set_new(json_array_get(items, i), "forbidden",
+                                      json_true());
+    reply_page(c, items, list->more ? next : NULL);
 }
 
 static unsigned states_named(const char *name, size_t len)

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "blobs/send_status.h"
+#include "quic/forbidden.h"
 #include "server/api/network/transfers.h"
 #include "server/http/json.h"
 #include "transfers/transfer_import.h"
@@ -41,6 +42,14 @@ static void label_node(const struct bottleneck_node *n,
         snprintf(out, LABEL_SIZE, "another node");
 }
 
+static bool has_forbidden_source(const struct transfer_info *t)
+{
+    for (size_t i = 0; i < t->sources_len; i++)
+        if (strstr(t->sources[i].error, FORBIDDEN_REASON) != NULL)
+            return true;
+    return false;
+}
+
 static json_t *json_summary(const struct transfer_info *t)
 {
     const struct bottleneck *b = &t->bottleneck;
@@ -71,6 +80,9 @@ static json_t *json_summary(const struct transfer_info *t)
     case BOTTLENECK_ORIGIN:
         return json_string("limited by the web server or the link to it");
     default:
+        if (has_forbidden_source(t))
+            return json_string(
+                "waiting for a source on a network that p2p.networks allows");
         return json_string(t->import != NULL &&
                                    t->import->phase != IMPORT_FETCHING
                                ? "waiting for the web server to respond"

@@ -15,6 +15,11 @@ test('data takes the best network that works', { skip: netnsMissing() }, async (
   const hosts = await Netns.pair(t);
   await Netns.cable(hosts[0], hosts[1], { subnet: 1 });
   for (const ns of hosts) await ns.ip('route', 'add', 'default', 'via', `${LAN}.254`);
+  // The kernel reports a new carrier up to a second late, and the interface ranks last until then.
+  for (const ns of hosts) {
+    await until('both links are up', async () =>
+      JSON.parse((await ns.run('ip', ['-j', 'link'])).stdout).filter((it) => it.operstate === 'UP').length === 2);
+  }
   const [a, b] = await Promise.all(hosts.map((ns) =>
     startNode(t, { ns, discovery: ['exchange'], args: ['--p2p.listen=0.0.0.0:8421'] })));
   await b.succeed(['cluster', 'join', await a.output(['cluster', 'new', '-q'])]);
@@ -47,8 +52,36 @@ test('data takes the best network that works', { skip: netnsMissing() }, async (
   await dataPathIs(RING);
   await downloadThrough(RING);
 
+  const finding = (code, text = /./) => until(`the finding ${code} matches ${text}`, async () =>
+    (await b.api('GET', '/findings')).items.some((it) => it.code === code && text.test(it.text)));
+  const noFinding = () => until('the networks have no finding', async () =>
+    (await b.api('GET', '/findings')).items.every((it) => it.check !== 'networks'));
+  await noFinding();
+
+  // A host that loses its allowed address waits for it.
+  await hosts[1].ip('address', 'flush', 'dev', 'eth0');
+  const before = await received(LAN);
+  const { hash } = await a.addBytes(randomBytes(SIZE));
+  const download = b.succeed(['get', await a.output(['ticket', '-q', hash]), '-o', '-']);
+  await finding('allowed_network_down');
+  await hosts[1].ip('address', 'add', `${RING}.2/24`, 'dev', 'eth0');
+  await download;
+  assert.ok(await received(LAN) - before < SIZE, 'the file avoided the forbidden subnet');
+  await noFinding();
+
+  await setNetworks('!10.7.1.0/24');
+  await finding('networks_mismatch', /!10\.7\.1\.0\/24 .* matches no address/);
+
   // A value that forbids everything has no effect.
   await setNetworks('!0.0.0.0/0');
+  await finding('networks_mismatch', /forbids every address/);
   await dataPathIs(LAN);
   await downloadThrough(LAN);
+  await finding('forbidden_network_used');
+  assert.equal((await b.api('GET', '/peers')).items[0].forbidden, true);
+
+  // A recent value applies from the start, before the node can read the cluster's keys.
+  await a.kill9();
+  await b.killAndRestart();
+  await finding('networks_mismatch', /forbids every address/);
 });
