@@ -47,6 +47,7 @@ enum err blob_new(struct store *s, const struct hash *h, struct blob **out)
     atomic_init(&b->refs, BLOB_REF);
     list_init(&b->awaiting);
     pthread_mutex_init(&b->flush_lock, NULL);
+    pthread_mutex_init(&b->write_lock, NULL);
     pthread_mutex_init(&b->lock, NULL);
     *out = b;
     return ERR_OK;
@@ -88,6 +89,7 @@ void blob_free(struct blob *b)
     ranges_clear(&b->residency.read);
     ranges_clear(&b->zeros.groups);
     pthread_mutex_destroy(&b->flush_lock);
+    pthread_mutex_destroy(&b->write_lock);
     pthread_mutex_destroy(&b->lock);
     free(b);
 }

@@ -387,7 +387,9 @@ enum err blob_write_data(struct blob *b, uint64_t offset,
         e = admit_write(b, data);
     if (e != ERR_OK || fd < 0)
         return e;
+    pthread_mutex_lock(&b->write_lock);
     e = write_sparse(b, fd, offset, iov, len);
+    pthread_mutex_unlock(&b->write_lock);
     if (e == ERR_IO && end == blob_size(b, NULL) &&
         end - offset >= end % HOLES_BLOCK && discard_unreadable(fd, end))
         e = write_sparse(b, fd, offset, iov, len);

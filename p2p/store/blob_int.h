@@ -80,6 +80,8 @@ struct blob {
 
     /* The kernel reports a failed write-back to only one of several concurrent flushes. */
     pthread_mutex_t flush_lock;
+    /* Taken before `lock`. The kernel serializes a file's writers too, but lets them spin. */
+    pthread_mutex_t write_lock;
 
     pthread_mutex_t lock;
     uint64_t size; /* 0 and not complete: unknown */
