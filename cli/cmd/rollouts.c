@@ -12,8 +12,9 @@
 #include "cli/util/table.h"
 
 #define DEFAULT_TIMEOUT_S 1800
-#define POLL_STEP_MS 50
+#define POLL_FIRST_MS 50
 #define POLL_MAX_MS 500
+#define POLL_GROWTH 16 /* a pause adds about one part in so many to the wait */
 /* The least and the most time between two lines of progress. */
 #define NOTE_MIN_MS 1000
 #define NOTE_MAX_MS 10000
@@ -304,8 +305,8 @@ static enum err poll_rollout(struct cli *c, struct path *path,
     json_auto_t *noted = NULL;
     uint64_t noted_ms = clock_mono_ms(), advanced_ms = noted_ms;
 
-    for (uint64_t ms = POLL_STEP_MS;;
-         ms = min_u64(ms + POLL_STEP_MS, POLL_MAX_MS)) {
+    for (uint64_t ms = POLL_FIRST_MS;;
+         ms = min_u64(ms + ms / POLL_GROWTH, POLL_MAX_MS)) {
         json_t *rollout = NULL;
         enum err e = rollout_call(c, "GET", path, NULL, &rollout, em);
         uint64_t now = clock_mono_ms();
