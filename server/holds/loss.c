@@ -6,10 +6,10 @@
 
 #include "base/array.h"
 #include "raft/consensus.h"
+#include "server/configurations/replicas.h"
 #include "server/holds/holds_int.h"
 #include "server/kv/walk.h"
 #include "server/node/node.h"
-#include "server/published/replicas.h"
 
 /* For this time after a start or a join, a report may wait for the leader and the catalogue. */
 #define CATCH_UP_MS 10000

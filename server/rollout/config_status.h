@@ -6,7 +6,7 @@
  * Thread: the loop. */
 #pragma once
 
-#include "server/published/followers.h"
+#include "server/configurations/followers.h"
 #include "server/rollout/rollouts.h"
 
 struct follower_watch;

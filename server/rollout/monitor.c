@@ -8,9 +8,9 @@
 #include "base/array.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "server/configurations/configs.h"
 #include "server/kv/kv.h"
 #include "server/node/node.h"
-#include "server/published/configs.h"
 #include "server/rollout/image_status.h"
 #include "server/rollout/rules.h"
 

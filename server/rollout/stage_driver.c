@@ -6,10 +6,10 @@
 
 #include "base/loop.h"
 #include "images/catalogue.h"
+#include "server/configurations/replicas.h"
 #include "server/kv/edit.h"
 #include "server/kv/kv.h"
 #include "server/node/node.h"
-#include "server/published/replicas.h"
 #include "server/rollout/config_status.h"
 #include "server/rollout/image_status.h"
 #include "server/rollout/rules.h"

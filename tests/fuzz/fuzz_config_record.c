@@ -1,11 +1,11 @@
-/* links: firn_server_published */
+/* links: firn_server_configurations */
 /* The keys of configurations and their values: each parser gets the complete input. An accepted
  * value survives being formatted and parsed again. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "fuzz.h"
-#include "server/published/report.h"
+#include "server/configurations/report.h"
 #include "server/release/stages.h"
 
 static struct slice slice_of(const char *text)

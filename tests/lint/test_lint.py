@@ -93,7 +93,7 @@ class Lint(unittest.TestCase):
 
     def test_lower_folders_of_the_server_may_not_include_the_api(self):
         for folder in ("server/node", "server/http", "server/forward",
-                       "server/uploads", "server/published"):
+                       "server/uploads", "server/configurations"):
             self.sees({f"{folder}/a.c": '#include "server/api/x.h"\n'},
                       f"{folder} may not include server/api")
 

@@ -19,11 +19,11 @@
 #include "server/api/blobs/collection_open.h"
 #include "server/api/routes.h"
 #include "server/api/share.h"
+#include "server/configurations/replicas.h"
 #include "server/holds/holds.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
-#include "server/published/replicas.h"
 #include "store/blob_check.h"
 #include "store/store.h"
 

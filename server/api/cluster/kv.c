@@ -18,12 +18,12 @@
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/sse.h"
+#include "server/configurations/record.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/import/import_lock.h"
 #include "server/kv/kv.h"
 #include "server/node/level.h"
-#include "server/published/record.h"
 
 #define TTL_MAX_S ((double)KV_TTL_MAX_MS / 1000)
 #define IDEMPOTENCY_KEY_MIN 16

@@ -8,12 +8,12 @@
 #include "raft/consensus.h"
 #include "server/api/findings/findings.h"
 #include "server/api/routes.h"
+#include "server/configurations/configs.h"
 #include "server/daemon.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/kv.h"
-#include "server/published/configs.h"
 
 #define NAMED_MAX 3
 #define NO_SITE SIZE_MAX

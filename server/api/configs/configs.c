@@ -11,12 +11,12 @@
 #include "server/api/rollouts/view.h"
 #include "server/api/routes.h"
 #include "server/api/trust.h"
+#include "server/configurations/replicas.h"
 #include "server/daemon.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/kv.h"
-#include "server/published/replicas.h"
 
 /* ---- jobs -----------------------------------------------------------------*/
 

@@ -8,10 +8,10 @@
 #include "server/api/configs/configs.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
+#include "server/configurations/replicas.h"
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/published/replicas.h"
 
 struct content_job {
     struct configuration_job config;

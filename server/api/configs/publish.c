@@ -26,11 +26,11 @@
 #include "server/api/rollouts/view.h"
 #include "server/api/routes.h"
 #include "server/api/trust.h"
+#include "server/configurations/replicas.h"
+#include "server/configurations/verify.h"
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/published/replicas.h"
-#include "server/published/verify.h"
 #include "server/rollout/config_status.h"
 
 #define DEFAULT_WAIT_MS 30000

@@ -7,7 +7,7 @@
 
 #include "server/api/status/node.h"
 #include "server/auth/tokens.h"
-#include "server/published/followers.h"
+#include "server/configurations/followers.h"
 
 /* A notice describes a state that may be intended or temporary. */
 enum severity {

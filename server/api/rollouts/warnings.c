@@ -5,10 +5,10 @@
 #include "base/feature_level.h"
 #include "base/text.h"
 #include "images/catalogue.h"
+#include "server/configurations/report.h"
 #include "server/http/json.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
-#include "server/published/report.h"
 
 #define NAMED_MAX 5
 #define NAME_SIZE 40

@@ -8,7 +8,7 @@
 
 #include "base/minmax.h"
 #include "cli/cmd/configs/follow_core.h"
-#include "server/published/report.h"
+#include "server/configurations/report.h"
 #include "server/release/stages.h"
 
 #define HOSTS 8

@@ -1,7 +1,7 @@
 /* Staged revisions and rollbacks in the record, and the reports about them. */
 #include <stdlib.h>
 
-#include "server/published/report.h"
+#include "server/configurations/report.h"
 #include "test.h"
 
 static const struct release_plan staged = {.stages = "1"}, at_once;

@@ -1,4 +1,4 @@
-#include "server/published/report.h"
+#include "server/configurations/report.h"
 
 #include <string.h>
 

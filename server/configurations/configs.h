@@ -15,8 +15,8 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "server/configurations/report.h"
 #include "server/node/trust.h"
-#include "server/published/report.h"
 
 #define CONFIGS_MAX 500      /* that are not deleted */
 #define CONFIGS_KEY_MS 10000 /* the timeout of a read or write of a key */

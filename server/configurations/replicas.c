@@ -1,4 +1,4 @@
-#include "server/published/replicas.h"
+#include "server/configurations/replicas.h"
 
 #include <assert.h>
 #include <stdio.h>

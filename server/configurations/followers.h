@@ -13,8 +13,8 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "server/configurations/configs.h"
 #include "server/kv/walk.h"
-#include "server/published/configs.h"
 
 struct catalogue;
 struct config_followers;

@@ -1,4 +1,4 @@
-#include "server/published/followers.h"
+#include "server/configurations/followers.h"
 
 #include <inttypes.h>
 #include <stdio.h>

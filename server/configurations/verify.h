@@ -9,7 +9,7 @@
  * Thread: the loop. */
 #pragma once
 
-#include "server/published/configs.h"
+#include "server/configurations/configs.h"
 #include "trust/statement.h"
 
 struct node;

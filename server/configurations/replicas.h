@@ -18,7 +18,7 @@
 
 #include "base/err.h"
 #include "base/list.h"
-#include "server/published/configs.h"
+#include "server/configurations/configs.h"
 
 #define CONFIG_REPLICAS 3
 /* A transfer fails after this time. The next one continues where it stopped. */

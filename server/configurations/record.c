@@ -1,4 +1,4 @@
-#include "server/published/record.h"
+#include "server/configurations/record.h"
 
 #include <assert.h>
 #include <jansson.h>

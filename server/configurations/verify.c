@@ -1,4 +1,4 @@
-#include "server/published/verify.h"
+#include "server/configurations/verify.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "server/published/configs.h"
+#include "server/configurations/configs.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,13 +7,13 @@
 #include "base/clock.h"
 #include "base/feature_level.h"
 #include "base/map.h"
+#include "server/configurations/verify.h"
 #include "server/kv/follow.h"
 #include "server/kv/kv.h"
 #include "server/kv/receipts.h"
 #include "server/kv/walk.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
-#include "server/published/verify.h"
 
 /* Each round has a winner, so this many publishers can compete. */
 #define ATTEMPTS_MAX 200

@@ -1,4 +1,4 @@
-#include "server/published/cleanup.h"
+#include "server/configurations/cleanup.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,10 +7,10 @@
 #include "base/feature_level.h"
 #include "peers/membership/members.h"
 #include "raft/consensus.h"
+#include "server/configurations/followers.h"
 #include "server/kv/walk.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
-#include "server/published/followers.h"
 
 struct config_cleanup {
     struct node *node;

@@ -7,7 +7,7 @@
  * Thread: any; no state. */
 #pragma once
 
-#include "server/published/record.h"
+#include "server/configurations/record.h"
 #include "server/release/target.h"
 
 #define CONFIG_PATH_MAX 1024  /* bytes */
