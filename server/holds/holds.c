@@ -7,8 +7,8 @@
 #include "base/array.h"
 #include "images/drain.h"
 #include "server/holds/holds_int.h"
-#include "server/kv/histories.h"
 #include "server/node/node.h"
+#include "server/rollout/histories.h"
 
 #define ITEMS_MAX 1000
 

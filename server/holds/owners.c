@@ -5,7 +5,7 @@
 #include "images/leases.h"
 #include "images/usage.h"
 #include "server/holds/holds_int.h"
-#include "server/kv/histories.h"
+#include "server/rollout/histories.h"
 #include "server/rollout/rollouts.h"
 #include "server/rollout/rules.h"
 

@@ -4,7 +4,7 @@
  *         -> read them again ... -> delete the version
  *
  * This node's own copy of the channels may be outdated. Without a majority, the node therefore
- * records the deletion, and settles it later; see server/kv/settlement.h. */
+ * records the deletion, and settles it later; see server/rollout/settlement.h. */
 #include <stdio.h>
 #include <string.h>
 

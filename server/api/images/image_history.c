@@ -14,8 +14,8 @@
 #include "server/api/trust.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/histories.h"
 #include "server/kv/kv.h"
+#include "server/rollout/histories.h"
 
 /* In the job, the parameters are above the dashed line and the results below it. */
 

@@ -18,9 +18,9 @@
 #include "server/holds/holds.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/channels.h"
-#include "server/kv/histories.h"
 #include "server/kv/kv.h"
+#include "server/rollout/channels.h"
+#include "server/rollout/histories.h"
 
 #define KEEP_MAX 100000
 

@@ -23,7 +23,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/import/image_publish.h"
-#include "server/kv/channels.h"
+#include "server/rollout/channels.h"
 #include "store/eviction.h"
 
 #define TEXT_MAX 1000 /* bytes of a description */

@@ -20,7 +20,7 @@
 #include "server/api/trust.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/channels.h"
+#include "server/rollout/channels.h"
 #include "store/store.h"
 
 #define PAGE_BYTES (16u << 20)

@@ -10,8 +10,8 @@
 #include "crypto/hash.h"
 #include "images/catalogue.h"
 #include "server/http/call.h"
-#include "server/kv/channels.h"
 #include "server/kv/receipts.h"
+#include "server/rollout/channels.h"
 #include "store/store.h"
 
 struct json_in;

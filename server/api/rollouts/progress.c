@@ -19,10 +19,10 @@
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "server/kv/channels.h"
 #include "server/kv/kv.h"
 #include "server/kv/walk.h"
 #include "server/release/reports.h"
+#include "server/rollout/channels.h"
 #include "server/rollout/rollouts.h"
 #include "server/rollout/rules.h"
 

@@ -1,4 +1,4 @@
-#include "server/kv/channels.h"
+#include "server/rollout/channels.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,12 +9,12 @@
 #include "base/minmax.h"
 #include "images/survey.h"
 #include "server/kv/follow.h"
-#include "server/kv/histories.h"
 #include "server/kv/kv.h"
 #include "server/kv/receipts.h"
-#include "server/kv/settlement.h"
 #include "server/kv/walk.h"
 #include "server/node/node.h"
+#include "server/rollout/histories.h"
+#include "server/rollout/settlement.h"
 
 #define PREFIX "firn/channels/"
 #define SIGNATURE_MARK "+"

@@ -3,7 +3,7 @@
  *     read the channels from the leader -> take a turn of the catalogue's writes -> one write
  *
  * Each step decides from the current state, so the next pass repeats a step that has failed. */
-#include "server/kv/settlement.h"
+#include "server/rollout/settlement.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "images/lifecycle/removals.h"
-#include "server/kv/channels.h"
+#include "server/rollout/channels.h"
 
 #define PASS_MS 500
 /* Without a member list, nothing confirms that all moves have arrived. A record therefore stays until

@@ -1,4 +1,4 @@
-#include "server/kv/histories.h"
+#include "server/rollout/histories.h"
 
 #include <stdio.h>
 #include <stdlib.h>
