@@ -19,7 +19,7 @@
 #include "images/pins.h"
 #include "images/reviews/review_queue.h"
 #include "store/store.h"
-#include "transfers/holds/hold.h"
+#include "transfers/hold.h"
 
 /* The delay of a review that follows up on unfinished work. */
 #define TICK_MS 1000

@@ -3,7 +3,7 @@
 #include "base/rng.h"
 #include "images/boot_profiles.h"
 #include "images/catalogue_int.h"
-#include "transfers/holds/hold.h"
+#include "transfers/hold.h"
 
 size_t image_holders(struct catalogue *c, const struct hash *hash,
                      image_holder_fn *is_usable, void *arg, struct node_id *out,

@@ -5,7 +5,7 @@
  * Thread: the loop. */
 #pragma once
 
-#include "transfers/holds/hold.h"
+#include "transfers/hold.h"
 
 struct removed_bases {
     /* Set by the owner. Borrowed; must outlive the module. */

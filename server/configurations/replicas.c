@@ -16,7 +16,7 @@
 #include "raft/consensus.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
-#include "transfers/holds/hold.h"
+#include "transfers/hold.h"
 
 #define PIN_MS 60000
 #define FETCHES_MAX 4

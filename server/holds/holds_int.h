@@ -11,7 +11,7 @@
 #include "server/holds/drain_wire.h"
 #include "server/holds/holds.h"
 #include "server/node/exchange.h"
-#include "transfers/holds/hold.h"
+#include "transfers/hold.h"
 
 /* Differs after a user has added or tagged content, or after a drain has begun or ended. */
 struct inventory_mark {

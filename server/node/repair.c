@@ -8,7 +8,7 @@
 #include "server/node/node.h"
 #include "store/read/blob_read.h"
 #include "store/store.h"
-#include "transfers/holds/hold.h"
+#include "transfers/hold.h"
 
 /* Further damaged blobs are fetched when these are repaired, or on request. */
 #define DAMAGED_MAX 1024

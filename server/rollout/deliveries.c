@@ -21,7 +21,7 @@
 #include "server/rollout/rules.h"
 #include "server/rollout/target_report.h"
 #include "transfers/background.h"
-#include "transfers/holds/hold.h"
+#include "transfers/hold.h"
 
 #define RETRY_FIRST_MS 500
 #define RETRY_MAX_MS 15000

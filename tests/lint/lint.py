@@ -109,7 +109,7 @@ FOREIGN = [
     ("microhttpd.h", r"server/(http|forward|api)/"),
     ("archive", r"server/api/|p2p/unpack/"),
     ("jansson.h",
-     r"server/(kv|release|published|rollout|holds|http|import|origin|uploads|api)/"
+     r"server/(kv|release|configurations|rollout|holds|http|import|origin|uploads|api)/"
      r"|cli/|p2p/images/"),
     ("fuse", r"cli/cmd/mount/"),
     ("ldns/", r"server/nat/"),

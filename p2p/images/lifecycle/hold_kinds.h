@@ -1,6 +1,6 @@
 /* The kinds of hold: the reasons for which a node keeps content.
  *
- * A new reason needs a row here, and an owner: a table of tags (transfers/holds/hold.h), or a
+ * A new reason needs a row here, and an owner: a table of tags (transfers/hold.h), or a
  * function in server/holds/owners.c. The row says how the hold is stored, what it blocks, how users
  * see and release it, and what a drain does about it.
  *

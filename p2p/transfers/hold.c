@@ -1,6 +1,6 @@
 /* A call to the store cannot be cancelled, so it refers to an attempt instead of a row. A row can
  * therefore change or go away at any time: it abandons its attempt, which then frees itself. */
-#include "transfers/holds/hold.h"
+#include "transfers/hold.h"
 
 #include <assert.h>
 #include <stdio.h>

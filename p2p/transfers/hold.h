@@ -5,6 +5,14 @@
  *
  * After a failure or a loss, a row is MISSING. While it is wanted, attempts follow with backoff.
  *
+ * A row names one blob, and outlasts its transfers. Its stored form is a tag, except for the bases
+ * of overlays, takeovers and repairs. A new kind of tag needs a row in images/lifecycle/hold_kinds.h.
+ *
+ * Invariants:
+ * 1. A row with a tag is kept only while that tag names the row's content.
+ * 2. A row has at most one attempt, and only that attempt watches a transfer.
+ * 3. Only a wanted row without an attempt waits for its turn.
+ *
  * Thread: the loop. */
 #pragma once
 
