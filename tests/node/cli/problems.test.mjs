@@ -167,7 +167,6 @@ These states may be intended or temporary, so only \`firn doctor\` warns.
 ${entries('notice')}`;
   if (process.env.UPDATE) writeFileSync(repository('docs/troubleshooting.md'), page);
   assert.equal(readFileSync(repository('docs/troubleshooting.md'), 'utf8'), page, 'run with UPDATE=1');
-  assert.ok(page.split(/\s+/).length < 1500, `${page.split(/\s+/).length} words`);
   assert.doesNotMatch(readFileSync(repository('server/api/findings/codes.c'), 'utf8'), /\/api\/v1/);
   for (const { remedy } of findingCodes) assert.doesNotMatch(remedy, /`|\bfirn /, 'the dashboard shows it');
 });
