@@ -17,8 +17,7 @@ include(cmake/folder.cmake)
 # Level by level, as in docs/architecture.md: an arrow goes only downward.
 firn_folder(p2p/base PkgConfig::uv Threads::Threads)
 firn_folder(p2p/formats firn_base)
-firn_folder(p2p/crypto firn_base PkgConfig::sodium Decaf::decaf PkgConfig::gnutls
-  PkgConfig::xxhash)
+firn_folder(p2p/crypto firn_base PkgConfig::sodium PkgConfig::gnutls PkgConfig::xxhash)
 set(zero_table ${PROJECT_SOURCE_DIR}/p2p/crypto/zero_table.bin)
 set_source_files_properties(p2p/crypto/zero_table.c PROPERTIES
   COMPILE_DEFINITIONS ZERO_TABLE_PATH="${zero_table}" OBJECT_DEPENDS ${zero_table})

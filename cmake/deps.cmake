@@ -11,14 +11,6 @@ pkg_check_modules(cares REQUIRED IMPORTED_TARGET libcares>=1.18)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd>=1.5)
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash>=0.8)
 
-# libdecaf has no file for pkg-config. The variables are named as if it had one.
-find_path(decaf_INCLUDE_DIRS decaf/ed255.h PATH_SUFFIXES decaf REQUIRED)
-find_library(decaf_LINK_LIBRARIES decaf REQUIRED)
-set(decaf_LIBRARIES decaf)
-add_library(Decaf::decaf INTERFACE IMPORTED)
-target_include_directories(Decaf::decaf INTERFACE ${decaf_INCLUDE_DIRS})
-target_link_libraries(Decaf::decaf INTERFACE ${decaf_LINK_LIBRARIES})
-
 # intel-ipsec-mb is optional, since it exists for x86-64 only: p2p/quic/gcm.h.
 option(FIRN_IPSEC_MB "encrypt packets with intel-ipsec-mb if it is installed" ON)
 add_library(IpsecMb::ipsec_mb INTERFACE IMPORTED)

@@ -18,7 +18,7 @@ configure_file(${PROJECT_SOURCE_DIR}/lib/firn.h ${header_dir}/firn.h COPYONLY)
 set(header_dirs $<BUILD_INTERFACE:${header_dir}>
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 
-set(modules uv sodium decaf gnutls sqlite ngtcp2 ipsec_mb avahi cares zstd xxhash)
+set(modules uv sodium gnutls sqlite ngtcp2 ipsec_mb avahi cares zstd xxhash)
 set(requires libuv libsodium gnutls sqlite3 libngtcp2 libngtcp2_crypto_gnutls avahi-client
   libcares libzstd libxxhash)
 set(parts base formats crypto trust limits store quic dht discovery blobs peers gossip transfers

@@ -47,7 +47,7 @@ set(threaded base formats store discovery documents server_api lib)
 # Tests of these folders that have one thread and much to compute.
 set(unthreaded unit/documents/recon unit/documents/recon_model)
 # Tests of other folders that run threads.
-set(also_threaded unit/crypto/verifier unit/quic/threads)
+set(also_threaded unit/quic/threads)
 
 set(long_computing sim/peers/many sim/transfers/swarm_many sim/gossip/swarm
   sim/gossip/idle

@@ -125,12 +125,10 @@ void entry_proofs_init(struct entry_proofs *p)
 {
     pthread_mutex_init(&p->lock, NULL);
     p->at = calloc(PROOFS, sizeof *p->at);
-    verifier_init(&p->verifier);
 }
 
 void entry_proofs_clear(struct entry_proofs *p)
 {
-    verifier_clear(&p->verifier);
     free(p->at);
     pthread_mutex_destroy(&p->lock);
 }
@@ -172,20 +170,19 @@ static bool is_signed(struct entry_text *t, const struct doc_entry *e,
 {
     struct entry_proofs *p = r->proofs;
     size_t len = text_signed(t, e);
-    struct verifier *v;
+    bool has_cache = p != NULL && p->at != NULL;
     struct hash h;
 
-    if (p == NULL || p->at == NULL)
-        return key_verify(&r->doc, t->ptr, len, e->doc_sig) == ERR_OK &&
-               key_verify(&e->author, t->ptr, len, e->author_sig) == ERR_OK;
-    hash_proof(t, len, e, &h);
-    if (is_proven(p, &h))
-        return true;
-    v = &p->verifier;
-    if (verifier_check(v, &r->doc, t->ptr, len, e->doc_sig) != ERR_OK ||
-        verifier_check(v, &e->author, t->ptr, len, e->author_sig) != ERR_OK)
+    if (has_cache) {
+        hash_proof(t, len, e, &h);
+        if (is_proven(p, &h))
+            return true;
+    }
+    if (key_verify(&r->doc, t->ptr, len, e->doc_sig) != ERR_OK ||
+        key_verify(&e->author, t->ptr, len, e->author_sig) != ERR_OK)
         return false;
-    note_proof(p, &h);
+    if (has_cache)
+        note_proof(p, &h);
     return true;
 }
 

@@ -19,7 +19,6 @@
 #include "base/err.h"
 #include "crypto/id.h"
 #include "crypto/key.h"
-#include "crypto/verifier.h"
 #include "store/doc.h"
 
 /* Document and author, which precede the key in an identifier. */
@@ -62,8 +61,7 @@ const char *entry_fault_text(enum entry_fault f);
  * is signed, both keys and both signatures. */
 struct entry_proofs {
     pthread_mutex_t lock;
-    struct hash *at;          /* by their first bytes; NULL: no memory */
-    struct verifier verifier; /* checks all other entries */
+    struct hash *at; /* by their first bytes; NULL: no memory */
 };
 void entry_proofs_init(struct entry_proofs *p);
 void entry_proofs_clear(struct entry_proofs *p);

@@ -92,7 +92,6 @@ FOREIGN = [
     ("uv.h", r"p2p/base/|p2p/quic/udp|p2p/discovery/"),
     ("raft", r"p2p/raft/"),
     ("sodium", r"p2p/(crypto|quic|trust)/"),
-    ("decaf", r"p2p/crypto/"),
     ("gnutls/", r"(p2p/(crypto|quic)|server/(http|api|nat|origin))/"),
     ("ngtcp2/", r"p2p/quic/"),
     ("intel-ipsec-mb.h", r"p2p/quic/gcm"),

@@ -173,12 +173,11 @@ TEST(entry, a_forged_one_is_found_after_many_right_ones)
 
     entry_proofs_init(&proofs);
     m.rules.proofs = &proofs;
-    for (size_t i = 0; i <= VERIFIER_WARM_UP; i++) {
+    for (size_t i = 0; i < 32; i++) {
         m.e.timestamp--;
         CHECK_OK(entry_sign(&m.e, &m.doc, &m.author));
         CHECK_EQ_U64(check(&m), ENTRY_GOOD);
     }
-    CHECK_EQ_U64(proofs.verifier.checks_by_table, 2);
     for (size_t i = 0; i < 2 * KEY_SIG_LEN; i++) {
         uint8_t *sig = i % 2 == 0 ? m.e.doc_sig : m.e.author_sig;
 
