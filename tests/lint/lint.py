@@ -84,7 +84,7 @@ PEERS_WIRE = re.compile(
     r"p2p/peers/(peer_wire|record|peers_limits|stall)\.[ch]$"
 )
 
-FOLDER_MAX_FILES = 35  # .c files; subfolders count separately
+MANY_FILES = 35  # .c files in a folder; subfolders count separately
 LONG_LINES = 1500  # of a .c file: a longer one may have a second subject
 
 # (how the header's name begins, files that may include it)
@@ -398,12 +398,13 @@ def check_readmes(tree):
                 tree.problem(page, 1, f"{name} is missing")
 
 
-def check_folder_sizes(tree):
+def report_large_folders(tree):
+    """A folder is split by subject, so its size is only a warning."""
     for folder, names in source_folders(tree).items():
         count = sum(name.endswith(".c") for name in names)
-        if count > FOLDER_MAX_FILES:
-            tree.problem(folder, 1, f"{count} .c files; a folder may have "
-                         f"{FOLDER_MAX_FILES}")
+        if count > MANY_FILES:
+            print(f"{folder}: warning: {count} .c files; "
+                  "look for a second subject")
 
 
 def has_test(tree, name, title):
@@ -567,8 +568,8 @@ def report_longest(tree):
 
 
 CHECKS = [check_includes, check_cycles, check_calls, check_prototypes,
-          check_headers, check_names, check_readmes, check_folder_sizes,
-          check_security_page, check_page_paths, check_anchors, check_places]
+          check_headers, check_names, check_readmes, check_security_page,
+          check_page_paths, check_anchors, check_places]
 
 
 def main(argv):
@@ -577,6 +578,7 @@ def main(argv):
     tree = Tree(root)
     for check in CHECKS:
         check(tree)
+    report_large_folders(tree)
     report_long_files(tree)
     report_longest(tree)
     for problem in tree.problems:

@@ -219,10 +219,13 @@ class Lint(unittest.TestCase):
             self.sees({"p2p/store/README.md": text},
                       "p2p/store/README.md:1: store.h is missing")
 
-    def test_a_folder_has_at_most_35_c_files(self):
+    def test_a_large_folder_gets_a_warning(self):
         files = {f"p2p/store/a{i}.c": "" for i in range(35)}
-        self.passes(files | {"p2p/store/more/b.c": ""})
-        self.sees(files | {"p2p/store/b.c": ""}, "p2p/store:1: 36 .c files")
+        self.assertNotIn("warning",
+                         problems(files | {"p2p/store/more/b.c": ""}))
+        text = problems(files | {"p2p/store/b.c": ""})
+        self.assertIn("p2p/store: warning: 36 .c files", text)
+        self.assertIn(" 0 problems", text)
 
     def test_the_security_page_names_tests_that_exist(self):
         def page(cell):
