@@ -830,6 +830,7 @@ paths:
                   device:
                     description: The node accepts descriptors of regular files on this device.
                     type: [integer, "null"]
+                    format: int64
                   channel:
                     description: The id of the channel, if one was opened.
                     type: string
@@ -1432,9 +1433,9 @@ paths:
                     description: Sums over all pages.
                     required: [items, files, bytes]
                     properties:
-                      items: {type: integer, minimum: 0}
-                      files: {type: integer, minimum: 0, description: "All files, including those in folders."}
-                      bytes: {type: [integer, "null"], minimum: 0, description: Null while a size is unknown. It may also be null after the first page.}
+                      items: {type: integer, format: int64, minimum: 0}
+                      files: {type: integer, format: int64, minimum: 0, description: "All files, including those in folders."}
+                      bytes: {type: [integer, "null"], format: int64, minimum: 0, description: Null while a size is unknown. It may also be null after the first page.}
               example:
                 root: photos
                 path: photos
@@ -1567,7 +1568,7 @@ paths:
                 properties:
                   hash: {$ref: "#/components/schemas/Hash"}
                   name: {type: [string, "null"]}
-                  files: {type: integer, minimum: 0}
+                  files: {type: integer, format: int64, minimum: 0}
                   bytes: {$ref: "#/components/schemas/Bytes"}
                   allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that is not holes."}
               example: {hash: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3, name: photos, files: 1, bytes: 0}
@@ -1616,10 +1617,10 @@ paths:
                 properties:
                   hash: {$ref: "#/components/schemas/Hash"}
                   name: {type: [string, "null"], description: "The parameter `name`, or the name of the only top-level entry."}
-                  files: {type: integer, minimum: 0}
+                  files: {type: integer, format: int64, minimum: 0}
                   bytes: {$ref: "#/components/schemas/Bytes"}
                   allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that is not holes."}
-                  skipped_count: {type: integer, minimum: 0}
+                  skipped_count: {type: integer, format: int64, minimum: 0}
                   skipped:
                     type: array
                     description: The first 100 skipped entries.
@@ -1683,8 +1684,8 @@ paths:
                 properties:
                   hash: {$ref: "#/components/schemas/Hash"}
                   names: {$ref: "#/components/schemas/FileNames"}
-                  files: {type: integer, minimum: 0, description: "Number of all files, not only those of this page."}
-                  bytes: {type: [integer, "null"], minimum: 0, description: Total size of all files; null while some files are missing.}
+                  files: {type: integer, format: int64, minimum: 0, description: "Number of all files, not only those of this page."}
+                  bytes: {type: [integer, "null"], format: int64, minimum: 0, description: Total size of all files; null while some files are missing.}
                   items: {type: array, items: {$ref: "#/components/schemas/CollectionEntry"}}
                   next: {$ref: "#/components/schemas/Next"}
               example:
@@ -2548,7 +2549,7 @@ paths:
         - name: offset
           in: query
           description: The first byte to cover.
-          schema: {type: integer, minimum: 0, default: 0}
+          schema: {type: integer, format: int64, minimum: 0, default: 0}
       responses:
         "200":
           description: The ranges, in ascending order.
@@ -2566,10 +2567,11 @@ paths:
                       type: object
                       required: [begin, end]
                       properties:
-                        begin: {type: integer, minimum: 0}
-                        end: {type: integer, minimum: 1, description: The first byte after the range.}
+                        begin: {type: integer, format: int64, minimum: 0}
+                        end: {type: integer, format: int64, minimum: 1, description: The first byte after the range.}
                   end:
                     type: integer
+                    format: int64
                     minimum: 1
                     description: >-
                       The first byte that the response does not cover. It can be beyond the end
@@ -2658,7 +2660,7 @@ paths:
                 required: [hash, size, format, statement]
                 properties:
                   hash: {$ref: "#/components/schemas/Hash"}
-                  size: {type: integer, description: Bytes of the file.}
+                  size: {type: integer, format: int64, description: Bytes of the file.}
                   format: {$ref: "#/components/schemas/ImageFormat"}
                   statement: {type: string, description: The exact text to sign.}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3052,10 +3054,10 @@ paths:
         If `trust.publishers` protects the name, all routes omit the revisions that the node refuses.
         If it refuses all of them, the response is `404`, and the problem has the member `refused`.
       parameters:
-        - {name: after, in: query, description: The revision that the client already has., schema: {type: integer, minimum: 0, default: 0}, example: 6}
-        - {name: attempt, in: query, description: "The `attempt` of that revision. Unless it is 0, another attempt also ends the wait.", schema: {type: integer, minimum: 0, default: 0}, example: 1}
-        - {name: refused, in: query, description: "The refused revision that the client knows, or 0. The wait also ends if the node refuses another one, or none. The default is the one at the start of the request.", schema: {type: integer, minimum: 0}, example: 0}
-        - {name: sequence, in: query, description: "The `sequence` that the client knows. Unless it is 0, any change of the configuration ends the wait.", schema: {type: integer, minimum: 0, default: 0}}
+        - {name: after, in: query, description: The revision that the client already has., schema: {type: integer, format: int64, minimum: 0, default: 0}, example: 6}
+        - {name: attempt, in: query, description: "The `attempt` of that revision. Unless it is 0, another attempt also ends the wait.", schema: {type: integer, format: int64, minimum: 0, default: 0}, example: 1}
+        - {name: refused, in: query, description: "The refused revision that the client knows, or 0. The wait also ends if the node refuses another one, or none. The default is the one at the start of the request.", schema: {type: integer, format: int64, minimum: 0}, example: 0}
+        - {name: sequence, in: query, description: "The `sequence` that the client knows. Unless it is 0, any change of the configuration ends the wait.", schema: {type: integer, format: int64, minimum: 0, default: 0}}
         - {name: presence, in: query, description: "The path of a follower, which counts as running during the wait if the caller has `configs:follow`. No change ends such a wait.", schema: {type: string, minLength: 1, maxLength: 1024}, example: /etc/nginx/conf.d}
         - {name: wait, in: query, description: Seconds to wait for a later revision., schema: {type: number, minimum: 0, maximum: 600, default: 0}, example: 30}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -3097,7 +3099,7 @@ paths:
         - {name: reuse, in: query, description: "Allow hard links with the target `/HASH` in the archive. Each stands for that file of the current revision, and has its own path and mode. If the revision lacks the file (`400`), or the node lacks the revision or the file (`404`, `409`), repeat the request with all content.", schema: {type: boolean, default: false}}
         - {name: message, in: query, description: One line of at most 200 bytes for the history., schema: {type: string, maxLength: 200}, example: Raise the timeout}
         - {name: signature_b64, in: query, description: "A minisign signature file for the revision's statement, in base64. Requires `counter`.", schema: {type: string, maxLength: 1368}}
-        - {name: counter, in: query, description: "The counter of the statement, such as the time in milliseconds.", schema: {type: integer, minimum: 1}}
+        - {name: counter, in: query, description: "The counter of the statement, such as the time in milliseconds.", schema: {type: integer, format: int64, minimum: 1}}
         - {name: expires, in: query, description: "The expiry of the statement: `never`, or UTC in whole seconds.", schema: {type: string, default: never}}
         - {name: statement, in: query, description: "Publish nothing, and respond with the statement to sign. Requires `counter`.", schema: {type: boolean, default: false}}
         - {name: hash, in: query, description: "If the collection has another hash, refuse it with `422`.", schema: {$ref: "#/components/schemas/Hash"}}
@@ -3182,10 +3184,10 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                revision: {type: [integer, "null"], minimum: 1, description: "The default is the latest revision with other content that was not rejected, abandoned or rolled back. If the current revision is a rollback, the default precedes the restored revision. During stages, it is the current revision."}
+                revision: {type: [integer, "null"], format: int64, minimum: 1, description: "The default is the latest revision with other content that was not rejected, abandoned or rolled back. If the current revision is a rollback, the default precedes the restored revision. During stages, it is the current revision."}
                 message: {type: [string, "null"], maxLength: 200}
                 signature: {type: [string, "null"], description: "A minisign signature file. Requires `revision` and `counter`."}
-                counter: {type: [integer, "null"], minimum: 1}
+                counter: {type: [integer, "null"], format: int64, minimum: 1}
                 expires: {type: [string, "null"], description: "`never`, or UTC in whole seconds."}
             example: {revision: 5}
       responses:
@@ -3254,8 +3256,8 @@ paths:
                 properties:
                   hash: {$ref: "#/components/schemas/Hash"}
                   names: {$ref: "#/components/schemas/FileNames"}
-                  files: {type: integer, minimum: 0}
-                  bytes: {type: [integer, "null"], minimum: 0}
+                  files: {type: integer, format: int64, minimum: 0}
+                  bytes: {type: [integer, "null"], format: int64, minimum: 0}
                   items: {type: array, items: {$ref: "#/components/schemas/CollectionEntry"}}
                   next: {$ref: "#/components/schemas/Next"}
             application/x-tar: {schema: {type: string, format: binary}}
@@ -3342,7 +3344,7 @@ paths:
                 type: object
                 required: [revision, items, next]
                 properties:
-                  revision: {type: integer, minimum: 1, description: "The current revision, or a newer one that this node refuses. A follower in a stage has its state with regard to the staged revision."}
+                  revision: {type: integer, format: int64, minimum: 1, description: "The current revision, or a newer one that this node refuses. A follower in a stage has its state with regard to the staged revision."}
                   items: {type: array, items: {$ref: "#/components/schemas/Follower"}}
                   next: {$ref: "#/components/schemas/Next"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3372,8 +3374,8 @@ paths:
                 path: {type: string, minLength: 1, maxLength: 1024}
                 once: {type: boolean, default: false, description: The follower exits after this run.}
                 stages: {type: boolean, default: false, description: "The follower applies `staged` when it is offered, and reports it only after `settle_s`."}
-                revision: {type: [integer, "null"], minimum: 1, description: The revision that is at the path.}
-                failed_revision: {type: [integer, "null"], minimum: 1}
+                revision: {type: [integer, "null"], format: int64, minimum: 1, description: The revision that is at the path.}
+                failed_revision: {type: [integer, "null"], format: int64, minimum: 1}
                 failed_hash: {type: [string, "null"], description: Of `failed_revision`.}
                 hash: {type: [string, "null"], description: "Of the content at a follower's path, even if it has not settled."}
                 health: {$ref: "#/components/schemas/FollowerHealth"}
@@ -3381,9 +3383,9 @@ paths:
                 stopped: {type: boolean, description: The follower has exited in an orderly way.}
                 presence: {type: boolean, description: "The follower keeps a request with the parameter `presence` of `getConfiguration` open. After 15 seconds without one, it counts as stopped. Requires `health`."}
                 checked: {type: boolean, description: "A health check has just passed. A follower that gives `health` must report each check while `release.heartbeat` is true."}
-                attempt: {type: [integer, "null"], minimum: 1, description: "The `attempt` of the configuration that the follower has seen. If it is given and a later one exists, a failure counts as `pending`."}
-                counter: {type: [integer, "null"], minimum: 1, description: "The `counter` of the signature that the follower has seen. If it is given and the revision was signed again since, the follower counts as `pending`."}
-                epoch: {type: [integer, "null"], minimum: 1, description: "The `epoch` of the configuration that the follower has seen. If it is given and the cluster was recovered since, the follower counts as `pending`."}
+                attempt: {type: [integer, "null"], format: int64, minimum: 1, description: "The `attempt` of the configuration that the follower has seen. If it is given and a later one exists, a failure counts as `pending`."}
+                counter: {type: [integer, "null"], format: int64, minimum: 1, description: "The `counter` of the signature that the follower has seen. If it is given and the revision was signed again since, the follower counts as `pending`."}
+                epoch: {type: [integer, "null"], format: int64, minimum: 1, description: "The `epoch` of the configuration that the follower has seen. If it is given and the cluster was recovered since, the follower counts as `pending`."}
                 error: {type: [string, "null"], description: "The reason for the failure, of which 2,000 bytes are kept."}
             example: {path: /etc/nginx/conf.d, revision: 7}
       responses:
@@ -5342,7 +5344,7 @@ paths:
                 type: object
                 required: [bytes_per_s]
                 properties:
-                  bytes_per_s: {type: integer, minimum: 0}
+                  bytes_per_s: {type: integer, format: int64, minimum: 0}
               example: {bytes_per_s: 116000000}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -5374,7 +5376,7 @@ paths:
                 required: [items, omitted, complete, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Finding"}}
-                  omitted: {type: integer, minimum: 0, description: The findings beyond the first 100 of each code.}
+                  omitted: {type: integer, format: int64, minimum: 0, description: The findings beyond the first 100 of each code.}
                   complete: {type: boolean, description: False if a check did not finish in time.}
                   next: {$ref: "#/components/schemas/Next"}
               example:
@@ -5431,7 +5433,7 @@ paths:
                 type: object
                 required: [total, items, next]
                 properties:
-                  total: {type: integer, minimum: 0}
+                  total: {type: integer, format: int64, minimum: 0}
                   items: {type: array, items: {$ref: "#/components/schemas/DiagError"}}
                   next: {$ref: "#/components/schemas/Next"}
               example:
@@ -5676,7 +5678,7 @@ paths:
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {type: object, required: [withdrawn_codes, revoked_invitations, documents], properties: {loss: {$ref: "#/components/schemas/Drain"}, withdrawn_codes: {type: integer}, revoked_invitations: {type: array, description: The invitations that were usable before the removal and no longer are., items: {$ref: "#/components/schemas/Invitation"}}, documents: {type: array, description: Names of the documents that the removed node has. That node keeps its copies., items: {type: string}}}}
+              schema: {type: object, required: [withdrawn_codes, revoked_invitations, documents], properties: {loss: {$ref: "#/components/schemas/Drain"}, withdrawn_codes: {type: integer, format: int64}, revoked_invitations: {type: array, description: The invitations that were usable before the removal and no longer are., items: {$ref: "#/components/schemas/Invitation"}}, documents: {type: array, description: Names of the documents that the removed node has. That node keeps its copies., items: {type: string}}}}
               example: {withdrawn_codes: 0, revoked_invitations: [], documents: [metadata, node-state, cluster-config]}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -6169,7 +6171,7 @@ paths:
                 values:
                   type: object
                   description: Values by setting name; `null` removes a value.
-                  additionalProperties: {type: [string, integer, boolean, "null"]}
+                  additionalProperties: {type: [string, integer, boolean, "null"], format: int64}
             example: {label: rack=a, values: {log.level: debug}}
       responses:
         "200":
@@ -7043,10 +7045,10 @@ components:
       example: "sha-256=:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=:"
     Continued: {name: X-Firn-Continued, in: header, description: "`true`: the request is one step of a larger download, and counts as neither a hit nor a miss in `getCache`.", schema: {type: string}, example: "true"}
     ConfigName: {name: name, in: path, required: true, schema: {$ref: "#/components/schemas/ImageWord"}, example: nginx}
-    Revision: {name: revision, in: query, description: The default is the current revision., schema: {type: integer, minimum: 0}, example: 7}
+    Revision: {name: revision, in: query, description: The default is the current revision., schema: {type: integer, format: int64, minimum: 0}, example: 7}
     Channel: {name: channel, in: path, required: true, schema: {$ref: "#/components/schemas/ImageWord"}, example: stable}
     RolloutVersion: {name: version, in: query, description: "The version to report on. The default is the preloaded version, or else that of the channel.", schema: {$ref: "#/components/schemas/ImageWord"}}
-    RolloutRevision: {name: revision, in: query, description: The revision to report on. The default is the newest one., schema: {type: integer, minimum: 0}}
+    RolloutRevision: {name: revision, in: query, description: The revision to report on. The default is the newest one., schema: {type: integer, format: int64, minimum: 0}}
     RolloutHash: {name: hash, in: query, description: "The content that the version or revision must have. With it, a revision whose release had completed before the next one began is a success.", schema: {$ref: "#/components/schemas/Hash"}}
     Tolerate: {name: tolerate, in: query, description: "A number or percentage of hosts, as in `2` or `10%`, that may have failed, be offline or make no progress. A request that starts or resumes a release stores it. The default of a wait is 0 for an image, and that of the release for a configuration.", schema: {type: string, pattern: "^[0-9]+%?$"}}
     AllowOffline: {name: allow_offline, in: query, description: "Succeed without the offline targets, provided that one target has the content.", schema: {type: boolean, default: false}}
@@ -7289,7 +7291,7 @@ components:
     Location: {description: Path of the created resource., required: true, schema: {type: string}}
     State: {description: "`complete` or `partial`.", schema: {type: string, enum: [complete, partial]}}
     Stale: {description: "The response may be out of date. `no_space`: a full disk has kept the node from storing changes to images. `no_majority`: the node could not confirm the channels with a majority of the cluster.", schema: {type: string, enum: [no_space, no_majority]}}
-    UploadOffset: {description: The offset at which the upload continues. The bytes before it are on disk., required: true, schema: {type: integer}}
+    UploadOffset: {description: The offset at which the upload continues. The bytes before it are on disk., required: true, schema: {type: integer, format: int64}}
     UploadExpires: {description: When the node deletes the upload unless it continues., required: true, schema: {type: string}}
   requestBodies:
     UploadPart:
@@ -7409,7 +7411,7 @@ components:
         X-Request-Id: {$ref: "#/components/headers/RequestId"}
         Upload-Offset: {$ref: "#/components/headers/UploadOffset"}
         Upload-Expires: {$ref: "#/components/headers/UploadExpires"}
-        Upload-Length: {description: The size of the content., required: true, schema: {type: integer}}
+        Upload-Length: {description: The size of the content., required: true, schema: {type: integer, format: int64}}
         Upload-Metadata: {description: As it was given., schema: {type: string}}
       content:
         application/json: {schema: {$ref: "#/components/schemas/ResumableUpload"}}
@@ -7584,7 +7586,7 @@ components:
             `ignored`: this node is a member of another cluster. `stopped`: this node was removed or
             has left, and waits for a new invitation or a restart.
         reason: {type: [string, "null"], description: Why this node has not joined.}
-        failed_attempts: {type: integer, minimum: 0, description: Counted since the node started.}
+        failed_attempts: {type: integer, format: int64, minimum: 0, description: Counted since the node started.}
     FeatureLevel:
       description: |
         The cluster uses new stored and wire formats only when every member supports them.
@@ -7592,8 +7594,8 @@ components:
       type: [object, "null"]
       required: [current, supported, held_back_by]
       properties:
-        current: {type: integer, minimum: 1, description: The level of the cluster. It never decreases.}
-        supported: {type: integer, minimum: 1, description: The highest level that this node supports.}
+        current: {type: integer, format: int64, minimum: 1, description: The level of the cluster. It never decreases.}
+        supported: {type: integer, format: int64, minimum: 1, description: The highest level that this node supports.}
         held_back_by:
           type: array
           description: The members that keep the cluster below `supported`, or do not support `current`.
@@ -7626,8 +7628,8 @@ components:
         error: {type: [string, "null"], description: "Why Raft is waiting or has failed, or another problem such as full disks."}
         leader: {type: [string, "null"], description: The Raft leader.}
         voters: {type: array, items: {type: string}}
-        term: {type: integer, description: The Raft term.}
-        revision: {type: integer, description: The latest revision that this node has received.}
+        term: {type: integer, format: int64, description: The Raft term.}
+        revision: {type: integer, format: int64, description: The latest revision that this node has received.}
     Key:
       type: object
       required: [key, value, revision, created, ttl_s]
@@ -7635,8 +7637,8 @@ components:
         key: {type: string}
         value: {type: [string, "null"], description: "`null` if the value is not text."}
         value_b64: {type: string, description: "The value as base64url, if it is not text."}
-        revision: {type: integer, description: The revision of the key's latest change.}
-        created: {type: integer, description: The revision that created the key.}
+        revision: {type: integer, format: int64, description: The revision of the key's latest change.}
+        created: {type: integer, format: int64, description: The revision that created the key.}
         ttl_s: {type: [number, "null"], description: The key is deleted if it is not renewed for this many seconds.}
     KeyList:
       type: object
@@ -7644,13 +7646,13 @@ components:
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/Key"}}
         next: {type: [string, "null"], description: The `cursor` of the next page.}
-        revision: {type: integer, description: The revision of the key store. Pass it as `since` to get the changes after this list.}
+        revision: {type: integer, format: int64, description: The revision of the key store. Pass it as `since` to get the changes after this list.}
     KeyWritten:
       type: object
       required: [key, revision]
       properties:
         key: {type: string}
-        revision: {type: integer}
+        revision: {type: integer, format: int64}
     KeyChange:
       type: object
       required: [key, value, revision, deleted]
@@ -7658,9 +7660,9 @@ components:
         key: {type: string}
         value: {type: [string, "null"]}
         value_b64: {type: string}
-        revision: {type: integer}
+        revision: {type: integer, format: int64}
         deleted: {type: boolean}
-        txn_revision: {type: integer, description: "Only if a transaction made several changes: the revision of its last change."}
+        txn_revision: {type: integer, format: int64, description: "Only if a transaction made several changes: the revision of its last change."}
     KeyTransaction:
       type: object
       additionalProperties: false
@@ -7675,7 +7677,7 @@ components:
             required: [key]
             properties:
               key: {type: string, minLength: 1, maxLength: 512}
-              revision: {type: integer, minimum: 0, description: The key has this revision. 0 means that the key does not exist.}
+              revision: {type: integer, format: int64, minimum: 0, description: The key has this revision. 0 means that the key does not exist.}
               exists: {type: boolean}
               value: {type: [string, "null"]}
               value_b64: {type: string}
@@ -7707,11 +7709,11 @@ components:
       type: object
       required: [revision, deleted, writes]
       properties:
-        revision: {type: integer, description: The revision of the key store after the transaction.}
-        deleted: {type: integer, description: The number of keys that were deleted.}
+        revision: {type: integer, format: int64, description: The revision of the key store after the transaction.}
+        deleted: {type: integer, format: int64, description: The number of keys that were deleted.}
         writes:
           type: array
-          items: {type: object, required: [key, revision], properties: {key: {type: string}, revision: {type: integer}}}
+          items: {type: object, required: [key, revision], properties: {key: {type: string}, revision: {type: integer, format: int64}}}
     SharedSetting:
       type: object
       required: [name, label, value, revision]
@@ -7719,13 +7721,13 @@ components:
         name: {type: string}
         label: {type: [string, "null"], description: "The label in `node.labels` that selects nodes, or `id=NODE_ID`. `null` selects all nodes."}
         value: {type: string, description: As written in the settings file.}
-        revision: {type: integer, minimum: 1, readOnly: true}
+        revision: {type: integer, format: int64, minimum: 1, readOnly: true}
     KeyChanges:
       type: object
       required: [items, next, lost]
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/KeyChange"}}
-        next: {type: integer, description: The `since` of the next request.}
+        next: {type: integer, format: int64, description: The `since` of the next request.}
         lost: {type: boolean}
     Member:
       type: object
@@ -8000,7 +8002,7 @@ components:
       properties:
         name: {$ref: "#/components/schemas/ServiceName", readOnly: true}
         address: {type: string}
-        ttl_s: {type: [integer, "null"], description: The duration of the lease; null without a lease.}
+        ttl_s: {type: [integer, "null"], format: int64, description: The duration of the lease; null without a lease.}
         expires: {type: [string, "null"], format: date-time, readOnly: true}
         problem: {type: [string, "null"], readOnly: true, description: "With `probe`: why the node cannot connect to the service, or null."}
     RegistrationPut:
@@ -8023,7 +8025,7 @@ components:
         address: {type: [string, "null"], description: The address of the member for other nodes.}
         version: {type: [string, "null"]}
         labels: {type: object, additionalProperties: {type: string}}
-        free_bytes: {type: [integer, "null"], description: The number of bytes that the member can still store.}
+        free_bytes: {type: [integer, "null"], format: int64, description: The number of bytes that the member can still store.}
         state: {$ref: "#/components/schemas/MemberState"}
         last_seen: {$ref: "#/components/schemas/MemberLastSeen"}
         role: {$ref: "#/components/schemas/MemberRole"}
@@ -8073,14 +8075,14 @@ components:
             anyOf:
               - {$ref: "#/components/schemas/Scope"}
               - {enum: [viewer, operator, admin], description: "viewer: all read scopes; operator: all read and write scopes; admin: all scopes."}
-        expires_s: {type: integer, minimum: 1, description: "Seconds until the token expires. If absent, the token never expires."}
+        expires_s: {type: integer, format: int64, minimum: 1, description: "Seconds until the token expires. If absent, the token never expires."}
         cluster: {type: boolean, description: "Valid on all full, permanent members, or on all nodes if its only scope is `metrics:read`."}
         if_needed: {type: boolean, description: "With `cluster`, succeed if a valid token with this name and these rights exists."}
     AuditLine:
       type: object
       required: [id, time]
       properties:
-        id: {type: integer, description: Increases with each line.}
+        id: {type: integer, format: int64, description: Increases with each line.}
         time: {$ref: "#/components/schemas/Time"}
         by:
           type: string
@@ -8091,7 +8093,7 @@ components:
             a summary of many addresses. Absent if the caller was not identified.
         name: {type: string, description: "Name of the token or the user, or the id of the peer."}
         address: {type: string, description: "IP address of the client, or `unix`, or the id of a node."}
-        status: {type: integer, description: HTTP status of the response.}
+        status: {type: integer, format: int64, description: HTTP status of the response.}
         method: {type: string}
         action: {type: string, description: "`operationId` of the request, or a similar name."}
         target: {type: string, description: "The request path, as the client sent it."}
@@ -8099,15 +8101,15 @@ components:
         change: {type: string, description: "What the request sets, separated by spaces. For a channel: `version=VERSION`. For a user: `new`, `password`, `role=ROLE` and `rules=RULES`."}
         request: {type: string, description: "`X-Request-Id` of the response."}
         reason: {type: string}
-        count: {type: integer, description: "Number of requests that this line represents, since the previous line about the same caller."}
-    Rate: {type: integer, minimum: 0, maximum: 17179869184, description: "Bytes per second; 0: no limit."}
+        count: {type: integer, format: int64, description: "Number of requests that this line represents, since the previous line about the same caller."}
+    Rate: {type: integer, format: int64, minimum: 0, maximum: 17179869184, description: "Bytes per second; 0: no limit."}
     Rates:
       type: object
       required: [upload_bytes_per_s, download_bytes_per_s]
       properties:
         upload_bytes_per_s: {$ref: "#/components/schemas/Rate"}
         download_bytes_per_s: {$ref: "#/components/schemas/Rate"}
-    RatePatch: {type: [integer, string, "null"], minimum: 0, maximum: 17179869184, description: "Bytes per second, or a string with a unit such as `10MB/s`; 0: no limit; null: the value of the settings."}
+    RatePatch: {type: [integer, string, "null"], format: int64, minimum: 0, maximum: 17179869184, description: "Bytes per second, or a string with a unit such as `10MB/s`; 0: no limit; null: the value of the settings."}
     RatesPatch:
       type: [object, "null"]
       properties:
@@ -8174,7 +8176,7 @@ components:
         download_bytes_per_s: {$ref: "#/components/schemas/Rate"}
     Hash: {type: string, pattern: "^[0-9a-f]{64}$"}
     NodeId: {type: string, pattern: "^[0-9a-f]{64}$"}
-    Bytes: {type: integer, minimum: 0}
+    Bytes: {type: integer, format: int64, minimum: 0}
     Time: {type: string, format: date-time}
 
     Moment:
@@ -8182,7 +8184,7 @@ components:
       anyOf:
         - {type: string, format: date-time}
         - {type: string, pattern: "^[0-9]{1,18}$"}
-        - {type: integer, minimum: 0}
+        - {type: integer, format: int64, minimum: 0}
     TagName:
       type: string
       minLength: 1
@@ -8245,7 +8247,7 @@ components:
               id: {$ref: "#/components/schemas/NodeId"}
               name: {type: [string, "null"]}
               state: {type: string, enum: [in_use, standby]}
-              relayed_peers: {type: integer, minimum: 0, description: Number of peers whose link has this member as its first hop.}
+              relayed_peers: {type: integer, format: int64, minimum: 0, description: Number of peers whose link has this member as its first hop.}
               rtt_ms: {type: [number, "null"]}
         clones:
           type: array
@@ -8276,8 +8278,8 @@ components:
           type: object
           required: [connected, known]
           properties:
-            connected: {type: integer, minimum: 0}
-            known: {type: integer, minimum: 0, description: "Number of known peers, connected or not."}
+            connected: {type: integer, format: int64, minimum: 0}
+            known: {type: integer, format: int64, minimum: 0, description: "Number of known peers, connected or not."}
         http: {$ref: "#/components/schemas/Address"}
         http_listening:
           type: array
@@ -8310,7 +8312,7 @@ components:
           description: Addresses of `http.listen` that could not be bound, each with the reason.
           items: {type: string}
         data_dir: {type: string}
-        uptime_s: {type: integer, minimum: 0}
+        uptime_s: {type: integer, format: int64, minimum: 0}
         started: {$ref: "#/components/schemas/Time"}
         ticket: {type: string, description: Node ticket in the format of iroh 0.35.}
         endpoint_ticket: {type: string, description: Node ticket in the format of iroh 1.x.}
@@ -8360,7 +8362,7 @@ components:
         version: {type: [string, "null"]}
         state: {$ref: "#/components/schemas/PeerState"}
         since: {$ref: "#/components/schemas/Time", description: Time of the last change of `state`.}
-        uptime_s: {type: [integer, "null"], minimum: 0, description: Duration of the connection; null if not connected.}
+        uptime_s: {type: [integer, "null"], format: int64, minimum: 0, description: Duration of the connection; null if not connected.}
         pinned: {type: boolean, description: An operator added this peer; the node always connects to it again.}
         member: {type: boolean, description: 'The peer is connected and shares the documents of the cluster: it knows the secret, or is on the local network if no secret is set.'}
         banned: {type: boolean}
@@ -8373,15 +8375,15 @@ components:
         rtt_ms: {type: [number, "null"], minimum: 0, description: Null if not measured.}
         rtt_var_ms: {type: [number, "null"], minimum: 0}
         loss: {type: [number, "null"], minimum: 0, maximum: 1, description: Fraction of recently sent packets that were lost; null if not connected.}
-        rx_bps: {type: integer, minimum: 0, description: "Bytes received per second, mean of 10 seconds."}
-        tx_bps: {type: integer, minimum: 0, description: "Bytes sent per second, mean of 10 seconds."}
+        rx_bps: {type: integer, format: int64, minimum: 0, description: "Bytes received per second, mean of 10 seconds."}
+        tx_bps: {type: integer, format: int64, minimum: 0, description: "Bytes sent per second, mean of 10 seconds."}
         score:
           type: number
           minimum: 0
           maximum: 1
           description: "1 / (1 + rtt / 100 ms) * 1 / (1 + loss / 1 %) * min(1, 1 + reputation / 100); 0 if not connected."
         reputation: {type: integer, minimum: -100, maximum: 100, description: "Below -60 the node does not connect to the peer automatically, and fetches blobs from it only if no other peer has them. Halved every hour."}
-        reconnects: {type: integer, minimum: 0, description: Number of new connections after a lost one.}
+        reconnects: {type: integer, format: int64, minimum: 0, description: Number of new connections after a lost one.}
         last_error: {type: [string, "null"]}
         discovered_by: {$ref: "#/components/schemas/PeerSource"}
         clones: {type: array, maxItems: 2, items: {$ref: "#/components/schemas/Address"}, description: "Addresses of two running nodes with this id, the connected one first; empty unless that was proven in the last 10 minutes."}
@@ -8397,7 +8399,7 @@ components:
         version: {type: [string, "null"]}
         state: {$ref: "#/components/schemas/PeerState"}
         since: {$ref: "#/components/schemas/Time", description: Time of the last change of `state`.}
-        uptime_s: {type: [integer, "null"], minimum: 0, description: Duration of the connection; null if not connected.}
+        uptime_s: {type: [integer, "null"], format: int64, minimum: 0, description: Duration of the connection; null if not connected.}
         pinned: {type: boolean, description: An operator added this peer; the node always connects to it again.}
         member: {type: boolean, description: 'The peer is connected and shares the documents of the cluster: it knows the secret, or is on the local network if no secret is set.'}
         banned: {type: boolean}
@@ -8409,15 +8411,15 @@ components:
         rtt_ms: {type: [number, "null"], minimum: 0, description: Null if not measured.}
         rtt_var_ms: {type: [number, "null"], minimum: 0}
         loss: {type: [number, "null"], minimum: 0, maximum: 1, description: Fraction of recently sent packets that were lost; null if not connected.}
-        rx_bps: {type: integer, minimum: 0, description: "Bytes received per second, mean of 10 seconds."}
-        tx_bps: {type: integer, minimum: 0, description: "Bytes sent per second, mean of 10 seconds."}
+        rx_bps: {type: integer, format: int64, minimum: 0, description: "Bytes received per second, mean of 10 seconds."}
+        tx_bps: {type: integer, format: int64, minimum: 0, description: "Bytes sent per second, mean of 10 seconds."}
         score:
           type: number
           minimum: 0
           maximum: 1
           description: "1 / (1 + rtt / 100 ms) * 1 / (1 + loss / 1 %) * min(1, 1 + reputation / 100); 0 if not connected."
         reputation: {type: integer, minimum: -100, maximum: 100, description: "Below -60 the node does not connect to the peer automatically, and fetches blobs from it only if no other peer has them. Halved every hour."}
-        reconnects: {type: integer, minimum: 0, description: Number of new connections after a lost one.}
+        reconnects: {type: integer, format: int64, minimum: 0, description: Number of new connections after a lost one.}
         last_error: {type: [string, "null"]}
         discovered_by: {$ref: "#/components/schemas/PeerSource"}
         clones: {type: array, maxItems: 2, items: {$ref: "#/components/schemas/Address"}, description: "Addresses of two running nodes with this id, the connected one first; empty unless that was proven in the last 10 minutes."}
@@ -8439,9 +8441,9 @@ components:
         last_heard: {type: [string, "null"], format: date-time, description: When the last packet of the peer arrived; null if it was never connected.}
         last_connected: {type: [string, "null"], format: date-time}
         observed: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Address"}], description: Address at which the peer sees this node.}
-        failures: {type: integer, minimum: 0, description: Number of failed attempts since the last connection.}
+        failures: {type: integer, format: int64, minimum: 0, description: Number of failed attempts since the last connection.}
         next_dial_in_s: {type: [number, "null"], minimum: 0, description: Time until the next attempt; null if none is planned.}
-        deeds: {type: object, additionalProperties: {type: integer, minimum: 0}, description: "Events that changed the reputation: `served` (+1), `wrong_data` (-50), `stalled` (-10), `timed_out` (-5), `broke_protocol` (-20)."}
+        deeds: {type: object, additionalProperties: {type: integer, format: int64, minimum: 0}, description: "Events that changed the reputation: `served` (+1), `wrong_data` (-50), `stalled` (-10), `timed_out` (-5), `broke_protocol` (-20)."}
         quality: {$ref: "#/components/schemas/PeerQuality"}
         samples: {type: array, description: "One sample for each second of the last minute, oldest first.", items: {$ref: "#/components/schemas/PeerSample"}}
     Window:
@@ -8449,14 +8451,14 @@ components:
       description: Bytes per second, mean of the last 1, 10 and 60 seconds.
       required: ["1", "10", "60"]
       properties:
-        "1": {type: integer, minimum: 0}
-        "10": {type: integer, minimum: 0}
-        "60": {type: integer, minimum: 0}
+        "1": {type: integer, format: int64, minimum: 0}
+        "10": {type: integer, format: int64, minimum: 0}
+        "60": {type: integer, format: int64, minimum: 0}
     PeerQuality:
       type: object
       required: [cwnd, rx_bytes, tx_bytes, rx_bps, tx_bps]
       properties:
-        cwnd: {type: integer, minimum: 0, description: Congestion window in bytes.}
+        cwnd: {type: integer, format: int64, minimum: 0, description: Congestion window in bytes.}
         rx_bytes: {$ref: "#/components/schemas/Bytes"}
         tx_bytes: {$ref: "#/components/schemas/Bytes"}
         rx_bps: {$ref: "#/components/schemas/Window"}
@@ -8468,8 +8470,8 @@ components:
         at: {$ref: "#/components/schemas/Time"}
         rtt_ms: {type: [number, "null"], minimum: 0}
         loss: {type: number, minimum: 0, maximum: 1}
-        rx_bps: {type: integer, minimum: 0}
-        tx_bps: {type: integer, minimum: 0}
+        rx_bps: {type: integer, format: int64, minimum: 0}
+        tx_bps: {type: integer, format: int64, minimum: 0}
     PeerAdd:
       type: object
       additionalProperties: false
@@ -8493,10 +8495,10 @@ components:
       properties:
         peer: {$ref: "#/components/schemas/NodeId"}
         by: {type: string, enum: [ping, quic]}
-        size: {type: integer, minimum: 0}
-        sent: {type: integer, minimum: 0}
-        received: {type: integer, minimum: 0}
-        lost: {type: integer, minimum: 0}
+        size: {type: integer, format: int64, minimum: 0}
+        sent: {type: integer, format: int64, minimum: 0}
+        received: {type: integer, format: int64, minimum: 0}
+        lost: {type: integer, format: int64, minimum: 0}
         in_order: {type: boolean, description: The replies arrived in the order of the pings.}
         rtt_ms:
           type: object
@@ -8525,7 +8527,7 @@ components:
       properties:
         peer: {$ref: "#/components/schemas/NodeId"}
         state: {$ref: "#/components/schemas/BlobState"}
-        size: {type: [integer, "null"], minimum: 0, description: Size reported by the peer; null if it does not know.}
+        size: {type: [integer, "null"], format: int64, minimum: 0, description: Size reported by the peer; null if it does not know.}
         held_bytes: {$ref: "#/components/schemas/Bytes"}
         heard: {$ref: "#/components/schemas/Time", description: Time of that report.}
     Sighting:
@@ -8555,9 +8557,9 @@ components:
         since: {type: [string, "null"], format: date-time}
         error: {type: [string, "null"], description: "Why the source failed, or the last problem with a single entry."}
         announced: {type: boolean, description: Other nodes can find this node by this source.}
-        runs: {type: integer, minimum: 0, description: Number of runs.}
-        discovered: {type: integer, minimum: 0, description: Number of nodes found since the start.}
-        faults: {type: object, additionalProperties: {type: integer, minimum: 0}, description: Number of failures for each reason.}
+        runs: {type: integer, format: int64, minimum: 0, description: Number of runs.}
+        discovered: {type: integer, format: int64, minimum: 0, description: Number of nodes found since the start.}
+        faults: {type: object, additionalProperties: {type: integer, format: int64, minimum: 0}, description: Number of failures for each reason.}
         sightings: {type: array, items: {$ref: "#/components/schemas/Sighting"}}
     TopologyNode:
       type: object
@@ -8571,11 +8573,11 @@ components:
           enum: [self, connected, reachable, lost]
           description: "`connected`: to this node. `reachable`: only to other nodes. `lost`: it has no links, or no longer publishes them; it is removed after a minute."
         version: {type: [string, "null"], description: "Program and version, such as `firn/0.1.0`."}
-        uptime_s: {type: [integer, "null"], minimum: 0}
-        blobs: {type: [integer, "null"], minimum: 0}
-        bytes: {type: [integer, "null"], minimum: 0}
-        free: {type: [integer, "null"], minimum: 0, description: Bytes of free storage on the node.}
-        used: {type: [integer, "null"], minimum: 0, description: "Bytes on the node's disk that cannot be evicted, and bytes reserved for running transfers. Null if the node does not report them."}
+        uptime_s: {type: [integer, "null"], format: int64, minimum: 0}
+        blobs: {type: [integer, "null"], format: int64, minimum: 0}
+        bytes: {type: [integer, "null"], format: int64, minimum: 0}
+        free: {type: [integer, "null"], format: int64, minimum: 0, description: Bytes of free storage on the node.}
+        used: {type: [integer, "null"], format: int64, minimum: 0, description: "Bytes on the node's disk that cannot be evicted, and bytes reserved for running transfers. Null if the node does not report them."}
         site: {type: [string, "null"], description: "The node's label `site`, otherwise its label `rack`."}
     TopologyLink:
       type: object
@@ -8585,8 +8587,8 @@ components:
         to: {$ref: "#/components/schemas/NodeId"}
         rtt_ms: {type: [number, "null"], minimum: 0}
         loss: {type: number, minimum: 0, maximum: 1, description: The higher value of both directions.}
-        rx_bps: {type: integer, minimum: 0, description: "Bytes per second, measured by `from`."}
-        tx_bps: {type: integer, minimum: 0}
+        rx_bps: {type: integer, format: int64, minimum: 0, description: "Bytes per second, measured by `from`."}
+        tx_bps: {type: integer, format: int64, minimum: 0}
         path: {$ref: "#/components/schemas/PathKind"}
         since: {$ref: "#/components/schemas/Time"}
     Topology:
@@ -8601,7 +8603,7 @@ components:
       type: object
       required: [seq, time, level, subject, text, request_id]
       properties:
-        seq: {type: integer, minimum: 0, description: "Increases with each line, also across restarts."}
+        seq: {type: integer, format: int64, minimum: 0, description: "Increases with each line, also across restarts."}
         time: {$ref: "#/components/schemas/Time"}
         level: {type: string, enum: [debug, info, warn, error]}
         subject: {$ref: "#/components/schemas/LogSubject"}
@@ -8614,7 +8616,7 @@ components:
       required: [items, next, lost]
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/LogLine"}}
-        next: {type: integer, minimum: 0, description: "The `since` of the next request. With `all`, use `next_cursor`, because one number cannot describe several clocks."}
+        next: {type: integer, format: int64, minimum: 0, description: "The `since` of the next request. With `all`, use `next_cursor`, because one number cannot describe several clocks."}
         lost: {type: boolean, description: Lines after `since` are no longer available.}
         shipped: {$ref: "#/components/schemas/Shipped"}
         next_cursor: {type: string, description: "With `all`: the `cursor` of the lines after this page."}
@@ -8664,8 +8666,8 @@ components:
               id: {$ref: "#/components/schemas/NodeId"}
               name: {type: string}
               current: {type: boolean, description: The holder has acknowledged every line.}
-        shipped_lines: {type: integer, minimum: 0, description: "Since the start, counted for each holder."}
-        dropped_lines: {type: integer, minimum: 0, description: Lines that were not shipped because of a flood.}
+        shipped_lines: {type: integer, format: int64, minimum: 0, description: "Since the start, counted for each holder."}
+        dropped_lines: {type: integer, format: int64, minimum: 0, description: Lines that were not shipped because of a flood.}
         error: {type: [string, "null"], description: Why no member accepts the lines.}
         disk_error: {type: [string, "null"], description: Why the latest line was not written to this node's disk.}
     DiagReport:
@@ -8698,7 +8700,7 @@ components:
           type: object
           required: [total, items]
           properties:
-            total: {type: integer, minimum: 0}
+            total: {type: integer, format: int64, minimum: 0}
             items: {type: array, items: {$ref: "#/components/schemas/DiagError"}}
             next: {$ref: "#/components/schemas/Next"}
         log: {$ref: "#/components/schemas/LogLines", description: The latest 200 warnings and errors.}
@@ -8715,11 +8717,11 @@ components:
         kernel: {type: string}
         architecture: {type: string}
         compiler: {type: string, description: Version of the compiler that built the node.}
-        cpus: {type: integer, minimum: 1}
+        cpus: {type: integer, format: int64, minimum: 1}
         memory_bytes: {$ref: "#/components/schemas/Bytes"}
         swap_bytes: {$ref: "#/components/schemas/Bytes"}
-        uptime_s: {type: integer, minimum: 0, description: Seconds since the machine booted.}
-        max_open_files: {type: integer, minimum: 0, description: The node's limit on open files.}
+        uptime_s: {type: integer, format: int64, minimum: 0, description: Seconds since the machine booted.}
+        max_open_files: {type: integer, format: int64, minimum: 0, description: The node's limit on open files.}
     ConnectionTest:
       type: object
       required: [peer, reachable, path, sent, received, rtt_ms, error]
@@ -8729,8 +8731,8 @@ components:
         path:
           description: "`null` if no link could be opened."
           oneOf: [{type: "null"}, {$ref: "#/components/schemas/PeerPath"}]
-        sent: {type: integer, minimum: 0}
-        received: {type: integer, minimum: 0}
+        sent: {type: integer, format: int64, minimum: 0}
+        received: {type: integer, format: int64, minimum: 0}
         rtt_ms: {type: [number, "null"], description: The mean round-trip time.}
         error: {type: [string, "null"], description: Why the link or a ping failed.}
     BandwidthRequest:
@@ -8746,9 +8748,9 @@ components:
         peer: {$ref: "#/components/schemas/NodeId"}
         path: {$ref: "#/components/schemas/PeerPath"}
         rtt_ms: {type: [number, "null"], minimum: 0, description: Before the test; null if not measured.}
-        seconds: {type: integer, minimum: 1}
-        download_bytes_per_s: {type: integer, minimum: 0, description: Received by this node.}
-        upload_bytes_per_s: {type: integer, minimum: 0, description: Sent by this node.}
+        seconds: {type: integer, format: int64, minimum: 1}
+        download_bytes_per_s: {type: integer, format: int64, minimum: 0, description: Received by this node.}
+        upload_bytes_per_s: {type: integer, format: int64, minimum: 0, description: Sent by this node.}
     Finding:
       type: object
       required: [code, severity, check, subject, text, remedy]
@@ -8772,8 +8774,8 @@ components:
       required: [name, runs, errors, last_run, last_error, last_error_at]
       properties:
         name: {type: string}
-        runs: {type: integer, minimum: 0}
-        errors: {type: integer, minimum: 0}
+        runs: {type: integer, format: int64, minimum: 0}
+        errors: {type: integer, format: int64, minimum: 0}
         last_run: {type: [string, "null"], format: date-time}
         last_error: {type: [string, "null"]}
         last_error_at: {type: [string, "null"], format: date-time}
@@ -8781,7 +8783,7 @@ components:
       type: object
       required: [seq, time, task, text]
       properties:
-        seq: {type: integer, minimum: 1, description: Number of the error since startup.}
+        seq: {type: integer, format: int64, minimum: 1, description: Number of the error since startup.}
         time: {$ref: "#/components/schemas/Time"}
         task: {type: string}
         text: {type: string}
@@ -8796,14 +8798,14 @@ components:
             type: object
             required: [type, name, rx, tx]
             properties:
-              type: {type: integer, minimum: 1}
+              type: {type: integer, format: int64, minimum: 1}
               name: {type: string}
-              rx: {type: integer, minimum: 0}
-              tx: {type: integer, minimum: 0}
+              rx: {type: integer, format: int64, minimum: 0}
+              tx: {type: integer, format: int64, minimum: 0}
         next: {$ref: "#/components/schemas/Next"}
-        unknown: {type: integer, minimum: 0, description: Number of messages of unknown types. The node replies to them and otherwise ignores them.}
-        malformed: {type: integer, minimum: 0}
-        limited: {type: integer, minimum: 0, description: Number of messages above a limit.}
+        unknown: {type: integer, format: int64, minimum: 0, description: Number of messages of unknown types. The node replies to them and otherwise ignores them.}
+        malformed: {type: integer, format: int64, minimum: 0}
+        limited: {type: integer, format: int64, minimum: 0, description: Number of messages above a limit.}
         services:
           type: array
           description: |
@@ -8815,8 +8817,8 @@ components:
             required: [name, delivered, not_delivered]
             properties:
               name: {$ref: "#/components/schemas/ServiceName"}
-              delivered: {type: integer, minimum: 0, description: Calls that the node has sent to the service.}
-              not_delivered: {type: integer, minimum: 0, description: Calls for which the node could not connect to the service.}
+              delivered: {type: integer, format: int64, minimum: 0, description: Calls that the node has sent to the service.}
+              not_delivered: {type: integer, format: int64, minimum: 0, description: Calls for which the node could not connect to the service.}
     EventPoll:
       type: object
       required: [events, next, reset]
@@ -8902,8 +8904,8 @@ components:
         name: {type: [string, "null"], description: "The newest file name. Without one: the top-level entries, the image, or a tag."}
         kind: {type: string, enum: [file, folder]}
         format: {$ref: "#/components/schemas/Format"}
-        size: {type: [integer, "null"], minimum: 0, description: Total size of the files; null while a size is unknown.}
-        files: {type: [integer, "null"], minimum: 0, description: Number of files; null while it is unknown.}
+        size: {type: [integer, "null"], format: int64, minimum: 0, description: Total size of the files; null while a size is unknown.}
+        files: {type: [integer, "null"], format: int64, minimum: 0, description: Number of files; null while it is unknown.}
         held_bytes: {$ref: "#/components/schemas/Bytes"}
         allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `held_bytes` that is not holes."}
         state: {$ref: "#/components/schemas/BlobState", description: A folder is complete if all of its files are.}
@@ -8932,9 +8934,9 @@ components:
       description: Sums over all matches. An unknown size counts as 0.
       required: [items, folders, files, bytes]
       properties:
-        items: {type: integer, minimum: 0}
-        folders: {type: integer, minimum: 0, description: The items that are folders.}
-        files: {type: integer, minimum: 0, description: "All files, including those in folders."}
+        items: {type: integer, format: int64, minimum: 0}
+        folders: {type: integer, format: int64, minimum: 0, description: The items that are folders.}
+        files: {type: integer, format: int64, minimum: 0, description: "All files, including those in folders."}
         bytes: {$ref: "#/components/schemas/Bytes"}
     PartOf:
       type: [object, "null"]
@@ -8951,8 +8953,8 @@ components:
         path: {type: string, description: The full path in the collection.}
         path_b64: {type: string}
         kind: {type: string, enum: [file, folder, link]}
-        size: {type: [integer, "null"], minimum: 0, description: "For a folder, the total of its files. Null while a size is unknown."}
-        files: {type: integer, minimum: 0}
+        size: {type: [integer, "null"], format: int64, minimum: 0, description: "For a folder, the total of its files. Null while a size is unknown."}
+        files: {type: integer, format: int64, minimum: 0}
         held: {type: boolean, description: All of its files are complete on this node.}
         hash: {$ref: "#/components/schemas/Hash", description: Only for a file.}
         target: {type: string, description: Only for a link.}
@@ -8964,11 +8966,12 @@ components:
         id: {type: string, description: "Hash of the file or folder, or id of the document."}
         kind: {type: string, enum: [file, folder, document]}
         name: {type: [string, "null"]}
-        size: {type: [integer, "null"], minimum: 0}
+        size: {type: [integer, "null"], format: int64, minimum: 0}
         created: {$ref: "#/components/schemas/Time"}
         expires: {$ref: "#/components/schemas/Time"}
         downloads:
           type: [integer, "null"]
+          format: int64
           minimum: 0
           description: |
             The number of nodes that have begun to download it, among the latest 1024 uploads since
@@ -8984,6 +8987,7 @@ components:
           description: "`hash_seq`: the blob is a collection, or is tagged as a hash sequence."
         size:
           type: [integer, "null"]
+          format: int64
           minimum: 0
           description: Null until the size is verified.
         state: {$ref: "#/components/schemas/BlobState"}
@@ -8997,37 +9001,37 @@ components:
       description: The counters begin at 0 when a node starts.
       required: [blobs, bytes, allocated, hits, misses, evictions]
       properties:
-        blobs: {type: integer, minimum: 0, description: "Cached blobs, complete or partial, including the files of cached collections."}
+        blobs: {type: integer, format: int64, minimum: 0, description: "Cached blobs, complete or partial, including the files of cached collections."}
         bytes: {$ref: "#/components/schemas/Bytes", description: Verified bytes of these blobs.}
         allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that takes disk space."}
-        hits: {type: integer, minimum: 0, description: Requests for content that was complete on the node.}
-        misses: {type: integer, minimum: 0, description: Requests for content that was absent or partial.}
-        evictions: {type: integer, minimum: 0, description: Cached blobs that were deleted to free space. A collection counts once. Pruning does not count.}
+        hits: {type: integer, format: int64, minimum: 0, description: Requests for content that was complete on the node.}
+        misses: {type: integer, format: int64, minimum: 0, description: Requests for content that was absent or partial.}
+        evictions: {type: integer, format: int64, minimum: 0, description: Cached blobs that were deleted to free space. A collection counts once. Pruning does not count.}
     Cache:
       description: The figures at the top level and in `cluster` are as in `CacheFigures`.
       type: object
       required: [policy, blobs, bytes, allocated, hits, misses, evictions, cluster, nodes]
       properties:
         policy: {type: string, enum: [lru, lfu, fifo], description: "`store.eviction` of this node."}
-        blobs: {type: integer, minimum: 0}
+        blobs: {type: integer, format: int64, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes"}
         allocated: {$ref: "#/components/schemas/Bytes"}
-        hits: {type: integer, minimum: 0}
-        misses: {type: integer, minimum: 0}
-        evictions: {type: integer, minimum: 0}
+        hits: {type: integer, format: int64, minimum: 0}
+        misses: {type: integer, format: int64, minimum: 0}
+        evictions: {type: integer, format: int64, minimum: 0}
         cluster:
           type: object
           description: The sum over the members that report figures, including this node.
           required: [blobs, bytes, allocated, hits, misses, evictions, reporting, not_reporting]
           properties:
-            blobs: {type: integer, minimum: 0}
+            blobs: {type: integer, format: int64, minimum: 0}
             bytes: {$ref: "#/components/schemas/Bytes"}
             allocated: {$ref: "#/components/schemas/Bytes"}
-            hits: {type: integer, minimum: 0}
-            misses: {type: integer, minimum: 0}
-            evictions: {type: integer, minimum: 0}
-            reporting: {type: integer, minimum: 1, description: Members in the sum.}
-            not_reporting: {type: integer, minimum: 0, description: Members whose `cache` is null.}
+            hits: {type: integer, format: int64, minimum: 0}
+            misses: {type: integer, format: int64, minimum: 0}
+            evictions: {type: integer, format: int64, minimum: 0}
+            reporting: {type: integer, format: int64, minimum: 1, description: Members in the sum.}
+            not_reporting: {type: integer, format: int64, minimum: 0, description: Members whose `cache` is null.}
         nodes:
           type: array
           description: All members; this node is the first.
@@ -9047,7 +9051,7 @@ components:
       type: object
       required: [blobs, bytes]
       properties:
-        blobs: {type: integer, minimum: 0}
+        blobs: {type: integer, format: int64, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes", description: Verified bytes stored on this node.}
         allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that takes disk space."}
     History:
@@ -9056,12 +9060,12 @@ components:
       properties:
         span: {type: string, enum: [10m, 24h, 1y]}
         from: {type: [string, "null"], format: date-time, description: Start of the first period; `null` if there is none.}
-        step_s: {type: integer, minimum: 1, description: Seconds of each period.}
+        step_s: {type: integer, format: int64, minimum: 1, description: Seconds of each period.}
         in: {$ref: "#/components/schemas/HistorySeries", description: "Bytes received from all peers together."}
         out: {$ref: "#/components/schemas/HistorySeries", description: Bytes sent to all peers together.}
         stored: {$ref: "#/components/schemas/HistorySeries", description: Bytes of all blobs at the end of the period.}
         peers: {$ref: "#/components/schemas/HistorySeries", description: Peers connected at the end of the period.}
-    HistorySeries: {type: array, maxItems: 8784, items: {type: [integer, "null"], minimum: 0}}
+    HistorySeries: {type: array, maxItems: 8784, items: {type: [integer, "null"], format: int64, minimum: 0}}
     SignatureText:
       type: string
       maxLength: 1023
@@ -9080,7 +9084,7 @@ components:
             version: {$ref: "#/components/schemas/ImageWord"}
             hash: {type: [string, "null"], description: The content that the version had as the target. Null if it is unknown.}
             signatures: {$ref: "#/components/schemas/Signatures"}
-            counter: {type: integer, description: Of the signed move to this version.}
+            counter: {type: integer, format: int64, description: Of the signed move to this version.}
             expires: {type: [string, "null"], description: Of the signed move to this version.}
         moves:
           type: array
@@ -9175,8 +9179,8 @@ components:
               version: {type: string}
               hash: {$ref: "#/components/schemas/Hash"}
               file: {type: boolean}
-              mode: {type: integer}
-              counter: {type: integer}
+              mode: {type: integer, format: int64}
+              counter: {type: integer, format: int64}
               expires: {type: [string, "null"]}
               signatures: {$ref: "#/components/schemas/Signatures"}
     Storage:
@@ -9209,7 +9213,7 @@ components:
             `free`, but are not part of `used`.
           required: [count, allocated]
           properties:
-            count: {type: integer, minimum: 0}
+            count: {type: integer, format: int64, minimum: 0}
             allocated: {$ref: "#/components/schemas/Bytes", description: The disk space of their received parts.}
     PruneRequest:
       type: object
@@ -9225,7 +9229,7 @@ components:
       type: object
       required: [blobs, bytes, items]
       properties:
-        blobs: {type: integer, minimum: 0}
+        blobs: {type: integer, format: int64, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes"}
         allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that took disk space."}
         items: {type: array, maxItems: 100, description: "The first deleted blobs, in their state before deletion.", items: {$ref: "#/components/schemas/Blob"}}
@@ -9239,7 +9243,7 @@ components:
           description: "`incomplete`: a member in `missing` may have a newer version. `owner_offline`: so may the owner. `unordered`: so may a member of 0.3.0 or older, which has other content and reports no times. `removed`: only copies are left, or the version in `newer` is lost."
         owner: {description: The node that added this version; null if unknown., oneOf: [{$ref: "#/components/schemas/NameOwner"}, {type: "null"}]}
         added: {description: "Without an owner, the time of a download, or the time at which a drained member added the version.", oneOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
-        age_s: {type: [integer, "null"], minimum: 0, description: The seconds since `added`.}
+        age_s: {type: [integer, "null"], format: int64, minimum: 0, description: The seconds since `added`.}
         others: {type: array, maxItems: 8, description: Nodes that have added other content under the name., items: {$ref: "#/components/schemas/NameOwner"}}
         replaces:
           type: object
@@ -9260,8 +9264,8 @@ components:
       required: [name, members, voters, loses_majority, lost_images, lost_configs]
       properties:
         name: {type: string}
-        members: {type: integer, minimum: 1}
-        voters: {type: integer, minimum: 0}
+        members: {type: integer, format: int64, minimum: 1}
+        voters: {type: integer, format: int64, minimum: 0}
         loses_majority: {type: boolean, description: The voters outside this site are not a majority.}
         lost_images: {$ref: "#/components/schemas/SiteContent", description: The versions whose replicas are all in this site.}
         lost_configs: {$ref: "#/components/schemas/SiteContent", description: The configurations whose current revision has replicas only in this site.}
@@ -9269,7 +9273,7 @@ components:
       type: object
       required: [count, names]
       properties:
-        count: {type: integer, minimum: 0}
+        count: {type: integer, format: int64, minimum: 0}
         names: {type: array, maxItems: 3, items: {type: string}}
     NameOwner:
       type: object
@@ -9283,7 +9287,7 @@ components:
       properties:
         hash: {$ref: "#/components/schemas/Hash"}
         format: {$ref: "#/components/schemas/Format"}
-        size: {type: [integer, "null"], minimum: 0, description: Null while it is not known.}
+        size: {type: [integer, "null"], format: int64, minimum: 0, description: Null while it is not known.}
         state: {type: string, enum: [complete, partial, absent], description: "`absent`: this node knows only the hash or the tag."}
         held_bytes: {$ref: "#/components/schemas/Bytes"}
         allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `held_bytes` that takes disk space. Zeros are stored as holes."}
@@ -9303,8 +9307,8 @@ components:
         hash: {$ref: "#/components/schemas/Hash"}
         names: {$ref: "#/components/schemas/FileNames"}
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
-        files: {type: integer, minimum: 0}
-        bytes: {type: [integer, "null"], minimum: 0, description: "Total size of all files. Null while some files are missing, or until the size has been computed; repeat the request in that case."}
+        files: {type: integer, format: int64, minimum: 0}
+        bytes: {type: [integer, "null"], format: int64, minimum: 0, description: "Total size of all files. Null while some files are missing, or until the size has been computed; repeat the request in that case."}
         added: {$ref: "#/components/schemas/Time"}
     EntryKind: {type: string, enum: [file, folder, link], default: file}
     EntryMode: {type: string, pattern: "^0?[0-7]{3}$", description: Permission bits in octal digits., example: "0644"}
@@ -9340,8 +9344,8 @@ components:
         mode: {$ref: "#/components/schemas/EntryMode", description: Mode of a file or folder.}
         mtime: {type: string, format: date-time, description: "Modification time, if the collection has one."}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of a file. Only files have `hash`, `size` and `held`."}
-        size: {type: [integer, "null"], minimum: 0, description: Null while it is unknown.}
-        space_needed: {type: [integer, "null"], minimum: 0, description: "Bytes that the complete file takes on disk, without holes; a low estimate while the file is partial."}
+        size: {type: [integer, "null"], format: int64, minimum: 0, description: Null while it is unknown.}
+        space_needed: {type: [integer, "null"], format: int64, minimum: 0, description: "Bytes that the complete file takes on disk, without holes; a low estimate while the file is partial."}
         held: {type: boolean, description: The complete file is on this node.}
         target: {type: string, description: Target of a link.}
         target_b64: {type: string, description: Alternative to `target`.}
@@ -9358,7 +9362,7 @@ components:
       properties:
         hash: {$ref: "#/components/schemas/Hash"}
         format: {$ref: "#/components/schemas/Format"}
-        size: {type: [integer, "null"], minimum: 0}
+        size: {type: [integer, "null"], format: int64, minimum: 0}
         state: {$ref: "#/components/schemas/BlobState"}
         held_bytes: {$ref: "#/components/schemas/Bytes"}
         allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `held_bytes` that takes disk space. Zeros are stored as holes."}
@@ -9430,14 +9434,15 @@ components:
       properties:
         replicas:
           type: [integer, string, "null"]
+          format: int64
           description: "`null`: there is no policy; the existing replicas stay. `auto`: `auto.minimum` applies."
         auto:
           type: [object, "null"]
           description: Placement by usage, which applies to all versions of this name.
           required: [minimum, unused_after_s, where, spread]
           properties:
-            minimum: {type: integer}
-            unused_after_s: {type: integer}
+            minimum: {type: integer, format: int64}
+            unused_after_s: {type: integer, format: int64}
             where: {type: object, additionalProperties: {type: string}}
             spread: {type: [string, "null"]}
         later:
@@ -9446,15 +9451,16 @@ components:
           description: The policy that a version of this name gets when it is added. `PUT` with `later=true` sets it.
           required: [replicas, where, spread]
           properties:
-            replicas: {type: [integer, string], description: "A number, or `all`."}
+            replicas: {type: [integer, string], format: int64, description: "A number, or `all`."}
             where: {type: object, additionalProperties: {type: string}}
             spread: {type: [string, "null"]}
         where: {type: [object, "null"], additionalProperties: {type: string}}
         spread: {type: [string, "null"]}
-        wanted: {type: integer, description: "`replicas` as a number; 1 without a policy.", readOnly: true}
+        wanted: {type: integer, format: int64, description: "`replicas` as a number; 1 without a policy.", readOnly: true}
         online:
           readOnly: true
           type: integer
+          format: int64
           description: Replicas on nodes that are online and have the labels of `where`.
         satisfiable:
           readOnly: true
@@ -9512,11 +9518,11 @@ components:
                 properties:
                   state: {type: string, enum: [queued, running, paused, completed, failed], description: "`failed`: the node will try again."}
                   error: {type: [string, "null"], description: Why the latest attempt failed.}
-                  bytes_done: {type: integer}
-                  bytes_wire: {type: integer}
-                  bytes_copied: {type: integer}
-                  saved_zeros: {type: integer}
-                  saved_compression: {type: integer}
+                  bytes_done: {type: integer, format: int64}
+                  bytes_wire: {type: integer, format: int64}
+                  bytes_copied: {type: integer, format: int64}
+                  saved_zeros: {type: integer, format: int64}
+                  saved_compression: {type: integer, format: int64}
                   sources:
                     type: array
                     maxItems: 3
@@ -9597,9 +9603,9 @@ components:
           type: string
           enum: [complete, pending, consumer, offline, unsupported]
           description: "Unless it is `complete`, the report covers only images and configurations. `pending`: the member has not responded yet. `consumer`: the files of a consumer are not part of the cluster. `unsupported`: it runs a release before 0.5.0, or this node is a consumer."
-        loss_count: {type: integer, description: "Items that are unavailable without the member, including those that `losses` omits."}
-        loss_bytes: {type: integer, description: "Their total size, without holes."}
-        copied_bytes: {type: integer, description: Bytes that the running transfers of the drain have so far.}
+        loss_count: {type: integer, format: int64, description: "Items that are unavailable without the member, including those that `losses` omits."}
+        loss_bytes: {type: integer, format: int64, description: "Their total size, without holes."}
+        copied_bytes: {type: integer, format: int64, description: Bytes that the running transfers of the drain have so far.}
         losses:
           type: array
           maxItems: 1000
@@ -9610,18 +9616,18 @@ components:
             properties:
               kind: {$ref: "#/components/schemas/HoldKind"}
               name: {type: string}
-              size: {type: integer, description: "Bytes, without holes."}
-              count: {type: integer, description: Values of a document or revisions of a configuration; otherwise 1.}
+              size: {type: integer, format: int64, description: "Bytes, without holes."}
+              count: {type: integer, format: int64, description: Values of a document or revisions of a configuration; otherwise 1.}
               state:
                 type: string
                 enum: [copying, no_source, node_offline, no_space, no_node, refused, failed, damaged, conflict, not_shared]
                 description: "In any state but `copying`, a drain cannot copy the item at present."
               reason: {type: string, description: A human-readable explanation of the state.}
-        images: {type: integer, description: Versions of which the member has a replica.}
-        remaining: {type: integer, description: Versions that have too few replicas without the member.}
-        remaining_bytes: {type: integer, description: "Total size of the remaining versions, without holes."}
-        at_risk: {type: integer, description: Versions of which no other online member has a replica.}
-        configurations_at_risk: {type: integer, description: "Configurations whose current revision the member has, and no other member that is online and not draining."}
+        images: {type: integer, format: int64, description: Versions of which the member has a replica.}
+        remaining: {type: integer, format: int64, description: Versions that have too few replicas without the member.}
+        remaining_bytes: {type: integer, format: int64, description: "Total size of the remaining versions, without holes."}
+        at_risk: {type: integer, format: int64, description: Versions of which no other online member has a replica.}
+        configurations_at_risk: {type: integer, format: int64, description: "Configurations whose current revision the member has, and no other member that is online and not draining."}
         configurations: {type: array, items: {type: string}, description: "The names of those configurations, as far as the caller may read them."}
         stale: {type: boolean, description: "The responding node has no leader or has not caught up with the other members, so it may not know all images and configurations."}
         items:
@@ -9634,11 +9640,11 @@ components:
             properties:
               name: {$ref: "#/components/schemas/ImageWord"}
               version: {$ref: "#/components/schemas/ImageWord"}
-              size: {type: integer, description: Bytes of the file.}
-              wanted: {type: integer, description: "Replicas that other nodes must have; 1 without a policy and for `all`."}
-              placed: {type: integer, description: Online replicas that count towards `wanted`.}
-              elsewhere: {type: integer, description: Replicas on any other members.}
-              online_elsewhere: {type: integer, description: Replicas on other members that are online.}
+              size: {type: integer, format: int64, description: Bytes of the file.}
+              wanted: {type: integer, format: int64, description: "Replicas that other nodes must have; 1 without a policy and for `all`."}
+              placed: {type: integer, format: int64, description: Online replicas that count towards `wanted`.}
+              elsewhere: {type: integer, format: int64, description: Replicas on any other members.}
+              online_elsewhere: {type: integer, format: int64, description: Replicas on other members that are online.}
               state:
                 type: string
                 enum: [copying, no_source, node_offline, no_space, no_node]
@@ -9675,7 +9681,7 @@ components:
         hash: {$ref: "#/components/schemas/Hash"}
         version: {$ref: "#/components/schemas/ImageWord"}
         signature: {$ref: "#/components/schemas/SignatureText"}
-        counter: {type: integer, minimum: 1, description: "The counter in the channel's statement, such as the time in milliseconds."}
+        counter: {type: integer, format: int64, minimum: 1, description: "The counter in the channel's statement, such as the time in milliseconds."}
         expires: {type: string, description: "The expiry in the channel's statement: `never`, or a time in the form `2027-01-31T12:00:00Z`."}
         os: {type: [string, "null"], maxLength: 64}
         arch: {type: [string, "null"], maxLength: 64}
@@ -9702,7 +9708,7 @@ components:
         name: {$ref: "#/components/schemas/ImageWord", readOnly: true}
         version: {$ref: "#/components/schemas/ImageWord", readOnly: true}
         hash: {$ref: "#/components/schemas/Hash", readOnly: true}
-        size: {type: integer, description: Bytes of the file., readOnly: true}
+        size: {type: integer, format: int64, description: Bytes of the file., readOnly: true}
         origin:
           readOnly: true
           type: object
@@ -9720,8 +9726,8 @@ components:
             member: {type: string, description: The path in the archive that the request named.}
             note: {type: string, description: "The `note` of the import."}
         format: {$ref: "#/components/schemas/ImageFormat", readOnly: true}
-        virtual_size: {type: integer, description: Bytes of the disk that a guest sees., readOnly: true}
-        allocated_size: {type: integer, description: "Bytes that a copy occupies, without holes. Absent if an older node added the version.", readOnly: true}
+        virtual_size: {type: integer, format: int64, description: Bytes of the disk that a guest sees., readOnly: true}
+        allocated_size: {type: integer, format: int64, description: "Bytes that a copy occupies, without holes. Absent if an older node added the version.", readOnly: true}
         os: {type: string}
         arch: {type: string}
         description: {type: string}
@@ -9753,7 +9759,7 @@ components:
             properties:
               channel: {$ref: "#/components/schemas/ImageWord"}
               signatures: {$ref: "#/components/schemas/Signatures"}
-              counter: {type: integer, minimum: 1}
+              counter: {type: integer, format: int64, minimum: 1}
               expires: {type: [string, "null"], format: date-time}
         warnings:
           readOnly: true
@@ -9795,10 +9801,10 @@ components:
           description: A summary of the version's placement. Present only in lists.
           required: [wanted, online, fetching, short]
           properties:
-            wanted: {type: [integer, "null"], description: "`null`: there is no policy."}
-            online: {type: integer, description: As in `Placement`.}
-            fetching: {type: integer, description: Online nodes that are assigned a replica and have a source for it. Nodes in `refused` are not counted.}
-            refused: {type: integer, description: "Online nodes that are assigned a replica, but trust no signature of the version."}
+            wanted: {type: [integer, "null"], format: int64, description: "`null`: there is no policy."}
+            online: {type: integer, format: int64, description: As in `Placement`.}
+            fetching: {type: integer, format: int64, description: Online nodes that are assigned a replica and have a source for it. Nodes in `refused` are not counted.}
+            refused: {type: integer, format: int64, description: "Online nodes that are assigned a replica, but trust no signature of the version."}
             short: {type: boolean, description: Too few replicas are online.}
             unreadable: {type: boolean, description: "No replica or pinned copy is online. Without a policy, this can be true while `short` is false."}
         readers:
@@ -9830,20 +9836,20 @@ components:
       type: object
       required: [revision, hash, kind, mode, files, bytes, published, by, node, node_name, message, rollback_of]
       properties:
-        revision: {type: integer, minimum: 1}
+        revision: {type: integer, format: int64, minimum: 1}
         hash: {$ref: "#/components/schemas/Hash"}
         kind: {type: string, enum: [folder, file]}
         mode: {$ref: "#/components/schemas/EntryMode", description: Of the folder or the file.}
-        files: {type: integer, minimum: 0}
+        files: {type: integer, format: int64, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes"}
         published: {$ref: "#/components/schemas/Time"}
         by: {type: [string, "null"], description: The user or token of the publisher; null for a local caller.}
         node: {$ref: "#/components/schemas/NodeId", description: The node of the publisher.}
         node_name: {type: [string, "null"]}
         message: {type: [string, "null"]}
-        rollback_of: {type: [integer, "null"], description: The revision whose content was restored.}
+        rollback_of: {type: [integer, "null"], format: int64, description: The revision whose content was restored.}
         signatures: {$ref: "#/components/schemas/Signatures", description: "Absent if the revision is not signed, as are the next three."}
-        counter: {type: integer, minimum: 0}
+        counter: {type: integer, format: int64, minimum: 0}
         expires: {type: [string, "null"], format: date-time}
         cluster: {$ref: "#/components/schemas/Hash", description: The id of the cluster in the statement.}
         rolled_back: {type: boolean, description: A rollback has gone back past this revision.}
@@ -9851,8 +9857,8 @@ components:
           type: [string, "null"]
           enum: [applied, partial, rejected, staged, abandoned, null]
           description: "By the reports until the next publication. `partial`: some followers failed. `rejected`: all that reported failed. `abandoned`: it was replaced before its last stage. `null`: nothing is recorded."
-        applied: {type: integer, minimum: 0, description: Followers.}
-        failed: {type: integer, minimum: 0}
+        applied: {type: integer, format: int64, minimum: 0, description: Followers.}
+        failed: {type: integer, format: int64, minimum: 0}
     Rollout:
       type: object
       description: The delivery of a channel or a revision. The fields from `channel` to `preloading` are those of an image, and the next seven those of a configuration.
@@ -9875,16 +9881,16 @@ components:
           type: object
           required: [total, done, pending, offline, failed]
           properties:
-            total: {type: integer, minimum: 0}
-            done: {type: integer, minimum: 0}
-            pending: {type: integer, minimum: 0}
-            offline: {type: integer, minimum: 0, description: Those that are not known to have the content.}
-            failed: {type: integer, minimum: 0}
-        remaining_s: {type: [integer, "null"], readOnly: true, description: An estimate.}
+            total: {type: integer, format: int64, minimum: 0}
+            done: {type: integer, format: int64, minimum: 0}
+            pending: {type: integer, format: int64, minimum: 0}
+            offline: {type: integer, format: int64, minimum: 0, description: Those that are not known to have the content.}
+            failed: {type: integer, format: int64, minimum: 0}
+        remaining_s: {type: [integer, "null"], format: int64, readOnly: true, description: An estimate.}
         hash: {type: [string, "null"], readOnly: true, description: Of the content.}
         size: {$ref: "#/components/schemas/Bytes", readOnly: true}
         release: {$ref: "#/components/schemas/Release", readOnly: true}
-        tolerated: {type: integer, minimum: 0, readOnly: true, description: The number of hosts that may be missing.}
+        tolerated: {type: integer, format: int64, minimum: 0, readOnly: true, description: The number of hosts that may be missing.}
         cut_off: {type: boolean, readOnly: true, description: "Present on a consumer that reaches no full member. `state`, `counts` and the other hosts in `targets` are then incomplete or out of date."}
         confirmed: {type: boolean, readOnly: true, description: "The node reaches a majority of the voters. Otherwise the status may be outdated, and `outcome` is `open`. The list omits this field and the next."}
         warnings:
@@ -9901,15 +9907,15 @@ components:
         version: {type: [string, "null"], readOnly: true}
         background: {type: boolean, description: The downloads use only spare network capacity.}
         attended: {type: boolean, readOnly: true, description: "A job has polled the preload in the last five seconds. A job is a `GET` with `version` and without `hash`, or a change with `wait`."}
-        polled_ms: {type: [integer, "null"], readOnly: true, description: The milliseconds since that poll.}
+        polled_ms: {type: [integer, "null"], format: int64, readOnly: true, description: The milliseconds since that poll.}
         preloading: {type: boolean, readOnly: true, description: "The channel does not point at `version` yet."}
-        rollback_to: {type: [integer, "null"], readOnly: true, description: The revision that a rollback would restore by default.}
+        rollback_to: {type: [integer, "null"], format: int64, readOnly: true, description: The revision that a rollback would restore by default.}
         rollback: {type: boolean, readOnly: true, description: The revision restores an earlier one.}
-        revision: {type: integer, minimum: 1, readOnly: true}
+        revision: {type: integer, format: int64, minimum: 1, readOnly: true}
         staged: {type: boolean, readOnly: true, description: The revision is not the current one yet.}
-        stage: {type: [integer, "null"], readOnly: true, description: "The latest stage that has started, from 1."}
-        stages: {type: [integer, "null"], readOnly: true, description: The expected number of stages.}
-        ignored: {type: integer, minimum: 0, readOnly: true, description: "Followers that run with `--once`, which are not targets."}
+        stage: {type: [integer, "null"], format: int64, readOnly: true, description: "The latest stage that has started, from 1."}
+        stages: {type: [integer, "null"], format: int64, readOnly: true, description: The expected number of stages.}
+        ignored: {type: integer, format: int64, minimum: 0, readOnly: true, description: "Followers that run with `--once`, which are not targets."}
         targets:
           readOnly: true
           type: array
@@ -9924,8 +9930,8 @@ components:
               state: {type: string, enum: [done, pending, offline, failed]}
               reason: {type: [string, "null"], description: Why the target lacks the content. The error of a follower can have several lines.}
               path: {type: [string, "null"], description: Of a follower.}
-              stage: {type: [integer, "null"], description: The stage that has admitted the node.}
-              planned_stage: {type: [integer, "null"], description: "The same, also after the last stage, or the stage that is expected to admit the node."}
+              stage: {type: [integer, "null"], format: int64, description: The stage that has admitted the node.}
+              planned_stage: {type: [integer, "null"], format: int64, description: "The same, also after the last stage, or the stage that is expected to admit the node."}
               skipped: {type: boolean, description: The release has continued without this target.}
               yielding: {type: boolean, description: "Present while other traffic slows the target's background download."}
               stalled: {type: boolean, description: "The target is pending, and its latest attempt has failed."}
@@ -9934,7 +9940,7 @@ components:
               trial: {type: boolean, description: The follower is still testing that content.}
               stopped: {type: boolean, description: "The follower has exited, or has been disconnected from its node for 15 seconds."}
               outdated: {type: boolean, description: The follower runs an older version of Firn than its node.}
-              bytes_done: {type: [integer, "null"], description: Of an image.}
+              bytes_done: {type: [integer, "null"], format: int64, description: Of an image.}
               sources: {type: array, maxItems: 3, items: {$ref: "#/components/schemas/NodeId"}, description: The nodes that deliver most of a running download.}
     Configuration:
       type: object
@@ -9942,25 +9948,25 @@ components:
       required: [name, replicas, replicas_wanted, holders, revision, hash, kind, mode, files, bytes, published, by, node, node_name, message, rollback_of]
       properties:
         name: {$ref: "#/components/schemas/ImageWord"}
-        revision: {type: integer, minimum: 1}
+        revision: {type: integer, format: int64, minimum: 1}
         hash: {$ref: "#/components/schemas/Hash"}
         kind: {type: string, enum: [folder, file]}
         mode: {$ref: "#/components/schemas/EntryMode", description: Of the folder or the file.}
-        files: {type: integer, minimum: 0}
+        files: {type: integer, format: int64, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes"}
         published: {$ref: "#/components/schemas/Time"}
         by: {type: [string, "null"], description: The user or token of the publisher; null for a local caller.}
         node: {$ref: "#/components/schemas/NodeId", description: The node of the publisher.}
         node_name: {type: [string, "null"]}
         message: {type: [string, "null"]}
-        rollback_of: {type: [integer, "null"], description: The revision whose content was restored.}
+        rollback_of: {type: [integer, "null"], format: int64, description: The revision whose content was restored.}
         signatures: {$ref: "#/components/schemas/Signatures", description: "Absent if the revision is not signed, as are the next three."}
-        counter: {type: integer, minimum: 0}
+        counter: {type: integer, format: int64, minimum: 0}
         expires: {type: [string, "null"], format: date-time}
         cluster: {$ref: "#/components/schemas/Hash", description: The id of the cluster in the statement.}
-        attempt: {type: integer, minimum: 1, description: "Increases when this content is published again after a follower has failed, or is signed again."}
-        epoch: {type: integer, minimum: 0, description: "Only in `getConfiguration`. Increases with each recovery of the cluster, which also ends a wait."}
-        sequence: {type: integer, minimum: 0, description: "Only in `getConfiguration`. Changes with each change of the configuration."}
+        attempt: {type: integer, format: int64, minimum: 1, description: "Increases when this content is published again after a follower has failed, or is signed again."}
+        epoch: {type: integer, format: int64, minimum: 0, description: "Only in `getConfiguration`. Increases with each recovery of the cluster, which also ends a wait."}
+        sequence: {type: integer, format: int64, minimum: 0, description: "Only in `getConfiguration`. Changes with each change of the configuration."}
         instance: {type: string, description: "Only in `getConfiguration`. Changes with each start of the node, after which a follower must report again."}
         fallbacks: {type: array, items: {$ref: "#/components/schemas/Hash"}, description: "Only in `getConfiguration`. The content in the history that no rollback has undone."}
         release: {$ref: "#/components/schemas/Release"}
@@ -9969,38 +9975,38 @@ components:
           description: The revision whose stages are under way.
           required: [revision, hash, kind, mode, stages, state, cause, settle_s, offered]
           properties:
-            revision: {type: integer, minimum: 1}
+            revision: {type: integer, format: int64, minimum: 1}
             hash: {$ref: "#/components/schemas/Hash"}
             kind: {type: string, enum: [folder, file]}
             mode: {$ref: "#/components/schemas/EntryMode", description: Of the folder or the file.}
-            files: {type: integer, minimum: 0}
+            files: {type: integer, format: int64, minimum: 0}
             bytes: {$ref: "#/components/schemas/Bytes"}
             published: {$ref: "#/components/schemas/Time"}
             by: {type: [string, "null"], description: The user or token of the publisher; null for a local caller.}
             node: {$ref: "#/components/schemas/NodeId", description: The node of the publisher.}
             node_name: {type: [string, "null"]}
             message: {type: [string, "null"]}
-            rollback_of: {type: [integer, "null"], description: The revision whose content was restored.}
+            rollback_of: {type: [integer, "null"], format: int64, description: The revision whose content was restored.}
             signatures: {$ref: "#/components/schemas/Signatures", description: "Absent if the revision is not signed, as are the next three."}
-            counter: {type: integer, minimum: 0}
+            counter: {type: integer, format: int64, minimum: 0}
             expires: {type: [string, "null"], format: date-time}
             cluster: {$ref: "#/components/schemas/Hash", description: The id of the cluster in the statement.}
             stages: {type: string, description: Their sizes.}
             state: {type: string, enum: [running, paused, halted]}
             cause: {type: [string, "null"], description: Of a halt.}
-            settle_s: {type: integer, minimum: 0}
+            settle_s: {type: integer, format: int64, minimum: 0}
             offered: {type: boolean, description: The followers of this node should apply it.}
         refused:
           type: [object, "null"]
           description: The newest revision of the cluster, if this node refuses it because of `trust.publishers`.
           required: [revision, reason]
           properties:
-            revision: {type: integer, minimum: 1}
+            revision: {type: integer, format: int64, minimum: 1}
             reason: {type: string}
-            attempt: {type: integer, minimum: 1}
-            counter: {type: integer, minimum: 0, description: Of its signature; 0 if it has none.}
-        replicas: {type: integer, minimum: 0, description: Online members that keep this revision.}
-        replicas_wanted: {type: integer, minimum: 0}
+            attempt: {type: integer, format: int64, minimum: 1}
+            counter: {type: integer, format: int64, minimum: 0, description: Of its signature; 0 if it has none.}
+        replicas: {type: integer, format: int64, minimum: 0, description: Online members that keep this revision.}
+        replicas_wanted: {type: integer, format: int64, minimum: 0}
         holders:
           type: array
           description: The members that keep this revision.
@@ -10018,11 +10024,11 @@ components:
           description: In the list, the number of followers in each state.
           required: [applied, failed, pending, offline]
           properties:
-            applied: {type: integer, minimum: 0}
-            failed: {type: integer, minimum: 0}
-            pending: {type: integer, minimum: 0}
-            pending_once: {type: integer, minimum: 0, description: "Of the pending followers, those that exit after each run."}
-            offline: {type: integer, minimum: 0}
+            applied: {type: integer, format: int64, minimum: 0}
+            failed: {type: integer, format: int64, minimum: 0}
+            pending: {type: integer, format: int64, minimum: 0}
+            pending_once: {type: integer, format: int64, minimum: 0, description: "Of the pending followers, those that exit after each run."}
+            offline: {type: integer, format: int64, minimum: 0}
     FollowerHealth:
       type: [string, "null"]
       enum: [none, unknown, up, down, null]
@@ -10032,14 +10038,14 @@ components:
       description: The record of one delivery of a hash. `id` and `hash` together identify it.
       required: [id, hash, state, stages, settle_s, tolerate, watch, heartbeat]
       properties:
-        id: {type: integer, minimum: 1, description: "For a configuration, the number of its newest revision."}
+        id: {type: integer, format: int64, minimum: 1, description: "For a configuration, the number of its newest revision."}
         hash: {$ref: "#/components/schemas/Hash"}
         state:
           type: string
           enum: [none, running, paused, halted, waiting, completed]
           description: "As the leader has recorded it. `waiting`: complete, except for offline hosts. `none`: below feature level 5, only stages have a state."
         stages: {type: [string, "null"], description: Their sizes.}
-        settle_s: {type: integer, minimum: 0}
+        settle_s: {type: integer, format: int64, minimum: 0}
         tolerate: {type: string, description: A number or percentage of hosts.}
         watch: {type: boolean, description: Followers with this content must keep checking their health.}
         heartbeat: {type: boolean, description: They must also report each check.}
@@ -10053,8 +10059,8 @@ components:
         path: {type: string}
         once: {type: boolean, description: "The follower exits after each run, so it stays `pending` until its next one."}
         state: {type: string, enum: [applied, failed, pending, offline], description: "With regard to the current revision. `offline` is `pending` on a node that is offline."}
-        revision: {type: [integer, "null"], description: The revision that is at the path.}
-        failed_revision: {type: [integer, "null"]}
+        revision: {type: [integer, "null"], format: int64, description: The revision that is at the path.}
+        failed_revision: {type: [integer, "null"], format: int64}
         forgotten: {type: boolean, description: "The follower was forgotten and has reported again, so no wait for the newest revision counts it."}
         hash: {type: [string, "null"], description: "Of the content at a follower's path, even if it has not settled."}
         health: {$ref: "#/components/schemas/FollowerHealth"}
@@ -10099,13 +10105,13 @@ components:
             collection. `cache`: like `collection`, and the collection or blob is a cached file,
             which the node evicts when it needs space unless `tag` is set.
         priority: {$ref: "#/components/schemas/Priority"}
-        max_bps: {type: integer, minimum: 0, description: "Speed limit of this transfer in bytes per second; 0: none."}
+        max_bps: {type: integer, format: int64, minimum: 0, description: "Speed limit of this transfer in bytes per second; 0: none."}
         deadline_s: {type: number, minimum: 0.001, maximum: 31622400, description: "Seconds after which an incomplete transfer becomes `failed`."}
         ranges:
           type: array
           maxItems: 64
           description: "Byte ranges of a raw blob to fetch first: `[begin, end]`, without the byte at `end`."
-          items: {type: array, minItems: 2, maxItems: 2, items: {type: integer, minimum: 0}}
+          items: {type: array, minItems: 2, maxItems: 2, items: {type: integer, format: int64, minimum: 0}}
         base:
           $ref: "#/components/schemas/Hash"
           description: |
@@ -10122,7 +10128,7 @@ components:
       properties:
         state: {type: string, enum: [paused, running, queued, completed, failed, cancelled], description: "`running` or `queued`: put a paused transfer back into the queue, or start the next attempt now. An ended transfer accepts only its own state and values."}
         priority: {$ref: "#/components/schemas/Priority"}
-        max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
+        max_bps: {type: integer, format: int64, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
         position: {type: [integer, "null"], minimum: 1, maximum: 1000000, description: Position in the queue. Transfers of higher priority remain ahead.}
     DocName:
       type: string
@@ -10157,11 +10163,11 @@ components:
         name: {type: [string, "null"], description: Name on this node.}
         capability: {$ref: "#/components/schemas/DocCapability", description: What this node may do with the document.}
         shared: {type: boolean, description: The document belongs to the cluster and cannot be deleted.}
-        entries: {type: integer, minimum: 0, description: "Number of entries with a value. Entries of two authors for one key count twice."}
+        entries: {type: integer, format: int64, minimum: 0, description: "Number of entries with a value. Entries of two authors for one key count twice."}
         bytes: {$ref: "#/components/schemas/Bytes", description: Total size of all values.}
-        missing: {type: integer, minimum: 0, description: Number of values that match the policy but have not been fetched yet.}
-        peers: {type: integer, minimum: 0, description: Number of nodes that are notified of changes at once.}
-        syncing: {type: integer, minimum: 0, description: Number of running syncs.}
+        missing: {type: integer, format: int64, minimum: 0, description: Number of values that match the policy but have not been fetched yet.}
+        peers: {type: integer, format: int64, minimum: 0, description: Number of nodes that are notified of changes at once.}
+        syncing: {type: integer, format: int64, minimum: 0, description: Number of running syncs.}
         created: {$ref: "#/components/schemas/Time"}
         last_sync: {type: [string, "null"], format: date-time}
     DocEntry:
@@ -10198,10 +10204,10 @@ components:
       type: object
       required: [lines, written, deleted, failed, errors]
       properties:
-        lines: {type: integer, minimum: 0, description: "Number of processed lines, including empty ones."}
-        written: {type: integer, minimum: 0}
-        deleted: {type: integer, minimum: 0}
-        failed: {type: integer, minimum: 0}
+        lines: {type: integer, format: int64, minimum: 0, description: "Number of processed lines, including empty ones."}
+        written: {type: integer, format: int64, minimum: 0}
+        deleted: {type: integer, format: int64, minimum: 0}
+        failed: {type: integer, format: int64, minimum: 0}
         errors:
           type: array
           maxItems: 100
@@ -10210,7 +10216,7 @@ components:
       type: object
       required: [line, code, detail]
       properties:
-        line: {type: integer, minimum: 1}
+        line: {type: integer, format: int64, minimum: 1}
         code: {$ref: "#/components/schemas/ProblemCode"}
         detail: {type: string}
     DocKeyName:
@@ -10231,18 +10237,18 @@ components:
         peer: {$ref: "#/components/schemas/NodeId"}
         neighbor: {type: boolean, description: The peer is notified of changes at once.}
         syncing: {type: boolean}
-        syncs: {type: integer, minimum: 0, description: "Number of syncs, including failed ones."}
-        failed: {type: integer, minimum: 0}
-        rounds: {type: integer, minimum: 0, description: Number of messages from the peer.}
-        entries_in: {type: integer, minimum: 0}
-        entries_out: {type: integer, minimum: 0}
+        syncs: {type: integer, format: int64, minimum: 0, description: "Number of syncs, including failed ones."}
+        failed: {type: integer, format: int64, minimum: 0}
+        rounds: {type: integer, format: int64, minimum: 0, description: Number of messages from the peer.}
+        entries_in: {type: integer, format: int64, minimum: 0}
+        entries_out: {type: integer, format: int64, minimum: 0}
         bytes_in: {$ref: "#/components/schemas/Bytes"}
         bytes_out: {$ref: "#/components/schemas/Bytes"}
-        conflicts: {type: integer, minimum: 0, description: Number of entries from the peer that were older than the local entries.}
-        refused: {type: integer, minimum: 0, description: Number of forged or malformed entries from the peer.}
+        conflicts: {type: integer, format: int64, minimum: 0, description: Number of entries from the peer that were older than the local entries.}
+        refused: {type: integer, format: int64, minimum: 0, description: Number of forged or malformed entries from the peer.}
         last: {type: [string, "null"], format: date-time}
         last_ok: {type: [string, "null"], format: date-time}
-        last_took_ms: {type: integer, minimum: 0}
+        last_took_ms: {type: integer, format: int64, minimum: 0}
         lag_ms: {type: number, minimum: 0, description: "Time from a write on the peer to its arrival on this node, for the latest entry that the peer pushed."}
         error: {type: [string, "null"], description: "Error of the latest sync, or of the running sync if the peer is not responding."}
     DocPolicy:
@@ -10297,7 +10303,7 @@ components:
         peer: {$ref: "#/components/schemas/NodeId"}
         state: {type: string, enum: [idle, connecting, active, done, failed]}
         bytes: {$ref: "#/components/schemas/Bytes"}
-        rate_bps: {type: integer, minimum: 0, description: Bytes per second.}
+        rate_bps: {type: integer, format: int64, minimum: 0, description: Bytes per second.}
         error: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Failure"}]}
     FileImport:
       type: object
@@ -10312,7 +10318,7 @@ components:
         member: {type: string, minLength: 1, maxLength: 1023, description: "Unpack the file, and extract this path from the archive."}
         headers: {type: object, writeOnly: true, additionalProperties: {type: string}, description: "Request headers, such as `Authorization`. They are sent only to the host of `url`, and are never shown."}
         priority: {$ref: "#/components/schemas/Priority"}
-        max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
+        max_bps: {type: integer, format: int64, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
         deadline_s: {type: number, minimum: 0.001, maximum: 31622400, description: The import fails if it is not complete after this time.}
         name: {type: string, description: "File name. The default is taken from the URL."}
         tag: {$ref: "#/components/schemas/TagName"}
@@ -10329,7 +10335,7 @@ components:
         member: {type: string, minLength: 1, maxLength: 1023, description: "Unpack the file, and extract this path from the archive."}
         headers: {type: object, writeOnly: true, additionalProperties: {type: string}, description: "Request headers, such as `Authorization`. They are sent only to the host of `url`, and are never shown."}
         priority: {$ref: "#/components/schemas/Priority"}
-        max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
+        max_bps: {type: integer, format: int64, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
         deadline_s: {type: number, minimum: 0.001, maximum: 31622400, description: The import fails if it is not complete after this time.}
         format: {type: string, enum: [raw, qcow2, vmdk, vhdx, iso], description: The import fails if the result has another format.}
         publish: {type: boolean, default: true, description: "`false`: only download and validate the file, so that the caller can sign the `hash` of the transfer. The node trusts no other member's download."}
@@ -10363,10 +10369,10 @@ components:
         hash: {$ref: "#/components/schemas/Hash", readOnly: true}
         format: {$ref: "#/components/schemas/Format", readOnly: true}
         state: {$ref: "#/components/schemas/TransferState"}
-        size: {type: [integer, "null"], minimum: 0, description: Null while unknown., readOnly: true}
+        size: {type: [integer, "null"], format: int64, minimum: 0, description: Null while unknown., readOnly: true}
         bytes_done: {$ref: "#/components/schemas/Bytes", description: "Verified bytes on this node, from any source.", readOnly: true}
         bytes_fetched: {$ref: "#/components/schemas/Bytes", description: "Content bytes fetched by this transfer, including zeros and before compression.", readOnly: true}
-        rate_bps: {type: integer, minimum: 0, description: "Fetched bytes per second, after the savings by zeros and compression.", readOnly: true}
+        rate_bps: {type: integer, format: int64, minimum: 0, description: "Fetched bytes per second, after the savings by zeros and compression.", readOnly: true}
         sources: {type: array, items: {$ref: "#/components/schemas/Source"}, readOnly: true}
         tag: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/TagName"}], readOnly: true}
         name: {type: [string, "null"], description: Name of the file on this node or on another member of the cluster., readOnly: true}
@@ -10376,23 +10382,23 @@ components:
         request_id: {type: [string, "null"], readOnly: true, description: "The request that started the transfer; null if the node started it."}
         bottleneck: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Bottleneck"}], description: "Null if the transfer is paused or has ended, and while the measurements show no single cause.", readOnly: true}
         part_of: {$ref: "#/components/schemas/PartOf", description: Present only in lists., readOnly: true}
-        folder_size: {type: integer, minimum: 0, description: "The total size of the files of a completed collection. In `size`, identical files count once. Present only in lists, and only while the node has the collection.", readOnly: true}
+        folder_size: {type: integer, format: int64, minimum: 0, description: "The total size of the files of a completed collection. In `size`, identical files count once. Present only in lists, and only while the node has the collection.", readOnly: true}
         import: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Import"}], description: Null unless the transfer is an import from a URL., readOnly: true}
         priority: {$ref: "#/components/schemas/Priority"}
-        position: {type: [integer, "null"], minimum: 1, description: Position in the queue; null if the transfer is not queued.}
-        max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
+        position: {type: [integer, "null"], format: int64, minimum: 1, description: Position in the queue; null if the transfer is not queued.}
+        max_bps: {type: integer, format: int64, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
         deadline: {type: [string, "null"], format: date-time, readOnly: true}
-        attempts: {type: integer, minimum: 0, description: Number of attempts since the last one that received data., readOnly: true}
+        attempts: {type: integer, format: int64, minimum: 0, description: Number of attempts since the last one that received data., readOnly: true}
         next_attempt: {type: [string, "null"], format: date-time, readOnly: true}
-        requests: {type: integer, minimum: 0, description: Number of open requests to its sources., readOnly: true}
+        requests: {type: integer, format: int64, minimum: 0, description: Number of open requests to its sources., readOnly: true}
         base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: "The value given when the transfer was started. The default is the nearest local version of an image, the newest local file with the same name or tag, or a previous revision of a configuration. The bases of a collection's files are not reported.", readOnly: true}
         bytes_copied: {$ref: "#/components/schemas/Bytes", description: "Bytes copied from older versions; `bytes_fetched` does not contain them.", readOnly: true}
         bytes_wire: {$ref: "#/components/schemas/Bytes", description: "Bytes received from peers: `bytes_fetched` minus `saved_zeros` and `saved_compression`, plus hashes, block lists and discarded data. Packet headers are not counted.", readOnly: true}
         saved_zeros: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes_fetched` that consists of zeros and was not sent.", readOnly: true}
         saved_compression: {$ref: "#/components/schemas/Bytes", description: "The number of bytes by which compression reduced the rest of `bytes_fetched`.", readOnly: true}
-        space_needed: {type: [integer, "null"], minimum: 0, description: "Estimated bytes that the complete blob takes on disk, without holes. Null for a hash sequence, and while the node has no estimate.", readOnly: true}
-        expected_size: {type: [integer, "null"], minimum: 0, description: "The total size without holes that the ticket claims; an estimate while `size` is null. It is not kept across a restart.", readOnly: true}
-        remaining_s: {type: [integer, "null"], minimum: 0, description: "Estimated seconds until the transfer is complete; null if no estimate is possible.", readOnly: true}
+        space_needed: {type: [integer, "null"], format: int64, minimum: 0, description: "Estimated bytes that the complete blob takes on disk, without holes. Null for a hash sequence, and while the node has no estimate.", readOnly: true}
+        expected_size: {type: [integer, "null"], format: int64, minimum: 0, description: "The total size without holes that the ticket claims; an estimate while `size` is null. It is not kept across a restart.", readOnly: true}
+        remaining_s: {type: [integer, "null"], format: int64, minimum: 0, description: "Estimated seconds until the transfer is complete; null if no estimate is possible.", readOnly: true}
         created: {$ref: "#/components/schemas/Time", readOnly: true}
         started: {type: [string, "null"], format: date-time, readOnly: true}
         ended: {type: [string, "null"], format: date-time, readOnly: true}
@@ -10407,7 +10413,7 @@ components:
           enum: [download_limit, upload_limit, link, relay, disk, peer_disk, queue, peer_queue, no_source, origin]
         summary: {type: string, description: "The cause in words, without figures, such as `limited by elm's upload limit`."}
         peer: {$ref: "#/components/schemas/BottleneckNode", description: "The source that delivers most, if the cause lies there or on the path to it."}
-        other_sources: {type: integer, minimum: 0, description: Number of sources that are sending besides `peer`.}
+        other_sources: {type: integer, format: int64, minimum: 0, description: Number of sources that are sending besides `peer`.}
         relay: {$ref: "#/components/schemas/BottleneckNode", description: The first node of a relayed path.}
         limit:
           type: [object, "null"]
@@ -10415,7 +10421,7 @@ components:
           required: [scope, bytes_per_s]
           properties:
             scope: {type: string, enum: [node, schedule, slow_mode, peer, priority, transfer]}
-            bytes_per_s: {type: integer, minimum: 1}
+            bytes_per_s: {type: integer, format: int64, minimum: 1}
         link:
           type: [object, "null"]
           description: For `link` and `relay`.
@@ -10442,7 +10448,7 @@ components:
         peer: {$ref: "#/components/schemas/NodeId"}
         state: {type: string, enum: [running, completed], description: "`completed`: the peer has requested nothing for five seconds."}
         bytes: {$ref: "#/components/schemas/Bytes", description: "Number of content bytes sent, including holes and before compression."}
-        rate_bps: {type: integer, minimum: 0, description: Bytes per second.}
+        rate_bps: {type: integer, format: int64, minimum: 0, description: Bytes per second.}
         started: {$ref: "#/components/schemas/Time"}
         ended: {type: [string, "null"], format: date-time}
     TransferStats:
@@ -10459,8 +10465,8 @@ components:
           type: object
           required: [in_bps, out_bps]
           properties:
-            in_bps: {type: integer, minimum: 0, description: Bytes per second.}
-            out_bps: {type: integer, minimum: 0, description: Bytes per second.}
+            in_bps: {type: integer, format: int64, minimum: 0, description: Bytes per second.}
+            out_bps: {type: integer, format: int64, minimum: 0, description: Bytes per second.}
         peers:
           type: array
           maxItems: 256
@@ -10472,8 +10478,8 @@ components:
               id: {$ref: "#/components/schemas/NodeId"}
               in: {$ref: "#/components/schemas/Bytes"}
               out: {$ref: "#/components/schemas/Bytes"}
-              in_bps: {type: integer, minimum: 0, description: Bytes per second.}
-              out_bps: {type: integer, minimum: 0, description: Bytes per second.}
+              in_bps: {type: integer, format: int64, minimum: 0, description: Bytes per second.}
+              out_bps: {type: integer, format: int64, minimum: 0, description: Bytes per second.}
         seconds: {$ref: "#/components/schemas/Points", description: "The last two minutes, at most 120 points."}
         minutes: {$ref: "#/components/schemas/Points", description: "The last day, at most 1440 points."}
     Points:
@@ -10484,7 +10490,7 @@ components:
       required: [from, step_s, in, out]
       properties:
         from: {$ref: "#/components/schemas/Time", description: Start of the first step.}
-        step_s: {type: integer, minimum: 1, description: Seconds.}
+        step_s: {type: integer, format: int64, minimum: 1, description: Seconds.}
         in: {type: array, maxItems: 1440, items: {$ref: "#/components/schemas/Bytes"}}
         out: {type: array, maxItems: 1440, items: {$ref: "#/components/schemas/Bytes"}}
     ResumableUpload:
@@ -10522,19 +10528,19 @@ components:
           description: Affected keys, for `doc_removes_keys`.
           items: {$ref: "#/components/schemas/DocKeyName"}
         key: {type: string, description: The key of the failed condition of a transaction.}
-        revision: {type: integer, description: "The current revision of `key`, or 0 if it does not exist."}
+        revision: {type: integer, format: int64, description: "The current revision of `key`, or 0 if it does not exist."}
         transfer: {$ref: "#/components/schemas/Transfer", description: The transfer that the request waited for.}
         placement: {$ref: "#/components/schemas/Placement", description: The placement that the request waited for.}
         rollout: {$ref: "#/components/schemas/Rollout", description: "For `rollout_failed`, and for `wait_timeout` of a rollout."}
         configuration: {$ref: "#/components/schemas/Configuration", description: "The published revision, for `config_unreplicated`."}
-        refused: {type: object, description: "As in `Configuration`, for `config_not_found`.", properties: {revision: {type: integer}, reason: {type: string}, attempt: {type: integer}, counter: {type: integer}}}
+        refused: {type: object, description: "As in `Configuration`, for `config_not_found`.", properties: {revision: {type: integer, format: int64}, reason: {type: string}, attempt: {type: integer, format: int64}, counter: {type: integer, format: int64}}}
         statement: {type: string, description: "The text that the node expected to be signed, for `signature_rejected`."}
         nodes: {type: array, maxItems: 16, description: "Ids, for `node_ambiguous`.", items: {$ref: "#/components/schemas/NodeId"}}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}
-        lines: {type: integer, minimum: 0, description: This member and the following ones report the progress of a bulk write.}
-        written: {type: integer, minimum: 0}
-        deleted: {type: integer, minimum: 0}
-        failed: {type: integer, minimum: 0}
+        lines: {type: integer, format: int64, minimum: 0, description: This member and the following ones report the progress of a bulk write.}
+        written: {type: integer, format: int64, minimum: 0}
+        deleted: {type: integer, format: int64, minimum: 0}
+        failed: {type: integer, format: int64, minimum: 0}
         errors: {type: array, maxItems: 100, items: {$ref: "#/components/schemas/DocLineError"}}
     ProblemCode:
       type: string

@@ -13,6 +13,7 @@ import { parseDocument, visit } from 'yaml';
 
 import { startNode } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { openapi } from '../lib/operations.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -34,6 +35,16 @@ test('openapi.yaml equals /openapi.json also in YAML 1.1, which PyYAML implement
   assert.deepEqual([...document.errors, ...unquoted], []);
   const node = await Firnd.start(t);
   assert.deepEqual(document.toJS(), (await node.call('GET', '/openapi.json')).body);
+});
+
+test('an integer that can exceed 32 bits has the format int64', () => {
+  function* narrow(schema, where) {
+    if (schema === null || typeof schema !== 'object') return;
+    const largest = schema.maximum ?? schema.const ?? Math.max(...schema.enum ?? [Infinity]);
+    if ([schema.type].flat().includes('integer') && schema.format !== 'int64' && largest >= 2 ** 31) yield where;
+    for (const [key, value] of Object.entries(schema)) yield* narrow(value, `${where} ${key}`);
+  }
+  assert.deepEqual([...narrow(openapi(), 'Add `format: int64` or a maximum to')], []);
 });
 
 test('a generated TypeScript client runs the tutorial', async (t) => {

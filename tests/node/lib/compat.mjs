@@ -78,7 +78,9 @@ class Schemas {
       problems.push(`${where} takes only ${after.join(', ')}`);
     for (const value of (after && before) ?? [])
       if (!after.includes(value)) problems.push(`${where} lost the value ${value}`);
-    if (old.format !== now.format && !(this.isRequest && !now.format))
+    // These formats choose a type in generated code, and exclude no value that a node accepted.
+    const isHint = !old.format && (now.format === 'int64' || (this.isRequest && now.format === 'binary'));
+    if (old.format !== now.format && !isHint && !(this.isRequest && !now.format))
       problems.push(`${where} has the format ${now.format}, not ${old.format}`);
     if (old.default !== undefined && !same(old.default, now.default)) {
       problems.push(`${where} is ${JSON.stringify(now.default)} when left out, ` +

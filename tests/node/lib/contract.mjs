@@ -32,6 +32,7 @@ export class Contract {
     this.#ajv.addFormat('date-time', RFC3339);
     this.#ajv.addFormat('uri', /^[a-z]+:\S+$/);
     this.#ajv.addFormat('binary', true);
+    this.#ajv.addFormat('int64', true);
     close(this.#doc.components.schemas);
     this.#ajv.addSchema({ $id: 'doc:', components: this.#doc.components });
   }
