@@ -69,8 +69,10 @@ if(FIRN_PROGRAMS)
   firn_folder(server/forward firn_server_http firn_server_services)
   firn_folder(server/access firn_server_http firn_server_release)
   firn_folder(server/uploads firn_store PkgConfig::jansson)
-  firn_folder(server/api firn_server_access firn_server_forward firn_server_uploads firn_server_holds
-    firn_server_logs firn_server_import firn_server_nbd PkgConfig::archive)
+  firn_folder(server/findings firn_server_access firn_server_holds firn_server_logs firn_server_nbd
+    firn_server_services)
+  firn_folder(server/api firn_server_findings firn_server_forward firn_server_uploads
+    firn_server_import PkgConfig::archive)
   add_library(firn_daemon STATIC server/check.c server/daemon.c server/replacement.c server/signals.c)
   target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
   firn_folder(cli firn_formats firn_store firn_trust firn_unpack PkgConfig::fuse PkgConfig::curl

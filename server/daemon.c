@@ -26,12 +26,12 @@
 #include "server/api/status/events.h"
 #include "server/api/status/failed_calls.h"
 #include "server/api/status/fleet_events.h"
-#include "server/api/status/health.h"
 #include "server/api/status/history.h"
 #include "server/api/uploads/tus.h"
 #include "server/configurations/cleanup.h"
 #include "server/configurations/followers.h"
 #include "server/configurations/replicas.h"
+#include "server/findings/tasks.h"
 #include "server/forward/forward.h"
 #include "server/holds/holds.h"
 #include "server/http/reply.h"
@@ -162,6 +162,13 @@ static bool is_api_port(uint16_t port, void *arg)
     return false;
 }
 
+static void publish_task_error(struct daemon *d, const struct diag_error *e)
+{
+    events_publish(d->events, &(struct event_facts){.type = EVENT_TASK_ERROR,
+                                                    .name = e->task,
+                                                    .text = e->text});
+}
+
 enum err daemon_new(const struct config *config, struct daemon **out,
                     struct errmsg *em)
 {
@@ -186,7 +193,7 @@ enum err daemon_new(const struct config *config, struct daemon **out,
     if (e == ERR_OK)
         e = timer_new(d->node->loop, on_tick, d, &d->tick);
     if (e == ERR_OK)
-        e = diag_new(d, &d->diag);
+        e = diag_new(d, publish_task_error, &d->diag);
     if (e == ERR_OK)
         e = events_new(d, &d->events);
     if (e == ERR_OK)

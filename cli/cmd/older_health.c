@@ -1,5 +1,5 @@
 /* The health of a node without GET /findings, that is, of version 0.4.0 or older. The client must
- * then judge by itself. These rules are frozen: new ones belong in server/api/findings. */
+ * then judge by itself. These rules are frozen: new ones belong in server/findings. */
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>

@@ -376,6 +376,11 @@ void config_replicas_survey(struct config_replicas *k)
     survey_nodes(k->cfg.survey);
 }
 
+const char *config_node_name(const struct node *n, const struct node_id *id)
+{
+    return node_id_equal(id, &n->key.id) ? n->name : node_name_of(n, id);
+}
+
 bool config_node_is_online(struct node *n, const struct node_id *id)
 {
     return node_id_equal(id, &n->key.id) || node_is_online(n, id);

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "base/minmax.h"
-#include "server/api/cluster/member_status.h"
 #include "server/api/routes.h"
+#include "server/findings/member_status.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "store/cache_stats.h"

@@ -19,6 +19,7 @@
 #include "server/api/status/events.h"
 #include "server/api/status/sse.h"
 #include "server/configurations/record.h"
+#include "server/findings/member_status.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/import/import_lock.h"
@@ -63,43 +64,6 @@ static bool is_shown(const struct caller *who, struct slice key)
 {
     return !is_hidden(key.ptr, key.len) &&
            caller_may_key(who, SCOPE_DOCS_READ, key, false);
-}
-
-void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
-{
-    const struct consensus *c = node_kv_consensus(daemon->kv);
-    const struct node *n = daemon->node;
-    struct consensus_info info;
-
-    consensus_get_info(c, &info);
-    if (info.write == ERR_NO_SPACE && info.has_leader) {
-        err_set(em, CONSENSUS_NO_SPACE);
-        return;
-    }
-    if (info.state == CONSENSUS_WAITING || info.state == CONSENSUS_FAILED) {
-        err_set(em, "%s", info.why);
-        return;
-    }
-    err_set(em, "no majority of the voters is connected");
-    for (size_t i = 0; i < info.servers_len; i++) {
-        const struct consensus_server *s = &info.servers[i];
-        const struct peer *p =
-            n->peers != NULL ? peers_get(n->peers, &s->node) : NULL;
-        const struct cluster_member *m =
-            n->cluster.now != NULL
-                ? members_get(n->cluster.now->members, &s->node)
-                : NULL;
-        const char *name = p != NULL ? p->name : "";
-        char id[NODE_ID_SHORT_SIZE];
-        size_t len = strlen(em->text);
-
-        if (s->role != CONSENSUS_VOTER || node_id_equal(&s->node, &n->key.id) ||
-            consensus_is_responsive(c, &s->node))
-            continue;
-        node_id_short(&s->node, id);
-        snprintf(em->text + len, sizeof em->text - len, "; missing: %s %s", id,
-                 *name == '\0' && m != NULL ? m->name : name);
-    }
 }
 
 #define NAMED_MEMBERS_MAX 4

@@ -27,9 +27,6 @@ json_t *json_key_value(struct slice value);
 bool read_key_text(struct call *c, const char *name, const char *text,
                    char *out);
 
-/* [loop] Explain why there is no leader, naming the voters that are missing. */
-void kv_describe_missing(const struct daemon *daemon, struct errmsg *em);
-
 /* [loop] Append "SUBJECT feature level N, ..." to `em`, with the members that hold the level
  * back. `subject` includes the verb. */
 void kv_describe_level(const struct node *n, const char *subject,

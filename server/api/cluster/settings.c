@@ -9,6 +9,7 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/routes.h"
 #include "server/config/config.h"
+#include "server/findings/member_status.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"

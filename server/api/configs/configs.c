@@ -268,11 +268,6 @@ static json_t *json_revision(const struct node *n,
     return put_signature(object, n, &r->signature);
 }
 
-const char *config_node_name(const struct node *n, const struct node_id *id)
-{
-    return node_id_equal(id, &n->key.id) ? n->name : node_name_of(n, id);
-}
-
 static json_t *json_holders(struct node *n, const struct configuration *c,
                             const struct hash *hash)
 {

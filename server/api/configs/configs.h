@@ -76,6 +76,3 @@ json_t *config_job_take(struct configuration_job *j);
 
 /* [any] Revision 0 becomes null. */
 json_t *json_revision_number(uint64_t number);
-
-/* [loop] The name of this node or of a member, or "". */
-const char *config_node_name(const struct node *n, const struct node_id *id);

@@ -15,6 +15,7 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/findings/member_status.h"
 #include "server/holds/holds.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"

@@ -9,12 +9,12 @@
 #include "base/minmax.h"
 #include "base/text.h"
 #include "server/api/auth/login.h"
-#include "server/api/cluster/member_status.h"
 #include "server/api/cluster/nodes.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/api/status/log_merge.h"
 #include "server/api/status/shipping.h"
+#include "server/findings/member_status.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 

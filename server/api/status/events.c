@@ -12,8 +12,8 @@
 #include "server/api/network/transfers.h"
 #include "server/api/routes.h"
 #include "server/api/status/event_feed.h"
-#include "server/api/status/health.h"
 #include "server/api/status/sse.h"
+#include "server/findings/tasks.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 

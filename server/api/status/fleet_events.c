@@ -7,6 +7,7 @@
 #include "peers/membership/members.h"
 #include "server/api/configs/configs.h"
 #include "server/api/status/events.h"
+#include "server/configurations/replicas.h"
 #include "server/http/json.h"
 #include "server/rollout/rollouts.h"
 

@@ -7,7 +7,6 @@
  * of the metrics.max_peers peers with the most traffic. A family with names as labels has a fixed
  * maximum of samples. The scope metrics:read does not allow a caller to list images, so only
  * firn_image_in_use names any. */
-#include <dirent.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -26,12 +25,12 @@
 #include "base/text.h"
 #include "documents/documents.h"
 #include "peers/membership/member_traffic.h"
-#include "server/api/findings/findings.h"
 #include "server/api/routes.h"
-#include "server/api/status/node.h"
+#include "server/api/status/events.h"
 #include "server/api/status/prometheus.h"
 #include "server/configurations/followers.h"
 #include "server/configurations/replicas.h"
+#include "server/findings/findings.h"
 #include "server/forward/forward.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -51,6 +50,8 @@
 struct metrics_job {
     struct findings findings;
     /* ---- */
+    size_t event_clients;
+    uint64_t events; /* published since the start */
     struct store_space space;
     /* The first offline members in order of id, so that all nodes name the same members. */
     char offline[OFFLINE_MAX][PROMETHEUS_INSTANCE_SIZE];
@@ -1032,7 +1033,6 @@ static void metrics_peers(struct metrics *m, const struct stats_job *s)
                    "1 if p2p is running, otherwise 0.");
     metrics_add(m, " %d", s->p2p == P2P_RUNNING);
     add_tasks(m, s);
-    metrics_counter(m, "firn_events_total", "Events recorded.", s->events);
     if (!s->has_peers)
         return;
     add_table(m, &s->peers.core);
@@ -1074,20 +1074,6 @@ static void read_statm(unsigned long long *size, unsigned long long *resident)
     if (fscanf(f, "%llu %llu", size, resident) != 2)
         *size = *resident = 0;
     fclose(f);
-}
-
-uint64_t metrics_count_fds(void)
-{
-    DIR *d = opendir("/proc/self/fd");
-    uint64_t n = 0;
-
-    if (d == NULL)
-        return 0;
-    while (readdir(d) != NULL)
-        n++;
-    closedir(d);
-    /* Without ".", ".." and the descriptor of the directory itself. */
-    return n > 3 ? n - 3 : 0;
 }
 
 static double start_time(void)
@@ -1346,6 +1332,8 @@ static void metrics_run(void *arg)
     job->space = store_get_space(job->findings.stats.job.daemon->node->store);
     job->failed_import_ms = transfers_failed_import_ms(
         job->findings.stats.job.daemon->node->transfers);
+    job->event_clients = events_sinks(job->findings.stats.job.daemon->events);
+    job->events = events_number(job->findings.stats.job.daemon->events, NULL);
     job->findings.depth = FINDINGS_SCRAPE;
     findings_run(&job->findings);
 }
@@ -1400,7 +1388,8 @@ static void answered(struct call *c)
     add_findings(&m, &job->findings);
     add_service_calls(&m, c->daemon);
     metrics_gauge(&m, "firn_http_sse_clients", "Open event streams.",
-                  s->event_clients);
+                  job->event_clients);
+    metrics_counter(&m, "firn_events_total", "Events recorded.", job->events);
     metrics_http(&m, api_stats(c->api));
     add_certificate(&m, api_tls(c->api));
     add_log(&m, s);

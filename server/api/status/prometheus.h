@@ -3,7 +3,7 @@
 
 #include <stddef.h>
 
-#include "server/api/cluster/member_status.h"
+#include "server/findings/member_status.h"
 
 #define PROMETHEUS_INSTANCE_SIZE (NODE_NAME_MAX + 1 + NODE_ID_SHORT_SIZE)
 

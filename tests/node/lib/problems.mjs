@@ -20,7 +20,7 @@ function readProblems() {
 export const problems = readProblems();
 
 function readFindingCodes() {
-  const source = readFileSync(new URL('../../../server/api/findings/codes.c', import.meta.url), 'utf8')
+  const source = readFileSync(new URL('../../../server/findings/codes.c', import.meta.url), 'utf8')
     .replaceAll('\\\n', '').replace(/"\s+"/g, '');
   const macros = Object.fromEntries([...source.matchAll(/#define (\w+)\s+(".*")/g)].map(([, name, text]) => [name, text]));
   const rows = [...source.matchAll(/\{"(\w+)",\s*SEVERITY_(\w+),\s*"(\w+)",\s*"([^"]*)",\s*("[^"]*"|\w+)([^}]*)\}/g)]

@@ -1,5 +1,5 @@
 /* Errors of background work on a real node without peers. */
-#include "server/api/status/health.h"
+#include "server/findings/tasks.h"
 
 #include <string.h>
 

@@ -6,8 +6,8 @@
 #include "base/clock.h"
 #include "base/feature_level.h"
 #include "quic/forbidden.h"
-#include "server/api/findings/findings.h"
 #include "server/daemon.h"
+#include "server/findings/findings.h"
 #include "server/node/level.h"
 
 #define OBSERVED_MAX 16

@@ -5,10 +5,9 @@
 
 #include "base/clock.h"
 #include "images/survey.h"
-#include "server/api/configs/configs.h"
-#include "server/api/findings/findings.h"
 #include "server/configurations/replicas.h"
 #include "server/daemon.h"
+#include "server/findings/findings.h"
 #include "server/holds/loss.h"
 #include "server/http/json.h"
 #include "server/kv/kv.h"

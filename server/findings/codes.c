@@ -1,5 +1,5 @@
 /* The table of findings. tests/node/lib/problems.mjs reads this file. */
-#include "server/api/findings/findings.h"
+#include "server/findings/findings.h"
 
 #define COPIES                                                                 \
     "`firn images copies NAME:VERSION` shows which nodes have a replica, and " \

@@ -29,7 +29,11 @@ struct diag_task {
     struct peers_task_state state;
 };
 
-ERR_RESULT enum err diag_new(struct daemon *daemon, struct diag **out);
+/* Called for each recorded error. `e` is borrowed. */
+typedef void diag_error_fn(struct daemon *daemon, const struct diag_error *e);
+
+ERR_RESULT enum err diag_new(struct daemon *daemon, diag_error_fn *on_error,
+                             struct diag **out);
 void diag_free(struct diag *d); /* may be NULL */
 
 /* A task failed. Copies. */

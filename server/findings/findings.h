@@ -5,9 +5,9 @@
 
 #include <jansson.h>
 
-#include "server/api/status/node.h"
 #include "server/auth/tokens.h"
 #include "server/configurations/followers.h"
+#include "server/findings/stats.h"
 
 /* A notice describes a state that may be intended or temporary. */
 enum severity {
@@ -93,3 +93,6 @@ typedef void findings_check_fn(struct findings *f);
 findings_check_fn check_replicas, check_components, check_http, check_sockets,
     check_members, check_addresses, check_discovery, check_peers, check_node,
     check_content, check_logins, check_sites;
+
+/* What the loss of each site would cost, as a new array. NULL: out of memory. */
+json_t *sites_describe(struct daemon *d);

@@ -55,6 +55,8 @@ member_describe_all(struct daemon *d, struct member_report **out, size_t *len);
 /* [any] The fields `state`, `last_seen`, `role`, `consumer` and `storage_problem`.
  * NULL: out of memory. */
 json_t *json_member_state(const struct member_report *m);
+/* An item of GET /nodes. NULL: out of memory. */
+json_t *json_member_report(const struct node *n, const struct member_report *m);
 
 /* The number of members in each state. All are 0 if this node is not in a cluster. */
 struct member_counts {
@@ -64,3 +66,6 @@ struct member_counts {
         has_lost_member; /* one is offline that was online since this node started */
 };
 ERR_RESULT enum err member_count(struct daemon *d, struct member_counts *out);
+
+/* Explain why there is no leader, naming the voters that are missing. */
+void kv_describe_missing(const struct daemon *daemon, struct errmsg *em);

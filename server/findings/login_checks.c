@@ -1,7 +1,7 @@
 /* The checks of the members' logins. */
 #include "server/access/cluster_access.h"
-#include "server/api/findings/findings.h"
 #include "server/daemon.h"
+#include "server/findings/findings.h"
 #include "server/release/reports.h"
 
 static void check_reports(struct findings *f, bool knows_others)

@@ -1,6 +1,7 @@
-/* The state of each member, and GET /nodes. */
-#include "server/api/cluster/member_status.h"
+/* The state of each member. */
+#include "server/findings/member_status.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,11 +14,8 @@
 #include "images/survey.h"
 #include "peers/leaves.h"
 #include "peers/stall.h"
-#include "server/api/routes.h"
-#include "server/forward/forward.h"
-#include "server/http/items.h"
+#include "server/daemon.h"
 #include "server/http/json.h"
-#include "server/http/reply.h"
 #include "server/kv/kv.h"
 #include "store/store.h"
 
@@ -180,8 +178,6 @@ enum err member_count(struct daemon *d, struct member_counts *out)
     return e;
 }
 
-/* ---- GET /nodes ---------------------------------------------------------*/
-
 static const char *find_storage_problem(const struct member_report *m)
 {
     if (m->state == MEMBER_OFFLINE)
@@ -206,7 +202,7 @@ json_t *json_member_state(const struct member_report *m)
                      "state_unknown", m->is_unknown ? json_true() : NULL);
 }
 
-static json_t *json_node(const struct node *n, const struct member_report *m)
+json_t *json_member_report(const struct node *n, const struct member_report *m)
 {
     const struct presence_entry *k = &m->known;
     bool is_connected = m->is_self || (k->is_online && may_call(n, &m->id));
@@ -224,42 +220,39 @@ static json_t *json_node(const struct node *n, const struct member_report *m)
         json_member_state(m));
 }
 
-struct node_list_job {
-    struct http_job job;
-    /* ---- */
-    json_t *items;
-};
-
-static void list_run(void *arg)
+void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
 {
-    struct node_list_job *list = arg;
-    struct member_report *all = NULL;
-    size_t len = 0;
-    enum err e = member_describe_all(list->job.daemon, &all, &len);
+    const struct consensus *c = node_kv_consensus(daemon->kv);
+    const struct node *n = daemon->node;
+    struct consensus_info info;
 
-    list->items = json_array();
-    for (size_t i = 0; i < len; i++)
-        list->items =
-            json_push(list->items, json_node(list->job.node, &all[i]));
-    free(all);
-    job_finish(&list->job, e);
-}
+    consensus_get_info(c, &info);
+    if (info.write == ERR_NO_SPACE && info.has_leader) {
+        err_set(em, CONSENSUS_NO_SPACE);
+        return;
+    }
+    if (info.state == CONSENSUS_WAITING || info.state == CONSENSUS_FAILED) {
+        err_set(em, "%s", info.why);
+        return;
+    }
+    err_set(em, "no majority of the voters is connected");
+    for (size_t i = 0; i < info.servers_len; i++) {
+        const struct consensus_server *s = &info.servers[i];
+        const struct peer *p =
+            n->peers != NULL ? peers_get(n->peers, &s->node) : NULL;
+        const struct cluster_member *m =
+            n->cluster.now != NULL
+                ? members_get(n->cluster.now->members, &s->node)
+                : NULL;
+        const char *name = p != NULL ? p->name : "";
+        char id[NODE_ID_SHORT_SIZE];
+        size_t len = strlen(em->text);
 
-static void list_release(void *arg)
-{
-    json_decref(((struct node_list_job *)arg)->items);
-}
-
-static void list_reply(struct call *c)
-{
-    struct node_list_job *list = c->job;
-
-    reply_items(c, json_incref(list->items), "-self id");
-}
-
-void handle_node_list(struct call *c)
-{
-    if (call_job(c, sizeof(struct node_list_job), list_run, list_release) !=
-        NULL)
-        call_run(c, SUBJECT_NODE, list_reply);
+        if (s->role != CONSENSUS_VOTER || node_id_equal(&s->node, &n->key.id) ||
+            consensus_is_responsive(c, &s->node))
+            continue;
+        node_id_short(&s->node, id);
+        snprintf(em->text + len, sizeof em->text - len, "; missing: %s %s", id,
+                 *name == '\0' && m != NULL ? m->name : name);
+    }
 }

@@ -1,0 +1,57 @@
+/* GET /findings. */
+#include "server/findings/findings.h"
+
+#include "base/clock.h"
+#include "server/api/routes.h"
+#include "server/http/items.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+
+#define TIMEOUT_MS 5000
+
+/* A draining member that does not respond must not hide the other findings. */
+static void reply_findings(struct call *c)
+{
+    struct findings *f = c->job;
+    const struct http_job *job = &f->stats.job;
+
+    if (job->has_expired && f->items == NULL) {
+        f->items = json_array();
+        findings_add(f, "node_stalled", NULL,
+                     "the event loop is not responding");
+    }
+    if (job->err != ERR_OK && !job->has_expired)
+        reply_err(c, job->err, SUBJECT_NODE, &job->em);
+    else
+        reply_items_object(c,
+                           json_pack("{s:o, s:o, s:b}", "items",
+                                     json_deep_copy(f->items), "omitted",
+                                     json_u64(f->omitted), "complete",
+                                     !job->has_expired),
+                           ITEMS_BY_POSITION);
+}
+
+static void start_findings(void *arg)
+{
+    findings_refresh(arg, findings_run);
+}
+
+void handle_findings(struct call *c)
+{
+    struct moment client = {0};
+    bool lists_passed = false;
+    struct findings *f;
+
+    if (!read_flag(c, "passed", &lists_passed) ||
+        !read_moment(c, "time", &client) ||
+        (f = call_job(c, sizeof *f, start_findings, findings_release)) == NULL)
+        return;
+    f->depth = FINDINGS_ALL;
+    f->lists_passed = lists_passed;
+    f->has_client_clock = uri_param(&c->uri, "time") != NULL;
+    if (f->has_client_clock)
+        f->clock_lead_ms =
+            (int64_t)clock_wall_ms() - (int64_t)moment_ms(client);
+    f->stats.job.timeout_ms = TIMEOUT_MS;
+    call_run_any(c, reply_findings);
+}
