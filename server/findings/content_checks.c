@@ -45,12 +45,12 @@ static size_t check_downloads(struct findings *f, const struct survey *s,
                           config_node_name(f->stats.job.node, id));
     }
     if (failed.len > 0)
-        link_image(findings_add(f, "replica_failed", NULL,
+        link_image(findings_add(f, FINDING_REPLICA_FAILED, NULL,
                                 "the download of %s:%s has failed on %s",
                                 im->name, im->version, name_list_end(&failed)),
                    im);
     if (refusing.len > 0)
-        link_image(findings_add(f, "replica_refused", NULL,
+        link_image(findings_add(f, FINDING_REPLICA_REFUSED, NULL,
                                 "%s:%s is refused by %s", im->name, im->version,
                                 name_list_end(&refusing)),
                    im);
@@ -99,7 +99,7 @@ void check_replicas(struct findings *f)
                 s->unreadable - COPIES_NAMED_MAX);
     if (s->unreadable > 0)
         item = findings_add(
-            f, "images_unreadable", s->unreadable_names,
+            f, FINDING_IMAGES_UNREADABLE, s->unreadable_names,
             "%s%s %s no replica online, and %s %s", s->unreadable_names,
             more.text, is_one ? "has" : "have", is_one ? "is" : "are",
             is_light ? "readable only if a consumer has a copy" : "unreadable");
@@ -112,7 +112,8 @@ void check_replicas(struct findings *f)
         err_set(&more, " (%" PRIu64 " versions have too few replicas)",
                 s->underreplicated);
     findings_add(f,
-                 is_supplied ? "images_replicating" : "images_underreplicated",
+                 is_supplied ? FINDING_IMAGES_REPLICATING
+                             : FINDING_IMAGES_UNDERREPLICATED,
                  NULL, "%s%s", s->worst, more.text);
 }
 
@@ -126,7 +127,7 @@ static void check_conflicts(struct findings *f, struct catalogue *c)
         if (im->is_conflict &&
             im == catalogue_next_content(c, im->name, im->version, &first))
             link_image(
-                findings_add(f, "image_conflict", NULL,
+                findings_add(f, FINDING_IMAGE_CONFLICT, NULL,
                              "two nodes added %s:%s with different content",
                              im->name, im->version),
                 im);
@@ -145,8 +146,8 @@ static void check_rollouts(struct findings *f, const struct rollouts *r)
         err_set(&name, "%s%s%s", s->name, is_image ? ":" : "", s->channel);
         if (s->is_stuck)
             finding_set(findings_add(f,
-                                     is_image ? "image_rollout_stuck"
-                                              : "config_rollout_stuck",
+                                     is_image ? FINDING_IMAGE_ROLLOUT_STUCK
+                                              : FINDING_CONFIG_ROLLOUT_STUCK,
                                      name.text,
                                      "the rollout of %s has halted, or an "
                                      "online target cannot complete it",
@@ -165,7 +166,7 @@ static void on_loss_report(enum err e, struct loss_report *r, void *arg)
     if (e == ERR_OK && job_is_open(&f->stats.job) &&
         strcmp(loss_drain_state(r), "blocked") == 0) {
         const char *name = config_node_name(f->stats.job.node, &r->node);
-        json_t *item = findings_add(f, "drain_blocked", name,
+        json_t *item = findings_add(f, FINDING_DRAIN_BLOCKED, name,
                                     "the drain of %s cannot finish", name);
         char id[NODE_ID_HEX_SIZE];
 
@@ -263,13 +264,13 @@ static bool check_processes(struct findings *f, const char *name)
               outdated = count_of(tally, "outdated");
 
     if (stopped > 0)
-        finding_set(findings_add(f, "follower_stopped", name,
+        finding_set(findings_add(f, FINDING_FOLLOWER_STOPPED, name,
                                  "%s has %lld stopped follower%s %s", name,
                                  stopped, stopped == 1 ? ":" : "s, such as",
                                  example_of(tally, "stopped")),
                     "page", "configurations/%s", name);
     if (outdated > 0)
-        finding_set(findings_add(f, "follower_outdated", name,
+        finding_set(findings_add(f, FINDING_FOLLOWER_OUTDATED, name,
                                  "%s has %lld outdated follower%s %s", name,
                                  outdated, outdated == 1 ? ":" : "s, such as",
                                  example_of(tally, "outdated")),
@@ -295,18 +296,18 @@ static bool check_config(struct findings *f, const struct configuration *c)
         late = 0;
     if (failed > 0)
         finding_set(findings_add(
-                        f, "follower_failed", c->name,
+                        f, FINDING_FOLLOWER_FAILED, c->name,
                         "the %s revision of %s failed on %lld of its followers",
                         configuration_staged(c) != NULL ? "staged" : "current",
                         c->name, failed),
                     "page", "configurations/%s", c->name);
     if (count.online < count.wanted && !f->is_cut_off)
-        findings_add(f, "config_underreplicated", c->name,
+        findings_add(f, FINDING_CONFIG_UNDERREPLICATED, c->name,
                      "%s has %zu of %zu replicas", c->name, count.online,
                      count.wanted);
     if (late > 0)
         finding_set(
-            findings_add(f, "follower_late", c->name,
+            findings_add(f, FINDING_FOLLOWER_LATE, c->name,
                          "the current revision of %s has not reached %lld of "
                          "its followers on online nodes, such as %s",
                          c->name, late, example_of(tally, "pending")),
@@ -372,7 +373,7 @@ static void check_services(struct findings *f, const struct daemon *d)
         if (i + 1 < len && strcmp(all[i].name, all[i + 1].name) == 0)
             continue;
         if (!is_online)
-            findings_add(f, "service_offline", all[i].name,
+            findings_add(f, FINDING_SERVICE_OFFLINE, all[i].name,
                          "only offline members offer %s", all[i].name);
         offline += !is_online;
         names++;
@@ -400,12 +401,12 @@ static void check_trust(struct findings *f, struct node *n)
                                      : "does not verify signatures, because "
                                        "trust.publishers is not set");
     if (n->trust.save_error != ERR_OK)
-        findings_add(f, "counters_not_saved", NULL,
+        findings_add(f, FINDING_COUNTERS_NOT_SAVED, NULL,
                      "the counters of signed statements cannot be saved: %s",
                      err_text(n->trust.save_error));
     if (refused > 0)
         findings_add(
-            f, "signature_refused", NULL,
+            f, FINDING_SIGNATURE_REFUSED, NULL,
             "the node refuses versions, channels or configurations (%zu)",
             refused);
     else if (publishers > 0 && is_shown)

@@ -19,6 +19,12 @@
 #define NAMES_MAX 4
 #define STARTING_MS 15000 /* in which a node connects to the members */
 
+const struct finding_code finding_codes[FINDING_CODES] = {
+#define FINDING(name, ...) {__VA_ARGS__},
+#include "server/findings/codes.inc.h"
+#undef FINDING
+};
+
 const char *severity_name(enum severity s)
 {
     static const char *const names[] = {"notice", "warning", "error",
@@ -69,18 +75,17 @@ bool findings_may_show(const struct findings *f, enum scope scope)
                    .verdict == ACL_ALLOWED;
 }
 
-json_t *findings_add(struct findings *f, const char *code, const char *subject,
+json_t *findings_add(struct findings *f, enum finding code, const char *subject,
                      const char *fmt, ...)
 {
-    const struct finding_code *c = finding_codes;
+    const struct finding_code *c = &finding_codes[code];
     json_t *item, *text;
     bool is_shown;
     va_list ap;
 
-    for (; strcmp(c->code, code) != 0; c++)
-        assert(c + 1 < finding_codes + finding_codes_len);
+    assert(code < FINDING_CODES);
     is_shown = findings_may_show(f, c->scope);
-    if (f->counts[c - finding_codes]++ >= (is_shown ? LISTED_MAX : 1)) {
+    if (f->counts[code]++ >= (is_shown ? LISTED_MAX : 1)) {
         f->omitted += is_shown;
         return NULL;
     }
@@ -89,7 +94,7 @@ json_t *findings_add(struct findings *f, const char *code, const char *subject,
                     : json_sprintf("%c%s", tolower(*c->title), c->title + 1);
     va_end(ap);
     item = json_pack("{s:s, s:s, s:s, s:n, s:s, s:o, s:s, s:s, s:s*, s:s}",
-                     "code", code, "severity", severity_name(c->severity),
+                     "code", c->code, "severity", severity_name(c->severity),
                      "check", c->check, "subject", "title", c->title, "text",
                      text, "remedy", c->remedy, "cli_remedy",
                      c->cli != NULL ? c->cli : c->remedy, "command", c->command,
@@ -136,6 +141,7 @@ const char *name_list_end(struct name_list *l)
 
 void findings_resume(struct findings *f)
 {
+    assert(f->pending > 0);
     if (--f->pending == 0)
         job_finish(&f->stats.job, f->items != NULL ? ERR_OK : ERR_NOMEM);
 }
@@ -157,7 +163,7 @@ static void check_upstream(struct findings *f)
 {
     if (f->is_cut_off && !f->is_starting)
         findings_add(
-            f, "no_full_member", NULL,
+            f, FINDING_NO_FULL_MEMBER, NULL,
             "all full members are offline or unreachable; this consumer serves "
             "the content that it or its neighbours have");
 }

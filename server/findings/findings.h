@@ -32,9 +32,14 @@ struct finding_code {
     bool is_unready;       /* the component has failed instead */
     enum scope scope;      /* that a caller needs for more than the title */
 };
-#define FINDING_CODES_MAX 80
-extern const struct finding_code finding_codes[];
-extern const size_t finding_codes_len;
+
+enum finding {
+#define FINDING(name, ...) FINDING_##name,
+#include "server/findings/codes.inc.h"
+#undef FINDING
+    FINDING_CODES
+};
+extern const struct finding_code finding_codes[FINDING_CODES];
 
 /* A scrape omits the checks that every member would repeat for the whole cluster. */
 enum findings_depth { FINDINGS_READINESS, FINDINGS_SCRAPE, FINDINGS_ALL };
@@ -47,7 +52,7 @@ struct findings {
     bool has_client_clock;
     /* ---- */
     json_t *items; /* schema Finding; NULL until the job has run */
-    uint64_t counts[FINDING_CODES_MAX], omitted;
+    uint64_t counts[FINDING_CODES], omitted;
     bool is_starting; /* members may still be connecting, and none was lost */
     unsigned pending; /* see findings_resume() */
     struct follower_walk walk;
@@ -68,7 +73,7 @@ void findings_resume(struct findings *f);
 
 /* `subject` names what the finding is about, and may be NULL. Returns the borrowed item, or NULL if
  * the finding is only counted or is hidden from the caller. */
-json_t *findings_add(struct findings *f, const char *code, const char *subject,
+json_t *findings_add(struct findings *f, enum finding code, const char *subject,
                      const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 /* Replace a string of an item, which may be NULL. */

@@ -29,12 +29,12 @@ static void check_reports(struct findings *f, bool knows_others)
             name_list_add(&anonymous, name);
     }
     if (open.len > 0 && closed.len > 0)
-        findings_add(f, "member_open", NULL,
+        findings_add(f, FINDING_MEMBER_OPEN, NULL,
                      "every local account has full access without a login on "
                      "%s, although a password protects %s",
                      name_list_end(&open), name_list_end(&closed));
     if (anonymous.len > 0 && cluster_access_set(k)->requires_login)
-        findings_add(f, "anonymous_tokens", NULL,
+        findings_add(f, FINDING_ANONYMOUS_TOKENS, NULL,
                      "tokens that were created without a login exist on %s",
                      name_list_end(&anonymous));
 }

@@ -44,8 +44,8 @@ static void check_source(struct findings *f, enum discovery_kind k)
     json_t *item = NULL;
 
     if (s->state == DISCOVERY_FAILED) {
-        item =
-            findings_add(f, "discovery_failed", name, "failed: %s", s->error);
+        item = findings_add(f, FINDING_DISCOVERY_FAILED, name, "failed: %s",
+                            s->error);
         finding_set(item, "component", "%s", name);
         finding_set(item, "problem", "%s", s->error);
     } else if (f->stats.p2p != P2P_RUNNING) {
@@ -58,8 +58,8 @@ static void check_source(struct findings *f, enum discovery_kind k)
                           ? "off until avahi-daemon runs; it is optional"
                           : "not started");
     } else if (*s->error != '\0') {
-        item = findings_add(f, "discovery_error", name, "%s; last error: %s",
-                            state, s->error);
+        item = findings_add(f, FINDING_DISCOVERY_ERROR, name,
+                            "%s; last error: %s", state, s->error);
     } else {
         findings_pass(f, name, "%s, sees %" PRIu64 " node%s%s", state,
                       s->sightings, s->sightings == 1 ? "" : "s",
@@ -84,14 +84,15 @@ void check_sockets(struct findings *f)
         findings_pass(f, "p2p",
                       "disabled by p2p.enabled; the node only serves HTTP");
     else if (s->p2p == P2P_STOPPED)
-        findings_add(f, "p2p_stopped", NULL,
+        findings_add(f, FINDING_P2P_STOPPED, NULL,
                      "stopped by request; other nodes cannot reach this one");
     else if (s->p2p == P2P_FAILED)
-        finding_set(findings_add(f, "p2p_failed", NULL, "not running: %s",
+        finding_set(findings_add(f, FINDING_P2P_FAILED, NULL, "not running: %s",
                                  s->p2p_error),
                     "problem", "%s", s->p2p_error);
     else if (*s->not_bound != '\0')
-        findings_add(f, "p2p_not_bound", NULL, "not bound: %s", s->not_bound);
+        findings_add(f, FINDING_P2P_NOT_BOUND, NULL, "not bound: %s",
+                     s->not_bound);
 }
 
 void check_discovery(struct findings *f)
@@ -128,7 +129,7 @@ static void check_nat(struct findings *f, const struct node *n,
     }
     addr_format(&first, at);
     if (ports > 1)
-        findings_add(f, "behind_nat", NULL,
+        findings_add(f, FINDING_BEHIND_NAT, NULL,
                      "behind a router that gives each connection a different "
                      "port (symmetric NAT), at %s and %zu more; many other "
                      "nodes behind routers can be reached only through a relay",
@@ -141,7 +142,7 @@ static void check_nat(struct findings *f, const struct node *n,
             at);
     else
         findings_add(
-            f, "behind_nat", NULL,
+            f, FINDING_BEHIND_NAT, NULL,
             "behind a router (NAT): peers see this node at %s, which is not "
             "one of its own addresses. This node can connect to nodes beyond "
             "the router, but they cannot connect to it",
@@ -173,7 +174,7 @@ static void check_network_rules(struct findings *f, const struct node *n,
     for (size_t i = 0; i < rules->len; i++) {
         subnet_rule_format(&rules->at[i], text);
         if (!has_known_address(n, own, &rules->at[i].subnet))
-            findings_add(f, "networks_mismatch", text,
+            findings_add(f, FINDING_NETWORKS_MISMATCH, text,
                          "%s in p2p.networks matches no address of this node "
                          "or its peers",
                          text);
@@ -185,7 +186,7 @@ static void check_network_rules(struct findings *f, const struct node *n,
             has_allowed = true;
     }
     if (has_forbidden && !has_allowed)
-        findings_add(f, "networks_mismatch", NULL,
+        findings_add(f, FINDING_NETWORKS_MISMATCH, NULL,
                      "p2p.networks forbids every address of this node");
 }
 
@@ -215,21 +216,21 @@ static void check_network_paths(struct findings *f, const struct node *n)
     }
     if (*name_list_end(&older) != '\0')
         findings_add(
-            f, "networks_ignored", older.names.text,
+            f, FINDING_NETWORKS_IGNORED, older.names.text,
             "p2p.networks is ignored by the older version of Firn on %s",
             older.names.text);
     if (*name_list_end(&cut) != '\0')
         findings_add(
-            f, "allowed_network_down", cut.names.text,
+            f, FINDING_ALLOWED_NETWORK_DOWN, cut.names.text,
             "only a forbidden subnet leads to %s, so downloads from there wait",
             cut.names.text);
     if (*name_list_end(&unshared) != '\0')
-        findings_add(f, "networks_mismatch", unshared.names.text,
+        findings_add(f, FINDING_NETWORKS_MISMATCH, unshared.names.text,
                      "this node shares no allowed subnet with %s, so file data "
                      "will use a forbidden one",
                      unshared.names.text);
     if (*name_list_end(&used) != '\0')
-        findings_add(f, "forbidden_network_used", used.names.text,
+        findings_add(f, FINDING_FORBIDDEN_NETWORK_USED, used.names.text,
                      "file data from or to %s has used a forbidden subnet in "
                      "the last ten minutes",
                      used.names.text);
@@ -250,7 +251,7 @@ void check_addresses(struct findings *f)
     if (is_reachable)
         findings_pass(f, "addresses", "%s", text.text);
     else
-        findings_add(f, "no_address", NULL,
+        findings_add(f, FINDING_NO_ADDRESS, NULL,
                      "no other machine can reach this node: %s",
                      own.len > 0 ? text.text : "it has no address");
     check_nat(f, n, &own);
@@ -292,7 +293,7 @@ static void check_failed_peers(struct findings *f, const struct peers *peers)
         most = count > most ? count : most;
     }
     if (most > 0)
-        findings_add(f, "peers_unreachable", NULL,
+        findings_add(f, FINDING_PEERS_UNREACHABLE, NULL,
                      "%" PRIu64 " of the peers cannot be reached; the most "
                      "frequent error (count: %lld): %s",
                      f->stats.peers.core.peers[PEER_FAILED], (long long)most,
@@ -312,7 +313,7 @@ static void check_exchange(struct findings *f, const struct node *n)
     if (!n->config->peers.is_exchange_on)
         findings_pass(f, "exchange", "disabled by the settings");
     else if (*error != '\0')
-        finding_set(findings_add(f, "discovery_error", "exchange",
+        finding_set(findings_add(f, FINDING_DISCOVERY_ERROR, "exchange",
                                  "running; last error: %s", error),
                     "check", "exchange");
     else
@@ -354,36 +355,36 @@ void check_peers(struct findings *f)
         addr_format(&p->clones.at[0], at[0]);
         addr_format(&p->clones.at[1], at[1]);
         finding_set_clone_remedy(
-            f, findings_add(f, "peer_cloned", name,
+            f, findings_add(f, FINDING_PEER_CLONED, name,
                             "two nodes have the key of %s (%s): at %s and %s",
                             name, id, at[0], at[1]));
     }
     if (known == 0)
         finding_set(
-            findings_add(f, "no_peers", NULL, "no other node was found"),
+            findings_add(f, FINDING_NO_PEERS, NULL, "no other node was found"),
             "cli_remedy",
             "Run `firn node` on another node to see its id and address. Then "
             "run `firn connect ID@IP:PORT` here, or add that node to "
             "discovery.static.");
     else if (connected == 0)
-        findings_add(f, "no_peers", NULL,
+        findings_add(f, FINDING_NO_PEERS, NULL,
                      "none of %zu known peers is connected", known);
     else
         findings_pass(f, "peers", "%zu of %zu known peers are connected",
                       connected, known);
     if (relayed > 0)
-        findings_add(f, "peers_relayed", NULL,
+        findings_add(f, FINDING_PEERS_RELAYED, NULL,
                      "the path to %zu of the peers leads through other nodes",
                      relayed);
     check_failed_peers(f, n->peers);
     if (*name_list_end(&missed) != '\0')
-        item = findings_add(f, "pinned_peers_offline", missed.names.text,
+        item = findings_add(f, FINDING_PINNED_PEERS_OFFLINE, missed.names.text,
                             "the node cannot connect to %s", missed.names.text);
     if (missed.len == 1)
         finding_set(item, "page", "nodes/%s", missed_id);
     if (n->tunnels.proxy_error != NULL &&
         *n->tunnels.proxy_error(n->tunnels.arg) != '\0')
-        findings_add(f, "proxy_failed", NULL,
+        findings_add(f, FINDING_PROXY_FAILED, NULL,
                      "the node cannot connect to other nodes by HTTPS: %s",
                      n->tunnels.proxy_error(n->tunnels.arg));
 }
@@ -396,12 +397,12 @@ static void check_cluster(struct findings *f, const struct node *n)
     json_t *item;
 
     if (strcmp(state, "none") == 0 && f->stats.join.state != PROVISION_JOINING)
-        findings_add(f, "no_cluster", NULL,
+        findings_add(f, FINDING_NO_CLUSTER, NULL,
                      "this node is not in a cluster: any node on the local "
                      "network may write the shared documents");
     if (strcmp(state, "secret") == 0 && node_access_rule(n) == ACCESS_ANYONE) {
         item =
-            findings_add(f, "files_unprotected", NULL,
+            findings_add(f, FINDING_FILES_UNPROTECTED, NULL,
                          "cluster.secret does not protect files: a non-member "
                          "that knows a hash can download the file");
         if (rule->len == 1 && strcmp(rule->at[0], "members") == 0)
@@ -413,10 +414,10 @@ static void check_cluster(struct findings *f, const struct node *n)
         return;
     findings_pass(f, "cluster", "member of %s", n->cluster.now->name);
     if (n->peers != NULL && peers_describe_split(n->peers, &split))
-        findings_add(f, "cluster_split", NULL, "%s", split.text);
+        findings_add(f, FINDING_CLUSTER_SPLIT, NULL, "%s", split.text);
     if (n->config->cluster_bootstrap)
         findings_add(
-            f, "bootstrap_set", NULL,
+            f, FINDING_BOOTSTRAP_SET, NULL,
             "cluster.bootstrap is still set, although the cluster exists");
 }
 
@@ -451,27 +452,27 @@ void check_members(struct findings *f)
             name_list_add(&outdated, name);
         if (m->state != MEMBER_OFFLINE && is_full && !m->is_self &&
             m->is_stalled)
-            findings_add(f, "member_stalled", name,
+            findings_add(f, FINDING_MEMBER_STALLED, name,
                          "the disk of %s is not responding", name);
         else if (m->state == MEMBER_ONLINE &&
                  (is_full || m->known.is_almost_full))
-            findings_add(f, "member_full", name, "%s has %s", name,
+            findings_add(f, FINDING_MEMBER_FULL, name, "%s has %s", name,
                          is_full ? "no free space, so it takes no new replicas"
                                  : "less than 5% free space");
     }
     free(all);
     if (*name_list_end(&offline) != '\0')
-        item =
-            findings_add(f,
-                         misses_permanent && !f->is_starting ? "members_offline"
-                                                             : "members_absent",
-                         offline.names.text,
-                         "%zu of %zu members %s offline: %s", offline.len, len,
-                         offline.len == 1 ? "is" : "are", offline.names.text);
+        item = findings_add(
+            f,
+            misses_permanent && !f->is_starting ? FINDING_MEMBERS_OFFLINE
+                                                : FINDING_MEMBERS_ABSENT,
+            offline.names.text, "%zu of %zu members %s offline: %s",
+            offline.len, len, offline.len == 1 ? "is" : "are",
+            offline.names.text);
     if (offline.len == 1)
         finding_set(item, "page", "nodes/%s", offline_id);
     if (*name_list_end(&outdated) != '\0')
-        findings_add(f, "members_outdated", outdated.names.text,
+        findings_add(f, FINDING_MEMBERS_OUTDATED, outdated.names.text,
                      "an older version of Firn runs on %s",
                      outdated.names.text);
 }

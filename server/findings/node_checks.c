@@ -29,13 +29,13 @@ static void check_keys(struct findings *f)
 
     if ((k->write == ERR_OK && *why == '\0') || k->state == CONSENSUS_NONE)
         return;
-    findings_add(f,
-                 f->is_starting && k->write == ERR_UNREACHABLE ? "keys_starting"
-                 : lacks_majority                              ? "no_majority"
-                                  : "keys_unavailable",
-                 NULL, "%s",
-                 *why != '\0' ? why
-                              : "waiting for the other members to respond");
+    findings_add(
+        f,
+        f->is_starting && k->write == ERR_UNREACHABLE ? FINDING_KEYS_STARTING
+        : lacks_majority                              ? FINDING_NO_MAJORITY
+                         : FINDING_KEYS_UNAVAILABLE,
+        NULL, "%s",
+        *why != '\0' ? why : "waiting for the other members to respond");
 }
 
 /* A node whose settings name a cluster is not ready until it is a member. */
@@ -45,7 +45,7 @@ static void check_membership(struct findings *f)
     const struct node *n = f->stats.job.node;
 
     if (strcmp(node_cluster_state(n), "removed") == 0)
-        finding_set(findings_add(f, "node_removed", NULL,
+        finding_set(findings_add(f, FINDING_NODE_REMOVED, NULL,
                                  "this node was removed from the cluster %s",
                                  n->cluster.now->name),
                     "problem", "this node was removed");
@@ -53,9 +53,9 @@ static void check_membership(struct findings *f)
         s->has_left)
         return;
     if (s->state == PROVISION_IGNORED)
-        findings_add(f, "join_ignored", NULL, "%s", s->reason.text);
+        findings_add(f, FINDING_JOIN_IGNORED, NULL, "%s", s->reason.text);
     else
-        finding_set(findings_add(f, "not_joined", NULL, "not joined: %s",
+        finding_set(findings_add(f, FINDING_NOT_JOINED, NULL, "not joined: %s",
                                  s->reason.text),
                     "problem", "%s", s->reason.text);
 }
@@ -68,26 +68,29 @@ void check_components(struct findings *f)
     const char *why;
 
     if (wait_s >= DISK_SLOW_S)
-        findings_add(f, wait_s >= DISK_STALLED_S ? "disk_stalled" : "disk_slow",
+        findings_add(f,
+                     wait_s >= DISK_STALLED_S ? FINDING_DISK_STALLED
+                                              : FINDING_DISK_SLOW,
                      NULL, "the disk has not responded for %u seconds", wait_s);
     if (s->store.health != ERR_OK)
-        findings_add(f, "store_failed", NULL, "%s", err_text(s->store.health));
+        findings_add(f, FINDING_STORE_FAILED, NULL, "%s",
+                     err_text(s->store.health));
     else if (s->store.is_db_damaged)
-        findings_add(f, "database_damaged", NULL,
+        findings_add(f, FINDING_DATABASE_DAMAGED, NULL,
                      "firn.db is damaged; see the log");
     check_membership(f);
     check_keys(f);
     for (size_t i = 0; (why = api_not_bound(s->job.daemon->api, i)) != NULL;
          i++)
         finding_set(
-            findings_add(f, "http_not_bound", NULL, "not bound: %s", why),
+            findings_add(f, FINDING_HTTP_NOT_BOUND, NULL, "not bound: %s", why),
             "problem", "%s", why);
     if (!s->has_clone)
         return;
     addr_format(&s->clone, at);
     finding_set(
         finding_set_clone_remedy(
-            f, findings_add(f, "identity_cloned", at,
+            f, findings_add(f, FINDING_IDENTITY_CLONED, at,
                             "another node, at %s, has the same key as this one",
                             at)),
         "problem",
@@ -109,17 +112,17 @@ static void check_certificate(struct findings *f, struct http_tls *tls)
         return;
     http_tls_state(tls, &expires_ms, &problem);
     if (*problem.text != '\0')
-        findings_add(f, "certificate_invalid", NULL,
+        findings_add(f, FINDING_CERTIFICATE_INVALID, NULL,
                      "http.tls_cert has changed and cannot be used: %s",
                      problem.text);
     if (expires_ms == 0)
         return;
     clock_rfc3339(expires_ms, expires);
     if (expires_ms <= now)
-        findings_add(f, "certificate_expired", NULL,
+        findings_add(f, FINDING_CERTIFICATE_EXPIRED, NULL,
                      "the certificate expired at %s", expires);
     else if (expires_ms - now < EXPIRY_MS)
-        findings_add(f, "certificate_expiring", NULL,
+        findings_add(f, FINDING_CERTIFICATE_EXPIRING, NULL,
                      "the certificate expires at %s", expires);
     else if (*problem.text == '\0')
         findings_pass(f, "tls", "the certificate for TLS is valid until %s",
@@ -142,7 +145,7 @@ void check_http(struct findings *f)
         open++;
         addr_format(&bound[i], at);
         if (!is_protected)
-            findings_add(f, "http_open", NULL,
+            findings_add(f, FINDING_HTTP_OPEN, NULL,
                          "%s can be reached by others, who can read, add and "
                          "delete everything",
                          at);
@@ -161,7 +164,7 @@ static void check_clock(struct findings *f)
     int64_t lead = f->clock_lead_ms;
 
     if (f->has_client_clock && llabs(lead) >= CLOCK_LIMIT_MS)
-        findings_add(f, "clock_offset", NULL,
+        findings_add(f, FINDING_CLOCK_OFFSET, NULL,
                      "the node's clock is %.1f s %s this machine's clock",
                      (double)llabs(lead) / 1000,
                      lead > 0 ? "ahead of" : "behind");
@@ -186,17 +189,17 @@ static void check_space(struct findings *f, const struct store_stats *s)
                 : 0,
             f->stats.job.node->data_dir);
     if (s->disk_free < 100 * MIB)
-        findings_add(f, "disk_full", NULL, "%s", text.text);
+        findings_add(f, FINDING_DISK_FULL, NULL, "%s", text.text);
     else if (s->disk_free < max_u64(1024 * MIB, s->disk_total / 20) ||
              space.disk <= min_u64(1024 * MIB, capacity / 20))
-        findings_add(f, "disk_low", NULL, "%s", text.text);
+        findings_add(f, FINDING_DISK_LOW, NULL, "%s", text.text);
     else
         findings_pass(f, "disk", "%s", text.text);
     units_round_size(space.quota, left);
     units_round_size(s->quota, quota);
     if (s->quota != 0 && space.quota <= s->quota / 20)
-        findings_add(f, "quota_low", NULL, "%s of store.quota (%s) is free",
-                     left, quota);
+        findings_add(f, FINDING_QUOTA_LOW, NULL,
+                     "%s of store.quota (%s) is free", left, quota);
 }
 
 static void check_data(struct findings *f, const struct store_stats *s)
@@ -205,14 +208,14 @@ static void check_data(struct findings *f, const struct store_stats *s)
         s->damaged_blobs > 0 || clock_wall_ms() - s->damage_ms < HOUR_MS;
 
     if (s->damaged_groups > 0)
-        findings_add(f, is_current ? "data_damaged" : "data_repaired", NULL,
-                     "%" PRIu64 " %s on the disk did not match %s hash",
-                     s->damaged_groups,
-                     s->damaged_groups == 1 ? "piece of a blob"
-                                            : "pieces of blobs",
-                     s->damaged_groups == 1 ? "its" : "their");
+        findings_add(
+            f, is_current ? FINDING_DATA_DAMAGED : FINDING_DATA_REPAIRED, NULL,
+            "%" PRIu64 " %s on the disk did not match %s hash",
+            s->damaged_groups,
+            s->damaged_groups == 1 ? "piece of a blob" : "pieces of blobs",
+            s->damaged_groups == 1 ? "its" : "their");
     else if (is_current)
-        findings_add(f, "data_damaged", NULL,
+        findings_add(f, FINDING_DATA_DAMAGED, NULL,
                      "damage was found before the node started; blobs not yet "
                      "repaired: %" PRIu64,
                      s->damaged_blobs);
@@ -221,7 +224,7 @@ static void check_data(struct findings *f, const struct store_stats *s)
                       "no damaged data was read since the node started");
     if (f->stats.blobs.verify_failures > 0)
         findings_add(
-            f, "wrong_data_received", NULL,
+            f, FINDING_WRONG_DATA_RECEIVED, NULL,
             "the node has discarded wrong data from peers (count: %" PRIu64 ")",
             f->stats.blobs.verify_failures);
 }
@@ -236,9 +239,9 @@ static void check_descriptors(struct findings *f)
     err_set(&text, "%" PRIu64 " of %" PRIu64 " file descriptors are in use",
             open, (uint64_t)limit.rlim_cur);
     if (open > limit.rlim_cur / 10 * 9)
-        findings_add(f, "descriptors_exhausted", NULL, "%s", text.text);
+        findings_add(f, FINDING_DESCRIPTORS_EXHAUSTED, NULL, "%s", text.text);
     else if (limit.rlim_cur < 4096 || open > limit.rlim_cur / 10 * 7)
-        findings_add(f, "descriptors_low", NULL,
+        findings_add(f, FINDING_DESCRIPTORS_LOW, NULL,
                      "%s; each connection and each open blob takes one",
                      text.text);
     else
@@ -272,7 +275,7 @@ static void check_tasks(struct findings *f)
             continue;
         has_failed = true;
         item = findings_add(
-            f, "task_failed", t->name,
+            f, FINDING_TASK_FAILED, t->name,
             "%s failed recently (%" PRIu64 " of %" PRIu64 " times): %s",
             t->name, t->state.errors, t->state.runs,
             caller_may_read(&f->stats.job.caller, diag_task_kind(t->name))
@@ -296,10 +299,10 @@ static void check_logs(struct findings *f, const struct daemon *d)
 
     shipper_get_status(d->shipper, &s);
     if (e != ERR_OK)
-        findings_add(f, "log_not_saved", NULL,
+        findings_add(f, FINDING_LOG_NOT_SAVED, NULL,
                      "the log cannot be written to disk: %s", err_text(e));
     if (*s.error != '\0')
-        findings_add(f, "log_not_shipped", NULL, "%s", s.error);
+        findings_add(f, FINDING_LOG_NOT_SHIPPED, NULL, "%s", s.error);
     else if (s.holders_len > 0)
         findings_pass(f, "logs", "lines are shipped to %zu %s", s.holders_len,
                       s.holders_len == 1 ? "member" : "members");
@@ -310,7 +313,7 @@ static void check_key_quota(struct findings *f, const struct kv_quota *q,
 {
     if (f->stats.keys.has_usage &&
         (q->keys > q->max_keys / 10 * 9 || q->bytes > q->max_bytes / 10 * 9))
-        findings_add(f, "keys_near_limit", NULL,
+        findings_add(f, FINDING_KEYS_NEAR_LIMIT, NULL,
                      "the keys of %s use more than 90%% of their limit", owner);
 }
 
@@ -325,7 +328,7 @@ void check_node(struct findings *f)
     check_descriptors(f);
     check_tasks(f);
     if (*problem != '\0')
-        findings_add(f, "setting_not_applied", NULL,
+        findings_add(f, FINDING_SETTING_NOT_APPLIED, NULL,
                      "a shared setting is not applied: %s", problem);
     check_logs(f, d);
     check_key_quota(f, &f->stats.keys.user, "users");

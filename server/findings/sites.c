@@ -210,7 +210,7 @@ void check_sites(struct findings *f)
         /* One of two sites always has the majority, so that is not a fault. */
         if (loses_majority(s, c.voters) && c.len > 2)
             findings_add(
-                f, "site_has_majority", name.text,
+                f, FINDING_SITE_HAS_MAJORITY, name.text,
                 "the loss of the site %s would cost the majority of the voters",
                 name.text);
         else if (loses_majority(s, c.voters))
@@ -220,7 +220,7 @@ void check_sites(struct findings *f)
                           name.text);
         if (*content.text != '\0')
             findings_add(
-                f, "site_has_only_replicas", name.text,
+                f, FINDING_SITE_HAS_ONLY_REPLICAS, name.text,
                 "the loss of the site %s would cost all replicas of %s",
                 name.text, content.text);
         has_cost |= loses_majority(s, c.voters) || *content.text != '\0';

@@ -17,7 +17,7 @@ static void reply_findings(struct call *c)
 
     if (job->has_expired && f->items == NULL) {
         f->items = json_array();
-        findings_add(f, "node_stalled", NULL,
+        findings_add(f, FINDING_NODE_STALLED, NULL,
                      "the event loop is not responding");
     }
     if (job->err != ERR_OK && !job->has_expired)

@@ -1303,7 +1303,7 @@ static void add_findings(struct metrics *m, const struct findings *f)
                    "Current findings, by the codes of troubleshooting.md. Only "
                    "the leader counts those of configurations and sites, and "
                    "only a draining node counts its blocked drain.");
-    for (size_t i = 0; i < finding_codes_len; i++)
+    for (size_t i = 0; i < FINDING_CODES; i++)
         metrics_add(m, "{code=\"%s\",severity=\"%s\"} %" PRIu64,
                     finding_codes[i].code,
                     severity_name(finding_codes[i].severity), f->counts[i]);

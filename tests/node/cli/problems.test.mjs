@@ -167,14 +167,14 @@ These states may be intended or temporary, so only \`firn doctor\` warns.
 ${entries('notice')}`;
   if (process.env.UPDATE) writeFileSync(repository('docs/troubleshooting.md'), page);
   assert.equal(readFileSync(repository('docs/troubleshooting.md'), 'utf8'), page, 'run with UPDATE=1');
-  assert.doesNotMatch(readFileSync(repository('server/findings/codes.c'), 'utf8'), /\/api\/v1/);
+  assert.doesNotMatch(readFileSync(repository('server/findings/codes.inc.h'), 'utf8'), /\/api\/v1/);
   for (const { remedy } of findingCodes) assert.doesNotMatch(remedy, /`|\bfirn /, 'the dashboard shows it');
 });
 
 test('the checks use exactly the codes of the table, and every alert has a finding', () => {
   const source = ['api/status/findings.c', ...readdirSync(repository('server/findings')).map((name) => `findings/${name}`)]
     .filter((name) => name.endsWith('.c')).map((name) => readFileSync(repository(`server/${name}`), 'utf8')).join('');
-  const used = [...source.matchAll(/\bfindings_add\(\s*f,([^,]*),/g)].flatMap(([, choice]) => choice.match(/(?<=")\w+(?=")/g));
+  const used = [...source.matchAll(/\bFINDING_(?!CODES)(\w+)/g)].map(([, name]) => name.toLowerCase());
   assert.deepEqual(new Set(used), new Set(findingCodes.map((it) => it.code)));
 
   const codesByAlert = {

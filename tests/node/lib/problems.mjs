@@ -20,10 +20,10 @@ function readProblems() {
 export const problems = readProblems();
 
 function readFindingCodes() {
-  const source = readFileSync(new URL('../../../server/findings/codes.c', import.meta.url), 'utf8')
+  const source = readFileSync(new URL('../../../server/findings/codes.inc.h', import.meta.url), 'utf8')
     .replaceAll('\\\n', '').replace(/"\s+"/g, '');
   const macros = Object.fromEntries([...source.matchAll(/#define (\w+)\s+(".*")/g)].map(([, name, text]) => [name, text]));
-  const rows = [...source.matchAll(/\{"(\w+)",\s*SEVERITY_(\w+),\s*"(\w+)",\s*"([^"]*)",\s*("[^"]*"|\w+)([^}]*)\}/g)]
+  const rows = [...source.matchAll(/^FINDING\(\s*\w+,\s*"(\w+)",\s*SEVERITY_(\w+),\s*"(\w+)",\s*"([^"]*)",\s*("[^"]*"|\w+)(.*?)\)$/gms)]
     .map(([, code, severity, check, title, remedy, rest]) => ({
       code, severity: severity.toLowerCase(), check, title, remedy: JSON.parse(macros[remedy] ?? remedy),
       command: /\.command =\s*"([^"]*)"/.exec(rest)?.[1],
