@@ -13,6 +13,7 @@
  * the end. When more than GROUPS_AT_ONCE groups are claimed the last group
  * becomes urgent: with it the part that is held can be served, and is
  * announced. Each source is then asked by Observe what it holds. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -234,8 +235,10 @@ bool claims_next(struct claims *c, uint32_t *id)
 {
     if (c->len > 0 && !c->is_proven && count_writing(c) == 0)
         c->present = c->at[0].size;
-    if (has_other_writer(c))
+    if (has_other_writer(c)) {
+        assert(c->is_proven); /* invariant 2 */
         return false;
+    }
     for (size_t i = 0; i < c->len; i++) {
         if (c->at[i].is_writing || c->at[i].size != c->present)
             continue;

@@ -57,6 +57,7 @@ static void abandon_attempt(struct hold *h, bool cancels)
 {
     struct hold_attempt *a = h->attempt;
 
+    assert(a == NULL || a->hold == h); /* invariant 2 */
     h->attempt = NULL;
     if (h->state == HOLD_FETCHING) {
         transfer_unwatch(&a->watch);
@@ -84,6 +85,7 @@ static void end_attempt(enum err e, void *arg)
     struct hold_attempt *a = arg;
     struct hold *h = a->hold;
 
+    assert(h == NULL || h->attempt == a); /* invariant 2 */
     if (h != NULL && a->purpose == FOR_PROBE) {
         h->attempt = NULL;
         if (a->probed == ERR_NOT_FOUND)
@@ -192,6 +194,7 @@ static enum err resume_or_start(struct hold_attempt *a)
 
 void hold_start_transfer(struct hold_attempt *a, enum err e)
 {
+    assert(a->hold == NULL || a->hold->attempt == a); /* invariant 2 */
     if (a->hold == NULL || e != ERR_OK || (e = resume_or_start(a)) != ERR_OK) {
         end_attempt(e, a);
         return;
@@ -424,7 +427,11 @@ static bool note_tag(struct hold_table *t, const char *name,
         if (t->probe_ms != 0)
             start_attempt(h, FOR_PROBE);
     }
-    t->changed(h, HOLD_RETAGGED, ERR_OK);
+    /* A damaged database can lose the old tag without reporting its removal. */
+    if (h->state == HOLD_KEPT && !hold_has_tag(h))
+        fail_hold(h, HOLD_LOST, ERR_NOT_FOUND);
+    else
+        t->changed(h, HOLD_RETAGGED, ERR_OK);
     return true;
 }
 

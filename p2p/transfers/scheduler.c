@@ -755,6 +755,7 @@ static void check_invariants(const struct scheduler *c)
         assert((c->result == ERR_OK) == ranges_is_empty(&c->missing));
     } else {
         assert(!ranges_is_empty(&c->missing));
+        /* Invariant 4. */
         assert(c->requests_len > 0 || c->is_paused ||
                count_sources(c, FETCH_DIALLING) > 0 ||
                count_sources(c, FETCH_WAITING) > 0 ||

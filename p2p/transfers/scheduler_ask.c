@@ -872,6 +872,6 @@ enum err scheduler_ask(struct scheduler *c, uint64_t now,
         c->source[i].is_stale = false;
     scheduler_time_reads(c);
     c->is_plan_stale = c->is_all_stale = false;
-    assert(e != ERR_OK || is_balanced(c));
+    assert(e != ERR_OK || is_balanced(c)); /* invariant 3 */
     return e;
 }

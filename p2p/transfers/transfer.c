@@ -195,8 +195,10 @@ static void fetch_children(struct transfer *t)
         .done = on_children_done,
         .arg = t,
     };
-    enum err e = seq_fetch_start(&cfg, &t->seq_fetch);
+    enum err e;
 
+    assert(t->is_owner); /* invariant 6 */
+    e = seq_fetch_start(&cfg, &t->seq_fetch);
     if (e != ERR_OK)
         fail_for_good(t, e, "fetch the children");
 }
@@ -532,6 +534,7 @@ static void fetch_root(struct transfer *t)
         .arg = t,
     };
 
+    assert(t->is_owner); /* invariant 6 */
     if (!t->has_base || t->is_base_done ||
         base_copy_start(&cfg, &t->base_copy) != ERR_OK)
         fetch_groups(t, NULL);
@@ -811,6 +814,7 @@ static void abandon_blob(const struct transfer *t)
 void transfer_end(struct transfer *t, enum transfer_state state, enum err e,
                   const struct errmsg *em)
 {
+    /* Invariant 5. */
     assert(state >= TRANSFER_COMPLETED && t->state < TRANSFER_COMPLETED);
     t->transfers->paused_len -= t->state == TRANSFER_PAUSED;
     t->transfers->retrying_len -= t->retry_ms != 0;

@@ -5,6 +5,7 @@
  * their ranks what they keep. If the node is draining, it then offers the rest to them in the same
  * order. Both steps are repeated for tags that need another name.
  * Rounds are repeated during a drain, and keep no state, so a drain survives any restart. */
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -179,6 +180,8 @@ static void end_round(struct handover_round *r, enum err e)
     uint64_t took_ms = now_ms(h) - r->started_ms;
     bool is_slow = took_ms >= WAIT_MS / 2;
 
+    /* Invariant 1: `is_covered` refers to this round. */
+    assert(h->round == r);
     h->round = NULL;
     loss_list_clear(&h->latest);
     h->latest = r->losses;
@@ -398,6 +401,10 @@ static enum err write_request(struct handover_round *r, struct buf *b)
         struct handover_item *c = &r->page[r->next];
 
         c->is_asked = c->is_open && !(r->phase == DRAIN_TAKE && c->is_fixed);
+        /* Invariant 4. */
+        assert(!c->is_asked || r->phase != DRAIN_TAKE ||
+               (r->is_draining &&
+                hold_kinds[c->loss.kind].drain == DRAIN_BY_HANDOVER));
         if (c->is_asked)
             e = drain_write_reason(b, &c->reason);
         len += c->is_asked;
@@ -443,6 +450,7 @@ static void rename_tag(const struct handover_round *r, struct handover_item *c)
 
     _Static_assert(sizeof suffix < sizeof c->reason.name,
                    "a part of the tag remains");
+    assert(c->loss.kind == HOLD_TAG && c->has_conflict); /* invariant 4 */
     node_id_short(&n->key.id, id);
     hash_format_short(&c->reason.hash, hash);
     snprintf(suffix, sizeof suffix, ".from-%s%s%s", *node != '\0' ? node : id,

@@ -2,6 +2,7 @@
  *
  * A takeover fetches one blob, and then keeps it for the reason that the member had. The member
  * repeats its requests, so a failed takeover that nobody asks about is dropped. */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -87,6 +88,8 @@ static void keep_content(struct takeover *t)
     struct store_tag tag = {.hash = t->reason.hash};
     enum hold_kind kind = hold_kind_of(&t->reason, &(struct hold_subject){0});
 
+    assert(t->hold.state == HOLD_KEPT);                  /* invariant 2 */
+    assert(hold_kinds[kind].drain == DRAIN_BY_HANDOVER); /* invariant 4 */
     memcpy(tag.name, t->reason.name, sizeof tag.name);
     if (kind == HOLD_PIN || kind == HOLD_BASE)
         store_tag_hold(store, &tag, on_taken, t);
@@ -198,6 +201,7 @@ static enum drain_answer answer_reason(const struct takeover_request *rq,
     const struct store_reason *r = &rq->reasons[i];
     enum store_standing standing = rq->standings[i];
 
+    assert(!handover_is_draining(rq->holds)); /* invariant 2 */
     if (rq->kinds[i] == HOLD_IMAGE)
         return standing == STANDING_HELD && r->kind == REASON_TAG
                    ? ANSWER_HELD

@@ -422,6 +422,8 @@ static bool conclude(struct release *r, const struct stage_input *v,
             if (v->targets[i].skip != SKIP_FORGOTTEN &&
                 rate_target(v, &v->targets[i]) == HOST_IGNORED)
                 outcome = RELEASE_RUNNING;
+        /* Invariant 1. */
+        assert(outcome != RELEASE_COMPLETED || t.lost + absent <= budget);
         r->is_staged = false;
         r->state = outcome;
     }
@@ -476,7 +478,9 @@ bool release_step(struct release *r, struct release_timer *timer,
     }
     if (!run_round(timer, &t, budget, now_ms))
         return false;
-    assert(t.lost <= budget && t.count[HOST_WORKING] == 0);
+    assert(t.lost <= budget && t.count[HOST_WORKING] == 0); /* invariant 1 */
+    /* Invariant 2. */
+    assert(timer->round_ms != 0 && t.count[HOST_UNCHECKED] == 0);
     if (!r->is_staged || !has_candidate(&v, ""))
         return conclude(r, &v, t, budget);
     record_lost(r, &v);

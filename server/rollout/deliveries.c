@@ -97,6 +97,7 @@ static void prepare_fetch(struct hold_attempt *a)
     struct catalogue *c = ((struct deliveries *)a->table->owner)->cfg.catalogue;
     const struct rollout_copy *d = (struct rollout_copy *)a->hold;
 
+    assert(a->request.keep == TRANSFER_KEEP_CACHE); /* invariant 2 */
     a->request.expected_size = d->bytes;
     a->request.checks_space = a->request.is_transient = true;
     holders_fetch(c, catalogue_content(c, d->of.name, d->version, &a->tag.hash),
@@ -151,6 +152,7 @@ static void on_hold_changed(struct hold *h, enum hold_event event, enum err e)
 /* `im` is NULL if the node must not work on the goal. */
 static void pursue(struct rollout_copy *d, const struct image *im)
 {
+    assert(im == NULL || im->refusal == NULL); /* invariant 3 */
     if (im != NULL && !hash_equal(&d->hold.hash, &im->hash))
         d->state = PROGRESS_RUNNING;
     if (im != NULL) {
@@ -229,6 +231,8 @@ static void report_goal(struct rollout_copy *w, const struct rollout_goal *goal,
     if (goal->image != NULL && hash_equal(&goal->image->hash, &w->hold.hash)) {
         out->hash = w->hold.hash;
         out->state = w->hold.state == HOLD_KEPT ? PROGRESS_COMPLETED : w->state;
+        /* Invariant 1. */
+        assert(out->state != PROGRESS_COMPLETED || hold_has_tag(&w->hold));
     }
 }
 
@@ -306,6 +310,7 @@ static void follow_rule(struct deliveries *k, const struct rollout_rule *r,
     struct rollout_copy *slots[HOLD_SLOTS];
     size_t len = 0;
 
+    assert(k->has_read_rules && k->table.is_loaded); /* invariant 4 */
     for (enum hold_slot i = 0; i < HOLD_SLOTS; i++) {
         slots[len] = hold_add(
             &k->table, hold_make_tag(HOLD_ROLLOUT, r->name, r->channel, i).name,
