@@ -10,7 +10,7 @@
  * If-None-Match (server/http/condition.h). Any other write refuses those headers.
  *
  * The first matching row wins, so a literal path must precede a path with {...} that
- * also matches. server/README.md explains how to add a route. */
+ * also matches. CONTRIBUTING.md explains how to add a route. */
 ROUTE("GET", "/", "getDashboard", "node", BODY_NONE, SCOPE_NONE,
       handle_dashboard)
 ROUTE("GET", "/assets/{file}", "getAsset", "", BODY_NONE, SCOPE_NONE,
