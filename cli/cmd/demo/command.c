@@ -36,11 +36,11 @@ static enum err print_start(struct demo *d, const struct cli *c,
     if (e == ERR_OK)
         cli_note(c,
                  "\nThis is the dashboard of atlas, one of five nodes at two "
-                 "sites.\nThe page Images shows a rollout of webserver. In "
+                 "sites.\nIt shows a release of webserver in progress. In "
                  "another shell, try:\n\n"
                  "  export FIRN_URL=%s FIRN_DATA_DIR=%s\n"
                  "  firn nodes\n"
-                 "  firn images show webserver\n"
+                 "  firn images rollout webserver:stable\n"
                  "  firn publish --status nginx\n"
                  "  firn services call hello /\n"
                  "  firn --node birch ls\n\n"

@@ -25,7 +25,8 @@ struct demo {
     struct demo_node nodes[DEMO_NODES];
     pid_t children[DEMO_CHILDREN_MAX]; /* those that run beside the nodes */
     size_t children_len;
-    unsigned release; /* the minor number of the latest rolled-out version */
+    unsigned versions_added; /* of the image webserver */
+    char version[32];        /* the latest one, as NAME:VERSION */
 };
 
 /* ---- nodes.c ---- */
@@ -64,8 +65,8 @@ ERR_RESULT enum err demo_start_service(struct demo *d, unsigned *port,
 
 /* ---- samples.c ---- */
 
-/* Add the files, images, keys, a configuration and a service, and start the first rollout. */
+/* Add the files, images, keys, a configuration and a service, and the version to release first. */
 ERR_RESULT enum err demo_add_samples(struct demo *d, struct errmsg *em);
 
-/* Start another rollout whenever the previous one has ended, until Ctrl-C. */
+/* Release one version after another to all nodes, until Ctrl-C. */
 void demo_roll_out(struct demo *d);

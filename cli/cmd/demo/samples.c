@@ -20,10 +20,8 @@
 #define WEB_CHANGE_BYTES (9 * MIB) /* between two versions */
 
 #define RETRY_MS 200
-#define SETUP_TIMEOUT_MS 120000
 #define STEP_TIMEOUT_MS 30000
-#define POLL_MS 5000
-#define REST_POLLS 3 /* a complete rollout stays visible this long */
+#define REST_MS 15000 /* a completed release stays visible this long */
 
 #define RUN(node, ...)                                                         \
     run_step(d, node, (const char *const[]){__VA_ARGS__, NULL}, em)
@@ -116,45 +114,25 @@ static enum err run_steps(struct demo *d, const struct demo_step *step,
     return e;
 }
 
-/* ---- rollouts ---- */
-
-/* True if each version has that many replicas, and no node is still fetching one. */
-static bool is_rolled_out(struct demo *d, uint64_t least_replicas)
-{
-    json_t *list = NULL, *item;
-    bool is_done =
-        api_call(&d->nodes[ATLAS].cli, "GET", "/api/v1/images?name=webserver",
-                 NULL, &list, NULL) == ERR_OK;
-    size_t i;
-
-    json_array_foreach(json_object_get(list, "items"), i, item)
-    {
-        const json_t *replicas = json_object_get(item, "replicas");
-
-        is_done &= api_u64(replicas, "fetching", 0) == 0 &&
-                   api_u64(replicas, "online", 0) >= least_replicas;
-    }
-    json_decref(list);
-    return is_done;
-}
+/* ---- releases ---- */
 
 /* Add the next version, of which the nodes need only the changed part. Birch adds it, so that the
  * dashboard of atlas shows a download. */
-static enum err add_release(struct demo *d, struct errmsg *em)
+static enum err add_version(struct demo *d, struct errmsg *em)
 {
     enum err e = write_sample(WEB_FILE, WEB_BYTES, 0, WEB_CHANGE_BYTES, em);
-    char name[32];
 
-    snprintf(name, sizeof name, "webserver:1.%u", ++d->release);
+    snprintf(d->version, sizeof d->version, "webserver:1.%u",
+             ++d->versions_added);
     if (e == ERR_OK)
-        e = RUN(BIRCH, "images", "add", name, WEB_FILE, "--os=linux",
-                "--arch=amd64", "--copies=all",
+        e = RUN(BIRCH, "images", "add", d->version, WEB_FILE, "--os=linux",
+                "--arch=amd64", "--copies=2",
                 "--description=Sample data; it does not boot");
-    return e == ERR_OK ? RUN(BIRCH, "images", "promote", name, "testing") : e;
+    return e;
 }
 
 /* Keep the disk usage bounded. Versions that have a channel stay. */
-static void delete_old_releases(struct demo *d)
+static void delete_old_versions(struct demo *d)
 {
     struct errmsg ignored;
 
@@ -169,35 +147,17 @@ static void delete_old_releases(struct demo *d)
 /* Failures are ignored, because the user is free to remove a node or delete the image. */
 void demo_roll_out(struct demo *d)
 {
-    unsigned rested = 0;
+    const char *const promote[] = {"images", "promote",   d->version,
+                                   "stable", "--preload", NULL};
+    struct errmsg ignored;
 
-    while (demo_sleep(POLL_MS)) {
-        struct errmsg ignored;
-
-        rested = is_rolled_out(d, 0) ? rested + 1 : 0;
-        if (rested <= REST_POLLS)
-            continue;
-        rested = 0;
-        delete_old_releases(d);
-        (void)!add_release(d, &ignored);
+    while (!interrupt_seen()) {
+        (void)!demo_run(&d->nodes[BIRCH], promote, &ignored);
+        if (!demo_sleep(REST_MS))
+            break;
+        delete_old_versions(d);
+        (void)!add_version(d, &ignored);
     }
-}
-
-/* The first version is the base from which the nodes copy the unchanged blocks of the next. */
-static enum err wait_for_base(struct demo *d, struct errmsg *em)
-{
-    uint64_t deadline_ms = clock_mono_ms() + SETUP_TIMEOUT_MS;
-
-    while (!is_rolled_out(d, DEMO_NODES)) {
-        if (!demo_sleep(RETRY_MS))
-            return ERR_CANCELLED;
-        if (clock_mono_ms() > deadline_ms) {
-            err_set(em, "The nodes of the demo did not replicate their image. "
-                        "Is the disk full?");
-            return ERR_TIMEOUT;
-        }
-    }
-    return ERR_OK;
 }
 
 /* ---- the content ---- */
@@ -208,7 +168,7 @@ static const struct demo_step content[] = {
       "--arch=amd64", "--description=Sample data; it does not boot"}},
     {ATLAS, {"images", "copies", "database:16.2", "2", "--spread=site"}},
     {ATLAS, {"images", "promote", "database:16.2", "stable"}},
-    {ATLAS, {"images", "promote", "webserver:1.1", "stable"}},
+    {ATLAS, {"images", "rollout", "webserver:stable", "--all"}},
     {ATLAS, {"send", "photos"}},
     {ATLAS, {"add", "disk.img"}},
     {BIRCH, {"add", "backup.bin"}},
@@ -227,7 +187,7 @@ static const struct demo_step content[] = {
     {0},
 };
 
-/* A rollout takes between one and two minutes. Replicas have the priority low, so the user's own
+/* A release takes about two minutes. Rollouts have the priority low, so the user's own
  * downloads are not limited. */
 static const struct demo_step limits[] = {
     {ATLAS, {"limits", "--priority=low", "--download=100kB/s"}},
@@ -277,7 +237,7 @@ enum err demo_add_samples(struct demo *d, struct errmsg *em)
     enum err e = write_samples(em);
 
     if (e == ERR_OK)
-        e = add_release(d, em);
+        e = add_version(d, em);
     if (e == ERR_OK)
         e = run_steps(d, content, em);
     if (e == ERR_OK)
@@ -286,13 +246,15 @@ enum err demo_add_samples(struct demo *d, struct errmsg *em)
         e = publish_site(d, 80, "Use the standard port", em);
     if (e == ERR_OK)
         e = add_service(d, em);
+    /* The first version arrives before the limits apply. */
     if (e == ERR_OK)
-        e = wait_for_base(d, em);
+        e = RUN(BIRCH, "images", "promote", d->version, "stable", "--preload",
+                "--timeout=2m");
     if (e == ERR_OK)
         e = run_steps(d, limits, em);
     if (e != ERR_OK)
         return e;
     for (const struct demo_step *s = background; s->args[0] != NULL; s++)
         demo_add_child(d, demo_spawn(&d->nodes[s->node], s->args, -1));
-    return add_release(d, em);
+    return add_version(d, em);
 }

@@ -9,7 +9,7 @@ import { code, fails, firn, lines, start } from '../lib/cli.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-test('a cluster with sites, images, files, keys and a rollout, of which nothing stays', async (t) => {
+test('a cluster with sites, images, files, keys and a release, of which nothing stays', async (t) => {
   const dir = tempDir(t);
   const child = start(['demo', '--json'],
     { env: { TMPDIR: dir, FIRN_HTTP_LISTEN: '192.0.2.1:1', FIRN_TOKEN: 'of another node' } });
@@ -25,6 +25,11 @@ test('a cluster with sites, images, files, keys and a rollout, of which nothing 
     return got.code === code.ok && got;
   })).out;
 
+  await until('the next version is on its way to all nodes', async () => {
+    const { version, preloading, counts } = await get(urls[0], '/images/webserver/stable/rollout');
+    return version === '1.2' && preloading && counts.total === 5 && counts.pending > 0;
+  });
+  assert.equal(lines(await run('images', 'show', 'webserver:stable', '--json'))[0].version, '1.1');
   await until('a node fetches the rollout', async () =>
     (await get(urls[4], '/transfers')).items.some(({ rate_bps: rate }) => rate > 0));
   await until('all are connected', async () => (await Promise.all(urls.map((url) =>
@@ -36,7 +41,6 @@ test('a cluster with sites, images, files, keys and a rollout, of which nothing 
   assert.equal((await get(urls[0], '/blobs?q=photos')).items.length > 0, true);
   await until('settings are shared', async () =>
     (await get(urls[2], '/docs/cluster-config/entries')).items.length === 2);
-  assert.equal(lines(await run('images', 'show', 'webserver:stable', '--json'))[0].version, '1.1');
 
   // Other nodes need no login either.
   assert.equal((await get(urls[0], '/session')).may_forward, true);
