@@ -56,7 +56,7 @@ install(FILES ${PROJECT_SOURCE_DIR}/packaging/firn.yaml
   DESTINATION ${CMAKE_INSTALL_DOCDIR})
 # The help refers to these pages. The container image is built without them.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DOCDIR} OPTIONAL
-  FILES_MATCHING PATTERN *.md)
+  FILES_MATCHING PATTERN *.md PATTERN *.svg)
 # The manual links to these. The scripts stay executable.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples ${PROJECT_SOURCE_DIR}/openapi
   DESTINATION ${CMAKE_INSTALL_DOCDIR} OPTIONAL USE_SOURCE_PERMISSIONS)
