@@ -1,10 +1,12 @@
 // Pictures of the topology during a rollout; see `picture`.
+import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
 import { openBrowser, openPage } from './lib/browser.mjs';
+import { start } from './lib/cli.mjs';
 import { fakeCluster } from './lib/fake_cluster.mjs';
 import { settle, takePictures } from './lib/pictures.mjs';
 import { serveRecording } from './lib/recording.mjs';
@@ -47,28 +49,34 @@ async function recordBasics(server, members) {
 /** Returns the server of the page. */
 async function serveCluster(scope) {
   if (count > REAL_MAX || options.simulate) return fakeCluster(scope, { nodes: count, sites: count < 30 ? 3 : 5 });
-  const file = options.out && join(options.out, `rollout-${count}.json`);
+  const file = join(options.out, `rollout-${count}.json`);
   if (options.replay) return serveRecording(scope, JSON.parse(readFileSync(file, 'utf8')));
   const node = await startRollout(scope, count, mebibytes * 2 ** 20);
   const recorded = { members: (await node.api('GET', '/nodes')).items, responses: {} };
-  if (file) scope.after(() => writeFileSync(file, JSON.stringify(recorded)));
+  scope.after(() => writeFileSync(file, JSON.stringify(recorded)));
   // All pictures show the same moment, before the load of the browser delays the links.
   const server = await serveRecording(scope, { ...recorded, node, isFrozen: true });
   await recordBasics(server, recorded.members);
   return server;
 }
 
+/** Writes the picture of the README. */
+async function captureDemo(scope, context) {
+  const demo = start(['demo', '--json']);
+  scope.after(() => demo.kill('SIGINT') && demo.done);
+  const [line] = await Promise.race([once(demo.stdout, 'data'), demo.done.then(({ err }) => { throw new Error(err); })]);
+  const page = await openPage(context, JSON.parse(line).urls[0]);
+  await page.getByText(/\b7\d\s%/).first().waitFor({ timeout: 120_000 }); // the hosts' progress differs by then
+  await settle(page);
+  await page.screenshot({ path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)), animations: 'disabled' });
+}
+
 if (options.out) mkdirSync(options.out, { recursive: true });
 await scoped(async (scope) => {
   const browser = await openBrowser(scope);
-  const server = await serveCluster(scope);
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
-  if (!options.out) {
-    const page = await openPage(context, `${server.url}/#${addresses.image}`);
-    await settle(page);
-    await page.screenshot({ path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)), animations: 'disabled' });
-    return;
-  }
+  if (!options.out) return captureDemo(scope, context);
+  const server = await serveCluster(scope);
   for (const name of options.only.split(',')) {
     const page = await openPage(context, `${server.url}/#${addresses[name] ?? name}`);
     await takePictures(page, join(options.out, `${name.replace(/\W+/g, '-').replace(/^-/, '')}-${count}`),

@@ -1,5 +1,5 @@
 // The commands of README.md, docs/ and `firn help` work. Each page runs from top to bottom on
-// three nodes of its own. README.md in this folder describes the rules for writers.
+// three nodes of its own, and README.md on a first node. tests/node/README.md describes the rules for writers.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -61,6 +61,7 @@ class Reader {
   static async start(t) {
     const reader = new Reader();
     const root = reader.root = tempDir(t);
+    reader.#makeShell();
     reader.#makeFiles();
     const socket = `--http.listen=127.0.0.1:0,unix:${root}/run/firn/firn.sock`;
     [reader.birch, reader.cedar, reader.atlas] = await Promise.all(
@@ -71,11 +72,24 @@ class Reader {
     return reader;
   }
 
-  #makeFiles() {
+  /** One new node, and a shell in an empty folder. */
+  static async startAlone(t) {
+    const reader = Object.assign(new Reader(), { root: tempDir(t), sent: {} });
+    reader.#makeShell();
+    reader.birch = await Firnd.start(t, { cluster: '', args: ['--node.name=birch'] });
+    return reader;
+  }
+
+  #makeShell() {
     const at = (path) => join(this.root, path);
-    for (const dir of ['bin', 'backup', 'cedar', 'run/firn']) mkdirSync(at(dir), { recursive: true });
+    for (const dir of ['bin', 'backup', 'birch', 'cedar', 'run/firn', 'tmp']) mkdirSync(at(dir), { recursive: true });
     symlinkSync(resolve(process.env.FIRN), at('bin/firn'));
     for (const name of PROGRAMS.filter(locate)) symlinkSync(locate(name), at(`bin/${name}`));
+    this.variables = { PATH: at('bin'), HOME: this.root };
+  }
+
+  #makeFiles() {
+    const at = (path) => join(this.root, path);
     write(at('.curlrc'), 'fail-with-body\nsilent\nshow-error\n');
     write(at('usr/local/bin/backup'), '#!/bin/sh\n', 0o755);
     for (const name of ['disk.img', 'disk-2.img', 'photos/1.jpg', 'photos/2.jpg'])
@@ -83,7 +97,6 @@ class Reader {
     write(at('birch/motd.txt'), 'hello\n');
     for (const [name, size] of [['disk.qcow2', '8M'], ['debian.qcow2', '16M']])
       execFileSync('qemu-img', ['create', '-q', '-f', 'qcow2', at(`birch/${name}`), size]);
-    this.variables = { PATH: at('bin'), HOME: this.root };
   }
 
   async #makePlaceholders() {
@@ -173,7 +186,7 @@ class Reader {
     const ticket = /\b(blob|doc)[a-z2-7]{60,}/.exec(got.output)?.[0];
     if (ticket) this.sent.TICKET = ticket;
     if (text.includes('firn token new')) this.placeholders.TOKEN = /\bfirn_\S+/.exec(got.output)?.[0];
-    if (isClusterNew({ text }))
+    if (isClusterNew({ text }) && this.cedar)
       await this.completeCluster(/\bjoin[a-z2-7]{20,}/.exec(got.output)[0]);
   }
 }
@@ -206,8 +219,9 @@ describe('the commands of the manual work', { concurrency: 3 }, () => {
   for (const page of new Set(commands.map((c) => c.page))) {
     const own = commands.filter((c) => c.page === page);
     test(page, { skip: obstacle(own) }, async (t) => {
-      const reader = await Reader.start(t);
-      if (!own.some(isClusterNew)) await reader.run('firn cluster new', page);
+      const isAlone = page === 'README.md';
+      const reader = await (isAlone ? Reader.startAlone(t) : Reader.start(t));
+      if (!isAlone && !own.some(isClusterNew)) await reader.run('firn cluster new', page);
       for (const { text, place, shown } of own) await reader.run(text, place, shown);
     });
   }
