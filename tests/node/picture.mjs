@@ -75,7 +75,10 @@ if (options.out) mkdirSync(options.out, { recursive: true });
 await scoped(async (scope) => {
   const browser = await openBrowser(scope);
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
-  if (!options.out) return captureDemo(scope, context);
+  if (!options.out) {
+    await captureDemo(scope, context);
+    return;
+  }
   const server = await serveCluster(scope);
   for (const name of options.only.split(',')) {
     const page = await openPage(context, `${server.url}/#${addresses[name] ?? name}`);
