@@ -1,4 +1,5 @@
-# Each alert of packaging/prometheus/firn.rules.yml: node `a` provokes it, `b` is well.
+# The alerts of packaging/prometheus/firn.rules.yml that depend on more than one finding of one node.
+# node/status/prometheus.test.mjs generates a case for each single finding.
 # `promtool test rules` runs this in virtual time.
 rule_files: [../../packaging/prometheus/firn.rules.yml]
 evaluation_interval: 1m
@@ -24,74 +25,23 @@ tests:
       - {series: 'firn_cluster_voters{instance="b", state="offline"}', values: 1x20}
       - {series: 'firn_raft_leader{instance="a"}', values: 1x20}
       - {series: 'firn_raft_leader{instance="b"}', values: 0x20}
+      - {series: 'firn_findings{instance="a", code="members_offline"}', values: 1x20}
+      - {series: 'firn_findings{instance="b", code="members_offline"}', values: 1x20}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 9m
         exp_samples: [{labels: '{alertname="FirnVoterOffline", instance="a"}', value: 1}]
 
-  - name: states of a node
-    interval: 1m
-    input_series:
-      - {series: 'up{job="firn", instance="a"}', values: 1x20}
-      - {series: 'up{job="firn", instance="b"}', values: 1x20}
-      - {series: 'firn_store_healthy{instance="a"}', values: 0x20}
-      - {series: 'firn_store_healthy{instance="b"}', values: 1x20}
-      - {series: 'firn_store_healthy{instance="frozen"}', values: 0x20}
-      - {series: 'firn_disk_stalled{instance="frozen"}', values: 1x20}
-      - {series: 'firn_disk_stalled{instance="b"}', values: 0x20}
-      - {series: 'firn_disk_free_bytes{instance="a"}', values: 4x20}
-      - {series: 'firn_disk_free_bytes{instance="b"}', values: 6x20}
-      - {series: 'firn_disk_size_bytes{instance="a"}', values: 100x20}
-      - {series: 'firn_disk_size_bytes{instance="b"}', values: 100x20}
-      - {series: 'firn_blob_store_bytes{instance="a", state="complete"}', values: 95x20}
-      - {series: 'firn_blob_store_bytes{instance="a", state="partial"}', values: 3x20}
-      - {series: 'firn_blob_store_bytes{instance="b", state="complete"}', values: 98x20}
-      - {series: 'firn_blob_store_cache_bytes{instance="a"}', values: 0x20}
-      - {series: 'firn_blob_store_cache_bytes{instance="b"}', values: 50x20}
-      - {series: 'firn_blob_store_quota_bytes{instance="a"}', values: 100x20}
-      - {series: 'firn_blob_store_quota_bytes{instance="b"}', values: 100x20}
-      # Sparse files: the content exceeds the quota, but the allocated bytes do not.
-      - {series: 'firn_blob_store_bytes{instance="sparse", state="complete"}', values: 900x20}
-      - {series: 'firn_blob_store_cache_bytes{instance="sparse"}', values: 0x20}
-      - {series: 'firn_blob_store_allocated_bytes{instance="sparse"}', values: 50x20}
-      - {series: 'firn_blob_store_cache_allocated_bytes{instance="sparse"}', values: 0x20}
-      - {series: 'firn_blob_store_quota_bytes{instance="sparse"}', values: 100x20}
-      - {series: 'firn_blob_store_allocated_bytes{instance="dense"}', values: 99x20}
-      - {series: 'firn_blob_store_cache_allocated_bytes{instance="dense"}', values: 1x20}
-      - {series: 'firn_blob_store_quota_bytes{instance="dense"}', values: 100x20}
-      - {series: 'firn_peers{instance="a", state="connected"}', values: 0x20}
-      - {series: 'firn_peers{instance="b", state="connected"}', values: 1x20}
-      - {series: 'firn_p2p_running{instance="a"}', values: 0x20}
-      - {series: 'firn_p2p_running{instance="b"}', values: 1x20}
-      - {series: 'firn_keys_ready{instance="a"}', values: 0x20}
-      - {series: 'firn_keys_ready{instance="b"}', values: 1x20}
-      - {series: 'firn_http_certificate_expires_timestamp_seconds{instance="a"}', values: 600000x20}
-      - {series: 'firn_http_certificate_expires_timestamp_seconds{instance="b"}', values: 700000x20}
-    promql_expr_test:
-      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
-        eval_time: 15m
-        exp_samples:
-          - {labels: '{alertname="FirnStoreRefusesWrites", instance="a"}', value: 1}
-          - {labels: '{alertname="FirnDiskStalled", instance="frozen"}', value: 1}
-          - {labels: '{alertname="FirnDiskAlmostFull", instance="a"}', value: 1}
-          - {labels: '{alertname="FirnQuotaAlmostReached", instance="a"}', value: 1}
-          - {labels: '{alertname="FirnQuotaAlmostReached", instance="dense"}', value: 1}
-          - {labels: '{alertname="FirnNodeAlone", instance="a"}', value: 1}
-          - {labels: '{alertname="FirnP2pStopped", instance="a"}', value: 1}
-          - {labels: '{alertname="FirnKeysReadOnly", instance="a"}', value: 1}
-          - {labels: '{alertname="FirnCertificateExpires", instance="a"}', value: 1}
-
   - name: things that have happened
     interval: 1m
     input_series:
       - {series: 'up{job="firn", instance="a"}', values: 1x40}
-      - {series: 'firn_store_damaged_groups_total{instance="a"}', values: 0x5 1x15}
-      - {series: 'firn_store_damaged_groups_total{instance="b"}', values: 7x20}
       - {series: 'firn_verify_failures_total{instance="a"}', values: 0x5 1x15}
       - {series: 'firn_verify_failures_total{instance="b"}', values: 7x20}
       - {series: 'firn_transfers_total{instance="a", result="failed"}', values: 0+1x20}
       - {series: 'firn_transfers_total{instance="a", result="completed"}', values: 0+9x20}
       - {series: 'firn_transfers_total{instance="b", result="failed"}', values: 3x20}
+      - {series: 'firn_findings{instance="a", code="data_damaged"}', values: 0x5 1x15}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 15m
@@ -109,6 +59,11 @@ tests:
       - {series: 'firn_images_unreadable{instance="c", cluster="other"}', values: 7x10}
       - {series: 'firn_images_unreadable{instance="d", cluster="other"}', values: 0x10}
       - {series: 'firn_images_unreadable{instance="e", cluster="other"}', values: 0x10}
+      - {series: 'firn_findings{instance="a", code="images_unreadable"}', values: 1x10}
+      - {series: 'firn_findings{instance="b", code="images_unreadable"}', values: 0x10}
+      - {series: 'firn_findings{cluster="other", instance="c", code="images_unreadable"}', values: 1x10}
+      - {series: 'firn_findings{cluster="other", instance="d", code="images_unreadable"}', values: 0x10}
+      - {series: 'firn_findings{cluster="other", instance="e", code="images_unreadable"}', values: 0x10}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 4m}
       - expr: count by (alertname, instance, cluster) (ALERTS{alertstate="firing"})
@@ -121,6 +76,9 @@ tests:
       - {series: 'up{job="firn", instance="a"}', values: 1x40}
       - {series: 'firn_images_underreplicated{instance="a"}', values: 2x40}
       - {series: 'firn_images_underreplicated{instance="b", cluster="other"}', values: 1x25 0x15}
+      - {series: 'firn_findings{instance="a", code="images_underreplicated"}', values: 1x20 0x19}
+      - {series: 'firn_findings{instance="a", code="images_replicating"}', values: 0x20 1x19}
+      - {series: 'firn_findings{cluster="other", instance="b", code="images_replicating"}', values: 1x25 0x15}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 24m}
       - expr: count by (alertname, instance, cluster) (ALERTS{alertstate="firing"})
@@ -162,6 +120,7 @@ tests:
       - {series: 'up{job="firn", instance="a"}', values: 1x20}
       - {series: 'firn_rollout_stuck{job="firn", instance="a", rollout="web:stable"}', values: 1x15 stale}
       - {series: 'firn_rollout_stuck{job="firn", instance="b", rollout="web:stable"}', values: 1x15 stale}
+      - {series: 'firn_findings{job="firn", instance="a", code="image_rollout_stuck"}', values: 1x15 0x4}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 9m}
       - expr: count by (alertname, rollout) (ALERTS{alertstate="firing"})
@@ -173,7 +132,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="firn", instance="a"}', values: 1x20}
-      - {series: 'firn_peers{instance="a", state="connected"}', values: 0x20}
+      - {series: 'firn_findings{job="firn", instance="a", code="no_peers"}', values: 1x20}
     promql_expr_test:
       - {expr: 'ALERTS', eval_time: 15m}
 
@@ -230,6 +189,8 @@ tests:
       - {series: 'up{job="firn", instance="a"}', values: 1x99}
       - {series: 'firn_keys_ready{job="firn", instance="a"}', values: 0x9}
       - {series: 'firn_keys_ready{job="firn", instance="b"}', values: 0x3 1x5}
+      - {series: 'firn_findings{job="firn", instance="a", code="no_majority"}', values: 1x9}
+      - {series: 'firn_findings{job="firn", instance="b", code="no_majority"}', values: 1x3 0x5}
     promql_expr_test:
       - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
         eval_time: 1m
@@ -250,6 +211,9 @@ tests:
       - {series: 'firn_store_capacity_bytes{job="firn", instance="b", limit="store.min_free"}', values: 1000000000000x9}
       - {series: 'firn_store_free_bytes{job="firn", instance="c", limit="store.quota"}', values: 4x9}
       - {series: 'firn_store_capacity_bytes{job="firn", instance="c", limit="store.quota"}', values: 100x9}
+      - {series: 'firn_findings{job="firn", instance="a", code="disk_low"}', values: 1x9}
+      - {series: 'firn_findings{job="firn", instance="b", code="disk_low"}', values: 1x9}
+      - {series: 'firn_findings{job="firn", instance="c", code="quota_low"}', values: 1x9}
     promql_expr_test:
       - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
         eval_time: 4m
@@ -258,32 +222,6 @@ tests:
         exp_samples:
           - {labels: '{alertname="FirnStoreFull", instance="a", limit="store.min_free"}', value: 1}
           - {labels: '{alertname="FirnStoreFull", instance="c", limit="store.quota"}', value: 1}
-
-  - name: damage that is unrepaired (a), precedes a restart (b), or precedes the first scrape (c)
-    interval: 1m
-    input_series:
-      - {series: 'up{job="firn", instance="a"}', values: 1x99}
-      - {series: 'firn_store_damaged_blobs{job="firn", instance="a"}', values: 1x99}
-      - {series: 'firn_store_damage_timestamp_seconds{job="firn", instance="b"}', values: 0 60x98}
-      - {series: 'firn_store_damaged_groups_total{job="firn", instance="c"}', values: 1x99}
-      - {series: 'firn_uptime_seconds{job="firn", instance="c"}', values: 10+60x99}
-    promql_expr_test:
-      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
-        eval_time: 1m
-        exp_samples:
-          - {labels: '{alertname="FirnDataDamaged", instance="a"}', value: 1}
-          - {labels: '{alertname="FirnDataDamaged", instance="b"}', value: 1}
-          - {labels: '{alertname="FirnDataDamaged", instance="c"}', value: 1}
-      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
-        eval_time: 59m
-        exp_samples:
-          - {labels: '{alertname="FirnDataDamaged", instance="a"}', value: 1}
-          - {labels: '{alertname="FirnDataDamaged", instance="b"}', value: 1}
-          - {labels: '{alertname="FirnDataDamaged", instance="c"}', value: 1}
-      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
-        eval_time: 62m
-        exp_samples:
-          - {labels: '{alertname="FirnDataDamaged", instance="a"}', value: 1}
 
   - name: an import that fails on two nodes
     interval: 1m
@@ -322,6 +260,7 @@ tests:
       - {series: 'firn_keys_limit_bytes{instance="b", owner="user"}', values: 100x9}
       - {series: 'firn_keys_stored_bytes{instance="a", owner="firn"}', values: 89x9}
       - {series: 'firn_keys_limit_bytes{instance="a", owner="firn"}', values: 100x9}
+      - {series: 'firn_findings{instance="a", code="keys_near_limit"}', values: 1x9}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 4m}
       - expr: count by (alertname, owner) (ALERTS{alertstate="firing"})
@@ -334,10 +273,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="firn", instance="a"}', values: 1x29}
-      - {series: 'firn_trust_refused{instance="a"}', values: 1x29}
-      - {series: 'firn_trust_refused{instance="b"}', values: 0x29}
       - {series: 'firn_trust_refusals_total{instance="b"}', values: 0 1x28}
-      - {series: 'firn_trust_counters_unsaved{instance="c"}', values: 1x9 0x19}
+      - {series: 'firn_findings{instance="a", code="signature_refused"}', values: 1x29}
+      - {series: 'firn_findings{instance="c", code="counters_not_saved"}', values: 1x9 0x19}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 5m
@@ -349,3 +287,66 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="FirnSignatureRefused", instance="a"}', value: 1}
+
+  - name: a stalled disk, which also fails the store
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x9}
+      - {series: 'firn_findings{instance="a", code="disk_stalled"}', values: 1x9}
+      - {series: 'firn_findings{instance="a", code="store_failed"}', values: 1x9}
+    promql_expr_test:
+      - expr: count by (alertname, instance, severity) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="FirnDiskStalled", instance="a", severity="critical"}', value: 1}
+
+  - name: a dead static target with replicas pages once, in a job that also scrapes other programs
+    interval: 1m
+    input_series:
+      - {series: 'up{job="pods", instance="a:8420"}', values: 1x50}
+      - {series: 'up{job="pods", instance="b:8420"}', values: 1x2 0x47}
+      - {series: 'firn_build_info{job="pods", instance="a:8420"}', values: 1x50}
+      - {series: 'firn_build_info{job="pods", instance="b:8420"}', values: 1x2 stale}
+      - {series: 'firn_cluster_members{job="pods", instance="a:8420"}', values: 3x50}
+      - {series: 'firn_cluster_member_offline{job="pods", instance="a:8420", member="birch"}', values: _x3 1x47}
+      - {series: 'up{job="pods", instance="nginx:9113"}', values: 1x2 0x47}
+      - {series: 'firn_images_underreplicated{job="pods", instance="a:8420"}', values: 0x2 1x47}
+      - {series: 'firn_findings{job="pods", instance="a:8420", code="images_underreplicated"}', values: 0x2 1x47}
+      - {series: 'firn_findings{job="pods", instance="a:8420", code="members_offline"}', values: 0x2 1x47}
+    promql_expr_test:
+      - expr: count by (alertname, instance, severity) (ALERTS{alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - {labels: '{alertname="FirnNodeDown", instance="b:8420", severity="critical"}', value: 1}
+          - {labels: '{alertname="FirnImagesUnderreplicated", severity="warning"}', value: 1}
+
+  - name: a dead static target does not hide a second offline member
+    interval: 1m
+    input_series:
+      - {series: 'up{job="pods", instance="a:8420"}', values: 1x50}
+      - {series: 'up{job="pods", instance="b:8420"}', values: 1x2 0x47}
+      - {series: 'firn_build_info{job="pods", instance="a:8420"}', values: 1x50}
+      - {series: 'firn_build_info{job="pods", instance="b:8420"}', values: 1x2 stale}
+      - {series: 'firn_cluster_members{job="pods", instance="a:8420"}', values: 3x50}
+      - {series: 'firn_cluster_member_offline{job="pods", instance="a:8420", member="birch"}', values: _x3 1x47}
+      - {series: 'firn_cluster_member_offline{job="pods", instance="a:8420", member="cedar"}', values: _x3 1x47}
+    promql_expr_test:
+      - expr: count by (alertname, instance, severity) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="FirnNodeDown", instance="b:8420", severity="critical"}', value: 1}
+          - {labels: '{alertname="FirnMemberOffline", instance="birch", severity="critical"}', value: 1}
+          - {labels: '{alertname="FirnMemberOffline", instance="cedar", severity="critical"}', value: 1}
+
+  - name: all nodes of a job with another name are down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="pods", instance="a"}', values: 1 0x20}
+      - {series: 'firn_build_info{job="pods", instance="a"}', values: 1 stale}
+      - {series: 'up{job="pods", instance="b"}', values: 1 0x20}
+      - {series: 'firn_build_info{job="pods", instance="b"}', values: 1 stale}
+    promql_expr_test:
+      - expr: count by (alertname, instance, severity) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="FirnAllNodesDown", severity="critical"}', value: 1}

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -16,6 +16,7 @@ import { Firnd } from '../lib/firnd.mjs';
 import { LISTED, startImport, untilEnded } from '../lib/imports.mjs';
 import { LISTEN, noHost } from '../lib/login.mjs';
 import { file, startOrigin } from '../lib/origin.mjs';
+import { findingCodes } from '../lib/problems.mjs';
 import { guard, Scope, tempDir } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 import { fileOf, flipBit, stateOf } from '../lib/stored.mjs';
@@ -43,6 +44,51 @@ const skip = missing();
 
 test('each alert fires under its condition, and only then', { skip }, () => {
   execFileSync('promtool', ['test', 'rules', at('tests/prometheus/alerts.yml')]);
+});
+
+/** The alerts of the findings that raise neither FirnNodeWarning nor FirnNodeFailure alone. */
+const ALERTS_BY_CODE = {
+  disk_stalled: ['DiskStalled'], store_failed: ['StoreRefusesWrites'], data_damaged: ['DataDamaged'],
+  disk_full: ['StoreFull', 'DiskAlmostFull'], disk_low: ['DiskAlmostFull'], quota_low: ['QuotaAlmostReached'],
+  no_majority: ['NoMajority', 'KeysReadOnly'], keys_unavailable: ['NoMajority', 'KeysReadOnly'],
+  keys_near_limit: ['KeysNearCountLimit'], p2p_failed: ['P2pStopped'], p2p_stopped: ['P2pStopped'],
+  no_peers: ['NodeAlone'], images_unreadable: ['ImagesUnreadable'],
+  images_underreplicated: ['ImagesUnderreplicated'], images_replicating: ['ImagesUnderreplicated'],
+  image_rollout_stuck: ['RolloutStuck'], config_rollout_stuck: ['RolloutStuck'],
+  follower_failed: ['ConfigFailed'], follower_late: ['FollowerBehind'],
+  certificate_expiring: ['CertificateExpires'], certificate_expired: ['CertificateExpires', 'NodeFailure'],
+  signature_refused: ['SignatureRefused'], signature_expiring: ['SignatureExpires'],
+  counters_not_saved: ['CountersNotSaved'],
+  ...Object.fromEntries(['no_full_member', 'member_stalled', 'member_full', 'member_open', 'members_offline',
+    'members_outdated', 'anonymous_tokens', 'peer_cloned', 'networks_ignored', 'service_offline',
+    'image_conflict', 'replica_failed', 'replica_refused', 'follower_stopped', 'follower_outdated',
+  ].map((code) => [code, ['ClusterWarning']])),
+};
+
+test('every finding above a notice raises an alert, which ends with it', { skip }, (t) => {
+  const defaults = { notice: [], warning: ['NodeWarning'], error: ['NodeFailure'], critical: ['NodeFailure'] };
+  // These metrics supply labels and figures, and must raise nothing without a finding.
+  const details = ['firn_images_unreadable', 'firn_images_underreplicated', 'firn_rollout_stuck',
+    'firn_keys_stored', 'firn_keys_limit'];
+  // Each finding has a cluster of its own.
+  const series = findingCodes.flatMap(({ code, severity }) => {
+    const of = (name, instance, labels = '', values = '1x7') =>
+      ({ series: `${name}{job="any", cluster="${code}", instance="${instance}", ${labels}}`, values });
+    return [of('firn_findings', 'a', `code="${code}", severity="${severity}"`, '1x6 0'),
+      of('firn_store_free_bytes', 'a', 'limit="store.min_free"'), ...details.map((name) => of(name, 'a')),
+      ...['a', 'b'].flatMap((node) => [of('up', node), of('firn_build_info', node)])];
+  });
+  const expected = findingCodes.flatMap(({ code, severity }) => (ALERTS_BY_CODE[code] ?? defaults[severity])
+    .map((name) => ({ labels: `{alertname="Firn${name}", cluster="${code}"}`, value: 1 })));
+  const path = join(tempDir(t), 'findings.yml');
+  writeFileSync(path, JSON.stringify({
+    rule_files: [at('packaging/prometheus/firn.rules.yml')], evaluation_interval: '5m',
+    tests: [{ interval: '5m', input_series: series, promql_expr_test: [
+      { expr: 'count by (alertname, cluster) (ALERTS{alertstate="firing"})', eval_time: '30m', exp_samples: expected },
+      { expr: 'ALERTS', eval_time: '35m' }] }],
+  }));
+  execFileSync('promtool', ['test', 'rules', path]);
+  assert.deepEqual(Object.keys(ALERTS_BY_CODE).filter((code) => !findingCodes.some((it) => it.code === code)), []);
 });
 
 test('the manual lists every alert with the severity and the delay of its rule', () => {
@@ -87,14 +133,14 @@ const panels = () => PANELS
     .replaceAll('$__rate_interval', '1m').replaceAll('$instance', '.*')]));
 
 /** Starts Prometheus with both configurations of the manual. The configuration for one node gets
- * the label cluster="single". Alerts fire without delay. Returns a function that shortens the time
- * for which an alert remembers an event. */
+ * another job name and the label cluster="single". Alerts fire without delay. Returns a function
+ * that makes the alerts forget past events, and the damage that a node reports for an hour. */
 function startPrometheus(scope, node, token) {
   const dir = tempDir(scope);
   const [single, whole] = MANUAL.match(/^ {4}scrape_configs:\n(?: {4}.*\n)+/gm)
     .map((it) => it.replace(/^ {4}/gm, '').replaceAll('/etc/prometheus/', `${dir}/`));
   const second = single.replace('scrape_configs:\n', '').replace('job_name: firn', 'job_name: one')
-    .replace('"]}]', '"], labels: {job: firn, cluster: single}}]');
+    .replace('"]}]', '"], labels: {cluster: single}}]');
   const rules = RULES.replace(/^ +for: .*\n/gm, '');
   copyFileSync(join(node.dir, 'http.crt'), join(dir, 'firn.crt'));
   writeFileSync(join(dir, 'firn.token'), token);
@@ -108,7 +154,8 @@ function startPrometheus(scope, node, token) {
   scope.after(() => child.kill() && ended);
   return () => {
     writeFileSync(join(dir, 'rules.yml'),
-      rules.replaceAll('< 3600', '< 1').replaceAll(/\[(1h|15m)\]/g, '[1s]'));
+      rules.replaceAll('< 3600', '< 1').replaceAll(/\[(1h|15m)\]/g, '[1s]')
+        .replace('code="data_damaged"', 'code=""'));
     child.kill('SIGHUP');
   };
 }
@@ -152,7 +199,8 @@ async function fillStore(node, size) {
 test('faults of a real cluster raise their alerts', { skip: skip || noHost }, async (t) => {
   const scope = new Scope();
   t.after(() => scope.close());
-  const disk = SmallDisk.create(scope, 32 * MiB);
+  // A disk with less than 100 MiB free always counts as full.
+  const disk = SmallDisk.create(scope, 144 * MiB);
   if (!disk) {
     t.skip('needs root, to mount a small disk');
     return;
@@ -163,13 +211,15 @@ test('faults of a real cluster raise their alerts', { skip: skip || noHost }, as
   }), { name });
   const restart = (node) => node.restart({ samePort: true });
 
+  const { bavail, bsize } = statfsSync(disk.dir);
   const dirs = [tempDir(scope), tempDir(scope)];
   symlinkSync(disk.dir, join(dirs[1], 'blobs'));
   const first = await start('atlas', dirs[0]);
   const token = await first.newToken('p', 'metrics:read');
   await first.stop();
   const nodes = await Promise.all([start('atlas', dirs[0], LISTEN),
-    start('birch', dirs[1], '--store.min_free=16MiB'), start('cedar', undefined, '--store.quota=8MiB'),
+    start('birch', dirs[1], `--store.min_free=${bavail * bsize - 10 * MiB}`),
+    start('cedar', undefined, '--store.quota=8MiB'),
     start('dune', undefined, '--store.scrub_interval=1s')]);
   const [atlas, birch, cedar, dune] = nodes;
   // Prometheus scrapes through atlas, which joins last so that it does not vote.
