@@ -344,6 +344,12 @@ FINDING(SIGNATURE_REFUSED, "signature_refused", SEVERITY_WARNING, "signing",
         "Sign it with a key in trust.publishers.",
         .cli = "`firn publisher refusals` shows the reasons.",
         .command = "firn publisher refusals", .scope = SCOPE_TRUST_READ)
+FINDING(SIGNATURE_EXPIRING, "signature_expiring", SEVERITY_WARNING, "signing",
+        "A signature expires soon, or has expired",
+        "Sign the channel or the configuration again.",
+        .cli = "Repeat `firn images promote` or `firn publish` with --sign and "
+               "--expires.",
+        .page = "images", .scope = SCOPE_TRUST_READ)
 FINDING(COUNTERS_NOT_SAVED, "counters_not_saved", SEVERITY_CRITICAL, "signing",
         "Signature counters cannot be saved",
         "Free space on the disk of the data directory before you restart the "

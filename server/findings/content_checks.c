@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "images/survey.h"
 #include "server/configurations/replicas.h"
 #include "server/daemon.h"
@@ -18,6 +19,7 @@
 #define DRAINS_MAX 8 /* each costs a query of the member */
 /* A follower that runs applies a revision within seconds, unless the download or a command is slow. */
 #define FOLLOWER_LATE_MS 60000
+#define EXPIRY_WARNING_MS (UINT64_C(7) * 24 * 3600 * 1000)
 
 /* ---- images ---------------------------------------------------------------*/
 
@@ -415,6 +417,73 @@ static void check_trust(struct findings *f, struct node *n)
                       publishers);
 }
 
+/* A short-lived signature warns only in the last third of its life, so that regular renewals keep
+ * it quiet. `firn` uses the time of signing as the counter. `channel` is NULL for a configuration. */
+static void check_expiry(struct findings *f, const char *name,
+                         const char *channel, uint64_t counter,
+                         uint64_t expires_s)
+{
+    uint64_t now_ms = clock_wall_ms(), expires_ms = expires_s * 1000,
+             warning_ms = EXPIRY_WARNING_MS;
+    bool is_image = channel != NULL;
+    char expires[STATEMENT_EXPIRY_SIZE];
+    struct errmsg subject;
+    json_t *item;
+
+    if (counter < expires_ms)
+        warning_ms = min_u64(warning_ms, (expires_ms - counter) / 3);
+    if (expires_s == 0 || expires_s > (now_ms + warning_ms) / 1000)
+        return;
+    statement_format_expiry(expires_s, expires);
+    err_set(&subject, "%s%s%s", name, is_image ? ":" : "",
+            is_image ? channel : "");
+    item = findings_add(f, FINDING_SIGNATURE_EXPIRING, subject.text,
+                        "the signature of the %s %s %s at %s",
+                        is_image ? "channel" : "configuration", subject.text,
+                        expires_ms > now_ms ? "expires" : "expired", expires);
+    finding_set(item, "page", "%s/%s", is_image ? "images" : "configurations",
+                name);
+}
+
+/* Unverified signatures count too, because other hosts and followers may depend on them. */
+static void check_channel_expiry(struct findings *f, struct catalogue *c)
+{
+    const char *name = "", *channel;
+    const struct image *im;
+
+    for (size_t it = 0; (im = catalogue_next(c, &it)) != NULL;) {
+        if (strcmp(im->name, name) == 0)
+            continue;
+        name = im->name;
+        for (size_t at = 0;
+             (channel = catalogue_next_channel_name(c, name, &at)) != NULL;) {
+            const struct image_channel *ch =
+                catalogue_get_channel(c, name, channel);
+
+            if (ch != NULL)
+                check_expiry(f, name, channel, ch->target.counter,
+                             ch->target.expires_s);
+        }
+    }
+}
+
+static void check_config_expiry(struct findings *f, const struct configs *k)
+{
+    const struct configuration *c;
+
+    for (size_t it = 0; k != NULL && (c = configs_next(k, &it)) != NULL;) {
+        const struct config_revision *r = config_record_find(&c->record, 0),
+                                     *staged = configuration_staged(c);
+
+        if (r != NULL)
+            check_expiry(f, c->name, NULL, r->signature.counter,
+                         r->signature.expires_s);
+        if (staged != NULL && staged != r)
+            check_expiry(f, c->name, NULL, staged->signature.counter,
+                         staged->signature.expires_s);
+    }
+}
+
 void check_content(struct findings *f)
 {
     struct daemon *d = f->stats.job.daemon;
@@ -423,6 +492,8 @@ void check_content(struct findings *f)
     check_rollouts(f, d->rollouts);
     check_services(f, d);
     check_trust(f, d->node);
+    check_channel_expiry(f, d->images);
+    check_config_expiry(f, d->configs);
     check_drains(f, d);
     if (f->depth == FINDINGS_ALL || f->stats.leads) {
         if (!f->is_cut_off)

@@ -178,7 +178,7 @@ void findings_run(void *arg)
                   {check_replicas},
                   {check_components},
                   {check_http, FINDINGS_SCRAPE},
-                  {check_logins, FINDINGS_ALL},
+                  {check_logins, FINDINGS_SCRAPE},
                   {check_sockets},
                   {check_members, FINDINGS_SCRAPE},
                   {check_addresses, FINDINGS_SCRAPE},

@@ -52,9 +52,10 @@ static void on_refreshed(enum err e, void *arg)
 void check_logins(struct findings *f)
 {
     struct node *n = f->stats.job.node;
+    bool is_light = node_is_light(n, &n->key.id);
 
-    if (f->is_cut_off || !node_is_light(n, &n->key.id)) {
-        check_reports(f, !f->is_cut_off);
+    if (!is_light || f->is_cut_off || f->depth != FINDINGS_ALL) {
+        check_reports(f, !is_light);
         return;
     }
     f->pending++;

@@ -173,8 +173,7 @@ static void check_clock(struct findings *f)
                       "the node's clock agrees with this machine's clock");
 }
 
-/* The limits include those of the alerts FirnDiskAlmostFull, FirnStoreFull and
- * FirnQuotaAlmostReached. */
+/* The limits must include those of the alert FirnStoreFull. */
 static void check_space(struct findings *f, const struct store_stats *s)
 {
     struct store_space space = store_get_space(f->stats.job.node->store);

@@ -79,6 +79,7 @@ describe('logins of a cluster', { concurrency: 2, skip: noHost }, () => {
     const local = (await logIn(a, 'a local password')).body.token;
     for (const node of [a, b])
       assert.match((await until('the warning appears', () => findingOf(node, 'member_open'))).text, /on b, .* a$/);
+    assert.equal(await b.metric('firn_findings{code="member_open",severity="warning"}'), 1);
 
     const { err } = await a.succeed(['remote', 'enable', '--cluster'], { input: `${PASSWORD}\n` });
     assert.match(err, /stop working.*over HTTP without a token.*tokens on b.*: planted/s);

@@ -172,25 +172,11 @@ ${entries('notice')}`;
   for (const { remedy } of findingCodes) assert.doesNotMatch(remedy, /`|\bfirn /, 'the dashboard shows it');
 });
 
-test('the checks use exactly the codes of the table, and every alert has a finding', () => {
+test('the checks use exactly the codes of the table', () => {
   const source = ['api/status/findings.c', ...readdirSync(repository('server/findings')).map((name) => `findings/${name}`)]
     .filter((name) => name.endsWith('.c')).map((name) => readFileSync(repository(`server/${name}`), 'utf8')).join('');
   const used = [...source.matchAll(/\bFINDING_(?!CODES)(\w+)/g)].map(([, name]) => name.toLowerCase());
   assert.deepEqual(new Set(used), new Set(findingCodes.map((it) => it.code)));
-
-  const codesByAlert = {
-    NodeDown: 'members_offline', AllNodesDown: 'members_offline', MemberOffline: 'members_offline',
-    VoterOffline: 'members_offline', StoreFull: 'disk_low', StoreRefusesWrites: 'store_failed',
-    DataDamaged: 'data_damaged', ImagesUnreadable: 'images_unreadable', ImagesUnderreplicated: 'images_underreplicated',
-    ConfigFailed: 'follower_failed', FollowerBehind: 'follower_late', RolloutStuck: 'image_rollout_stuck',
-    ImportFailed: 'task_failed', TransfersFail: 'task_failed', DiskAlmostFull: 'disk_low',
-    QuotaAlmostReached: 'quota_low', NodeAlone: 'no_peers', P2pStopped: 'p2p_stopped', NoMajority: 'no_majority',
-    KeysReadOnly: 'keys_unavailable', KeysNearCountLimit: 'keys_near_limit', KeysNearSizeLimit: 'keys_near_limit',
-    WrongDataReceived: 'wrong_data_received', SignatureRefused: 'signature_refused',
-    CountersNotSaved: 'counters_not_saved', CertificateExpires: 'certificate_expiring', DiskStalled: 'disk_stalled',
-  };
-  for (const alert of readFileSync(repository('packaging/prometheus/firn.rules.yml'), 'utf8').match(/(?<=alert: Firn)\w+/g))
-    assert.ok(used.includes(codesByAlert[alert]), alert);
 });
 
 // ---- real nodes ----

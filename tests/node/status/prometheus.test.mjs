@@ -18,6 +18,7 @@ import { LISTEN, noHost } from '../lib/login.mjs';
 import { file, startOrigin } from '../lib/origin.mjs';
 import { findingCodes } from '../lib/problems.mjs';
 import { guard, Scope, tempDir } from '../lib/scope.mjs';
+import { clusterId, newPublisher } from '../lib/signing.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 import { fileOf, flipBit, stateOf } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -270,6 +271,29 @@ test('faults of a real cluster raise their alerts', { skip: skip || noHost }, as
       for (const filler of fillers[i].slice(-15)) await node.remove(filler, { force: true });
     }
     await untilFiring('FirnStoreFull', []);
+  });
+
+  await t.test('signatures warn until they are renewed', async () => {
+    const path = join(tempDir(scope), 'content');
+    const ci = newPublisher(scope);
+    const key = ['--sign', ci.file];
+    writeFileSync(path, randomBytes(1000));
+    await birch.succeed(['images', 'add', 'signed:1', path, ...key]);
+    const { hash } = await birch.api('GET', '/images/signed/1');
+    for (const [channel, days] of [['stable', 6], ['later', 8]]) {
+      const expires = new Date(Date.now() + days * 86400_000).toISOString().replace(/\.\d+/, '');
+      const target = { version: '1', hash, counter: 1, expires };
+      const signature = ci.sign({ ...target, cluster: await clusterId(birch), kind: 'channel', name: 'signed', channel });
+      await birch.api('PUT', `/images/signed/${channel}`, { json: { ...target, signature } });
+    }
+    await birch.succeed(['publish', 'web', path, ...key, '--expires', '2s']);
+    await untilFiring('FirnSignatureExpires',
+      ['The signatures of 2 channel(s) or configuration(s) expire soon, or have expired']);
+    assert.match((await birch.cli(['doctor'])).out, /signature of the channel signed:stable expires at 2/);
+    await birch.succeed(['images', 'promote', 'signed:1', 'stable', ...key, '--expires', '1h']);
+    await birch.succeed(['publish', 'web', path, ...key, '--expires', '1h']);
+    await untilFiring('FirnSignatureExpires', []);
+    for (const name of ['signed:stable', 'signed:later', 'signed:1']) await birch.succeed(['images', 'rm', name]);
   });
 
   await t.test('keys near their limit', async () => {
