@@ -76,7 +76,7 @@ if(FIRN_PROGRAMS)
   add_library(firn_daemon STATIC server/check.c server/daemon.c server/replacement.c server/signals.c)
   target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
   firn_folder(cli firn_formats firn_store firn_trust firn_unpack PkgConfig::fuse PkgConfig::curl
-    PkgConfig::jansson PkgConfig::yaml EXCEPT main.c)
+    PkgConfig::jansson PkgConfig::yaml PkgConfig::archive EXCEPT main.c)
   # A follower reads the settings file as firnd does.
   target_sources(firn_cli PRIVATE server/config/config.c server/config/config_table.c
     server/config/config_yaml.c)

@@ -17,6 +17,7 @@
 
 struct opts;
 
+/* A NUL follows the path and the target of each entry. */
 struct tree_list {
     struct manifest_entry *entries; /* in the order of manifest_compare() */
     char **sources;                 /* the local path of each entry */

@@ -110,7 +110,7 @@ FOREIGN = [
     ("yaml.h", r"server/config"),
     ("systemd/", r"server/[^/]*$"),
     ("microhttpd.h", r"server/(http|forward|api)/"),
-    ("archive", r"server/api/|p2p/unpack/"),
+    ("archive", r"server/api/|p2p/unpack/|cli/cmd/configs/publish_tar"),
     ("jansson.h",
      r"server/(kv|release|configurations|rollout|holds|http|import|origin|uploads|api)/"
      r"|server/findings/|cli/|p2p/images/"),

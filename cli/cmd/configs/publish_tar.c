@@ -1,108 +1,71 @@
-/* The format is that of GNU tar, whose long names may contain any bytes. */
+/* The format is that of GNU tar, in which libarchive does not convert names to a character set.
+ * The format can represent every entry, so libarchive fails only for lack of memory. */
 #include "cli/cmd/configs/publish_tar.h"
 
+#include <archive.h>
+#include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/minmax.h"
 #include "cli/util/stat_cache.h"
 #include "cli/util/tree_read.h"
 
-#define BLOCK 512
-
-struct tar_header {
-    char name[100], mode[8], uid[8], gid[8];
-    uint8_t size[12];
-    char mtime[12], checksum[8], type, target[100], magic[8], unused[247];
-};
-_Static_assert(sizeof(struct tar_header) == BLOCK, "one block");
-
-static const struct slice no_target = {(const uint8_t *)"", 0};
-
-static enum err add_zeros(struct buf *out, size_t len)
+static la_ssize_t on_output(struct archive *a, void *arg, const void *bytes,
+                            size_t len)
 {
-    static const uint8_t zeros[2 * BLOCK];
+    struct tar_source *s = arg;
 
-    return buf_add(out, zeros, len);
-}
-
-static size_t padding(uint64_t len)
-{
-    return (size_t)((BLOCK - len % BLOCK) % BLOCK);
-}
-
-static void copy_name(char out[static 100], struct slice name)
-{
-    memcpy(out, name.ptr, name.len < 100 ? name.len : 100);
-}
-
-/* The size is a binary number, because eleven octal digits end at 8 GiB. */
-static enum err add_header(struct buf *out, char type, unsigned mode,
-                           uint64_t size, struct slice name,
-                           struct slice target)
-{
-    struct tar_header h = {.type = type, .magic = "ustar  ", .size = {0x80}};
-    unsigned sum = 0;
-
-    copy_name(h.name, name);
-    copy_name(h.target, target);
-    snprintf(h.mode, sizeof h.mode, "%07o", mode & 0777);
-    for (size_t i = 0; i < sizeof size; i++)
-        h.size[sizeof h.size - 1 - i] = (uint8_t)(size >> 8 * i);
-    memset(h.checksum, ' ', sizeof h.checksum);
-    for (size_t i = 0; i < sizeof h; i++)
-        sum += ((const uint8_t *)&h)[i];
-    snprintf(h.checksum, sizeof h.checksum, "%06o", sum & 0777777);
-    return buf_add(out, &h, sizeof h);
-}
-
-static enum err add_long_name(struct buf *out, char type, struct slice name)
-{
-    static const char marker[] = "././@LongLink";
-    enum err e;
-
-    if (name.len < 100)
-        return ERR_OK;
-    e = add_header(out, type, 0, name.len + 1,
-                   (struct slice){(const uint8_t *)marker, sizeof marker - 1},
-                   no_target);
-    if (e == ERR_OK)
-        e = buf_add(out, name.ptr, name.len);
-    return e == ERR_OK ? add_zeros(out, 1 + padding(name.len + 1)) : e;
+    if (s->is_cleared || buf_add(&s->pending, bytes, len) != ERR_OK)
+        return -1;
+    return (la_ssize_t)len;
 }
 
 /* `reused` is the hash that replaces the content of a file, or NULL. */
-static enum err add_entry(struct tar_source *s, const struct manifest_entry *m,
-                          const struct hash *reused)
+static enum err add_header(struct tar_source *s, const char *name,
+                           const struct manifest_entry *m,
+                           const struct hash *reused)
 {
-    static const char types[] = {
-        [MANIFEST_FILE] = '0', [MANIFEST_FOLDER] = '5', [MANIFEST_LINK] = '2'};
-    struct slice target = m->kind == MANIFEST_LINK ? m->target : no_target;
-    size_t top = manifest_top(&m->path).len;
-    struct slice name = m->path;
+    static const mode_t types[] = {[MANIFEST_FILE] = AE_IFREG,
+                                   [MANIFEST_FOLDER] = AE_IFDIR,
+                                   [MANIFEST_LINK] = AE_IFLNK};
+    struct archive_entry *header = archive_entry_new();
     char link[1 + HASH_TEXT_SIZE] = "/";
-    enum err e;
+    int rc;
 
-    /* advance() has sent the top folder as "./". */
-    if (!s->is_file && top == name.len)
-        return ERR_OK;
-    if (!s->is_file)
-        name = (struct slice){name.ptr + top + 1, name.len - top - 1};
-    e = add_long_name(&s->pending, 'K', target);
-    if (e == ERR_OK)
-        e = add_long_name(&s->pending, 'L', name);
-    if (e != ERR_OK)
-        return e;
+    if (header == NULL)
+        return ERR_NOMEM;
+    archive_entry_set_pathname(header, name);
+    archive_entry_set_mode(header, types[m->kind] | m->mode);
     if (reused != NULL) {
         hash_format(reused, link + 1);
-        return add_header(&s->pending, '1', m->mode, 0, name,
-                          slice_of_string(link));
+        archive_entry_set_hardlink(header, link);
+    } else if (m->kind == MANIFEST_LINK) {
+        archive_entry_set_symlink(header, (const char *)m->target.ptr);
+    } else if (m->kind == MANIFEST_FILE) {
+        archive_entry_set_size(header, (la_int64_t)m->size);
     }
-    return add_header(&s->pending, types[m->kind], m->mode,
-                      m->kind == MANIFEST_FILE ? m->size : 0, name, target);
+    rc = archive_write_header(s->archive, header);
+    archive_entry_free(header);
+    return rc == ARCHIVE_OK ? ERR_OK : ERR_NOMEM;
+}
+
+static enum err open_archive(struct tar_source *s)
+{
+    const struct manifest_entry top = {.kind = MANIFEST_FOLDER,
+                                       .mode = tar_top_mode(s->list)};
+
+    s->archive = archive_write_new();
+    if (s->archive == NULL ||
+        archive_write_set_format_gnutar(s->archive) != ARCHIVE_OK ||
+        archive_write_set_bytes_per_block(s->archive, 0) != ARCHIVE_OK ||
+        archive_write_open(s->archive, s, NULL, on_output, NULL) != ARCHIVE_OK)
+        return ERR_NOMEM;
+    /* Without the entry "./", the node could strip the parents of the first folder. */
+    return s->is_file ? ERR_OK : add_header(s, "./", &top, NULL);
 }
 
 static enum err fail_file(const struct tar_source *s, bool has_changed)
@@ -130,6 +93,19 @@ static enum err open_file(struct tar_source *s, uint64_t size)
                : fail_file(s, true);
 }
 
+static enum err add_content(struct tar_source *s)
+{
+    uint8_t bytes[64 << 10];
+    ssize_t got = read(s->fd, bytes, min_u64(s->left, sizeof bytes));
+
+    if (got <= 0)
+        return fail_file(s, got == 0);
+    s->left -= (size_t)got;
+    if (archive_write_data(s->archive, bytes, (size_t)got) != got)
+        return ERR_NOMEM;
+    return hasher_feed(&s->hasher, bytes, (size_t)got);
+}
+
 static void close_file(struct tar_source *s)
 {
     struct hash hash;
@@ -151,30 +127,36 @@ unsigned tar_top_mode(const struct tree_list *list)
                : MANIFEST_FOLDER_MODE;
 }
 
-/* Fill `pending` with what lies between the current file and the content of the next entry. */
+static enum err add_entry(struct tar_source *s, size_t i)
+{
+    const struct manifest_entry *m = &s->list->entries[i];
+    size_t skip = s->is_file ? 0 : manifest_top(&m->path).len + 1;
+    const char *name = (const char *)m->path.ptr + skip;
+    struct hash known;
+    enum err e;
+
+    /* open_archive() has added the top folder. */
+    if (skip > m->path.len)
+        return ERR_OK;
+    if (s->reuses && stat_cache_get(s->cache, i, &known))
+        return add_header(s, name, m, &known);
+    e = add_header(s, name, m, NULL);
+    return e == ERR_OK && m->kind == MANIFEST_FILE ? open_file(s, m->size) : e;
+}
+
+/* Replace `pending` with the next part of the stream. */
 static enum err advance(struct tar_source *s)
 {
-    const struct manifest_entry *m = &s->list->entries[s->next];
-    struct hash known;
-    enum err e = ERR_OK;
-
     s->pending.len = s->pending_sent = 0;
-    if (s->fd >= 0) {
+    if (s->archive == NULL)
+        return open_archive(s);
+    if (s->left > 0)
+        return add_content(s);
+    if (s->fd >= 0)
         close_file(s);
-        e = add_zeros(&s->pending, padding(m[-1].size));
-    }
-    /* Without the entry "./", the node could strip the parents of the first folder. */
-    if (e == ERR_OK && s->next == 0 && !s->is_file)
-        e = add_header(&s->pending, '5', tar_top_mode(s->list), 0,
-                       (struct slice){(const uint8_t *)"./", 2}, no_target);
-    if (e != ERR_OK)
-        return e;
-    if (s->next++ == s->list->len)
-        return add_zeros(&s->pending, (size_t)2 * BLOCK);
-    if (s->reuses && stat_cache_get(s->cache, s->next - 1, &known))
-        return add_entry(s, m, &known);
-    e = add_entry(s, m, NULL);
-    return e == ERR_OK && m->kind == MANIFEST_FILE ? open_file(s, m->size) : e;
+    if (s->next++ < s->list->len)
+        return add_entry(s, s->next - 1);
+    return archive_write_close(s->archive) == ARCHIVE_OK ? ERR_OK : ERR_NOMEM;
 }
 
 enum err tar_source_read(void *arg, void *out, size_t cap, size_t *len_out)
@@ -183,21 +165,12 @@ enum err tar_source_read(void *arg, void *out, size_t cap, size_t *len_out)
     enum err e = ERR_OK;
 
     for (*len_out = 0; e == ERR_OK && *len_out < cap;) {
-        uint8_t *to = (uint8_t *)out + *len_out;
-        size_t space = cap - *len_out, len = s->pending.len - s->pending_sent;
+        size_t len = min_u64(cap - *len_out, s->pending.len - s->pending_sent);
 
         if (len > 0) {
-            len = len < space ? len : space;
-            memcpy(to, s->pending.ptr + s->pending_sent, len);
+            memcpy((uint8_t *)out + *len_out, s->pending.ptr + s->pending_sent,
+                   len);
             s->pending_sent += len;
-        } else if (s->left > 0) {
-            ssize_t got = read(s->fd, to, s->left < space ? s->left : space);
-
-            if (got <= 0)
-                return fail_file(s, got == 0);
-            len = (size_t)got;
-            s->left -= len;
-            e = hasher_feed(&s->hasher, to, len);
         } else if (s->next <= s->list->len) {
             e = advance(s);
         } else {
@@ -234,6 +207,9 @@ void tar_source_clear(struct tar_source *s)
 {
     if (s->fd >= 0)
         close(s->fd);
+    /* libarchive would otherwise fill the rest of an unfinished file with zeros. */
+    s->is_cleared = true;
+    archive_write_free(s->archive);
     buf_clear(&s->pending);
 }
 

@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "crypto/tree.h"
 
+struct archive;
 struct stat_cache;
 struct tree_list;
 
@@ -20,9 +21,11 @@ struct tar_source {
     /* The files that `cache` knows are sent as hard links to "/HASH", for the query `reuse`. */
     bool reuses;
     bool is_file;
+    bool is_cleared;
+    struct archive *archive; /* NULL before the first read */
     struct errmsg *em;
     size_t next;          /* the entry after the current one */
-    struct buf pending;   /* headers or padding */
+    struct buf pending;   /* the output of `archive` */
     size_t pending_sent;  /* bytes */
     int fd;               /* of the current file, or -1 */
     uint64_t left;        /* bytes of that file */
