@@ -17,6 +17,7 @@
 #include "base/addr.h"
 #include "base/io.h"
 #include "base/minmax.h"
+#include "base/text.h"
 #include "cli/client/download.h"
 #include "cli/client/get_hashes.h"
 #include "cli/client/get_list.h"
@@ -82,13 +83,6 @@ static void copy_path(const struct local_search *s, size_t entry,
     snprintf(out, PATH_SIZE, "%.*s", (int)path->len, (const char *)path->ptr);
 }
 
-static const char *last_name(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-
-    return slash != NULL ? slash + 1 : path;
-}
-
 /* Replace each number by "0": "v2/build-17.iso" becomes "v0/build-0.iso". */
 static const char *make_pattern(const char *path, char out[static PATH_SIZE])
 {
@@ -121,8 +115,9 @@ static bool index_lacking(struct local_search *s)
             continue;
         copy_path(s, i, path);
         put_index(s, s->hashes, s->config->list->blobs[i].hash, i);
-        put_index(s, s->names, last_name(path), i);
-        put_index(s, s->patterns, make_pattern(last_name(path), pattern), i);
+        put_index(s, s->names, path_last_part(path), i);
+        put_index(s, s->patterns, make_pattern(path_last_part(path), pattern),
+                  i);
         has_new_path |= !s->config->writer->replaces[i];
     }
     return has_new_path;
@@ -181,7 +176,7 @@ static struct local_file *append_file(struct local_search *s, const char *path,
 
 static void consider_file(struct local_search *s, int folder, const char *path)
 {
-    const char *name = last_name(path);
+    const char *name = path_last_part(path);
     size_t listed = find_index(s->paths, path);
     char pattern[PATH_SIZE];
     struct local_file *f;
@@ -406,7 +401,7 @@ static void choose_replaced(struct local_search *s, struct cli *c, size_t entry)
 static const char *make_key(const char *path, int pass,
                             char out[static PATH_SIZE])
 {
-    return make_pattern(pass == 0 ? path : last_name(path), out);
+    return make_pattern(pass == 0 ? path : path_last_part(path), out);
 }
 
 /* A file serves one entry at most, because numbered files such as photos are often unrelated. */
