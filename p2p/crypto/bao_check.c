@@ -254,12 +254,6 @@ static enum err scan_wrong(struct group_check *c, uint64_t first)
     return ERR_OK;
 }
 
-enum err bao_scan(const struct hash *root, const struct bao_source *source,
-                  uint64_t first, uint64_t n, struct ranges *valid)
-{
-    return bao_scan_sparse(root, source, NULL, first, n, valid, NULL);
-}
-
 enum err bao_scan_sparse(const struct hash *root,
                          const struct bao_source *source,
                          const struct ranges *holes, uint64_t first, uint64_t n,

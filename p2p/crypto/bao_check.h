@@ -38,16 +38,13 @@ ERR_RESULT enum err bao_verify_parents(const struct hash *root, uint64_t size,
  * right. Content and outboard may be anything at all: holes, garbage. Reads
  * each group at most once, and none that lies under a wrong parent. n may
  * reach beyond the end.
- *   ERR_NOMEM  out of memory; `valid` has what was found so far
- *   others     what the source's `read` returned */
-ERR_RESULT enum err bao_scan(const struct hash *root,
-                             const struct bao_source *source, uint64_t first,
-                             uint64_t n, struct ranges *valid);
-
-/* The same for a sparse file. The groups in `holes` count as zeros, and are not
+ *
+ * The groups in `holes` count as zeros, and are not
  * read. Groups that are proven to be zeros in the blob are added to `zeros`;
  * these may lie outside the range, and need not be valid in the file. Both sets
- * may be NULL. */
+ * may be NULL.
+ *   ERR_NOMEM  out of memory; `valid` has what was found so far
+ *   others     what the source's `read` returned */
 ERR_RESULT enum err bao_scan_sparse(const struct hash *root,
                                     const struct bao_source *source,
                                     const struct ranges *holes, uint64_t first,

@@ -142,9 +142,10 @@ static void check_scan(const struct blob *b, struct dice *dice)
     reading.read = read_blob;
     reading.arg = (void *)b;
     naive_scan(b, 0, groups, 0, &b->root, &want);
-    CHECK_OK(bao_scan(&b->root, &mapped, 0, UINT64_MAX, &got));
+    CHECK_OK(
+        bao_scan_sparse(&b->root, &mapped, NULL, 0, UINT64_MAX, &got, NULL));
     CHECK(ranges_equal(&got, &want));
-    CHECK_OK(bao_scan(&b->root, &reading, first, n, &part));
+    CHECK_OK(bao_scan_sparse(&b->root, &reading, NULL, first, n, &part, NULL));
     CHECK_OK(ranges_clip(&want, first, first + n));
     CHECK(ranges_equal(&part, &want));
     ranges_clear(&want);
@@ -177,12 +178,14 @@ TEST(bao_check, garbage_proves_nothing)
     blob_random(&other, 500000, &dice);
     source = blob_source(&other);
     ranges_init(&valid);
-    CHECK_OK(bao_scan(&b.root, &source, 0, UINT64_MAX, &valid));
+    CHECK_OK(
+        bao_scan_sparse(&b.root, &source, NULL, 0, UINT64_MAX, &valid, NULL));
     CHECK(ranges_is_empty(&valid));
     /* The right content with no outboard at all: holes. */
     memset(b.outboard, 0, (size_t)tree_outboard_size(b.size));
     source = blob_source(&b);
-    CHECK_OK(bao_scan(&b.root, &source, 0, UINT64_MAX, &valid));
+    CHECK_OK(
+        bao_scan_sparse(&b.root, &source, NULL, 0, UINT64_MAX, &valid, NULL));
     CHECK(ranges_is_empty(&valid));
     blob_free(&b);
     blob_free(&other);
@@ -205,7 +208,9 @@ TEST(bao_check, a_failed_read_ends_the_scan)
     source.data = NULL;
     source.read = fail_to_read;
     ranges_init(&valid);
-    CHECK_ERR(bao_scan(&b.root, &source, 0, UINT64_MAX, &valid), ERR_IO);
+    CHECK_ERR(
+        bao_scan_sparse(&b.root, &source, NULL, 0, UINT64_MAX, &valid, NULL),
+        ERR_IO);
     ranges_clear(&valid);
     blob_free(&b);
 }
