@@ -7,6 +7,7 @@
 #include "store/blob_int.h"
 #include "store/doc_refs.h"
 #include "store/list.h"
+#include "store/named/inventory.h"
 #include "store/store_int.h"
 #include "store/versions.h"
 
@@ -284,6 +285,7 @@ struct tag_request {
     store_tag_fn *found;
     store_tag_test_fn *test;
     bool is_delete;
+    bool may_move;   /* a hold may replace the content of an existing tag */
     bool is_by_blob; /* a list of the tags that need tag.hash */
     void *arg;
 };
@@ -384,6 +386,8 @@ static enum err hold_tag(struct job *j, struct db *db)
     if (e == ERR_OK && r->tag.is_sequence)
         e = check_children(db, &r->tag.hash, &op->child);
     r->had_old = tag_row_get(db, r->tag.name, &r->old) == ERR_OK;
+    if (r->had_old && !r->may_move && !hash_equal(&r->old.hash, &r->tag.hash))
+        return ERR_MISMATCH;
     return e == ERR_OK ? tag_row_hold(db, &r->tag) : e;
 }
 
@@ -421,10 +425,11 @@ static void hold_tried(struct job *j)
         end_hold(j);
 }
 
-void store_tag_hold(struct store *s, const struct store_tag *tag,
-                    store_done_fn *done, void *arg)
+static void start_hold(struct store *s, const struct store_tag *tag,
+                       bool may_move, store_done_fn *done, void *arg)
 {
-    struct tag_request r = {.store = s, .done = done, .arg = arg};
+    struct tag_request r = {
+        .store = s, .may_move = may_move, .done = done, .arg = arg};
     struct hold_op *op = op_new(s, sizeof *op);
 
     _Static_assert(sizeof *op <= OP_SIZE_MAX, "a spare request must fit");
@@ -442,6 +447,18 @@ void store_tag_hold(struct store *s, const struct store_tag *tag,
     op->root = table_take(s, &tag->hash);
     op->awaited = table_take(s, &tag->hash);
     continue_hold(&op->job);
+}
+
+void store_tag_hold(struct store *s, const struct store_tag *tag,
+                    store_done_fn *done, void *arg)
+{
+    start_hold(s, tag, true, done, arg);
+}
+
+void store_take_hold(struct store *s, const struct store_tag *tag,
+                     store_done_fn *done, void *arg)
+{
+    start_hold(s, tag, false, done, arg);
 }
 
 static enum err delete_tag(struct db *db, void *arg)

@@ -92,7 +92,7 @@ static void keep_content(struct takeover *t)
     assert(hold_kinds[kind].drain == DRAIN_BY_HANDOVER); /* invariant 4 */
     memcpy(tag.name, t->reason.name, sizeof tag.name);
     if (kind == HOLD_PIN || kind == HOLD_BASE)
-        store_tag_hold(store, &tag, on_taken, t);
+        store_take_hold(store, &tag, on_taken, t);
     else
         store_take_reason(store, &t->reason, on_taken, t);
 }

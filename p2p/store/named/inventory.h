@@ -86,3 +86,7 @@ void store_check_reasons(struct store *s, struct store_reason *at, size_t len,
  *   ERR_NOT_FOUND  the store lacks the blob, or the entry of the value */
 void store_take_reason(struct store *s, const struct store_reason *r,
                        store_done_fn *done, void *arg);
+
+/* [loop] Like store_tag_hold(), but ERR_MISMATCH if the tag names other content. */
+void store_take_hold(struct store *s, const struct store_tag *tag,
+                     store_done_fn *done, void *arg);

@@ -2,6 +2,7 @@
 #include "fixture.h"
 #include "store/cache_stats.h"
 #include "store/eviction.h"
+#include "store/named/inventory.h"
 
 #define MIB ((uint64_t)1 << 20)
 #define QUOTA (10 * MIB)
@@ -456,6 +457,27 @@ static void untag(struct fixture *f, const char *name)
     store_tag_delete(f->store, name, got_done, &a);
     wait_for(f, &a);
     CHECK_OK(a.e);
+}
+
+TEST(cache, a_takeover_does_not_move_an_existing_pin)
+{
+    struct fixture f;
+    struct store_tag theirs = {.name = "pin"};
+    struct answer other = {0}, same = {0};
+    struct hash ours;
+
+    open_with_quota(&f, QUOTA);
+    ours = add_cached(&f, MIB, 1);
+    theirs.hash = add_cached(&f, MIB, 2);
+    hold(&f, "pin", &ours, ERR_OK);
+    store_take_hold(f.store, &theirs, got_done, &other);
+    wait_for(&f, &other);
+    CHECK_ERR(other.e, ERR_MISMATCH);
+    theirs.hash = ours;
+    store_take_hold(f.store, &theirs, got_done, &same);
+    wait_for(&f, &same);
+    CHECK_OK(same.e);
+    fixture_close(&f);
 }
 
 TEST(cache, what_a_tag_holds_stays_as_long_as_that)
