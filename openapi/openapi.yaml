@@ -2845,7 +2845,7 @@ paths:
       security: [{token: ["images:write"]}]
       tags: [images]
       summary: End the registration of an overlay
-      description: Any member accepts the request, also while the overlay's node is offline. The file is not changed.
+      description: For the overlay of a full member, any full member accepts the request, also while the overlay's node is offline. Only a consumer can end its own registrations. The file is not changed.
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "404": {$ref: "#/components/responses/Problem"}
