@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/client/device.h"
 #include "cli/client/download.h"
@@ -805,7 +806,7 @@ static void explain_path(struct cli *c, const char *word, struct errmsg *em)
         err_set(em,
                 "A part of a folder cannot be downloaded by its path. Run "
                 "`firn get %s` for the whole folder.",
-                top);
+                shell_word(top).text);
     free(top);
 }
 
@@ -1046,9 +1047,18 @@ static enum err get_by_ticket(struct cli *c, const struct opts *o,
                     "use. Unless this node finds the sender or the content by "
                     "itself, the download fails.");
     e = get_run(c, o, src, em);
-    if (e != ERR_OK && has_relay && transfer_blames_offline_source(em) &&
+    if (e == ERR_OK || !has_relay)
+        return e;
+    if (transfer_blames_offline_source(em) &&
         node_addr_explain_relay(&t.node, ERR_UNREACHABLE, em))
         err_wrap(em, "the sender cannot be reached");
+    else if (e == ERR_TIMEOUT && t.node.len > 0 &&
+             strstr(em->text, "iroh relay") == NULL &&
+             fetch_held_bytes(c, src->hash) == 0)
+        err_append(
+            em,
+            "\nNothing has arrived. The sender may be reachable only through "
+            "the iroh relay in its ticket, and Firn does not use iroh relays.");
     return e;
 }
 

@@ -82,10 +82,12 @@ test('a node names the proxy that refuses its HTTPS connection', async (t) => {
   assert.doesNotMatch(node.log + out, /anna|:secret/);
 });
 
-/** A blob ticket of iroh 0.35 with a relay and without a direct address. */
-function relayTicket(id, relay, format) {
+/** A blob ticket of iroh 0.35 with a relay and, if `port` is given, a direct address. */
+function relayTicket(id, relay, format, port) {
+  const varint = (n) => (n < 128 ? [n] : [n & 127 | 128, ...varint(n >> 7)]);
+  const addresses = port ? [1, 0, 127, 0, 0, 1, ...varint(port)] : [0];
   const bytes = Buffer.concat([Buffer.of(0), Buffer.from(id, 'hex'), Buffer.of(1, relay.length),
-    relay, Buffer.of(0, format), Buffer.alloc(32, 7)]);
+    relay, Buffer.of(...addresses, format), Buffer.alloc(32, 7)]);
   const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('');
   return `blob${bits.match(/.{1,5}/g).map((five) =>
     'abcdefghijklmnopqrstuvwxyz234567'[parseInt(five.padEnd(5, '0'), 2)]).join('')}`;
@@ -102,4 +104,12 @@ test('a ticket that needs an iroh relay says so', async (t) => {
   assert.match((await get('https://relay.test./', 1)).err,
     /names only an iroh relay.*\n.*needs the iroh relay https:/, 'a collection, as sendme shares it');
   assert.match((await get('https://\x1b\xff/')).err, /iroh relay https:\/\/\?\?\//);
+});
+
+test('a time limit does not hide that a sender behind a NAT needs an iroh relay', async (t) => {
+  const [node, other, port] = await Promise.all([Firnd.start(t), Firnd.start(t), silentPort(t)]);
+  for (const [format, limit] of [[0, '--deadline=1'], [1, '--timeout=1']]) {
+    const ticket = relayTicket(other.id, Buffer.from('https://relay.test./'), format, port);
+    assert.match((await node.cli(['get', ticket, limit, '-o', '-'])).err, /Firn does not use iroh relays/);
+  }
 });
