@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/shell.h"
 #include "base/units.h"
 #include "cli/client/failover.h"
 #include "cli/client/logins.h"
@@ -100,7 +101,7 @@ static void refuse_arg(const struct cmd *cmd, const struct opts *o,
     err_set(em, "%s: unexpected argument \"%s\"; usage: firn %s%s%s%s%s",
             cmd->name, word, cmd->name, *cmd->synopsis != '\0' ? " " : "",
             cmd->synopsis, has_output ? "\nTo write to a file: -o " : "",
-            has_output ? word : "");
+            has_output ? shell_word(word).text : "");
 }
 
 static enum err check_args(const struct cmd *cmd, const struct opts *o,

@@ -20,6 +20,7 @@
 #include "base/clock.h"
 #include "base/proxy_env.h"
 #include "base/redact.h"
+#include "base/shell.h"
 #include "cli/client/api.h"
 #include "cli/client/failover.h"
 #include "cli/client/fleet_view.h"
@@ -782,7 +783,7 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
             "the node at %s is not the one that issued the token, or it has a "
             "new certificate that does not verify for this address; set "
             "SSL_CERT_FILE to the issuer's certificate, or run `firn login %s`",
-            h->base, h->base);
+            h->base, shell_word(h->base).text);
         return ERR_AUTH;
     case CURLE_SSL_CACERT_BADFILE:
         err_set(em,
@@ -795,7 +796,7 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
         err_set(
             em,
             "the certificate of %s is not known; run `firn login %s`, or %s",
-            h->base, h->base,
+            h->base, shell_word(h->base).text,
             ca_store_is_empty(h->authorities)
                 ? "install the package ca-certificates: this machine has no CA "
                   "certificates"

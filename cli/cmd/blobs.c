@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/client/infile.h"
 #include "cli/client/infile_unpack.h"
@@ -646,7 +647,8 @@ static enum err cmd_tag(struct cli *c, const struct opts *o, struct errmsg *em)
     enum err e = ERR_INVALID;
 
     if (text_is_hash(opts_arg(o, 0)) && !text_is_hash(opts_arg(o, 1)))
-        err_set(em, "the name comes first: firn tag %s HASH", opts_arg(o, 1));
+        err_set(em, "the name comes first: firn tag %s HASH",
+                shell_word(opts_arg(o, 1)).text);
     else
         e = resolve_local(c, opts_arg(o, 1), &resolved, em);
     if (e == ERR_OK) {

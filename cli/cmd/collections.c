@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/client/send_files.h"
 #include "cli/cmd/cmd.h"
@@ -385,10 +386,7 @@ static void print_exclude_option(const char *name, const char *value)
     char shown[MANIFEST_PATH_MAX + 1];
 
     term_clean(value, shown, sizeof shown);
-    fprintf(stderr, " --%s='", name);
-    for (const char *at = shown; *at != '\0'; at++)
-        fputs(*at == '\'' ? "'\\''" : (char[]){*at, '\0'}, stderr);
-    fputc('\'', stderr);
+    fprintf(stderr, " --%s=%s", name, shell_quoted(shown).text);
 }
 
 /* Without the same patterns, a mirror would delete its own files at the excluded paths. */

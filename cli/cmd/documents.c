@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/shell.h"
 #include "cli/client/infile.h"
 #include "cli/client/outfile.h"
 #include "cli/client/peer.h"
@@ -1225,7 +1226,7 @@ static enum err cmd_docs_rm(struct cli *c, const struct opts *o,
             em,
             "docs rm %s: KEY is missing\n"
             "`firn docs rm --forget %s` removes the document from this node.",
-            doc, doc);
+            doc, shell_word(doc).text);
         return ERR_INVALID;
     }
     return cli_each(c, o, 1, "docs rm", delete_key);

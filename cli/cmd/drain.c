@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/shell.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 
@@ -376,7 +377,7 @@ static const char *warn_about_loss(struct cli *c, const char *id,
         fprintf(stderr,
                 "While %s is an online member, `firn cluster drain %s` copies "
                 "them to other nodes.\n",
-                name, name);
+                name, shell_word(name).text);
     warn_if_stale(drain);
     warn_if_uninspected(drain, name);
     return question;
@@ -448,7 +449,7 @@ static bool warn_about_voters(const json_t *cluster, const json_t *member,
 static bool note_copying(struct cli *c, const char *id, const char *name)
 {
     json_auto_t *drain = NULL;
-    char heading[240];
+    char heading[160 + SHELL_WORD_SIZE];
 
     if (call_drain(c, "GET", id, &drain, NULL) != ERR_OK)
         warn_unchecked(c);
@@ -461,9 +462,9 @@ static bool note_copying(struct cli *c, const char *id, const char *name)
     snprintf(
         heading, sizeof heading,
         "Warning: the members do not copy these items from a consumer. "
-        "Before a demotion, `firn cluster drain %.64s` copies them; after it, "
+        "Before a demotion, `firn cluster drain %s` copies them; after it, "
         "fetch each by its hash:",
-        name);
+        shell_word(name).text);
     return print_other_losses(stderr, drain, heading, false) > 0;
 }
 
@@ -613,8 +614,8 @@ static enum err poll_drain(struct cli *c, const char *name, const char *id,
     if (e == ERR_CANCELLED)
         err_set(em,
                 "Stopped waiting, but the drain continues. To end it, run "
-                "`firn cluster drain %.64s --undo`.",
-                name);
+                "`firn cluster drain %s --undo`.",
+                shell_word(name).text);
     return e;
 }
 
@@ -642,7 +643,7 @@ static enum err explain_unfinished(const char *name, const json_t *drain,
         return fail_for_configs(name, em);
     err_set(em,
             "The drain of %.64s %s.\nIt resumes by itself when %s. To end it, "
-            "run `firn cluster drain %.64s --undo`.",
+            "run `firn cluster drain %s --undo`.",
             name,
             is_blocked ? "cannot finish"
                        : "has made no progress for two minutes",
@@ -650,7 +651,7 @@ static enum err explain_unfinished(const char *name, const json_t *drain,
                          "policy with `firn images copies`"
                        : "you resolve these causes or delete the items; "
                          "docs/images-reference.md has the remedies",
-            name);
+            shell_word(name).text);
     return ERR_CONFLICT;
 }
 

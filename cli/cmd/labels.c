@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/cmd/cmd.h"
 
@@ -206,7 +207,7 @@ enum err cmd_cluster_label(struct cli *c, const struct opts *o,
         err_set(em,
                 "The labels are missing, as in `firn cluster label %s "
                 "role=hv`. `firn nodes` shows the current labels.",
-                opts_arg(o, 0));
+                shell_word(opts_arg(o, 0)).text);
         return ERR_INVALID;
     }
     for (size_t i = 1; e == ERR_OK && i < opts_args(o); i++)

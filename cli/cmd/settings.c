@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "base/units.h"
 #include "cli/cmd/cmd.h"
@@ -270,15 +271,15 @@ static void advise_after_refusal(const struct cli *c, const char *label,
     if (strcmp(c->problem, "only_here") == 0 && c->node != NULL)
         err_set(em,
                 "Settings cannot be changed through another node.\n"
-                "Run the command without --node%s%.80s.",
+                "Run the command without --node%s%s.",
                 label != NULL ? ", and with --label=" : "",
-                label != NULL ? label : "");
+                label != NULL ? shell_word(label).text : "");
     else if (strcmp(c->problem, "cluster_consumer") == 0 && label != NULL)
         err_set(em,
                 "This node is a consumer, so it cannot store settings.\n"
                 "Edit its configuration file, or run the command on a member "
-                "that is not a consumer, with --label=%.80s.",
-                label);
+                "that is not a consumer, with --label=%s.",
+                shell_word(label).text);
 }
 
 /* A removal succeeds even if it removes nothing. */

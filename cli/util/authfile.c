@@ -1,4 +1,5 @@
 #include "cli/util/authfile.h"
+#include "base/shell.h"
 
 #include <errno.h>
 #include <stdbool.h>
@@ -114,7 +115,7 @@ enum err authfile_read(const char *path, const char *reference, json_t **out,
                 path, host);
     } else {
         err_set(em, "%s has no login for %s; run `docker login %s`", path, host,
-                host);
+                shell_word(host).text);
     }
     return ERR_INVALID;
 }

@@ -11,6 +11,7 @@
 #include "base/io.h"
 #include "base/log.h"
 #include "base/rng.h"
+#include "base/shell.h"
 #include "crypto/key.h"
 
 _Static_assert(sizeof((struct key *)0)->secret == crypto_sign_SECRETKEYBYTES,
@@ -116,7 +117,7 @@ static enum err check_mode(int fd, const char *path, struct errmsg *em)
         err_set(em,
                 "users other than its owner have access (mode %04o); run: "
                 "chmod 600 %s",
-                (unsigned)(st.st_mode & 07777), path);
+                (unsigned)(st.st_mode & 07777), shell_word(path).text);
         return ERR_ACCESS;
     }
     return ERR_OK;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/addr.h"
+#include "base/shell.h"
 #include "cli/client/logins.h"
 #include "cli/cmd/access/cluster_logins.h"
 #include "cli/cmd/access/login.h"
@@ -309,7 +310,7 @@ static enum err log_in(struct cli *c, const struct opts *o, struct errmsg *em)
                  api_str(made, "name"), base);
     else if (e == ERR_OK)
         cli_note(c, "Logged in as %s. `firn --url %s` works from now on.",
-                 api_str(made, "name"), base);
+                 api_str(made, "name"), shell_word(base).text);
     return e;
 }
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/shell.h"
 #include "cli/cmd/access/cluster_logins.h"
 #include "cli/cmd/access/login.h"
 #include "cli/util/table.h"
@@ -140,7 +141,8 @@ static void note_next_step(const struct cli *c, const json_t *remote)
         cli_note(c,
                  "\nOpen the address in a browser, or run on another "
                  "machine:\n  firn login --default %s%s%s",
-                 url, *pin != '\0' ? " --fingerprint=" : "", pin);
+                 shell_word(url).text, *pin != '\0' ? " --fingerprint=" : "",
+                 pin);
 }
 
 static enum err print_remote(const struct cli *c, const json_t *remote)

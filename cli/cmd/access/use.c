@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/redact.h"
+#include "base/shell.h"
 #include "cli/client/logins.h"
 #include "cli/cmd/access/login.h"
 #include "cli/util/table.h"
@@ -80,7 +81,8 @@ static enum err choose_default(const struct cli *c, const char *url,
 
         err_set(em,
                 "No login is stored for %s.\nRun `firn login --default %s%s`.",
-                base, needs_tls ? "https:" : "", needs_tls ? base + 5 : base);
+                base, needs_tls ? "https:" : "",
+                shell_word(needs_tls ? base + 5 : base).text);
         e = ERR_NOT_FOUND;
     }
     explicit_bzero(token, sizeof token);

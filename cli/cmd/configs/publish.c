@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/shell.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/configs/publish_sign.h"
 #include "cli/cmd/configs/publish_status.h"
@@ -282,7 +283,7 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
         err_set(em,
                 "the revision must be a positive number; see `firn publish "
                 "--history %s`",
-                opts_arg(o, 0));
+                shell_word(opts_arg(o, 0)).text);
         return ERR_INVALID;
     }
     e = format_rollback(c, o, revision, &text, em);

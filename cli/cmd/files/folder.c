@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/shell.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/files/files.h"
 #include "cli/util/table.h"
@@ -328,7 +329,7 @@ enum err folder_list(struct cli *c, const char *word, struct errmsg *em)
                 : list_file(&l, found.name, em);
         if (e == ERR_NOT_FOUND && *below != '\0')
             err_set(em, "No folder \"%s\" in \"%s\". See `firn ls %s`.", below,
-                    name, name);
+                    name, shell_word(name).text);
     }
     if (e == ERR_OK && l.is_table)
         print_sum(&l);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/shell.h"
 #include "cli/cmd/files/files.h"
 #include "cli/cmd/transfers.h"
 #include "cli/util/opts.h"
@@ -75,7 +76,7 @@ static enum err await_delivery(struct delivery *d, const json_t *sent)
             err_set(&d->em,
                     "%s continues to download. To stop it, run `firn --node %s "
                     "cancel %s`.",
-                    d->node, d->node, t.id);
+                    d->node, shell_word(d->node).text, t.id);
         if (e != ERR_OK)
             return e;
         json_decref(d->transfer);

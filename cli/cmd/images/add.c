@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/client/device.h"
 #include "cli/client/download.h"
@@ -181,7 +182,8 @@ static enum err read_args(struct cli *c, const struct opts *o,
     }
     if (last == 1 && strchr(name, ':') == NULL && strchr(end, ':') != NULL &&
         access(name, F_OK) == 0) {
-        err_set(em, "the name comes first: firn images add %s %s", end, name);
+        err_set(em, "the name comes first: firn images add %s %s",
+                shell_word(end).text, shell_word(name).text);
         return ERR_INVALID;
     }
     e = image_ref_read(name, last == 2 ? opts_arg(o, 1) : NULL, &w->ref, em);
@@ -189,9 +191,10 @@ static enum err read_args(struct cli *c, const struct opts *o,
         return e;
     if (w->ref.version[0] == '\0') {
         image_suggest_version(c, &w->ref, version);
-        err_set(
-            em, "the version is missing; for example: firn images add %s:%s %s",
-            w->ref.name, version, last > 0 || w->url != NULL ? end : "FILE");
+        err_set(em,
+                "the version is missing; for example: firn images add %s:%s %s",
+                w->ref.name, version,
+                shell_word(last > 0 || w->url != NULL ? end : "FILE").text);
         return ERR_INVALID;
     }
     if (last == 0 && w->url == NULL) {
@@ -209,9 +212,11 @@ static const char *repeat_command(const struct add_request *w, const char *name,
                                   const char *version, struct errmsg *out)
 {
     if (w->parent != NULL)
-        err_set(out, "firn images commit %s %s:%s", w->file, name, version);
+        err_set(out, "firn images commit %s %s:%s", shell_word(w->file).text,
+                name, version);
     else
-        err_set(out, "firn images add %s:%s %s", name, version, w->file);
+        err_set(out, "firn images add %s:%s %s", name, version,
+                shell_word(w->file).text);
     return out->text;
 }
 

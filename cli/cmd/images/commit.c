@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/holes.h"
 #include "base/minmax.h"
+#include "base/shell.h"
 #include "cli/client/download.h"
 #include "cli/client/infile_unpack.h"
 #include "cli/client/signer.h"
@@ -450,7 +451,7 @@ static enum err read_args(struct commit *m, const struct opts *o)
     if (strchr(opts_arg(o, 1), ':') == NULL && strchr(m->file, ':') != NULL &&
         access(opts_arg(o, 1), F_OK) == 0) {
         err_set(m->em, "The overlay comes first: firn images commit %s %s",
-                opts_arg(o, 1), m->file);
+                shell_word(opts_arg(o, 1)).text, shell_word(m->file).text);
         return ERR_INVALID;
     }
     e = image_ref_read(opts_arg(o, 1), NULL, &m->ref, m->em);
@@ -461,7 +462,7 @@ static enum err read_args(struct commit *m, const struct opts *o)
         err_set(
             m->em,
             "The version is missing; for example: firn images commit %s %s:%s",
-            m->file, m->ref.name, version);
+            shell_word(m->file).text, m->ref.name, version);
         return ERR_INVALID;
     }
     if (signer_is_requested(o) && http_is_forwarded(m->c->http)) {

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/client/fleet_view.h"
 #include "cli/client/get_list.h"
@@ -202,7 +203,7 @@ enum err cmd_images_get(struct cli *c, const struct opts *o, struct errmsg *em)
 
     if (opts_args(o) > 1 && strchr(opts_arg(o, 0), ':') != NULL) {
         err_set(em, "images get: unexpected \"%s\"\nTo write to a file: -o %s",
-                opts_arg(o, 1), opts_arg(o, 1));
+                opts_arg(o, 1), shell_word(opts_arg(o, 1)).text);
         return ERR_INVALID;
     }
     e = image_ref_read(opts_arg(o, 0), opts_arg(o, 1), &ref, em);

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
+#include "base/shell.h"
 #include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
 #include "cli/cmd/rollouts.h"
@@ -395,14 +396,14 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
         e = image_find(c, &ref, &image, em);
     if (e == ERR_OK && *ref.version == '\0' && signer != NULL) {
         err_set(em, "the version is missing: firn images promote %s:VERSION %s",
-                ref.name, channel);
+                ref.name, shell_word(channel).text);
         e = ERR_INVALID;
     } else if (e == ERR_OK && *ref.version == '\0') {
         err_set(em,
                 "the version is missing; the latest is %s: firn images promote "
                 "%s:%s %s",
                 api_str(image, "version"), ref.name, api_str(image, "version"),
-                channel);
+                shell_word(channel).text);
         e = ERR_INVALID;
     }
     if (e == ERR_OK && from != NULL)

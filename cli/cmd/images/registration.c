@@ -13,6 +13,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/images/images.h"
@@ -477,7 +478,7 @@ enum err image_find_registration(struct cli *c, const char *file,
                 "images:read for its base.\n"
                 "Register it with `firn images overlay --register NAME:VERSION "
                 "%s`.",
-                file);
+                shell_word(file).text);
         e = ERR_NOT_FOUND;
     }
     /* Several nodes may have registered the file, and must agree. */

@@ -1,4 +1,5 @@
 #include "cli/cmd/mount/mount_point.h"
+#include "base/shell.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -116,7 +117,7 @@ enum err mount_point_prepare(const char *dir, char out[static PATH_MAX],
                 em,
                 "An earlier mount at %s was not unmounted. Run `sudo umount "
                 "-l %s`.",
-                dir, dir);
+                dir, shell_word(dir).text);
             return ERR_IO;
         }
     }

@@ -14,6 +14,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/shell.h"
 #include "base/workers.h"
 #include "server/api/auth/cluster.h"
 #include "server/api/auth/login.h"
@@ -777,7 +778,7 @@ static void save_user(struct call *c)
         reply_problem(c, PROBLEM_CLUSTER_ACCESS,
                       "The user %s belongs to the cluster. To change it, run "
                       "`firn passwd %s --cluster`.",
-                      p->name, p->name);
+                      p->name, shell_word(p->name).text);
     else if (e == ERR_INVALID)
         reply_invalid(
             c, "?name",

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/shell.h"
 #include "server/api/routes.h"
 #include "server/holds/holds.h"
 #include "server/http/json.h"
@@ -64,41 +65,19 @@ static void release_list(void *arg)
     free(((struct holds_job *)arg)->at);
 }
 
-/* Append a word for a POSIX shell. Any member can choose a name. */
-static char *append_word(char *to, const char *word)
-{
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyz"
-                                "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:/@+";
-    bool is_quoted = word[strspn(word, plain)] != '\0';
-
-    *to++ = ' ';
-    if (is_quoted)
-        *to++ = '\'';
-    for (; *word != '\0'; word++) {
-        if (*word == '\'')
-            to = mempcpy(to, "'\\'", 3);
-        *to++ = *word;
-    }
-    if (is_quoted)
-        *to++ = '\'';
-    *to = '\0';
-    return to;
-}
-
 static json_t *json_command(const struct hold_item *item)
 {
     const char *command = hold_kinds[item->kind].release;
-    char words[4 * sizeof item->arguments + 8], *to = words;
+    const char *first = item->arguments[0], *second = item->arguments[1];
 
     if (item->is_superseded)
         return json_string("firn prune --superseded");
-    if (command == NULL || *item->arguments[0] == '\0')
+    if (command == NULL || *first == '\0')
         return json_null();
-    if (*item->arguments[0] == '-' || *item->arguments[1] == '-')
-        to = append_word(to, "--");
-    for (size_t i = 0; i < 2 && *item->arguments[i] != '\0'; i++)
-        to = append_word(to, item->arguments[i]);
-    return json_sprintf("%s%s", command, words);
+    return json_sprintf("%s%s %s%s%s", command,
+                        *first == '-' || *second == '-' ? " --" : "",
+                        shell_word(first).text, *second != '\0' ? " " : "",
+                        *second != '\0' ? shell_word(second).text : "");
 }
 
 static json_t *json_hold(const struct call *c, const struct hold_item *item)
