@@ -2297,31 +2297,12 @@ paths:
 
         The node that adds an image keeps the file as long as the image exists.
       parameters:
-        - name: format
-          in: query
-          description: Refuse a file of another format.
-          schema: {$ref: "#/components/schemas/ImageFormat"}
-          example: qcow2
-        - name: os
-          in: query
-          schema: {type: string, maxLength: 64}
-          example: linux
-        - name: arch
-          in: query
-          schema: {type: string, maxLength: 64}
-          example: amd64
-        - name: description
-          in: query
-          schema: {type: string, maxLength: 1000}
-        - name: labels
-          in: query
-          description: "`KEY=VALUE` pairs, separated by commas."
-          schema: {type: string}
-          example: site=berlin,tier=test
-        - name: signature_b64
-          in: query
-          description: The signature of the version, as a minisign signature file in base64.
-          schema: {type: string}
+        - {$ref: "#/components/parameters/ImageDeclaredFormat"}
+        - {$ref: "#/components/parameters/ImageOs"}
+        - {$ref: "#/components/parameters/ImageArch"}
+        - {$ref: "#/components/parameters/ImageDescription"}
+        - {$ref: "#/components/parameters/ImageLabels"}
+        - {$ref: "#/components/parameters/ImageSignature"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
@@ -2502,6 +2483,50 @@ paths:
         "502": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         "504": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    put:
+      operationId: putImageDisk
+      security: [{token: ["images:write"]}]
+      tags: [images]
+      summary: Add a version from a file
+      description: |
+        The same as `putImage` with a file as the body. Use this operation in generated clients:
+        many generators support one media type for each operation, and choose JSON for `putImage`.
+        A condition refers to the `ETag` of `getImage`.
+      parameters:
+        - {$ref: "#/components/parameters/ImageDeclaredFormat"}
+        - {$ref: "#/components/parameters/ImageOs"}
+        - {$ref: "#/components/parameters/ImageArch"}
+        - {$ref: "#/components/parameters/ImageDescription"}
+        - {$ref: "#/components/parameters/ImageLabels"}
+        - {$ref: "#/components/parameters/ImageSignature"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "200":
+          description: The image, which already existed.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Image"}}
+        "201":
+          description: The new image.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Image"}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "422": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/content:
     parameters:
@@ -3942,7 +3967,7 @@ paths:
         description: Any media type except that of a form (`multipart/form-data`).
         content:
           application/x-ndjson:
-            schema: {type: string}
+            schema: {type: string, format: binary}
             example: "{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\",\"value\":\"2\"}\n"
       responses:
         "200":
@@ -7057,6 +7082,37 @@ components:
     Settle: {name: settle, in: query, description: "Seconds for which the followers of a stage must stay healthy. Requires `stages`.", schema: {type: number, minimum: 0, maximum: 86400, default: 10}}
     StageTimeout: {name: stage_timeout, in: query, description: "Seconds, in addition to `settle`, after which the unfinished hosts of a stage, or of a release without stages, have failed. For an image, the default is 1800.", schema: {type: number, minimum: 1, maximum: 86400, default: 300}}
     ConfigWait: {name: wait, in: query, description: "Seconds to wait for a replica on another member, before the request fails with `config_unreplicated`. 0 does not wait.", schema: {type: number, minimum: 0, maximum: 600, default: 30}, example: 30}
+    ImageDeclaredFormat:
+      name: format
+      in: query
+      description: Refuse a file of another format.
+      schema: {$ref: "#/components/schemas/ImageFormat"}
+      example: qcow2
+    ImageOs:
+      name: os
+      in: query
+      schema: {type: string, maxLength: 64}
+      example: linux
+    ImageArch:
+      name: arch
+      in: query
+      schema: {type: string, maxLength: 64}
+      example: amd64
+    ImageDescription:
+      name: description
+      in: query
+      schema: {type: string, maxLength: 1000}
+    ImageLabels:
+      name: labels
+      in: query
+      description: "`KEY=VALUE` pairs, separated by commas."
+      schema: {type: string}
+      example: site=berlin,tier=test
+    ImageSignature:
+      name: signature_b64
+      in: query
+      description: The signature of the version, as a minisign signature file in base64.
+      schema: {type: string}
     ImageName:
       name: name
       in: path

@@ -291,6 +291,10 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{version}", "deleteImage",
 ROUTE("GET", V1 "/images/{name}/{version}/disk", "getImageDisk",
       "hash download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_disk,
       .rule = RULE_BY_PATH)
+ROUTE_IF("PUT", V1 "/images/{name}/{version}/disk", "putImageDisk",
+         "format os arch description labels signature_b64", BODY_UPLOAD,
+         SCOPE_IMAGES_WRITE, handle_image_put, .rule = RULE_BY_PATH,
+         .forwarded = WRITE_ALLOWED, .consumer_cannot = "change images")
 ROUTE("GET", V1 "/images/{name}/{version}/content", "getImageContent",
       "download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_content,
       .rule = RULE_BY_PATH)

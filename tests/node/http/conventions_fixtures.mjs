@@ -324,6 +324,12 @@ export const requests = {
     return { params: { name, version: 'stable' }, json: { ...move, signature } };
   },
   'putImage with a disk': (world, { params }) => ({ params: { ...params, version: '2' }, body: bytes() }),
+  // Only the metadata of a version can be overwritten.
+  putImageDisk: async ({ node }, { params: { name } }) => {
+    const body = bytes();
+    await node.api('PUT', `/images/${name}/2`, { body });
+    return { params: { name, version: '2' }, query: { os: unique() }, body, observe: `${API}/images/${name}/2` };
+  },
   patchImage: () => ({ json: { description: unique() } }),
   deriveImage: (world, { params, hash }) =>
     ({ query: parentQuery({ ...params, hash }), ...patchOf([['C', 1], ['D', bytes()]]) }),

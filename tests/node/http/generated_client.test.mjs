@@ -1,5 +1,5 @@
-// Stock tools can use the OpenAPI document: parsers of YAML 1.1 read it correctly, and a generated
-// TypeScript client passes a strict type check and runs the tutorial (tutorial.mts).
+// Stock tools can use the OpenAPI document: parsers of YAML 1.1 read it correctly, and generated
+// TypeScript clients pass a strict type check and run tutorial.mts and release.mts.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -9,15 +9,33 @@ import { test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 
+import { createClient } from '@hey-api/openapi-ts';
 import { parseDocument, visit } from 'yaml';
 
-import { startNode } from '../lib/cluster.mjs';
+import { admit, startCluster, startNode } from '../lib/cluster.mjs';
+import { configHelpers } from '../lib/configs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { openapi } from '../lib/operations.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const local = (path) => fileURLToPath(new URL(path, import.meta.url));
+
+/** A folder with the file `source`, and a function that runs a program of an npm package there. */
+function project(t, source) {
+  const dir = tempDir(t);
+  symlinkSync(local('../node_modules'), join(dir, 'node_modules'));
+  copyFileSync(local(source), join(dir, source));
+  const run = (program, ...args) =>
+    promisify(execFile)(process.execPath, [join('node_modules/.bin', program), ...args], { cwd: dir })
+      .catch((error) => assert.fail(`${program} failed:\n${error.stdout}${error.stderr}`));
+  const compile = async () => {
+    await run('tsc', '--strict', '--skipDefaultLibCheck', '--module', 'nodenext', '--target', 'es2022',
+      '--typeRoots', 'none', source);
+    return import(pathToFileURL(join(dir, source.replace('.mts', '.mjs'))));
+  };
+  return { dir, run, compile };
+}
 
 test('openapi.yaml equals /openapi.json also in YAML 1.1, which PyYAML implements', async (t) => {
   const document = parseDocument(readFileSync(local('../../../openapi/openapi.yaml'), 'utf8'),
@@ -52,20 +70,35 @@ test('a generated TypeScript client runs the tutorial', async (t) => {
   const started = await Promise.all(names.map((name) =>
     startNode(t, { discovery: ['exchange'], name })));
 
-  const dir = tempDir(t);
-  symlinkSync(local('../node_modules'), join(dir, 'node_modules'));
-  copyFileSync(local('tutorial.mts'), join(dir, 'tutorial.mts'));
-  const run = (program, ...args) =>
-    promisify(execFile)(process.execPath, [join('node_modules/.bin', program), ...args], { cwd: dir })
-      .catch((error) => assert.fail(`${program} failed:\n${error.stdout}${error.stderr}`));
+  const { run, compile } = project(t, 'tutorial.mts');
   // The same options as in docs/rest.md.
   await run('openapi-typescript', started[0].url('/openapi.json'), '--default-non-nullable=false',
     '-o', 'firn.d.ts');
-  await run('tsc', '--strict', '--skipDefaultLibCheck', '--module', 'nodenext', '--target', 'es2022',
-    '--typeRoots', 'none', 'tutorial.mts');
-
-  const { tutorial } = await import(pathToFileURL(join(dir, 'tutorial.mjs')));
+  const { tutorial } = await compile();
   const nodes = Object.fromEntries(started.map((node, i) =>
     [names[i], { url: node.url(''), stop: () => node.stop() }]));
   await tutorial({ nodes, until, equal: assert.deepEqual });
+});
+
+test('a client from hey-api uploads bytes and does a release', async (t) => {
+  const [[hub], host] = await Promise.all([startCluster(t, 1),
+    startNode(t, { discovery: ['exchange'], args: ['--node.labels=role=hv'] })]);
+  await admit(hub, host, '--consumer');
+  await until('the label arrives', async () =>
+    (await hub.api('GET', '/nodes')).items.some(({ labels }) => labels?.role === 'hv'));
+
+  const { dir, compile } = project(t, 'release.mts');
+  // Generating only the operations in use saves most of the time.
+  const source = readFileSync(local('release.mts'), 'utf8');
+  const input = openapi();
+  input.paths = Object.fromEntries(Object.entries(input.paths).filter(([, item]) =>
+    Object.values(item).some(({ operationId }) => source.includes(`firn.${operationId}(`))));
+  await createClient({ input, output: { path: join(dir, 'firn'), module: { extension: '.js' } },
+    // The same plugins as in docs/rest.md.
+    plugins: [{ name: '@hey-api/typescript', definitions: 'Firn{{name}}' }, '@hey-api/sdk'],
+    logs: { level: 'silent', file: false } });
+
+  const { release } = await compile();
+  await release({ hub: hub.url(''), host: host.url(''), equal: assert.deepEqual,
+    tar: new Blob([configHelpers(t).tarOf({ 'app.conf': 'port 80' }).body]) });
 });

@@ -30,6 +30,8 @@ test('images: add, list, get, change, delete', async () => {
   const body = pattern(40_000);
   const made = await expect(201, 'putImage', `${IMAGE}?os=linux&labels=a=b`, bytes(body));
   await expect(200, 'putImage', IMAGE, bytes(body));
+  await expect(200, 'putImageDisk', `${IMAGE}/disk`, bytes(body));
+  await refused(409, 'image_exists', 'putImageDisk', `${IMAGE}/disk`, bytes(pattern(1)));
   await refused(409, 'image_exists', 'putImage', IMAGE, bytes(pattern(1)));
   await refused(422, 'image_refused', 'putImage', `${IMAGES}/debian/x?format=iso`, bytes(body));
   await refused(400, 'invalid_request', 'putImage', `${IMAGES}/a%20b/1`, bytes(body));

@@ -17,7 +17,7 @@ const phrases = Object.fromEntries(Object.entries({
   'revoke the share of $': 'withdrawTicket deleteShare',
   'set the tag $': 'putTag',
   'remove the tag $': 'deleteTag',
-  'publish the image $': 'putImage',
+  'publish the image $': 'putImage putImageDisk',
   'start to import the image $': 'importImage',
   'upload changes for the image $': 'deriveImage',
   'change the image $': 'patchImage',
