@@ -822,11 +822,9 @@ static void say_finding(struct doctor *d, const json_t *f)
     }
     if (has_health_line(f))
         doctor_say(d, is_unready ? DOCTOR_FAIL : DOCTOR_WARN, "health",
-                   has(f, "code", "disk_stalled")
-                       ? api_str(f, "cli_remedy")
-                       : "`firn logs` shows the details.",
-                   "%s %s: %s", api_str(f, "component"),
-                   is_unready ? "failed" : "degraded", api_str(f, "problem"));
+                   api_str(f, "cli_remedy"), "%s %s: %s",
+                   api_str(f, "component"), is_unready ? "failed" : "degraded",
+                   api_str(f, "problem"));
     if (!has(f, "check", "health") &&
         !(d->has_broken_service && has(f, "check", "services") &&
           has(f, "severity", "ok")))
@@ -988,7 +986,8 @@ static enum err cmd_doctor(struct cli *c, const struct opts *o,
              d.counts[DOCTOR_WARN], d.counts[DOCTOR_FAIL]);
     e = d.failed;
     /* The problems are already printed; this sets the exit code. */
-    if (e == ERR_OK && d.counts[DOCTOR_FAIL] > 0)
+    if (e == ERR_OK && (d.counts[DOCTOR_FAIL] > 0 ||
+                        (opts_has(o, "strict") && d.counts[DOCTOR_WARN] > 0)))
         e = ERR_REFUSED;
 done:
     clear_doctor(&d);
@@ -1000,6 +999,7 @@ done:
 static const struct opt doctor_options[] = {
     {"data-dir", 0, "DIR", OPT_FILES,
      "data directory of a node that does not respond"},
+    {"strict", 0, NULL, OPT_NOTHING, "exit with 1 after a warning too"},
     {0},
 };
 
@@ -1025,7 +1025,8 @@ const struct cmd doctor_commands[] = {
          "\n"
          "With --json, each line is\n"
          "{\"check\",\"verdict\",\"text\",\"hint\"}. -q prints only problems.\n"
-         "The exit code is 1 if a check fails.",
+         "The exit code is 1 if a check fails. With --strict, it is also 1\n"
+         "if a check warns, as it does when the cluster has no majority.",
      .options = doctor_options,
      .exec = cmd_doctor},
     {0},

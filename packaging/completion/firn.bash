@@ -148,7 +148,7 @@ _firn()
         node) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         version) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         nodes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        doctor) kind=nothing; options=" --data-dir --url --node --json --quiet --verbose --help " ;;
+        doctor) kind=nothing; options=" --data-dir --strict --url --node --json --quiet --verbose --help " ;;
         diag) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         logs) kind=nothing; options=" --all --follow --level --lines --url --node --json --quiet --verbose --help " ;;
         events) kind=nothing; options=" --types --since --url --node --json --quiet --verbose --help " ;;

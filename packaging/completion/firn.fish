@@ -549,6 +549,7 @@ complete -c firn -n '__firn_at ' -a version -d 'print the versions of firn and o
 complete -c firn -n '__firn_at ' -a nodes -d 'list the nodes of the cluster and their state'
 complete -c firn -n '__firn_at ' -a doctor -d 'find problems and suggest fixes'
 complete -c firn -n '__firn_in doctor' -l data-dir -r -F -d 'data directory of a node that does not respond'
+complete -c firn -n '__firn_in doctor' -l strict -d 'exit with 1 after a warning too'
 complete -c firn -n '__firn_at ' -a diag -d 'print a diagnostic report'
 complete -c firn -n '__firn_at ' -a logs -d 'print the latest lines of the node\'s log'
 complete -c firn -n '__firn_in logs' -l all -s a -d 'merge the logs of all nodes'

@@ -36,7 +36,8 @@ FINDING(STORE_FAILED, "store_failed", SEVERITY_CRITICAL, "health",
         "The store refuses writes", "Check the disk and the log.",
         .component = "store", .is_unready = true)
 FINDING(DATABASE_DAMAGED, "database_damaged", SEVERITY_WARNING, "health",
-        "The database is damaged", "Check the disk and the log.",
+        "The database is damaged",
+        "Check the disk and the log, then restore a backup.",
         .component = "store")
 FINDING(
     NO_FULL_MEMBER, "no_full_member", SEVERITY_ERROR, "cluster",
@@ -208,6 +209,9 @@ FINDING(
     "Tokens were created without a login",
     "Any local account may have created them. Revoke them on their nodes, and "
     "replace those that you need.",
+    .cli = "Any local account may have created them. Revoke them on their "
+           "nodes, and replace those that you need. See `sudo firn remote "
+           "status --cluster`.",
     .command = "sudo firn remote status --cluster", .page = "access")
 FINDING(HTTP_OPEN, "http_open", SEVERITY_WARNING, "http", "No password is set",
         "Anyone who reaches the node has full access. Set a password.",

@@ -25,7 +25,11 @@
 
 static void link_image(json_t *item, const struct image *im)
 {
-    finding_set(item, "subject", "%s:%s", im->name, im->version);
+    struct errmsg name;
+
+    err_set(&name, "%s:%s", im->name, im->version);
+    finding_set(item, "subject", "%s", name.text);
+    finding_fill_remedy(item, "NAME:VERSION", name.text);
     finding_set(item, "page", "images/%s/%s", im->name, im->version);
 }
 
@@ -105,6 +109,8 @@ void check_replicas(struct findings *f)
             "%s%s %s no replica online, and %s %s", s->unreadable_names,
             more.text, is_one ? "has" : "have", is_one ? "is" : "are",
             is_light ? "readable only if a consumer has a copy" : "unreadable");
+    if (is_one)
+        finding_fill_remedy(item, "NAME:VERSION", s->unreadable_names);
     is_supplied = f->depth != FINDINGS_READINESS &&
                   s->unreadable + s->underreplicated > 0 &&
                   survey_shortage(f, is_light ? NULL : item);
@@ -205,6 +211,12 @@ static void check_drains(struct findings *f, struct daemon *d)
 
 /* ---- configurations -------------------------------------------------------*/
 
+static void link_config(json_t *item, const char *name)
+{
+    finding_set(item, "page", "configurations/%s", name);
+    finding_fill_remedy(item, "NAME", name);
+}
+
 static json_int_t count_of(const json_t *tally, const char *kind)
 {
     return json_integer_value(
@@ -266,17 +278,17 @@ static bool check_processes(struct findings *f, const char *name)
               outdated = count_of(tally, "outdated");
 
     if (stopped > 0)
-        finding_set(findings_add(f, FINDING_FOLLOWER_STOPPED, name,
+        link_config(findings_add(f, FINDING_FOLLOWER_STOPPED, name,
                                  "%s has %lld stopped follower%s %s", name,
                                  stopped, stopped == 1 ? ":" : "s, such as",
                                  example_of(tally, "stopped")),
-                    "page", "configurations/%s", name);
+                    name);
     if (outdated > 0)
-        finding_set(findings_add(f, FINDING_FOLLOWER_OUTDATED, name,
+        link_config(findings_add(f, FINDING_FOLLOWER_OUTDATED, name,
                                  "%s has %lld outdated follower%s %s", name,
                                  outdated, outdated == 1 ? ":" : "s, such as",
                                  example_of(tally, "outdated")),
-                    "page", "configurations/%s", name);
+                    name);
     return stopped > 0 || outdated > 0;
 }
 
@@ -297,23 +309,23 @@ static bool check_config(struct findings *f, const struct configuration *c)
         configuration_staged(c) != NULL)
         late = 0;
     if (failed > 0)
-        finding_set(findings_add(
+        link_config(findings_add(
                         f, FINDING_FOLLOWER_FAILED, c->name,
                         "the %s revision of %s failed on %lld of its followers",
                         configuration_staged(c) != NULL ? "staged" : "current",
                         c->name, failed),
-                    "page", "configurations/%s", c->name);
+                    c->name);
     if (count.online < count.wanted && !f->is_cut_off)
         findings_add(f, FINDING_CONFIG_UNDERREPLICATED, c->name,
                      "%s has %zu of %zu replicas", c->name, count.online,
                      count.wanted);
     if (late > 0)
-        finding_set(
+        link_config(
             findings_add(f, FINDING_FOLLOWER_LATE, c->name,
                          "the current revision of %s has not reached %lld of "
                          "its followers on online nodes, such as %s",
                          c->name, late, example_of(tally, "pending")),
-            "page", "configurations/%s", c->name);
+            c->name);
     return needs_start || failed > 0 || late > 0 || count.online < count.wanted;
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/redact.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "server/daemon.h"
 #include "server/http/json.h"
@@ -52,6 +53,21 @@ void finding_set(json_t *item, const char *field, const char *fmt, ...)
     va_start(ap, fmt);
     (void)json_object_set_new(item, field, format_text(fmt, ap));
     va_end(ap);
+}
+
+void finding_fill_remedy(json_t *item, const char *placeholder,
+                         const char *name)
+{
+    const char *rest = json_string_value(json_object_get(item, "cli_remedy"));
+    struct errmsg head = {0};
+
+    if (rest == NULL)
+        return;
+    for (const char *at; (at = strstr(rest, placeholder)) != NULL;
+         rest = at + strlen(placeholder))
+        err_append(&head, "%.*s%s", (int)(at - rest), rest,
+                   shell_word(name).text);
+    finding_set(item, "cli_remedy", "%s%s", head.text, rest);
 }
 
 json_t *finding_set_clone_remedy(const struct findings *f, json_t *item)
@@ -99,6 +115,9 @@ json_t *findings_add(struct findings *f, enum finding code, const char *subject,
                      text, "remedy", c->remedy, "cli_remedy",
                      c->cli != NULL ? c->cli : c->remedy, "command", c->command,
                      "page", c->page != NULL ? c->page : "logs");
+    if (c->cli == NULL && c->command != NULL)
+        finding_set(item, "cli_remedy", "%s The command is `%s`.", c->remedy,
+                    c->command);
     if (c->component != NULL)
         item = json_merge(item, json_pack("{s:s, s:O, s:b}", "component",
                                           c->component, "problem",

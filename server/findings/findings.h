@@ -79,6 +79,10 @@ json_t *findings_add(struct findings *f, enum finding code, const char *subject,
 /* Replace a string of an item, which may be NULL. */
 void finding_set(json_t *item, const char *field, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* Replace each `placeholder` in the remedy for the command line by `name`, quoted for a shell. `item`
+ * may be NULL. */
+void finding_fill_remedy(json_t *item, const char *placeholder,
+                         const char *name);
 /* Adapt the remedy for a clone if this node has no cluster that the copy could join. Returns `item`. */
 json_t *finding_set_clone_remedy(const struct findings *f, json_t *item);
 /* Record that a check has found no problem. */

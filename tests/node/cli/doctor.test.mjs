@@ -95,6 +95,7 @@ test('a healthy node passes all checks', async (t) => {
   assert.match(plain.err, /^\d+ ok, 0 with warnings, 0 failed\n$/);
   const quiet = await got.fake.cli(['doctor', '-q']);
   assert.equal(quiet.out + quiet.err, '');
+  assert.equal((await got.fake.cli(['doctor', '--strict'])).code, 0);
 });
 
 // Each: a fault of the node, and the complete output about it.

@@ -472,4 +472,8 @@ test('all nodes agree on the version that an image channel names', async (t) => 
   const refused = await release(a, before === '1' ? '2' : '1');
   assert.deepEqual([refused.status, refused.body.code], [503, 'kv_no_majority']);
   assert.equal(await version(a), before, 'reading goes on');
+
+  const doctor = await a.cli(['doctor']);
+  assert.match(doctor.out, /^warn +health +keys degraded: no majority.*\n +Start the offline voters.*`firn cluster recover`/m);
+  assert.deepEqual([doctor.code, (await a.cli(['doctor', '--strict'])).code], [0, 1]);
 });

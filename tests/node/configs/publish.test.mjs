@@ -442,7 +442,7 @@ test('--status and --wait show what the followers report', async () => {
   await untilCounts(c, '0,1,0,0');
   await untilCounts(b, '1,0,0,0');
   await until('doctor warns', async () =>
-    /revision of app failed on 1/.test((await c.cli(['doctor'])).out));
+    /revision of app failed on 1.*\n +`firn publish --status app`/.test((await c.cli(['doctor'])).out));
 
   await node.api('POST', '/configs/app/rollback');
   const states = (await expect(200, 'listFollowers', `${CONFIGS}/app/followers`)).body.items;
