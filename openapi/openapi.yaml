@@ -8381,6 +8381,9 @@ components:
       type: string
       enum: [unknown, firn, iroh]
       description: "`iroh`: a stock iroh endpoint, which does not speak `/firn/node/1`."
+    PeerErrorCode:
+      type: string
+      description: "Why a connection failed or ended, such as `timeout`, `unreachable`, `refused`, `closed`, `auth` (another node responded), `banned` (by the peer) or `unwanted` (the peer has enough links). Absent without an error, and before version 0.6.0."
     PeerSource: {type: string, enum: [manual, ticket, static, mdns, lan, dns, dht, exchange, inbound]}
     PathKind: {type: string, enum: [unknown, ipv4, ipv6, relay, https], description: "`relay`: through other nodes. `https`: through an HTTPS tunnel to the peer, because UDP is blocked."}
     PeerPath:
@@ -8441,6 +8444,7 @@ components:
         reputation: {type: integer, minimum: -100, maximum: 100, description: "Below -60 the node does not connect to the peer automatically, and fetches blobs from it only if no other peer has them. Halved every hour."}
         reconnects: {type: integer, format: int64, minimum: 0, description: Number of new connections after a lost one.}
         last_error: {type: [string, "null"]}
+        last_error_code: {$ref: "#/components/schemas/PeerErrorCode"}
         discovered_by: {$ref: "#/components/schemas/PeerSource"}
         clones: {type: array, maxItems: 2, items: {$ref: "#/components/schemas/Address"}, description: "Addresses of two running nodes with this id, the connected one first; empty unless that was proven in the last 10 minutes."}
         last_heard: {type: [string, "null"], format: date-time, description: When the last packet of the peer arrived; null if it was never connected.}
@@ -8477,6 +8481,7 @@ components:
         reputation: {type: integer, minimum: -100, maximum: 100, description: "Below -60 the node does not connect to the peer automatically, and fetches blobs from it only if no other peer has them. Halved every hour."}
         reconnects: {type: integer, format: int64, minimum: 0, description: Number of new connections after a lost one.}
         last_error: {type: [string, "null"]}
+        last_error_code: {$ref: "#/components/schemas/PeerErrorCode"}
         discovered_by: {$ref: "#/components/schemas/PeerSource"}
         clones: {type: array, maxItems: 2, items: {$ref: "#/components/schemas/Address"}, description: "Addresses of two running nodes with this id, the connected one first; empty unless that was proven in the last 10 minutes."}
         hops:
@@ -8784,6 +8789,7 @@ components:
       properties:
         peer: {$ref: "#/components/schemas/NodeId"}
         reachable: {type: boolean, description: The peer answered at least one ping.}
+        error_code: {$ref: "#/components/schemas/PeerErrorCode"}
         path:
           description: "`null` if no link could be opened."
           oneOf: [{type: "null"}, {$ref: "#/components/schemas/PeerPath"}]
@@ -9996,6 +10002,7 @@ components:
               trial: {type: boolean, description: The follower is still testing that content.}
               stopped: {type: boolean, description: "The follower has exited, or has been disconnected from its node for 15 seconds."}
               outdated: {type: boolean, description: The follower runs an older version of Firn than its node.}
+              refused: {type: boolean, description: The follower or its node does not trust the revision that failed.}
               bytes_done: {type: [integer, "null"], format: int64, description: Of an image.}
               sources: {type: array, maxItems: 3, items: {$ref: "#/components/schemas/NodeId"}, description: The nodes that deliver most of a running download.}
     Configuration:
@@ -10105,6 +10112,7 @@ components:
         tolerate: {type: string, description: A number or percentage of hosts.}
         watch: {type: boolean, description: Followers with this content must keep checking their health.}
         heartbeat: {type: boolean, description: They must also report each check.}
+        cause: {type: string, description: Why the release has halted. Absent in other states.}
     Follower:
       type: object
       required: [node, node_name, online, path, once, state, revision, failed_revision, error, reported]
@@ -10123,6 +10131,7 @@ components:
         trial: {type: boolean, description: The follower is still testing that content.}
         stopped: {type: boolean, description: "The follower has exited, or has been disconnected from its node for 15 seconds."}
         outdated: {type: boolean, description: The follower runs an older version of Firn than its node.}
+        refused: {type: boolean, description: The follower or its node does not trust the revision that failed.}
         error: {type: [string, "null"]}
         reported: {$ref: "#/components/schemas/Time"}
     Tag:

@@ -29,6 +29,7 @@ struct connect_test_job {
     struct peers_pings pings;
     const char
         *error; /* NULL: all pings were answered; may point into `peer` */
+    const char *error_code; /* schema PeerErrorCode; may be NULL */
 };
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -43,6 +44,7 @@ static void on_pinged(enum err e, const struct peers_pings *r, void *arg)
         if (e != ERR_OK)
             test->error = e == ERR_TIMEOUT ? "the peer did not respond in time"
                                            : "the connection was lost";
+        test->error_code = e != ERR_OK ? err_name(e) : NULL;
     }
     job_finish(&test->job, e == ERR_NOMEM ? e : ERR_OK);
 }
@@ -71,6 +73,9 @@ static void poll_link(struct timer *timer, void *arg)
     test->error = peer->is_banned             ? "the peer is banned"
                   : *peer->last_error != '\0' ? test->peer.last_error
                                               : "the peer did not respond";
+    if (!peer->is_banned)
+        test->error_code = *peer->last_error != '\0' ? peer_error_code(peer)
+                                                     : err_name(ERR_TIMEOUT);
     job_finish(&test->job, ERR_OK);
 }
 
@@ -110,13 +115,14 @@ static void test_answered(struct call *c)
         reply_json(
             c, 200,
             json_pack(
-                "{s:o, s:b, s:o, s:o, s:o, s:o, s:o}", "peer",
+                "{s:o, s:b, s:o, s:o, s:o, s:o, s:o, s:s*}", "peer",
                 json_node_id(&test->id), "reachable", (int)(r->received > 0),
                 "path", json_peer_path(&test->peer), "sent", json_u64(r->sent),
                 "received", json_u64(r->received), "rtt_ms",
                 r->received > 0 ? json_real((double)r->mean_us / 1000)
                                 : json_null(),
-                "error", json_text(test->error != NULL ? test->error : "")));
+                "error", json_text(test->error != NULL ? test->error : ""),
+                "error_code", test->error_code));
 }
 
 void handle_connect_test(struct call *c)

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "crypto/ticket.h"
+#include "peers/peer_wire.h"
 #include "peers/peers.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
@@ -266,6 +267,18 @@ static json_t *path_reason(const struct peer *p)
                         p->addrs_len);
 }
 
+const char *peer_error_code(const struct peer *p)
+{
+    if (*p->last_error == '\0')
+        return NULL;
+    /* The table of peers stores a close code only as its text. */
+    if (strstr(p->last_error, node_close_text(NODE_CLOSE_BANNED)) != NULL)
+        return "banned";
+    if (strstr(p->last_error, node_close_text(NODE_CLOSE_UNWANTED)) != NULL)
+        return "unwanted";
+    return err_name(p->last_err);
+}
+
 json_t *json_peer_path(const struct peer *p)
 {
     bool is_relayed = quic_detour_id(&p->remote) != NULL;
@@ -324,15 +337,16 @@ json_t *json_peer(const struct peer *p)
     return json_merge(
         peer_state(p),
         json_pack(
-            "{s:o, s:o, s:o, s:o, s:o, s:o, s:i, s:o, s:o, s:s, s:o}", "rtt_ms",
-            json_ms(is_up ? q->rtt_us : 0), "rtt_var_ms",
+            "{s:o, s:o, s:o, s:o, s:o, s:o, s:i, s:o, s:o, s:s*, s:s, s:o}",
+            "rtt_ms", json_ms(is_up ? q->rtt_us : 0), "rtt_var_ms",
             is_up && q->rtt_us > 0 ? json_real((double)q->rtt_var_us / 1000)
                                    : json_null(),
             "loss", is_up ? share(q->loss) : json_null(), "rx_bps",
             json_u64(is_up ? q->rx_bps[1] : 0), "tx_bps",
             json_u64(is_up ? q->tx_bps[1] : 0), "score", share(peer_score(p)),
             "reputation", p->reputation, "reconnects", json_u64(p->reconnects),
-            "last_error", json_text(p->last_error), "discovered_by",
+            "last_error", json_text(p->last_error), "last_error_code",
+            peer_error_code(p), "discovered_by",
             peer_source_name(p->discovered_by), "last_heard",
             json_time(p->last_heard_ms > 0 ? p->last_heard_ms
                                            : p->last_connected_ms)));

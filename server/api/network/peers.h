@@ -60,3 +60,6 @@ void peer_cursor_format(const struct peer_place *at, enum peer_sort by,
 /* ERR_PARSE: no cursor, or one of another order. */
 ERR_RESULT enum err peer_cursor_parse(const char *text, enum peer_sort by,
                                       struct peer_place *out);
+
+/* [any] The schema PeerErrorCode, as a static string. NULL: the peer has no error. */
+const char *peer_error_code(const struct peer *p);

@@ -43,20 +43,31 @@ json_t *json_release(const struct release *r)
     if (r->id == 0)
         return json_null();
     return json_pack(
-        "{s:o, s:o, s:s, s:o, s:o, s:s, s:b, s:b}", "id", json_u64(r->id),
+        "{s:o, s:o, s:s, s:o, s:o, s:s, s:b, s:b, s:o*}", "id", json_u64(r->id),
         "hash", json_hash(&r->hash), "state", release_state_name(r->state),
         "stages", json_text(r->plan.stages), "settle_s",
         json_u64(r->plan.settle_ms / 1000), "tolerate",
         host_count_format(r->plan.tolerance, tolerance), "watch",
-        (int)release_is_watched(r), "heartbeat", r->state == RELEASE_RUNNING);
+        (int)release_is_watched(r), "heartbeat", r->state == RELEASE_RUNNING,
+        "cause", r->state == RELEASE_HALTED ? json_string(r->cause) : NULL);
+}
+
+/* Followers of every version report a refusal as a failure that begins with one of these phrases. */
+static bool is_refusal(const struct config_report *r)
+{
+    struct slice error = slice_of_string(r->error);
+
+    return slice_has_prefix(error, slice_of_string("The node refuses ")) ||
+           slice_has_prefix(error, slice_of_string("The follower refuses "));
 }
 
 json_t *json_follower_health(const struct config_report *r)
 {
     return json_pack(
-        "{s:o, s:s?, s:b, s:b, s:b}", "hash", json_known_hash(&r->hash),
+        "{s:o, s:s?, s:b, s:b, s:b, s:b}", "hash", json_known_hash(&r->hash),
         "health", follower_health_name(r->health), "trial", (int)r->is_on_trial,
-        "stopped", (int)r->is_stopped, "outdated", (int)r->is_outdated);
+        "stopped", (int)r->is_stopped, "outdated", (int)r->is_outdated,
+        "refused", (int)is_refusal(r));
 }
 
 static json_t *json_target(const struct rollout_status *s,

@@ -182,9 +182,9 @@ test('the map calls only a replica or a pinned copy complete', () => {
 });
 
 test('the most urgent follower of a node decides its state on the map', () => {
-  const wordOf = (error) => configStatus([{ node: 'n', state: 'applied' }, { node: 'n', state: 'failed', error }])('n', false).word;
-  assert.equal(wordOf('The follower refuses it, because it is not signed.'), 'refused');
-  assert.equal(wordOf('The check failed: connection refused'), 'failed');
+  const wordOf = (refused) => configStatus([{ node: 'n', state: 'applied' }, { node: 'n', state: 'failed', refused }])('n', false).word;
+  assert.equal(wordOf(true), 'refused');
+  assert.equal(wordOf(false), 'failed');
 });
 
 test('a link is lost as soon as the member list says so, before the link records do', () => {
@@ -247,11 +247,8 @@ test('a peer that is not well comes with what to do', () => {
   assert.equal(advice(peer(1)), '');
   assert.equal(advice(peer(1, { last_error: 'timed out' })), '');
   for (const state of ['failed', 'connecting'])
-    assert.match(advice(awayPeer(2, 'x: timed out', { state })), /firewall/);
-  for (const error of ['the peer is not who it should be', 'the peer failed authentication'])
-    assert.match(advice(awayPeer(2, error)), /current id/);
-  for (const error of ['nothing was received for 12.0 s', 'the peer did not respond in time'])
-    assert.match(advice(awayPeer(2, error)), /firewall/);
+    assert.match(advice(awayPeer(2, 'x', { state, last_error_code: 'timeout' })), /firewall/);
+  assert.match(advice(awayPeer(2, 'x', { last_error_code: 'auth' })), /current id/);
   assert.match(advice(awayPeer(2, null, { addresses: [] })), /No address/);
   assert.match(advice(awayPeer(2, 'x', { banned: true })), /Unban/);
   assert.match(advice(awayPeer(2, 'never seen before')), /retried/);

@@ -16,7 +16,7 @@ const evil = '<img src=x onerror=alert(1)>';
 const peers = [
   peer(1, { rtt_ms: 5 }), peer(2, { rtt_ms: 90, name: evil }),
   peer(3, { rtt_ms: 0.5 }),
-  awayPeer(4, '192.0.2.4:8421: timed out'),
+  awayPeer(4, '192.0.2.4:8421: timed out', { last_error_code: 'timeout' }),
   awayPeer(5, null, { state: 'disconnected', addresses: [] }),
   awayPeer(6, null, { state: 'disconnected', banned: true }),
 ];
@@ -343,7 +343,7 @@ test('the network on the page', { skip: missing }, async (t) => {
     await page.getByText('4 of 4 replies in 0.3 ms, on a direct path').waitFor();
     await press(page, 'Test bandwidth');
     await page.getByText('128 MiB/s download, 1.00 MiB/s upload').waitFor();
-    Object.assign(tested, { reachable: false, path: null, sent: 0, received: 0, rtt_ms: null, error: 'timed out' });
+    Object.assign(tested, { reachable: false, path: null, sent: 0, received: 0, rtt_ms: null, error: 'timed out', error_code: 'timeout' });
     await press(page, 'Test connection');
     await page.locator('.form-error', { hasText: /cellar-1 is not reachable.*firewall/s }).waitFor();
     await page.keyboard.press('Escape');

@@ -55,7 +55,7 @@ function haltedRollout(members) {
   return {
     kind: 'config', name: 'nginx', state: 'failed', staged: true, stage: 3, stages: 4, targets,
     summary: 'The rollout of revision 2 has halted. 2 hosts have failed.', size: 2400, tolerated: 1, confirmed: false,
-    release: { state: 'halted' }, warnings: [{ code: 'older_nodes', text: 'Upgrade oslo-03.' }],
+    revision: 2, release: { state: 'halted', cause: '2 hosts have failed.' }, warnings: [{ code: 'older_nodes', text: 'Upgrade oslo-03.' }],
   };
 }
 

@@ -225,7 +225,7 @@ test('a follower verifies for itself, and remembers its keys and its counter', a
   await site.applies(member);
   await replay('own', (await history(member, 'own'))[1]);
   await site.refuses(member, /counter \d+ is not above/);
-  assert.match((await untilReported('own', { failed_revision: 4, revision: 3 })).error, /follower refuses/);
+  assert.match((await untilReported('own', { failed_revision: 4, revision: 3, refused: true })).error, /follower refuses/);
   await publish(member, 'own', 'rotated', other);
   await site.refuses(member, new RegExp(`key ${other.id} is not among the keys of --publisher`));
   assert.equal(site.read(), 'new');

@@ -132,6 +132,7 @@ test('a killed peer leaves `connected`', async (t) => {
     async () => !await a.isConnectedTo(b.id));
   const peer = await a.peerNamed(b.id);
   assert.notEqual(peer.last_error, '');
+  assert.match(peer.last_error_code, /^(timeout|unreachable)$/);
   const { last_heard: heard, last_connected: ended } = await a.api('GET', `/peers/${b.id}`);
   assert.ok(Date.parse(heard) < Date.parse(ended), 'its last packet came before the timeout');
 });

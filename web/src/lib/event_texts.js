@@ -1,7 +1,7 @@
 // The formatters for EVENT_TYPES of p2p/base/event_types.h, and for `reset`.
 import { percent, shortHash, size, visible } from './format.js';
 import { titleOf } from './names.js';
-import { newsOf, rolloutName, withoutHalt } from './rollouts.js';
+import { newsOf, rolloutName } from './rollouts.js';
 import { reasonOf } from './verdict.js';
 
 /** @typedef {(d: any, peerName: (id: string) => string) => string} Formatter */
@@ -43,7 +43,7 @@ export const eventTexts = {
     : `${d.name}: revision ${d.revision} ${d.news}${d.node ? ` on ${d.node_name || peerName(d.node)}` : ''}`),
   service: (d, peerName) => `${d.name} ${d.news} on ${d.node_name || peerName(d.node)}`,
   refusal: (d) => `${[d.name, d.version ?? d.channel].filter(Boolean).join(':')} refused: ${d.reason}`,
-  rollout: (d) => `${rolloutName(d)} ${newsOf(d)}: ${withoutHalt(`${d.text}`)}`,
+  rollout: (d) => `${rolloutName(d)} ${newsOf(d)}: ${d.text}`,
   request_failed: (d) => `The request ${d.request_id} failed with status ${d.status}`,
   reset: (d) => `events were lost${d.reason ? `: ${d.reason}` : ''}`,
 };

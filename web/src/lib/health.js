@@ -23,22 +23,19 @@ export function parseReadyz(text) {
 
 // ---- peers ------------------------------------------------------------------
 
-/** @type {[RegExp, string][]} by the last error; older nodes word it differently */
-const advices = [
-  [/failed authentication|not who it should|identity/,
-    'A different node responded at that address. Its key may have changed, or the address ' +
-    'may have been reassigned. Connect with the current id.'],
-  [/banned/, 'That node has banned this one. Only its operator can remove the ban.'],
-  [/enough peers/,
-    'That node has reached its connection limit. Raise peers.max_links there.'],
-  [/refused|no protocol|closed/,
-    'The node refused the connection. Check that it runs a compatible version.'],
-  [/unreachable|no route/,
-    'This machine has no route to the address. Check its network and routes.'],
-  [/timed out|no answer|respon[ds]|nothing was (heard|received)|timeout/,
-    'The node is not responding. Check that it is running and that no firewall blocks ' +
-    'its UDP port.'],
-];
+const refusal = 'The node refused the connection. Check that it runs a compatible version.';
+
+/** @type {Record<string, string>} by the code of the last error */
+const advices = {
+  auth: 'A different node responded at that address. Its key may have changed, or the address ' +
+    'may have been reassigned. Connect with the current id.',
+  banned: 'That node has banned this one. Only its operator can remove the ban.',
+  unwanted: 'That node has reached its connection limit. Raise peers.max_links there.',
+  refused: refusal,
+  proto: refusal,
+  unreachable: 'This machine has no route to the address. Check its network and routes.',
+  timeout: 'The node is not responding. Check that it is running and that no firewall blocks its UDP port.',
+};
 
 /**
  * What to do about a peer that is not connected; '' when there is nothing to do.
@@ -51,9 +48,7 @@ export function advice(peer) {
     return 'No address is known for this node. Connect with id@ip:port or a ticket, ' +
       'or let discovery find it.';
   if (!peer.last_error) return '';
-  const text = peer.last_error.toLowerCase();
-  return advices.find(([pattern]) => pattern.test(text))?.[1] ??
-    'The connection is retried automatically.';
+  return advices[peer.last_error_code ?? ''] ?? 'The connection is retried automatically.';
 }
 
 // ---- links ------------------------------------------------------------------

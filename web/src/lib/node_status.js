@@ -77,8 +77,7 @@ export function configStatus(followers) {
     const stage = it.stage && `stage ${it.stage}`;
     if (it.state === 'applied') return statusOf('complete', 'applied', stage || has, reason);
     if (it.state === 'pending' && it.stage === null) return statusOf('waiting', 'in a later stage', '', reason);
-    // A follower reports a refusal as a failure; only its message differs.
-    const kind = it.state !== 'failed' ? 'arriving' : /^The (node|follower) refuses /.test(it.error ?? '') ? 'refused' : 'failed';
+    const kind = it.state !== 'failed' ? 'arriving' : it.refused ? 'refused' : 'failed';
     return statusOf(kind, kind === 'arriving' ? 'pending' : kind, stage || (has && `at ${has}`), reason);
   };
 }

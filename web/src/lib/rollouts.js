@@ -20,21 +20,15 @@ export const stateOf = ({ state, staged, release, outcome }) =>
 /** A rollout that only waits for offline targets needs no decision. @param {Rest.Rollout} it */
 export const isUnderWay = (it) => it.preloading || /running|paused|halted|failed/.test(stateOf(it));
 
-/** The node's sentence before the cause of a halt. The page has the word "Halted" in its place. */
-const haltSentence = /^The rollout of revision (\d+) has halted\./;
-
-/** @param {{ news: string, text?: string }} event */
-export const newsOf = ({ news, text = '' }) => (news === 'failed' && haltSentence.test(text) ? 'halted' : news);
-
-/** @param {string} text */
-export const withoutHalt = (text) => text.replace(haltSentence, 'Revision $1 ·');
+/** The rollout of a configuration fails only by halting. @param {{ news: string, revision?: number | null }} event */
+export const newsOf = ({ news, revision }) => (news === 'failed' && revision ? 'halted' : news);
 
 const backgroundText = (yielding = 0) => (yielding === 0 ? 'Downloads use only spare capacity.'
   : `${yielding} ${yielding === 1 ? 'host is' : 'hosts are'} yielding to other traffic.`);
 
 /** The sentences that every page shows after the state of a rollout. @param {Rest.Rollout} it */
 export const progressText = (it) => [
-  visible(withoutHalt(it.summary)).replace(/\.?$/, '.'),
+  visible(it.revision && it.release?.cause ? `Revision ${it.revision} · ${it.release.cause}` : it.summary).replace(/\.?$/, '.'),
   it.stage && `Stage ${it.stage} of ${it.stages}.`,
   it.preloading && 'The channel has not moved yet.',
   it.background && backgroundText(it.targets?.filter((target) => target.yielding).length),

@@ -47,7 +47,7 @@ function Missing({ of, cells }) {
       <strong>${of.warning ? visible(of.warning) : 'Replicas are missing'}.</strong>
       <ul>${[...new Set(stuck.map((it) => it.reason))].map((reason) => {
         const names = stuck.filter((it) => it.reason === reason).map((it) => it.name);
-        return html`<li>${someOf(names, 6)}: ${names.length > 1 ? reason.replace('this node', 'each node') : reason}.</li>`;
+        return html`<li>${someOf(names, 6)}: ${reason}.</li>`;
       })}</ul>
     </div>`;
 }

@@ -30,12 +30,13 @@ async function testConnection({ id, name, peer }) {
   // Another node may run a released version, which can only ping a linked peer.
   const r = machine && peer?.state === 'connected'
     ? await call('POST', routes.peerPing(id), { count: 4 })
-      .then((ping) => ({ ...ping, rtt_ms: ping.rtt_ms.mean, path: peer.path }))
+      .then((ping) => ({ ...ping, rtt_ms: ping.rtt_ms.mean, path: peer.path, error_code: 'timeout' }))
     : await call('POST', routes.connectTest(), { peer: id });
   if (r.received) return `${r.received} of ${r.sent} replies in ${milliseconds(r.rtt_ms)}, ${
     r.path?.kind === 'relay' ? 'through a relay' : r.path?.kind === 'https' ? 'through HTTPS' : 'on a direct path'}.`;
   throw Object.assign(asProblem(new Error(`${name} is not reachable.`)), {
-    hint: peer && advice({ ...peer, state: 'failed', last_error: r.error }), details: withNames(r.error),
+    hint: peer && advice({ ...peer, state: 'failed', last_error: r.error, last_error_code: r.error_code }),
+    details: withNames(r.error),
   });
 }
 

@@ -128,7 +128,7 @@ async function join({ code, address }) {
     await call('POST', routes.clusterJoin(), { code: text, ...addressesOf(address) });
   } catch (error) {
     const problem = asProblem(error);
-    problem.message = problem.message.replace('Run `firn cluster invite` on', 'Select Add node on');
+    if (problem.code === 'cluster_refused') problem.hint = 'For a new invitation, select Add node on a member.';
     if (/^peer_(unreachable|timeout)$/.test(problem.code))
       Object.assign(problem, { message: 'No member responds at the addresses in the invitation.',
         hint: 'Check that the member is running and that its UDP port is open, or enter another address.' });
