@@ -28,7 +28,7 @@ import { languages, operationsOf, pathOf } from '../../../web/src/lib/openapi.js
 import { configStatus, imageStatus } from '../../../web/src/lib/node_status.js';
 import { describeProblem } from '../../../web/src/lib/problems.js';
 import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
-import { findingsOfParts, summaryOf, issuesOf, nodeCounts, reasonOf } from '../../../web/src/lib/verdict.js';
+import { findingsOfParts, summaryOf, issuesOf, nodeCounts } from '../../../web/src/lib/verdict.js';
 import { awayPeer, killed, mesh, nodeId, peer, ring, topologyLink, topologyNode }
   from '../lib/fake_network.mjs';
 
@@ -539,10 +539,4 @@ test('every event type of the daemon has a formatter', () => {
   assert.deepEqual(Object.keys(eventTexts).sort(), [...types, 'reset'].sort());
   const applied = { news: 'applied', name: 'site', revision: 2, node: nodeId(1) };
   assert.equal(eventTexts.config(applied, () => 'atlas'), 'site: revision 2 applied on atlas');
-});
-
-test('the short reason of a failed transfer mentions an iroh relay', () => {
-  const reason = (detail) => reasonOf({ error: { code: 'unreachable', detail } });
-  assert.match(reason('the node has no direct address; it needs the iroh relay https://a/'), /needs an iroh relay/);
-  assert.equal(reason('no route'), 'no node with the file is reachable');
 });

@@ -64,9 +64,6 @@ const longest = 100; // maximum length of a reason
  * @type {(t: Rest.Transfer) => string}
  */
 export function reasonOf({ error, import: origin }) {
-  // This cause has the same codes as an offline sender.
-  if (!origin && error?.detail.includes('iroh relay'))
-    return 'the sender is offline, or needs an iroh relay, which Firn does not use';
   const text = (!origin && reasons[error?.code ?? '']) || visible(error?.detail).split(';')[0];
   return text.length > longest ? `${text.slice(0, longest)}…` : text || 'no reason was given';
 }
