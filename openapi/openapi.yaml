@@ -9646,6 +9646,7 @@ components:
         | `pin` | this version of an image is pinned |
         | `base` | its version was removed, but an overlay needs it, or a VM has read it within a day |
         | `image`, `configuration` | it is a replica |
+        | `rollout` | the node is a target of this channel's rollout |
         | `overlay` | this overlay is registered |
         | `use` | a VM on this node uses it, or did within a day |
         | `cache` | the space is not needed yet |
