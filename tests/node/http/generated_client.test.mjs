@@ -9,7 +9,6 @@ import { test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 
-import { createClient } from '@hey-api/openapi-ts';
 import { parseDocument, visit } from 'yaml';
 
 import { admit, startCluster, startNode } from '../lib/cluster.mjs';
@@ -80,7 +79,11 @@ test('a generated TypeScript client runs the tutorial', async (t) => {
   await tutorial({ nodes, until, equal: assert.deepEqual });
 });
 
-test('a client from hey-api uploads bytes and does a release', async (t) => {
+// Debian 12 has Node.js 18.
+const isNodeTooOld = process.versions.node.localeCompare('20.19', 'en', { numeric: true }) < 0;
+
+test('a client from hey-api uploads bytes and does a release', { skip: isNodeTooOld && 'needs Node.js 20.19' }, async (t) => {
+  const { createClient } = await import('@hey-api/openapi-ts');
   const [[hub], host] = await Promise.all([startCluster(t, 1),
     startNode(t, { discovery: ['exchange'], args: ['--node.labels=role=hv'] })]);
   await admit(hub, host, '--consumer');
