@@ -41,7 +41,8 @@ enum finding {
 };
 extern const struct finding_code finding_codes[FINDING_CODES];
 
-/* A scrape omits the checks that every member would repeat for the whole cluster. */
+/* A scrape omits the checks that every member would repeat for the whole cluster. /readyz runs only
+ * the checks of FINDINGS_READINESS, so a finding of another check cannot degrade its component. */
 enum findings_depth { FINDINGS_READINESS, FINDINGS_SCRAPE, FINDINGS_ALL };
 
 struct findings {

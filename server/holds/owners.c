@@ -9,6 +9,8 @@
 #include "server/rollout/rollouts.h"
 #include "server/rollout/rules.h"
 
+/* Report one hold of the kind `q->kind`. For a hold on a blob, `firn ls --why` shows `name`, and the
+ * kind's release command followed by `argument`. If `argument` is "", it shows no command. */
 static void report(struct hold_query *q, const char *name, const char *argument)
 {
     if (q->found != NULL)

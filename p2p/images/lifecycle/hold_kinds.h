@@ -28,7 +28,10 @@ enum hold_block {
 
 /* X(NAME, text, what it blocks, reason in `firn images keep`, prefix of the tag, whether clients may
  * not set that tag, drain, scope that may see the name, command that releases the hold). The numbers
- * are part of /firn/drain/1. */
+ * are part of /firn/drain/1.
+ *
+ * Three columns abbreviate constants: DELETION means BLOCKS_DELETION, NEVER means DRAIN_NEVER, and
+ * BLOBS means SCOPE_BLOBS_READ. */
 #define HOLD_KINDS(X)                                                          \
     X(FILE, "file", EVICTION, NULL, NULL, false, BY_HANDOVER, BLOBS,           \
       "firn rm")                                                               \
