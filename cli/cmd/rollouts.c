@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "cli/client/failover.h"
+#include "cli/cmd/configs/follow_drift.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 
@@ -104,6 +105,20 @@ static void note_progress(const struct cli *c, const json_t *rollout,
     cli_note(c, "%s", line.text);
 }
 
+/* A local change on a host blocks a rollback too. */
+static bool has_only_local_failures(const json_t *rollout)
+{
+    const json_t *target;
+    size_t i, local = 0;
+
+    json_array_foreach(json_object_get(rollout, "targets"), i, target)
+    {
+        local += has(target, "state", "failed") &&
+                 strstr(api_str(target, "reason"), FOLLOW_UNDO_ADVICE) != NULL;
+    }
+    return local > 0 && local >= count(rollout, "failed");
+}
+
 /* Append the commands that continue or undo a rollout that has stopped. */
 static void add_next_steps(const json_t *rollout, struct errmsg *em)
 {
@@ -122,6 +137,7 @@ static void add_next_steps(const json_t *rollout, struct errmsg *em)
                 name);
     /* A second rollback would go further back, unless it names its revision. */
     if (json_is_null(json_object_get(rollout, "rollback_to")) ||
+        has_only_local_failures(rollout) ||
         (api_flag(rollout, "rollback") && !api_flag(rollout, "staged")))
         return;
     err_set(em, "%s\nTo roll back: firn publish --rollback %s", em->text, name);

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "cli/cmd/configs/follow_copy.h"
+#include "cli/cmd/configs/follow_drift.h"
 #include "cli/cmd/configs/follow_inventory.h"
 #include "cli/cmd/configs/follow_record.h"
 
@@ -43,8 +44,8 @@ static enum err survey_path(const struct follow_change *ch, json_t *files,
     if (count > NAMED_MAX)
         err_set(&names, "%s and %zu more", names.text, count - NAMED_MAX);
     err_set(em,
-            "The follower would delete content that it did not write: %s. Move "
-            "that content away and start the follower again, or use --force.",
+            "The follower would delete content that it did not write: "
+            "%s. " FOLLOW_UNDO_ADVICE ", or follow with --force.",
             names.text);
     return ERR_CONFLICT;
 }

@@ -308,7 +308,7 @@ static void choose_revision(struct follow_core *f)
     }
     if (!is_same_revision(&o->revision, &f->wanted) ||
         (f->attempt != 0 && o->attempt != f->attempt &&
-         (f->result != FOLLOW_OK || blames_wanted(f))))
+         (f->result != FOLLOW_OK || f->has_drift || blames_wanted(f))))
         want_revision(f, o->revision);
     f->attempt = o->attempt;
     f->needs_report |= o->counter != f->counter;
@@ -484,6 +484,7 @@ void follow_on_compare(struct follow_core *f, bool is_same, uint64_t now_ms)
     if (!is_same)
         return;
     f->result = FOLLOW_OK;
+    f->has_drift = false;
     if (f->content.revision.number == f->wanted.number)
         return;
     /* Only the number changes, but the new release needs evidence of its own. */
@@ -534,7 +535,7 @@ void follow_on_install(struct follow_core *f, enum follow_result result,
     }
     f->files = FILES_NONE;
     f->content = f->next;
-    f->needs_save = f->is_resumed = false;
+    f->needs_save = f->is_resumed = f->has_drift = false;
     begin_grace(f, may_be_down ? recovery_grace(f) : f->options.grace_ms,
                 now_ms);
     if (!f->is_return) {
@@ -550,6 +551,21 @@ void follow_on_install(struct follow_core *f, enum follow_result result,
             f->change.due_ms =
                 now_ms + (uint64_t)RETURN_MS * f->content.returns;
     }
+}
+
+bool follow_on_inspect(struct follow_core *f, bool has_drift, bool may_repair)
+{
+    f->has_drift =
+        has_drift && is_same_revision(&f->content.revision, &f->wanted);
+    if (!may_repair || f->step != CHANGE_NONE || f->is_untrusted ||
+        f->wanted.number == 0 ||
+        !is_same_revision(&f->wanted, &f->offer.revision))
+        return false;
+    /* A failure remains the status until the change succeeds. */
+    f->step = CHANGE_TO_COMPARE;
+    f->change = (struct follow_retry){0};
+    f->needs_verify = true;
+    return true;
 }
 
 void follow_on_save(struct follow_core *f, bool is_ok, uint64_t now_ms)
@@ -586,6 +602,9 @@ static void describe_failure(const struct follow_core *f,
         s->cause = must_return(f) ? FOLLOW_CAUSE_STUCK : FOLLOW_CAUSE_SERVICE;
         s->failed = c->revision;
         s->applied = c->revision.number;
+    } else if (f->has_drift && !wants_change(f)) {
+        s->cause = FOLLOW_CAUSE_DRIFT;
+        s->failed = c->revision;
     }
     if (f->offer.refused > 0 && f->offer.refused >= s->failed.number) {
         s->cause = FOLLOW_CAUSE_REFUSAL;

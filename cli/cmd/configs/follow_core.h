@@ -82,6 +82,7 @@ enum follow_cause {
     FOLLOW_CAUSE_STUCK,   /* the same, and the return fails too */
     FOLLOW_CAUSE_BLAME,   /* the follower has returned */
     FOLLOW_CAUSE_REFUSAL, /* by the node */
+    FOLLOW_CAUSE_DRIFT,   /* an applied file was edited or deleted */
     FOLLOW_CAUSES
 };
 
@@ -141,6 +142,7 @@ struct follow_core {
     uint64_t wake_ms; /* UINT64_MAX: never */
 
     struct follow_content content;
+    bool has_drift; /* the path no longer matches `content` */
     bool needs_save;
     struct follow_retry save;
 
@@ -218,6 +220,9 @@ void follow_on_exec(struct follow_core *f, bool is_ok, uint64_t now_ms);
 void follow_on_probe(struct follow_core *f, enum follow_result result,
                      uint64_t now_ms);
 void follow_on_save(struct follow_core *f, bool is_ok, uint64_t now_ms);
+/* The caller has inspected the path. With `may_repair`, the follower tries the wanted revision again;
+ * returns whether it will. */
+bool follow_on_inspect(struct follow_core *f, bool has_drift, bool may_repair);
 /* The message of `cause` has changed. */
 void follow_on_message(struct follow_core *f, enum follow_cause cause);
 

@@ -204,7 +204,7 @@ struct inventory_walk {
     int folder; /* that contains the current entry; AT_FDCWD for `path` */
     char key[KEY_SIZE]; /* of the current entry, also after a failure */
     const json_t *known;
-    json_t *found;
+    json_t *found, *cache;
     bool has_kept;
     uid_t owner;
     gid_t group;
@@ -360,10 +360,35 @@ static json_t *read_value(const struct inventory_walk *w, int folder,
     return json_string(value);
 }
 
+static json_t *read_cached(const struct inventory_walk *w, int folder,
+                           const char *name, mode_t mode)
+{
+    const json_t *entry = json_object_get(w->cache, w->key);
+    char stamp[96];
+    struct stat st;
+    json_t *value;
+
+    if (w->cache == NULL || !is_listed(w) ||
+        fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        return read_value(w, folder, name, mode);
+    snprintf(stamp, sizeof stamp, "%ju %jd %jd.%ld", (uintmax_t)st.st_ino,
+             (intmax_t)st.st_size, (intmax_t)st.st_ctim.tv_sec,
+             (long)st.st_ctim.tv_nsec);
+    if (strcmp(api_str(entry, "stamp"), stamp) == 0)
+        return json_incref(json_object_get(entry, "value"));
+    value = read_value(w, folder, name, mode);
+    /* A failed read may succeed the next time. */
+    if (value != NULL && strcmp(json_string_value(value), OTHER) != 0)
+        (void)json_object_set_new(
+            w->cache, w->key,
+            json_pack("{s:s, s:O}", "stamp", stamp, "value", value));
+    return value;
+}
+
 static bool scan_entry(struct inventory_walk *w, int folder, const char *name,
                        mode_t mode)
 {
-    json_t *value = read_value(w, folder, name, mode);
+    json_t *value = read_cached(w, folder, name, mode);
 
     return value != NULL && json_object_set_new(w->found, w->key, value) == 0;
 }
@@ -371,7 +396,14 @@ static bool scan_entry(struct inventory_walk *w, int folder, const char *name,
 enum err inventory_scan(const char *path, const json_t *known, json_t **out,
                         struct errmsg *em)
 {
+    return inventory_rescan(path, known, NULL, out, em);
+}
+
+enum err inventory_rescan(const char *path, const json_t *known, json_t *cache,
+                          json_t **out, struct errmsg *em)
+{
     struct inventory_walk w = {.visit = scan_entry,
+                               .cache = cache,
                                .path = path,
                                .known = known,
                                .found = json_object()};

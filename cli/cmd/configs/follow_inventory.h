@@ -47,6 +47,12 @@ bool inventory_has_entry(const json_t *inventory, const struct file_list *list,
 ERR_RESULT enum err inventory_scan(const char *path, const json_t *known,
                                    json_t **out, struct errmsg *em);
 
+/* The same, but a file is read only if its status has changed since the previous call with `cache`,
+ * a JSON object that is empty at first. NULL caches nothing. */
+ERR_RESULT enum err inventory_rescan(const char *path, const json_t *known,
+                                     json_t *cache, json_t **out,
+                                     struct errmsg *em);
+
 /* Returns whether an inventory in the array `known` has this key and value. */
 bool inventory_is_known(const json_t *known, const char *key,
                         const json_t *value);

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
+#include "cli/cmd/configs/follow_drift.h"
 #include "cli/cmd/configs/follow_inventory.h"
 #include "cli/cmd/configs/follow_job.h"
 #include "cli/cmd/configs/follow_record.h"
@@ -18,6 +19,9 @@
 enum {
     PRESENCE_PAUSE_MS = 3000,
     OWNER_RETRIES = 3,
+    INSPECT_MS = 500, /* and a millisecond for each entry of the path */
+    /* For each revision, because a service may delete a file at every reload. */
+    RESTORES_MAX = 3,
     LAST_REPORT_MS = 1000,
     WAIT_MAX_MS = 1000
 };
@@ -44,6 +48,10 @@ struct follower {
     struct http *node;        /* the model for connections; it sends nothing */
     atomic_bool has_rollback; /* a job ends a probe, which may hang */
 
+    struct follow_drift drift;
+    uint64_t inspect_due_ms;
+    unsigned restores; /* of the revision at the path */
+
     struct follow_message messages[FOLLOW_CAUSES];
     struct errmsg printed[FOLLOW_CAUSES]; /* not printed again */
     size_t downloaded;                    /* files of the content at the path */
@@ -56,6 +64,11 @@ struct follower {
 static json_t *own_record(const struct follower *f)
 {
     return target_record_of(f->target, f->name);
+}
+
+static json_t *own_files(const struct follower *f)
+{
+    return json_object_get(own_record(f), "files");
 }
 
 /* Waiting does not help with a failed command, a refusal or an unsuitable path. */
@@ -228,6 +241,8 @@ static void run_exec(struct follower *f)
     if (m.error == ERR_CANCELLED)
         return;
     if (m.error == ERR_OK && f->target->needs_exec) {
+        if (!f->core.options.is_once)
+            drift_reset(&f->drift, f->target->path, own_files(f));
         m.error = target_settle(f->target, &m.reason);
         if (m.error == ERR_OK)
             print_applied(f);
@@ -290,6 +305,46 @@ static void compare_offer(struct follower *f)
                  f->target->path, before, f->name);
 }
 
+/* Report drift, restore deleted files, and retry a revision that a local change has blocked. */
+static void inspect_path(struct follower *f)
+{
+    struct follow_core *core = &f->core;
+    struct follow_message m = {.error = ERR_CONFLICT};
+    const char *key = NULL;
+    bool has_changed;
+
+    if (core->options.is_once || core->files != FILES_NONE ||
+        clock_mono_ms() < f->inspect_due_ms)
+        return;
+    has_changed = drift_scan(&f->drift, f->target->path, own_files(f));
+    f->inspect_due_ms =
+        clock_mono_ms() + INSPECT_MS + json_object_size(f->drift.present);
+    if (core->result != FOLLOW_OK) {
+        (void)follow_on_inspect(
+            core, false, has_changed && f->is_unsuitable && !core->is_return);
+        return;
+    }
+    if (!f->target->needs_exec)
+        key = drift_find(&f->drift, own_files(f), f->config->change.is_forced);
+    /* While the path changes, an editor or `rm -r` may still be at work. */
+    f->restores += follow_on_inspect(
+        core, key != NULL,
+        key != NULL && !has_changed && f->restores < RESTORES_MAX &&
+            drift_is_restorable(&f->drift, own_files(f)));
+    if (key == NULL || !core->has_drift) {
+        f->printed[FOLLOW_CAUSE_DRIFT] = (struct errmsg){0};
+        return;
+    }
+    err_set(
+        &m.reason, "%.100s%.60s was %s on the host. " FOLLOW_UNDO_ADVICE ".",
+        f->target->path, key,
+        json_object_get(f->drift.present, key) != NULL ? "edited" : "deleted");
+    if (core->step == CHANGE_NONE)
+        announce_failure(f, FOLLOW_CAUSE_DRIFT, core->wanted.number, &m);
+    else
+        keep_message(f, FOLLOW_CAUSE_DRIFT, &m);
+}
+
 static void discard_files(struct follower *f)
 {
     job_stop(&f->fetcher, 0);
@@ -339,6 +394,9 @@ static void install_files(struct follower *f)
             blame.reason.text, f->core.fetched.number);
     m.error = change_swap(&f->change, f->target, &f->core.next,
                           blame.reason.text, &m.reason);
+    f->is_unsuitable = m.error == ERR_CONFLICT;
+    if (f->core.fetched.number != f->core.content.revision.number)
+        f->restores = 0;
     /* Content that is in place must be checked, even if flushing it has failed. */
     if (f->target->unchecked != NULL)
         check_content(f, &m);
@@ -399,6 +457,9 @@ static enum err take_offer(struct follower *f, struct errmsg *em)
 {
     if (follow_on_offer(&f->core, &f->response.offer, f->trust->state != NULL,
                         clock_mono_ms())) {
+        /* A new job must not rely on an earlier inspection. */
+        if (f->latest.offer.sequence != f->response.offer.sequence)
+            f->inspect_due_ms = 0;
         f->latest = f->response;
         announce_refusal(f);
         return ERR_OK;
@@ -637,6 +698,7 @@ static enum err run_actions(struct follower *f, struct errmsg *em)
             end_report(f);
         if (job_join(&f->reader))
             e = end_read(f, em);
+        inspect_path(f);
     }
     return e == ERR_OK && f->core.options.is_once ? ERR_CANCELLED : e;
 }
@@ -688,6 +750,7 @@ enum err follow_run(struct cli *c, const struct follow_config *config,
     http_free(f.fetcher.cli.http);
     http_free(f.presence.cli.http);
     http_free(f.node);
+    drift_clear(&f.drift);
     close(wake_fd);
     return e;
 }

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "cli/client/signer.h"
+#include "cli/cmd/configs/follow_drift.h"
 #include "cli/cmd/rollouts.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
@@ -527,7 +528,8 @@ static uint64_t find_fallback(struct cli *c, const char *name,
         uint64_t has = api_u64(item, "revision", 0);
 
         if (strcmp(api_str(item, "state"), "failed") == 0 && has < current &&
-            has > best)
+            has > best &&
+            strstr(api_str(item, "error"), FOLLOW_UNDO_ADVICE) == NULL)
             best = has;
     }
     if (best == 0 || get_list(c, name, "/revisions", &history,

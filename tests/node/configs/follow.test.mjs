@@ -306,6 +306,59 @@ test('files that were added or edited locally are replaced only with --force', a
   assert.deepEqual(contentOf(site.path), { a: '2' });
 });
 
+test('a running follower reports an edit, restores deleted files, and recovers without a restart', async (t) => {
+  const site = new Site(t, 'drift');
+  const prepare = (dir) => chmodSync(dir, 0o755);
+  async function assertBlocked(...args) {
+    const got = await publisher.cli(['publish', 'drift', site.source, '--wait', ...args]);
+    assert.equal(got.code, code.failed, got.err);
+    assert.match(got.out + got.err, /Undo the local change/);
+    assert.doesNotMatch(got.err, /--rollback/);
+    assert.equal(site.file('conf.d/a'), 'x');
+  }
+  await site.publish({ a: '1' }, { prepare });
+  site.start('--exec', 'cat conf.d/a >>loaded');
+  await site.reported({ state: 'applied' });
+  writeFiles(site.path, { a: 'x' });
+  assert.match((await site.reported({ state: 'failed' })).error, /conf\.d\/a was edited/);
+  await assertBlocked();
+  writeFiles(site.path, { a: '1' });
+  await site.reported({ state: 'applied' });
+  assert.equal(site.file('loaded'), '1');
+
+  for (const loaded of ['11', '111', '1111']) {
+    rmSync(loaded === '11' ? site.path : join(site.path, 'a'), { recursive: true });
+    await until('the file is restored', () => site.file('loaded') === loaded);
+    await site.reported({ state: 'applied' });
+  }
+
+  writeFiles(site.path, { a: 'x' });
+  writeFiles(site.source, { a: '2' });
+  await assertBlocked('--stages', '100%', '--settle', '1s');
+  await assertBlocked();
+  rmSync(join(site.path, 'a'));
+  await site.reported({ state: 'applied', revision: 2 });
+  assert.equal(site.file('loaded'), '11112');
+});
+
+test('added files, modes, the changes of --exec, and edits under --force are not drift', async (t) => {
+  for (const options of [[], ['--force']]) {
+    const site = new Site(t, `tolerant${options.length}`);
+    await site.publish({ a: '1', b: '1', c: '1', z: '1' });
+    site.start('--exec', 'echo >>conf.d/a; rm conf.d/b; printf x >>loaded', ...options);
+    await site.reported({ state: 'applied' });
+    const own = { pid: '7', c: options.length > 0 ? 'edited' : '1' };
+    writeFiles(site.path, own);
+    chmodSync(join(site.path, 'c'), 0o600);
+    // The failure and its end show that the follower has inspected the folder.
+    rmSync(join(site.path, 'z'));
+    assert.match((await site.reported({ state: 'failed' })).error, /z was deleted/);
+    writeFiles(site.path, { z: '1' });
+    await site.reported({ state: 'applied' });
+    assert.deepEqual([site.file('loaded'), contentOf(site.path)], ['x', { a: '1\n', z: '1', ...own }]);
+  }
+});
+
 /** Lists the certificates that a recursive reader of the parent folder finds. */
 const FIND = "find . -name '*.crt' | sort >found";
 
