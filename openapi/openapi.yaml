@@ -9202,9 +9202,10 @@ components:
               channel: {$ref: "#/components/schemas/ImageWord"}
               version: {type: [string, "null"]}
               signed: {type: boolean}
+              rollout: {type: boolean, description: Present and true if the channel has a rollout.}
         undo:
           type: array
-          description: The commands that restore the content and the channels, as long as a node has the file.
+          description: The commands that restore the content, its metadata, its placement policy and the channels, as long as a node has the file. Adding a hash also needs the scope `blobs:read`.
           items: {type: string}
         stale: {type: boolean, description: "The channels could not be confirmed, so their deletion is pending, and the version may return."}
     Trust:
@@ -9838,6 +9839,7 @@ components:
                   * `unsigned_move`: the move is unsigned, but the channel or a version of the image was signed
                   * `few_replicas`: the version has fewer replicas than its policy wants, or than the version that the channel leaves
                   * `replicas_pending`: the same, while other nodes are fetching the version
+                  * `rollout_paused`: the rollout of the channel is paused
               text: {type: string, description: Complete sentences for people.}
         channel_refused: {type: string, readOnly: true, description: "Why this node refuses the latest move of the channel in the path. The response is then the version that the node accepted last."}
         archive:

@@ -69,7 +69,7 @@ static const struct advice {
     {"too_many_overlays", SHOW,
      "Unregister deleted overlays with `firn images overlay --unregister`."},
     {"signature_rejected", SHOW,
-     "Sign with --sign KEYFILE. `firn publisher ls` lists the trusted keys."},
+     "Use a trusted key with --sign KEYFILE. `firn publisher ls` lists them."},
     {"import_refused", SHOW,
      "An administrator can add the host to the node's import.allowed_hosts."},
     {"image_word_taken", HIDE, "Choose another name."},

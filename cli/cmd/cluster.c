@@ -741,7 +741,7 @@ static void note_invitation(const struct cli *c, const json_t *invitation)
 }
 
 static void report_revoked(const struct cli *c, const char *name,
-                           const json_t *response)
+                           bool keeps_others, const json_t *response)
 {
     const json_t *revoked = json_object_get(response, "revoked_invitations");
     uint64_t reusable = api_u64(response, "withdrawn_codes", 0);
@@ -757,13 +757,13 @@ static void report_revoked(const struct cli *c, const char *name,
             "All reusable invitations were revoked, because %s may know them.",
             name);
     else
-        cli_note(c,
-                 "These %sinvitations were revoked, because %s may know them:",
-                 json_array_size(revoked) == reusable ? "reusable " : "", name);
+        cli_note(c, "These %sinvitations were revoked, because %s %s them:",
+                 json_array_size(revoked) == reusable ? "reusable " : "", name,
+                 keeps_others ? "created" : "may know");
     json_array_foreach(revoked, i, one) note_invitation(c, one);
     if (revoked == NULL)
         cli_note(c, "`firn cluster invite --reusable` creates a new one.");
-    if (reusable > 0)
+    if (reusable > 0 && !keeps_others)
         cli_note(c, "`firn cluster remove --keep-invitations` removes a node "
                     "without revoking them.");
 }
@@ -798,7 +798,7 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     else if (e == ERR_OK)
         report_removal(c, name, response);
     if (e == ERR_OK)
-        report_revoked(c, name, response);
+        report_revoked(c, name, opts_has(o, "keep-invitations"), response);
     return e;
 }
 

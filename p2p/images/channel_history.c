@@ -136,6 +136,12 @@ static bool keeps_version(const struct channel_move *m)
     return strcmp(m->from, m->to) == 0;
 }
 
+/* A deletion and a creation leave the previous target, so a restored channel can be rolled back. */
+static bool replaces_version(const struct channel_move *m)
+{
+    return *m->from != '\0' && *m->to != '\0' && !keeps_version(m);
+}
+
 static bool leads_to(const struct channel_move *m, const char *version,
                      uint64_t revision)
 {
@@ -147,14 +153,14 @@ void channel_history_add(struct channel_history *h,
                          const struct channel_target *left)
 {
     struct channel_move *at = h->moves, *end = h->moves + h->len;
-    bool sets_previous = !keeps_version(move);
+    bool sets_previous = replaces_version(move);
     bool is_connected;
 
     for (const struct channel_move *m = at; m < end; m++)
         if (m->from_revision < move->revision && move->revision <= m->revision)
             return;
     for (; at < end && at->revision > move->revision; at++)
-        sets_previous &= keeps_version(at);
+        sets_previous &= !replaces_version(at);
     if (at == h->moves + CHANNEL_HISTORY_MAX)
         return;
     is_connected = at < end && leads_to(at, move->from, move->from_revision);
@@ -176,21 +182,27 @@ void channel_history_add(struct channel_history *h,
     *at = *move;
 }
 
+static bool is_other(const char *version, const struct channel_target *current)
+{
+    return *version != '\0' && strcmp(version, current->version) != 0;
+}
+
 const struct channel_target *
 channel_history_previous(const struct channel_history *h,
                          const struct channel_target *current)
 {
+    const char *version = current->version;
     uint64_t revision = current->revision;
 
     for (size_t i = 0; i < h->len && *current->version != '\0'; i++) {
         const struct channel_move *m = &h->moves[i];
 
-        if (!leads_to(m, current->version, revision))
+        if (is_other(version, current) || !leads_to(m, version, revision))
             break;
-        if (!keeps_version(m))
-            return *m->from != '\0' && strcmp(m->from, h->previous.version) == 0
-                       ? &h->previous
-                       : NULL;
+        if (replaces_version(m))
+            return strcmp(m->from, h->previous.version) == 0 ? &h->previous
+                                                             : NULL;
+        version = m->from;
         revision = m->from_revision;
     }
     return NULL;
@@ -200,9 +212,9 @@ const char *channel_history_last_other(const struct channel_history *h,
                                        const struct channel_target *current)
 {
     for (size_t i = 0; i < h->len && *current->version != '\0'; i++) {
-        if (strcmp(h->moves[i].to, current->version) != 0)
+        if (is_other(h->moves[i].to, current))
             return h->moves[i].to;
-        if (!keeps_version(&h->moves[i]))
+        if (is_other(h->moves[i].from, current))
             return h->moves[i].from;
     }
     return "";

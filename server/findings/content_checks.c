@@ -142,6 +142,31 @@ static void check_conflicts(struct findings *f, struct catalogue *c)
     }
 }
 
+/* A deleted channel keeps its key, whereas one that has never existed has none. */
+static bool has_lost_channel(struct catalogue *c,
+                             const struct rollout_summary *s)
+{
+    return catalogue_agreed_revision(c, s->name, s->channel) != 0 &&
+           catalogue_check_channel(c, s->name, s->channel, NULL) != ERR_OK;
+}
+
+static void report_lost_channel(struct findings *f,
+                                const struct rollout_summary *s,
+                                const char *name)
+{
+    json_t *item =
+        findings_add(f, FINDING_IMAGE_ROLLOUT_STUCK, name,
+                     "the channel of the rollout %s was deleted", name);
+
+    finding_set(item, "page", "images/%s", s->name);
+    finding_set(item, "remedy",
+                "Promote a version to %s, or remove the rollout.", s->channel);
+    finding_set(item, "cli_remedy",
+                "Run `firn images promote %s:VERSION %s`, or `firn images "
+                "rollout %s --remove`.",
+                s->name, s->channel, name);
+}
+
 static void check_rollouts(struct findings *f, const struct rollouts *r)
 {
     const struct rollout_summary *s;
@@ -152,7 +177,9 @@ static void check_rollouts(struct findings *f, const struct rollouts *r)
         struct errmsg name;
 
         err_set(&name, "%s%s%s", s->name, is_image ? ":" : "", s->channel);
-        if (s->is_stuck)
+        if (is_image && has_lost_channel(r->cfg.catalogue, s))
+            report_lost_channel(f, s, name.text);
+        else if (s->is_stuck)
             finding_set(findings_add(f,
                                      is_image ? FINDING_IMAGE_ROLLOUT_STUCK
                                               : FINDING_CONFIG_ROLLOUT_STUCK,

@@ -131,7 +131,14 @@ static void print_report(const struct cli *c, const json_t *report)
     bool is_version = *version != '\0';
     size_t i;
 
-    if (json_array_size(undo) == 0 ||
+    json_array_foreach(channels, i, item)
+    {
+        if (api_flag(item, "rollout"))
+            cli_warn("The rollout of %s:%s has lost its channel, and delivers "
+                     "nothing until you promote a version.",
+                     name, api_str(item, "channel"));
+    }
+    if (c->quiet || c->json || json_array_size(undo) == 0 ||
         !(term_is_tty(stderr) || (is_version && json_array_size(channels) > 0)))
         return;
     if (is_version)
@@ -145,9 +152,16 @@ static void print_report(const struct cli *c, const json_t *report)
              is_version ? " before the nodes evict the file" : "");
     json_array_foreach(undo, i, item)
     {
-        if (json_is_string(item))
-            cli_note(c, "  %s", json_string_value(item));
+        if (!json_is_string(item))
+            continue;
+        /* A note would truncate a long command. */
+        fputs("  ", stderr);
+        term_line(stderr, json_string_value(item));
     }
+    if (is_version)
+        cli_note(c, "Adding a hash needs an administrator, or a token that "
+                    "also has the scope\nblobs:read. With another token, give "
+                    "the original file instead.");
 }
 
 /* A channel exists even if it does not resolve, as after the deletion of its version. */

@@ -8,13 +8,18 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/shell.h"
+#include "images/copies.h"
 #include "images/lifecycle/removals.h"
 #include "images/overlays.h"
+#include "images/usage.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/rollout/rollouts.h"
+#include "server/rollout/rules.h"
 
 #define SIGN_OPTION " --sign KEYFILE"
 
@@ -30,6 +35,8 @@ struct image_deletion_job {
     bool is_unconfirmed; /* the current channels are unknown */
     bool has_content, is_content_signed, has_other_content;
     struct hash content;
+    /* Strings: the options of `images add`, and the arguments of `images copies` or "". */
+    json_t *metadata, *policy;
     json_t *channels; /* the items of the report */
 };
 
@@ -55,10 +62,66 @@ static void select_channel(struct image_deletion_job *del, const char *channel)
 
 static void report_channel(struct image_deletion_job *del)
 {
+    const struct rollouts *r = del->image.job.daemon->rollouts;
+    bool has_rollout =
+        r != NULL &&
+        rollout_rules_find(r->rules, del->image.name, del->channel) != NULL;
+
     del->channels = json_push(
         del->channels,
-        json_pack("{s:s, s:o, s:b}", "channel", del->channel, "version",
-                  json_text(del->version), "signed", del->is_channel_signed));
+        json_pack("{s:s, s:o, s:b, s:o*}", "channel", del->channel, "version",
+                  json_text(del->version), "signed", del->is_channel_signed,
+                  "rollout", has_rollout ? json_true() : NULL));
+}
+
+/* Append an option unless its value is "". `*words` is NULL once memory has run out. */
+static void add_option(json_t **words, const char *option, const char *value)
+{
+    json_t *old = *words;
+
+    if (old == NULL || *value == '\0')
+        return;
+    *words = json_sprintf("%s --%s %s", json_string_value(old), option,
+                          shell_word(value).text);
+    json_decref(old);
+}
+
+static void add_labels(json_t **words, const char *option, const char *labels)
+{
+    char lines[IMAGE_JSON_MAX], *rest = lines;
+
+    snprintf(lines, sizeof lines, "%s", labels);
+    while (rest != NULL)
+        add_option(words, option, strsep(&rest, "\n"));
+}
+
+static json_t *json_metadata_options(const struct image *im)
+{
+    json_t *words = json_string("");
+
+    add_option(&words, "os", im->os);
+    add_option(&words, "arch", im->arch);
+    add_option(&words, "description", im->description);
+    add_labels(&words, "label", im->labels);
+    return words;
+}
+
+/* An automatic policy belongs to the name, so it outlasts the version. */
+static json_t *json_policy_arguments(const struct daemon *d,
+                                     const struct image *im)
+{
+    struct placement_policy p;
+    char count[24] = "all";
+    json_t *words;
+
+    if (usage_sets_minimum(d->images, im) ||
+        !copies_get_policy(d->copies, im, &p))
+        return json_string("");
+    if (p.replicas != PLACEMENT_ALL)
+        snprintf(count, sizeof count, "%zu", p.replicas);
+    words = json_sprintf("%s --spread %s", count, shell_quoted(p.spread).text);
+    add_labels(&words, "where", p.where);
+    return words;
 }
 
 /* Returns false if the version lacks the content. A conflict is reported by its winner. */
@@ -77,6 +140,10 @@ static bool select_content(struct image_deletion_job *del)
             del->has_content = true;
             del->content = im->hash;
             del->is_content_signed = im->signatures_len > 0;
+            json_decref(del->metadata);
+            json_decref(del->policy);
+            del->metadata = json_metadata_options(im);
+            del->policy = json_policy_arguments(job->job.daemon, im);
         }
     }
     return del->has_content;
@@ -288,13 +355,17 @@ static void delete_run(void *arg)
 
 static void delete_release(void *arg)
 {
-    json_decref(((struct image_deletion_job *)arg)->channels);
+    struct image_deletion_job *del = arg;
+
+    json_decref(del->metadata);
+    json_decref(del->policy);
+    json_decref(del->channels);
     image_job_release(arg);
 }
 
 /* ---- http ---------------------------------------------------------------*/
 
-/* The commands need no quotes, because a valid name has no character that a shell interprets. */
+/* The names need no quotes, because a valid name has no character that a shell interprets. */
 static json_t *json_undo(const struct image_deletion_job *del)
 {
     const struct image_job *job = &del->image;
@@ -311,8 +382,13 @@ static json_t *json_undo(const struct image_deletion_job *del)
     if (del->has_content)
         commands = json_push(
             commands,
-            json_sprintf("firn images add %s:%s %s%s", job->name, version, hash,
+            json_sprintf("firn images add %s:%s %s%s%s", job->name, version,
+                         hash, json_string_value(del->metadata),
                          del->is_content_signed ? SIGN_OPTION : ""));
+    if (del->has_content && json_string_length(del->policy) > 0)
+        commands = json_push(
+            commands, json_sprintf("firn images copies %s:%s %s", job->name,
+                                   version, json_string_value(del->policy)));
     json_array_foreach(del->channels, i, item)
     {
         if (image_name_is_valid(version))
@@ -331,6 +407,8 @@ static json_t *json_deletion(const struct image_deletion_job *del)
 {
     const struct image_job *job = &del->image;
 
+    if (del->has_content && (del->metadata == NULL || del->policy == NULL))
+        return NULL;
     return json_pack("{s:s, s:s?, s:o, s:O, s:o, s:b}", "name", job->name,
                      "version", del->has_content ? job->word : NULL, "hash",
                      del->has_content ? json_hash(&del->content) : json_null(),

@@ -21,6 +21,8 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/rollout/channels.h"
+#include "server/rollout/rollouts.h"
+#include "server/rollout/rules.h"
 #include "store/store.h"
 
 #define PAGE_BYTES (16u << 20)
@@ -263,6 +265,22 @@ static json_t *warn_about_signature(json_t *warnings, struct catalogue *c,
     return json_push(warnings, json_warning("unsigned_move", &text));
 }
 
+static json_t *warn_about_pause(json_t *warnings, const struct image_job *get)
+{
+    const struct rollouts *r = get->job.daemon->rollouts;
+    const struct rollout_rule *rule =
+        r != NULL ? rollout_rules_find(r->rules, get->name, get->moved) : NULL;
+    struct errmsg text = {0};
+
+    if (rule == NULL || !rule->is_paused)
+        return warnings;
+    err_set(&text,
+            "The rollout of %s:%s is paused, so it downloads nothing until it "
+            "is resumed.",
+            rule->name, rule->channel);
+    return json_push(warnings, json_warning("rollout_paused", &text));
+}
+
 /* A PUT reports the move that it has made. A GET predicts an unsigned move from this node's copy of
  * the channel. The caller must first call survey_nodes(). */
 static enum err add_warnings(struct image_job *get, const struct image *im)
@@ -284,7 +302,7 @@ static enum err add_warnings(struct image_job *get, const struct image *im)
         warnings, copies_survey(get->job.daemon->copies), im,
         catalogue_resolve(c, get->name, get->before.version,
                           &get->before.hash));
-    return add_member(&get->text, "warnings", warnings);
+    return add_member(&get->text, "warnings", warn_about_pause(warnings, get));
 }
 
 /* ---- on the loop: one image ------------------------------------------------------*/

@@ -101,6 +101,7 @@ describe('ephemeral members', { concurrency: true }, () => {
     await until('the invitation has arrived', async () => (await invitationsOf(a)).length === 3);
 
     const { err } = await a.cli(['cluster', 'remove', '--keep-invitations', b.id]);
+    assert.match(err, /were revoked, because \S+ created them/);
     assert.deepEqual(err.match(/^ {2}\w{10}(?=, created)/gm), [`  ${own.id.slice(0, 10)}`]);
     await until('the node knows of its removal', async () =>
       (await b.api('GET', '/cluster')).state === 'removed');

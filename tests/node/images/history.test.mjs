@@ -2,6 +2,7 @@
 // channels are outdated. For signed channels, see signed_channels.test.mjs.
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
@@ -116,6 +117,41 @@ describe('the history of channels', { concurrency: 3 }, () => {
       assert.match(text, /will ignore it, and keep os:2\.$/);
       assert.equal(await promote(1), `firn: warning: ${text} Give the key with --sign or FIRN_SIGNING_KEY.\n`);
     }
+  });
+
+  test('the deletion of a live channel is reported, and the printed commands restore it whole', async (t) => {
+    const ci = newPublisher(t);
+    const [node] = await startCluster(t, 1, { options: { args: [`--trust.publishers=${ci.entry()}`] } });
+    const images = (...args) => node.succeed(['images', ...args]);
+    const findings = async () => (await node.api('GET', '/findings')).items.filter((it) => it.code === 'image_rollout_stuck');
+    const attributes = async () => {
+      const { hash, os, arch, description, labels } = await node.api('GET', '/images/os/stable');
+      const { replicas, where, spread } = await node.api('GET', '/images/os/2/placement');
+      return { hash, os, arch, description, labels, replicas, where, spread };
+    };
+    for (const channel of ['future', 'stable']) await images('rollout', `os:${channel}`, '--all');
+    for (const ref of ['os:1', 'os:2']) {
+      const { hash } = await node.api('POST', '/blobs', { body: ref });
+      await images('add', ref, hash, '--sign', ci.file, '--os', 'linux', '--arch', 'amd64', '-l', 'a=b c', '-l', 'd=e',
+        '--description', `--it's $HOME ${'x'.repeat(900)}`);
+      await images('promote', ref, 'stable', '--sign', ci.file);
+    }
+    await images('copies', 'os:2', '2', '--where', 'role=store');
+    const before = await attributes();
+
+    const { err } = await images('rm', 'os:2');
+    assert.match(err, /warning: The rollout of os:stable has lost its channel[^]*blobs:read/);
+    await until('the node reports the deletion', async () => (await findings()).length > 0);
+    assert.equal((await findings()).length, 1);
+    assert.match((await node.cli(['doctor'])).out, /rollout os:stable was deleted/);
+    for (const [, command] of err.replaceAll('KEYFILE', ci.file).matchAll(/^ +firn images (.*)$/gm))
+      await images(...execFileSync('sh', ['-c', `printf '%s\\n' ${command}`], { encoding: 'utf8' }).split('\n').slice(0, -1));
+    assert.deepEqual(await attributes(), before);
+    await until('the finding ends', async () => (await findings()).length === 0);
+    assert.match((await keptBy(node))[0], /^1 previous/);
+    await images('rollout', 'os:stable', '--pause');
+    assert.match((await images('rollback', 'os:stable', '--sign', ci.file)).err, /rollout of os:stable is paused/);
+    assert.equal(await versionOf(node), '1');
   });
 
   test('deleting all versions in one command leaves no history', async (t) => {
