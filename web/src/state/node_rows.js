@@ -38,11 +38,18 @@ async function readDrain(id) {
   return /** @type {const} */ ([id, drain]);
 }
 
+/** @type {Promise<unknown>} */
+let reading = Promise.resolve();
+/** Resolves when the requests of the latest poll have ended. */
+export const awaitDrainPoll = () => reading;
+
 async function readDrains() {
   const wanted = (isInCluster() && !whyNotForAll('images:read') && machines.value || [])
     .filter(({ id, state }) => !departing.has(id) && (state === 'draining' || id === idOn('nodes')));
   // Other parts of the page report a node that does not respond.
-  const results = await Promise.allSettled(wanted.map(({ id }) => readDrain(id)));
+  const requests = Promise.allSettled(wanted.map(({ id }) => readDrain(id)));
+  reading = requests;
+  const results = await requests;
   if (wanted.length || drains.value.size)
     drains.value = new Map(results.flatMap((it) => (it.status === 'fulfilled' ? [it.value] : [])));
 }

@@ -6,7 +6,7 @@ import { routes } from '../../api/routes.js';
 import { whyNotOnConsumer } from '../../state/login.js';
 import { hasMemberList, machines } from '../../state/nodes.js';
 import { node } from '../../state/node.js';
-import { departing, drainPoll } from '../../state/node_rows.js';
+import { awaitDrainPoll, departing, drainPoll } from '../../state/node_rows.js';
 import { complain, go, idOn, say } from '../../state/page.js';
 import { ask, Bar, confirmLoss } from '../controls.js';
 import { Check, reloadCluster } from './nodes_join.js';
@@ -152,6 +152,7 @@ async function depart(id, request) {
   departing.add(id);
   if (idOn('nodes')) go('nodes');
   try {
+    await awaitDrainPoll();
     await request();
     await reloadCluster();
   } finally {
