@@ -260,7 +260,7 @@ void blob_tell(struct blob *b, enum blob_news news)
 {
     bool first = b->news == 0;
 
-    b->news |= news;
+    b->news |= news | NEWS_POSTED;
     if (!first)
         return;
     blob_ref(b);

@@ -34,7 +34,9 @@ enum blob_news {
     NEWS_ROW = 1,      /* the row is out of date */
     NEWS_COMPLETE = 2, /* the last group has come */
     NEWS_DAMAGE = 4,   /* groups were lost */
-    NEWS_PAGES = 8     /* an eviction from the page cache was scheduled */
+    NEWS_PAGES = 8,    /* an eviction from the page cache was scheduled */
+    NEWS_POSTED =
+        16 /* the letter is in the mailbox, even if its news was withdrawn */
 };
 
 #define BLOB_RETURNED 1u /* the letter `returned` is on its way */
