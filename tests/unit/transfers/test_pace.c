@@ -49,6 +49,8 @@ TEST(pace, pieces_are_what_comes_in_400_ms_within_bounds)
     p.rate = 1000 * 1000 * 1000;
     CHECK_EQ_U64(pace_piece(&p, 0, false), 4 * MIB);
     pace_asked(&p, 200 * MIB, 200 * MIB);
+    CHECK_EQ_U64(pace_piece(&p, 0, false), PLAN_PIECE_NEAR_MAX);
+    p.rtt_ms = PLAN_NEAR_RTT_MS;
     CHECK_EQ_U64(pace_piece(&p, 0, false), PLAN_PIECE_MAX);
     p.rate = 1000;
     CHECK_EQ_U64(pace_piece(&p, 0, false), PLAN_PIECE_MIN);

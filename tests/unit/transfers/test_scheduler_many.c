@@ -436,16 +436,6 @@ TEST(scheduler_many, pieces_grow_in_steps_of_four_up_to_what_400_ms_bring)
     scheduler_clear(&core);
 }
 
-TEST(scheduler_many, requests_on_a_fast_link_are_shorter_if_the_path_is_short)
-{
-    struct pace p = {
-        .recent = 3000000000, .piece = PLAN_PIECE_MAX, .rtt_ms = 1};
-
-    CHECK_EQ_U64(pace_piece(&p, 0, false), PLAN_PIECE_NEAR_MAX);
-    p.rtt_ms = 50;
-    CHECK_EQ_U64(pace_piece(&p, 0, false), PLAN_PIECE_MAX);
-}
-
 TEST(scheduler_many, a_source_that_lacks_something_is_asked_for_other_things)
 {
     start(1, 200);
