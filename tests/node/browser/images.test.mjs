@@ -228,7 +228,8 @@ test('the page Images', { skip: missing }, async (t) => {
     await dialog.getByText(/read it in\s+the last day on attic/).waitFor();
     await confirm('Delete');
     await page.getByText('debian:12 was deleted, with the channel stable').waitFor();
-    await page.getByText(/run: firn images add debian:12 [0-9a-f]{64} && firn images promote debian:12 stable$/).waitFor();
+    await page.getByText(new RegExp("run: firn images add debian:12 [0-9a-f]{64} --description 'Base system' && " +
+      "firn images copies debian:12 2 --spread '' --where site=barn && firn images promote debian:12 stable$")).waitFor();
     await page.getByRole('link', { name: '12', exact: true }).waitFor({ state: 'detached' });
     await choose('debian:13', 'Delete…');
     await confirm('Delete');
