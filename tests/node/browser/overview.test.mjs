@@ -233,10 +233,12 @@ test('doctor, the page, the gauge and the route report the same findings', { ski
     'image_rollout_stuck', 'members_offline', 'quota_low', 'replica_refused', 'setting_not_applied'];
   const read = async (node) => (await node.api('GET', '/findings')).items;
   const isStaged = (it) => staged.includes(it.code);
+  // The free space changes between two reads, because the node is still handling the damage and the drain.
+  const withoutSpace = (it) => ({ ...it, text: it.text.replace(/^[\d.]+ \w+ (?=of store\.quota)/, '') });
   let findings;
   const lacking = () => staged.filter((name) => !findings.some((it) => it.code === name));
   await until('the route reports each problem', async () => {
-    findings = (await read(atlas)).filter(isStaged);
+    findings = (await read(atlas)).filter(isStaged).map(withoutSpace);
     return !lacking().length;
   }).finally(() => assert.deepEqual(lacking(), []));
 
@@ -245,13 +247,13 @@ test('doctor, the page, the gauge and the route report the same findings', { ski
     for (const got of [await atlas.cli(['doctor', '--json']), forwarded]) {
       assert.equal(got.code, code.ok, got.out + got.err);
       for (const { check, text, cli_remedy: hint } of findings)
-        assert.deepEqual(lines(got.out).find((it) => it.text === text), { check, verdict: 'warn', text, hint });
+        assert.deepEqual(lines(got.out).map(withoutSpace).find((it) => it.text === text), { check, verdict: 'warn', text, hint });
       assert.doesNotMatch(got.out, /\/api\/v1/);
     }
   });
 
   await t.test('status and the gauge agree, and the node stays ready', async () => {
-    assert.deepEqual(lines(await atlas.output(['status', '--json']))[0].findings.filter(isStaged), findings);
+    assert.deepEqual(lines(await atlas.output(['status', '--json']))[0].findings.filter(isStaged).map(withoutSpace), findings);
     assert.match((await atlas.terminal(['status'])).screen, /^problems .*^ +1 of 4 members is offline: cedar/ms);
     for (const { code: name, severity } of findings) {
       const counts = await Promise.all([atlas, birch].map((node) =>
