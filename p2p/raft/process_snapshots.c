@@ -141,6 +141,42 @@ static bool replay_log(struct raft_process *proc,
     return true;
 }
 
+static bool leads_only_non_voters(const struct raft_configuration *c,
+                                  raft_id id)
+{
+    unsigned voters = 0;
+    bool is_voter = false;
+
+    for (unsigned i = 0; i < c->n; i++) {
+        voters += c->servers[i].role == RAFT_VOTER;
+        is_voter |= c->servers[i].role == RAFT_VOTER && c->servers[i].id == id;
+    }
+    return is_voter && voters == 1 && c->n > 1;
+}
+
+/* libraft lets a sole voter resume its former term. A leader sends entries before it has stored
+ * them, so after a crash it could write other entries with the same index and term, and the
+ * non-voters would keep the lost ones. */
+static bool needs_new_term(struct raft_process *proc,
+                           const struct raft_snapshot *snapshot,
+                           const struct raft_entry *entries, size_t len)
+{
+    struct raft_configuration c;
+    bool is_needed;
+
+    while (len > 0 && entries[len - 1].type != RAFT_CHANGE)
+        len--;
+    if (len == 0)
+        return snapshot != NULL &&
+               leads_only_non_voters(&snapshot->configuration, proc->cfg.id);
+    raft_configuration_init(&c);
+    if (raft_configuration_decode(&entries[len - 1].buf, &c) != 0)
+        return true; /* a further term is always safe */
+    is_needed = leads_only_non_voters(&c, proc->cfg.id);
+    raft_configuration_close(&c);
+    return is_needed;
+}
+
 static int load_log(struct raft_io *io, raft_term *term, raft_id *voted_for,
                     struct raft_snapshot **snapshot, raft_index *begin,
                     struct raft_entry **entries, size_t *len)
@@ -150,6 +186,12 @@ static int load_log(struct raft_io *io, raft_term *term, raft_id *voted_for,
     struct slice bytes;
     enum err e;
 
+    if (rc == 0 && needs_new_term(proc, *snapshot, *entries, *len)) {
+        *voted_for = proc->cfg.id;
+        rc = io->set_term(io, ++*term);
+        if (rc == 0)
+            rc = io->set_vote(io, *voted_for);
+    }
     if (rc == 0)
         process_extend_tail(proc, *begin, *entries, *len);
     if (rc != 0 || *snapshot == NULL)

@@ -477,3 +477,23 @@ test('all nodes agree on the version that an image channel names', async (t) => 
   assert.match(doctor.out, /^warn +health +keys degraded: no majority.*\n +Start the offline voters.*`firn cluster recover`/m);
   assert.deepEqual([doctor.code, (await a.cli(['doctor', '--strict'])).code], [0, 1]);
 });
+
+// In the same term, the other member would keep an entry that the voter had sent and then lost.
+test('a sole voter begins a new term after a crash', async (t) => {
+  const [voter, other] = await startCluster(t, 2);
+  const untilReplicated = async (value) => {
+    await voter.quiet('kv', 'set', 'k', value);
+    await until('the other member has the key', async () =>
+      (await other.cli(['kv', 'get', 'k', '--local'])).out.trim() === value);
+  };
+  await untilReplicated('before');
+  const { term, voters } = await keysOf(voter);
+  assert.deepEqual(voters, [voter.id]);
+
+  await voter.kill9();
+  await voter.restart({ samePort: true });
+  await until('the voter leads again', async () => (await keysOf(voter)).state === 'ready');
+  assert.equal((await voter.quiet('kv', 'get', 'k')).trim(), 'before');
+  await untilReplicated('after');
+  assert.ok((await keysOf(voter)).term > term);
+});
