@@ -213,7 +213,7 @@ describe('the history of channels', { concurrency: 3 }, () => {
     assert.equal(await versionOf(released), '3');
 
     await until('the node has applied the record', async () =>
-      /"from":"4"/.test(await node.api('GET', '/cluster/kv/firn/history/os/stable?consistency=local')));
+      /"from":"4"/.test((await node.call('GET', '/api/v1/cluster/kv/firn/history/os/stable?consistency=local')).body));
     await released.stop();
     assert.equal(await movesOf(node), '4>3 3>4 2?3 1>2 >1');
   });
