@@ -104,5 +104,5 @@ findings_check_fn check_replicas, check_components, check_http, check_sockets,
     check_members, check_addresses, check_discovery, check_peers, check_node,
     check_content, check_logins, check_sites;
 
-/* What the loss of each site would cost, as a new array. NULL: out of memory. */
+/* Returns a new array with the cost of losing each site, or NULL without memory. */
 json_t *sites_describe(struct daemon *d);

@@ -1,4 +1,4 @@
-/* What the permanent loss of each site would cost. The labels come from the
+/* This file computes the cost of losing each site. The labels come from the
  * catalogue, so offline members count too. */
 #include <stdlib.h>
 #include <string.h>

@@ -110,7 +110,7 @@ static void add_peers(struct diag_rows *r, const struct node *n)
         *add(r, "", names[i]) = s.tasks[i];
 }
 
-/* What others send is no failure of ours. */
+/* Input from other hosts does not count as a failure of this node. */
 static bool is_ours(enum discovery_fault f)
 {
     return f != DISCOVERY_FAULT_MALFORMED && f != DISCOVERY_FAULT_LIMIT;

@@ -24,7 +24,7 @@ void drift_clear(struct follow_drift *d);
  * inventory of the applied revision, or NULL. */
 bool drift_scan(struct follow_drift *d, const char *path, json_t *files);
 
-/* Start anew after --check and --exec, and ignore the files that these commands have changed. */
+/* Reset the state after --check and --exec, and ignore the files that these commands have changed. */
 void drift_reset(struct follow_drift *d, const char *path, json_t *files);
 
 /* Returns a key of `files` that has drifted, or NULL. */
