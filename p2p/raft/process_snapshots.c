@@ -141,8 +141,7 @@ static bool replay_log(struct raft_process *proc,
     return true;
 }
 
-static bool leads_only_non_voters(const struct raft_configuration *c,
-                                  raft_id id)
+static bool is_sole_voter(const struct raft_configuration *c, raft_id id)
 {
     unsigned voters = 0;
     bool is_voter = false;
@@ -151,12 +150,13 @@ static bool leads_only_non_voters(const struct raft_configuration *c,
         voters += c->servers[i].role == RAFT_VOTER;
         is_voter |= c->servers[i].role == RAFT_VOTER && c->servers[i].id == id;
     }
-    return is_voter && voters == 1 && c->n > 1;
+    return is_voter && voters == 1;
 }
 
 /* libraft lets a sole voter resume its former term. A leader sends entries before it has stored
  * them, so after a crash it could write other entries with the same index and term, and the
- * non-voters would keep the lost ones. */
+ * non-voters would keep the lost ones. The stored list of servers need not show a non-voter,
+ * because the entry that added it can be among the lost ones. */
 static bool needs_new_term(struct raft_process *proc,
                            const struct raft_snapshot *snapshot,
                            const struct raft_entry *entries, size_t len)
@@ -168,11 +168,11 @@ static bool needs_new_term(struct raft_process *proc,
         len--;
     if (len == 0)
         return snapshot != NULL &&
-               leads_only_non_voters(&snapshot->configuration, proc->cfg.id);
+               is_sole_voter(&snapshot->configuration, proc->cfg.id);
     raft_configuration_init(&c);
     if (raft_configuration_decode(&entries[len - 1].buf, &c) != 0)
         return true; /* a further term is always safe */
-    is_needed = leads_only_non_voters(&c, proc->cfg.id);
+    is_needed = is_sole_voter(&c, proc->cfg.id);
     raft_configuration_close(&c);
     return is_needed;
 }

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 
 import { succeed } from '../lib/cli.mjs';
 import { addMember, admit, keysOf, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
-import { callKey, leaderOf, raftProcess } from '../lib/kv.mjs';
+import { callKey, leaderOf, raftProcess, untilLocal } from '../lib/kv.mjs';
 import { raftMember } from '../lib/raw_peer.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -478,22 +478,25 @@ test('all nodes agree on the version that an image channel names', async (t) => 
   assert.deepEqual([doctor.code, (await a.cli(['doctor', '--strict'])).code], [0, 1]);
 });
 
-// In the same term, the other member would keep an entry that the voter had sent and then lost.
+// In the same term, another member would keep an entry that the voter had sent and then lost. That
+// includes the entry that adds the member, so a voter that appears to be alone needs a new term too.
 test('a sole voter begins a new term after a crash', async (t) => {
-  const [voter, other] = await startCluster(t, 2);
-  const untilReplicated = async (value) => {
+  const [voter] = await startCluster(t, 1);
+  const writeAndCrash = async (value) => {
     await voter.quiet('kv', 'set', 'k', value);
-    await until('the other member has the key', async () =>
-      (await other.cli(['kv', 'get', 'k', '--local'])).out.trim() === value);
+    const { term, voters } = await keysOf(voter);
+    assert.deepEqual(voters, [voter.id]);
+    await voter.kill9();
+    await voter.restart({ samePort: true });
+    await until('the voter leads again', async () => (await keysOf(voter)).state === 'ready');
+    assert.equal((await voter.quiet('kv', 'get', 'k')).trim(), value);
+    assert.ok((await keysOf(voter)).term > term);
   };
-  await untilReplicated('before');
-  const { term, voters } = await keysOf(voter);
-  assert.deepEqual(voters, [voter.id]);
+  await writeAndCrash('alone');
 
-  await voter.kill9();
-  await voter.restart({ samePort: true });
-  await until('the voter leads again', async () => (await keysOf(voter)).state === 'ready');
-  assert.equal((await voter.quiet('kv', 'get', 'k')).trim(), 'before');
-  await untilReplicated('after');
-  assert.ok((await keysOf(voter)).term > term);
+  const other = await addMember(t, voter);
+  assert.equal(await untilLocal(other, 'k'), 'alone');
+  await writeAndCrash('with a non-voter');
+  await voter.quiet('kv', 'set', 'later', 'replicated');
+  assert.equal(await untilLocal(other, 'later'), 'replicated');
 });
