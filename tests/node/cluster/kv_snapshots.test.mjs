@@ -25,10 +25,10 @@ async function startWithSnapshots(t) {
   const [node] = await startCluster(t, 1);
   await callKey(node, 'PUT', 'released', { body: VALUE });
   const body = Buffer.alloc(65536);
-  await until('the beginning of the log is deleted', async () => {
+  for (let rounds = 0; snapshotsOf(node).length < 2; rounds++) {
+    assert.ok(rounds < 128, '256 MiB of writes cause two snapshots');
     await Promise.all(Array.from({ length: 32 }, () => callKey(node, 'PUT', 'filler', { body })));
-    return snapshotsOf(node).length === 2;
-  });
+  }
   return node;
 }
 
