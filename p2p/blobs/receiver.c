@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "blobs/item_wire.h"
 #include "blobs/receiver.h"
 #include "crypto/tree.h"
@@ -100,15 +101,8 @@ static void note_lie(struct receiver *r, bool is_parent, uint64_t offset,
 
 static enum err add_receipt(struct receiver *r, const struct receipt *rc)
 {
-    if (r->receipts_len == r->receipts_cap) {
-        size_t cap = r->receipts_cap == 0 ? 16 : 2 * r->receipts_cap;
-        struct receipt *more = reallocarray(r->receipts, cap, sizeof *more);
-
-        if (more == NULL)
-            return ERR_NOMEM;
-        r->receipts = more;
-        r->receipts_cap = cap;
-    }
+    if (ARRAY_GROW(r->receipts, r->receipts_len, r->receipts_cap) != ERR_OK)
+        return ERR_NOMEM;
     r->receipts[r->receipts_len++] = *rc;
     return ERR_OK;
 }

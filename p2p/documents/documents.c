@@ -14,6 +14,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/array.h"
 #include "base/log.h"
 #include "base/minmax.h"
 #include "documents/documents_int.h"
@@ -234,18 +235,10 @@ void doc_table_sort(struct docs *d)
 
 enum err doc_table_add(struct docs *d, struct doc *doc)
 {
-    size_t cap = d->cap * 2 + 8;
-    enum err e;
+    enum err e = ARRAY_GROW(d->at, d->len, d->cap);
 
-    if (d->len == d->cap) {
-        struct doc **more = reallocarray(d->at, cap, sizeof *more);
-
-        if (more == NULL)
-            return ERR_NOMEM;
-        d->at = more;
-        d->cap = cap;
-    }
-    e = map_set(&d->by_id, &doc->row.id, doc);
+    if (e == ERR_OK)
+        e = map_set(&d->by_id, &doc->row.id, doc);
     if (e != ERR_OK)
         return e;
     d->at[d->len++] = doc;

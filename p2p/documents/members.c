@@ -308,7 +308,7 @@ struct docs_change {
     struct buf keys; /* of `writes`, in a row */
     struct buf after;
     bool is_last;
-    uint64_t taken, left;
+    uint64_t left;
     struct errmsg em;
     docs_change_fn *done;
     void *arg;
@@ -386,7 +386,6 @@ static void on_written(enum err e, void *arg)
     struct docs_change *x = arg;
 
     for (size_t i = 0; i < x->writes_len; i++) {
-        x->taken += x->writes[i].err == ERR_OK;
         if (e == ERR_OK && x->writes[i].err != ERR_MISMATCH)
             e = x->writes[i].err;
     }

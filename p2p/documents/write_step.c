@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "documents/entry.h"
 #include "documents/session_store.h"
 #include "documents/write_step.h"
@@ -49,21 +50,6 @@ struct longer_keys {
     const struct doc_entry *above;
 };
 
-static enum err grow_keep(struct write_keep *k)
-{
-    size_t cap = k->cap * 2 + 16;
-    struct kept_entry **more;
-
-    if (k->len < k->cap)
-        return ERR_OK;
-    more = reallocarray(k->at, cap, sizeof *more);
-    if (more == NULL)
-        return ERR_NOMEM;
-    k->at = more;
-    k->cap = cap;
-    return ERR_OK;
-}
-
 static enum err note_longer(const struct doc_entry *e, void *arg)
 {
     const struct longer_keys *g = arg;
@@ -75,7 +61,7 @@ static enum err note_longer(const struct doc_entry *e, void *arg)
     if (k->len == WRITE_KEEP_MAX)
         return ERR_LIMIT;
     copy = malloc(sizeof *copy + e->key.len);
-    if (copy == NULL || grow_keep(k) != ERR_OK) {
+    if (copy == NULL || ARRAY_GROW(k->at, k->len, k->cap) != ERR_OK) {
         free(copy);
         return ERR_NOMEM;
     }

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/byte_order.h"
 #include "base/minmax.h"
 
 #define SECTOR 512
@@ -44,24 +45,6 @@ enum image_format image_format_parse(const char *text)
 }
 
 /* ---- reading --------------------------------------------------------------*/
-
-static uint64_t get_be(const uint8_t *at, size_t len)
-{
-    uint64_t v = 0;
-
-    for (size_t i = 0; i < len; i++)
-        v = v << 8 | at[i];
-    return v;
-}
-
-static uint64_t get_le(const uint8_t *at, size_t len)
-{
-    uint64_t v = 0;
-
-    while (len-- > 0)
-        v = v << 8 | at[len];
-    return v;
-}
 
 static uint64_t divide_up(uint64_t a, uint64_t b)
 {

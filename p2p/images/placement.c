@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/byte_order.h"
 #include "images/labels.h"
 
 /* Weights are clamped to the range from 1 GiB to 32 PiB. */
@@ -26,15 +27,6 @@ static uint64_t mix(uint64_t z)
     z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
     z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
     return z ^ z >> 31;
-}
-
-static uint64_t first_bytes(const uint8_t *at)
-{
-    uint64_t v = 0;
-
-    for (int i = 0; i < 8; i++)
-        v = v << 8 | at[i];
-    return v;
 }
 
 /* Compute -log2(x / 2^64) with 32 fractional bits. Integer arithmetic gives every node exactly
@@ -183,7 +175,7 @@ enum err placement_pool_init(struct placement_pool *p,
             continue;
         p->at[p->len] = (struct placement_candidate){
             .node = i,
-            .seed = mix(first_bytes(n->id.b)),
+            .seed = mix(get_be(n->id.b, 8)),
             .shift = WEIGHT_MAX - weight,
             .is_ephemeral = n->is_ephemeral,
             .group = find_group(p, nodes, i, policy->spread)};
@@ -210,7 +202,7 @@ size_t placement_pool_node(const struct placement_pool *p, size_t i)
 
 void placement_start(struct placement_pool *p, const struct hash *image)
 {
-    p->image = first_bytes(image->b);
+    p->image = get_be(image->b, 8);
     p->ranked = p->round_len = 0;
 }
 

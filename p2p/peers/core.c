@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/minmax.h"
 #include "peers/core_int.h"
 
@@ -44,29 +45,15 @@ void core_actions_clear(struct core_actions *a)
     core_actions_init(a);
 }
 
-void *core_grow(void *at, size_t len, size_t *cap, size_t size)
-{
-    size_t more = *cap == 0 ? 16 : *cap * 2;
-
-    if (len < *cap)
-        return at;
-    at = reallocarray(at, more, size);
-    if (at != NULL)
-        *cap = more;
-    return at;
-}
-
 struct core_action *core_act(struct core *c, enum core_action_kind kind,
                              const struct node_id *id)
 {
     struct core_actions *a = c->out;
-    struct core_action *at = core_grow(a->at, a->len, &a->cap, sizeof *at);
 
-    if (at == NULL) {
+    if (ARRAY_GROW(a->at, a->len, a->cap) != ERR_OK) {
         a->is_short = true;
         return NULL;
     }
-    a->at = at;
     a->at[a->len] = (struct core_action){.kind = kind};
     if (id != NULL)
         a->at[a->len].id = *id;

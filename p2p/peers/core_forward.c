@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "peers/core_int.h"
 
 #define COLLECT_MS 200
@@ -97,12 +98,8 @@ static void flush_if_due(struct core *c, struct core_forward *f)
 /* Without memory the result is lost, as if its member had not been reached. */
 static void add_result(struct core_forward *f, const struct node_result *r)
 {
-    struct node_result *at =
-        core_grow(f->results, f->results_len, &f->results_cap, sizeof *at);
-
-    if (at == NULL)
+    if (ARRAY_GROW(f->results, f->results_len, f->results_cap) != ERR_OK)
         return;
-    f->results = at;
     f->results[f->results_len++] = *r;
     f->has_match |= r->have.state == NODE_HAVE_WHOLE;
 }

@@ -237,9 +237,6 @@ void core_notify(struct core *c, const struct core_peer *cp,
 size_t core_begin(const struct core *c);
 void core_send(struct core *c, const struct core_conn *conn, size_t begin,
                enum err e);
-/* Make room for one more element of `size` bytes in an array. NULL: no memory,
- * and the array is unchanged. */
-void *core_grow(void *at, size_t len, size_t *cap, size_t size);
 /* A random number that follows from the seed; `below` 0: any. */
 uint64_t core_random(struct core *c, uint64_t below);
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/byte_order.h"
 #include "peers/core_int.h"
 #include "quic/endpoint.h"
 
@@ -38,15 +39,6 @@ size_t core_count_leaves(const struct core *c)
 
 /* ---- the choice of links ------------------------------------------------*/
 
-static uint64_t read_prefix(const uint8_t *bytes)
-{
-    uint64_t v = 0;
-
-    for (size_t i = 0; i < sizeof v; i++)
-        v = v << 8 | bytes[i];
-    return v;
-}
-
 /* Ephemeral members rank last, because they are expected to disappear. */
 uint64_t upstream_score(const struct members *list,
                         const struct node_id *sender, const struct node_id *id)
@@ -58,7 +50,7 @@ uint64_t upstream_score(const struct members *list,
     struct hash h;
 
     hash_bytes(pair, sizeof pair, &h);
-    return is_permanent << 56 | read_prefix(h.b) >> 8;
+    return is_permanent << 56 | get_be(h.b, 8) >> 8;
 }
 
 static bool is_eligible(const struct core_peer *cp)
@@ -126,8 +118,8 @@ static void choose_successors(struct core *c, struct mesh_peer *room,
         if (is_eligible(cp) && core_is_leaf(c, &cp->p.id) &&
             !(only_offline && cp->is_reachable))
             room[len++] = (struct mesh_peer){.id = cp->p.id,
-                                             .weight = read_prefix(c->self.b) -
-                                                       read_prefix(cp->p.id.b)};
+                                             .weight = get_be(c->self.b, 8) -
+                                                       get_be(cp->p.id.b, 8)};
     }
     want_first(c, room, len, RETRIED_LEAVES);
 }

@@ -6,6 +6,7 @@
  * cluster. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "peers/core_int.h"
 
 /* The least time between two computations, which grows with their cost. */
@@ -21,14 +22,10 @@ struct reach_search {
 
 static enum err visit(struct reach_search *s, const struct node_id *id)
 {
-    struct node_id *queue;
-
     if (map_get(&s->found, id) != NULL || s->len == TOPOLOGY_MAX_NODES)
         return ERR_OK;
-    queue = core_grow(s->queue, s->len, &s->cap, sizeof *queue);
-    if (queue == NULL)
+    if (ARRAY_GROW(s->queue, s->len, s->cap) != ERR_OK)
         return ERR_NOMEM;
-    s->queue = queue;
     s->queue[s->len++] = *id;
     return map_set(&s->found, id, (void *)1);
 }

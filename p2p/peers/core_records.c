@@ -18,6 +18,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
+#include "base/byte_order.h"
 #include "base/feature_level.h"
 #include "peers/core_int.h"
 #include "peers/stall.h"
@@ -318,15 +320,10 @@ static void flush_offers(struct core *c, struct core_conn *conn)
 static void note_offer(struct core *c, struct core_conn *conn,
                        const struct record_key *key)
 {
-    struct record_key *at;
-
     if (conn->offers_len == NODE_LIST_MAX)
         flush_offers(c, conn);
-    at = core_grow(conn->offers, conn->offers_len, &conn->offers_cap,
-                   sizeof *at);
-    if (at == NULL)
+    if (ARRAY_GROW(conn->offers, conn->offers_len, conn->offers_cap) != ERR_OK)
         return; /* another neighbour will offer it */
-    conn->offers = at;
     conn->offers[conn->offers_len++] = *key;
 }
 
@@ -370,11 +367,7 @@ static bool has_link_to(const struct record_links *b, const struct node_id *id)
 
 static uint64_t id_distance(const struct node_id *a, const struct node_id *b)
 {
-    uint64_t d = 0;
-
-    for (size_t i = 0; i < sizeof d; i++)
-        d = d << 8 | (uint8_t)(a->b[i] ^ b->b[i]);
-    return d;
+    return get_be(a->b, 8) ^ get_be(b->b, 8);
 }
 
 /* Of the nodes connected both to the origin and to `to`, the RELAYS whose

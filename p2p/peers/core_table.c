@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "peers/core_int.h"
 
@@ -127,15 +128,13 @@ static bool make_room(struct core *c)
 struct core_peer *core_add(struct core *c, const struct node_id *id,
                            enum peer_source source)
 {
-    struct core_peer *cp, **table;
+    struct core_peer *cp;
 
     assert(core_find(c, id) == NULL && !node_id_equal(id, &c->self));
     if (!make_room(c))
         return NULL;
-    table = core_grow(c->table, c->table_len, &c->table_cap, sizeof *table);
-    if (table == NULL)
+    if (ARRAY_GROW(c->table, c->table_len, c->table_cap) != ERR_OK)
         return NULL;
-    c->table = table;
     cp = calloc(1, sizeof *cp);
     if (cp == NULL || map_set(&c->by_id, id, cp) != ERR_OK) {
         free(cp);

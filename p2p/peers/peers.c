@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/minmax.h"
@@ -76,16 +77,9 @@ static void note_news(struct peers *p, const struct core_action *a)
 {
     if (is_noted(p, a))
         return;
-    if (p->news_len == p->news_cap) {
-        size_t cap = p->news_cap > 0 ? 2 * p->news_cap : 64;
-        struct peers_news *news = reallocarray(p->news, cap, sizeof *news);
-
-        /* Without memory these news are lost; the peers can still be read. */
-        if (news == NULL)
-            return;
-        p->news = news;
-        p->news_cap = cap;
-    }
+    /* Without memory these news are lost; the peers can still be read. */
+    if (ARRAY_GROW(p->news, p->news_len, p->news_cap) != ERR_OK)
+        return;
     p->news[p->news_len++] = (struct peers_news){.news = a->news, .id = a->id};
     peers_notify_soon(p);
 }

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/map.h"
 #include "peers/leaves.h"
 #include "peers/membership/members.h"
@@ -77,20 +78,6 @@ const char *topology_node_state_name(enum topology_node_state s)
     return names[s];
 }
 
-/* Make room for one more element. NULL: no memory, and the array is unchanged.
- */
-static void *grow(void *at, size_t len, size_t *cap, size_t size)
-{
-    size_t more = *cap == 0 ? 64 : *cap * 2;
-
-    if (len < *cap)
-        return at;
-    at = reallocarray(at, more, size);
-    if (at != NULL)
-        *cap = more;
-    return at;
-}
-
 /* ---- vertices -----------------------------------------------------------*/
 
 static size_t find_vertex(const struct maker *m, const struct node_id *id)
@@ -105,7 +92,6 @@ static enum err vertex_for(struct maker *m, const struct node_id *id,
                            size_t *out)
 {
     size_t at = find_vertex(m, id);
-    struct vertex *vertices;
     enum err e;
 
     if (at != SIZE_MAX) {
@@ -114,11 +100,8 @@ static enum err vertex_for(struct maker *m, const struct node_id *id,
     }
     if (m->vertices_len == TOPOLOGY_MAX_NODES)
         return ERR_LIMIT;
-    vertices = grow(m->vertices, m->vertices_len, &m->vertices_cap,
-                    sizeof *m->vertices);
-    if (vertices == NULL)
+    if (ARRAY_GROW(m->vertices, m->vertices_len, m->vertices_cap) != ERR_OK)
         return ERR_NOMEM;
-    m->vertices = vertices;
     e = map_set(&m->by_id, id, (void *)(uintptr_t)(m->vertices_len + 1));
     if (e != ERR_OK)
         return e;
@@ -168,7 +151,6 @@ static enum err add_claim(struct maker *m, size_t by, uint64_t made_ms,
 {
     uint64_t since_ms =
         l->since_s < made_ms / 1000 ? l->since_s * 1000 : made_ms;
-    struct link_claim *claims;
     size_t to;
     enum err e;
 
@@ -177,10 +159,8 @@ static enum err add_claim(struct maker *m, size_t by, uint64_t made_ms,
         e = ERR_LIMIT;
     if (e != ERR_OK)
         return e == ERR_LIMIT ? ERR_OK : e;
-    claims = grow(m->claims, m->claims_len, &m->claims_cap, sizeof *m->claims);
-    if (claims == NULL)
+    if (ARRAY_GROW(m->claims, m->claims_len, m->claims_cap) != ERR_OK)
         return ERR_NOMEM;
-    m->claims = claims;
     m->claims[m->claims_len++] = (struct link_claim){
         .by = by, .to = to, .began_ms = made_ms - since_ms, .link = *l};
     return ERR_OK;

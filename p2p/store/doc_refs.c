@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/byte_order.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "store/blob_int.h"
@@ -312,11 +313,7 @@ static enum err shorten_log(struct db *db)
 
 int64_t refs_start(const struct hash *h)
 {
-    uint64_t v = 0;
-
-    for (size_t i = 0; i < 8; i++)
-        v = v << 8 | h->b[i];
-    return (int64_t)(v >> 1);
+    return (int64_t)(get_be(h->b, 8) >> 1);
 }
 
 enum err refs_add(struct db *db, const struct hash *h)

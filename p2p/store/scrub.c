@@ -20,6 +20,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/byte_order.h"
 #include "base/clock.h"
 #include "base/device.h"
 #include "base/holes.h"
@@ -84,11 +85,7 @@ static struct scrub *to_scrub(struct job *j)
 
 static uint64_t hash_prefix(const struct hash *h)
 {
-    uint64_t prefix = 0;
-
-    for (size_t i = 0; i < sizeof prefix; i++)
-        prefix = prefix << 8 | h->b[i];
-    return prefix;
+    return get_be(h->b, 8);
 }
 
 static enum err load_number(struct db *db, const char *name, int64_t *out)

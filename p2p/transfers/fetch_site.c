@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/byte_order.h"
 #include "blobs/blob_wire.h"
 #include "blobs/blobs_limits.h"
 #include "transfers/fetch.h"
@@ -28,13 +29,7 @@ enum peer_site transfers_site_of(const struct transfers *ts,
 /* All nodes compute the same rank. It depends on the blob, so that the gateways vary. */
 static uint64_t rank_of(const struct fetch *f, const struct node_id *id)
 {
-    uint64_t blob = 0, node = 0;
-
-    for (size_t i = 0; i < sizeof node; i++) {
-        blob = blob << 8 | f->cfg.hash.b[i];
-        node = node << 8 | id->b[i];
-    }
-    return scheduler_random(blob, node);
+    return scheduler_random(get_be(f->cfg.hash.b, 8), get_be(id->b, 8));
 }
 
 static int compare_ranks(const void *a, const void *b)
