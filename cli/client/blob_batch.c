@@ -85,7 +85,7 @@ enum err blob_batch_put(struct cli *c, const struct buf *body,
                               .arg = &rest,
                               .stall_s = STALL_S,
                               .stop = stop};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     json_auto_t *v = NULL;
     enum err e;
 
@@ -96,6 +96,5 @@ enum err blob_batch_put(struct cli *c, const struct buf *body,
         e = api_parse(&reply, &v, em);
     if (e == ERR_OK)
         e = copy_hashes(json_object_get(v, "hashes"), hashes, len, em);
-    http_reply_clear(&reply);
     return e;
 }

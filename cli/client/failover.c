@@ -99,7 +99,7 @@ static enum member_state probe(struct listed_member *m, uint64_t timeout_ms)
                                     .accept = "*/*",
                                     .deadline_ms =
                                         clock_mono_ms() + timeout_ms};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     enum err e = http_send(m->probe, &rq, &reply, NULL);
 
     m->state = e == ERR_OK        ? read_state(&reply)
@@ -109,7 +109,6 @@ static enum member_state probe(struct listed_member *m, uint64_t timeout_ms)
     if (m->state >= MEMBER_CUT_OFF)
         m->is_idempotent = reply.is_idempotent;
     m->probed_ms = clock_mono_ms();
-    http_reply_clear(&reply);
     return m->state;
 }
 

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/addr.h"
+#include "base/array.h"
 #include "base/io.h"
 #include "base/minmax.h"
 #include "base/text.h"
@@ -154,20 +155,16 @@ static struct local_file *append_file(struct local_search *s, const char *path,
                                       const struct stat *st)
 {
     struct file_stamp stamp = file_stamp_of(st);
-    struct local_file *f = s->files;
+    struct local_file *f;
     struct hash stored;
     char *copy = strdup(path);
 
-    if (copy != NULL && s->len == s->cap)
-        f = reallocarray(s->files, 2 * s->cap + 16, sizeof *f);
-    if (copy == NULL || f == NULL) {
+    if (copy == NULL || ARRAY_GROW(s->files, s->len, s->cap) != ERR_OK) {
         free(copy);
         s->is_out_of_memory = true;
         return NULL;
     }
-    s->cap = s->len == s->cap ? 2 * s->cap + 16 : s->cap;
-    s->files = f;
-    f += s->len++;
+    f = &s->files[s->len++];
     *f = (struct local_file){.path = copy, .st = *st, .entry = NO_INDEX};
     if (stamp_table_find(&s->config->hashes->stored, &stamp, &stored))
         hash_format(&stored, f->hash);
@@ -301,7 +298,7 @@ static bool give_file(struct local_search *s, struct pool_worker *w,
     struct errmsg ignored = {0};
     struct infile in = {
         .name = f->path, .count = w->done, .stop = w->stop, .em = &ignored};
-    struct http_reply reply = {0};
+    reply_auto_t reply = {0};
     json_auto_t *added = NULL;
     bool is_held = false;
 
@@ -318,7 +315,6 @@ static bool give_file(struct local_search *s, struct pool_worker *w,
               api_problem(&reply, &ignored) == ERR_OK &&
               api_parse(&reply, &added, &ignored) == ERR_OK &&
               strcmp(api_str(added, "hash"), f->hash) == 0;
-    http_reply_clear(&reply);
     close(in.fd);
     return is_held;
 }

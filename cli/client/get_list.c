@@ -106,7 +106,7 @@ enum err file_list_add(const json_t *item, void *arg)
     entry->mtime = manifest_time_parse(api_str(item, "mtime"));
     snprintf(blob->hash, sizeof blob->hash, "%s", api_str(item, "hash"));
     blob->space = api_u64(item, "space_needed", entry->size);
-    blob->is_held = json_is_true(json_object_get(item, "held"));
+    blob->is_held = api_flag(item, "held");
     l->files += entry->kind == MANIFEST_FILE;
     return read_bytes(item, "path", "path_b64", &entry->path) &&
                    read_bytes(item, "target", "target_b64", &entry->target)

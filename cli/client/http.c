@@ -895,11 +895,9 @@ void http_serve_output(struct http *h, bool is_on)
 static bool wants_login(struct http *h)
 {
     const struct http_request rq = {.method = "HEAD", .path = "/api/v1/node"};
-    struct http_reply reply;
-    bool is = http_send(h, &rq, &reply, NULL) == ERR_OK && reply.status == 401;
+    reply_auto_t reply = {0};
 
-    http_reply_clear(&reply);
-    return is;
+    return http_send(h, &rq, &reply, NULL) == ERR_OK && reply.status == 401;
 }
 
 static void use_socket(struct http *h)
@@ -1172,7 +1170,7 @@ static void explain_membership(struct cli *c, struct errmsg *em)
 {
     struct http_request rq = {
         .method = "GET", .path = "/api/v1/node", .stall_s = API_STALL_S};
-    struct http_reply reply = {0};
+    reply_auto_t reply = {0};
     char clean[ERRMSG_MAX];
     json_auto_t *node = NULL;
     const char *reason = NULL;
@@ -1188,7 +1186,6 @@ static void explain_membership(struct cli *c, struct errmsg *em)
         err_set(em, "This node was removed from its cluster.\nTo rejoin, run "
                     "`firn cluster invite` on a member.");
     }
-    http_reply_clear(&reply);
 }
 
 enum err api_check_reply(struct cli *c, const struct http_reply *r,

@@ -190,6 +190,10 @@ ERR_RESULT enum err http_send(struct http *h, const struct http_request *rq,
                               struct http_reply *out, struct errmsg *em);
 void http_reply_clear(struct http_reply *r);
 
+/* A reply that is cleared at the end of its scope. Initialize it with {0}. */
+#define reply_auto_t                                                           \
+    __attribute__((cleanup(http_reply_clear))) struct http_reply
+
 /* The steps of http_send(), for a caller that runs many requests in a multi handle of libcurl.
  * http_begin() prepares the easy handle `*curl`, and can fail with ERR_NOMEM. It first verifies the
  * node for a token of the cluster, which blocks and can fail like http_send(). The caller performs

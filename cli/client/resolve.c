@@ -25,19 +25,6 @@ static bool is_collection(const json_t *match)
     return strcmp(api_str(match, "format"), "hash_seq") == 0;
 }
 
-static bool has_name(const json_t *match, const char *name)
-{
-    const json_t *v;
-    size_t i;
-
-    json_array_foreach(json_object_get(match, "names"), i, v)
-    {
-        if (json_is_string(v) && strcmp(json_string_value(v), name) == 0)
-            return true;
-    }
-    return false;
-}
-
 /* The newest file name, else the first tag, else "". */
 static const char *find_name(const json_t *match)
 {
@@ -87,7 +74,7 @@ static void describe_match(struct cli *c, const json_t *match,
 /* Prints the matches on standard error, before the error message. */
 static void print_matches(struct cli *c, const json_t *matches)
 {
-    struct table t;
+    table_auto_t t = {0};
     const json_t *v;
     size_t i;
 
@@ -104,7 +91,6 @@ static void print_matches(struct cli *c, const json_t *matches)
         table_cell(&t, find_name(v));
     }
     (void)!table_print(&t);
-    table_clear(&t);
 }
 
 /* "attic (ae58ff8833), cellar (17cb79fb2b)", from a list of "id@address". */
@@ -190,7 +176,7 @@ static enum err refuse_found(struct cli *c, const json_t *response,
                              struct errmsg *em)
 {
     const json_t *matches = json_object_get(response, "matches"), *v;
-    bool from_members = json_is_true(json_object_get(response, "from_members"));
+    bool from_members = api_flag(response, "from_members");
     json_auto_t *names = peer_names(c);
     bool has_collection = false;
     size_t i;
@@ -453,7 +439,7 @@ static enum err choose_match(struct cli *c, const json_t *response,
     };
     snprintf(out->hash, sizeof out->hash, "%s", api_str(v, "hash"));
     snprintf(out->name, sizeof out->name, "%s",
-             has_name(v, what) ? what : find_name(v));
+             api_contains(v, "names", what) ? what : find_name(v));
     note_version(c, response);
     return ERR_OK;
 }

@@ -118,7 +118,7 @@ static enum err find_file(struct file_sender *s, struct file_reader *r,
 static enum err put_file(struct file_sender *s, struct file_reader *r,
                          size_t entry, struct errmsg *em)
 {
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     json_auto_t *v = NULL;
     enum err e;
 
@@ -133,7 +133,6 @@ static enum err put_file(struct file_sender *s, struct file_reader *r,
     if (e == ERR_OK)
         snprintf(s->sent->hashes[entry], HASH_TEXT_SIZE, "%s",
                  api_str(v, "hash"));
-    http_reply_clear(&reply);
     return e;
 }
 

@@ -361,7 +361,7 @@ bool signers_are_trusted(const json_t *object)
     const json_t *items = json_object_get(object, "signatures");
 
     for (size_t i = 0; i < json_array_size(items); i++)
-        if (json_is_true(json_object_get(json_array_get(items, i), "trusted")))
+        if (api_flag(json_array_get(items, i), "trusted"))
             return true;
     return false;
 }
@@ -422,7 +422,7 @@ static void exceed_future_counters(const struct signer *s,
             hash_parse(api_str(item, "hash"), &earlier.hash) != ERR_OK)
             continue;
         STATEMENT_SET(earlier.version, api_str(item, "version"));
-        earlier.is_file = json_is_true(json_object_get(item, "file"));
+        earlier.is_file = api_flag(item, "file");
         earlier.mode = (uint32_t)api_u64(item, "mode", 0);
         signer_read_counter(item, &earlier);
         if (earlier.counter >= next->counter &&
@@ -489,7 +489,7 @@ void signers_describe(const json_t *object, char out[static SIGNERS_TEXT_SIZE])
 
         if (i > 0)
             err_append(&text, ", ");
-        if (json_is_true(json_object_get(item, "trusted")))
+        if (api_flag(item, "trusted"))
             err_append(&text, "%s", api_str(item, "publisher"));
         else
             err_append(&text, "%s (unverified)", *id != '\0' ? id : "?");

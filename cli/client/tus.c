@@ -126,7 +126,7 @@ static bool find_upload(struct tus_client *t)
     {
         const char *metadata = api_str(item, "metadata");
 
-        if (!json_is_true(json_object_get(item, "own")) ||
+        if (!api_flag(item, "own") ||
             strncmp(metadata, t->metadata, SOURCE_LEN) != 0 ||
             !set_address(t, api_str(item, "id")))
             continue;

@@ -228,16 +228,7 @@ static enum err put_resumable(struct cli *c, struct blob_upload *u,
 
 static bool offers_sparse(const json_t *options)
 {
-    const json_t *encoding;
-    size_t i;
-
-    json_array_foreach(json_object_get(options, "encodings"), i, encoding)
-    {
-        if (json_is_string(encoding) &&
-            strcmp(json_string_value(encoding), SPARSE_CODING) == 0)
-            return true;
-    }
-    return false;
+    return api_contains(options, "encodings", SPARSE_CODING);
 }
 
 enum err upload_blob(struct cli *c, struct infile *f, const char *path,

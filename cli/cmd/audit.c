@@ -52,7 +52,7 @@ static enum err print_lines(const struct cli *c, const json_t *list,
 {
     static const struct table_column columns[] = {
         {"TIME"}, {"WHO"}, {"FROM", .spare = 1}, {"STATUS"}, {"WHAT"}};
-    struct table t;
+    table_auto_t t = {0};
     enum err e = ERR_OK;
 
     table_init(&t, columns, 5, is_tty, stdout);
@@ -76,7 +76,6 @@ static enum err print_lines(const struct cli *c, const json_t *list,
     }
     if (e == ERR_OK)
         e = table_print(&t);
-    table_clear(&t);
     return e == ERR_OK ? output_flush() : e;
 }
 

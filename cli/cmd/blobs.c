@@ -34,7 +34,7 @@ static enum err send_file(struct cli *c, struct infile *f, const char *tag,
                           json_t **out, struct errmsg *em)
 {
     const char *slash = strrchr(f->name, '/');
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     path_auto_t p = {0};
     enum err e;
 
@@ -47,7 +47,6 @@ static enum err send_file(struct cli *c, struct infile *f, const char *tag,
         e = api_problem(&reply, em);
     if (e == ERR_OK)
         e = api_parse(&reply, out, em);
-    http_reply_clear(&reply);
     return e;
 }
 
@@ -583,9 +582,8 @@ static enum err print_providers(struct cli *c, const json_t *items)
     bool is_tty = term_is_tty(stdout);
     json_auto_t *names = is_tty ? peer_names(c) : NULL;
     const json_t *v;
-    struct table t;
+    table_auto_t t = {0};
     size_t i;
-    enum err e;
 
     table_init(&t, columns, COLUMNS, is_tty, stdout);
     json_array_foreach(items, i, v)
@@ -595,9 +593,7 @@ static enum err print_providers(struct cli *c, const json_t *items)
         else
             put_fields(&t, v);
     }
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static void print_ids(const json_t *items)

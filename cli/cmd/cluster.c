@@ -309,9 +309,8 @@ static enum err print_codes(const json_t *items)
     static const struct table_column columns[] = {
         {"ID"}, {"EXPIRES"}, {"FOR"}, {"USED BY"}};
     bool is_tty = term_is_tty(stdout);
-    struct table t;
+    table_auto_t t = {0};
     const json_t *code;
-    enum err e;
     size_t i;
 
     table_init(&t, columns, 4, is_tty, stdout);
@@ -330,9 +329,7 @@ static enum err print_codes(const json_t *items)
         else
             table_cell(&t, *used != '\0' ? used : "-");
     }
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static enum err cmd_cluster_codes(struct cli *c, const struct opts *o,
@@ -619,8 +616,7 @@ static enum err print_members(const struct cli *c, const json_t *cluster)
     const char *state = api_str(cluster, "state");
     const char *reason = api_str(json_object_get(cluster, "join"), "reason");
     const json_t *members = json_object_get(cluster, "members"), *m;
-    struct table t;
-    enum err e;
+    table_auto_t t = {0};
     size_t i;
 
     if (*reason != '\0')
@@ -638,9 +634,7 @@ static enum err print_members(const struct cli *c, const json_t *cluster)
         cli_note(c, "This node was removed from the cluster.");
     table_init(&t, columns, is_tty ? 5 : 4, is_tty, stdout);
     json_array_foreach(members, i, m) put_member(&t, m);
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static enum err cmd_cluster_ls(struct cli *c, const struct opts *o,
@@ -944,7 +938,7 @@ static enum err print_access(struct cli *c, const json_t *access,
     json_auto_t *names =
         is_tty && json_array_size(peers) > 0 ? peer_names(c) : NULL;
     json_t *shares = NULL;
-    struct table t;
+    table_auto_t t = {0};
     enum err e;
     size_t i;
 
@@ -974,9 +968,7 @@ static enum err print_access(struct cli *c, const json_t *access,
         table_cell(&t, api_str(one, "expires"));
         table_cell(&t, api_str(one, "id"));
     }
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static enum err cmd_access(struct cli *c, const struct opts *o,

@@ -132,7 +132,7 @@ static enum err post_collection(struct cli *c, const struct sent_files *s,
                                 struct errmsg *em)
 {
     struct http_request rq = {.method = "POST"};
-    struct http_reply reply = {0};
+    reply_auto_t reply = {0};
     struct buf body;
     path_auto_t p = {0};
     enum err e;
@@ -150,7 +150,6 @@ static enum err post_collection(struct cli *c, const struct sent_files *s,
         e = api_check_reply(c, &reply, em);
     if (e == ERR_OK)
         e = api_parse(&reply, out, em);
-    http_reply_clear(&reply);
     buf_clear(&body);
     return e;
 }

@@ -88,7 +88,7 @@ void logs_note_shipped(const struct cli *c, const json_t *response,
 
 static void note_lost(const struct cli *c, const json_t *response)
 {
-    if (json_is_true(json_object_get(response, "lost")))
+    if (api_flag(response, "lost"))
         cli_note(c, "some lines are missing, because the node logged faster "
                     "than they were read");
 }
@@ -200,7 +200,7 @@ static void add_log(struct cli *c, const struct opts *o, const json_t *node,
 {
     const char *id = api_str(node, "id");
     const json_t *cursor = json_object_get(cursors, id);
-    bool is_self = json_is_true(json_object_get(node, "self"));
+    bool is_self = api_flag(node, "self");
     uint64_t since = api_u64(cursor, "since", 0);
     unsigned limit = since > 0 ? LINES_MAX : lines;
     struct errmsg em = {0};
@@ -216,7 +216,7 @@ static void add_log(struct cli *c, const struct opts *o, const json_t *node,
     if (e == ERR_OK)
         e = request_log(c, o, limit, NULL, NULL, &since, &items, &em);
     (void)!http_choose_node(c->http, NULL);
-    if (e != ERR_OK && !json_is_true(json_object_get(cursor, "failed")) &&
+    if (e != ERR_OK && !api_flag(cursor, "failed") &&
         ((e != ERR_UNREACHABLE && !is_node_lost(c)) ||
          request_log(c, o, limit, id, NULL, &since, &items, NULL) != ERR_OK))
         cli_note(c, "%s: %s", api_str(node, "name"),
@@ -262,7 +262,8 @@ static json_t *sort_lines(const json_t *all)
 static enum err merge_logs(struct cli *c, const struct opts *o, unsigned lines,
                            json_t *cursors, json_t **doc, struct errmsg *em)
 {
-    json_t *nodes = NULL, *all, *node;
+    json_auto_t *nodes = NULL, *all = NULL;
+    json_t *node;
     enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &nodes, em);
     size_t i;
 
@@ -273,8 +274,6 @@ static enum err merge_logs(struct cli *c, const struct opts *o, unsigned lines,
         add_log(c, o, node, lines, cursors, all);
     json_decref(*doc);
     *doc = json_pack("{s:o}", "items", sort_lines(all));
-    json_decref(all);
-    json_decref(nodes);
     return *doc != NULL ? ERR_OK : ERR_NOMEM;
 }
 

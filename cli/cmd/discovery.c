@@ -47,7 +47,7 @@ static void put_source_row(struct table *t, const json_t *v)
     table_cell(t, api_str(v, "name"));
     table_cell(t, api_str(v, "state"));
     table_cell(t, since);
-    table_cell(t, json_is_true(json_object_get(v, "announced")) ? "yes" : "-");
+    table_cell(t, api_flag(v, "announced") ? "yes" : "-");
     table_cellf(t, "%zu", json_array_size(json_object_get(v, "sightings")));
     table_cellf(t, "%" PRIu64, api_u64(v, "discovered", 0));
     table_cellf(t, "%" PRIu64, sum_of(json_object_get(v, "faults")));
@@ -60,7 +60,7 @@ static void put_source_fields(struct table *t, const json_t *v)
     table_cell(t, api_str(v, "name"));
     table_cell(t, api_str(v, "state"));
     table_cell(t, api_str(v, "since"));
-    table_cell(t, json_is_true(json_object_get(v, "announced")) ? "yes" : "no");
+    table_cell(t, api_flag(v, "announced") ? "yes" : "no");
     table_cellf(t, "%zu", json_array_size(json_object_get(v, "sightings")));
     table_cellf(t, "%" PRIu64, api_u64(v, "discovered", 0));
     table_cellf(t, "%" PRIu64, sum_of(json_object_get(v, "faults")));
@@ -108,9 +108,8 @@ static void put_sighting(struct table *t, const char *source, const json_t *v,
 static enum err print_sources(const json_t *sources, bool is_tty)
 {
     const json_t *v;
-    struct table t;
+    table_auto_t t = {0};
     size_t i;
-    enum err e;
 
     /* For scripts a line says first what it is about. */
     table_init(&t, source_columns, is_tty ? SOURCE_COLUMNS : SOURCE_COLUMNS + 1,
@@ -122,17 +121,14 @@ static enum err print_sources(const json_t *sources, bool is_tty)
         else
             put_source_fields(&t, v);
     }
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static enum err print_sightings(const json_t *sources, bool is_tty)
 {
     const json_t *source, *v;
-    struct table t;
+    table_auto_t t = {0};
     size_t i, k;
-    enum err e;
 
     table_init(&t, sighting_columns,
                is_tty ? SIGHTING_COLUMNS : SIGHTING_COLUMNS + 1, is_tty,
@@ -146,9 +142,7 @@ static enum err print_sightings(const json_t *sources, bool is_tty)
     }
     if (is_tty && table_rows(&t) > 0)
         putchar('\n');
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 /* With -q: the ids seen, each as often as a source sees it. */

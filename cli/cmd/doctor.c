@@ -97,7 +97,7 @@ enum err doctor_get(struct doctor *d, const char *path,
 /* The node, and with it its clock. */
 static enum err ask_node(struct doctor *d, struct errmsg *em)
 {
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     enum err e;
 
     d->asked_ms = clock_wall_ms();
@@ -113,7 +113,6 @@ static enum err ask_node(struct doctor *d, struct errmsg *em)
     }
     if (e == ERR_OK)
         e = api_parse(&reply, &d->node, em);
-    http_reply_clear(&reply);
     return e;
 }
 
@@ -779,7 +778,7 @@ static enum err probe_service(const json_t *offer, void *arg)
                                 .query = "?probe=true"};
     json_auto_t *v = NULL;
 
-    if (!json_is_true(json_object_get(offer, "self")) ||
+    if (!api_flag(offer, "self") ||
         thing_call(d->c, &probe, NULL, &v, NULL) != ERR_OK ||
         *api_str(v, "problem") == '\0')
         return ERR_OK;
@@ -940,7 +939,7 @@ static void say_refused(struct doctor *d, const struct errmsg *why)
                                "or run `firn login` first. As root or the "
                                "node's account, set FIRN_DATA_DIR instead.";
     const struct http_login *login = http_login(d->c->http);
-    struct http_reply reply;
+    reply_auto_t reply = {0};
 
     doctor_say(d, DOCTOR_OK, "node", NULL, "a node answers at %s",
                http_base(d->c->http));
@@ -955,7 +954,6 @@ static void say_refused(struct doctor *d, const struct errmsg *why)
         doctor_say(d, DOCTOR_OK, "health", NULL, "the node is ready");
     else
         doctor_say(d, DOCTOR_FAIL, "health", hint, "the node is not ready");
-    http_reply_clear(&reply);
 }
 
 static enum err cmd_doctor(struct cli *c, const struct opts *o,

@@ -517,7 +517,7 @@ static void print_fields(const json_t *v, bool is_held)
 static enum err on_key(const json_t *v, void *arg)
 {
     struct key_printer *k = arg;
-    bool is_held = json_is_true(json_object_get(v, "held"));
+    bool is_held = api_flag(v, "held");
 
     k->count++;
     k->bytes += api_u64(v, "size", 0);
@@ -733,7 +733,7 @@ static void put_peer(struct table *t, const json_t *v)
 
 static enum err print_peers(const struct cli *c, const json_t *items)
 {
-    struct table t;
+    table_auto_t t = {0};
     const json_t *v;
     size_t i;
     enum err e = ERR_OK;
@@ -748,7 +748,6 @@ static enum err print_peers(const struct cli *c, const json_t *items)
     }
     if (e == ERR_OK)
         e = table_print(&t);
-    table_clear(&t);
     return e;
 }
 
@@ -925,7 +924,7 @@ static enum err print_author(const struct cli *c, const json_t *v)
     if (c->json)
         return cli_print_json(v);
     term_put(stdout, api_str(v, "id"));
-    if (!c->quiet && json_is_true(json_object_get(v, "default")))
+    if (!c->quiet && api_flag(v, "default"))
         fputs("\tdefault", stdout);
     putchar('\n');
     return ERR_OK;
@@ -987,7 +986,7 @@ enum err doc_value_read(struct cli *c, const struct doc_value *v,
                               .accept = "application/octet-stream, "
                                         "application/problem+json",
                               .stall_s = v->timeout_s + API_STALL_S};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     char timeout[16];
     path_auto_t p = {0};
     enum err e;
@@ -1000,7 +999,6 @@ enum err doc_value_read(struct cli *c, const struct doc_value *v,
     e = http_send(c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = doc_problem(&reply, em);
-    http_reply_clear(&reply);
     return e;
 }
 
@@ -1128,7 +1126,7 @@ static enum err put_file(struct cli *c, const char *name, const char *path,
 static enum err put_value(struct cli *c, const char *value, const char *path,
                           struct errmsg *em)
 {
-    struct http_reply reply = {0};
+    reply_auto_t reply = {0};
     json_auto_t *v = NULL;
     enum err e;
 
@@ -1148,7 +1146,6 @@ static enum err put_value(struct cli *c, const char *value, const char *path,
         e = api_parse(&reply, &v, em);
     if (e == ERR_OK && c->json)
         e = cli_print_json(v);
-    http_reply_clear(&reply);
     return e;
 }
 
@@ -1174,12 +1171,11 @@ static enum err send_delete(struct cli *c, const char *path, struct errmsg *em)
 {
     struct http_request rq = {
         .method = "DELETE", .path = path, .stall_s = API_STALL_S};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     enum err e = http_send(c->http, &rq, &reply, em);
 
     if (e == ERR_OK)
         e = doc_problem(&reply, em);
-    http_reply_clear(&reply);
     return e;
 }
 

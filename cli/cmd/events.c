@@ -538,7 +538,7 @@ static const char *resume_after(const struct event_stream *s)
 static enum err listen_once(struct event_stream *s, struct errmsg *em)
 {
     path_auto_t p = {0};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     struct http_request rq = {
         .method = "GET",
         .write = on_bytes,
@@ -558,7 +558,6 @@ static enum err listen_once(struct event_stream *s, struct errmsg *em)
     e = http_send(s->c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
-    http_reply_clear(&reply);
     return e;
 }
 

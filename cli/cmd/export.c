@@ -927,7 +927,7 @@ static enum err send_short(struct import_job *l, struct errmsg *em)
                               .read = read_lines,
                               .size = HTTP_SIZE_UNKNOWN,
                               .arg = l};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     path_auto_t p = {0};
     enum err e;
 
@@ -937,7 +937,6 @@ static enum err send_short(struct import_job *l, struct errmsg *em)
     e = http_send(l->c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = check_response(l, &reply, em);
-    http_reply_clear(&reply);
     return e;
 }
 
@@ -977,7 +976,7 @@ static enum err put_value(struct import_job *l, struct errmsg *em)
                               .read = read_value,
                               .size = HTTP_SIZE_UNKNOWN,
                               .arg = l};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     path_auto_t p = {0};
     enum err e;
 
@@ -990,7 +989,6 @@ static enum err put_value(struct import_job *l, struct errmsg *em)
     e = http_send(l->c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = doc_problem(&reply, em);
-    http_reply_clear(&reply);
     return e;
 }
 

@@ -124,7 +124,7 @@ static enum err keep_bytes(void *arg, const void *bytes, size_t len)
 static enum err read_part(struct get_job *g, const char *hash, struct buf *out,
                           struct errmsg *em)
 {
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     struct http_request rq = {.method = "GET",
                               .write = keep_bytes,
                               .arg = out,
@@ -140,7 +140,6 @@ static enum err read_part(struct get_job *g, const char *hash, struct buf *out,
     e = http_send(g->c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
-    http_reply_clear(&reply);
     return e;
 }
 
@@ -235,7 +234,7 @@ static enum err keep_presence(const json_t *item, void *arg)
     blob = &walk->list->blobs[walk->next++];
     blob->space =
         api_u64(item, "space_needed", api_u64(item, "size", blob->space));
-    blob->is_held = json_is_true(json_object_get(item, "held"));
+    blob->is_held = api_flag(item, "held");
     return ERR_OK;
 }
 
@@ -272,14 +271,12 @@ static enum err make_list(struct get_job *g, struct errmsg *em)
                       .prefix = "/api/v1/blobs/",
                       .name = g->src->hash,
                       .suffix = "/status"};
-    json_t *status = NULL, *item = json_object();
+    json_auto_t *status = NULL, *item = json_object();
     char name[MANIFEST_PART_MAX + 1];
     enum err e = thing_call(g->c, &t, NULL, &status, em);
 
-    if (e != ERR_OK && e != ERR_NOT_FOUND) {
-        json_decref(item);
+    if (e != ERR_OK && e != ERR_NOT_FOUND)
         return e;
-    }
     err_set(em, "%s", "");
     choose_name(g->src, name);
     /* The name need not be UTF-8, and this item is never printed. */
@@ -292,11 +289,8 @@ static enum err make_list(struct get_job *g, struct errmsg *em)
     json_object_set_new(
         item, "held",
         json_boolean(strcmp(api_str(status, "state"), "complete") == 0));
-    json_decref(status);
-    e = json_object_get(item, "held") != NULL ? file_list_add(item, &g->list)
-                                              : ERR_NOMEM;
-    json_decref(item);
-    return e;
+    return json_object_get(item, "held") != NULL ? file_list_add(item, &g->list)
+                                                 : ERR_NOMEM;
 }
 
 /* ---- callbacks of the tree writer ---- */

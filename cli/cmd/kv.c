@@ -61,7 +61,7 @@ static enum err kv_change(struct cli *c, const struct kv_call *call,
                               .stall_s = API_STALL_S,
                               .deadline_ms = call->deadline_ms,
                               .if_none_match = call->is_new ? "*" : NULL};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     char match[32];
     path_auto_t p = {0};
     enum err e;
@@ -83,7 +83,6 @@ static enum err kv_change(struct cli *c, const struct kv_call *call,
         e = api_check_reply(c, &reply, em);
     if (e == ERR_OK)
         e = take_revision(&reply, revision, em);
-    http_reply_clear(&reply);
     return e;
 }
 
@@ -157,7 +156,7 @@ static enum err cmd_kv_get(struct cli *c, const struct opts *o,
                               .write = is_screen ? NULL : on_value,
                               .accept = "*/*",
                               .stall_s = API_STALL_S};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     path_auto_t p = {0};
     enum err e;
 
@@ -173,7 +172,6 @@ static enum err cmd_kv_get(struct cli *c, const struct opts *o,
         e = buf_add_u8(&reply.body, '\0');
     if (e == ERR_OK && is_screen)
         term_line(stdout, (const char *)reply.body.ptr);
-    http_reply_clear(&reply);
     if (strcmp(c->problem, "kv_not_found") == 0) {
         err_set(em, "No key \"%.256s\". See `firn kv ls`.", opts_arg(o, 0));
         return e;
@@ -365,7 +363,7 @@ static void print_item(const struct cli *c, const json_t *item)
 {
     const json_t *value = json_object_get(item, "value");
 
-    if (c->quiet || json_is_true(json_object_get(item, "deleted"))) {
+    if (c->quiet || api_flag(item, "deleted")) {
         term_put(stdout, c->quiet ? "" : "deleted  ");
         term_line(stdout, api_str(item, "key"));
         return;
@@ -395,7 +393,7 @@ static enum err cmd_kv_ls(struct cli *c, const struct opts *o,
     enum err e = ERR_OK;
 
     do {
-        json_t *page = NULL;
+        json_auto_t *page = NULL;
 
         e = read_page(c, opts_arg(o, 0), cursor, "1000", strength, &page, em);
         if (e == ERR_OK)
@@ -404,7 +402,6 @@ static enum err cmd_kv_ls(struct cli *c, const struct opts *o,
         cursor = json_is_string(json_object_get(page, "next"))
                      ? strdup(api_str(page, "next"))
                      : NULL;
-        json_decref(page);
     } while (e == ERR_OK && cursor != NULL);
     free(cursor);
     return e;
@@ -420,15 +417,14 @@ static enum err cmd_kv_watch(struct cli *c, const struct opts *o,
     since = api_u64(now, "revision", 0);
     http_serve_output(c->http, true);
     while (e == ERR_OK && !interrupt_seen()) {
-        json_t *doc = NULL;
+        json_auto_t *doc = NULL;
 
         e = kv_wait(c, opts_arg(o, 0), WAIT_S, &since, &doc, em);
-        if (e == ERR_OK && json_is_true(json_object_get(doc, "lost")))
+        if (e == ERR_OK && api_flag(doc, "lost"))
             cli_note(c,
                      "some changes were missed; `firn kv ls` lists all keys");
         if (e == ERR_OK)
             e = print_items(c, json_object_get(doc, "items"));
-        json_decref(doc);
     }
     return interrupt_seen() ? ERR_OK : e;
 }

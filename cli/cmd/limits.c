@@ -115,9 +115,7 @@ static void put_rows(struct table *t, const json_t *v, const json_t *items)
         put_row(t, priorities[i], json_object_get(all, priorities[i]));
     if (t->is_tty && slow != NULL)
         put_row(t,
-                json_is_true(json_object_get(v, "slow_mode"))
-                    ? "slow mode: on"
-                    : "slow mode: off",
+                api_flag(v, "slow_mode") ? "slow mode: on" : "slow mode: off",
                 slow);
     json_array_foreach(items, i, entry)
     {
@@ -129,7 +127,7 @@ static enum err show_limits(struct cli *c, const json_t *v, struct errmsg *em)
 {
     bool is_tty = term_is_tty(stdout);
     json_auto_t *schedule = NULL;
-    struct table t;
+    table_auto_t t = {0};
     enum err e;
 
     if (c->json)
@@ -140,8 +138,7 @@ static enum err show_limits(struct cli *c, const json_t *v, struct errmsg *em)
     table_init(&t, columns, sizeof columns / sizeof *columns, is_tty, stdout);
     put_rows(&t, v, json_object_get(schedule, "items"));
     e = table_print(&t);
-    table_clear(&t);
-    if (is_tty && json_is_true(json_object_get(v, "exempt_local")))
+    if (is_tty && api_flag(v, "exempt_local"))
         puts("\nPeers at local addresses have no limits.");
     return e;
 }
@@ -274,10 +271,9 @@ static const struct table_column entry_columns[] = {{"", true, 0},
 
 static enum err show_schedule(const struct cli *c, const json_t *items)
 {
-    struct table t;
+    table_auto_t t = {0};
     const json_t *v;
     size_t i;
-    enum err e;
 
     table_init(&t, entry_columns, sizeof entry_columns / sizeof *entry_columns,
                term_is_tty(stdout), stdout);
@@ -293,9 +289,7 @@ static enum err show_schedule(const struct cli *c, const json_t *items)
     if (table_rows(&t) == 0)
         cli_note(c, "the schedule is empty, so the limits of `firn limits` "
                     "always apply");
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 /* ---- firn schedule: an entry ---- */

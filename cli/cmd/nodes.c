@@ -25,14 +25,14 @@ bool nodes_is_offline(const json_t *member)
     if (*state != '\0')
         return strcmp(state, "offline") == 0;
     return json_is_false(json_object_get(member, "connected")) &&
-           !json_is_true(json_object_get(member, "self"));
+           !api_flag(member, "self");
 }
 
 const char *nodes_role(const json_t *member)
 {
     const char *role = api_str(member, "role");
 
-    if (!json_is_true(json_object_get(member, "consumer")))
+    if (!api_flag(member, "consumer"))
         return role;
     return strcmp(role, "ephemeral") == 0 ? "ephemeral consumer" : "consumer";
 }
@@ -185,7 +185,7 @@ static enum err print_table(const json_t *items)
         {"LABELS"}};
     size_t len = json_array_size(items);
     const json_t **sorted = calloc(len + 1, sizeof(json_t *));
-    struct table t;
+    table_auto_t t = {0};
     enum err e;
 
     if (sorted == NULL)
@@ -197,7 +197,6 @@ static enum err print_table(const json_t *items)
     for (size_t i = 0; i < len; i++)
         put_node(&t, sorted[i], items);
     e = table_print(&t);
-    table_clear(&t);
     free(sorted);
     if (e == ERR_OK && len > 1)
         nodes_print_summary(items);

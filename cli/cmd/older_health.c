@@ -97,9 +97,9 @@ bool metrics_sum(const char *text, const char *name, double *out)
 static enum err refuse_stalled(const json_t *image, void *arg)
 {
     const json_t *replicas = json_object_get(image, "replicas");
-    bool is_stalled = json_is_true(json_object_get(replicas, "unreadable")) ||
-                      (json_is_true(json_object_get(replicas, "short")) &&
-                       api_u64(replicas, "fetching", 0) == 0);
+    bool is_stalled =
+        api_flag(replicas, "unreadable") ||
+        (api_flag(replicas, "short") && api_u64(replicas, "fetching", 0) == 0);
 
     return !json_is_object(replicas) || is_stalled ? ERR_CONFLICT : ERR_OK;
 }
@@ -116,12 +116,11 @@ static bool is_shortage_rollout(struct cli *c)
  * NULL when there was none. */
 static char *get_text(struct doctor *d, const char *path)
 {
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     char *text = NULL;
 
     if (doctor_get(d, path, &reply, NULL) == ERR_OK && reply.body.len > 0)
         text = strndup((const char *)reply.body.ptr, reply.body.len);
-    http_reply_clear(&reply);
     return text;
 }
 
@@ -164,8 +163,7 @@ static enum err say_if_unreadable(const json_t *image, void *arg)
     enum { LISTED_MAX = 100 };
     struct unreadable_list *list = arg;
 
-    if (!json_is_true(
-            json_object_get(json_object_get(image, "replicas"), "unreadable")))
+    if (!api_flag(json_object_get(image, "replicas"), "unreadable"))
         return ERR_OK;
     if (list->len++ == LISTED_MAX) {
         doctor_say(
@@ -281,7 +279,7 @@ static void check_certificate(struct doctor *d)
 static void check_http(struct doctor *d)
 {
     const json_t *list = json_object_get(d->node, "http_listening"), *v;
-    bool needs_token = json_is_true(json_object_get(d->node, "http_protected"));
+    bool needs_token = api_flag(d->node, "http_protected");
     size_t i, open = 0;
 
     if (!json_is_array(list))
@@ -431,7 +429,7 @@ static bool fails_now(const struct doctor *d, const json_t *task)
 static void check_tasks(struct doctor *d)
 {
     const json_t *items, *task;
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     size_t i, failing = 0;
 
     if (api_call(d->c, "GET", "/api/v1/diag/tasks", NULL, &v, NULL) != ERR_OK)
@@ -456,13 +454,12 @@ static void check_tasks(struct doctor *d)
     if (failing == 0)
         doctor_say(d, DOCTOR_OK, "tasks", NULL,
                    "no background task failed in the last ten minutes");
-    json_decref(v);
 }
 
 /* Prints nothing for a node that has no log holder and no problem. */
 static void check_logs(struct doctor *d)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     size_t holders;
 
     if (api_call(d->c, "GET", "/api/v1/log-shipping", NULL, &v, NULL) != ERR_OK)
@@ -480,7 +477,6 @@ static void check_logs(struct doctor *d)
     else if (holders > 0)
         doctor_say(d, DOCTOR_OK, "logs", NULL, "lines are shipped to %zu %s",
                    holders, holders == 1 ? "member" : "members");
-    json_decref(v);
 }
 
 /* ---- checks of the network and of peers ---- */
@@ -568,14 +564,13 @@ static void check_proxy(struct doctor *d)
 static bool is_open_to_anyone(struct doctor *d)
 {
     const char *rule = doctor_setting(d, "access.peers");
-    json_t *access = NULL;
+    json_auto_t *access = NULL;
     bool is_open;
 
     if (api_call(d->c, "GET", "/api/v1/access", NULL, &access, NULL) == ERR_OK)
         is_open = strcmp(api_str(access, "peers"), "anyone") == 0;
     else
         is_open = *rule == '\0' || strcmp(rule, "anyone") == 0;
-    json_decref(access);
     return is_open;
 }
 
@@ -783,20 +778,19 @@ static void say_source(struct doctor *d, const json_t *v)
     const char *name = api_str(v, "name"), *state = api_str(v, "state");
     const char *error = api_str(v, "error");
     size_t seen = json_array_size(json_object_get(v, "sightings"));
-    bool is_out = json_is_true(json_object_get(v, "announced"));
+    bool is_out = api_flag(v, "announced");
 
     if (strcmp(state, "failed") == 0)
         doctor_say(d, DOCTOR_WARN, name, source_hint(name), "failed: %s",
                    error);
     else if (strcmp(state, "off") == 0 && strcmp(name, "mdns") == 0 &&
-             json_is_true(json_object_get(v, "enabled")))
+             api_flag(v, "enabled"))
         doctor_say(d, DOCTOR_OK, name, NULL,
                    "off until avahi-daemon runs; it is optional");
     else if (strcmp(state, "off") == 0)
         doctor_say(d, DOCTOR_OK, name, NULL,
-                   json_is_true(json_object_get(v, "enabled"))
-                       ? "not started"
-                       : "disabled by the settings");
+                   api_flag(v, "enabled") ? "not started"
+                                          : "disabled by the settings");
     else if (*error != '\0')
         doctor_say(d, DOCTOR_WARN, name, source_hint(name),
                    "%s; last error: %s", state, error);
@@ -809,7 +803,7 @@ static void say_source(struct doctor *d, const json_t *v)
 static void doctor_discovery(struct doctor *d)
 {
     const json_t *sources, *source;
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     size_t i;
 
     if (!doctor_has_p2p(d) ||
@@ -820,7 +814,6 @@ static void doctor_discovery(struct doctor *d)
     {
         say_source(d, source);
     }
-    json_decref(v);
 }
 
 /* ---- peers --------------------------------------------------------------*/
@@ -967,7 +960,7 @@ static void check_services(struct doctor *d)
     size_t i, names = 0, warnings = 0;
     const json_t *items, *offer;
     bool is_online = false;
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
 
     if (api_call(d->c, "GET", "/api/v1/services", NULL, &v, NULL) != ERR_OK)
         return;
@@ -976,7 +969,7 @@ static void check_services(struct doctor *d)
     {
         const char *name = api_str(offer, "name");
 
-        is_online |= json_is_true(json_object_get(offer, "online"));
+        is_online |= api_flag(offer, "online");
         /* The list is sorted by name. */
         if (strcmp(name, api_str(json_array_get(items, i + 1), "name")) == 0)
             continue;
@@ -991,7 +984,6 @@ static void check_services(struct doctor *d)
     if (names > 0 && warnings == 0 && !d->has_broken_service)
         doctor_say(d, DOCTOR_OK, "services", NULL,
                    "an online member offers each service (%zu)", names);
-    json_decref(v);
 }
 
 /* ---- configurations -----------------------------------------------------*/
@@ -1008,7 +1000,7 @@ static bool check_late_followers(struct doctor *d, const json_t *config)
                                     .suffix = "/followers"};
     const json_t *item, *first = NULL;
     uint64_t published_ms;
-    json_t *list = NULL;
+    json_auto_t *list = NULL;
     size_t i, late = 0;
 
     if (api_u64(json_object_get(config, "followers"), "pending", 0) == 0 ||
@@ -1020,7 +1012,7 @@ static bool check_late_followers(struct doctor *d, const json_t *config)
     json_array_foreach(json_object_get(list, "items"), i, item)
     {
         if (strcmp(api_str(item, "state"), "pending") == 0 &&
-            !json_is_true(json_object_get(item, "once")) && late++ == 0)
+            !api_flag(item, "once") && late++ == 0)
             first = item;
     }
     if (first != NULL)
@@ -1035,7 +1027,6 @@ static bool check_late_followers(struct doctor *d, const json_t *config)
                                       ? "node_name"
                                       : "node"),
                    api_str(first, "path"));
-    json_decref(list);
     return late > 0;
 }
 
@@ -1043,7 +1034,7 @@ static void check_configs(struct doctor *d)
 {
     size_t i, warnings = 0;
     const json_t *items, *item;
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
 
     if (api_call(d->c, "GET", "/api/v1/configs?allow_stale=true", NULL, &v,
                  NULL) != ERR_OK)
@@ -1076,7 +1067,6 @@ static void check_configs(struct doctor *d)
                    "each configuration (%zu) has its replicas, and no follower "
                    "has failed",
                    i);
-    json_decref(v);
 }
 
 /* ---- signing ---- */
@@ -1097,7 +1087,7 @@ static void say_signatures(struct doctor *d, bool is_verifying)
 
 static void check_trust(struct doctor *d)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     enum err e = api_call(d->c, "GET", "/api/v1/trust", NULL, &v, NULL);
     size_t publishers;
 
@@ -1125,14 +1115,13 @@ static void check_trust(struct doctor *d)
         doctor_say(d, DOCTOR_OK, "signing", NULL,
                    "the node trusts publishers (%zu), and refuses nothing",
                    publishers);
-    json_decref(v);
 }
 
 /* ---- the space of the members ---- */
 
 static void check_full_members(struct doctor *d)
 {
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     const json_t *node;
     size_t i;
 
@@ -1149,7 +1138,6 @@ static void check_full_members(struct doctor *d)
                        "%s has no free space, so it takes no new replicas",
                        api_str(node, "name"));
     }
-    json_decref(v);
 }
 
 /* ---- sites ---- */
@@ -1174,7 +1162,7 @@ static void append_lost(struct errmsg *cost, const json_t *lost,
 /* Returns whether the loss of the site would cost anything. */
 static bool say_site(struct doctor *d, const json_t *site, size_t sites)
 {
-    bool loses_majority = json_is_true(json_object_get(site, "loses_majority"));
+    bool loses_majority = api_flag(site, "loses_majority");
     struct errmsg content = {0};
 
     append_lost(&content, json_object_get(site, "lost_images"), "image");
@@ -1205,7 +1193,7 @@ static void check_sites(struct doctor *d)
 {
     const json_t *items, *site;
     bool has_cost = false;
-    json_t *v = NULL;
+    json_auto_t *v = NULL;
     size_t i;
 
     if (api_call(d->c, "GET", "/api/v1/cluster/sites", NULL, &v, NULL) !=
@@ -1224,7 +1212,6 @@ static void check_sites(struct doctor *d)
                 "survive the loss of any one of the %zu sites",
                 json_array_size(items));
     }
-    json_decref(v);
 }
 
 void older_run_checks(struct doctor *d)
@@ -1289,7 +1276,7 @@ static enum err read_health(struct cli *c, json_t **out, struct errmsg *em)
                               .path = "/readyz?verbose",
                               .accept = "*/*",
                               .stall_s = API_STALL_S};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     enum err e = http_send(c->http, &rq, &reply, em);
 
     /* With 503, the body lists the failed components. */
@@ -1299,7 +1286,6 @@ static enum err read_health(struct cli *c, json_t **out, struct errmsg *em)
         e = buf_add_u8(&reply.body, '\0');
     if (e == ERR_OK)
         *out = read_problems((char *)reply.body.ptr);
-    http_reply_clear(&reply);
     return e;
 }
 

@@ -217,9 +217,8 @@ static void put_quality(const struct peer_view *p)
 /* Prints whether the peer is a member, and so has the shared documents. */
 static void put_cluster(const json_t *v)
 {
-    put("cluster", json_is_true(json_object_get(v, "member"))
-                       ? "member"
-                       : "not a member (see cluster.secret)");
+    put("cluster",
+        api_flag(v, "member") ? "member" : "not a member (see cluster.secret)");
 }
 
 /* Prints the rates over 1, 10 and 60 seconds. */

@@ -131,15 +131,12 @@ static void put_refusal(struct table *t, const json_t *item)
 
 static enum err print_rows(const struct trust_list *list, const json_t *items)
 {
-    struct table t;
-    enum err e;
+    table_auto_t t = {0};
 
     table_init(&t, list->columns, LIST_COLUMNS, term_is_tty(stdout), stdout);
     for (size_t i = 0; i < json_array_size(items); i++)
         list->put_row(&t, json_array_get(items, i));
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static enum err print_list(struct cli *c, const struct trust_list *list,
@@ -152,8 +149,7 @@ static enum err print_list(struct cli *c, const struct trust_list *list,
     if (e != ERR_OK)
         return e;
     e = c->json ? cli_print_items(items) : print_rows(list, items);
-    if (list->put_row == put_refusal &&
-        json_is_true(json_object_get(trust, "truncated")))
+    if (list->put_row == put_refusal && api_flag(trust, "truncated"))
         cli_note(c, "The list is incomplete: there are too many refusals, or "
                     "this login may not read all of them.");
     else if (json_array_size(items) == 0)

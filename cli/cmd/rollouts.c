@@ -94,7 +94,7 @@ static void note_progress(const struct cli *c, const json_t *rollout,
                 count(rollout, "offline"),
                 count(rollout, "offline") == 1 ? "is" : "are");
     human_age(api_u64(rollout, "remaining_s", 0), left);
-    if (json_is_true(json_object_get(rollout, "paused")))
+    if (api_flag(rollout, "paused"))
         err_set(&line, "%s The rollout is paused.", line.text);
     else if (api_u64(rollout, "remaining_s", 0) > 0 &&
              !(is_overdue && has(rollout, "kind", "config")))
@@ -123,7 +123,7 @@ static bool has_only_local_failures(const json_t *rollout)
 static void add_next_steps(const json_t *rollout, struct errmsg *em)
 {
     const char *name = api_str(rollout, "name");
-    bool is_paused = json_is_true(json_object_get(rollout, "paused"));
+    bool is_paused = api_flag(rollout, "paused");
 
     if (has(rollout, "kind", "image") && is_paused &&
         !has(rollout, "outcome", "impossible"))
@@ -132,7 +132,7 @@ static void add_next_steps(const json_t *rollout, struct errmsg *em)
     if (!has(rollout, "kind", "config") ||
         !(is_paused || has(rollout, "state", "failed")))
         return;
-    if (json_is_true(json_object_get(rollout, "staged")))
+    if (api_flag(rollout, "staged"))
         err_set(em, "%s\nTo continue:  firn publish --resume %s", em->text,
                 name);
     /* A second rollback would go further back, unless it names its revision. */
@@ -204,7 +204,7 @@ enum err rollout_print(const struct cli *c, const json_t *rollout)
     static const struct table_column columns[] = {
         {"NODE"}, {"STATE"}, {"DETAIL"}};
     const json_t *target;
-    struct table t;
+    table_auto_t t = {0};
     enum err e;
     size_t i;
 
@@ -216,7 +216,6 @@ enum err rollout_print(const struct cli *c, const json_t *rollout)
         put_target(&t, rollout, target);
     }
     e = table_print(&t);
-    table_clear(&t);
     rollout_note_summary(c, rollout);
     return e;
 }

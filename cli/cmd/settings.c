@@ -70,8 +70,7 @@ static enum err print_settings(struct cli *c, const struct opts *o,
     static const struct table_column shared[] = {
         {"SETTING", false, 0}, {"VALUE", false, 0}, {"FOR", false, 0}};
     const json_t *item;
-    struct table t;
-    enum err e;
+    table_auto_t t = {0};
     size_t i;
 
     table_init(&t, is_shared ? shared : own, is_shared ? 3 : 4,
@@ -89,9 +88,7 @@ static enum err print_settings(struct cli *c, const struct opts *o,
         cli_note(c, is_shared ? "the cluster has no shared settings"
                               : "all settings have their defaults; --defaults "
                                 "lists them");
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static enum err cmd_config_ls(struct cli *c, const struct opts *o,
@@ -320,7 +317,8 @@ static void warn_of_absent(struct cli *c, const char *label, json_t *values)
 static enum err change_settings(struct cli *c, const struct opts *o,
                                 bool is_removed, struct errmsg *em)
 {
-    json_t *values = json_object(), *label, *answer = NULL, *name;
+    json_auto_t *values = json_object(), *label = NULL, *answer = NULL;
+    json_t *name;
     enum err e = ERR_OK;
     size_t i;
 
@@ -354,9 +352,6 @@ static enum err change_settings(struct cli *c, const struct opts *o,
     if (e == ERR_OK && !is_removed &&
         json_object_get(values, "p2p.networks") != NULL)
         note_ignored_networks(c);
-    json_decref(label);
-    json_decref(values);
-    json_decref(answer);
     return cli_result(e, em, "config %s", is_removed ? "rm" : "set");
 }
 

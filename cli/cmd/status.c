@@ -23,8 +23,7 @@ static void print_health(const char *name, const json_t *problems)
     bool works = true;
     const json_t *v;
 
-    json_array_foreach(problems, i, v) works &=
-        json_is_true(json_object_get(v, "works"));
+    json_array_foreach(problems, i, v) works &= api_flag(v, "works");
     term_put(stdout, name);
     fputs(!works ? " is failing" : len > 0 ? " is degraded" : " works", stdout);
     json_array_foreach(problems, i, v)
@@ -141,12 +140,11 @@ static enum err read_problems(struct cli *c, struct status *s,
             strcmp(api_str(f, "code"), "images_replicating") == 0)
             s->rollout = json_incref(f);
         else if (*api_str(f, "component") != '\0')
-            json_array_append_new(
-                s->problems,
-                json_pack("{s:s, s:s, s:b}", "component",
-                          api_str(f, "component"), "problem",
-                          api_str(f, "problem"), "works",
-                          json_is_true(json_object_get(f, "ready"))));
+            json_array_append_new(s->problems,
+                                  json_pack("{s:s, s:s, s:b}", "component",
+                                            api_str(f, "component"), "problem",
+                                            api_str(f, "problem"), "works",
+                                            api_flag(f, "ready")));
     }
     return ERR_OK;
 }
@@ -195,7 +193,7 @@ static enum err read_problems_and_storage(struct cli *c, struct status *s,
 
     for (int attempt = 0;; attempt++) {
         struct http_request rq = {.method = "GET", .path = "/api/v1/storage"};
-        struct http_reply reply = {0};
+        reply_auto_t reply = {0};
 
         e = read_problems(c, s, em);
         if (e != ERR_OK || waits_for_disk(s->findings))
@@ -208,7 +206,6 @@ static enum err read_problems_and_storage(struct cli *c, struct status *s,
             e = api_check_reply(c, &reply, em);
         if (e == ERR_OK)
             e = api_parse(&reply, &s->storage, em);
-        http_reply_clear(&reply);
         if (e != ERR_TIMEOUT)
             return e;
         json_decref(s->findings);
@@ -399,7 +396,7 @@ static void print_cluster(const json_t *cluster)
     } else if (strcmp(state, "member") == 0) {
         fputs("cluster    ", stdout);
         term_line(stdout, api_str(cluster, "name"));
-        if (json_is_true(json_object_get(cluster, "consumer")))
+        if (api_flag(cluster, "consumer"))
             puts("           this node is a consumer, so it cannot change the "
                  "cluster");
         if (*api_str(cluster, "split") != '\0') {

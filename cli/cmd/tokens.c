@@ -62,18 +62,9 @@ enum err login_read(const char *text, bool is_private, struct http_login *out,
 bool login_lacks_blobs(struct cli *c)
 {
     json_auto_t *session = NULL;
-    const json_t *scope;
-    bool lacks =
-        api_call(c, "GET", "/api/v1/session", NULL, &session, NULL) == ERR_OK;
-    size_t i;
+    enum err e = api_call(c, "GET", "/api/v1/session", NULL, &session, NULL);
 
-    json_array_foreach(json_object_get(session, "scopes"), i, scope)
-    {
-        if (json_is_string(scope) &&
-            strcmp(json_string_value(scope), "blobs:read") == 0)
-            lacks = false;
-    }
-    return lacks;
+    return e == ERR_OK && !api_contains(session, "scopes", "blobs:read");
 }
 
 /* ---- commands -----------------------------------------------------------*/
@@ -198,7 +189,7 @@ void login_put_rights(struct table *t, const json_t *holder)
     snprintf(text, sizeof text, "%s", api_str(holder, "role"));
     append_words(text, json_object_get(holder, "scopes"));
     append_words(text, json_object_get(holder, "rules"));
-    if (json_is_true(json_object_get(holder, "cluster")))
+    if (api_flag(holder, "cluster"))
         snprintf(text + strlen(text), sizeof text - strlen(text), " (cluster)");
     table_cell(t, text);
 }
@@ -207,9 +198,8 @@ static enum err print_tokens(const json_t *items)
 {
     static const struct table_column columns[] = {
         {"NAME"}, {"EXPIRES"}, {"LAST USED"}, {"SCOPES", .spare = 1}};
-    struct table t;
+    table_auto_t t = {0};
     const json_t *token;
-    enum err e;
     size_t i;
 
     table_init(&t, columns, 4, term_is_tty(stdout), stdout);
@@ -223,9 +213,7 @@ static enum err print_tokens(const json_t *items)
         table_cell(&t, *used != '\0' ? used : "never");
         login_put_rights(&t, token);
     }
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static enum err cmd_token_ls(struct cli *c, const struct opts *o,

@@ -170,9 +170,8 @@ static json_t *names_by_id(const json_t *nodes)
 static enum err print_nodes(const json_t *nodes, bool is_tty)
 {
     const json_t *v;
-    struct table t;
+    table_auto_t t = {0};
     size_t i;
-    enum err e;
 
     /* For scripts a line says first what it is about. */
     table_init(&t, node_columns, is_tty ? NODE_COLUMNS : NODE_COLUMNS + 1,
@@ -184,18 +183,15 @@ static enum err print_nodes(const json_t *nodes, bool is_tty)
         else
             put_node_fields(&t, v);
     }
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static enum err print_links(const json_t *links, const json_t *names,
                             bool is_tty)
 {
     const json_t *v;
-    struct table t;
+    table_auto_t t = {0};
     size_t i;
-    enum err e;
 
     table_init(&t, link_columns, is_tty ? LINK_COLUMNS : LINK_COLUMNS + 1,
                is_tty, stdout);
@@ -208,9 +204,7 @@ static enum err print_links(const json_t *links, const json_t *names,
     }
     if (is_tty && table_rows(&t) > 0)
         putchar('\n');
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static enum err print_tables(struct cli *c, const json_t *v)

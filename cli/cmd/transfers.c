@@ -345,7 +345,7 @@ static enum err listen_once(struct cli *c, struct transfer_watch *w,
                             struct errmsg *em)
 {
     path_auto_t p = {0};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     struct http_request rq = {
         .method = "GET",
         .write = on_bytes,
@@ -366,7 +366,6 @@ static enum err listen_once(struct cli *c, struct transfer_watch *w,
     e = http_send(c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
-    http_reply_clear(&reply);
     return w->is_over ? ERR_OK : e;
 }
 

@@ -84,8 +84,7 @@ static enum err print_uploads(const struct cli *c, const json_t *items)
                                                   {"CREATOR", .spare = 1},
                                                   {"NAME"}};
     const json_t *upload;
-    struct table t;
-    enum err e;
+    table_auto_t t = {0};
     size_t i;
 
     table_init(&t, columns, c->quiet ? 1 : 6, !c->quiet && term_is_tty(stdout),
@@ -101,9 +100,7 @@ static enum err print_uploads(const struct cli *c, const json_t *items)
         table_cell(&t, api_str(upload, "creator"));
         put_name(&t, api_str(upload, "query"));
     }
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static enum err cmd_uploads_ls(struct cli *c, const struct opts *o,

@@ -297,3 +297,16 @@ uint64_t api_u64(const json_t *obj, const char *key, uint64_t otherwise)
         return otherwise;
     return (uint64_t)json_integer_value(v);
 }
+
+bool api_contains(const json_t *obj, const char *key, const char *text)
+{
+    const json_t *v;
+    size_t i;
+
+    json_array_foreach(json_object_get(obj, key), i, v)
+    {
+        if (json_is_string(v) && strcmp(json_string_value(v), text) == 0)
+            return true;
+    }
+    return false;
+}

@@ -123,3 +123,5 @@ const char *api_str(const json_t *obj, const char *key);
 uint64_t api_u64(const json_t *obj, const char *key, uint64_t otherwise);
 /* False unless the field is true. */
 bool api_flag(const json_t *obj, const char *key);
+/* True if the field is an array that contains the string `text`. */
+bool api_contains(const json_t *obj, const char *key, const char *text);

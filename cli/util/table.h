@@ -57,6 +57,9 @@ void table_init(struct table *t, const struct table_column *columns, size_t len,
                 bool is_tty, FILE *out);
 void table_clear(struct table *t);
 
+/* A table that is cleared at the end of its scope. Initialize it with {0}. */
+#define table_auto_t __attribute__((cleanup(table_clear))) struct table
+
 /* The next cell of the row. A failure sticks until table_print(). */
 void table_cell(struct table *t, const char *text);
 void table_cellf(struct table *t, const char *fmt, ...)

@@ -99,8 +99,7 @@ enum err cluster_logins_print(const json_t *reply)
     static const struct table_column columns[] = {
         {"NODE"}, {"LOGIN"}, {"UP TO DATE"}, {"ADDRESS"}, {"TOKENS TO REVIEW"}};
     const json_t *node;
-    struct table t;
-    enum err e;
+    table_auto_t t = {0};
     size_t i;
 
     table_init(&t, columns, 5, term_is_tty(stdout), stdout);
@@ -114,15 +113,11 @@ enum err cluster_logins_print(const json_t *reply)
         table_cell(&t, json_is_true(open)    ? "open"
                        : json_is_false(open) ? "required"
                                              : "unknown");
-        table_cell(&t, json_is_true(json_object_get(node, "current")) ? "yes"
-                                                                      : "no");
-        table_cell(&t, *url != '\0' ? url
-                       : json_is_true(json_object_get(node, "has_logins"))
-                           ? "none"
-                           : "-");
+        table_cell(&t, api_flag(node, "current") ? "yes" : "no");
+        table_cell(&t, *url != '\0'                   ? url
+                       : api_flag(node, "has_logins") ? "none"
+                                                      : "-");
         table_cell(&t, *tokens != '\0' ? tokens : "-");
     }
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }

@@ -112,7 +112,7 @@ static enum err set_cluster_password(struct cli *c, const struct opts *o,
     cluster_logins_warn(reply);
     if (c->json)
         return cli_print_json(reply);
-    if (json_is_true(json_object_get(reply, "changed")))
+    if (api_flag(reply, "changed"))
         cli_note(c,
                  "The password of %s is set for all full, permanent members. "
                  "Tokens stay valid.",
@@ -381,7 +381,7 @@ static enum err cmd_user_ls(struct cli *c, const struct opts *o,
         {"NAME"}, {"ROLE"}, {"CHANGED", .spare = 1}};
     json_t *list = NULL, *items, *user;
     enum err e = api_call(c, "GET", USERS_PATH, NULL, &list, em);
-    struct table t;
+    table_auto_t t = {0};
     size_t i;
 
     items = json_object_get(list, "items");
@@ -396,7 +396,6 @@ static enum err cmd_user_ls(struct cli *c, const struct opts *o,
             table_cell(&t, api_str(user, "changed"));
         }
         e = table_print(&t);
-        table_clear(&t);
     }
     json_decref(list);
     return e;

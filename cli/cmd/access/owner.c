@@ -76,7 +76,7 @@ static enum err require_owner(struct cli *c, const char *command,
 
 enum err owner_print_link(struct cli *c, struct errmsg *em)
 {
-    json_t *made = NULL, *link;
+    json_auto_t *made = NULL, *link = NULL;
     enum err e = api_call(c, "POST", "/api/v1/session/links", NULL, &made, em);
     const char *base = http_base(c->http);
 
@@ -87,10 +87,8 @@ enum err owner_print_link(struct cli *c, struct errmsg *em)
                     "127.0.0.1:8420 to http.listen, and restart the node.");
         e = ERR_REFUSED;
     }
-    if (e != ERR_OK) {
-        json_decref(made);
+    if (e != ERR_OK)
         return e;
-    }
     link = json_pack("{s:o, s:s}", "url",
                      json_sprintf("%s/#login=%s", base, api_str(made, "code")),
                      "expires", api_str(made, "expires"));
@@ -101,8 +99,6 @@ enum err owner_print_link(struct cli *c, struct errmsg *em)
     else
         term_line(stdout, api_str(link, "url"));
     fflush(stdout);
-    json_decref(link);
-    json_decref(made);
     return e;
 }
 
@@ -147,7 +143,7 @@ static void note_next_step(const struct cli *c, const json_t *remote)
 
 static enum err print_remote(const struct cli *c, const json_t *remote)
 {
-    bool is_enabled = json_is_true(json_object_get(remote, "enabled"));
+    bool is_enabled = api_flag(remote, "enabled");
     const json_t *url;
     enum err e = ERR_OK;
     size_t i;

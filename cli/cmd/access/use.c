@@ -31,20 +31,16 @@ static enum err print_choices(const json_t *items)
 {
     static const struct table_column columns[] = {{"NODE"}, {"DEFAULT"}};
     const json_t *item;
-    struct table t;
-    enum err e;
+    table_auto_t t = {0};
     size_t i;
 
     table_init(&t, columns, 2, term_is_tty(stdout), stdout);
     json_array_foreach(items, i, item)
     {
         table_cell(&t, api_str(item, "node"));
-        table_cell(&t, json_is_true(json_object_get(item, "default")) ? "yes"
-                                                                      : "no");
+        table_cell(&t, api_flag(item, "default") ? "yes" : "no");
     }
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static enum err list_choices(const struct cli *c)

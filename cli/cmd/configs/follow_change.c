@@ -52,7 +52,7 @@ static enum err survey_path(const struct follow_change *ch, json_t *files,
 
 static bool was_file(const struct follow_change *ch)
 {
-    return json_is_true(json_object_get(own_record(ch), "was_file"));
+    return api_flag(own_record(ch), "was_file");
 }
 
 /* A file in place of a folder is a mistake of the publisher or of the command line, so not even
@@ -80,13 +80,12 @@ bool change_is_needless(const struct target *t, const struct revision *r)
     const json_t *own = target_record_of(t, r->origin.config);
     json_t *files = json_object_get(own, "files");
     json_auto_t *known = json_pack("[O?]", files), *present = NULL;
-    bool has =
-        strcmp(api_str(own, "hash"), r->hash) == 0 &&
-        (!r->is_signed || json_is_true(json_object_get(own, "signed"))) &&
-        inventory_is_folder(files) != r->is_file &&
-        (r->is_file || api_u64(own, "mode", 0) == r->mode) &&
-        inventory_scan(t->path, known, &present, NULL) == ERR_OK &&
-        json_equal(present, files);
+    bool has = strcmp(api_str(own, "hash"), r->hash) == 0 &&
+               (!r->is_signed || api_flag(own, "signed")) &&
+               inventory_is_folder(files) != r->is_file &&
+               (r->is_file || api_u64(own, "mode", 0) == r->mode) &&
+               inventory_scan(t->path, known, &present, NULL) == ERR_OK &&
+               json_equal(present, files);
 
     return has;
 }

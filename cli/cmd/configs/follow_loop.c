@@ -635,7 +635,7 @@ static void start_core(struct follower *f)
     struct follow_content stored;
 
     /* --check must not see files that a follower without it has shared. They are staged again. */
-    if (json_is_true(json_object_get(t->unchecked, "shared")) &&
+    if (api_flag(t->unchecked, "shared") &&
         !f->config->change.stage.shares_files)
         (void)!target_restore(t, NULL);
     if (strcmp(api_str(t->unchecked, "name"), f->name) == 0)

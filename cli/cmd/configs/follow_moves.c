@@ -156,7 +156,7 @@ static uint64_t get_value(const json_t *item, const char *side)
 static bool run_item(const char *path, const char *staged, const json_t *item,
                      const char *side, enum move_phase phase)
 {
-    bool is_folder = json_is_true(json_object_get(item, "folder")), ok;
+    bool is_folder = api_flag(item, "folder"), ok;
     uint64_t wanted = get_value(item, side);
     struct entry_pair p;
 

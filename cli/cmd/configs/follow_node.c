@@ -51,7 +51,7 @@ static enum err get_configuration(struct cli *c, const char *path, json_t **out,
 {
     const struct http_request rq = {
         .method = "GET", .path = path, .stall_s = API_STALL_S};
-    struct http_reply reply = {0};
+    reply_auto_t reply = {0};
     json_auto_t *problem = NULL;
     enum err e = http_send(c->http, &rq, &reply, em);
 
@@ -68,7 +68,6 @@ static enum err get_configuration(struct cli *c, const char *path, json_t **out,
         read_refusal(problem, refusal);
     else
         refusal->is_supported = false; /* an older node may respond next */
-    http_reply_clear(&reply);
     return e;
 }
 
@@ -96,7 +95,7 @@ bool revision_of_record(const json_t *record, struct revision *r)
 {
     read_revision(record, r);
     r->mode = (unsigned)api_u64(record, "mode", 0);
-    r->is_signed = json_is_true(json_object_get(record, "signed"));
+    r->is_signed = api_flag(record, "signed");
     return r->number > 0 && hash_parse(r->hash, &r->statement.hash) == ERR_OK;
 }
 
@@ -110,10 +109,9 @@ static void read_release(const json_t *v, struct follow_offer *o)
 
     o->staged = (int64_t)api_u64(staged, "revision", 0);
     o->settle_ms = api_u64(staged, "settle_s", 0) * 1000;
-    o->wants_watch = json_is_object(release)
-                         ? json_is_true(json_object_get(release, "watch"))
-                         : o->staged > 0;
-    o->wants_heartbeat = json_is_true(json_object_get(release, "heartbeat"));
+    o->wants_watch =
+        json_is_object(release) ? api_flag(release, "watch") : o->staged > 0;
+    o->wants_heartbeat = api_flag(release, "heartbeat");
     (void)!hash_parse(
         api_str(json_is_object(release) ? release : staged, "hash"),
         &o->release);
@@ -181,15 +179,12 @@ enum err revision_read(struct cli *c, const char *name, bool takes_stages,
     if (e != ERR_OK)
         return translate(explain_old_node(c, e, em));
     staged = json_object_get(v, "staged");
-    read_revision(takes_stages &&
-                          json_is_true(json_object_get(staged, "offered"))
-                      ? staged
-                      : v,
+    read_revision(takes_stages && api_flag(staged, "offered") ? staged : v,
                   &r->revision);
     o->revision = (struct follow_revision){r->revision.number,
                                            r->revision.statement.hash};
     o->is_rollback = r->revision.is_rollback;
-    o->is_confirmed = json_is_true(json_object_get(v, "confirmed"));
+    o->is_confirmed = api_flag(v, "confirmed");
     o->attempt = (int64_t)api_u64(v, "attempt", 0);
     o->counter = r->revision.statement.counter;
     o->epoch = api_u64(v, "epoch", 0);

@@ -110,7 +110,7 @@ static enum err take_settings(struct follow_trust *trust, struct errmsg *em)
     json_auto_t *entries = NULL;
     enum err e;
 
-    if (json_is_true(json_object_get(trust->state, "given")))
+    if (api_flag(trust->state, "given"))
         return ERR_OK;
     e = settings_read_publishers(&entries, em);
     if (e == ERR_OK)
@@ -170,8 +170,7 @@ find_signer(const struct follow_trust *trust, const struct publishers *list,
     }
     e = counters_check(trust->counters, list, &r->statement, r->signature,
                        clock_wall_ms(), &by, em);
-    if (e == ERR_ACCESS &&
-        json_is_true(json_object_get(trust->state, "given")) &&
+    if (e == ERR_ACCESS && api_flag(trust->state, "given") &&
         minisign_signature_id(r->signature, &id) == ERR_OK) {
         minisign_id_format(id, key_id);
         err_set(em, "its key %s is not among the keys of --publisher", key_id);

@@ -32,7 +32,7 @@ static enum err send_change(struct cli *c, const struct opts *o,
                             struct errmsg *em)
 {
     const char *expected = opts_value(o, "if-revision");
-    struct http_reply reply = {0};
+    reply_auto_t reply = {0};
     char etag[HTTP_ETAG_SIZE];
     uint64_t revision = 0;
     enum err e;
@@ -56,7 +56,6 @@ static enum err send_change(struct cli *c, const struct opts *o,
                 reply.etag[0] == '"' ? reply.etag + 1 : "none");
     if (e == ERR_OK && out != NULL)
         e = api_parse(&reply, out, em);
-    http_reply_clear(&reply);
     return e;
 }
 
@@ -81,7 +80,7 @@ static enum err print_revision(const struct cli *c, const json_t *v,
     human_size(api_u64(v, "bytes", 0), size);
     if (c->quiet)
         printf("%" PRIu64 "\n", revision);
-    else if (!json_is_true(json_object_get(v, "changed")))
+    else if (!api_flag(v, "changed"))
         printf("Revision %" PRIu64 " of %s already has this content%s.\n",
                revision, name, is_signed ? ", and was signed again" : "");
     else if (api_u64(v, "rollback_of", 0) != 0)
@@ -143,8 +142,7 @@ static enum err make_revision(struct cli *c, const struct opts *o,
         publish_warn(c, o);
     if (e == ERR_OK && opts_has(o, "stages"))
         warn_of_stages(c, opts_value(o, "stages"));
-    if (e == ERR_OK && opts_has(o, "stages") &&
-        json_is_true(json_object_get(v, "changed")) &&
+    if (e == ERR_OK && opts_has(o, "stages") && api_flag(v, "changed") &&
         json_is_null(json_object_get(v, "staged")))
         cli_note(c, "The first revision has no stages, because no follower has "
                     "reported yet.");

@@ -38,8 +38,7 @@ static enum err print_list(const struct cli *c, const json_t *list,
                            row_fn *put_row)
 {
     const json_t *items = json_object_get(list, "items"), *item;
-    struct table t;
-    enum err e;
+    table_auto_t t = {0};
     size_t i;
 
     if (c->json)
@@ -49,9 +48,7 @@ static enum err print_list(const struct cli *c, const json_t *list,
     {
         put_row(&t, item);
     }
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 static void put_number(struct table *t, const json_t *item, const char *key)
@@ -244,7 +241,7 @@ enum err publish_history(struct cli *c, const struct opts *o, struct errmsg *em)
 
 static bool runs_once(const json_t *item)
 {
-    return json_is_true(json_object_get(item, "once"));
+    return api_flag(item, "once");
 }
 
 /* A pending follower that runs with --once counts as "once", because it applies nothing until its

@@ -109,7 +109,7 @@ static void print_event(struct file_events *f, const json_t *event,
 
     if (file != NULL && is_arrival) {
         /* Damage is reported for every blob. */
-        if (json_is_true(json_object_get(file, "listed")) ||
+        if (api_flag(file, "listed") ||
             (is_type(event, "blob_state") &&
              strcmp(api_str(data, "state"), "complete") != 0))
             print_file(type, file);

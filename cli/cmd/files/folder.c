@@ -133,7 +133,7 @@ static enum err add_older_entry(const json_t *entry, void *arg)
     json_integer_set(json_object_get(row, "size"), (json_int_t)bytes);
     if (!json_is_integer(json_object_get(entry, "size")))
         json_object_set_new(row, "size", json_null());
-    if (!json_is_true(json_object_get(entry, "held")))
+    if (!api_flag(entry, "held"))
         json_object_set_new(row, "held", json_false());
     return ERR_OK;
 }

@@ -179,7 +179,7 @@ static char *format_rest(const json_t *file)
     human_size(allocated, size);
     if (human_is_sparse(held, allocated))
         fprintf(out, "  (%s on disk)", size);
-    if (json_is_true(json_object_get(file, "cached")))
+    if (api_flag(file, "cached"))
         fputs("  (cached)", out);
     fclose(out);
     return text;
@@ -373,15 +373,8 @@ static enum err on_candidate(const json_t *file, void *arg)
 {
     const struct file_listing *l = arg;
     const char *wanted = opts_value(l->o, "tag");
-    const json_t *tag;
-    size_t i;
 
-    json_array_foreach(json_object_get(file, "tags"), i, tag)
-    {
-        if (json_is_string(tag) && strcmp(json_string_value(tag), wanted) == 0)
-            return on_file(file, arg);
-    }
-    return ERR_OK;
+    return api_contains(file, "tags", wanted) ? on_file(file, arg) : ERR_OK;
 }
 
 static enum err walk_files(struct file_listing *l, struct errmsg *em)

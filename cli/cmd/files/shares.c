@@ -108,15 +108,12 @@ static enum err print_shares(const json_t *shares, bool is_tty)
     static const struct table_column columns[] = {
         {"ID", false, 0},      {"KIND", false, 3},     {"SIZE", true, 2},
         {"EXPIRES", false, 0}, {"DOWNLOADS", true, 1}, {"NAME", false, 0}};
-    struct table t;
-    enum err e;
+    table_auto_t t = {0};
 
     table_init(&t, columns, sizeof columns / sizeof *columns, is_tty, stdout);
     for (size_t i = 0; i < json_array_size(shares); i++)
         (is_tty ? put_row : put_fields)(&t, json_array_get(shares, i));
-    e = table_print(&t);
-    table_clear(&t);
-    return e;
+    return table_print(&t);
 }
 
 enum err shares_print_table(const json_t *shares)

@@ -34,7 +34,7 @@ static enum err print_holds(const json_t *holds, const char *title)
         {.title = title}, {.title = "NAME"}, {.title = "RELEASED BY"}};
     const json_t *hold;
     bool has_base = false;
-    struct table t;
+    table_auto_t t = {0};
     size_t i;
     enum err e;
 
@@ -48,7 +48,6 @@ static enum err print_holds(const json_t *holds, const char *title)
         has_base |= strcmp(api_str(hold, "kind"), "base") == 0;
     }
     e = table_print(&t);
-    table_clear(&t);
     if (e == ERR_OK && has_base && term_is_tty(stdout))
         puts("\nA base is a removed version. It stays while any node has an "
              "overlay of it,\n"

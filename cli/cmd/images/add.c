@@ -327,7 +327,7 @@ static enum err send_file(struct cli *c, const struct opts *o,
     static const char *const metadata[] = {"os", "arch", "description"};
     char new_name[PATH_MAX];
     struct image_signed made = {0};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     struct infile f;
     path_auto_t p = {0};
     enum err e = infile_open(&f, w->file, em);
@@ -360,7 +360,6 @@ static enum err send_file(struct cli *c, const struct opts *o,
                     "invalid; remove the version, and add it again");
         e = ERR_MISMATCH;
     }
-    http_reply_clear(&reply);
     infile_close(&f);
     return e;
 }

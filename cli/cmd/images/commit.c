@@ -351,7 +351,7 @@ static uint64_t count_data(const struct commit *m)
 static enum err send_patch(struct commit *m, json_t **out)
 {
     uint64_t data = count_data(m);
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     char type[128];
     path_auto_t p = {0};
     enum err e;
@@ -382,7 +382,6 @@ static enum err send_patch(struct commit *m, json_t **out)
         e = api_check_reply(m->c, &reply, m->em);
     if (e == ERR_OK)
         e = api_parse(&reply, out, m->em);
-    http_reply_clear(&reply);
     return e;
 }
 
@@ -390,7 +389,7 @@ static enum err send_patch(struct commit *m, json_t **out)
  * node now has the complete base, so it knows the true size. */
 static enum err check_base_size(struct commit *m)
 {
-    struct http_reply reply = {0};
+    reply_auto_t reply = {0};
     char range[64];
     path_auto_t p = {0};
     enum err e;
@@ -415,7 +414,6 @@ static enum err check_base_size(struct commit *m)
     } else if (e == ERR_OK && reply.status != 416) {
         e = api_problem(&reply, m->em);
     }
-    http_reply_clear(&reply);
     return e;
 }
 

@@ -50,7 +50,7 @@ static enum err print_history(const struct cli *c, const char *name,
     static const struct table_column columns[] = {
         {"CHANNEL"}, {"FROM"}, {"TO"}, {"TIME"}, {"BY"}, {"NODE"}};
     const json_t *channel, *move;
-    struct table t;
+    table_auto_t t = {0};
     size_t i, k;
     enum err e;
 
@@ -63,7 +63,6 @@ static enum err print_history(const struct cli *c, const char *name,
         }
     }
     e = table_print(&t);
-    table_clear(&t);
     if (json_array_size(channels) == 0)
         cli_note(c, "%s has no channels. See `firn images promote`.", name);
     return e;

@@ -97,7 +97,7 @@ static enum err print_versions(const struct cli *c, const json_t *response,
     static const struct table_column columns[] = {
         {"IMAGE"}, {"ACTION"}, {"WHY"}};
     const json_t *item;
-    struct table t;
+    table_auto_t t = {0};
     enum err e;
     size_t i;
 
@@ -114,7 +114,6 @@ static enum err print_versions(const struct cli *c, const json_t *response,
             term_line(stdout, ref);
     }
     e = table_print(&t);
-    table_clear(&t);
     fflush(stdout);
     if (is_dry_run)
         cli_note(c, "This was a dry run: nothing was deleted.");

@@ -69,7 +69,7 @@ struct overlay {
 static enum err check_access(struct cli *c, struct overlay *v,
                              const json_t *image, struct errmsg *em)
 {
-    struct http_reply reply = {0};
+    reply_auto_t reply = {0};
     struct http_login *login;
     struct http *h;
     path_auto_t p = {0};
@@ -98,7 +98,6 @@ static enum err check_access(struct cli *c, struct overlay *v,
                     : "This token may not read images.");
         e = ERR_REFUSED;
     }
-    http_reply_clear(&reply);
     http_free(h);
     return e;
 }
@@ -169,7 +168,7 @@ static enum err use_http(struct cli *c, struct overlay *v, const json_t *image,
 /* As in check_access(), the request makes the node keep the disk until the VM starts. */
 static void start_lease(struct cli *c, const json_t *image)
 {
-    struct http_reply reply = {0};
+    reply_auto_t reply = {0};
     path_auto_t p = {0};
 
     image_disk_url(&p, "", image, "0.1");
@@ -178,7 +177,6 @@ static void start_lease(struct cli *c, const json_t *image)
                                             .path = path_text(&p),
                                             .stall_s = API_STALL_S},
                      &reply, NULL);
-    http_reply_clear(&reply);
 }
 
 /* The major version of the qemu-img in PATH, which stands for the qemu of this host; 0: unknown. */
@@ -336,7 +334,7 @@ struct remote_disk {
 static enum err read_remote(void *arg, uint64_t at, void *out, size_t len)
 {
     struct remote_disk *d = arg;
-    struct http_reply reply = {0};
+    reply_auto_t reply = {0};
     char range[64];
     enum err e;
 
@@ -356,7 +354,6 @@ static enum err read_remote(void *arg, uint64_t at, void *out, size_t len)
         e = ERR_PROTO;
     if (e == ERR_OK)
         memcpy(out, reply.body.ptr, len);
-    http_reply_clear(&reply);
     return e;
 }
 

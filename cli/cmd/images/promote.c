@@ -310,20 +310,6 @@ static enum err check_wait_options(const struct opts *o, struct errmsg *em)
     return ERR_INVALID;
 }
 
-static bool is_named_by(const json_t *image, const char *channel)
-{
-    const json_t *name;
-    size_t i;
-
-    json_array_foreach(json_object_get(image, "channels"), i, name)
-    {
-        if (json_is_string(name) &&
-            strcmp(json_string_value(name), channel) == 0)
-            return true;
-    }
-    return false;
-}
-
 /* set_channel(), with the waits that the options ask for. A channel without a rollout does not move. */
 static enum err move_channel(struct cli *c, const struct opts *o,
                              const struct signer *signer,
@@ -352,7 +338,7 @@ static enum err move_channel(struct cli *c, const struct opts *o,
         e = join_release(c, &p, &wait, version, em);
     if (e == ERR_OK && preloads)
         e = rollout_wait(c, &p, &wait, em);
-    if (e != ERR_OK && preloads && is_named_by(image, channel))
+    if (e != ERR_OK && preloads && api_contains(image, "channels", channel))
         err_set(em, "%s\nThe channel pointed at %s:%s already.", em->text,
                 ref->name, version);
     else if (e != ERR_OK && e != ERR_INVALID)

@@ -57,7 +57,7 @@ static enum err list_rollouts(struct cli *c, struct errmsg *em)
         {"CHANNEL"}, {"VERSION"}, {"STATE"}, {"DONE", true}, {"TARGETS"}};
     json_auto_t *list = NULL;
     const json_t *items, *rollout;
-    struct table t;
+    table_auto_t t = {0};
     path_auto_t p = {0};
     enum err e;
     size_t i;
@@ -73,7 +73,6 @@ static enum err list_rollouts(struct cli *c, struct errmsg *em)
         put_rollout(&t, rollout);
     }
     e = table_print(&t);
-    table_clear(&t);
     if (api_flag(json_array_get(items, 0), "cut_off"))
         cli_note(c, "The progress is unknown, because this node reaches no "
                     "full member.");

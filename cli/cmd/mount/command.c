@@ -119,7 +119,7 @@ static enum err probe_node(struct cli *c, struct errmsg *em)
     const struct http_request rq = {.method = "GET",
                                     .path = "/api/v1/images?limit=1",
                                     .deadline_ms = clock_mono_ms() + PROBE_MS};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     bool is_down;
     enum err e;
 
@@ -129,7 +129,6 @@ static enum err probe_node(struct cli *c, struct errmsg *em)
               (e == ERR_OK && reply.status >= 500);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
-    http_reply_clear(&reply);
     if (!is_down)
         return e;
     cli_note(c, "The images will appear when the node responds: %s", em->text);

@@ -233,7 +233,7 @@ static void on_overlays(struct fs_request *r, int errnum)
     {
         /* The path is null until the size has arrived too. */
         if (*api_str(overlay, "path") != '\0' &&
-            (base == NULL || json_is_true(json_object_get(overlay, "by_name"))))
+            (base == NULL || api_flag(overlay, "by_name")))
             base = overlay;
     }
     if (errnum == ENOSYS || (errnum == 0 && base == NULL))

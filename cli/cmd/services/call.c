@@ -260,7 +260,7 @@ static enum err send_call(struct cli *c, const struct opts *o,
 {
     char node[300], timeout[40];
     const char *headers[HEADERS_MAX] = {NULL};
-    struct http_reply reply;
+    reply_auto_t reply = {0};
     path_auto_t path = {0};
     size_t len = 0;
     enum err e;
@@ -280,9 +280,7 @@ static enum err send_call(struct cli *c, const struct opts *o,
     rq.headers = headers;
     http_serve_output(c->http, true);
     e = http_send(c->http, &rq, &reply, em);
-    e = report_outcome(c, opts_arg(o, 0), e, &reply, em);
-    http_reply_clear(&reply);
-    return e;
+    return report_outcome(c, opts_arg(o, 0), e, &reply, em);
 }
 
 enum err cmd_services_call(struct cli *c, const struct opts *o,

@@ -25,9 +25,7 @@ static enum err add_offer(const json_t *offer, void *arg)
     if (list->c->quiet)
         return ERR_OK;
     table_cell(&list->table, api_str(offer, "node_name"));
-    table_cell(&list->table, json_is_true(json_object_get(offer, "online"))
-                                 ? "online"
-                                 : "offline");
+    table_cell(&list->table, api_flag(offer, "online") ? "online" : "offline");
     table_cellf(&list->table, "%.*s", list->table.is_tty ? 10 : 64,
                 api_str(offer, "node"));
     return ERR_OK;
