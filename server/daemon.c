@@ -390,8 +390,7 @@ static size_t count_members(bool with_ephemeral, void *arg)
     const struct cluster_member *m;
     size_t it = 0, len = 0;
 
-    while (n->cluster.now != NULL &&
-           (m = members_next(n->cluster.now->members, &it)) != NULL)
+    while ((m = node_next_member(n, &it)) != NULL)
         len += !m->is_consumer && (with_ephemeral || !m->is_ephemeral);
     return len;
 }

@@ -80,9 +80,7 @@ static const struct cluster_member *next_member(const struct cluster_access *k,
 
 static bool is_holder(const struct cluster_access *k, const struct node_id *id)
 {
-    const struct join_cluster *c = k->node->cluster.now;
-    const struct cluster_member *m =
-        c != NULL ? members_get(c->members, id) : NULL;
+    const struct cluster_member *m = node_find_member(k->node, id);
 
     return m != NULL && member_can_sign(m);
 }

@@ -95,10 +95,8 @@ void redirect_finish(struct redirect_job *r, const char *fmt, ...)
 {
     va_list args;
 
-    if (!job_is_open(&r->job)) {
-        job_finish(&r->job, ERR_CLOSED);
+    if (job_finish_early(&r->job, ERR_OK))
         return;
-    }
     va_start(args, fmt);
     vsnprintf(r->target, sizeof r->target, fmt, args);
     va_end(args);

@@ -51,8 +51,5 @@ json_t *json_with_share(json_t *response, const struct share *s)
         json_pack("{s:b, s:s, s:o}", "opened", (int)s->is_opened, "readers",
                   readers_of(s), "expires", json_time(s->expires_ms));
 
-    if (json_object_update_new(response, fields) == 0)
-        return response;
-    json_decref(response);
-    return NULL;
+    return json_merge(response, fields);
 }

@@ -140,16 +140,15 @@ bool read_signature_param(struct call *c,
     }
     if (minisign_signature_id(out, &(uint64_t){0}) == ERR_OK)
         return true;
-    reply_invalid(c, "?signature_b64",
-                  "the value must be a minisign signature file in base64");
-    return false;
+    return refuse_param(
+        c, "signature_b64",
+        "the value must be a minisign signature file in base64");
 }
 
 bool read_counter_params(struct call *c, bool is_signed, uint64_t *counter,
                          uint64_t *expires_s)
 {
     const char *fault, *field;
-    char pointer[sizeof "?counter"];
 
     *counter = 0;
     if (!read_line_number(c, "counter", counter))
@@ -158,9 +157,7 @@ bool read_counter_params(struct call *c, bool is_signed, uint64_t *counter,
                           expires_s, &field);
     if (fault == NULL)
         return true;
-    snprintf(pointer, sizeof pointer, "?%s", field);
-    reply_invalid(c, pointer, "%s", fault);
-    return false;
+    return refuse_param(c, field, "%s", fault);
 }
 
 /* ---- GET /trust ---- */

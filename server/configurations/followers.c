@@ -223,8 +223,7 @@ static bool hides_staged(const struct config_followers *f)
     bool hides = false;
     size_t it = 0;
 
-    while (n->cluster.now != NULL &&
-           (m = members_next(n->cluster.now->members, &it)) != NULL) {
+    while ((m = node_next_member(n, &it)) != NULL) {
         if (m->is_consumer)
             continue;
         if (catalogue_node_release(f->cfg.catalogue, &m->id) ==

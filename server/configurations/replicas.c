@@ -376,11 +376,6 @@ void config_replicas_survey(struct config_replicas *k)
     survey_nodes(k->cfg.survey);
 }
 
-const char *config_node_name(const struct node *n, const struct node_id *id)
-{
-    return node_id_equal(id, &n->key.id) ? n->name : node_name_of(n, id);
-}
-
 bool config_node_is_online(struct node *n, const struct node_id *id)
 {
     return node_id_equal(id, &n->key.id) || node_is_online(n, id);
@@ -396,9 +391,7 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
     struct config_replica_count out = {0};
     const struct cluster_member *m;
 
-    for (size_t it = 0;
-         n->cluster.now != NULL &&
-         (m = members_next(n->cluster.now->members, &it)) != NULL;) {
+    for (size_t it = 0; (m = node_next_member(n, &it)) != NULL;) {
         size_t node = roster_find(roster, &m->id);
         bool is_self = node_id_equal(&m->id, &n->key.id);
         bool is_online = node != ROSTER_NONE ? roster->status[node].is_online

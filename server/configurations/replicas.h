@@ -58,9 +58,6 @@ void config_replicas_keep(struct config_replicas *k, const char *name,
 /* Like node_is_online(), but also true for this node. */
 bool config_node_is_online(struct node *n, const struct node_id *id);
 
-/* The name of this node or of a member, or "". */
-const char *config_node_name(const struct node *n, const struct node_id *id);
-
 struct config_replica_count {
     size_t online;     /* members that are online and report the content */
     size_t wanted;     /* CONFIG_REPLICAS, or fewer in a small cluster */

@@ -48,7 +48,7 @@ static size_t check_downloads(struct findings *f, const struct survey *s,
 
         if (r != NULL && r->state > PROGRESS_COMPLETED)
             name_list_add(r->state == PROGRESS_REFUSED ? &refusing : &failed,
-                          config_node_name(f->stats.job.node, id));
+                          node_display_name(f->stats.job.node, id));
     }
     if (failed.len > 0)
         link_image(findings_add(f, FINDING_REPLICA_FAILED, NULL,
@@ -200,7 +200,7 @@ static void on_loss_report(enum err e, struct loss_report *r, void *arg)
 
     if (e == ERR_OK && job_is_open(&f->stats.job) &&
         strcmp(loss_drain_state(r), "blocked") == 0) {
-        const char *name = config_node_name(f->stats.job.node, &r->node);
+        const char *name = node_display_name(f->stats.job.node, &r->node);
         json_t *item = findings_add(f, FINDING_DRAIN_BLOCKED, name,
                                     "the drain of %s cannot finish", name);
         char id[NODE_ID_HEX_SIZE];
@@ -268,7 +268,7 @@ static void tally_follower(struct findings *f, const char *kind,
     entry = json_object_get(tally, kind);
     if (count_of(tally, kind) == 0)
         finding_set(entry, "example", "%s:%s",
-                    config_node_name(f->stats.job.node, &key->node), r->path);
+                    node_display_name(f->stats.job.node, &key->node), r->path);
     (void)json_object_set_new(entry, "count",
                               json_integer(count_of(tally, kind) + 1));
 }

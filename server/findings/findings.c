@@ -230,10 +230,8 @@ static void on_refreshed(enum err e, void *arg)
     struct findings *f = arg;
     const struct rollouts *r = f->stats.job.daemon->rollouts;
 
-    if (!job_is_open(&f->stats.job)) {
-        job_finish(&f->stats.job, ERR_CLOSED);
+    if (job_finish_early(&f->stats.job, ERR_OK))
         return;
-    }
     if (r != NULL)
         rollout_monitor_check_images(r->monitor);
     f->run(f);

@@ -16,9 +16,7 @@ static void check_reports(struct findings *f, bool knows_others)
         return;
     for (size_t it = 0;
          (m = members_next(n->cluster.now->members, &it)) != NULL;) {
-        const char *name = node_id_equal(&m->id, &n->key.id)
-                               ? n->name
-                               : node_name_of(n, &m->id);
+        const char *name = node_display_name(n, &m->id);
 
         if ((!knows_others && !node_id_equal(&m->id, &n->key.id)) ||
             !cluster_access_find_report(k, &m->id, &r))

@@ -63,9 +63,7 @@ void member_describe(struct daemon *d, const struct node_id *id,
 {
     const struct node *n = d->node;
     const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
-    const struct cluster_member *m =
-        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
-                               : NULL;
+    const struct cluster_member *m = node_find_member(n, id);
 
     *out = (struct member_report){
         .id = *id,
@@ -240,10 +238,7 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
         const struct consensus_server *s = &info.servers[i];
         const struct peer *p =
             n->peers != NULL ? peers_get(n->peers, &s->node) : NULL;
-        const struct cluster_member *m =
-            n->cluster.now != NULL
-                ? members_get(n->cluster.now->members, &s->node)
-                : NULL;
+        const struct cluster_member *m = node_find_member(n, &s->node);
         const char *name = p != NULL ? p->name : "";
         char id[NODE_ID_SHORT_SIZE];
         size_t len = strlen(em->text);

@@ -74,8 +74,7 @@ static void find_matches(const struct node *n, const char *to,
     }
     /* A member of the list may never have been seen by this node. */
     for (it = 0; has_only_consumers(n, m) && n->peers != NULL &&
-                 n->cluster.now != NULL &&
-                 (listed = members_next(n->cluster.now->members, &it)) != NULL;)
+                 (listed = node_next_member(n, &it)) != NULL;)
         if (peers_get(n->peers, &listed->id) == NULL &&
             matches_node(to, &listed->id, listed->name) &&
             node_is_fellow_member(n, &listed->id))
@@ -285,9 +284,7 @@ void forward_explain_no_offer(struct node *n, const char *service,
     const char *name = "";
     size_t offline = 0;
 
-    for (size_t it = 0;
-         n->cluster.now != NULL &&
-         (m = members_next(n->cluster.now->members, &it)) != NULL;)
+    for (size_t it = 0; (m = node_next_member(n, &it)) != NULL;)
         if (!node_id_equal(&m->id, &n->key.id) &&
             node_is_fellow_member(n, &m->id) && !m->is_consumer &&
             !node_is_online(n, &m->id) && offline++ == 0)

@@ -91,6 +91,19 @@ void *call_job(struct call *c, size_t size, job_fn *run, job_fn *release)
     return job;
 }
 
+void *call_state(struct call *c, size_t size, void (*state_free)(void *state))
+{
+    void *state = calloc(1, size);
+
+    if (state == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return NULL;
+    }
+    c->state = state;
+    c->state_free = state_free;
+    return state;
+}
+
 /* Suspend, and continue with `finish` when the connection is resumed. */
 static bool wait_for(struct call *c, call_fn *finish)
 {

@@ -149,6 +149,10 @@ bool call_has_login(const struct call *c);
  * defaults to http.request_timeout. Returns NULL after replying that memory ran out. */
 void *call_job(struct call *c, size_t size, job_fn *run, job_fn *release);
 
+/* Allocate `size` zeroed bytes as c->state, which the call passes to `state_free` when it ends.
+ * Returns NULL after replying that memory ran out. */
+void *call_state(struct call *c, size_t size, void (*state_free)(void *state));
+
 /* Run the job on the loop. On success, `finish` replies with the results in c->job. An
  * error is replied as a problem about the subject `s`. */
 void call_run(struct call *c, enum subject s, call_fn *finish);

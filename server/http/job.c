@@ -124,6 +124,14 @@ void job_finish(struct http_job *job, enum err e)
     job_unref(job);
 }
 
+bool job_finish_early(struct http_job *job, enum err e)
+{
+    if (e == ERR_OK && job_is_open(job))
+        return false;
+    job_finish(job, e);
+    return true;
+}
+
 void job_done(enum err e, void *job)
 {
     job_finish(job, e);

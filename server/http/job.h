@@ -110,6 +110,10 @@ bool client_has_left(int fd);
  * reference. The caller must not use the job afterwards. */
 void job_finish(struct http_job *job, enum err e);
 
+/* [loop] Between two steps: if `e` is an error or the job has already completed, call job_finish()
+ * and return true. */
+bool job_finish_early(struct http_job *job, enum err e);
+
 /* job_finish() with the signature of a module's callback. */
 void job_done(enum err e, void *job);
 

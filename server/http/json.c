@@ -208,6 +208,15 @@ void json_in_flag(struct json_in *in, const char *name, bool *out)
         json_in_refuse(in, name, "the value must be true or false");
 }
 
+bool json_in_is_true(struct json_in *in, const char *name)
+{
+    const json_t *v = json_in_any(in, name);
+
+    if (v != NULL && !json_is_boolean(v))
+        json_in_refuse(in, name, "the value must be true or false");
+    return json_is_true(v);
+}
+
 void json_in_integer(struct json_in *in, const char *name, uint64_t min,
                      uint64_t max, uint64_t *out)
 {
@@ -364,6 +373,17 @@ char *json_line(json_t *doc)
     return line;
 }
 
+void json_job_release(void *job)
+{
+    json_decref(((struct json_job *)job)->json);
+}
+
+void json_job_run(struct call *c, job_fn *run, call_fn *finish)
+{
+    if (call_job(c, sizeof(struct json_job), run, json_job_release) != NULL)
+        call_run(c, SUBJECT_NODE, finish);
+}
+
 /* ---- parameters ---------------------------------------------------------*/
 
 bool read_hash(struct call *c, const char *text, struct hash *out)
@@ -384,11 +404,9 @@ bool read_limit(struct call *c, size_t *out)
         return true;
     for (const char *p = text; *p >= '0' && *p <= '9' && v <= LIMIT_MAX; p++)
         v = v * 10 + (size_t)(*p - '0');
-    if (strspn(text, "0123456789") != strlen(text) || v < 1 || v > LIMIT_MAX) {
-        reply_invalid(c, "?limit", "the limit must be a number from 1 to %d",
-                      LIMIT_MAX);
-        return false;
-    }
+    if (strspn(text, "0123456789") != strlen(text) || v < 1 || v > LIMIT_MAX)
+        return refuse_param(
+            c, "limit", "the limit must be a number from 1 to %d", LIMIT_MAX);
     *out = v;
     return true;
 }
@@ -413,20 +431,16 @@ bool read_hash_cursor(struct call *c, bool *is_given, struct hash *out)
 bool read_flag(struct call *c, const char *name, bool *out)
 {
     const char *text = uri_param(&c->uri, name);
-    char pointer[32];
 
     *out = text != NULL && strcmp(text, "true") == 0;
     if (text == NULL || *out || strcmp(text, "false") == 0)
         return true;
-    snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "the value must be true or false");
-    return false;
+    return refuse_param(c, name, "the value must be true or false");
 }
 
 bool read_line_number(struct call *c, const char *name, uint64_t *out)
 {
     const char *text = uri_param(&c->uri, name);
-    char pointer[16];
 
     if (text == NULL)
         return true;
@@ -435,29 +449,23 @@ bool read_line_number(struct call *c, const char *name, uint64_t *out)
         *out = strtoull(text, NULL, 10);
         return true;
     }
-    snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer,
-                  "the value must be a number of at most 18 digits");
-    return false;
+    return refuse_param(c, name,
+                        "the value must be a number of at most 18 digits");
 }
 
 bool read_moment(struct call *c, const char *name, struct moment *out)
 {
     const char *text = uri_param(&c->uri, name);
-    char pointer[32];
 
     if (text == NULL || moment_parse(text, out))
         return true;
-    snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "the value must be " MOMENT_FORMS);
-    return false;
+    return refuse_param(c, name, "the value must be " MOMENT_FORMS);
 }
 
 bool read_seconds(struct call *c, const char *name, double min, double max,
                   uint64_t *out_ms)
 {
     const char *text = uri_param(&c->uri, name);
-    char pointer[32];
     uint64_t ms;
 
     if (text == NULL)
@@ -467,10 +475,8 @@ bool read_seconds(struct call *c, const char *name, double min, double max,
         *out_ms = ms;
         return true;
     }
-    snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "the value must be from %g to %g seconds", min,
-                  max);
-    return false;
+    return refuse_param(c, name, "the value must be from %g to %g seconds", min,
+                        max);
 }
 
 bool check_p2p(struct call *c)
@@ -592,7 +598,7 @@ bool read_enum(struct call *c, const char *name, const char *const *words,
                size_t len, int *out)
 {
     const char *text = uri_param(&c->uri, name);
-    char pointer[16], expected[64] = "";
+    char expected[64] = "";
 
     *out = 0;
     for (size_t i = 0; text != NULL && i < len; i++) {
@@ -609,7 +615,5 @@ bool read_enum(struct call *c, const char *name, const char *const *words,
     }
     if (text == NULL)
         return true;
-    snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "the value must be %s", expected);
-    return false;
+    return refuse_param(c, name, "the value must be %s", expected);
 }

@@ -63,6 +63,9 @@ void json_in_flag(struct json_in *in, const char *name, bool *out);
 void json_in_integer(struct json_in *in, const char *name, uint64_t min,
                      uint64_t max, uint64_t *out);
 
+/* A flag that is false if absent. Unlike json_in_flag(), this function refuses null. */
+bool json_in_is_true(struct json_in *in, const char *name);
+
 /* Reply that a field is invalid. */
 void json_in_refuse(struct json_in *in, const char *name, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
@@ -110,6 +113,15 @@ json_t *json_merge(json_t *object, json_t *more);
  * shell prompt appears below the output. NULL: out of memory. */
 char *json_format(json_t *doc);
 char *json_line(json_t *doc);
+
+/* A job whose only data is a JSON value, which it owns. */
+struct json_job {
+    struct http_job job;
+    json_t *json;
+};
+job_fn json_job_release;
+/* [http] call_job() and call_run() for such a job, with SUBJECT_NODE. */
+void json_job_run(struct call *c, job_fn *run, call_fn *finish);
 
 /* ---- parameters -----------------------------------------------------------
  *

@@ -171,6 +171,18 @@ void reply_invalid(struct call *c, const char *pointer, const char *fmt, ...)
     va_end(args);
 }
 
+bool refuse_param(struct call *c, const char *name, const char *fmt, ...)
+{
+    char pointer[32];
+    va_list args;
+
+    snprintf(pointer, sizeof pointer, "?%s", name);
+    va_start(args, fmt);
+    reply_document(c, PROBLEM_INVALID_REQUEST, pointer, NULL, fmt, args);
+    va_end(args);
+    return false;
+}
+
 const char *reply_space_limit(const struct call *c)
 {
     return store_is_limited_by_quota(api_context(c->api)->node->store)

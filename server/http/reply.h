@@ -41,6 +41,9 @@ void reply_problem_with(struct call *c, enum problem p, json_t *more,
 /* A problem with a part of the request: a JSON pointer or "?name". */
 void reply_invalid(struct call *c, const char *pointer, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/* The same for the query parameter `name`. Returns false, as a parameter's reader then does. */
+bool refuse_param(struct call *c, const char *name, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* The answer of a failed job; `em` may be NULL. */
 void reply_err(struct call *c, enum err e, enum subject s,

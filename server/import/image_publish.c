@@ -179,12 +179,10 @@ static void keep_replica(enum err e, void *arg)
 /* The first origin stays, unless the new one has a signed checksum. */
 static bool keeps_origin(const struct image *im, const json_t *fresh)
 {
-    json_t *metadata = im != NULL ? json_loads(im->json, 0, NULL) : NULL;
+    json_auto_t *metadata = im != NULL ? json_loads(im->json, 0, NULL) : NULL;
     const json_t *old = json_object_get(metadata, "origin");
-    bool keeps = old != NULL && json_object_get(fresh, "signed_by") == NULL;
 
-    json_decref(metadata);
-    return keeps;
+    return old != NULL && json_object_get(fresh, "signed_by") == NULL;
 }
 
 static enum err check_signature(struct image_publish *p)

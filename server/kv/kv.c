@@ -165,9 +165,7 @@ void node_kv_unwatch(struct kv_watcher *w)
 static const struct node_id *next_member(size_t *it, void *arg)
 {
     const struct node *n = ((struct node_kv *)arg)->node;
-    const struct cluster_member *m =
-        n->cluster.now != NULL ? members_next(n->cluster.now->members, it)
-                               : NULL;
+    const struct cluster_member *m = node_next_member(n, it);
 
     return m != NULL ? &m->id : NULL;
 }
@@ -176,9 +174,7 @@ static bool get_member(const struct node_id *id, struct consensus_member *out,
                        void *arg)
 {
     const struct node *n = ((struct node_kv *)arg)->node;
-    const struct cluster_member *m =
-        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
-                               : NULL;
+    const struct cluster_member *m = node_find_member(n, id);
 
     if (m != NULL)
         *out = (struct consensus_member){.admitted_by = m->by,

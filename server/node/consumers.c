@@ -8,9 +8,7 @@
 
 bool node_is_consumer(const struct node *n, const struct node_id *id)
 {
-    const struct cluster_member *m =
-        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
-                               : NULL;
+    const struct cluster_member *m = node_find_member(n, id);
 
     return m != NULL && m->is_consumer;
 }

@@ -6,19 +6,10 @@
 #include "documents/light.h"
 #include "server/node/node.h"
 
-static const struct cluster_member *next_member(const struct node *n,
-                                                size_t *it)
-{
-    return n->cluster.now != NULL ? members_next(n->cluster.now->members, it)
-                                  : NULL;
-}
-
 static enum doc_role get_role(const struct node_id *id, void *arg)
 {
     const struct node *n = arg;
-    const struct cluster_member *m =
-        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
-                               : NULL;
+    const struct cluster_member *m = node_find_member(n, id);
 
     if (m == NULL)
         return DOC_ROLE_NONE;
@@ -29,7 +20,7 @@ static bool has_consumers(void *arg)
 {
     const struct cluster_member *m;
 
-    for (size_t it = 0; (m = next_member(arg, &it)) != NULL;)
+    for (size_t it = 0; (m = node_next_member(arg, &it)) != NULL;)
         if (m->is_consumer)
             return true;
     return false;
@@ -41,7 +32,7 @@ static bool choose_full_member(struct node_id *out, void *arg)
     const struct cluster_member *m;
     uint64_t seen = 0;
 
-    for (size_t it = 0; (m = next_member(n, &it)) != NULL;)
+    for (size_t it = 0; (m = node_next_member(n, &it)) != NULL;)
         if (!m->is_consumer && !node_id_equal(&m->id, &n->key.id) &&
             node_is_online(n, &m->id) && rng_below(++seen) == 0)
             *out = m->id;

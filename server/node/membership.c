@@ -115,16 +115,32 @@ bool node_is_online(struct node *n, const struct node_id *id)
     return n->peers != NULL && core_is_reachable(peers_core(n->peers), id);
 }
 
+const struct cluster_member *node_find_member(const struct node *n,
+                                              const struct node_id *id)
+{
+    return n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
+                                  : NULL;
+}
+
+const struct cluster_member *node_next_member(const struct node *n, size_t *it)
+{
+    return n->cluster.now != NULL ? members_next(n->cluster.now->members, it)
+                                  : NULL;
+}
+
 const char *node_name_of(const struct node *n, const struct node_id *id)
 {
     const struct peer *peer = n->peers != NULL ? peers_get(n->peers, id) : NULL;
-    const struct cluster_member *member =
-        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
-                               : NULL;
+    const struct cluster_member *member = node_find_member(n, id);
 
     if (peer != NULL && peer->name[0] != '\0')
         return peer->name;
     return member != NULL ? member->name : "";
+}
+
+const char *node_display_name(const struct node *n, const struct node_id *id)
+{
+    return node_id_equal(id, &n->key.id) ? n->name : node_name_of(n, id);
 }
 
 bool node_is_member(const struct node *n, const struct node_id *id)
@@ -1215,10 +1231,7 @@ enum err cluster_expire(struct node *n, const struct node_id *ids, size_t len)
 enum err cluster_check_permanent(const struct node *n, const char *action,
                                  struct errmsg *em)
 {
-    const struct cluster_member *self =
-        n->cluster.now != NULL
-            ? members_get(n->cluster.now->members, &n->key.id)
-            : NULL;
+    const struct cluster_member *self = node_find_member(n, &n->key.id);
 
     if (self == NULL || !self->is_ephemeral)
         return ERR_OK;

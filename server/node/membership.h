@@ -66,8 +66,15 @@ bool node_is_member(const struct node *n, const struct node_id *id);
 /* True if `id` is connected to this node, directly or through other nodes. */
 bool node_is_online(struct node *n, const struct node_id *id);
 
+/* members_get() and members_next() for the node's member list. Without a list, both return NULL. */
+const struct cluster_member *node_find_member(const struct node *n,
+                                              const struct node_id *id);
+const struct cluster_member *node_next_member(const struct node *n, size_t *it);
+
 /* The name of a peer or member, or "" if it is unknown. Valid until the next event of the loop. */
 const char *node_name_of(const struct node *n, const struct node_id *id);
+/* The same, but this node's own id gives its current name. */
+const char *node_display_name(const struct node *n, const struct node_id *id);
 
 /* Create a cluster with this node as its only member. The entries of the shared documents are
  * copied into the new cluster. On failure `em` explains the cause.

@@ -321,9 +321,7 @@ static bool is_removed(const struct node_id *id, void *arg)
 static bool has_rejoined(const struct node_id *id, void *arg)
 {
     const struct node *n = arg;
-    const struct cluster_member *m =
-        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
-                               : NULL;
+    const struct cluster_member *m = node_find_member(n, id);
 
     return m != NULL && m->epoch > 1;
 }

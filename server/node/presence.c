@@ -306,8 +306,7 @@ static void poll_members(struct presence *pr)
         if (n->cluster.now != NULL)
             pr->has_changed = pr->is_outdated = true;
     }
-    for (it = 0; n->cluster.now != NULL &&
-                 (m = members_next(n->cluster.now->members, &it)) != NULL;)
+    for (it = 0; (m = node_next_member(n, &it)) != NULL;)
         if (!node_id_equal(&m->id, &n->key.id) &&
             (n->peers == NULL ||
              !core_is_out_of_view(peers_core(n->peers), &m->id)))

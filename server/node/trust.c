@@ -136,9 +136,7 @@ static struct node_trust *current_refusals(struct node *n)
 /* A node that has just started may not know the name yet. */
 static void name_writer(const struct node *n, struct trust_refusal *r)
 {
-    const char *name = node_id_equal(&r->writer, &n->key.id)
-                           ? n->name
-                           : node_name_of(n, &r->writer);
+    const char *name = node_display_name(n, &r->writer);
 
     if (node_id_equal(&r->writer, &(struct node_id){0}))
         return;
@@ -223,16 +221,6 @@ void node_trust_withdraw(struct node *n, enum statement_kind kind,
     if (r != NULL)
         list_remove(&r->link);
     free(r);
-}
-
-const struct trust_refusal *node_trust_refusal(struct node *n,
-                                               enum statement_kind kind,
-                                               const char *name,
-                                               const char *part)
-{
-    struct hash id = refusal_id(kind, name, part);
-
-    return map_get(&current_refusals(n)->by_object, &id);
 }
 
 const struct list *node_trust_refusals(struct node *n, size_t *len)

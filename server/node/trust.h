@@ -99,10 +99,5 @@ void node_trust_refuse(struct node *n, enum statement_kind kind,
  * the cluster withdraws all refusals. */
 void node_trust_withdraw(struct node *n, enum statement_kind kind,
                          const char *name, const char *part);
-/* The object's current refusal, or NULL. Valid until the next report or withdrawal. */
-const struct trust_refusal *node_trust_refusal(struct node *n,
-                                               enum statement_kind kind,
-                                               const char *name,
-                                               const char *part);
 /* The current refusals, newest first, and their number. */
 const struct list *node_trust_refusals(struct node *n, size_t *len);

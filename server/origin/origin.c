@@ -476,7 +476,6 @@ static enum err read_file(struct origin *o)
         e = convert_image(o);
     if (e == ERR_OK && o->image_fd >= 0)
         e = add_raw(o, o->image_fd);
-    o->result.downloaded_bytes = o->spool.len;
     return e;
 }
 

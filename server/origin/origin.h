@@ -76,7 +76,6 @@ struct origin_result {
     char note[ERRMSG_MAX];      /* sentences for the user, as valid text */
     const char *compression;    /* as of unpack_run() */
     const char *converted_from; /* as of convert_to_raw() */
-    uint64_t downloaded_bytes;  /* the size of the file at the origin */
     uint64_t size;              /* of the content of `add` */
 };
 

@@ -48,8 +48,7 @@ uint64_t attendance_age_ms(const struct rollouts *r,
     uint64_t age_ms = UINT64_MAX;
     size_t it = 0;
 
-    while (n->cluster.now != NULL &&
-           (m = members_next(n->cluster.now->members, &it)) != NULL)
+    while ((m = node_next_member(n, &it)) != NULL)
         if (!m->is_consumer)
             age_ms = min_u64(age_ms, age_on(r, &m->id, rule));
     return age_ms;

@@ -189,8 +189,7 @@ enum err image_status_read(struct rollouts *r, const struct rollout_rule *rule,
     }
     if (goal.image != NULL && hash_equal(&out->hash, &rule->release.hash))
         out->release = rule->release;
-    while (e == ERR_OK && n->cluster.now != NULL &&
-           (m = members_next(n->cluster.now->members, &it)) != NULL) {
+    while (e == ERR_OK && (m = node_next_member(n, &it)) != NULL) {
         struct rollout_target t = rollouts_make_target(r, m);
         bool is_selected;
 

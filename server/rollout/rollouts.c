@@ -23,9 +23,7 @@ const char *rollouts_node_name(const struct rollouts *r,
                                const struct node_id *node)
 {
     const struct node *n = r->cfg.node;
-    const struct cluster_member *m =
-        n->cluster.now != NULL ? members_get(n->cluster.now->members, node)
-                               : NULL;
+    const struct cluster_member *m = node_find_member(n, node);
 
     if (node_id_equal(node, &n->key.id))
         return n->name;

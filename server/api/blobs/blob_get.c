@@ -321,17 +321,13 @@ static bool check_query(struct call *c, uint64_t *wait_ms)
     const char *fetch = uri_param(&c->uri, "fetch");
     const char *download = uri_param(&c->uri, "download");
 
-    if (fetch != NULL && strcmp(fetch, "peers") != 0) {
-        reply_invalid(c, "?fetch", "the value of fetch must be \"peers\"");
-        return false;
-    }
+    if (fetch != NULL && strcmp(fetch, "peers") != 0)
+        return refuse_param(c, "fetch", "the value of fetch must be \"peers\"");
     if (!read_seconds(c, "timeout", PULL_WAIT_MIN_S, PULL_WAIT_MAX_S, wait_ms))
         return false;
-    if (download != NULL && strlen(download) > 255) {
-        reply_invalid(c, "?download",
-                      "the name must be at most 255 bytes long");
-        return false;
-    }
+    if (download != NULL && strlen(download) > 255)
+        return refuse_param(c, "download",
+                            "the name must be at most 255 bytes long");
     return true;
 }
 

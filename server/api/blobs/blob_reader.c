@@ -316,10 +316,8 @@ static void on_name(enum err e, const struct store_item *items, size_t len,
 {
     struct blob_open_job *get = arg;
 
-    if (!job_is_open(&get->job)) {
-        job_finish(&get->job, ERR_CLOSED);
+    if (job_finish_early(&get->job, ERR_OK))
         return;
-    }
     if (e == ERR_OK && items[0].names_len > 0)
         memcpy(get->name, items[0].names[0].ptr, items[0].names[0].len);
     open_blob(get);

@@ -531,7 +531,6 @@ static void search_answered(struct call *c)
 bool read_text_param(struct call *c, const char *name, char *out, size_t size)
 {
     const char *text = uri_param(&c->uri, name);
-    char pointer[16];
 
     out[0] = '\0';
     if (text == NULL)
@@ -540,10 +539,8 @@ bool read_text_param(struct call *c, const char *name, char *out, size_t size)
         memcpy(out, text, strlen(text) + 1);
         return true;
     }
-    snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "the value must be at most %zu bytes long",
-                  size - 1);
-    return false;
+    return refuse_param(c, name, "the value must be at most %zu bytes long",
+                        size - 1);
 }
 
 static void list_by_search(struct call *c)

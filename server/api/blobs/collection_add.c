@@ -110,10 +110,8 @@ static void sequence_added(enum err e, const struct store_added *added,
 {
     struct collection_add_job *add = arg;
 
-    if (e != ERR_OK || !job_is_open(&add->job)) {
-        job_finish(&add->job, e);
+    if (job_finish_early(&add->job, e))
         return;
-    }
     add->tag.hash = added->hash;
     add->tag.is_sequence = true;
     store_set_children(add->job.node->store, &added->hash, add->sorted,
@@ -437,16 +435,13 @@ static bool add_entry(struct body_reader *r, json_t *entry)
 static bool read_entry(struct body_reader *r)
 {
     json_error_t error;
-    json_t *entry;
-    bool ok;
+    json_auto_t *entry = NULL;
 
     next_char(r);
     entry = read_value(r, &error);
     if (entry == NULL)
         return refuse_entry(r, "", error.text);
-    ok = add_entry(r, entry);
-    json_decref(entry);
-    return ok;
+    return add_entry(r, entry);
 }
 
 static bool read_entries(struct body_reader *r)
@@ -616,14 +611,10 @@ static void body_free(void *state)
 
 static struct collection_body *read_body(struct call *c)
 {
-    struct collection_body *body = calloc(1, sizeof *body);
+    struct collection_body *body = call_state(c, sizeof *body, body_free);
 
-    if (body == NULL) {
-        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    if (body == NULL)
         return NULL;
-    }
-    c->state = body;
-    c->state_free = body_free;
     return parse_body(c, body) ? body : NULL;
 }
 

@@ -100,10 +100,8 @@ static void providers_done(const struct holder *at, size_t len, void *arg)
     struct holder announced[HOLDERS_MAX_PEERS];
     size_t more;
 
-    if (!job_is_open(&p->job)) {
-        job_finish(&p->job, ERR_CLOSED);
+    if (job_finish_early(&p->job, ERR_OK))
         return;
-    }
     more = holders_get(core_holders(peers_core(p->job.node->peers)), &p->hash,
                        announced, HOLDERS_MAX_PEERS);
     p->items = calloc(len + more + 1, sizeof *p->items);
@@ -164,10 +162,8 @@ static void holders_done(const struct holder *at, size_t len, void *arg)
 {
     struct holders_job *h = arg;
 
-    if (!job_is_open(&h->job)) {
-        job_finish(&h->job, ERR_CLOSED);
+    if (job_finish_early(&h->job, ERR_OK))
         return;
-    }
     h->copies = calloc(len + 1, sizeof *h->copies);
     for (size_t i = 0; h->copies != NULL && i < len; i++)
         if (at[i].state == NODE_HAVE_WHOLE)
@@ -297,10 +293,9 @@ bool read_hashes_param(struct call *c, struct hash *out, size_t cap,
             return true;
         at++;
     }
-    reply_invalid(c, "?hashes",
-                  "the value must be 1 to %zu hashes, separated by commas",
-                  cap);
-    return false;
+    return refuse_param(
+        c, "hashes", "the value must be 1 to %zu hashes, separated by commas",
+        cap);
 }
 
 void handle_providers(struct call *c)

@@ -130,8 +130,7 @@ static void resolved(enum err e, enum store_level level,
 static json_t *json_member(const struct node *n, const struct node_id *id)
 {
     return json_pack("{s:o, s:s}", "id", json_node_id(id), "name",
-                     node_id_equal(id, &n->key.id) ? n->name
-                                                   : node_name_of(n, id));
+                     node_display_name(n, id));
 }
 
 static json_t *json_newest(const struct node *n, const struct newest_name *v)
@@ -166,10 +165,8 @@ static void on_searched(enum err e, const struct name_result *result, void *arg)
     const char *what = r->what;
     char hash[HASH_TEXT_SIZE];
 
-    if (e != ERR_OK || !job_is_open(&r->job)) {
-        job_finish(&r->job, e);
+    if (job_finish_early(&r->job, e))
         return;
-    }
     r->missing =
         json_missing(r->job.node, result->missing, result->missing_len);
     r->asks_peers = !result->has_asked && result->newest == NULL;

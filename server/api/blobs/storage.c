@@ -162,15 +162,6 @@ static void prune_answered(struct call *c)
                          json_list(p->items, p->len, json_blob)));
 }
 
-static void read_choice(struct json_in *in, const char *name, bool *out)
-{
-    const json_t *v = json_in_any(in, name);
-
-    if (v != NULL && !json_is_boolean(v))
-        json_in_refuse(in, name, "the value must be true or false");
-    *out = json_is_true(v);
-}
-
 void handle_prune(struct call *c)
 {
     struct prune_job *p = call_job(c, sizeof *p, prune_run, prune_release);
@@ -182,9 +173,9 @@ void handle_prune(struct call *c)
     if (c->body.len > 0) {
         if (!json_in_open(&in, c))
             return;
-        read_choice(&in, "dry_run", &p->how.is_dry_run);
-        read_choice(&in, "untagged", &p->how.is_untagged);
-        read_choice(&in, "superseded", &p->how.is_superseded);
+        p->how.is_dry_run = json_in_is_true(&in, "dry_run");
+        p->how.is_untagged = json_in_is_true(&in, "untagged");
+        p->how.is_superseded = json_in_is_true(&in, "superseded");
         if (!json_in_end(&in))
             return;
     }

@@ -629,8 +629,7 @@ static bool read_keep(struct call *c, struct upload_target *out)
     out->is_cached = keep != NULL && strcmp(keep, "cache") == 0;
     if (keep == NULL || out->is_cached)
         return true;
-    reply_invalid(c, "?keep", "the value of keep must be \"cache\"");
-    return false;
+    return refuse_param(c, "keep", "the value of keep must be \"cache\"");
 }
 
 bool upload_read_target(struct call *c, const char *hash,

@@ -815,15 +815,6 @@ static void invite_answered(struct call *c)
     explicit_bzero(&code, sizeof code);
 }
 
-static bool read_boolean(struct json_in *in, const char *name)
-{
-    const json_t *value = json_in_any(in, name);
-
-    if (value != NULL && !json_is_boolean(value))
-        json_in_refuse(in, name, "the value must be true or false");
-    return json_is_true(value);
-}
-
 void handle_invitation_add(struct call *c)
 {
     struct cluster_job *job = new_job(c, invite_run);
@@ -833,10 +824,10 @@ void handle_invitation_add(struct call *c)
     if (job == NULL || !json_in_open(&in, c))
         return;
     json_in_integer(&in, "expires_s", 1, 365 * DAY_S, &seconds);
-    job->terms.is_reusable = read_boolean(&in, "reusable");
-    job->terms.is_ephemeral = read_boolean(&in, "ephemeral");
-    job->terms.is_consumer = read_boolean(&in, "consumer");
-    job->terms.replaces = read_boolean(&in, "replace");
+    job->terms.is_reusable = json_in_is_true(&in, "reusable");
+    job->terms.is_ephemeral = json_in_is_true(&in, "ephemeral");
+    job->terms.is_consumer = json_in_is_true(&in, "consumer");
+    job->terms.replaces = json_in_is_true(&in, "replace");
     if (job->terms.replaces && !job->terms.is_consumer)
         json_in_refuse(&in, "replace",
                        "only an invitation for consumers can replace hosts");

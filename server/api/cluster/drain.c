@@ -199,10 +199,8 @@ static void on_synced(enum err e, void *arg)
 {
     struct drain_job *d = arg;
 
-    if (e != ERR_OK || !job_is_open(&d->job)) {
-        job_finish(&d->job, e != ERR_OK ? e : ERR_CLOSED);
+    if (job_finish_early(&d->job, e))
         return;
-    }
     d->is_refused = find_refusal(d, &d->refusal);
     if (d->is_refused)
         job_finish(&d->job, ERR_REFUSED);

@@ -80,8 +80,7 @@ void kv_describe_level(const struct node *n, const char *subject,
     size_t it = 0, count = 0;
 
     err_append(em, "%s feature level %d", subject, FEATURE_LEVEL_FLEET);
-    while (n->cluster.now != NULL &&
-           (m = members_next(n->cluster.now->members, &it)) != NULL) {
+    while ((m = node_next_member(n, &it)) != NULL) {
         enum level_obstacle why = node_level_obstacle(n, &m->id);
         const struct peer *p =
             n->peers != NULL ? peers_get(n->peers, &m->id) : NULL;

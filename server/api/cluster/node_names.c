@@ -78,9 +78,7 @@ static void match_nodes(struct node_names_job *j, const char *text)
     for (size_t it = 0;
          n->peers != NULL && (peer = peers_next(n->peers, &it)) != NULL;)
         match_node(j, &peer->id);
-    for (size_t it = 0;
-         n->cluster.now != NULL &&
-         (member = members_next(n->cluster.now->members, &it)) != NULL;)
+    for (size_t it = 0; (member = node_next_member(n, &it)) != NULL;)
         match_node(j, &member->id);
 }
 

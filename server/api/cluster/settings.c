@@ -221,10 +221,8 @@ static void on_list(enum err e, const struct consensus_result *r,
 {
     struct shared_job *job = arg;
 
-    if (!job_is_open(&job->job)) {
-        job_finish(&job->job, ERR_CLOSED);
+    if (job_finish_early(&job->job, ERR_OK))
         return;
-    }
     if (e != ERR_OK && e != ERR_CLOSED && job->may_be_stale) {
         job->may_be_stale = false;
         read_list(job, false);

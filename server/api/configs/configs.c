@@ -262,7 +262,7 @@ static json_t *json_revision(const struct node *n,
         json_u64(r->files), "bytes", json_u64(r->bytes), "published",
         json_time(r->published_ms), "by", json_text(r->by), "node",
         json_node_id(&r->node), "node_name",
-        json_text(config_node_name(n, &r->node)), "message",
+        json_text(node_display_name(n, &r->node)), "message",
         json_text(r->message), "rollback_of",
         json_revision_number(r->rollback_of));
     return put_signature(object, n, &r->signature);
@@ -480,11 +480,9 @@ static bool read_presence(struct call *c, struct current_job *get)
 
     if (path == NULL)
         return true;
-    if (*path == '\0' || strlen(path) > CONFIG_PATH_MAX) {
-        reply_invalid(c, "?presence",
-                      "the value must be the path of a follower");
-        return false;
-    }
+    if (*path == '\0' || strlen(path) > CONFIG_PATH_MAX)
+        return refuse_param(c, "presence",
+                            "the value must be the path of a follower");
     if (caller_may_name(&c->caller, SCOPE_CONFIGS_FOLLOW, get->config.name))
         memcpy(get->presence, path, strlen(path) + 1);
     get->poll.source = LONG_POLL_OTHER;

@@ -90,7 +90,7 @@ static void add_follower(const struct config_key *key,
             json_pack(
                 "{s:o, s:o, s:b, s:s, s:b, s:s, s:o, s:o, s:o, s:o, s:b}",
                 "node", json_node_id(&key->node), "node_name",
-                json_text(config_node_name(n, &key->node)), "online",
+                json_text(node_display_name(n, &key->node)), "online",
                 (int)online, "path", r->path, "once", (int)r->is_once, "state",
                 state_of(r, configuration_goal(c, &key->node), online),
                 "revision", json_revision_number(r->applied), "failed_revision",

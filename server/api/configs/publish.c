@@ -294,8 +294,7 @@ static bool has_older_member(const struct daemon *d)
     const struct cluster_member *m;
     size_t it = 0;
 
-    while (d->node->cluster.now != NULL &&
-           (m = members_next(d->node->cluster.now->members, &it)) != NULL)
+    while ((m = node_next_member(d->node, &it)) != NULL)
         if (!m->is_consumer &&
             catalogue_node_release(d->images, &m->id) == NODE_WITHOUT_ROLLOUTS)
             return true;
@@ -669,12 +668,10 @@ static bool is_publishable(struct call *c, const struct tar_list *l)
             return refuse_entry(c, e, manifest_link_fault(e));
     }
     if (params.is_file && (l->len > 1 || first->kind != MANIFEST_FILE ||
-                           manifest_top(&first->path).len != first->path.len)) {
-        reply_invalid(
-            c, "?kind",
+                           manifest_top(&first->path).len != first->path.len))
+        return refuse_param(
+            c, "kind",
             "the archive must contain exactly one file, and no folder");
-        return false;
-    }
     return true;
 }
 

@@ -191,10 +191,8 @@ static void value_found(enum err e, const struct doc_page *page, void *arg)
 
     if (e == ERR_OK && page->len == 0)
         e = ERR_NOT_FOUND;
-    if (e != ERR_OK || !job_is_open(&v->job)) {
-        job_finish(&v->job, e);
+    if (job_finish_early(&v->job, e))
         return;
-    }
     v->item = page->items[0];
     v->item.key = (struct slice){0};
     if (v->item.is_here && !v->skips_value)

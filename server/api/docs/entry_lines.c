@@ -828,11 +828,9 @@ void handle_doc_lines(struct call *c)
 
     if (!upload_is_welcome(c))
         return;
-    l = calloc(1, sizeof *l);
-    if (l == NULL) {
-        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    l = call_state(c, sizeof *l, lines_free);
+    if (l == NULL)
         return;
-    }
     l->api = c->api;
     l->conn = c->conn;
     l->doc = c->args[0];
@@ -840,8 +838,6 @@ void handle_doc_lines(struct call *c)
     l->refs = 1;
     pthread_mutex_init(&l->lock, NULL);
     buf_init(&l->partial, LINE_MAX_BYTES);
-    c->state = l;
-    c->state_free = lines_free;
     c->take = take;
     c->end = end;
     (void)read_author(c, &l->has_author, &l->author);

@@ -139,8 +139,7 @@ bool read_encoding(struct call *c, bool *is_base64)
     *is_base64 = enc != NULL && strcmp(enc, "base64url") == 0;
     if (enc == NULL || *is_base64)
         return true;
-    reply_invalid(c, "?enc", "the value must be base64url");
-    return false;
+    return refuse_param(c, "enc", "the value must be base64url");
 }
 
 /* Decode `text` and append the result, which is never longer than `text`. */
@@ -179,12 +178,10 @@ bool read_doc_key(struct call *c, struct buf *out)
     if (!read_encoding(c, &is_base64))
         return false;
     /* Reject an empty key, or a script with an unset variable could delete all keys. */
-    if (c->args[1][0] == '\0' && !is_base64) {
-        reply_invalid(
-            c, "?key",
+    if (c->args[1][0] == '\0' && !is_base64)
+        return refuse_param(
+            c, "key",
             "a key is required; to name the empty key, add ?enc=base64url");
-        return false;
-    }
     return replied_bytes(c, "?key", is_base64,
                          decode(c->args[1], is_base64, out));
 }
@@ -211,8 +208,7 @@ bool read_author(struct call *c, bool *has, struct node_id *out)
     *has = text != NULL;
     if (text == NULL || node_id_parse(text, out, NULL) == ERR_OK)
         return true;
-    reply_invalid(c, "?author", "the author must be a complete author id");
-    return false;
+    return refuse_param(c, "author", "the author must be a complete author id");
 }
 
 /* ---- http: versions -----------------------------------------------------*/
@@ -415,16 +411,12 @@ static void put_free(void *state)
 /* Create the state of the request. NULL: an error was replied. */
 static struct put *open_put(struct call *c)
 {
-    struct put *p = calloc(1, sizeof *p);
+    struct put *p = call_state(c, sizeof *p, put_free);
 
-    if (p == NULL) {
-        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    if (p == NULL)
         return NULL;
-    }
     buf_init(&p->key, URI_MAX);
     buf_init(&c->body, STORE_INLINE_MAX);
-    c->state = p;
-    c->state_free = put_free;
     return read_doc_key(c, &p->key) &&
                    read_author(c, &p->has_author, &p->author) &&
                    read_flag(c, "prefix", &p->write.may_remove)

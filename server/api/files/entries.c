@@ -232,10 +232,8 @@ static bool read_place(struct call *c, struct listing *l)
     if (base64 != NULL) {
         l->path.ptr = l->given;
         if (base64_parse(base64, strlen(base64), l->given, &l->path.len) !=
-            ERR_OK) {
-            reply_invalid(c, "?path_b64", "the value must be base64");
-            return false;
-        }
+            ERR_OK)
+            return refuse_param(c, "path_b64", "the value must be base64");
     }
     if (collection_order_folder(l->order, &l->path, &l->begin, &l->end))
         return true;

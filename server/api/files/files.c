@@ -158,10 +158,8 @@ static void on_described(enum err e, void *arg)
     uint64_t now_ms = clock_wall_ms();
     size_t len = 0;
 
-    if (e != ERR_OK || !job_is_open(&f->job)) {
-        job_finish(&f->job, e);
+    if (job_finish_early(&f->job, e))
         return;
-    }
     for (size_t i = 0; i < f->len; i++)
         if (f->files[i].is_found)
             f->files[len++] = f->files[i];
@@ -405,11 +403,10 @@ static bool read_search(struct call *c, struct files_job *f)
         !read_enum(c, "sort", sorts, 4, &sort) ||
         !read_enum(c, "order", orders, 2, &order))
         return false;
-    if (f->wants_holders && q->limit > HASHES_MAX) {
-        reply_invalid(c, "?limit", "the value must be at most %d with holders",
-                      HASHES_MAX);
-        return false;
-    }
+    if (f->wants_holders && q->limit > HASHES_MAX)
+        return refuse_param(c, "limit",
+                            "the value must be at most %d with holders",
+                            HASHES_MAX);
     q->is_named = true;
     q->text = f->text;
     q->cursor = f->cursor[0] != '\0' ? f->cursor : NULL;

@@ -27,10 +27,8 @@ static void on_summarized(void *arg)
 {
     struct names_job *n = arg;
 
-    if (!job_is_open(&n->job)) {
-        job_finish(&n->job, ERR_CLOSED);
+    if (job_finish_early(&n->job, ERR_OK))
         return;
-    }
     for (size_t i = 0; i < n->len; i++) {
         struct hash h = n->files[i].summary.hash;
 

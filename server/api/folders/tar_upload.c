@@ -364,19 +364,15 @@ void tar_upload_begin(struct call *c, const struct tar_consumer *consumer,
                       const char *plain_name,
                       const struct collection_view *base)
 {
-    struct tar_upload *u = calloc(1, sizeof *u);
+    struct tar_upload *u = call_state(c, sizeof *u, tar_upload_free);
 
-    if (u == NULL) {
-        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    if (u == NULL)
         return;
-    }
     u->call = c;
     u->consumer = consumer;
     u->plain_name = body_has_type(c, "application/x-tar") ? NULL : plain_name;
     buf_init(&u->input, INPUT_BYTES);
     sem_init(&u->turn, 0, 0);
-    c->state = u;
-    c->state_free = tar_upload_free;
     c->take = take;
     c->end = end;
     if (atomic_fetch_add(&c->daemon->tar_uploads, 1) >= UPLOADS_MAX)

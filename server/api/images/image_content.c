@@ -23,10 +23,8 @@ static void find_disk(enum err e, void *arg)
     const struct image *im = NULL;
     char hash[HASH_TEXT_SIZE];
 
-    if (e != ERR_OK || !job_is_open(job)) {
-        job_finish(job, e);
+    if (job_finish_early(job, e))
         return;
-    }
     e = image_resolve(job, get->name, get->word, &get->channel, &im);
     /* A client that follows the redirect would never see a warning. */
     if ((im == NULL || strcmp(im->version, get->word) != 0) &&
@@ -80,8 +78,7 @@ void handle_image_content(struct call *c)
 {
     struct image_content_job *get = redirect_job_new(c, sizeof *get, get_run);
 
-    if (get == NULL || !image_check_name(c, "?name", c->args[0]) ||
-        !image_check_name(c, "?version", c->args[1]))
+    if (get == NULL || !image_check_path(c))
         return;
     snprintf(get->name, sizeof get->name, "%s", c->args[0]);
     snprintf(get->word, sizeof get->word, "%s", c->args[1]);

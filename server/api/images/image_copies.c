@@ -263,8 +263,7 @@ static json_t *json_left_out(struct daemon *d,
     const struct cluster_member *m;
     size_t it = 0;
 
-    while (n->cluster.now != NULL &&
-           (m = members_next(n->cluster.now->members, &it)) != NULL)
+    while ((m = node_next_member(n, &it)) != NULL)
         if (m->is_consumer &&
             labels_have(catalogue_node_labels(d->images, &m->id),
                         policy->where))

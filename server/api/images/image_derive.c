@@ -51,22 +51,11 @@ static void on_resolved(enum err e, void *arg)
         job_finish(&p->job, e);
 }
 
-static bool is_wanted(void *arg)
-{
-    return job_is_open(arg);
-}
-
 static void parent_run(void *arg)
 {
     struct parent_job *p = arg;
-    const struct daemon *d = p->job.daemon;
 
-    p->disk.modules = (struct disk_modules){d->node->store, d->images,
-                                            d->leases, d->profiles};
-    p->disk.is_wanted = is_wanted;
-    p->disk.done = on_resolved;
-    p->disk.arg = p;
-    disk_resolve(&p->disk);
+    image_resolve_disk(&p->job, &p->disk, on_resolved);
 }
 
 static void parent_release(void *arg)
@@ -158,10 +147,8 @@ static bool read_parent(struct call *c, struct disk_address *out)
     const char *hash = uri_param(&c->uri, "parent_hash");
     const char *colon = text != NULL ? strchr(text, ':') : NULL;
 
-    if (colon == NULL || colon - text > IMAGE_NAME_MAX) {
-        reply_invalid(c, "?parent", "the value must be NAME:VERSION");
-        return false;
-    }
+    if (colon == NULL || colon - text > IMAGE_NAME_MAX)
+        return refuse_param(c, "parent", "the value must be NAME:VERSION");
     snprintf(out->name, sizeof out->name, "%.*s", (int)(colon - text), text);
     snprintf(out->version, sizeof out->version, "%s", colon + 1);
     out->has_hash = true;
@@ -176,9 +163,7 @@ void handle_image_derive(struct call *c)
 {
     struct parent_job *p = call_job(c, sizeof *p, parent_run, parent_release);
 
-    if (p == NULL || !image_check_name(c, "?name", c->args[0]) ||
-        !image_check_name(c, "?version", c->args[1]) ||
-        !read_parent(c, &p->disk.address))
+    if (p == NULL || !image_check_path(c) || !read_parent(c, &p->disk.address))
         return;
     /* Without the size, a body that ends between two records would seem complete. */
     if (!c->is_sparse || !sparse_type_number(call_header(c, "Content-Type"),

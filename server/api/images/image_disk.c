@@ -80,22 +80,29 @@ static void on_resolved(enum err e, void *arg)
     blob_open_run(get);
 }
 
-static bool is_wanted(void *arg)
+static bool is_wanted(void *job)
 {
-    return job_is_open(&((struct disk_job *)arg)->get.job);
+    return job_is_open(job);
+}
+
+void image_resolve_disk(struct http_job *job, struct disk *disk,
+                        void (*done)(enum err e, void *job))
+{
+    const struct daemon *d = job->daemon;
+
+    disk->modules = (struct disk_modules){d->node->store, d->images, d->leases,
+                                          d->profiles};
+    disk->is_wanted = is_wanted;
+    disk->done = done;
+    disk->arg = job;
+    disk_resolve(disk);
 }
 
 static void disk_run(void *arg)
 {
     struct disk_job *job = arg;
-    const struct daemon *d = job->get.job.daemon;
 
-    job->disk.modules = (struct disk_modules){d->node->store, d->images,
-                                              d->leases, d->profiles};
-    job->disk.is_wanted = is_wanted;
-    job->disk.done = on_resolved;
-    job->disk.arg = job;
-    disk_resolve(&job->disk);
+    image_resolve_disk(&job->get.job, &job->disk, on_resolved);
 }
 
 /* ---- http ---------------------------------------------------------------*/
@@ -127,8 +134,7 @@ void handle_image_disk(struct call *c)
     struct disk_job *job =
         call_job(c, sizeof *job, disk_run, blob_open_release);
 
-    if (job == NULL || !image_check_name(c, "?name", c->args[0]) ||
-        !image_check_name(c, "?version", c->args[1]) ||
+    if (job == NULL || !image_check_path(c) ||
         (hash != NULL && !read_hash(c, hash, &job->disk.address.hash)) ||
         !blob_get_prepare(c, &job->get, true))
         return;

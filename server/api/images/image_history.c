@@ -145,10 +145,8 @@ static void on_synced(enum err e, void *arg)
     struct image_history_job *get = arg;
     struct catalogue *c;
 
-    if (e != ERR_OK || !job_is_open(&get->job)) {
-        job_finish(&get->job, e != ERR_OK ? e : ERR_CLOSED);
+    if (job_finish_early(&get->job, e))
         return;
-    }
     c = get->job.daemon->images;
     get->channels = json_array();
     if (catalogue_find(c, get->name, IMAGE_LATEST, &(bool){false}) == NULL &&

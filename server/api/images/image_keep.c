@@ -166,9 +166,7 @@ static json_t *list_unreported(const struct daemon *d)
             list = push_unreported(list, n, &r->nodes[i].id,
                                    r->status[i].is_online ? "old_version"
                                                           : "offline");
-    for (size_t it = 0;
-         n->cluster.now != NULL &&
-         (m = members_next(n->cluster.now->members, &it)) != NULL;)
+    for (size_t it = 0; (m = node_next_member(n, &it)) != NULL;)
         if (roster_find(r, &m->id) == ROSTER_NONE &&
             !node_id_equal(&m->id, &n->key.id) &&
             !(m->is_consumer && node_is_online(n, &m->id)))
@@ -258,10 +256,8 @@ static void on_overlays(enum err e, void *arg)
 {
     struct keep_job *k = arg;
 
-    if (e != ERR_OK || !job_is_open(&k->job)) {
-        job_finish(&k->job, e);
+    if (job_finish_early(&k->job, e))
         return;
-    }
     k->histories = json_object();
     histories_read(node_kv_consensus(k->job.daemon->kv), k->name, false,
                    k->histories, on_histories, k);
@@ -315,9 +311,9 @@ static bool read_last(struct call *c, uint64_t *out)
         *out = *out * 10 + (uint64_t)(*text - '0');
     if (text != NULL && *text == '\0' && *out >= 1 && *out <= KEEP_MAX)
         return true;
-    reply_invalid(c, "?keep_last",
-                  "the number of versions to keep must be 1 to %d", KEEP_MAX);
-    return false;
+    return refuse_param(c, "keep_last",
+                        "the number of versions to keep must be 1 to %d",
+                        KEEP_MAX);
 }
 
 void handle_image_keep(struct call *c)

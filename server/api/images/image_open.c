@@ -77,8 +77,7 @@ static void start_job(struct call *c, job_fn *run)
     const char *client = uri_param(&c->uri, "client");
     struct open_job *o = call_job(c, sizeof *o, run, NULL);
 
-    if (o == NULL || !image_check_name(c, "?name", c->args[0]) ||
-        !image_check_name(c, "?version", c->args[1]) ||
+    if (o == NULL || !image_check_path(c) ||
         !read_hash(c, hash != NULL ? hash : "", &o->address.hash))
         return;
     if (client == NULL || *client == '\0' || strlen(client) > CLIENT_MAX) {

@@ -31,9 +31,7 @@ struct overlay_job {
 static json_t *json_overlay(const struct node *n,
                             const struct registered_overlay *r)
 {
-    const char *name = node_id_equal(&r->node, &n->key.id)
-                           ? n->name
-                           : node_name_of(n, &r->node);
+    const char *name = node_display_name(n, &r->node);
 
     return json_pack(
         "{s:s, s:s, s:s, s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:b, s:b, s:o}",
@@ -95,10 +93,8 @@ static void on_registered(enum err e, void *arg)
 {
     struct overlay_job *j = arg;
 
-    if (e != ERR_OK || !job_is_open(&j->job)) {
-        job_finish(&j->job, e);
+    if (job_finish_early(&j->job, e))
         return;
-    }
     j->r.path[0] = '\0'; /* the file may have been renamed already */
     finish_with_items(j);
 }
@@ -167,10 +163,8 @@ static void on_synced(enum err e, void *arg)
 {
     struct overlay_job *j = arg;
 
-    if (e != ERR_OK || !job_is_open(&j->job)) {
-        job_finish(&j->job, e);
+    if (job_finish_early(&j->job, e))
         return;
-    }
     j->is_stale = image_catalogue_is_stale(&j->job);
     j->act(j);
 }

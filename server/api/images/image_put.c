@@ -139,7 +139,6 @@ static bool read_query_word(struct call *c, json_t *metadata, const char *name,
                             size_t max)
 {
     const char *text = uri_param(&c->uri, name);
-    char pointer[32];
 
     if (text == NULL)
         return true;
@@ -147,9 +146,8 @@ static bool read_query_word(struct call *c, json_t *metadata, const char *name,
         put_word(metadata, name, text);
         return true;
     }
-    snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "the value must be at most %zu bytes long", max);
-    return false;
+    return refuse_param(c, name, "the value must be at most %zu bytes long",
+                        max);
 }
 
 /* The parameter has the form "KEY=VALUE,KEY=VALUE". */
@@ -829,8 +827,7 @@ void handle_image_put(struct call *c)
 {
     struct image_file_job *file;
 
-    if (!image_check_name(c, "?name", c->args[0]) ||
-        !image_check_name(c, "?version", c->args[1]))
+    if (!image_check_path(c))
         return;
     if (body_is_json(c)) {
         body_gather_json(c, json_arrived);

@@ -238,10 +238,8 @@ static void on_statement_synced(enum err e, void *arg)
     const struct image *im;
     struct catalogue *c;
 
-    if (e != ERR_OK || !job_is_open(&job->job)) {
-        job_finish(&job->job, e != ERR_OK ? e : ERR_CLOSED);
+    if (job_finish_early(&job->job, e))
         return;
-    }
     c = job->job.daemon->images;
     memcpy(wanted.name, job->name, sizeof wanted.name);
     memcpy(wanted.version, job->word, sizeof wanted.version);

@@ -71,22 +71,11 @@ static void on_resolved(enum err e, void *arg)
         job_finish(&z->job, e);
 }
 
-static bool is_wanted(void *arg)
-{
-    return job_is_open(arg);
-}
-
 static void zeros_run(void *arg)
 {
     struct zeros_job *z = arg;
-    const struct daemon *d = z->job.daemon;
 
-    z->disk.modules = (struct disk_modules){d->node->store, d->images,
-                                            d->leases, d->profiles};
-    z->disk.is_wanted = is_wanted;
-    z->disk.done = on_resolved;
-    z->disk.arg = z;
-    disk_resolve(&z->disk);
+    image_resolve_disk(&z->job, &z->disk, on_resolved);
 }
 
 static void zeros_release(void *arg)
@@ -144,10 +133,9 @@ static bool read_offset(struct call *c, uint64_t *out)
     if (text == NULL)
         return true;
     if (*text == '\0' || strlen(text) > OFFSET_MAX_DIGITS ||
-        text[strspn(text, "0123456789")] != '\0') {
-        reply_invalid(c, "?offset", "the offset must be a number of bytes");
-        return false;
-    }
+        text[strspn(text, "0123456789")] != '\0')
+        return refuse_param(c, "offset",
+                            "the offset must be a number of bytes");
     *out = strtoull(text, NULL, 10);
     return true;
 }
@@ -157,9 +145,7 @@ void handle_image_zeros(struct call *c)
     const char *hash = uri_param(&c->uri, "hash");
     struct zeros_job *z = call_job(c, sizeof *z, zeros_run, zeros_release);
 
-    if (z == NULL || !image_check_name(c, "?name", c->args[0]) ||
-        !image_check_name(c, "?version", c->args[1]) ||
-        !read_offset(c, &z->offset) ||
+    if (z == NULL || !image_check_path(c) || !read_offset(c, &z->offset) ||
         !read_hash(c, hash != NULL ? hash : "", &z->disk.address.hash))
         return;
     z->disk.address.has_hash = true;

@@ -568,12 +568,17 @@ bool image_check_name(struct call *c, const char *pointer, const char *text)
     return false;
 }
 
+bool image_check_path(struct call *c)
+{
+    return image_check_name(c, "?name", c->args[0]) &&
+           image_check_name(c, "?version", c->args[1]);
+}
+
 void *image_job_open(struct call *c, size_t size, job_fn *run, job_fn *release)
 {
     struct image_job *job = call_job(c, size, run, release);
 
-    if (job == NULL || !image_check_name(c, "?name", c->args[0]) ||
-        !image_check_name(c, "?version", c->args[1]))
+    if (job == NULL || !image_check_path(c))
         return NULL;
     buf_init(&job->text, PAGE_BYTES);
     snprintf(job->name, sizeof job->name, "%s", c->args[0]);
@@ -763,9 +768,8 @@ bool image_read_format(struct call *c, enum image_format *out)
     *out = text != NULL ? image_format_parse(text) : IMAGE_FORMAT_COUNT;
     if (text == NULL || *out != IMAGE_FORMAT_COUNT)
         return true;
-    reply_invalid(c, "?format",
-                  "the format must be raw, qcow2, vmdk, vhdx or iso");
-    return false;
+    return refuse_param(c, "format",
+                        "the format must be raw, qcow2, vmdk, vhdx or iso");
 }
 
 static bool read_filter(struct call *c, struct image_filter *f)

@@ -14,6 +14,7 @@
 #include "server/rollout/channels.h"
 #include "store/store.h"
 
+struct disk;
 struct json_in;
 
 /* A job about one image, identified by its name and a word: a version, a channel or
@@ -145,6 +146,9 @@ ERR_RESULT enum err image_resolve(struct http_job *job, const char *name,
                                   const char *word,
                                   const struct channel_target *channel,
                                   const struct image **out);
+/* [loop] disk_resolve() for a disk that is part of `job`, and whose address is set. */
+void image_resolve_disk(struct http_job *job, struct disk *disk,
+                        void (*done)(enum err e, void *job));
 /* [loop] Is the word neither a version nor "latest"? */
 bool image_may_be_channel(const struct http_job *job, const char *name,
                           const char *word);
@@ -159,6 +163,8 @@ bool image_hides_blob(const struct http_job *job, const char *word,
 /* [http] Validate a name, version or channel. Returns false if an error response has already
  * been sent. */
 bool image_check_name(struct call *c, const char *pointer, const char *text);
+/* [http] The same for the name and the version in the request's path. */
+bool image_check_path(struct call *c);
 
 /* [http] Read the fields os, arch, description and labels as a patch for catalogue_put(). Returns
  * a new reference. */

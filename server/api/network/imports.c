@@ -417,8 +417,7 @@ static json_t *read_image(struct json_in *in, json_t *request, const char *file,
 
 void handle_image_import(struct call *c)
 {
-    if (!image_check_name(c, "?name", c->args[0]) ||
-        !image_check_name(c, "?version", c->args[1]))
+    if (!image_check_path(c))
         return;
     if (strcmp(c->args[1], IMAGE_LATEST) == 0)
         image_reply_err(c, &(struct http_job){.err = ERR_CONFLICT});
@@ -441,8 +440,7 @@ void handle_image_import_get(struct call *c)
         call_job(c, sizeof *get, get_run, release_job);
     const char *id = uri_param(&c->uri, "id");
 
-    if (get == NULL || !image_check_name(c, "?name", c->args[0]) ||
-        !image_check_name(c, "?version", c->args[1]))
+    if (get == NULL || !image_check_path(c))
         return;
     snprintf(get->image, sizeof get->image, "%s:%s", c->args[0], c->args[1]);
     if (id != NULL && !parse_transfer_id(c, id, &get->id))

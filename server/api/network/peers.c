@@ -952,11 +952,9 @@ static bool read_states(struct call *c, unsigned *out)
         size_t len = strcspn(p, ",");
         unsigned named = states_named(p, len);
 
-        if (named == 0) {
-            reply_invalid(c, "?state", "unknown peer state '%.*s'",
-                          len > 40 ? 40 : (int)len, p);
-            return false;
-        }
+        if (named == 0)
+            return refuse_param(c, "state", "unknown peer state '%.*s'",
+                                len > 40 ? 40 : (int)len, p);
         *out |= named;
         p = p[len] == ',' ? p + len + 1 : NULL;
     }
@@ -976,8 +974,7 @@ static bool read_kind(struct call *c, struct peer_list_job *list)
             return true;
         }
     }
-    reply_invalid(c, "?kind", "the value must be firn, iroh or unknown");
-    return false;
+    return refuse_param(c, "kind", "the value must be firn, iroh or unknown");
 }
 
 static bool read_sort(struct call *c, enum peer_sort *out)
@@ -997,9 +994,8 @@ static bool read_sort(struct call *c, enum peer_sort *out)
             return true;
         }
     }
-    reply_invalid(c, "?sort",
-                  "the value must be id, score, rtt, goodput, since or name");
-    return false;
+    return refuse_param(
+        c, "sort", "the value must be id, score, rtt, goodput, since or name");
 }
 
 static bool read_cursor(struct call *c, struct peer_list_job *list)
@@ -1010,10 +1006,9 @@ static bool read_cursor(struct call *c, struct peer_list_job *list)
     if (text == NULL ||
         peer_cursor_parse(text, list->sort, &list->after) == ERR_OK)
         return true;
-    reply_invalid(c, "?cursor",
-                  "the cursor must be the `next` value from a previous "
-                  "response with the same sort order");
-    return false;
+    return refuse_param(c, "cursor",
+                        "the cursor must be the `next` value from a previous "
+                        "response with the same sort order");
 }
 
 void handle_peer_list(struct call *c)

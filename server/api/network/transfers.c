@@ -212,10 +212,8 @@ static void on_base(enum err e, const struct hash *base, bool is_local,
 {
     struct transfer_start_job *start = arg;
 
-    if (!job_is_open(&start->job)) {
-        job_finish(&start->job, ERR_CLOSED);
+    if (job_finish_early(&start->job, ERR_OK))
         return;
-    }
     if (base != NULL) {
         start->base = *base;
         start->request.base = &start->base;
@@ -925,8 +923,7 @@ static bool read_state(struct call *c, struct transfer_list_job *list)
             return true;
         }
     }
-    reply_invalid(c, "?state", "unknown transfer state");
-    return false;
+    return refuse_param(c, "state", "unknown transfer state");
 }
 
 static bool read_cursor(struct call *c, struct transfer_list_job *list)
@@ -948,12 +945,11 @@ static bool read_source(struct call *c, struct transfer_list_job *list)
     if (text == NULL)
         return true;
     if (len < 8 || len >= sizeof list->peer ||
-        strspn(text, "0123456789abcdef") != len) {
-        reply_invalid(c, "?peer",
-                      "the value must be the name of a peer, or 8 to 64 hex "
-                      "digits of its id");
-        return false;
-    }
+        strspn(text, "0123456789abcdef") != len)
+        return refuse_param(
+            c, "peer",
+            "the value must be the name of a peer, or 8 to 64 hex "
+            "digits of its id");
     memcpy(list->peer, text, len + 1);
     return true;
 }

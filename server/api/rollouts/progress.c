@@ -136,10 +136,8 @@ static void read_from_leader(enum err e, void *arg)
     struct status_job *j = arg;
     const struct rollout_rule *rule = &j->view.rule;
 
-    if (!job_is_open(&j->job)) {
-        job_finish(&j->job, ERR_CLOSED);
+    if (job_finish_early(&j->job, ERR_OK))
         return;
-    }
     if (*rule->channel == '\0') {
         configs_refresh(j->job.daemon->configs, rule->name, true, on_record, j);
         return;
@@ -392,51 +390,36 @@ void handle_config_rollout_events(struct call *c)
 
 /* ---- GET /rollouts --------------------------------------------------------*/
 
-struct rollout_list_job {
-    struct http_job job;
-    /* ---- */
-    json_t *items;
-};
-
 static void list_rules(enum err e, void *arg)
 {
-    struct rollout_list_job *j = arg;
+    struct json_job *j = arg;
     struct daemon *d = j->job.daemon;
     const struct rollout_rule *rule;
 
-    if (!job_is_open(&j->job)) {
-        job_finish(&j->job, ERR_CLOSED);
+    if (job_finish_early(&j->job, ERR_OK))
         return;
-    }
-    j->items = json_array();
+    j->json = json_array();
     for (size_t it = 0;
          (rule = rollout_rules_next(d->rollouts->rules, &it)) != NULL;)
         if (caller_may_name(&j->job.caller, SCOPE_IMAGES_READ, rule->name))
-            j->items = json_push(j->items, json_rollout_rule(d, rule));
+            j->json = json_push(j->json, json_rollout_rule(d, rule));
     job_finish(&j->job, ERR_OK);
 }
 
 static void list_run(void *arg)
 {
-    struct rollout_list_job *j = arg;
+    struct json_job *j = arg;
 
     rollouts_refresh(j->job.daemon->rollouts, list_rules, j);
 }
 
-static void list_release(void *arg)
-{
-    json_decref(((struct rollout_list_job *)arg)->items);
-}
-
 static void list_answered(struct call *c)
 {
-    reply_items(c, json_incref(((struct rollout_list_job *)c->job)->items),
+    reply_items(c, json_incref(((struct json_job *)c->job)->json),
                 "name channel");
 }
 
 void handle_rollout_list(struct call *c)
 {
-    if (call_job(c, sizeof(struct rollout_list_job), list_run, list_release) !=
-        NULL)
-        call_run(c, SUBJECT_NODE, list_answered);
+    json_job_run(c, list_run, list_answered);
 }

@@ -354,10 +354,9 @@ bool read_tolerance(struct call *c, struct host_count *out)
 
     if (text == NULL || host_count_parse(text, out))
         return true;
-    reply_invalid(c, "?tolerate",
-                  "the value must be a number of hosts up to 1000, or a "
-                  "percentage, as in 2 or 10%%");
-    return false;
+    return refuse_param(c, "tolerate",
+                        "the value must be a number of hosts up to 1000, or a "
+                        "percentage, as in 2 or 10%%");
 }
 
 bool view_read_request(struct call *c, struct rollout_view *out)
@@ -370,10 +369,8 @@ bool view_read_request(struct call *c, struct rollout_view *out)
                       : uri_param(&c->uri, "wait") != NULL;
     out->has_hash = hash != NULL;
     out->has_tolerance = uri_param(&c->uri, "tolerate") != NULL;
-    if (hash != NULL && hash_parse(hash, &out->hash) != ERR_OK) {
-        reply_invalid(c, "?hash", "the value must be a hash");
-        return false;
-    }
+    if (hash != NULL && hash_parse(hash, &out->hash) != ERR_OK)
+        return refuse_param(c, "hash", "the value must be a hash");
     return read_name(c, "?name", c->args[0], out->rule.name) &&
            read_name(c, "?channel", c->args[1], out->rule.channel) &&
            read_name(c, "?version", uri_param(&c->uri, "version"),

@@ -38,8 +38,7 @@ static bool name_older_members(const struct rollouts *r,
     size_t it = 0, count = 0;
 
     *out = (struct errmsg){0};
-    while (n->cluster.now != NULL &&
-           (m = members_next(n->cluster.now->members, &it)) != NULL) {
+    while ((m = node_next_member(n, &it)) != NULL) {
         const char *name = rollouts_node_name(r, &m->id);
         char shown[NAME_SIZE];
 

@@ -27,11 +27,11 @@ static bool check_name(struct call *c, const char *name)
 {
     if (service_name_is_valid(name))
         return true;
-    reply_invalid(c, "?name",
-                  "the name of a service must have 1 to 63 lower-case letters, "
-                  "digits, \".\", \"_\" or \"-\", and begin with a letter or "
-                  "digit");
-    return false;
+    return refuse_param(
+        c, "name",
+        "the name of a service must have 1 to 63 lower-case letters, "
+        "digits, \".\", \"_\" or \"-\", and begin with a letter or "
+        "digit");
 }
 
 /* ---- the list -------------------------------------------------------------*/

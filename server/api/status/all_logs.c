@@ -449,13 +449,12 @@ static bool read_start(struct call *c, struct line_range range,
     if (!read_line_number(c, "tail", &tail))
         return false;
     if (uri_param(&c->uri, "tail") != NULL &&
-        (tail == 0 || tail > TAIL_MAX || !is_at_end)) {
-        reply_invalid(c, "?tail",
-                      "the value must be from 1 to %d, and cannot be combined "
-                      "with since or before",
-                      TAIL_MAX);
-        return false;
-    }
+        (tail == 0 || tail > TAIL_MAX || !is_at_end))
+        return refuse_param(
+            c, "tail",
+            "the value must be from 1 to %d, and cannot be combined "
+            "with since or before",
+            TAIL_MAX);
     a->has_cursor = cursor != NULL;
     if (cursor == NULL) {
         m->is_at_end = is_at_end;
@@ -465,10 +464,9 @@ static bool read_start(struct call *c, struct line_range range,
             min_u64(range.is_forward ? range.id : max_u64(range.id, 1) - 1,
                     LOG_NUMBER_MAX);
     } else if (!log_cursor_parse(cursor, &m->start)) {
-        reply_invalid(c, "?cursor",
-                      "the cursor must be the `next_cursor` or "
-                      "`previous_cursor` value from a previous response");
-        return false;
+        return refuse_param(c, "cursor",
+                            "the cursor must be the `next_cursor` or "
+                            "`previous_cursor` value from a previous response");
     }
     return true;
 }
@@ -489,19 +487,15 @@ static bool find_reader(struct call *c, struct all_logs *a)
 void list_all_logs(struct call *c, const struct log_page *page,
                    struct line_range range)
 {
-    struct all_logs *a = calloc(1, sizeof *a);
+    struct all_logs *a = call_state(c, sizeof *a, free_all_logs);
 
-    if (a == NULL) {
-        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    if (a == NULL)
         return;
-    }
     a->call = c;
     a->daemon = c->daemon;
     a->filter = page->filter;
     a->merge.limit = page->limit;
     a->deadline_ms = clock_mono_ms() + CALL_MS;
-    c->state = a;
-    c->state_free = free_all_logs;
     if (atomic_fetch_add(&c->daemon->log_merges, 1) >= CALLS_MAX)
         reply_problem(c, PROBLEM_TOO_BUSY,
                       "this node already merges the logs of all nodes for %d "

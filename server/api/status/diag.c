@@ -225,21 +225,16 @@ static bool begin_report(struct call *c)
     const char *name = uri_param(&c->uri, "download");
     struct diag_report *r;
 
-    if (name != NULL && strlen(name) > NAME_MAX_BYTES) {
-        reply_invalid(c, "?download", "the name must have at most %d bytes",
-                      NAME_MAX_BYTES);
+    if (name != NULL && strlen(name) > NAME_MAX_BYTES)
+        return refuse_param(c, "download",
+                            "the name must have at most %d bytes",
+                            NAME_MAX_BYTES);
+    r = call_state(c, sizeof *r, report_free);
+    if (r == NULL)
         return false;
-    }
-    r = calloc(1, sizeof *r);
-    if (r == NULL) {
-        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
-        return false;
-    }
     r->doc = json_pack("{s:o, s:o}", "generated_at", json_time(clock_wall_ms()),
                        "system", json_system());
     r->failed = json_object();
-    c->state = r;
-    c->state_free = report_free;
     return true;
 }
 

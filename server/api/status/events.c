@@ -808,11 +808,9 @@ static bool read_types(struct call *c, unsigned *types)
     while (p != NULL) {
         size_t len = strcspn(p, ",");
 
-        if (!add_type(p, len, types)) {
-            reply_invalid(c, "?types", "unknown event type '%.*s'",
-                          len > 40 ? 40 : (int)len, p);
-            return false;
-        }
+        if (!add_type(p, len, types))
+            return refuse_param(c, "types", "unknown event type '%.*s'",
+                                len > 40 ? 40 : (int)len, p);
         p = p[len] == ',' ? p + len + 1 : NULL;
     }
     return true;

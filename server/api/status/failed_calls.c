@@ -11,25 +11,15 @@
 /* The indexes of daemon->failed_calls. */
 enum failure_class { FAILURE_OF_CLIENT, FAILURE_OF_SERVER, FAILURE_CLASSES };
 
-struct publish_job {
-    struct http_job job;
-    json_t *data;
-};
-
 /* ---- on the loop --------------------------------------------------------*/
 
 static void publish_run(void *arg)
 {
-    struct publish_job *p = arg;
+    struct json_job *p = arg;
 
     events_publish_json(p->job.daemon->events, EVENT_REQUEST_FAILED,
-                        json_incref(p->data));
+                        json_incref(p->json));
     job_finish(&p->job, ERR_OK);
-}
-
-static void publish_release(void *arg)
-{
-    json_decref(((struct publish_job *)arg)->data);
 }
 
 static void ignore_completion(void *arg)
@@ -75,12 +65,12 @@ static bool is_routine(const struct call *c, const char *code)
 /* The event contains neither the arguments nor the detail, so the scope node:read suffices. */
 static void publish(struct call *c, const char *code)
 {
-    struct publish_job *p = job_new(sizeof *p, publish_run, publish_release);
+    struct json_job *p = job_new(sizeof *p, publish_run, json_job_release);
     const struct route *r = c->route;
 
     if (p == NULL)
         return;
-    p->data = json_pack(
+    p->json = json_pack(
         "{s:s, s:s, s:s?, s:s?, s:s?, s:i, s:s?, s:o}", "news", "failed",
         "request_id", c->id, "operation", r != NULL ? r->id : NULL, "method",
         r != NULL ? r->method : NULL, "route", r != NULL ? r->path : NULL,

@@ -113,8 +113,7 @@ void fleet_events_note_service(const struct node_id *node, const char *name,
 {
     struct fleet_events *f = arg;
     const struct node *n = f->daemon->node;
-    const char *node_name =
-        node_id_equal(node, &n->key.id) ? n->name : node_name_of(n, node);
+    const char *node_name = node_display_name(n, node);
 
     if (admit(f, EVENT_SERVICE))
         events_publish_json(f->daemon->events, EVENT_SERVICE,
@@ -138,12 +137,13 @@ void fleet_events_note_config(struct fleet_events *f, enum config_news news,
     if (admit(f, EVENT_CONFIG))
         events_publish_json(
             f->daemon->events, EVENT_CONFIG,
-            json_pack(
-                "{s:s, s:s, s:o, s:o, s:o}", "news", words[news], "name", name,
-                "revision", json_u64(revision), "node",
-                node != NULL ? json_node_id(node) : json_null(), "node_name",
-                json_text(node != NULL ? config_node_name(f->daemon->node, node)
-                                       : "")));
+            json_pack("{s:s, s:s, s:o, s:o, s:o}", "news", words[news], "name",
+                      name, "revision", json_u64(revision), "node",
+                      node != NULL ? json_node_id(node) : json_null(),
+                      "node_name",
+                      json_text(node != NULL
+                                    ? node_display_name(f->daemon->node, node)
+                                    : "")));
 }
 
 void fleet_events_note_rollout(struct fleet_events *f,

@@ -134,8 +134,7 @@ static bool check_params(struct call *c)
 
     if (verbose == NULL || *verbose == '\0' || strcmp(verbose, "true") == 0)
         return true;
-    reply_invalid(c, "?verbose", "the parameter takes no value");
-    return false;
+    return refuse_param(c, "verbose", "the parameter takes no value");
 }
 
 static const char *loop_fault(const struct call *c)

@@ -141,19 +141,16 @@ bool read_log_filter(struct call *c, struct log_filter *out)
         return false;
     *out = (struct log_filter){
         .level = (enum log_level)level, .subject = -1, .reader = c->caller};
-    if (text != NULL && snprintf(out->text, sizeof out->text, "%s", text) >
-                            LOG_FILTER_TEXT_MAX) {
-        reply_invalid(c, "?text", "the text must not exceed %d bytes",
-                      LOG_FILTER_TEXT_MAX);
-        return false;
-    }
+    if (text != NULL &&
+        snprintf(out->text, sizeof out->text, "%s", text) > LOG_FILTER_TEXT_MAX)
+        return refuse_param(c, "text", "the text must not exceed %d bytes",
+                            LOG_FILTER_TEXT_MAX);
     for (int i = 0; i < LOG_SUBJECT_COUNT && subject != NULL; i++)
         if (strcmp(subject, log_subject_name((enum log_subject)i)) == 0)
             out->subject = i;
     if (subject == NULL || out->subject >= 0)
         return true;
-    reply_invalid(c, "?subject", "unknown log subject '%.40s'", subject);
-    return false;
+    return refuse_param(c, "subject", "unknown log subject '%.40s'", subject);
 }
 
 json_t *json_log_subjects(void)

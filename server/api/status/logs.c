@@ -83,9 +83,8 @@ static bool read_range(struct call *c, struct line_range *out)
     *out = (struct line_range){false, moment_ms(before)};
     if (!has_param(c, "since") && !has_param(c, "wait"))
         return true;
-    reply_invalid(c, "?before",
-                  "the parameter cannot be combined with since or wait");
-    return false;
+    return refuse_param(c, "before",
+                        "the parameter cannot be combined with since or wait");
 }
 
 static void list_one_node(struct call *c, struct log_page *page,

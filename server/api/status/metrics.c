@@ -325,22 +325,31 @@ static void add_quic(struct metrics *m, const struct quic_stats *q)
     metrics_add(m, "{kind=\"rejected\"} %" PRIu64, q->disco_rejected);
 }
 
-static void add_durations(struct metrics *m, const struct blobs_stats *b)
+/* The last of the `len` buckets has no bound. */
+static void add_buckets(struct metrics *m, const double *bounds,
+                        const uint64_t *counts, size_t len, double sum_s)
 {
-    static const double bounds[] = BLOBS_DURATION_BOUNDS;
     uint64_t sum = 0;
 
-    metrics_family(m, "firn_transfer_duration_seconds", "histogram",
-                   "Duration of completed transfers.");
-    for (size_t i = 0; i < BLOBS_DURATION_BUCKETS; i++) {
-        sum += b->duration_count[i];
-        if (i + 1 < BLOBS_DURATION_BUCKETS)
+    for (size_t i = 0; i < len; i++) {
+        sum += counts[i];
+        if (i + 1 < len)
             metrics_add(m, "_bucket{le=\"%g\"} %" PRIu64, bounds[i], sum);
         else
             metrics_add(m, "_bucket{le=\"+Inf\"} %" PRIu64, sum);
     }
-    metrics_add(m, "_sum %.6f", b->duration_sum_s);
+    metrics_add(m, "_sum %.6f", sum_s);
     metrics_add(m, "_count %" PRIu64, sum);
+}
+
+static void add_durations(struct metrics *m, const struct blobs_stats *b)
+{
+    static const double bounds[] = BLOBS_DURATION_BOUNDS;
+
+    metrics_family(m, "firn_transfer_duration_seconds", "histogram",
+                   "Duration of completed transfers.");
+    add_buckets(m, bounds, b->duration_count, BLOBS_DURATION_BUCKETS,
+                b->duration_sum_s);
 }
 
 static void add_transfer_bytes(struct metrics *m, const struct blobs_stats *b)
@@ -918,20 +927,11 @@ static void add_tasks(struct metrics *m, const struct stats_job *s)
 static void add_beats(struct metrics *m, const struct consensus_beats *b)
 {
     static const double bounds[] = CONSENSUS_BEAT_BOUNDS;
-    uint64_t sum = 0;
 
     metrics_family(m, "firn_raft_round_trip_seconds", "histogram",
                    "Time that a voter took to respond to a message from this "
                    "node, while this node is the Raft leader.");
-    for (size_t i = 0; i < CONSENSUS_BEAT_BUCKETS; i++) {
-        sum += b->count[i];
-        if (i + 1 < CONSENSUS_BEAT_BUCKETS)
-            metrics_add(m, "_bucket{le=\"%g\"} %" PRIu64, bounds[i], sum);
-        else
-            metrics_add(m, "_bucket{le=\"+Inf\"} %" PRIu64, sum);
-    }
-    metrics_add(m, "_sum %.6f", b->sum_s);
-    metrics_add(m, "_count %" PRIu64, sum);
+    add_buckets(m, bounds, b->count, CONSENSUS_BEAT_BUCKETS, b->sum_s);
 }
 
 static void add_by_owner(struct metrics *m, const char *name, const char *help,

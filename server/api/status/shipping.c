@@ -18,8 +18,7 @@
 static json_t *json_holder(const struct node *n, const struct node_id *id)
 {
     return json_pack("{s:o, s:s}", "id", json_node_id(id), "name",
-                     node_id_equal(id, &n->key.id) ? n->name
-                                                   : node_name_of(n, id));
+                     node_display_name(n, id));
 }
 
 /* ---- the lines of another node ------------------------------------------*/
@@ -236,15 +235,9 @@ enum err search_get_lines(struct http_job *search,
 
 /* ---- GET /log-shipping --------------------------------------------------*/
 
-struct shipping_job {
-    struct http_job job;
-    /* ---- */
-    json_t *doc;
-};
-
 static void shipping_run(void *arg)
 {
-    struct shipping_job *j = arg;
+    struct json_job *j = arg;
     const struct daemon *d = j->job.daemon;
     struct own_log_status own = own_log_get_status(d->log);
     struct shipper_status s;
@@ -255,7 +248,7 @@ static void shipping_run(void *arg)
         holders = json_push(
             holders, json_put(json_holder(d->node, &s.holders[i].id), "current",
                               json_boolean(s.holders[i].is_current)));
-    j->doc = json_pack(
+    j->json = json_pack(
         "{s:s, s:o, s:o, s:o, s:o, s:o}", "ship_level",
         s.level == LOG_OFF ? "off" : log_level_name(s.level), "holders",
         holders, "shipped_lines", json_u64(s.shipped), "dropped_lines",
@@ -264,19 +257,12 @@ static void shipping_run(void *arg)
     job_finish(&j->job, ERR_OK);
 }
 
-static void shipping_release(void *arg)
-{
-    json_decref(((struct shipping_job *)arg)->doc);
-}
-
 static void shipping_reply(struct call *c)
 {
-    reply_json(c, 200, json_incref(((struct shipping_job *)c->job)->doc));
+    reply_json(c, 200, json_incref(((struct json_job *)c->job)->json));
 }
 
 void handle_log_shipping(struct call *c)
 {
-    if (call_job(c, sizeof(struct shipping_job), shipping_run,
-                 shipping_release) != NULL)
-        call_run(c, SUBJECT_NODE, shipping_reply);
+    json_job_run(c, shipping_run, shipping_reply);
 }
