@@ -38,6 +38,7 @@ struct image_deletion_job {
     /* Strings: the options of `images add`, and the arguments of `images copies` or "". */
     json_t *metadata, *policy;
     json_t *channels; /* the items of the report */
+    json_t *previous; /* by channel, the version that the undo promotes first */
 };
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -50,6 +51,23 @@ static const char *version_of(const struct image_channel *ch)
     return *ch->target.version != '\0' ? ch->target.version : ch->stored;
 }
 
+/* Without a member list, the history is deleted with the channel's entry. */
+static void note_previous(struct image_deletion_job *del,
+                          const struct channel_target *current)
+{
+    struct catalogue *c = del->image.job.daemon->images;
+    const char *name = del->image.name;
+    const struct channel_target *t;
+    struct channel_history h;
+
+    channel_history_read(
+        slice_of_string(catalogue_channel_history(c, name, del->channel)), &h);
+    t = channel_history_previous(&h, current);
+    if (t != NULL && catalogue_entry(c, name, t->version, &t->hash) != NULL)
+        (void)json_object_set_new(del->previous, del->channel,
+                                  json_string(t->version));
+}
+
 static void select_channel(struct image_deletion_job *del, const char *channel)
 {
     const struct image_channel *ch = catalogue_get_channel(
@@ -58,6 +76,8 @@ static void select_channel(struct image_deletion_job *del, const char *channel)
     snprintf(del->channel, sizeof del->channel, "%s", channel);
     memcpy(del->version, version_of(ch), sizeof del->version);
     del->is_channel_signed = *ch->target.signature != '\0';
+    if (!node_channels_use_raft(del->image.job.daemon->channels))
+        note_previous(del, &ch->target);
 }
 
 static void report_channel(struct image_deletion_job *del)
@@ -350,6 +370,7 @@ static void delete_run(void *arg)
     struct image_deletion_job *del = arg;
 
     del->channels = json_array();
+    del->previous = json_object();
     overlays_refresh(del->image.job.daemon->overlays, on_overlays, del);
 }
 
@@ -360,6 +381,7 @@ static void delete_release(void *arg)
     json_decref(del->metadata);
     json_decref(del->policy);
     json_decref(del->channels);
+    json_decref(del->previous);
     image_job_release(arg);
 }
 
@@ -391,14 +413,19 @@ static json_t *json_undo(const struct image_deletion_job *del)
                                    version, json_string_value(del->policy)));
     json_array_foreach(del->channels, i, item)
     {
-        if (image_name_is_valid(version))
-            commands = json_push(
-                commands,
-                json_sprintf(
-                    "firn images promote %s:%s %s%s", job->name, version,
-                    json_string_value(json_object_get(item, "channel")),
-                    json_is_true(json_object_get(item, "signed")) ? SIGN_OPTION
-                                                                  : ""));
+        const char *channel =
+            json_string_value(json_object_get(item, "channel"));
+        const char *steps[] = {
+            json_string_value(json_object_get(del->previous, channel)),
+            version};
+        bool is_signed = json_is_true(json_object_get(item, "signed"));
+
+        for (size_t k = 0; k < 2; k++)
+            if (steps[k] != NULL && image_name_is_valid(steps[k]))
+                commands = json_push(
+                    commands, json_sprintf("firn images promote %s:%s %s%s",
+                                           job->name, steps[k], channel,
+                                           is_signed ? SIGN_OPTION : ""));
     }
     return commands;
 }

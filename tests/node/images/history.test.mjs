@@ -184,6 +184,20 @@ describe('the history of channels', { concurrency: 3 }, () => {
     assert.equal(await movesOf(node), '2>1 1>2 2>1 2>2 1>2 >1');
   });
 
+  test('without a cluster, the undo of a deletion restores the previous version if that exists', async (t) => {
+    const node = await startNode(t);
+    const remove = async (word) => (await node.api('DELETE', `/images/os/${word}?report=true`)).undo;
+    await addVersions([node], 2);
+    for (const word of ['2', 'stable']) {
+      for (const version of [1, 2]) await move(node, version);
+      for (const command of await remove(word)) await node.succeed(command.split(' ').slice(1));
+      await node.succeed([...ROLLBACK, '--from', '2']);
+      assert.equal(await versionOf(node), '1');
+    }
+    await remove('2');
+    assert.deepEqual(await remove('stable'), ['firn images promote os:1 stable']);
+  });
+
   test('a channel of a former cluster does not appear in the next one', async (t) => {
     const [a, b] = await startCluster(t, 2);
     const [other] = await startCluster(t, 1);
