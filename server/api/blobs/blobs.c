@@ -170,6 +170,7 @@ struct blob_delete_job {
     /* ---- */
     char image[COPIES_REF_SIZE];         /* that needs it; "": none */
     char configuration[IMAGE_NAME_SIZE]; /* likewise */
+    const char *hold; /* the kind of a computed hold that blocks, or NULL */
     char name[STORE_NAME_MAX + 1];
 };
 
@@ -384,6 +385,15 @@ static void on_deleted(enum err e, void *arg)
     job_finish(&del->job, e);
 }
 
+static void note_hold(const struct hold_query *q, const char *name,
+                      const char *argument)
+{
+    struct blob_delete_job *del = q->arg;
+
+    if (hold_kinds[q->kind].blocks & BLOCKS_RM)
+        del->hold = hold_kinds[q->kind].text;
+}
+
 /* The audit log needs the name, which is deleted with the blob. */
 static void delete_row(enum err e, const struct store_item *items, size_t len,
                        bool more, void *arg)
@@ -398,7 +408,9 @@ static void delete_row(enum err e, const struct store_item *items, size_t len,
     else if (e == ERR_OK && job_is_open(&del->job) &&
              del->job.daemon->holds != NULL &&
              holds_query(del->job.daemon->holds,
-                         &(struct hold_query){.hash = &del->hash}) &
+                         &(struct hold_query){.hash = &del->hash,
+                                              .found = note_hold,
+                                              .arg = del}) &
                  BLOCKS_RM)
         on_deleted(ERR_CONFLICT, del);
     else if (e == ERR_OK || e == ERR_NOT_FOUND)
@@ -656,6 +668,11 @@ static void delete_answered(struct call *c)
             "This file is a replica of the image %s. Deleting it must be "
             "forced, and is possible only if another node has a replica.",
             del->image);
+    else if (del->hold != NULL)
+        reply_problem(c, PROBLEM_BLOB_TAGGED,
+                      "The file is still in use: it has the hold \"%s\", which "
+                      "`firn ls --why` explains.",
+                      del->hold);
     else
         reply_err(c, del->job.err, SUBJECT_BLOB, &del->job.em);
 }

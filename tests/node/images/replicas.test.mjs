@@ -451,6 +451,7 @@ describe('replicas', TOGETHER, () => {
     await a.succeed(['images', 'rm', 'x:1']);
     await until('the lease has a tag', async () => (await tagsOnDisk(a)).includes(lease));
     assert.equal((await a.call('DELETE', `/api/v1/tags/${lease}`)).body.code, 'tag_reserved');
+    await a.fails(['rm', image.hash], code.failed, /has the hold "base"/);
   });
 
   test('a shortage shows in the command, status, doctor and metrics', async (t) => {
