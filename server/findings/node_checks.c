@@ -178,20 +178,28 @@ static void check_space(struct findings *f, const struct store_stats *s)
 {
     struct store_space space = store_get_space(f->stats.job.node->store);
     uint64_t capacity = s->disk_total - min_u64(s->disk_total, s->min_free);
-    char left[UNITS_TEXT_SIZE], quota[UNITS_TEXT_SIZE];
+    char left[UNITS_TEXT_SIZE], quota[UNITS_TEXT_SIZE],
+        reserve[UNITS_TEXT_SIZE];
     struct errmsg text;
 
     units_round_size(s->disk_free, left);
+    units_round_size(s->min_free, reserve);
     err_set(&text, "%s free, %.0f%% of the disk is left at %s", left,
             s->disk_total > 0
                 ? (double)s->disk_free * 100 / (double)s->disk_total
                 : 0,
             f->stats.job.node->data_dir);
     if (s->disk_free < 100 * MIB)
-        findings_add(f, FINDING_DISK_FULL, NULL, "%s", text.text);
-    else if (s->disk_free < max_u64(1024 * MIB, s->disk_total / 20) ||
-             space.disk <= min_u64(1024 * MIB, capacity / 20))
-        findings_add(f, FINDING_DISK_LOW, NULL, "%s", text.text);
+        findings_add(f, FINDING_DISK_FULL, NULL, "%s; the threshold is 100 MiB",
+                     text.text);
+    else if (s->disk_free < max_u64(1024 * MIB, s->disk_total / 20))
+        findings_add(f, FINDING_DISK_LOW, NULL, "%s; the threshold is %s",
+                     text.text,
+                     s->disk_total / 20 > 1024 * MIB ? "5%" : "1 GiB");
+    else if (space.disk <= min_u64(1024 * MIB, capacity / 20))
+        findings_add(f, FINDING_DISK_LOW, NULL,
+                     "%s; the store stops at store.min_free (%s)", text.text,
+                     reserve);
     else
         findings_pass(f, "disk", "%s", text.text);
     units_round_size(space.quota, left);

@@ -263,6 +263,8 @@ test('faults of a real cluster raise their alerts', { skip: skip || noHost }, as
     await untilFiring('FirnStoreFull', ['The store of birch is full: store.min_free',
       'The store of cedar is full: store.quota']);
     await untilFiring('FirnDataDamaged', ['dune has found damaged files on its disk']);
+    assert.match((await birch.api('GET', '/findings')).items.find((it) => it.check === 'disk').text,
+      /; the (threshold is |store stops at store\.min_free \()\d/);
     await until('one alert reports both imports', async () => (await alerts()).some((it) =>
       /^An import has failed on 2 node\(s\), most recently on (atlas|dune)$/
         .test(it.annotations.summary)));
