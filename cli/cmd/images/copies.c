@@ -171,7 +171,10 @@ void image_warn_left_out(const char *name, const json_t *placement)
             err_set(&names, "%s%s%.40s", names.text, count > 1 ? ", " : "",
                     api_str(node, "name"));
     }
-    if (count == 0)
+    /* A number of replicas that the full members can hold needs no consumer. */
+    if (count == 0 ||
+        (json_is_integer(json_object_get(placement, "replicas")) &&
+         api_flag(placement, "satisfiable")))
         return;
     if (count > NAMED_MAX)
         err_set(&names, "%s and %zu more", names.text, count - NAMED_MAX);

@@ -282,6 +282,8 @@ describe('rollouts', { concurrency: 3 }, () => {
     await until('the download runs', async () => (await downloads(member)).length === 1);
     await images('copies', 'iso:1', 'none');
     await until('the download has stopped', async () => (await downloads(member)).length === 0);
+    assert.doesNotMatch((await images('copies', 'iso:1', '1')).err, /leaves out/);
+    await images('copies', 'iso:1', 'none');
     await hub.api('DELETE', `/cluster/members/${member.id}`);
   });
 
