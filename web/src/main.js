@@ -14,6 +14,7 @@ import '@preact/signals';
 import { render } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { html } from 'htm/preact';
+import { machine } from './lib/machine.js';
 import { startState } from './state/index.js';
 import { session, startLogin, wantedLogin, whyNot, whyNotForAll } from './state/login.js';
 import { afterLoginLink } from './state/login_link.js';
@@ -96,11 +97,13 @@ function ShownPage() {
     : html`<${shown[name]} />`;
 }
 
+const mayNeedLogin = () => !machine && (session.value === undefined || session.value?.kind === 'nobody');
+
 // A page waits for the permissions, so that it sends no request that must fail.
 const App = () => wantedLogin.value ? html`<${Login} /><${Notices} />` : html`
   <a class="skip" href="#main" inert=${isDrawerOpen.value} onClick=${skip}>Skip to content</a>
   <${Sidebar} />
-  <div class="content" inert=${isDrawerOpen.value}>
+  <div class=${`content ${mayNeedLogin() ? 'undecided' : ''}`} inert=${isDrawerOpen.value}>
     <${Banners} />
     ${session.value !== undefined && html`<${ShownPage} />`}
   </div>

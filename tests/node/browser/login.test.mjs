@@ -45,7 +45,12 @@ test('the first login uses the code from the log', { skip }, async (t) => {
   const node = await openNode(t, { before: (n) => n.api('POST', '/tokens',
     { json: { name: 'x', scopes: ['viewer'] } }) });
   const [, code] = await until('the log has a code', () => /the code (\S+)/.exec(node.log));
-  const page = await openForm(await openContext(t));
+  const context = await openContext(t);
+  await context.addInitScript(() => new MutationObserver(() => {
+    if (document.querySelector('.sidebar')) window.firstOpacity ??= getComputedStyle(document.getElementById('app')).opacity;
+  }).observe(document, { childList: true, subtree: true }));
+  const page = await openForm(context);
+  assert.equal(await page.evaluate(() => window.firstOpacity), '0', 'the dashboard is invisible before the form');
   await submit(page, { code: 'abcd-abcd-abcd', password: PASSWORD, again: PASSWORD });
   assert.equal(await errorOf(page), 'The code is wrong.');
   await submit(page, { code, password: PASSWORD, again: 'another one' });

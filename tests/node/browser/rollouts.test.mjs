@@ -218,5 +218,14 @@ test('rollouts', { skip: missing }, async (t) => {
       /removed the rollout of web:stable/]) await shows(page.locator('main'), text);
   });
 
+  await t.test('the overview shows a rollout that only waits for an offline host', async () => {
+    await slow.stop();
+    await atlas.addImage('late:1', 100);
+    await atlas.quiet('images', 'promote', 'late:1', 'stable');
+    await atlas.quiet('images', 'rollout', 'late:stable', '--where', 'role=hv');
+    await open('');
+    await shows(card, /Waiting 1 of 2 targets have late:1/);
+  });
+
   assertCalm(page);
 });

@@ -75,7 +75,7 @@ function Navigation() {
 /** While the drawer is open, the rest of the page is inert. */
 export const isDrawerOpen = signal(false);
 
-export function closeDrawer() {
+function closeDrawer() {
   isDrawerOpen.value = false;
 }
 addEventListener('hashchange', closeDrawer);

@@ -40,7 +40,7 @@ export function withStages(followers, rollout) {
 }
 
 /** The most urgent state has the lowest number. @param {string} state */
-export const urgencyOf = (state) => states.findIndex((it) => it === state);
+const urgencyOf = (state) => states.findIndex((it) => it === state);
 
 /** @type {(a: Rest.Follower, b: Rest.Follower) => number} */
 export const byUrgency = (a, b) => urgencyOf(a.state) - urgencyOf(b.state) ||

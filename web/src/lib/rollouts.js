@@ -17,8 +17,8 @@ export const stateOf = ({ state, staged, release, outcome }) =>
   (release?.state === 'completed' && outcome === 'success' ? 'completed'
     : state === 'failed' && (staged || release?.state === 'halted') ? 'halted' : state);
 
-/** A rollout that only waits for offline targets needs no decision. @param {Rest.Rollout} it */
-export const isUnderWay = (it) => it.preloading || /running|paused|halted|failed/.test(stateOf(it));
+/** @param {Rest.Rollout} it */
+export const isUnderWay = (it) => it.preloading || /running|paused|halted|failed|waiting/.test(stateOf(it));
 
 /** The rollout of a configuration fails only by halting. @param {{ news: string, revision?: number | null }} event */
 export const newsOf = ({ news, revision }) => (news === 'failed' && revision ? 'halted' : news);

@@ -141,8 +141,11 @@ const readImages = async () => (whyNot('images:read') ? [] : callAll(routes.imag
 
 const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
 
-/** @param {Rest.Configuration[]} configs */
-const readUnderWay = async (configs) => (await withTargets([...configs, ...(await readRules()).filter(isUnderWay)])).filter(isUnderWay);
+/** Rollouts that only wait for offline targets come last. @param {Rest.Configuration[]} configs */
+async function readUnderWay(configs) {
+  const rules = (await readRules()).filter(isUnderWay).sort((a, b) => Number(a.state === 'waiting') - Number(b.state === 'waiting'));
+  return (await withTargets([...configs, ...rules])).filter(isUnderWay);
+}
 
 const mostOpen = 2; // of more problems, only the first shows its remedy at once
 const mostBeside = 60; // the topology of more nodes needs the full width

@@ -119,7 +119,7 @@ async function readDoc() {
 
 const polledDoc = poll(readDoc, 4000);
 export const loadDoc = polledDoc.now;
-export const docChanged = polledDoc.changed;
+const docChanged = polledDoc.changed;
 
 /** For useEffect: the address names another document. */
 export function watchDoc() {

@@ -14,7 +14,7 @@ import { topologyChanged } from './topology.js';
 import { isOver, loadTransfers, transferChanged, transfers } from './transfers.js';
 /** @import { OnEvent } from './events.js' */
 
-export function loadAll() {
+function loadAll() {
   loadNode();
   loadTransfers();
 }

@@ -8,7 +8,7 @@ import { pager, useLoad } from './loading.js';
 import { followStream } from './stream.js';
 /** @import { Value } from './documents.js' */
 
-export const ownPrefix = 'firn/'; // shared settings, image channels and configurations
+const ownPrefix = 'firn/'; // shared settings, image channels and configurations
 export const lockPrefix = 'locks/';
 const afterOwnKeys = `${ownPrefix}\u{10ffff}`;
 const keysPerPage = 100;

@@ -66,7 +66,7 @@ export const watchPeers = list.watch;
 /** @type {Signal<Rest.PeerDetail | null>} */
 export const shownPeer = signal(null); // the peer that the address names
 /** @type {Signal<Problem | null>} */
-export const peerProblem = signal(null);
+const peerProblem = signal(null);
 
 async function loadPeer() {
   const id = idOn('nodes');

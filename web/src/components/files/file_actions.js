@@ -34,7 +34,7 @@ async function verifyFile(file) {
  * With several files, each tag is the entered name followed by the file name.
  * @param {Rest.File[]} files
  */
-export function tagFiles(files) {
+function tagFiles(files) {
   const isOne = files.length === 1;
   return ask({
     title: `Tag ${isOne ? titleOf(files[0]) : count(files.length, 'file')}`, confirm: 'Set tag',
