@@ -15,10 +15,9 @@
 #include "base/loop.h"
 
 struct mailbox {
-    pthread_mutex_t lock; /* guards the four below */
-    struct mail *first;   /* oldest */
-    struct mail **last;   /* where the next is linked in */
-    bool interrupted;
+    pthread_mutex_t lock;  /* guards the three below */
+    struct mail *first;    /* oldest */
+    struct mail **last;    /* where the next is linked in */
     pthread_cond_t filled; /* thread receiver */
 
     mailbox_fn *fn; /* loop receiver; NULL for a thread */
@@ -193,7 +192,7 @@ static void wait_filled(struct mailbox *mb, uint64_t max_wait_ms)
     struct timespec until = deadline(max_wait_ms);
     int rc = 0;
 
-    while (mb->first == NULL && !mb->interrupted && rc != ETIMEDOUT) {
+    while (mb->first == NULL && rc != ETIMEDOUT) {
         if (max_wait_ms == UINT64_MAX)
             rc = pthread_cond_wait(&mb->filled, &mb->lock);
         else
@@ -209,16 +208,6 @@ struct mail *mailbox_wait(struct mailbox *mb, uint64_t max_wait_ms)
     pthread_mutex_lock(&mb->lock);
     wait_filled(mb, max_wait_ms);
     m = take_all(mb);
-    if (m == NULL)
-        mb->interrupted = false;
     pthread_mutex_unlock(&mb->lock);
     return m;
-}
-
-void mailbox_interrupt(struct mailbox *mb)
-{
-    pthread_mutex_lock(&mb->lock);
-    mb->interrupted = true;
-    pthread_cond_signal(&mb->filled);
-    pthread_mutex_unlock(&mb->lock);
 }

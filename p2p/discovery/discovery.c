@@ -40,7 +40,6 @@ static enum err sightings_put(struct sightings *t, const struct node_addr *node,
 
 /* Not there: nothing happens. */
 static void sightings_lose(struct sightings *t, const struct node_id *id);
-static void sightings_lose_all(struct sightings *t);
 
 /* Lose those whose time is over; gives the next such time, UINT64_MAX for
  * never. */
@@ -324,12 +323,6 @@ void source_at(struct source_host *h, const struct addr *addrs, size_t len)
 void source_lost(struct source_host *h, const struct node_id *id)
 {
     sightings_lose(&h->seen, id);
-    tell_soon(h);
-}
-
-void source_lost_all(struct source_host *h)
-{
-    sightings_lose_all(&h->seen);
     tell_soon(h);
 }
 
@@ -846,11 +839,6 @@ static void sightings_lose(struct sightings *t, const struct node_id *id)
 
     if (e != NULL)
         lose(t, e);
-}
-
-static void sightings_lose_all(struct sightings *t)
-{
-    sightings_expire(t, UINT64_MAX);
 }
 
 static uint64_t sightings_expire(struct sightings *t, uint64_t now_ms)

@@ -231,7 +231,6 @@ void source_seen_txt(struct source_host *h, const struct node_id *id,
 /* The source knows addresses without an id. */
 void source_at(struct source_host *h, const struct addr *addrs, size_t len);
 void source_lost(struct source_host *h, const struct node_id *id);
-void source_lost_all(struct source_host *h);
 
 void source_running(struct source_host *h);
 /* OFF, because the optional `service` is absent. That is no fault: nothing is

@@ -275,9 +275,7 @@ static void weigh_content(struct gossip_topic *t, struct topic_event *e)
     struct gossip_stats *st = &t->g->stats;
     const struct slice *content = &e->msg->content;
 
-    st->messages_rx++;
     e->worth = plumtree_weigh(&t->core.tree, e->msg);
-    st->duplicates_rx += e->worth == WORTH_AGAIN;
     if (e->worth == WORTH_NEW && t->ops->is_good != NULL &&
         !t->ops->is_good(content->ptr, content->len, t->arg))
         e->kind = TOPIC_BAD;

@@ -167,10 +167,8 @@ bool gossip_remote(const struct gossip *g, const struct node_id *peer,
 /* Counters since the start, and gauges. */
 struct gossip_stats {
     uint64_t topics, conns, neighbors; /* gauges; neighbours of all topics */
-    uint64_t messages_rx, messages_tx; /* broadcasts, with their content */
-    uint64_t duplicates_rx;
-    uint64_t bytes_rx, bytes_tx; /* frames */
-    uint64_t refused;            /* malformed, rejected or above a limit */
-    uint64_t dropped_tx;         /* a neighbour's queue was full */
+    uint64_t bytes_rx, bytes_tx;       /* frames */
+    uint64_t refused;    /* malformed, rejected or above a limit */
+    uint64_t dropped_tx; /* a neighbour's queue was full */
 };
 void gossip_get_stats(const struct gossip *g, struct gossip_stats *out);

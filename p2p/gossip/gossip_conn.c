@@ -384,7 +384,6 @@ enum err gossip_conn_send(struct gossip_conn *gc, struct queued_message *m)
         return ERR_AGAIN;
     gossip_frame_head(size - FRAME_HEAD, frame);
     m->on = gc;
-    st->messages_tx += m->kind == MSG_GOSSIP;
     e = stream_send(stream->s, frame, size, on_released, m);
     if (e != ERR_OK) {
         st->dropped_tx++;

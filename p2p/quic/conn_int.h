@@ -130,7 +130,6 @@ struct conn {
     uint64_t since_ms;
     uint64_t bytes_rx, bytes_tx, packets_rx, packets_tx;
     uint64_t lost_before; /* by streams that are gone */
-    uint64_t lost_told;   /* already in the endpoint's counter */
     struct loss_watch losses;
 
     /* Its protocol is bulk, and the endpoint may have threads. */

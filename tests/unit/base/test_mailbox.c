@@ -123,9 +123,10 @@ struct game {
 static void *throw_back(void *arg)
 {
     struct game *g = arg;
-    struct mail *m;
 
-    while ((m = mailbox_wait(g->there, UINT64_MAX)) != NULL) {
+    for (int i = 0; i < 1000; i++) {
+        struct mail *m = mailbox_wait(g->there, UINT64_MAX);
+
         to_letter(m)->number++;
         mailbox_post(g->back, m);
     }
@@ -155,7 +156,6 @@ TEST(mailbox, a_mail_is_the_receivers_until_it_is_posted_back)
     mailbox_post(g.there, &letter.mail);
     while (g.throws < 1000)
         loop_run_once(l, 10000);
-    mailbox_interrupt(g.there);
     pthread_join(t, NULL);
     CHECK_EQ_U64(letter.number, 1000);
     mailbox_free(g.there);
@@ -172,24 +172,6 @@ TEST(mailbox, waiting_without_mail_ends_in_time)
     CHECK(mailbox_wait(mb, 1) == NULL);
     mailbox_free(mb);
     mailbox_free(NULL);
-}
-
-TEST(mailbox, an_interruption_ends_one_wait_and_mail_goes_before_it)
-{
-    struct letter letter;
-    struct mailbox *mb;
-
-    CHECK_OK(mailbox_new_thread(&mb));
-    mailbox_interrupt(mb);
-    mailbox_interrupt(mb);
-    CHECK(mailbox_wait(mb, UINT64_MAX) == NULL);
-    mailbox_interrupt(mb);
-    mailbox_post(mb, &letter.mail);
-    CHECK(mailbox_wait(mb, UINT64_MAX) == &letter.mail);
-    CHECK(mailbox_wait(mb, UINT64_MAX) == NULL);
-    mailbox_post(mb, &letter.mail);
-    CHECK(mailbox_wait(mb, UINT64_MAX) == &letter.mail);
-    mailbox_free(mb);
 }
 
 struct once {

@@ -273,7 +273,7 @@ TEST(discovery, a_node_that_is_lost_may_be_seen_again)
     CHECK_EQ_U64(status_of(&w, DISCOVERY_LAN).sightings, 0);
     see(1, "192.0.2.1:1", "", 0);
     expect(&w, "seen lan\n");
-    source_lost_all(fakes[DISCOVERY_LAN].host);
+    lose(1);
     expect(&w, "lost lan\n");
     lose(2);
     expect(&w, "");
