@@ -324,11 +324,8 @@ static void inspect_path(struct follower *f)
             core, false, has_changed && f->is_unsuitable && !core->is_return);
         return;
     }
-    /* With --force, a service that rewrites its files must not halt a release. */
     if (!f->target->needs_exec)
-        key = drift_find(&f->drift, own_files(f),
-                         f->config->change.is_forced &&
-                             core->content.is_on_trial);
+        key = drift_find(&f->drift, own_files(f), f->config->change.is_forced);
     /* While the path changes, an editor or `rm -r` may still be at work. */
     f->restores += follow_on_inspect(
         core, key != NULL,

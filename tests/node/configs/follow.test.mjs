@@ -341,13 +341,13 @@ test('a running follower reports an edit, restores deleted files, and recovers w
   assert.equal(site.file('loaded'), '11112');
 });
 
-test('added files, modes and the changes of --exec are not drift, and --force lets a publication undo an edit', async (t) => {
+test('added files, modes, the changes of --exec, and edits under --force are not drift', async (t) => {
   for (const options of [[], ['--force']]) {
     const site = new Site(t, `tolerant${options.length}`);
-    await site.publish({ a: '1', b: '1', c: '1', z: '1' }, { prepare: (dir) => chmodSync(dir, 0o755) });
+    await site.publish({ a: '1', b: '1', c: '1', z: '1' });
     site.start('--exec', 'echo >>conf.d/a; rm conf.d/b; printf x >>loaded', ...options);
     await site.reported({ state: 'applied' });
-    const own = { pid: '7', c: '1' };
+    const own = { pid: '7', c: options.length > 0 ? 'edited' : '1' };
     writeFiles(site.path, own);
     chmodSync(join(site.path, 'c'), 0o600);
     // The failure and its end show that the follower has inspected the folder.
@@ -356,12 +356,6 @@ test('added files, modes and the changes of --exec are not drift, and --force le
     writeFiles(site.path, { z: '1' });
     await site.reported({ state: 'applied' });
     assert.deepEqual([site.file('loaded'), contentOf(site.path)], ['x', { a: '1\n', z: '1', ...own }]);
-    if (options.length === 0) continue;
-    writeFiles(site.path, { c: 'edited' });
-    assert.match((await site.reported({ state: 'failed' })).error, /c was edited/);
-    await publisher.succeed(['publish', 'tolerant1', site.source, '--wait']);
-    assert.equal(site.file('conf.d/c'), '1');
-    await site.reported({ state: 'applied', revision: 1 });
   }
 });
 
