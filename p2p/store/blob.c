@@ -10,6 +10,7 @@
 #include "crypto/tree.h"
 #include "store/blob_int.h"
 #include "store/cache.h"
+#include "store/cache_stats.h"
 #include "store/db.h"
 #include "store/doc_refs.h"
 #include "store/files.h"
@@ -854,6 +855,14 @@ struct blob *store_peek(struct store *s, const struct hash *h)
     if (b != NULL && b->is_cached)
         cache_note_use(s, b);
     return b;
+}
+
+struct blob *store_inspect(struct store *s, const struct hash *h)
+{
+    const struct blob *b = table_peek(s, h);
+
+    return b != NULL && blob_is_complete(b) ? table_take(s, h)
+                                            : store_peek(s, h);
 }
 
 static void start_lookup(struct store *s, const struct hash *h,

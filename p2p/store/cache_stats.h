@@ -8,6 +8,7 @@
 
 #include "base/err.h"
 
+struct hash;
 struct store;
 
 struct cache_stats {
@@ -33,3 +34,6 @@ void store_measure_cache(struct store *s, void (*done)(enum err e, void *arg),
 /* [any] Count a hit or a miss. The store counts neither on its own, because it cannot distinguish
  * a client's request from an internal read. */
 void store_count_request(struct store *s, bool is_hit);
+
+/* [loop] store_peek() for a report: a complete blob keeps its place in the order of eviction. */
+struct blob *store_inspect(struct store *s, const struct hash *h);

@@ -3,6 +3,7 @@
 
 #include "blobs/blobs_limits.h"
 #include "store/blob.h"
+#include "store/cache_stats.h"
 #include "transfers/base_copy.h"
 #include "transfers/blob_fetch.h"
 #include "transfers/transfer.h"
@@ -96,7 +97,7 @@ static const struct transfer *worker_of(const struct transfer *t)
 
 uint64_t transfer_allocated(const struct transfer *t)
 {
-    struct blob *b = store_peek(t->transfers->cfg.store, &t->hash);
+    struct blob *b = store_inspect(t->transfers->cfg.store, &t->hash);
     uint64_t allocated = b != NULL ? blob_allocated_bytes(b) : 0;
 
     blob_unref(b);
@@ -107,7 +108,7 @@ uint64_t transfer_allocated(const struct transfer *t)
  * source of the encoded stream reports how many there are. */
 static uint64_t data_left(const struct transfer *t)
 {
-    struct blob *b = store_peek(t->transfers->cfg.store, &t->hash);
+    struct blob *b = store_inspect(t->transfers->cfg.store, &t->hash);
     uint64_t missing = t->size - t->shown;
     uint64_t needed = b != NULL ? blob_space_needed(b) : UINT64_MAX;
     uint64_t allocated = b != NULL ? blob_allocated_bytes(b) : 0;
@@ -121,7 +122,7 @@ static uint64_t data_left(const struct transfer *t)
 static uint64_t space_needed(const struct transfer *t)
 {
     struct blob *b = t->size_known && !t->is_sequence
-                         ? store_peek(t->transfers->cfg.store, &t->hash)
+                         ? store_inspect(t->transfers->cfg.store, &t->hash)
                          : NULL;
     uint64_t bytes = b != NULL ? blob_space_minimum(b) : UINT64_MAX;
 
@@ -187,7 +188,7 @@ void transfer_describe(struct transfer *t, struct transfer_info *out)
 
 static uint64_t held_by_owner(struct transfer *t)
 {
-    struct blob *b = store_peek(t->transfers->cfg.store, &t->hash);
+    struct blob *b = store_inspect(t->transfers->cfg.store, &t->hash);
     const struct transfer *owner = worker_of(t);
     uint64_t held = 0;
     bool is_proven;

@@ -11,6 +11,7 @@
 #include "server/api/trust.h"
 #include "server/findings/tasks.h"
 #include "server/http/json.h"
+#include "store/cache_stats.h"
 #include "store/store.h"
 #include "transfers/transfer.h"
 
@@ -226,7 +227,7 @@ void doc_events_clear(struct doc_events *de)
 /* A blob counts as complete unless an open handle shows that it is partial. */
 static bool is_complete(struct daemon *daemon, const struct hash *h)
 {
-    struct blob *b = store_peek(daemon->node->store, h);
+    struct blob *b = store_inspect(daemon->node->store, h);
     bool complete = b == NULL || blob_is_complete(b);
 
     blob_unref(b);

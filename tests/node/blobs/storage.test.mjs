@@ -176,6 +176,9 @@ test('with store.eviction=lfu the least frequently used files are evicted first'
     if (!made) return;
     const { small, kept, cached: [a, b, c, d] } = made;
     for (const often of [a, b, a, b, a, b, a, b, c, d]) await read(small, often);
+    // A report of a transfer's progress is no use of its file.
+    const { id } = (await small.api('GET', '/transfers')).items.find((transfer) => transfer.hash === d);
+    for (let i = 0; i < 10; i++) await small.api('GET', `/transfers/${id}`);
     await small.stopAndRestart();
     const { hash } = await small.addBytes(fresh(20 * MB));
     for (const stays of [kept, hash, a, b]) assert.ok(await isHeld(small, stays));
