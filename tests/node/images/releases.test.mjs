@@ -43,7 +43,8 @@ const downloads = async (host) => (await host.api('GET', '/transfers')).items
 const tagsOf = async (host) => Object.fromEntries((await host.api('GET', '/tags')).items
   .filter(({ name }) => name.startsWith('image-rollout:')).map(({ name, hash }) => [name.split(':')[3], hash]));
 
-describe('rollouts', { concurrency: 3 }, () => {
+// One test at a time, because a host that joins is a target of every rollout until its labels arrive.
+describe('rollouts', () => {
   test('the routes keep their contract', async (t) => {
     const [node] = await startCluster(t, 1);
     const { expect, refused } = new Contract().calls(() => node);
@@ -121,7 +122,6 @@ describe('rollouts', { concurrency: 3 }, () => {
     await job('rollout', 'web:stable', '--resume');
     await job('rollback', 'web:stable', '--wait');
     await job('rollback', 'web:stable', '--wait');
-    // A host of another test is a target until its labels have arrived.
     await until('the list has the result', async () => /^web:stable\t1\tcompleted\t2\/2\trole=web$/m.test((await job('rollout')).out));
     await hub.untilLogged(/rollout web:stable: started: Delivering web:2 to 2 targets/);
 
