@@ -109,8 +109,10 @@ test('an expired and a deleted token are refused at once', { skip }, async (t) =
   const expiring = async (seconds) => (await node.api('POST', '/tokens',
     { json: { name: `for ${seconds} s`, scopes: ['viewer'], expires_s: seconds } })).token;
   const [short, long] = [await expiring(1), await expiring(3600)];
-  const status = async (token) => (await call('GET', '/api/v1/node', { token })).status;
-  await until('the token has expired', async () => await status(short) === 401);
+  // The node closes a connection whose request is still running when its token ends.
+  const status = async (token) => (await call('GET', '/api/v1/node', { token, agent: false })).status;
+  await until('the token has expired', async () =>
+    await status(short).catch((error) => assert.equal(error.code, 'ECONNRESET')) === 401);
   assert.equal(await status(long), 200);
   assert.equal(await status(tokens.viewer), 200);
   await node.api('DELETE', `/tokens/${encodeURIComponent('for viewer')}`);
