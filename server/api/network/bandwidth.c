@@ -9,6 +9,7 @@
  * enough, because draining the send queue of a slow path could take much longer. */
 #include "server/api/network/bandwidth.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -104,9 +105,15 @@ static bool enter_test(struct call *c, const char *who)
     return is_free;
 }
 
-static void leave_test(void)
+/* A request leaves before its response ends, because the client may start the next test at once.
+ * Its release function covers all other endings, so a second call has no effect. */
+static void leave_test(bool *has_entered)
 {
+    if (!*has_entered)
+        return;
+    *has_entered = false;
     pthread_mutex_lock(&lock);
+    assert(tester_calls > 0);
     tester_calls--;
     pthread_mutex_unlock(&lock);
 }
@@ -121,6 +128,7 @@ struct bandwidth_job {
     char to[256];
     char caller[ACCESS_NAME_SIZE];
     uint64_t seconds;
+    bool has_entered;
 
     enum bandwidth_phase phase; /* private, as all up to the line */
     struct timer *timer;
@@ -148,6 +156,7 @@ static void end_test(struct bandwidth_job *b, enum forward_end end,
     if (b->phase == PHASE_DONE)
         return;
     b->phase = PHASE_DONE;
+    leave_test(&b->has_entered);
     stream_abandon(&b->stream);
     timer_free(b->timer);
     b->timer = NULL;
@@ -390,8 +399,7 @@ static void bandwidth_release(void *arg)
 
     buf_clear(&b->head);
     buf_clear(&b->answer);
-    if (b->to[0] != '\0')
-        leave_test();
+    leave_test(&b->has_entered);
 }
 
 /* ---- http: the test -----------------------------------------------------*/
@@ -432,13 +440,12 @@ void handle_bandwidth_test(struct call *c)
         json_in_refuse(&in, "peer", "the name or id of a node is required");
     else
         memcpy(to, peer, strlen(peer) + 1);
-    if (!json_in_end(&in) || !enter_test(c, c->id))
+    if (!json_in_end(&in))
         return;
     b = call_job(c, sizeof *b, bandwidth_run, bandwidth_release);
-    if (b == NULL) {
-        leave_test();
+    if (b == NULL || !enter_test(c, c->id))
         return;
-    }
+    b->has_entered = true;
     b->job.timeout_ms = 0;
     b->api = c->api;
     b->seconds = seconds;
@@ -453,12 +460,15 @@ struct bandwidth_call {
     struct api *api;
     struct speed_meter meter;
     uint64_t until_ns;
+    bool has_entered;
 };
 
 static void bandwidth_call_free(void *state)
 {
-    leave_test();
-    free(state);
+    struct bandwidth_call *b = state;
+
+    leave_test(&b->has_entered);
+    free(b);
 }
 
 /* NULL: an error was replied. */
@@ -471,13 +481,15 @@ static struct bandwidth_call *begin_call(struct call *c)
     if (!read_seconds(c, "seconds", 1, SECONDS_MAX, &ms))
         return NULL;
     seconds = (unsigned)(ms / 1000);
-    if (!enter_test(c,
-                    c->caller.kind == CALLER_MEMBER ? c->caller.node : c->id))
-        return NULL;
     b = calloc(1, sizeof *b);
     if (b == NULL) {
-        leave_test();
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return NULL;
+    }
+    b->has_entered =
+        enter_test(c, c->caller.kind == CALLER_MEMBER ? c->caller.node : c->id);
+    if (!b->has_entered) {
+        free(b);
         return NULL;
     }
     b->api = c->api;
@@ -488,10 +500,12 @@ static struct bandwidth_call *begin_call(struct call *c)
 
 static ssize_t read_zeros(void *cls, uint64_t pos, char *out, size_t max)
 {
-    const struct bandwidth_call *b = cls;
+    struct bandwidth_call *b = cls;
 
-    if (clock_mono_ns() >= b->until_ns || api_is_stopping(b->api))
+    if (clock_mono_ns() >= b->until_ns || api_is_stopping(b->api)) {
+        leave_test(&b->has_entered);
         return MHD_CONTENT_READER_END_OF_STREAM;
+    }
     memset(out, 0, max);
     return (ssize_t)max;
 }
@@ -520,8 +534,9 @@ void handle_bandwidth_get(struct call *c)
 
 static void reply_rate(struct call *c)
 {
-    const struct bandwidth_call *b = c->state;
+    struct bandwidth_call *b = c->state;
 
+    leave_test(&b->has_entered);
     reply_json(c, 200,
                json_pack("{s:o}", "bytes_per_s",
                          json_u64(speed_meter_rate(&b->meter))));

@@ -98,6 +98,16 @@ test('the client prints the log of all nodes in chronological order', async (t) 
   assert.match(err, new RegExp(`${names[2]}: `), 'the one that does not answer is named');
 });
 
+test('a bandwidth test can start as soon as the previous one has responded', async (t) => {
+  const env = { LD_PRELOAD: process.env.PREEMPT ?? assert.fail('PREEMPT must name the tool') };
+  const node = await Firnd.start(t, { cluster: secret, env });
+  const status = async (method, body) => (await node.call(method, '/api/v1/diag/bandwidth-test', body)).status;
+  for (let i = 0; i < 10; i++) {
+    assert.equal(await status('POST', { json: { peer: 'nobody' } }), 404);
+    assert.equal(await status('PUT', { body: 'filler' }), 200);
+  }
+});
+
 test('the bandwidth test measures the speed of the path between two nodes', { skip: netnsMissing() }, async (t) => {
   const spaces = [await Netns.create(t, 'a'), await Netns.create(t, 'b')];
   const mbit = 40;
