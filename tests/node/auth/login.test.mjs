@@ -183,8 +183,11 @@ test('each route checks each kind of login', { skip }, async (t) => {
     kinds.push({ name: `session of ${role}`, may, cookie, headers: PAGE });
     kinds.push({ name: `session of ${role}, no header`, may, cookie, isReader: true });
   }
-  await until('the token has expired', async () => await status('GET', NODE,
-    { token: kinds.find(({ name }) => name === 'expired').token }) === 401);
+  // The test does not poll, because the node ends a request whose token expires while it runs.
+  const expiry = Date.now() + 1000;
+  await until('the token has expired', () => Date.now() > expiry);
+  assert.equal(await status('GET', NODE,
+    { token: kinds.find(({ name }) => name === 'expired').token }), 401);
 
   const wrong = [];
   for (const { id, method, path, scope } of all) {

@@ -109,10 +109,12 @@ test('an expired and a deleted token are refused at once', { skip }, async (t) =
   const expiring = async (seconds) => (await node.api('POST', '/tokens',
     { json: { name: `for ${seconds} s`, scopes: ['viewer'], expires_s: seconds } })).token;
   const [short, long] = [await expiring(1), await expiring(3600)];
-  // The node closes a connection whose request is still running when its token ends.
+  // The node closes a connection whose request is still running when its token ends, so the test
+  // neither polls nor reuses a connection.
   const status = async (token) => (await call('GET', '/api/v1/node', { token, agent: false })).status;
-  await until('the token has expired', async () =>
-    await status(short).catch((error) => assert.equal(error.code, 'ECONNRESET')) === 401);
+  const expiry = Date.now() + 1000;
+  await until('the token has expired', () => Date.now() > expiry);
+  assert.equal(await status(short), 401);
   assert.equal(await status(long), 200);
   assert.equal(await status(tokens.viewer), 200);
   await node.api('DELETE', `/tokens/${encodeURIComponent('for viewer')}`);

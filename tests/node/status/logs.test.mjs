@@ -386,6 +386,8 @@ test('one request merges the logs of all nodes', { skip: lastRelease.skip }, asy
     // A node needs two queries for this many lines.
     await Promise.all(readable.map(async (node) => {
       for (let i = 0; i < 200; i++) await node.call('GET', `/livez?paged-${i}`);
+      // A node logs a request after it has sent the response.
+      await until('all lines are logged', () => node.log.match(/paged-\d+/g)?.length === 200);
     }));
     await mark('paged-last', nodes);
     const all = (await merged('text=paged-&limit=1000')).items;
