@@ -3,19 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json_fields.h"
 #include "base/minmax.h"
 #include "base/text.h"
 
 #define STORED_BYTES_MAX 6400
 
 /* ---- the stored form ------------------------------------------------------*/
-
-static const char *get_string(const json_t *value, const char *name)
-{
-    const char *text = json_string_value(json_object_get(value, name));
-
-    return text != NULL ? text : "";
-}
 
 static uint64_t get_number(const json_t *value, const char *name)
 {
@@ -27,7 +21,7 @@ static uint64_t get_number(const json_t *value, const char *name)
 static void copy_text(const json_t *value, const char *name, char *out,
                       size_t size)
 {
-    const char *text = get_string(value, name);
+    const char *text = stored_string(value, name);
 
     utf8_copy_text(out, size, text, strlen(text));
 }
@@ -35,7 +29,7 @@ static void copy_text(const json_t *value, const char *name, char *out,
 static bool copy_version(const json_t *value, const char *name,
                          char out[static IMAGE_NAME_SIZE])
 {
-    const char *text = get_string(value, name);
+    const char *text = stored_string(value, name);
 
     copy_text(value, name, out, IMAGE_NAME_SIZE);
     return *text == '\0' || image_name_is_valid(text);
@@ -43,7 +37,7 @@ static bool copy_version(const json_t *value, const char *name,
 
 static void copy_hash(const json_t *value, struct hash *out)
 {
-    if (hash_parse(get_string(value, "hash"), out) != ERR_OK)
+    if (hash_parse(stored_string(value, "hash"), out) != ERR_OK)
         *out = (struct hash){0};
 }
 
@@ -60,7 +54,8 @@ static bool parse_move(const json_t *value, struct channel_move *out)
     copy_text(value, "node_name", by->node_name, sizeof by->node_name);
     return copy_version(value, "from", out->from) &&
            copy_version(value, "to", out->to) &&
-           node_id_parse(get_string(value, "node"), &by->node, NULL) == ERR_OK;
+           node_id_parse(stored_string(value, "node"), &by->node, NULL) ==
+               ERR_OK;
 }
 
 void channel_history_parse(const json_t *value, struct channel_history *out)

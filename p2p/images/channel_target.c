@@ -3,16 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char *get_string(const json_t *value, const char *name)
-{
-    const char *text = json_string_value(json_object_get(value, name));
-
-    return text != NULL ? text : "";
-}
+#include "base/json_fields.h"
 
 static bool parse_signature(const json_t *value, struct channel_target *out)
 {
-    const char *signature = get_string(value, "signature");
+    const char *signature = stored_string(value, "signature");
     uint64_t key_id;
 
     out->counter =
@@ -20,22 +15,22 @@ static bool parse_signature(const json_t *value, struct channel_target *out)
     snprintf(out->signature, sizeof out->signature, "%s", signature);
     return minisign_signature_id(signature, &key_id) == ERR_OK &&
            out->counter >= 1 && out->counter <= STATEMENT_COUNTER_MAX &&
-           hash_parse(get_string(value, "hash"), &out->hash) == ERR_OK &&
-           statement_parse_expiry(get_string(value, "expires"),
+           hash_parse(stored_string(value, "hash"), &out->hash) == ERR_OK &&
+           statement_parse_expiry(stored_string(value, "expires"),
                                   &out->expires_s);
 }
 
 bool channel_target_parse(const json_t *value, struct channel_target *out)
 {
-    const char *version = get_string(value, "version");
-    const char *last_signed = get_string(value, "last_signed");
+    const char *version = stored_string(value, "version");
+    const char *last_signed = stored_string(value, "last_signed");
 
     if (!image_name_is_valid(version))
         return false;
     *out = (struct channel_target){0};
     if (!parse_signature(value, out)) {
         *out = (struct channel_target){0};
-        if (hash_parse(get_string(value, "hash"), &out->hash) != ERR_OK)
+        if (hash_parse(stored_string(value, "hash"), &out->hash) != ERR_OK)
             out->hash = (struct hash){0};
         if (image_name_is_valid(last_signed))
             memcpy(out->last_signed, last_signed, strlen(last_signed) + 1);

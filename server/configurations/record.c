@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/json_fields.h"
 #include "base/minmax.h"
-#include "server/release/fields.h"
 
 #define PATH_ID_DIGITS 16
 

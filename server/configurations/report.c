@@ -2,8 +2,8 @@
 
 #include <string.h>
 
+#include "base/json_fields.h"
 #include "base/minmax.h"
-#include "server/release/fields.h"
 #include "server/release/stages.h"
 
 static const char *const health_names[FOLLOWER_HEALTHS] = {

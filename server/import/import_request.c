@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json_fields.h"
 #include "base/text.h"
 #include "crypto/cluster.h"
 #include "server/origin/oci.h"
@@ -166,27 +167,20 @@ void import_adopt(struct store_import *to, const char *url,
     snprintf(to->etag, sizeof to->etag, "%s", is_valid ? etag : "");
 }
 
-static const char *text_of(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-
-    return text != NULL ? text : "";
-}
-
 static enum import_match compare_origin(const struct import_request *rq,
                                         const json_t *origin,
                                         const struct store_import *known)
 {
-    const char *checksum = text_of(origin, "checksum");
+    const char *checksum = stored_string(origin, "checksum");
     const char *sums = public_sums_url(rq);
 
     if (json_is_true(json_object_get(origin, "unpack")) != rq->unpacks ||
-        (*text_of(origin, "convert") != '\0') != rq->converts ||
-        strcmp(text_of(origin, "member"), rq->member) != 0)
+        (*stored_string(origin, "convert") != '\0') != rq->converts ||
+        strcmp(stored_string(origin, "member"), rq->member) != 0)
         return IMPORT_UNKNOWN;
     if (known->checksum[0] != '\0') {
         if (strcmp(checksum, known->checksum) == 0)
-            return strcmp(path_last_part(text_of(origin, "url")),
+            return strcmp(path_last_part(stored_string(origin, "url")),
                           path_last_part(known->url)) == 0
                        ? IMPORT_SAME
                        : IMPORT_UNKNOWN;
@@ -196,11 +190,11 @@ static enum import_match compare_origin(const struct import_request *rq,
     }
     if (is_redacted(rq) ||
         !json_is_false(json_object_get(origin, "redacted")) ||
-        strcmp(text_of(origin, "url"), known->url) != 0)
+        strcmp(stored_string(origin, "url"), known->url) != 0)
         return IMPORT_UNKNOWN;
     return *rq->checksum == '\0' ||
                    (sums != NULL &&
-                    strcmp(text_of(origin, "checksum_url"), sums) == 0)
+                    strcmp(stored_string(origin, "checksum_url"), sums) == 0)
                ? IMPORT_SAME
                : IMPORT_UNKNOWN;
 }
@@ -211,7 +205,7 @@ static bool may_be_other_platform(const struct import_request *rq,
                                   const struct store_import *known)
 {
     return known->checksum[0] == '\0' && *rq->arch != '\0' &&
-           strcmp(rq->arch, text_of(metadata, "arch")) != 0;
+           strcmp(rq->arch, stored_string(metadata, "arch")) != 0;
 }
 
 enum import_match import_compare(const struct import_request *rq,
@@ -225,8 +219,9 @@ enum import_match import_compare(const struct import_request *rq,
                                   : compare_origin(rq, origin, known);
 
     if (match == IMPORT_SAME)
-        import_adopt(known, text_of(origin, "url"), text_of(origin, "checksum"),
-                     text_of(origin, "etag"));
+        import_adopt(known, stored_string(origin, "url"),
+                     stored_string(origin, "checksum"),
+                     stored_string(origin, "etag"));
     json_decref(metadata);
     return match;
 }

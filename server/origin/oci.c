@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/json_fields.h"
 #include "base/text.h"
 #include "unpack/disk_choice.h"
 
@@ -186,21 +187,14 @@ static json_t *load_json(struct slice json)
                : NULL;
 }
 
-static const char *get_string(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-
-    return text != NULL ? text : "";
-}
-
 enum err oci_parse_token(struct slice json, char out[static OCI_TOKEN_SIZE])
 {
     json_t *root = load_json(json);
-    const char *token = get_string(root, "token");
+    const char *token = stored_string(root, "token");
     bool is_valid;
 
     if (*token == '\0')
-        token = get_string(root, "access_token");
+        token = stored_string(root, "access_token");
     is_valid = *token != '\0' && strlen(token) < OCI_TOKEN_SIZE;
     for (const char *c = token; *c != '\0'; c++)
         is_valid &= *c > ' ' && *c <= '~';
@@ -217,7 +211,7 @@ static enum err add_digest(struct oci_manifest *m, const json_t *descriptor,
 {
     if (m->len == OCI_LAYERS_MAX)
         err_set(em, "the image has more than %d layers", OCI_LAYERS_MAX);
-    else if (parse_digest(get_string(descriptor, "digest"),
+    else if (parse_digest(stored_string(descriptor, "digest"),
                           &m->digests[m->len++]))
         return ERR_OK;
     else
@@ -252,7 +246,7 @@ static const char *normalize_arch(const char *arch)
 
 static const char *get_arch(const json_t *entry)
 {
-    return get_string(json_object_get(entry, "platform"), "architecture");
+    return stored_string(json_object_get(entry, "platform"), "architecture");
 }
 
 /* Only the first match must be valid, because it is the default. */
@@ -270,7 +264,7 @@ static enum err add_platform(const json_t *entries, const char *arch,
             continue;
         if (out->len == 0)
             e = add_digest(out, entry, em);
-        else if (parse_digest(get_string(entry, "digest"),
+        else if (parse_digest(stored_string(entry, "digest"),
                               &out->digests[out->len]))
             out->len++;
     }
@@ -281,7 +275,7 @@ static const json_t *find_digest(const json_t *descriptors, const char *digest)
 {
     for (size_t i = 0; digest != NULL && i < json_array_size(descriptors);
          i++) {
-        if (strcmp(get_string(json_array_get(descriptors, i), "digest"),
+        if (strcmp(stored_string(json_array_get(descriptors, i), "digest"),
                    digest) == 0)
             return json_array_get(descriptors, i);
     }
@@ -315,14 +309,14 @@ static enum err choose_platform(const json_t *entries, const char *arch,
 
 static const char *get_title(const json_t *layer)
 {
-    return get_string(json_object_get(layer, "annotations"),
-                      "org.opencontainers.image.title");
+    return stored_string(json_object_get(layer, "annotations"),
+                         "org.opencontainers.image.title");
 }
 
 static const char *get_name(const json_t *layer)
 {
     return *get_title(layer) != '\0' ? get_title(layer)
-                                     : get_string(layer, "digest");
+                                     : stored_string(layer, "digest");
 }
 
 /* Find the file that `member` names, or the archive in a `member` such as "vm.tar/disk.raw". */
@@ -336,8 +330,8 @@ static const json_t *find_member(const json_t *layers, const char *member,
         const json_t *layer = json_array_get(layers, i);
         size_t len = strlen(get_title(layer));
         /* The archive of a folder includes the name of that folder. */
-        bool is_folder = *get_string(json_object_get(layer, "annotations"),
-                                     "io.deis.oras.content.unpack") != '\0';
+        bool is_folder = *stored_string(json_object_get(layer, "annotations"),
+                                        "io.deis.oras.content.unpack") != '\0';
 
         if (len == 0 || strncmp(member, get_title(layer), len) != 0)
             continue;
@@ -413,7 +407,8 @@ static enum err choose_file(const json_t *layers, const char *member,
 /* The media type of a layer proves nothing: by default, ORAS declares every file as tar. */
 static bool is_container_image(const json_t *root, const json_t *layers)
 {
-    const char *type = get_string(json_object_get(root, "config"), "mediaType");
+    const char *type =
+        stored_string(json_object_get(root, "config"), "mediaType");
 
     return *get_title(json_array_get(layers, 0)) == '\0' &&
            (strcmp(type, "application/vnd.oci.image.config.v1+json") == 0 ||

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
+#include "base/json_fields.h"
 #include "base/minmax.h"
-#include "server/release/fields.h"
 
 static const char *const state_names[RELEASE_STATES] = {
     [RELEASE_NONE] = "none",       [RELEASE_RUNNING] = "running",

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json_fields.h"
 #include "base/text.h"
 #include "images/labels.h"
-#include "server/release/fields.h"
 
 /* ---- the key --------------------------------------------------------------*/
 

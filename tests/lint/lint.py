@@ -116,7 +116,7 @@ FOREIGN = [
     ("archive", r"server/api/|p2p/unpack/|cli/cmd/configs/publish_tar"),
     ("jansson.h",
      r"server/(kv|release|configurations|rollout|holds|http|import|origin|uploads|api)/"
-     r"|server/findings/|cli/|p2p/images/"),
+     r"|server/findings/|cli/|p2p/images/|p2p/base/json_fields\.h"),
     ("fuse", r"cli/cmd/mount/"),
     ("ldns/", r"server/nat/"),
     ("miniupnpc/", r"server/nat/"),

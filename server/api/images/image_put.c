@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/json_fields.h"
 #include "base/text.h"
 #include "images/copies.h"
 #include "server/api/auth/login.h"
@@ -183,14 +184,6 @@ static bool read_query_labels(struct call *c, json_t *metadata)
     return json_object_set_new(metadata, "labels", labels) == 0;
 }
 
-static const char *signature_of(const json_t *metadata)
-{
-    const char *text =
-        json_string_value(json_object_get(metadata, "signature"));
-
-    return text != NULL ? text : "";
-}
-
 static bool read_query_signature(struct call *c, json_t *metadata)
 {
     char signature[MINISIGN_SIGNATURE_SIZE];
@@ -309,7 +302,7 @@ static struct image_job *read_patch(struct json_in *in)
         patch = image_job_new(in->call, patch_run);
     if (patch != NULL)
         snprintf(patch->signature, sizeof patch->signature, "%s",
-                 signature_of(metadata));
+                 stored_string(metadata, "signature"));
     json_decref(metadata);
     if (patch == NULL) {
         free(json);
@@ -348,8 +341,9 @@ void handle_image_patch(struct call *c)
 
     if (!json_in_open(&in, c))
         return;
-    hash_text =
-        *signature_of(in.root) != '\0' ? json_in_text(&in, "hash") : NULL;
+    hash_text = *stored_string(in.root, "signature") != '\0'
+                    ? json_in_text(&in, "hash")
+                    : NULL;
     if (hash_text != NULL && hash_parse(hash_text, &hash) != ERR_OK)
         json_in_refuse(&in, "hash", "the value must be a hash");
     /* The client would conclude from a success that it has replaced the disk. */
@@ -411,7 +405,8 @@ static void put_blob(struct call *c, struct blob *b, enum image_format declared,
     struct image_job *put;
     char *json = NULL;
 
-    snprintf(signature, sizeof signature, "%s", signature_of(metadata));
+    snprintf(signature, sizeof signature, "%s",
+             stored_string(metadata, "signature"));
     if (read_file(c, b, declared, metadata)) {
         im.format = image_format_parse(
             json_string_value(json_object_get(metadata, "format")));
@@ -721,8 +716,8 @@ static void json_arrived(struct call *c)
     /* A response to GET has both. It describes a channel if it names another version. */
     is_image = hash_text != NULL && version_text != NULL &&
                json_object_get(in.root, "name") != NULL;
-    is_signed_channel =
-        !is_image && version_text != NULL && *signature_of(in.root) != '\0';
+    is_signed_channel = !is_image && version_text != NULL &&
+                        *stored_string(in.root, "signature") != '\0';
     is_hash = is_image ? strcmp(version_text, c->args[1]) == 0
                        : hash_text != NULL && !is_signed_channel;
     if (!is_image && is_hash == (version_text != NULL))
