@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
+#include "base/thread.h"
 #include "lib/firn_int.h"
 #include "store/files.h"
 
@@ -116,23 +117,9 @@ void call_start(struct node_call *c)
     mailbox_post(c->node->mailbox, &c->mail);
 }
 
-static struct timespec time_in(unsigned ms)
-{
-    struct timespec t;
-
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    t.tv_sec += ms / 1000;
-    t.tv_nsec += (long)(ms % 1000) * 1000000;
-    if (t.tv_nsec >= 1000000000) {
-        t.tv_sec++;
-        t.tv_nsec -= 1000000000;
-    }
-    return t;
-}
-
 bool call_wait(struct node_call *c, unsigned max_ms)
 {
-    struct timespec until = time_in(max_ms);
+    struct timespec until = thread_deadline(CLOCK_MONOTONIC, max_ms);
     bool is_finished;
     int rc = 0;
 

@@ -24,6 +24,7 @@
 
 #include "base/clock.h"
 #include "base/holes.h"
+#include "base/thread.h"
 #include "cli/client/blob_batch.h"
 #include "cli/client/download.h"
 #include "cli/client/get_list.h"
@@ -94,13 +95,9 @@ static enum err run_transfer(void *arg, const atomic_bool *stop,
 /* Wait at most `ms`, which is below one second, for the end of the transfer. */
 static enum arrival await_arrival(struct copier *k, long ms)
 {
-    struct timespec until;
+    struct timespec until = thread_deadline(CLOCK_MONOTONIC, (uint64_t)ms);
     enum arrival arrival;
 
-    clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_nsec += ms * 1000000;
-    until.tv_sec += until.tv_nsec / 1000000000;
-    until.tv_nsec %= 1000000000;
     pthread_mutex_lock(&k->lock);
     if (k->arrival == ARRIVAL_RUNNING && ms > 0)
         pthread_cond_clockwait(&k->arrived, &k->lock, CLOCK_MONOTONIC, &until);

@@ -2,11 +2,11 @@
  * receives the signals. */
 #include <assert.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/thread.h"
 #include "cli/client/pool.h"
 
 enum {
@@ -78,7 +78,6 @@ static void *run_jobs(void *arg)
 static enum err start_thread(struct pool *p, struct pool_thread *t,
                              const struct cli *c, struct errmsg *em)
 {
-    sigset_t all, old;
     enum err e;
     int rc;
 
@@ -89,13 +88,10 @@ static enum err start_thread(struct pool *p, struct pool_thread *t,
     e = http_new_worker(c->http, &t->worker.cli.http, em);
     if (e != ERR_OK)
         return e;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old);
     pthread_mutex_lock(&p->lock);
-    rc = pthread_create(&t->id, NULL, run_jobs, t);
+    rc = thread_create_masked(&t->id, run_jobs, t);
     p->running += rc == 0;
     pthread_mutex_unlock(&p->lock);
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
     if (rc == 0)
         return ERR_OK;
     http_free(t->worker.cli.http);
@@ -106,12 +102,8 @@ static void wait_for_all(struct pool *p, struct progress *bar)
 {
     pthread_mutex_lock(&p->lock);
     while (p->running > 0) {
-        struct timespec until;
+        struct timespec until = thread_deadline(CLOCK_REALTIME, POLL_MS);
 
-        clock_gettime(CLOCK_REALTIME, &until);
-        until.tv_nsec += POLL_MS * 1000000L;
-        until.tv_sec += until.tv_nsec / 1000000000;
-        until.tv_nsec %= 1000000000;
         pthread_cond_timedwait(&p->ended, &p->lock, &until);
         if (p->config->poll != NULL)
             p->config->poll(p->config->arg);

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/thread.h"
 
 #define SAMPLE_S 2
 #define SAMPLES_PER_DEVICE_PROBE 4
@@ -185,14 +185,8 @@ static int open_device_counters(int fd)
 static bool start_thread(void *(*run)(void *arg), const char *name)
 {
     pthread_t *thread = &monitor.threads[monitor.threads_len];
-    sigset_t all, old;
-    int rc;
 
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old);
-    rc = pthread_create(thread, NULL, run, NULL);
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
-    if (rc != 0)
+    if (thread_create_masked(thread, run, NULL) != 0)
         return false;
     pthread_setname_np(*thread, name);
     monitor.threads_len++;

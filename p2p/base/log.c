@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "base/log_ring.h"
 #include "base/redact.h"
+#include "base/thread.h"
 
 /* One event as one line: text for people, or a JSON object.
  *
@@ -426,16 +427,11 @@ static void *write_batches(void *arg)
 
 static enum err log_writer_start(enum log_format format)
 {
-    sigset_t all, old;
-
     notice_format = format;
     /* With SIGTTOU blocked a line to the terminal does not stop a node that
      * runs in the background of a shell. */
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old);
     is_ending = false;
-    is_running = pthread_create(&writer, NULL, write_batches, NULL) == 0;
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
+    is_running = thread_create_masked(&writer, write_batches, NULL) == 0;
     if (!is_running)
         return ERR_LIMIT;
     pthread_setname_np(writer, "firn-log");

@@ -11,8 +11,8 @@
 #include <time.h>
 #include <uv.h>
 
-#include "base/clock.h"
 #include "base/loop.h"
+#include "base/thread.h"
 
 struct mailbox {
     pthread_mutex_t lock;  /* guards the three below */
@@ -179,11 +179,9 @@ void mailbox_post(struct mailbox *mb, struct mail *m)
 static struct timespec deadline(uint64_t wait_ms)
 {
     uint64_t max_ms = UINT64_C(1000) * 60 * 60 * 24 * 365;
-    uint64_t at = clock_mono_ns() +
-                  (wait_ms < max_ms ? wait_ms : max_ms) * CLOCK_NS_PER_MS;
 
-    return (struct timespec){.tv_sec = (time_t)(at / CLOCK_NS_PER_S),
-                             .tv_nsec = (long)(at % CLOCK_NS_PER_S)};
+    return thread_deadline(CLOCK_MONOTONIC,
+                           wait_ms < max_ms ? wait_ms : max_ms);
 }
 
 /* Wait until there is something to report or time is out. Locked. */

@@ -3,7 +3,6 @@
 #include <net/if.h>
 #include <poll.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
+#include "base/thread.h"
 #include "discovery/avahi.h"
 #include "discovery/discovery_int.h"
 
@@ -392,22 +392,11 @@ enum err avahi_half_start(struct avahi_link *link,
                           const struct discovery_config *cfg)
 {
     struct avahi_half *h;
-    pthread_attr_t attr;
-    sigset_t all, old;
-    pthread_t thread;
     enum err e = new_half(link, cfg, &h);
-    int rc;
 
     if (e != ERR_OK)
         return e;
-    pthread_attr_init(&attr);
-    pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old);
-    rc = pthread_create(&thread, &attr, run, h);
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
-    pthread_attr_destroy(&attr);
-    if (rc != 0) {
+    if (thread_create_masked(NULL, run, h) != 0) {
         free_half(h);
         return ERR_LIMIT;
     }

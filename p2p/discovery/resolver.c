@@ -2,7 +2,6 @@
 #include <assert.h>
 #include <netdb.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 #include "base/list.h"
 #include "base/loop.h"
 #include "base/mailbox.h"
+#include "base/thread.h"
 #include "discovery/resolver.h"
 
 /* c-ares asks, libuv watches its sockets.
@@ -574,20 +574,8 @@ static void *run(void *arg)
 /* Signals are for the main thread. */
 static enum err start(struct names *n)
 {
-    pthread_attr_t attr;
-    sigset_t all, old;
-    pthread_t thread;
-    int rc;
-
-    pthread_attr_init(&attr);
-    pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old);
-    rc = pthread_create(&thread, &attr, run, n);
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
-    pthread_attr_destroy(&attr);
-    n->is_running = rc == 0;
-    return rc == 0 ? ERR_OK : ERR_LIMIT;
+    n->is_running = thread_create_masked(NULL, run, n) == 0;
+    return n->is_running ? ERR_OK : ERR_LIMIT;
 }
 
 /* ---- the loop -----------------------------------------------------------*/

@@ -29,6 +29,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/mailbox.h"
+#include "base/thread.h"
 #include "base/unix_socket.h"
 #include "server/auth/remote.h"
 #include "server/auth/tokens.h"
@@ -468,23 +469,10 @@ static enum err listener_open_beside(struct api *api, const struct addr *a,
 
 /* ---- stopping -----------------------------------------------------------*/
 
-static struct timespec deadline_in(uint64_t ms)
-{
-    struct timespec t;
-
-    clock_gettime(CLOCK_REALTIME, &t);
-    t.tv_sec += (time_t)(ms / 1000);
-    t.tv_nsec += (long)(ms % 1000) * 1000000;
-    if (t.tv_nsec >= 1000000000) {
-        t.tv_sec++;
-        t.tv_nsec -= 1000000000;
-    }
-    return t;
-}
-
 static void wait_for_calls(struct api *api)
 {
-    struct timespec until = deadline_in(api->config->http_drain_timeout_ms);
+    struct timespec until =
+        thread_deadline(CLOCK_REALTIME, api->config->http_drain_timeout_ms);
     int timed_out = 0;
 
     while (!list_is_empty(&api->calls) && timed_out == 0)

@@ -1,7 +1,6 @@
 #include "server/logs/own_log.h"
 
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +8,7 @@
 #include <time.h>
 
 #include "base/disk_monitor.h"
+#include "base/thread.h"
 #include "server/logs/log_wire.h"
 
 struct own_log {
@@ -128,7 +128,6 @@ static void request_write(void *arg)
 static bool start_thread(struct own_log *o)
 {
     pthread_condattr_t attr;
-    sigset_t all, old;
     int rc;
 
     pthread_mutex_init(&o->lock, NULL);
@@ -136,10 +135,7 @@ static bool start_thread(struct own_log *o)
     pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
     pthread_cond_init(&o->changed, &attr);
     pthread_condattr_destroy(&attr);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &old);
-    rc = pthread_create(&o->thread, NULL, serve_requests, o);
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
+    rc = thread_create_masked(&o->thread, serve_requests, o);
     if (rc == 0)
         pthread_setname_np(o->thread, "firn-log-file");
     return rc == 0;
