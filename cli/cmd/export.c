@@ -9,6 +9,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/escape.h"
 #include "base/text.h"
 #include "cli/client/infile.h"
 #include "cli/client/outfile.h"
@@ -177,11 +178,7 @@ static bool take_unit(struct doc_lines *r, uint32_t *out)
 {
     *out = 0;
     for (int i = 0; i < 4; i++) {
-        int c = peek(r);
-        int digit = c >= '0' && c <= '9'   ? c - '0'
-                    : c >= 'a' && c <= 'f' ? c - 'a' + 10
-                    : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                           : -1;
+        int digit = hex_value(peek(r));
 
         if (digit < 0)
             return false;

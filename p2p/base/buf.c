@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/byte_order.h"
 #include "base/io.h"
 
 #define BUF_FIRST_CAP 64
@@ -187,13 +188,10 @@ bool cursor_u8(struct cursor *c, uint8_t *out)
 bool cursor_u64le(struct cursor *c, uint64_t *out)
 {
     const uint8_t *at = take(c, 8);
-    uint64_t v = 0;
 
     if (at == NULL)
         return false;
-    for (size_t i = 0; i < 8; i++)
-        v |= (uint64_t)at[i] << (8 * i);
-    *out = v;
+    *out = get_le(at, 8);
     return true;
 }
 

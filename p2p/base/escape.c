@@ -66,3 +66,14 @@ enum err escape_json_string(struct buf *out, struct slice text)
                     escape_text(ESCAPE_JSON, &text, part, sizeof part));
     return e == ERR_OK ? buf_add_u8(out, '"') : e;
 }
+
+int hex_value(int c)
+{
+    if (c >= '0' && c <= '9')
+        return c - '0';
+    if (c >= 'a' && c <= 'f')
+        return c - 'a' + 10;
+    if (c >= 'A' && c <= 'F')
+        return c - 'A' + 10;
+    return -1;
+}

@@ -25,3 +25,6 @@ size_t escape_text(enum escape_style style, struct slice *in, char *out,
 /* Append `text` as a quoted JSON string, in the style ESCAPE_JSON.
  * ERR_TOO_LARGE, ERR_NOMEM: a part of the string may have been appended. */
 ERR_RESULT enum err escape_json_string(struct buf *out, struct slice text);
+
+/* The value of a hexadecimal digit of either case, or -1. */
+int hex_value(int c);

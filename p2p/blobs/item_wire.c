@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "base/byte_order.h"
 #include "blobs/blob_wire.h"
 
 enum err encoding_read(struct cursor *c, struct encoding *out)
@@ -49,9 +50,7 @@ bool item_head_read(const uint8_t head[static ITEM_HEAD], enum item_kind *kind,
     if (head[0] >= ITEM_KINDS)
         return false;
     *kind = (enum item_kind)head[0];
-    *len = 0;
-    for (size_t i = 0; i < 4; i++)
-        *len |= (size_t)head[1 + i] << 8 * i;
+    *len = (size_t)get_le(head + 1, 4);
     if (*kind == ITEM_ZERO)
         return *len == 0;
     if (*kind == ITEM_SPACE)

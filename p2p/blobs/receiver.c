@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/byte_order.h"
 #include "blobs/item_wire.h"
 #include "blobs/receiver.h"
 #include "crypto/tree.h"
@@ -568,9 +569,7 @@ void receiver_take_subtree(struct receiver *r, const struct subtree_content *c)
 
 static void on_size(struct receiver *r)
 {
-    r->size = 0;
-    for (size_t i = 0; i < sizeof r->head; i++)
-        r->size |= (uint64_t)r->head[i] << 8 * i;
+    r->size = get_le(r->head, sizeof r->head);
     r->is_beyond =
         r->size > 0 && lies_beyond(&r->parts[r->at].chunks->at[0], r->size);
     if (r->size > r->max_size)

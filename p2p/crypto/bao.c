@@ -1,6 +1,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/byte_order.h"
 #include "base/ranges.h"
 #include "crypto/bao.h"
 #include "crypto/blake3.h"
@@ -357,10 +358,8 @@ static const uint8_t *take(struct input *in, size_t len)
 static enum err on_size(struct bao_decoder *dec, const struct bao_sink *sink,
                         const uint8_t bytes[SIZE_LEN])
 {
-    uint64_t size = 0;
+    uint64_t size = get_le(bytes, SIZE_LEN);
 
-    for (int i = 0; i < SIZE_LEN; i++)
-        size |= (uint64_t)bytes[i] << 8 * i;
     dec->size = size;
     if (size > dec->max_size)
         return ERR_TOO_LARGE;

@@ -137,14 +137,6 @@ static void put_u8(struct buf *b, uint8_t v)
     must(buf_add_u8(b, v));
 }
 
-static void put_text(struct buf *b, const char *text)
-{
-    size_t len = strlen(text);
-
-    must(buf_add_varint(b, len));
-    must(buf_add(b, text, len));
-}
-
 static void put_addr(struct buf *b, const struct addr *a)
 {
     bool v6 = addr_is_v6(a);
@@ -161,7 +153,7 @@ static void put_0_35(struct buf *b, const struct node_addr *na)
 {
     put_u8(b, na->relay[0] != '\0');
     if (na->relay[0] != '\0')
-        put_text(b, na->relay);
+        must(buf_add_sized(b, na->relay, strlen(na->relay)));
     must(buf_add_varint(b, na->len));
     for (size_t i = 0; i < na->len; i++)
         put_addr(b, &na->addrs[i]);
@@ -174,7 +166,7 @@ static void put_1_x(struct buf *b, const struct node_addr *na)
     must(buf_add_varint(b, na->len + has_relay));
     if (has_relay) {
         put_u8(b, AT_RELAY);
-        put_text(b, na->relay);
+        must(buf_add_sized(b, na->relay, strlen(na->relay)));
     }
     for (size_t i = 0; i < na->len; i++) {
         put_u8(b, AT_IP);

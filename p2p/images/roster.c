@@ -12,11 +12,6 @@ struct roster_sighting {
     uint64_t missed_ms; /* since when */
 };
 
-static int compare_ids(const struct node_id *a, const struct node_id *b)
-{
-    return memcmp(a->b, b->b, NODE_ID_LEN);
-}
-
 static void clear_pools(struct roster *r)
 {
     for (size_t i = 0; i < ROSTER_POOLS; i++)
@@ -65,7 +60,8 @@ void roster_add(struct roster *r, const struct placement_node *node,
                 const struct roster_status *status)
 {
     assert(r->len < r->cap);
-    assert(r->len == 0 || compare_ids(&r->nodes[r->len - 1].id, &node->id) < 0);
+    assert(r->len == 0 ||
+           node_id_compare(&r->nodes[r->len - 1].id, &node->id) < 0);
     r->nodes[r->len] = *node;
     r->status[r->len++] = *status;
 }
@@ -88,7 +84,7 @@ static struct roster_sighting
 find_sighting(const struct roster *r, const struct node_id *id, size_t *it)
 {
     for (; *it < r->sightings_len; ++*it) {
-        int order = compare_ids(&r->sightings[*it].id, id);
+        int order = node_id_compare(&r->sightings[*it].id, id);
 
         if (order == 0)
             return r->sightings[(*it)++];
@@ -137,7 +133,7 @@ size_t roster_find(const struct roster *r, const struct node_id *id)
 
     while (low < high) {
         size_t mid = (low + high) / 2;
-        int order = compare_ids(&r->nodes[mid].id, id);
+        int order = node_id_compare(&r->nodes[mid].id, id);
 
         if (order == 0)
             return mid;

@@ -3,21 +3,11 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/escape.h"
 #include "server/http/uri.h"
 
 /* /api/v1/collections/{hash}/, /api/v1/nodes/{node}/ */
 #define REST_BEHIND 4
-
-static int hex_value(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if (c >= 'a' && c <= 'f')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F')
-        return c - 'A' + 10;
-    return -1;
-}
 
 size_t uri_char_len(const char *text)
 {

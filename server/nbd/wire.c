@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/byte_order.h"
+
 #define MAGIC_SERVER UINT64_C(0x4e42444d41474943) /* "NBDMAGIC" */
 #define MAGIC_OPTION UINT64_C(0x49484156454f5054) /* "IHAVEOPT" */
 #define MAGIC_OPTION_REPLY UINT64_C(0x3e889045565a9)
@@ -34,12 +36,8 @@ enum { STATE_HOLE = 1, STATE_ZERO = 2 };
 static uint64_t get_number(struct cursor *c, size_t bytes)
 {
     struct slice s = {0};
-    uint64_t value = 0;
 
-    if (cursor_slice(c, bytes, &s))
-        for (size_t i = 0; i < s.len; i++)
-            value = value << 8 | s.ptr[i];
-    return value;
+    return cursor_slice(c, bytes, &s) ? get_be(s.ptr, s.len) : 0;
 }
 
 static struct slice get_string(struct cursor *c)

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/escape.h"
 #include "base/text.h"
 
 static size_t digest_size(enum checksum_type type)
@@ -71,11 +72,6 @@ static enum checksum_type skip_type(struct sums_text *t)
     return CHECKSUM_NONE;
 }
 
-static unsigned hex_value(char c)
-{
-    return (unsigned)(c <= '9' ? c - '0' : (c | 0x20) - 'a' + 10);
-}
-
 /* The number of digits determines the type. */
 static bool take_digest(struct sums_text *t, struct checksum *out)
 {
@@ -88,7 +84,7 @@ static bool take_digest(struct sums_text *t, struct checksum *out)
     *out = (struct checksum){len == 64 ? CHECKSUM_SHA256 : CHECKSUM_SHA512};
     for (size_t i = 0; i < len / 2; i++, t->at += 2)
         out->digest[i] =
-            (uint8_t)(hex_value(t->at[0]) << 4 | hex_value(t->at[1]));
+            (uint8_t)(hex_value(t->at[0]) * 16 + hex_value(t->at[1]));
     return true;
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/byte_order.h"
 #include "crypto/hash.h"
 
 /* Returns false, with an empty `out`, if the part is absent or does not fit. */
@@ -130,7 +131,6 @@ uint64_t url_resource_id(const struct url *url)
     char text[URL_SIZE];
     size_t len = strcspn(url->text, "?");
     struct hash hash;
-    uint64_t id = 0;
 
     memcpy(text, url->text, len);
     for (const char *at = url->text + len; *at != '\0';) {
@@ -144,9 +144,7 @@ uint64_t url_resource_id(const struct url *url)
         at += part;
     }
     hash_bytes(text, len, &hash);
-    for (size_t i = 0; i < sizeof id; i++)
-        id = id << 8 | hash.b[i];
-    return id >> 1 | 1;
+    return get_be(hash.b, 8) >> 1 | 1;
 }
 
 bool url_shares_login(const struct url *from, const struct url *to)

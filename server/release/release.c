@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/byte_order.h"
 #include "base/json_fields.h"
 #include "base/minmax.h"
 
@@ -25,19 +26,13 @@ enum release_state release_state_parse(const char *name)
 
 /* ---- hosts ----------------------------------------------------------------*/
 
-static uint32_t first_word(const uint8_t b[static 4])
-{
-    return (uint32_t)b[0] << 24 | (uint32_t)b[1] << 16 | (uint32_t)b[2] << 8 |
-           b[3];
-}
-
 uint32_t release_host_id(const struct node_id *node, const char *path)
 {
     struct hash h = {0};
 
     if (path != NULL)
         hash_bytes(path, strlen(path), &h);
-    return first_word(node->b) ^ first_word(h.b);
+    return (uint32_t)(get_be(node->b, 4) ^ get_be(h.b, 4));
 }
 
 /* Returns `len` if the id is absent. */

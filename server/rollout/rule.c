@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/byte_order.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "images/labels.h"
@@ -182,14 +183,11 @@ uint64_t rollout_report_id(const struct rollout_rule *r, enum goal_kind kind,
 {
     char text[4 * IMAGE_NAME_SIZE + HASH_TEXT_SIZE], hex[HASH_TEXT_SIZE] = "";
     struct hash h;
-    uint64_t id = 0;
 
     if (content != NULL)
         hash_format(content, hex);
     snprintf(text, sizeof text, "%s/%s/%s/%s/%s", r->name, r->channel,
              kind == GOAL_PRELOAD ? "preload" : "channel", version, hex);
     hash_bytes(text, strlen(text), &h);
-    for (size_t i = 0; i < sizeof id; i++)
-        id = id << 8 | h.b[i];
-    return id;
+    return get_be(h.b, 8);
 }

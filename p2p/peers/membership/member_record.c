@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/byte_order.h"
 #include "base/feature_level.h"
 #include "base/text.h"
 #include "peers/peers_limits.h"
@@ -22,15 +23,6 @@ static const char domain[] = "firn member 1";
 _Static_assert(NODE_ID_LEN == HASH_SIZE,
                "ids and hashes are items of one size");
 
-static uint64_t read_big_endian(const uint8_t *at, const uint8_t *end)
-{
-    uint64_t v = 0;
-
-    while (at < end)
-        v = v << 8 | *at++;
-    return v;
-}
-
 static void write_big_endian(const uint8_t *at, uint8_t *end, uint64_t v)
 {
     for (; end > at; v >>= 8)
@@ -41,14 +33,14 @@ struct member_ended
 member_ended_read(const uint8_t entry[static MEMBER_ENDED_LEN])
 {
     struct member_ended e = {
-        .epoch = (uint32_t)read_big_endian(entry + ENDED_EPOCH_AT,
-                                           entry + ENDED_FLAGS_AT),
+        .epoch = (uint32_t)get_be(entry + ENDED_EPOCH_AT,
+                                  ENDED_FLAGS_AT - ENDED_EPOCH_AT),
         .how = (enum member_ending)(
             (entry[ENDED_FLAGS_AT] & ~ENDED_IS_CONSUMER) >> 1),
         .is_ephemeral = (entry[ENDED_FLAGS_AT] & ENDED_IS_EPHEMERAL) != 0,
         .is_consumer = (entry[ENDED_FLAGS_AT] & ENDED_IS_CONSUMER) != 0,
         .at_ms =
-            read_big_endian(entry + ENDED_TIME_AT, entry + MEMBER_ENDED_LEN)};
+            get_be(entry + ENDED_TIME_AT, MEMBER_ENDED_LEN - ENDED_TIME_AT)};
 
     memcpy(e.id.b, entry, NODE_ID_LEN);
     return e;

@@ -198,12 +198,6 @@ struct shared_job {
     char etag[ETAG_MAX]; /* "" until a read has succeeded */
 };
 
-static bool is_key(const struct kv_entry *e, const char *key)
-{
-    return e->key.len == strlen(key) &&
-           memcmp(e->key.ptr, key, e->key.len) == 0;
-}
-
 static consensus_done_fn on_list;
 
 static void read_list(struct shared_job *job, bool is_strong)
@@ -279,7 +273,7 @@ static void shared_answered(struct call *c)
     while (job->job.err == ERR_OK && consensus_next_entry(&entries, &e)) {
         char name[SHARED_LABEL_SIZE], label[SHARED_LABEL_SIZE];
 
-        if (is_key(&e, GUARD_KEY))
+        if (slice_equal(e.key, slice_of_string(GUARD_KEY)))
             continue;
         shared_key_parts(e.key, name, label);
         items = json_push(
@@ -341,7 +335,7 @@ static void write_key(struct change_job *job, enum kv_kind kind,
     if (condition_is_set(&job->list.job.condition) && !job->list.has_more)
         command.condition = KV_ABSENT;
     while (consensus_next_entry(&entries, &e)) {
-        if (!is_key(&e, key))
+        if (!slice_equal(e.key, slice_of_string(key)))
             continue;
         command.condition = KV_REVISION;
         command.revision = e.revision;

@@ -21,6 +21,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/escape.h"
 #include "base/text.h"
 #include "formats/entry_fields.h"
 #include "formats/json_text.h"
@@ -136,11 +137,7 @@ static bool read_hex(struct line_reader *r, uint32_t *out)
     if (r->end - r->at < 4)
         return false;
     for (int i = 0; i < 4; i++) {
-        char c = *r->at++;
-        int v = c >= '0' && c <= '9'   ? c - '0'
-                : c >= 'a' && c <= 'f' ? c - 'a' + 10
-                : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                       : -1;
+        int v = hex_value(*r->at++);
 
         if (v < 0)
             return false;
