@@ -234,6 +234,8 @@ void lossy_report(struct conn *c, const struct addr *remote, uint64_t now_ns);
  * QUIC_CLOSE_LOSSY. */
 void lossy_closed(struct conn *c, const struct conn_end *end);
 
+/* move.c: is the remote address that of a detour? */
+bool conn_uses_detour(const struct conn *c);
 /* move.c: has the connection waited `silent_ms` for a response? */
 bool conn_is_cut(const struct conn *c, uint64_t silent_ms);
 /* Continue a dialled connection at another address of its peer: at once, or else after the path is

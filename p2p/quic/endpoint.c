@@ -497,14 +497,6 @@ static void forget_all(struct quic *q, struct list *conns)
     }
 }
 
-static bool is_by_detour(const struct conn *c)
-{
-    struct addr remote;
-
-    conn_remote(c, &remote);
-    return quic_detour_id(&remote) != NULL;
-}
-
 /* Returns false if no connection uses a detour. */
 static bool close_by_detours(struct quic *q)
 {
@@ -513,7 +505,7 @@ static bool close_by_detours(struct quic *q)
     LIST_FOREACH (it, tmp, &q->conns) {
         struct conn *c = LIST_ENTRY(it, struct conn, node);
 
-        if (!is_by_detour(c))
+        if (!conn_uses_detour(c))
             continue;
         conn_close(c, 0, "");
         has_any = true;

@@ -6,7 +6,7 @@
 #include "quic/endpoint_int.h"
 #include "quic/offload.h"
 
-static bool uses_detour(const struct conn *c)
+bool conn_uses_detour(const struct conn *c)
 {
     struct addr remote;
 
@@ -56,7 +56,7 @@ bool quic_move(struct quic *q, const struct node_id *peer,
     LIST_FOREACH (it, tmp, &q->conns) {
         struct conn *c = LIST_ENTRY(it, struct conn, node);
 
-        if (c->dialled && conn_is_open(c) && uses_detour(c) &&
+        if (c->dialled && conn_is_open(c) && conn_uses_detour(c) &&
             node_id_equal(&c->peer, peer) && conn_move(c, to, false))
             has_begun = true;
     }
@@ -95,7 +95,7 @@ size_t quic_move_back(struct quic *q, uint64_t silent_ms)
         struct conn *c = LIST_ENTRY(it, struct conn, node);
 
         if (!conn_is_open(c) || quic_detour_id(&c->detour) == NULL ||
-            uses_detour(c))
+            conn_uses_detour(c))
             continue;
         moved++;
         if (conn_is_cut(c, silent_ms))

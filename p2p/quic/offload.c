@@ -199,11 +199,7 @@ static void move_to(struct conn *c, struct quic_thread *t)
 /* move.c must be able to return a connection to the relay circuit by which it was dialled. */
 static bool needs_relay(const struct conn *c)
 {
-    struct addr remote;
-
-    conn_remote(c, &remote);
-    return quic_detour_id(&remote) != NULL ||
-           quic_detour_id(&c->detour) != NULL;
+    return conn_uses_detour(c) || quic_detour_id(&c->detour) != NULL;
 }
 
 /* The rate is that of the whole endpoint, because many slow connections also saturate the loop. */
