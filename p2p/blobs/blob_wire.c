@@ -441,14 +441,8 @@ void pending_groups_clear(struct pending_groups *p)
 }
 
 enum err observe_item_write(struct buf *b, uint64_t size,
-                            const struct ranges *chunks)
-{
-    return observe_item_write_pending(b, size, chunks, NULL);
-}
-
-enum err observe_item_write_pending(struct buf *b, uint64_t size,
-                                    const struct ranges *chunks,
-                                    const struct pending_groups *pending)
+                            const struct ranges *chunks,
+                            const struct pending_groups *pending)
 {
     bool has_sets = pending != NULL && pending->is_active;
     struct buf body;
@@ -520,14 +514,8 @@ static enum err read_pending(struct cursor *c, struct pending_groups *out)
 }
 
 enum err observe_item_read(struct cursor *c, uint64_t *size,
-                           struct ranges *chunks)
-{
-    return observe_item_read_pending(c, size, chunks, NULL);
-}
-
-enum err observe_item_read_pending(struct cursor *c, uint64_t *size,
-                                   struct ranges *chunks,
-                                   struct pending_groups *pending)
+                           struct ranges *chunks,
+                           struct pending_groups *pending)
 {
     struct cursor ahead = *c;
     struct cursor body;

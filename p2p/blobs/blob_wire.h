@@ -160,18 +160,6 @@ ERR_RESULT enum err range_spec_write(struct buf *b, const struct ranges *set);
  */
 #define OBSERVE_ITEM_MAX (1u << 20) /* bytes of one item that is read */
 
-/* Append one. ERR_TOO_LARGE, ERR_NOMEM */
-ERR_RESULT enum err observe_item_write(struct buf *b, uint64_t size,
-                                       const struct ranges *chunks);
-
-/* Read the next item into an initialised, empty set.
- *   ERR_AGAIN      not all of it is there; the cursor has not moved
- *   ERR_PARSE      damaged
- *   ERR_TOO_LARGE  above OBSERVE_ITEM_MAX or SPEC_MAX_WIDTHS
- *   ERR_NOMEM */
-ERR_RESULT enum err observe_item_read(struct cursor *c, uint64_t *size,
-                                      struct ranges *chunks);
-
 /* The groups that a node has requested from outside its site, and not yet received. Each item
  * replaces both sets. A zeroed struct is empty. */
 struct pending_groups {
@@ -183,12 +171,17 @@ struct pending_groups {
 
 void pending_groups_clear(struct pending_groups *p);
 
-/* As the two functions above, with pending groups; NULL: without. For reading, `pending` must
- * be empty, and stays so if the item has none. */
-ERR_RESULT enum err
-observe_item_write_pending(struct buf *b, uint64_t size,
-                           const struct ranges *chunks,
-                           const struct pending_groups *pending);
-ERR_RESULT enum err observe_item_read_pending(struct cursor *c, uint64_t *size,
-                                              struct ranges *chunks,
-                                              struct pending_groups *pending);
+/* Append an item. `pending` may be NULL. ERR_TOO_LARGE, ERR_NOMEM */
+ERR_RESULT enum err observe_item_write(struct buf *b, uint64_t size,
+                                       const struct ranges *chunks,
+                                       const struct pending_groups *pending);
+
+/* Read the next item into an initialised, empty set. `pending` is NULL or empty, and stays empty
+ * if the item has no pending groups.
+ *   ERR_AGAIN      not all of it is there; the cursor has not moved
+ *   ERR_PARSE      damaged
+ *   ERR_TOO_LARGE  above OBSERVE_ITEM_MAX or SPEC_MAX_WIDTHS
+ *   ERR_NOMEM */
+ERR_RESULT enum err observe_item_read(struct cursor *c, uint64_t *size,
+                                      struct ranges *chunks,
+                                      struct pending_groups *pending);

@@ -120,7 +120,7 @@ static enum err send_item(struct observer *o, uint64_t size,
     enum err e;
 
     buf_init(&b, OBSERVE_ITEM_MAX);
-    e = observe_item_write_pending(&b, size, chunks, &o->pending);
+    e = observe_item_write(&b, size, chunks, &o->pending);
     for (size_t at = 0; e == ERR_OK && at < b.len; at += STREAM_COPY_MAX) {
         size_t left = b.len - at;
 
@@ -346,8 +346,8 @@ static enum err take_item(struct holds_watch *w, struct cursor *c)
     enum err e;
 
     ranges_init(&more);
-    e = observe_item_read_pending(c, &size, &more,
-                                  w->cfg.wants_pending ? &pending : NULL);
+    e = observe_item_read(c, &size, &more,
+                          w->cfg.wants_pending ? &pending : NULL);
     if (e == ERR_OK)
         e = add_item(w, &more);
     ranges_clear(&more);

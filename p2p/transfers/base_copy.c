@@ -443,7 +443,6 @@ static void finish_compare(struct base_copy *bc)
 
 /* ---- sources ------------------------------------------------------------*/
 
-static void request_tree(struct base_copy *bc);
 static void ask_source(struct base_copy *bc, size_t source);
 
 static void on_dialled(struct tree_link *l, void *arg)

@@ -16,11 +16,10 @@ static void check_item(uint64_t size, const struct ranges *set,
 
     buf_init(&b, SIZE_MAX);
     ranges_init(&again);
-    if (observe_item_write_pending(&b, size, set, pending) != ERR_OK)
+    if (observe_item_write(&b, size, set, pending) != ERR_OK)
         abort();
     cursor_init(&c, b.ptr, b.len);
-    if (observe_item_read_pending(&c, &same, &again, &pending_again) !=
-            ERR_OK ||
+    if (observe_item_read(&c, &same, &again, &pending_again) != ERR_OK ||
         same != size || !ranges_equal(set, &again) || cursor_left(&c) != 0 ||
         !ranges_equal(&pending->bulk, &pending_again.bulk) ||
         !ranges_equal(&pending->reads, &pending_again.reads))
@@ -43,7 +42,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
         uint64_t size;
 
         ranges_init(&set);
-        e = observe_item_read_pending(&c, &size, &set, &pending);
+        e = observe_item_read(&c, &size, &set, &pending);
         if (e == ERR_OK)
             check_item(size, &set, &pending);
         ranges_clear(&set);

@@ -48,9 +48,9 @@ static void write_and_read(void *arg)
     buf_init(&b, 1000);
     if (ranges_add(&set, 3, 9) == ERR_OK &&
         ranges_add(&set, 12, 13) == ERR_OK &&
-        observe_item_write(&b, 70000, &set) == ERR_OK) {
+        observe_item_write(&b, 70000, &set, NULL) == ERR_OK) {
         cursor_init(&c, b.ptr, b.len);
-        (void)!observe_item_read(&c, &size, &again);
+        (void)!observe_item_read(&c, &size, &again, NULL);
     }
     ranges_clear(&set);
     ranges_clear(&again);

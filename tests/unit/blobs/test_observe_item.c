@@ -20,9 +20,9 @@ TEST(observe_item, states_have_the_bytes_they_should)
     struct buf b;
 
     buf_init(&b, 100);
-    CHECK_OK(observe_item_write(&b, 1025, &all));
-    CHECK_OK(observe_item_write(&b, 0, &none));
-    CHECK_OK(observe_item_write(&b, 300, &some));
+    CHECK_OK(observe_item_write(&b, 1025, &all, NULL));
+    CHECK_OK(observe_item_write(&b, 0, &none, NULL));
+    CHECK_OK(observe_item_write(&b, 300, &some, NULL));
     CHECK_MEM(b.ptr, b.len,
               "\x04\x81\x08\x01\x00"
               "\x02\x00\x00"
@@ -42,14 +42,14 @@ TEST(observe_item, items_are_read_one_by_one_from_a_stream)
 
     ranges_init(&set);
     cursor_init(&c, bytes, sizeof bytes - 1);
-    CHECK_OK(observe_item_read(&c, &size, &set));
+    CHECK_OK(observe_item_read(&c, &size, &set, NULL));
     CHECK_EQ_U64(size, 1025);
     CHECK(ranges_has_all(&set, 0, UINT64_MAX));
     ranges_clear(&set);
-    CHECK_OK(observe_item_read(&c, &size, &set));
+    CHECK_OK(observe_item_read(&c, &size, &set, NULL));
     CHECK_EQ_U64(size, 0);
     CHECK(ranges_is_empty(&set));
-    CHECK_ERR(observe_item_read(&c, &size, &set), ERR_AGAIN);
+    CHECK_ERR(observe_item_read(&c, &size, &set, NULL), ERR_AGAIN);
     CHECK_EQ_U64(cursor_left(&c), 1);
 }
 
@@ -64,7 +64,7 @@ static enum err read_hex(const char *hex)
 
     ranges_init(&set);
     cursor_init(&c, bytes, len);
-    e = observe_item_read(&c, &size, &set);
+    e = observe_item_read(&c, &size, &set, NULL);
     ranges_clear(&set);
     free(bytes);
     return e;
@@ -94,20 +94,20 @@ TEST(observe_item, pending_groups_are_optional_for_both_sides)
     uint64_t size;
 
     cursor_init(&c, bytes, len);
-    CHECK_OK(observe_item_read(&c, &size, &set));
+    CHECK_OK(observe_item_read(&c, &size, &set, NULL));
     CHECK_EQ_U64(ranges_count(&set), 16);
     ranges_clear(&set);
 
     cursor_init(&c, bytes, len);
-    CHECK_OK(observe_item_read_pending(&c, &size, &set, &pending));
+    CHECK_OK(observe_item_read(&c, &size, &set, &pending));
     CHECK(ranges_count(&pending.bulk) == 3 &&
           ranges_has_all(&pending.bulk, 2, 5));
     CHECK(ranges_count(&pending.reads) == 1 && ranges_has(&pending.reads, 9));
     ranges_clear(&set);
     pending_groups_clear(&pending);
 
-    CHECK_OK(observe_item_read_pending(&c, &size, &set, &pending));
+    CHECK_OK(observe_item_read(&c, &size, &set, &pending));
     CHECK(!pending.is_active && ranges_is_empty(&pending.bulk));
-    CHECK_ERR(observe_item_read_pending(&c, &size, &set, &pending), ERR_PARSE);
+    CHECK_ERR(observe_item_read(&c, &size, &set, &pending), ERR_PARSE);
     free(bytes);
 }

@@ -120,7 +120,7 @@ static void say(uint64_t size, uint64_t begin, uint64_t end)
 
     ranges_init(&set);
     CHECK_OK(ranges_add(&set, begin, end));
-    CHECK_OK(observe_item_write(&script, size, &set));
+    CHECK_OK(observe_item_write(&script, size, &set, NULL));
     ranges_clear(&set);
 }
 

@@ -347,7 +347,7 @@ static bool next_item(struct exchange *x, size_t *at, uint64_t *size,
     ranges_clear(set);
     if (*at == x->got.len)
         return false;
-    e = observe_item_read(&c, size, set);
+    e = observe_item_read(&c, size, set, NULL);
     if (e == ERR_AGAIN)
         return false;
     CHECK_OK(e);
