@@ -272,14 +272,12 @@ static void on_timer(struct timer *timer, void *arg)
 /* Classify the content for the topic, and then for the user. */
 static void weigh_content(struct gossip_topic *t, struct topic_event *e)
 {
-    struct gossip_stats *st = &t->g->stats;
     const struct slice *content = &e->msg->content;
 
     e->worth = plumtree_weigh(&t->core.tree, e->msg);
     if (e->worth == WORTH_NEW && t->ops->is_good != NULL &&
         !t->ops->is_good(content->ptr, content->len, t->arg))
         e->kind = TOPIC_BAD;
-    st->refused += e->worth == WORTH_NOTHING || e->kind == TOPIC_BAD;
 }
 
 static void deliver_message(struct gossip_topic *t, const struct node_id *from)
@@ -565,14 +563,8 @@ bool gossip_send_unsent(struct gossip *g, const struct node_id *peer)
 
 void gossip_get_stats(const struct gossip *g, struct gossip_stats *out)
 {
-    const struct gossip_topic *t;
-    size_t it = 0;
-
     *out = g->stats;
-    out->topics = g->topics.len;
     out->conns = g->conns;
-    while ((t = map_next(&g->topics, &it, NULL)) != NULL)
-        out->neighbors += gossip_neighbors(t, NULL, 0);
 }
 
 /* ---- connections that are not needed ------------------------------------*/

@@ -166,9 +166,7 @@ bool gossip_remote(const struct gossip *g, const struct node_id *peer,
 
 /* Counters since the start, and gauges. */
 struct gossip_stats {
-    uint64_t topics, conns, neighbors; /* gauges; neighbours of all topics */
-    uint64_t bytes_rx, bytes_tx;       /* frames */
-    uint64_t refused;    /* malformed, rejected or above a limit */
+    uint64_t conns;      /* gauge */
     uint64_t dropped_tx; /* a neighbour's queue was full */
 };
 void gossip_get_stats(const struct gossip *g, struct gossip_stats *out);

@@ -61,7 +61,6 @@ static void fail_conn(struct gossip_conn *gc, const char *why)
 
     if (gc->is_over)
         return;
-    gc->c->g->stats.refused++;
     node_id_short(&gc->c->id, id);
     log_debug(LOG_GOSSIP, "peer %s: %s", id, why);
     gossip_conn_close(gc, why);
@@ -131,7 +130,6 @@ static void take_frame(struct gossip_stream *gs, const struct slice *frame)
     struct slice msg = *frame;
     struct gossip_topic *t;
 
-    g->stats.bytes_rx += FRAME_HEAD + frame->len;
     if (!gs->has_topic) {
         if (frame->len < GOSSIP_TOPIC_LEN) {
             fail_conn(gs->gc, "a frame names no topic");
@@ -146,11 +144,9 @@ static void take_frame(struct gossip_stream *gs, const struct slice *frame)
         return;
     }
     t = topic_find(g, topic);
-    if (t == NULL)
+    if (t == NULL || !is_welcome(t, gs->gc))
         return;
-    if (!is_welcome(t, gs->gc))
-        g->stats.refused++;
-    else if (topic_receive(t, &gs->gc->c->id, &msg) != ERR_OK)
+    if (topic_receive(t, &gs->gc->c->id, &msg) != ERR_OK)
         fail_conn(gs->gc, "a message is malformed");
 }
 
@@ -372,7 +368,6 @@ static void on_released(void *arg)
 
 enum err gossip_conn_send(struct gossip_conn *gc, struct queued_message *m)
 {
-    struct gossip_stats *st = &gc->c->g->stats;
     size_t size = frame_size(gc, m);
     /* A frame without the topic begins later in the same buffer. */
     uint8_t *frame = m->bytes + FRAME_HEAD + GOSSIP_TOPIC_LEN + m->len - size;
@@ -386,14 +381,13 @@ enum err gossip_conn_send(struct gossip_conn *gc, struct queued_message *m)
     m->on = gc;
     e = stream_send(stream->s, frame, size, on_released, m);
     if (e != ERR_OK) {
-        st->dropped_tx++;
+        gc->c->g->stats.dropped_tx++;
         free(m);
         return ERR_OK;
     }
     if (gc->unacked == 0)
         gc->acked_ms = gossip_now(gc->c->g);
     gc->unacked += size;
-    st->bytes_tx += size;
     if (is_last)
         finish_stream(stream);
     return ERR_OK;
@@ -487,8 +481,6 @@ static void accept_conn(struct gossip *g, struct conn *conn, bool is_one)
 
     if (g->quic != NULL && g->conns < g->cfg.max_conns)
         c = contact_get(g, conn_peer(conn));
-    else
-        g->stats.refused++;
     if (c != NULL) {
         contact_update_soon(c);
         gc = new_conn(c, conn, is_one);
