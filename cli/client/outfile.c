@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/holes.h"
 #include "base/io.h"
+#include "base/text.h"
 #include "cli/client/device.h"
 #include "cli/util/output.h"
 
@@ -98,8 +99,7 @@ static bool is_stdout(const struct stat *st)
 /* "dir/.name.XXXXXX.part" for "dir/name". */
 static char *temp_name(const char *name)
 {
-    const char *slash = strrchr(name, '/');
-    const char *base = slash != NULL ? slash + 1 : name;
+    const char *base = path_last_part(name);
     char *out;
 
     /* The name is truncated to leave space for the prefix and suffix. */
@@ -141,8 +141,7 @@ static void remove_if_unlocked(int dir, const char *name)
 /* Delete the temporary files that killed commands have left for the same target. */
 static void remove_leftovers(const char *pattern)
 {
-    const char *slash = strrchr(pattern, '/');
-    const char *base = slash != NULL ? slash + 1 : pattern;
+    const char *base = path_last_part(pattern);
     char path[PATH_MAX];
     const struct dirent *entry;
     DIR *dir;

@@ -18,20 +18,12 @@ static uint64_t get_number(const json_t *value, const char *name)
     return number > 0 ? (uint64_t)number : 0;
 }
 
-static void copy_text(const json_t *value, const char *name, char *out,
-                      size_t size)
-{
-    const char *text = stored_string(value, name);
-
-    utf8_copy_text(out, size, text, strlen(text));
-}
-
 static bool copy_version(const json_t *value, const char *name,
                          char out[static IMAGE_NAME_SIZE])
 {
     const char *text = stored_string(value, name);
 
-    copy_text(value, name, out, IMAGE_NAME_SIZE);
+    stored_line(value, name, out, IMAGE_NAME_SIZE);
     return *text == '\0' || image_name_is_valid(text);
 }
 
@@ -49,9 +41,9 @@ static bool parse_move(const json_t *value, struct channel_move *out)
     out->revision = get_number(value, "revision");
     out->time_ms = get_number(value, "time_ms");
     copy_hash(value, &out->hash);
-    copy_text(value, "by", by->kind, sizeof by->kind);
-    copy_text(value, "name", by->name, sizeof by->name);
-    copy_text(value, "node_name", by->node_name, sizeof by->node_name);
+    stored_line(value, "by", by->kind, sizeof by->kind);
+    stored_line(value, "name", by->name, sizeof by->name);
+    stored_line(value, "node_name", by->node_name, sizeof by->node_name);
     return copy_version(value, "from", out->from) &&
            copy_version(value, "to", out->to) &&
            node_id_parse(stored_string(value, "node"), &by->node, NULL) ==

@@ -229,8 +229,7 @@ static void consider_entry(struct sums_search *s, const struct sums_entry *e,
 static enum err explain_search(const struct sums_search *s, const char *path,
                                struct errmsg *em)
 {
-    const char *slash = strrchr(path, '/');
-    const char *raw = slash != NULL ? slash + 1 : path;
+    const char *raw = path_last_part(path);
     char name[256];
 
     utf8_copy_text(name, sizeof name, raw, strlen(raw));

@@ -836,8 +836,7 @@ enum err origin_check_url(const char *url, const struct host_policy *policy,
     enum err e = u != NULL ? parse_checked(url, policy, u, em) : ERR_NOMEM;
 
     if (e == ERR_OK && out != NULL) {
-        const char *slash = strrchr(u->path, '/');
-        const char *name = slash != NULL ? slash + 1 : u->path;
+        const char *name = path_last_part(u->path);
 
         memcpy(out->redacted, u->redacted, sizeof out->redacted);
         utf8_copy_text(out->name, sizeof out->name, name, strlen(name));
