@@ -1,6 +1,5 @@
 /* firn cluster and firn access: membership, invitations, and read access to
  * this node. */
-#include <inttypes.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>

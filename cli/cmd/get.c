@@ -12,7 +12,6 @@
  * without a name is only fetched to the node, and its hash is printed. */
 #include "cli/cmd/get.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

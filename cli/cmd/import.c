@@ -2,7 +2,6 @@
 #include "cli/cmd/access/login.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 /* firn nodes: the members of the cluster and their state. */
 #include "cli/cmd/nodes.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

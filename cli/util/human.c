@@ -1,13 +1,11 @@
 #include "cli/util/human.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text.h"
 #include "base/units.h"
 
 /* ---- speeds ---- */

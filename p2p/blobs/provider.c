@@ -5,7 +5,6 @@
 
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/ranges.h"
 #include "blobs/answer.h"
 #include "blobs/blob_wire.h"
 #include "blobs/blobs_limits.h"

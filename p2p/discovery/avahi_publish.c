@@ -4,7 +4,6 @@
  * take the next one that Avahi proposes, up to 7 times, and then rest for a
  * minute; each time counts as the fault `collision`. Other
  * addresses change only the TXT record; another port needs a new entry. */
-#include <assert.h>
 #include <avahi-common/alternative.h>
 #include <avahi-common/domain.h>
 #include <avahi-common/error.h>

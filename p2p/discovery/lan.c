@@ -1,4 +1,3 @@
-#include <assert.h>
 #include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>

@@ -6,7 +6,6 @@
  * Entries are read in the order of keys, so that a shorter key is replaced
  * before the longer ones that it would remove: until then their dates are far
  * later, and they stay. */
-#include <inttypes.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>

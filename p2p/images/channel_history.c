@@ -5,7 +5,6 @@
 
 #include "base/json_fields.h"
 #include "base/minmax.h"
-#include "base/text.h"
 
 #define STORED_BYTES_MAX 6400
 

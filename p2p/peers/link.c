@@ -10,7 +10,6 @@
  * the connection.
  *
  * A dial exists until QUIC answers it, also when it is cancelled. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -7,7 +7,6 @@
  * client must first show by a Retry token that its address is its own. */
 #include <string.h>
 
-#include "base/log.h"
 #include "base/rng.h"
 #include "quic/conn_int.h"
 #include "quic/endpoint_int.h"

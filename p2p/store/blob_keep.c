@@ -1,4 +1,3 @@
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -7,7 +6,6 @@
 
 #include "base/holes.h"
 #include "base/io.h"
-#include "base/log.h"
 #include "base/loop.h"
 #include "base/minmax.h"
 #include "base/pages.h"

@@ -16,7 +16,6 @@
  * libmicrohttpd does not notice. */
 #include "server/forward/forward.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>

@@ -24,7 +24,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/disk_monitor.h"
 #include "base/log.h"
 #include "base/loop.h"

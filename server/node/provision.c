@@ -1,6 +1,5 @@
 #include "server/node/provision.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +11,6 @@
 #include "base/minmax.h"
 #include "base/rng.h"
 #include "base/secret_file.h"
-#include "base/text.h"
 #include "server/node/join_targets.h"
 #include "server/node/node.h"
 

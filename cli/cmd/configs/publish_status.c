@@ -6,7 +6,6 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "base/minmax.h"
 #include "cli/client/signer.h"
 #include "cli/cmd/configs/follow_drift.h"
 #include "cli/cmd/rollouts.h"

@@ -9,7 +9,6 @@
  * For a single collection, collection_open.c opens it. The response is then a page of its
  * files, one file (blob_get.c), an archive of all files (archive.c), or the index of a folder
  * (folders/html_index.c). */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

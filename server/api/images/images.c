@@ -1,5 +1,4 @@
 /* The routes that list and show images. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

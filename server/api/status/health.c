@@ -1,12 +1,10 @@
 /* The health of the node: /livez and /readyz, as etcd and Kubernetes have them, and
  * the work that runs in the background. */
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "documents/documents.h"
 #include "server/api/auth/login.h"
 #include "server/api/routes.h"
