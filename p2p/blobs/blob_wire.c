@@ -455,9 +455,7 @@ enum err observe_item_write(struct buf *b, uint64_t size,
     if (e == ERR_OK && has_sets)
         e = range_spec_write(&body, &pending->reads);
     if (e == ERR_OK)
-        e = buf_add_varint(b, body.len);
-    if (e == ERR_OK)
-        e = buf_add(b, body.ptr, body.len);
+        e = buf_add_sized(b, body.ptr, body.len);
     buf_clear(&body);
     return e;
 }

@@ -404,9 +404,7 @@ static enum err add_heads(const struct live_msg *m, struct buf *out)
             e = buf_add(&heads, m->heads[i].author.b, NODE_ID_LEN);
     }
     if (e == ERR_OK)
-        e = buf_add_varint(out, heads.len);
-    if (e == ERR_OK)
-        e = buf_add(out, bytes, heads.len);
+        e = buf_add_sized(out, bytes, heads.len);
     return e;
 }
 

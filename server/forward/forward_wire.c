@@ -99,9 +99,7 @@ static enum err put_head(struct buf *out, struct buf *head, enum err e)
     size_t before = out->len;
 
     if (e == ERR_OK)
-        e = buf_add_varint(out, head->len);
-    if (e == ERR_OK)
-        e = buf_add(out, head->ptr, head->len);
+        e = buf_add_sized(out, head->ptr, head->len);
     if (e != ERR_OK)
         out->len = before;
     buf_clear(head);
