@@ -101,7 +101,9 @@ test('the client prints the log of all nodes in chronological order', async (t) 
 test('a bandwidth test can start as soon as the previous one has responded', async (t) => {
   const env = { LD_PRELOAD: process.env.PREEMPT ?? assert.fail('PREEMPT must name the tool') };
   const node = await Firnd.start(t, { cluster: secret, env });
-  const status = async (method, body) => (await node.call(method, '/api/v1/diag/bandwidth-test', body)).status;
+  // A new connection reaches another thread than the one that has paused.
+  const status = async (method, body) => (await node.call(method, '/api/v1/diag/bandwidth-test',
+    { ...body, headers: { connection: 'close' } })).status;
   for (let i = 0; i < 10; i++) {
     assert.equal(await status('POST', { json: { peer: 'nobody' } }), 404);
     assert.equal(await status('PUT', { body: 'filler' }), 200);
