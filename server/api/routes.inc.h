@@ -189,7 +189,8 @@ ROUTE("POST", V1 "/diag/connect-test", "testConnection", "", BODY_JSON,
       SCOPE_NODE_WRITE, handle_connect_test, .forwarded = WRITE_ALLOWED,
       .node = {NODE_IN_BODY, NAMES_OF_PEERS, "peer"})
 ROUTE("POST", V1 "/diag/bandwidth-test", "testBandwidth", "", BODY_JSON,
-      SCOPE_NODE_WRITE, handle_bandwidth_test, .forwarded = WRITE_ALLOWED)
+      SCOPE_NODE_WRITE, handle_bandwidth_test, .forwarded = WRITE_ALLOWED,
+      .consumer_cannot = "start a bandwidth test")
 ROUTE("GET", V1 "/diag/bandwidth-test", "getBandwidthBytes", "seconds",
       BODY_NONE, SCOPE_NODE_READ, handle_bandwidth_get)
 ROUTE("PUT", V1 "/diag/bandwidth-test", "putBandwidthBytes", "seconds",

@@ -317,7 +317,11 @@ static void on_closed(struct stream *s, enum err e, void *arg)
     struct bandwidth_job *b = arg;
 
     b->stream = NULL;
-    end_test(b, FORWARD_UNREACHABLE, "the connection was lost");
+    if (e == ERR_REFUSED)
+        end_test(b, FORWARD_REFUSED,
+                 "the node refuses requests from this node");
+    else
+        end_test(b, FORWARD_UNREACHABLE, "the connection was lost");
 }
 
 /* `stopped` needs no handler: a member that stops reading the body sends a response. */

@@ -52,7 +52,7 @@ describe('consumers', { concurrency: true }, () => {
       ['PUT', 'images/base/1'], ['DELETE', 'images/base/1'], ['PUT', 'configs/site'],
       ['PATCH', 'cluster/settings'], ['POST', 'cluster/invitations'], ['PUT', 'services/web'],
       ['DELETE', `cluster/members/${a.id}`], ['POST', `cluster/members/${a.id}/demote`],
-      ['GET', `nodes/${a.id}/api/v1/node`]]) {
+      ['POST', 'diag/bandwidth-test'], ['GET', `nodes/${a.id}/api/v1/node`]]) {
       const { status, body } = await worker.call(method, `/api/v1/${path}`);
       assert.deepEqual([status, body.code], [403, 'cluster_consumer'], `${method} ${path}`);
     }
