@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "base/shell.h"
 #include "images/copies.h"
 #include "images/lifecycle/removals.h"
@@ -447,7 +448,14 @@ static void reply_deleted(struct call *c)
 {
     const struct image_deletion_job *del = c->job;
     const struct image_job *job = &del->image;
+    char hash[HASH_TEXT_SIZE];
 
+    /* An undo needs the hash, which a script may not have kept. */
+    if (job->job.err == ERR_OK && del->has_content) {
+        hash_format(&del->content, hash);
+        log_info(LOG_IMAGES, "deleted %s:%s, whose hash is %s", job->name,
+                 job->word, hash);
+    }
     if (job->job.err != ERR_OK)
         image_reply_err(c, &job->job);
     else if (del->wants_report)

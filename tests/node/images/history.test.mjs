@@ -194,7 +194,9 @@ describe('the history of channels', { concurrency: 3 }, () => {
       await node.succeed([...ROLLBACK, '--from', '2']);
       assert.equal(await versionOf(node), '1');
     }
+    const { hash } = await node.api('GET', '/images/os/2');
     await remove('2');
+    await until('the log has the hash', () => node.log.includes(`deleted os:2, whose hash is ${hash}`));
     assert.deepEqual(await remove('stable'), ['firn images promote os:1 stable']);
   });
 
