@@ -377,16 +377,12 @@ static double rtt_of(const json_t *v, const char *key)
 
 /* Prints the path: "through berlin-2 (0.4 ms), attic (11.0 ms)", or the
  * address. */
-static void print_path(struct cli *c, const char *who)
+static void print_path(const json_t *peer)
 {
-    json_t *v = NULL, *hop;
-    const json_t *path, *hops;
+    const json_t *path = json_object_get(peer, "path");
+    const json_t *hops = json_object_get(peer, "hops"), *hop;
     size_t i;
 
-    if (peer_call(c, "GET", who, "", NULL, &v, NULL) != ERR_OK)
-        return;
-    path = json_object_get(v, "path");
-    hops = json_object_get(v, "hops");
     if (json_array_size(hops) > 0) {
         fputs("through ", stdout);
         json_array_foreach(hops, i, hop)
@@ -403,7 +399,6 @@ static void print_path(struct cli *c, const char *who)
     } else if (json_is_object(path)) {
         printf("directly, %s\n", api_str(path, "addr"));
     }
-    json_decref(v);
 }
 
 static void print_statistics(struct cli *c, const char *who, const json_t *v)
@@ -411,14 +406,21 @@ static void print_statistics(struct cli *c, const char *who, const json_t *v)
     uint64_t sent = api_u64(v, "sent", 0), received = api_u64(v, "received", 0);
     uint64_t lost = sent > received ? sent - received : 0;
     bool is_quic = strcmp(api_str(v, "by"), "quic") == 0;
+    bool is_iroh = true;
+    json_t *peer = NULL;
 
     term_put(stdout, who);
     fputs("  ", stdout);
     term_line(stdout, api_str(v, "peer"));
-    print_path(c, who);
+    if (peer_call(c, "GET", who, "", NULL, &peer, NULL) == ERR_OK) {
+        print_path(peer);
+        is_iroh = strncmp(api_str(peer, "agent"), "firn/", 5) != 0;
+        json_decref(peer);
+    }
     if (is_quic)
-        puts("a stock iroh endpoint does not answer pings; these values were "
-             "measured by QUIC instead");
+        printf("%s; these values were measured by QUIC instead\n",
+               is_iroh ? "a stock iroh endpoint does not answer pings"
+                       : "the connection to this peer does not carry pings");
     else
         printf("%" PRIu64 " sent with %" PRIu64 " bytes each, %" PRIu64
                " received, %.3g%% lost%s\n",
@@ -739,7 +741,7 @@ const struct cmd peers_commands[] = {
          "\n"
          "With --bandwidth, the node sends to the peer and then receives from\n"
          "it at full speed, for three seconds each. Both nodes must be\n"
-         "members of the same cluster.",
+         "members of the same cluster, and only the peer may be a consumer.",
      .options = ping_options,
      .min_args = 1,
      .max_args = 1,

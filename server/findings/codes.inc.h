@@ -49,7 +49,7 @@ FINDING(
     NO_MAJORITY, "no_majority", SEVERITY_ERROR, "health",
     "The cluster has no majority",
     "Start the offline voters. Only if they are permanently lost, recover on "
-    "one node.",
+    "one node that is not a consumer.",
     .command = "firn cluster recover", .page = "nodes", .component = "keys")
 FINDING(KEYS_UNAVAILABLE, "keys_unavailable", SEVERITY_WARNING, "health",
         "Keys cannot be changed",

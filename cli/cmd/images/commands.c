@@ -505,8 +505,10 @@ static const struct cmd images_subcommands[] = {
          "its latest use. The command also names the registered overlays of\n"
          "the version. Their disks stay readable, unless you give --force.\n"
          "\n"
-         "The command names the channels that it deletes, and how to undo the\n"
-         "deletion. Without a majority of the voters, it prints a warning;\n"
+         "The command names the channels that it deletes. On a terminal, it\n"
+         "prints how to undo the deletion; `firn logs` has the version's "
+         "hash.\n"
+         "Without a majority of the voters, the command prints a warning;\n"
          "the version returns if the node has missed its promotion.",
      .options = rm_options,
      .min_args = 1,

@@ -54,7 +54,10 @@ static json_t *json_reason(const struct drain_item *item)
                                   item->safe == 1 ? "node matches"
                                                   : "nodes match");
     default:
-        return json_string("other nodes can take its replicas");
+        return json_string(
+            item->elsewhere == 0
+                ? "other nodes can take its replicas, but none has one yet"
+                : "other nodes can take its replicas");
     }
 }
 

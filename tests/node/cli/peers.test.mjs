@@ -260,6 +260,9 @@ test('ping prints the replies, and fails without any', async (t) => {
   const quic = await fakeNode(t, ping({ json: pong({ by: 'quic' }) }));
   assert.match((await firn(['ping', 'attic'], { url: quic.url })).out,
     /stock iroh endpoint does not answer pings.*\nrtt min/);
+  const unlinked = await fakeNode(t, { ...ping({ json: pong({ by: 'quic' }) }),
+    [`GET /api/v1/peers/${attic}`]: { json: peer({ kind: 'unknown', agent: 'firn/0.6.0' }) } });
+  assert.match((await unlinked.cli(['ping', 'attic'])).out, /connection to this peer does not carry pings/);
   for (const args of [['--count', '10001'], ['--size', '1025'], ['--count', 'x'],
     ['--timeout', '301']])
     assert.equal((await firn(['ping', 'attic', ...args], { url: well.url })).code, code.usage);

@@ -51,7 +51,7 @@ describe('members that leave', { concurrency: 4 }, () => {
     await untilHolds(a, b, 1);
     await untilHolds(a, a, 1);
     assert.match((await a.succeed(['cluster', 'drain', 'c', '--status'])).out,
-      /^c is not draining\. A drain would copy 2 images.*\n {2}only:1 /);
+      /^c is not draining\. A drain would copy 2 images.*\n {2}only:1 .*none has one yet/);
     assert.deepEqual(await holdersOf(nodes, only), [c]);
 
     const blocked = await a.fails(['cluster', 'drain', 'c'], code.failed,
