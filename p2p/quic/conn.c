@@ -424,6 +424,7 @@ static void fill_settings(struct conn *c, const ngtcp2_path *path,
     s->initial_ts = conn_clock(c, clock_mono_ns());
     s->initial_rtt = INITIAL_RTT_NS;
     s->cc_algo = choose_cc(c, path);
+    c->uses_bbr = s->cc_algo == NGTCP2_CC_ALGO_BBR;
     s->handshake_timeout =
         (timeout_ms + overload_grace_ms(q)) * CLOCK_NS_PER_MS;
     s->max_window = q->cfg.max_conn_window;

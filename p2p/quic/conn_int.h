@@ -16,6 +16,7 @@
 #include "quic/conn.h"
 #include "quic/endpoint_int.h"
 #include "quic/expiry.h"
+#include "quic/pacing.h"
 #include "quic/tls.h"
 
 enum conn_state {
@@ -82,6 +83,10 @@ struct conn {
     uint64_t heard_ns; /* when the last datagram came */
     uint64_t seen_ns;  /* latest time told to ng: it must never go back */
     struct conn_mtu mtu;
+    bool uses_bbr;
+    struct pacing pacing;
+    /* Sampled by quic_move_back(): the latest RTT, and since when an acknowledgement is due. */
+    uint64_t sampled_rtt_ns, unacked_since_ms;
     gnutls_session_t tls;
     struct tls_link link;
     unsigned

@@ -332,17 +332,40 @@ static bool is_rtt_outdated(const ngtcp2_conn_info *info)
            info->smoothed_rtt > OUTDATED_RTT_FACTOR * info->latest_rtt;
 }
 
+/* ngtcp2 reveals BBR's rate only through the send quantum, whose minimum is two packets. */
+static bool is_rate_low(const struct conn *c, size_t packet)
+{
+    return c->uses_bbr && ngtcp2_conn_get_send_quantum(c->ng) <= 2 * packet;
+}
+
+static void start_pause(struct conn *c, bool is_low, uint64_t now_ns)
+{
+    ngtcp2_conn_info info;
+    bool is_measured;
+
+    ngtcp2_conn_get_conn_info(c->ng, &info);
+    is_measured = pacing_end_turn(&c->pacing, info.bytes_in_flight);
+    if ((is_measured || !is_low) && !is_rtt_outdated(&info))
+        ngtcp2_conn_update_pkt_tx_time(c->ng, now_ns);
+}
+
 static int write_packets(struct conn *c, uint64_t now_ns)
 {
     struct packet_batch b = {.q = c->q, .c = c};
     struct packet p = {.now_ns = now_ns};
     ngtcp2_conn_info info;
+    size_t packet = ngtcp2_conn_get_path_max_tx_udp_payload_size(c->ng);
+    bool is_low = is_rate_low(c, packet);
     size_t turn = 0, most;
     ngtcp2_ssize n = 0;
 
     ngtcp2_conn_get_conn_info(c->ng, &info);
     lossy_look(c, &info, now_ns);
     most = turn_bytes(c, &info);
+    if (!pacing_begin_turn(&c->pacing, info.bytes_in_flight) && is_low)
+        most = min_u64(RUN_PACKETS * packet, longest_turn_bytes(c));
+    else if (is_low)
+        most = min_u64(most, run_bytes(c, &info));
     defer_bulk(c, &info);
     conn_mtu_update(c, now_ns);
     protect_update_keys(c, now_ns);
@@ -358,8 +381,7 @@ static int write_packets(struct conn *c, uint64_t now_ns)
         add_packet(&b, &p.ps, p.pi.ecn, (size_t)n);
     }
     send_batch(&b);
-    if (!is_rtt_outdated(&info))
-        ngtcp2_conn_update_pkt_tx_time(c->ng, now_ns);
+    start_pause(c, is_low, now_ns);
     return n < 0 ? (int)n : 0;
 }
 

@@ -87,6 +87,21 @@ bool conn_is_cut(const struct conn *c, uint64_t silent_ms)
            loop_now_ns(c->q->loop) > c->heard_ns + silent_ms * CLOCK_NS_PER_MS;
 }
 
+/* If a path fails in one direction, the peer's retransmissions still arrive. Each new acknowledgement
+ * changes the latest round-trip time, which is in nanoseconds. */
+static bool lacks_acknowledgement(struct conn *c, uint64_t silent_ms)
+{
+    uint64_t now_ms = loop_now_ms(c->q->loop);
+    ngtcp2_conn_info info;
+
+    conn_get_info(c, &info);
+    if (c->unacked_since_ms == 0 || info.bytes_in_flight == 0 ||
+        info.latest_rtt != c->sampled_rtt_ns)
+        c->unacked_since_ms = now_ms;
+    c->sampled_rtt_ns = info.latest_rtt;
+    return now_ms > c->unacked_since_ms + silent_ms;
+}
+
 size_t quic_move_back(struct quic *q, uint64_t silent_ms)
 {
     size_t moved = 0;
@@ -95,10 +110,12 @@ size_t quic_move_back(struct quic *q, uint64_t silent_ms)
         struct conn *c = LIST_ENTRY(it, struct conn, node);
 
         if (!conn_is_open(c) || quic_detour_id(&c->detour) == NULL ||
-            conn_uses_detour(c))
+            conn_uses_detour(c)) {
+            c->unacked_since_ms = 0;
             continue;
+        }
         moved++;
-        if (conn_is_cut(c, silent_ms))
+        if (lacks_acknowledgement(c, silent_ms) || conn_is_cut(c, silent_ms))
             (void)conn_move(c, &c->detour, true);
     }
     return moved;
