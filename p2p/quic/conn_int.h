@@ -84,7 +84,7 @@ struct conn {
     uint64_t seen_ns;  /* latest time told to ng: it must never go back */
     struct conn_mtu mtu;
     bool uses_bbr;
-    struct pacing pacing;
+    struct conn_pacing pacing;
     /* Sampled by quic_move_back(): the latest RTT, and since when an acknowledgement is due. */
     uint64_t sampled_rtt_ns, unacked_since_ms;
     gnutls_session_t tls;

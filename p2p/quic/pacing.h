@@ -14,13 +14,13 @@
 #define PACING_FULL_PACKET 1200 /* bytes */
 
 /* A zeroed struct describes an idle connection. */
-struct pacing {
+struct conn_pacing {
     uint64_t in_flight; /* bytes, after the previous turn */
     uint64_t delivered; /* bytes, since less than a full packet was in flight */
 };
 
 /* Call before a turn of writing. Returns whether the rate is based on a full packet. */
-static inline bool pacing_begin_turn(struct pacing *p, uint64_t in_flight)
+static inline bool pacing_begin_turn(struct conn_pacing *p, uint64_t in_flight)
 {
     if (in_flight < p->in_flight)
         p->delivered += p->in_flight - in_flight;
@@ -28,7 +28,7 @@ static inline bool pacing_begin_turn(struct pacing *p, uint64_t in_flight)
 }
 
 /* Call after the turn. Returns whether a low rate may determine the pause now. */
-static inline bool pacing_end_turn(struct pacing *p, uint64_t in_flight)
+static inline bool pacing_end_turn(struct conn_pacing *p, uint64_t in_flight)
 {
     p->in_flight = in_flight;
     if (in_flight >= PACING_FULL_PACKET)

@@ -2,7 +2,7 @@
 #include "test.h"
 
 /* One turn, with the bytes in flight before and after it. */
-static bool pauses(struct pacing *p, uint64_t before, uint64_t after)
+static bool pauses(struct conn_pacing *p, uint64_t before, uint64_t after)
 {
     (void)pacing_begin_turn(p, before);
     return pacing_end_turn(p, after);
@@ -10,7 +10,7 @@ static bool pauses(struct pacing *p, uint64_t before, uint64_t after)
 
 TEST(pacing, bulk_data_is_not_paced_by_the_rate_of_a_small_packet)
 {
-    struct pacing p = {0};
+    struct conn_pacing p = {0};
 
     for (int burst = 0; burst < 2; burst++) {
         CHECK(pauses(&p, 0, 30));
@@ -24,7 +24,7 @@ TEST(pacing, bulk_data_is_not_paced_by_the_rate_of_a_small_packet)
 
 TEST(pacing, a_transfer_stays_paced_if_each_turn_is_acknowledged_at_once)
 {
-    struct pacing p = {0};
+    struct conn_pacing p = {0};
 
     CHECK(!pauses(&p, 0, 12000));
     for (int i = 0; i < 3; i++)
