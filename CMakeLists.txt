@@ -1,7 +1,7 @@
 # Firn: one static library per folder, two programs, libfirn, one test runner. A project
 # that includes this one (FetchContent) gets libfirn alone.
 cmake_minimum_required(VERSION 3.25)
-project(firn VERSION 0.6.0 LANGUAGES C)
+project(firn VERSION 0.7.0 LANGUAGES C)
 
 option(FIRN_PROGRAMS "build firnd and firn" ${PROJECT_IS_TOP_LEVEL})
 option(FIRN_TESTS "build the tests" ${PROJECT_IS_TOP_LEVEL})
@@ -51,16 +51,18 @@ if(FIRN_PROGRAMS)
   firn_folder(p2p/images firn_documents firn_trust PkgConfig::jansson)
   firn_folder(p2p/unpack firn_images PkgConfig::zlib PkgConfig::lzma PkgConfig::zstd BZip2::BZip2
     PkgConfig::archive)
+  firn_folder(p2p/delta firn_blobs)
   firn_folder(server/origin firn_formats firn_unpack firn_store firn_limits PkgConfig::curl PkgConfig::gnutls
     PkgConfig::jansson)
   firn_folder(server/kv firn_server_node firn_raft firn_images)
-  firn_folder(server/nat firn_server_node PkgConfig::curl PkgConfig::gnutls PkgConfig::ldns
-    PkgConfig::miniupnpc)
+  firn_folder(server/nat firn_server_node firn_server_origin PkgConfig::curl PkgConfig::gnutls
+    PkgConfig::ldns PkgConfig::miniupnpc ${wslay_library})
   firn_folder(server/logs firn_server_node)
   firn_folder(server/nbd firn_server_node firn_images)
   firn_folder(server/services firn_server_node)
   firn_folder(server/release firn_server_kv PkgConfig::jansson)
-  firn_folder(server/configurations firn_server_release)
+  firn_folder(server/hosts firn_server_release)
+  firn_folder(server/configurations firn_server_hosts)
   firn_folder(server/rollout firn_server_configurations)
   firn_folder(server/holds firn_server_rollout)
   firn_folder(server/import firn_server_kv firn_server_origin PkgConfig::jansson)
@@ -72,10 +74,10 @@ if(FIRN_PROGRAMS)
   firn_folder(server/findings firn_server_access firn_server_holds firn_server_logs firn_server_nbd
     firn_server_services)
   firn_folder(server/api firn_server_findings firn_server_forward firn_server_uploads
-    firn_server_import PkgConfig::archive)
+    firn_server_import firn_delta PkgConfig::archive)
   add_library(firn_daemon STATIC server/check.c server/daemon.c server/replacement.c server/signals.c)
   target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
-  firn_folder(cli firn_formats firn_store firn_trust firn_unpack PkgConfig::fuse PkgConfig::curl
+  firn_folder(cli firn_delta firn_formats firn_store firn_trust firn_unpack PkgConfig::fuse PkgConfig::curl
     PkgConfig::jansson PkgConfig::yaml PkgConfig::archive EXCEPT main.c)
   # A follower reads the settings file as firnd does.
   target_sources(firn_cli PRIVATE server/config/config.c server/config/config_table.c

@@ -153,7 +153,9 @@ static void report_doubt(struct cli *c, enum err e, struct errmsg *em)
         cli_complain(e, em);
     err_set(em, "The outcome is unknown: a member may have applied the change. "
                 "Check its effect before you repeat the command.");
-    c->exit_code = EXIT_OUTCOME_UNKNOWN;
+    /* With a single URL, scripts rely on the exit code of the failure itself. */
+    if (failover_has_list(c->http))
+        c->exit_code = EXIT_OUTCOME_UNKNOWN;
 }
 
 static enum err run_command(const struct cmd *cmd, struct line *l,

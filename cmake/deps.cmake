@@ -39,6 +39,7 @@ if(FIRN_PROGRAMS)
   pkg_check_modules(ldns REQUIRED IMPORTED_TARGET ldns>=1.8)
   pkg_check_modules(miniupnpc REQUIRED IMPORTED_TARGET miniupnpc>=2.2)
   pkg_check_modules(curl REQUIRED IMPORTED_TARGET libcurl>=7.88)
+  find_library(wslay_library wslay REQUIRED) # 1.1; Debian ships no pkg-config file
   pkg_check_modules(fuse REQUIRED IMPORTED_TARGET fuse3>=3.14)
 endif()
 

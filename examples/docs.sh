@@ -16,7 +16,7 @@ curl -sS --fail-with-body -o /dev/null -X PUT --data-binary "$value" \
 # The other node has it a moment later. Each request waits up to one second for
 # the next event of the document.
 tries=0
-until [ "$(curl -s "$there/entries/$key")" = "$value" ]; do
+until [ "$(curl -fs "$there/entries/$key")" = "$value" ]; do
     tries=$((tries + 1))
     if [ "$tries" -gt 20 ]; then
         echo "The value has not arrived at $1." >&2

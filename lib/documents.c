@@ -344,9 +344,7 @@ static void explain_write(struct write_call *c, enum err e)
 {
     if (c->call.em.text[0] != '\0')
         return;
-    if (e == ERR_CONFLICT)
-        err_set(&c->call.em, "longer keys begin with this one");
-    else if (e == ERR_NOT_FOUND)
+    if (e == ERR_NOT_FOUND)
         err_set(&c->call.em, "the document has no such key");
 }
 
@@ -363,7 +361,6 @@ static enum err write_key(struct write_call *c, const char *key)
     c->write.key = slice_of_string(key);
     e = call_run(&c->call);
     explain_write(c, e);
-    buf_clear(&c->write.below);
     return e;
 }
 

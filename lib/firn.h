@@ -284,7 +284,6 @@ FIRN_API enum firn_status firn_doc_share(struct firn_node *node,
                                          struct firn_error *error);
 
 /* Set the value of a key. It is on disk when the function returns.
- *   FIRN_CONFLICT  longer keys begin with this one, and would be deleted by it
  *   FIRN_ACCESS    this node may only read the document */
 FIRN_API enum firn_status firn_doc_put(struct firn_node *node, const char *doc,
                                        const char *key, const void *value,
@@ -296,7 +295,7 @@ FIRN_API enum firn_status firn_doc_get(struct firn_node *node, const char *doc,
                                        const char *key, void **value,
                                        size_t *len, struct firn_error *error);
 
-/* Delete a key, on all nodes. */
+/* Delete a key, on all nodes. Longer keys that begin with it remain. */
 FIRN_API enum firn_status firn_doc_delete(struct firn_node *node,
                                           const char *doc, const char *key,
                                           struct firn_error *error);

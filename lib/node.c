@@ -235,7 +235,7 @@ static const char *const defaults[][2] = {
 static bool is_foreign(const char *name)
 {
     static const char *const groups[] = {"data_dir", "http.", "events.",
-                                         "metrics.", "log."};
+                                         "metrics.", "log.",  "relay.iroh"};
 
     for (size_t i = 0; i < sizeof groups / sizeof *groups; i++)
         if (strncmp(name, groups[i], strlen(groups[i])) == 0)

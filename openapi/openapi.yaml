@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: Firn
-  version: 0.6.0
+  version: 0.7.0
   summary: Store content-addressed blobs on this node and exchange them with other nodes.
   license:
     name: Apache-2.0
@@ -23,6 +23,10 @@ info:
     * A body of type `multipart/form-data`, or with a `Content-Encoding` that the operation does
       not describe, is rejected with status 415.
     * Lists are paged: use `next` of one page as `cursor` of the next request.
+    * Every event stream, and every response to a request with `wait`, has the header `X-Firn-Status`.
+      Its code is `current`, `shutting_down`, or a reason why the node may be stale: `no_majority`,
+      `no_full_member` or `keys_unavailable`. A stream reports each change as the comment
+      `: status CODE`, and a gap as the event `reset` with the code `position_lost`.
     * `HEAD` works wherever `GET` does, `OPTIONS` everywhere.
     * Every response contains `X-Request-Id`, which also appears in the log.
     * A request to a loopback address needs an allowed `Host`; a browser's request needs an
@@ -262,6 +266,28 @@ paths:
             text/plain: {schema: {type: string}}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1:
+    get:
+      operationId: getApiIndex
+      security: []
+      tags: [node]
+      summary: Where to find the API explorer and this document
+      responses:
+        "200":
+          description: Paths to append to the node's URL.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [explorer, openapi, metrics]
+                properties:
+                  explorer: {type: string, description: The page of the dashboard that lists and sends requests.}
+                  openapi: {type: string, description: This document.}
+                  metrics: {type: string, description: The metrics for Prometheus.}
+              example: {explorer: "/#/api", openapi: /openapi.json, metrics: /metrics}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/node:
     get:
       operationId: getNode
@@ -466,6 +492,8 @@ paths:
           schema: {type: number, minimum: 0, maximum: 600}
           example: 30
         - {$ref: "#/components/parameters/LastEventId"}
+        - {$ref: "#/components/parameters/StatusEvents"}
+        - {$ref: "#/components/parameters/KnownStatus"}
       responses:
         "200":
           description: Server-sent events in UTF-8, or the events of a long poll.
@@ -834,7 +862,36 @@ paths:
                   channel:
                     description: The id of the channel, if one was opened.
                     type: string
+                  listener:
+                    description: |
+                      Only on a loopback address or the Unix socket. A client with the same boot id
+                      and port is not behind a tunnel, and gains nothing from a delta.
+                    type: object
+                    required: [boot_id, port]
+                    properties:
+                      boot_id: {type: string, description: That of the node's kernel.}
+                      port: {type: integer, maximum: 65535, description: 0 for the Unix socket.}
               example: {encodings: [firn-sparse], socket: /run/firn/firn.sock, device: 65024}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/upload-base:
+    get:
+      operationId: getUploadBase
+      security: [{token: ["blobs:read"]}]
+      tags: [uploads]
+      summary: List the blocks that the upload of a file can omit
+      description: |
+        The base is the newest local file with this name or tag, or the file at this path of an
+        earlier folder. Without one, the node searches the full members for the name.
+      parameters:
+        - {name: path, in: query, description: "The file name, or the path in a collection.", schema: {type: string}, example: data/dump.sql}
+        - {name: tag, in: query, description: The tag that the file will get., schema: {type: string}, example: nightly}
+        - {$ref: "#/components/parameters/BaseAllocated"}
+        - {$ref: "#/components/parameters/BaseSample"}
+      responses:
+        "200": {$ref: "#/components/responses/BaseListing"}
+        "202": {$ref: "#/components/responses/BaseFetching"}
+        "204": {$ref: "#/components/responses/NoBase"}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/blobs/{hash}/verify:
@@ -1029,6 +1086,9 @@ paths:
 
         The body may use the sparse encoding of plain uploads. Its records then begin at
         `Upload-Offset`, and `allocated` refers to the rest of the content.
+
+        The body may also be a delta, which is compressed and can copy blocks from the base that
+        `getUploadBase` has listed. `docs/protocol.md` specifies it under "Delta uploads".
       parameters:
         - {$ref: "#/components/parameters/TusResumable"}
         - {$ref: "#/components/parameters/UploadOffset"}
@@ -1283,7 +1343,8 @@ paths:
       summary: List the files and folders on this node
       description: |
         One item for each file or folder, with its name and the total size of its files. The list
-        omits the files inside folders, document values, and cached blobs without a name or tag.
+        omits the files inside folders, document values, and cached blobs without a name or tag,
+        unless a client has downloaded them with `fetch=peers`.
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
@@ -1947,6 +2008,7 @@ paths:
         With `fetch=peers`, the name is a tag or a file name on any member, and means its newest
         version, as in `resolve` with `newest=true`. A collection is downloaded before the
         redirect. If it consists of one file and `format` is absent, the target is that file.
+        A node without a cluster finds only its own names; use `resolve` with `peers=true` there.
       parameters:
         - {name: download, in: query, description: Passed on to the target., schema: {type: string, maxLength: 255}}
         - {name: fetch, in: query, description: Passed on to the target., schema: {type: string, enum: [peers]}}
@@ -2249,11 +2311,16 @@ paths:
         pre-releases (`-rc1`, `-beta`) count only if there is no other version. A `404` can have
         the header `X-Firn-Stale` too. A channel gives only the content that was promoted; if its
         version has other content, the response is `404` (`channel_unresolved`).
+        If a full disk has kept the node from storing that version's entry, the response is `507`.
       parameters:
         - name: channel
           in: query
           description: Add the `warnings` that an unsigned move of this channel to the version would cause. Nothing is changed.
           schema: {$ref: "#/components/schemas/ImageWord"}
+        - name: fallback
+          in: query
+          description: If the node's disk is full and it lacks the version of the channel, return the latest earlier version that it has, with `fallback_for`.
+          schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/FleetView"}
       responses:
         "200":
@@ -2273,7 +2340,7 @@ paths:
       description: |
         The body is one of:
 
-        * the file (`curl -T disk.qcow2 .../images/debian/12.4`); the metadata is in the query
+        * the file (`curl -f -T disk.qcow2 .../images/debian/12.4`); the metadata is in the query
         * `{"hash"}` and the metadata, for a blob that is complete on this node. This also needs
           `blobs:read`, or `images:read` if the blob is already an image, unless `deriveImage` made it
         * `{"version"}`: points the channel to that version; the response has `warnings`
@@ -2371,7 +2438,8 @@ paths:
       tags: [images]
       summary: Delete a version or a channel
       description: |
-        The files of a deleted version become cached files, which nodes evict when they need
+        A consumer removes a copy that only a rollout or a policy has fetched, and a full member
+        does so after a day. The other copies become cached files, which nodes evict when they need
         space. Content that has `readers` is kept until a day after its latest read. Content that
         has `overlays` stays readable while they are registered.
 
@@ -2551,6 +2619,25 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/images/{name}/{version}/upload-base:
+    parameters:
+      - {$ref: "#/components/parameters/ImageName"}
+      - {$ref: "#/components/parameters/ImageVersion"}
+    get:
+      operationId: getImageUploadBase
+      security: [{token: ["images:read"]}]
+      tags: [uploads]
+      summary: List the blocks that the upload of a version can omit
+      description: The base is a version of the same image. The version in the path need not exist.
+      parameters:
+        - {$ref: "#/components/parameters/BaseAllocated"}
+        - {$ref: "#/components/parameters/BaseSample"}
+      responses:
+        "200": {$ref: "#/components/responses/BaseListing"}
+        "202": {$ref: "#/components/responses/BaseFetching"}
+        "204": {$ref: "#/components/responses/NoBase"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/zeros:
     parameters:
@@ -2786,6 +2873,12 @@ paths:
         - {name: name, in: query, description: Only the overlays of this image., schema: {type: string}}
         - {name: version, in: query, description: Only the overlays of this version., schema: {type: string}}
         - {name: path, in: query, description: "Only the overlays with this path, on any host.", schema: {type: string}}
+        - name: doubtful
+          in: query
+          description: >-
+            List the doubtful bases instead: removed versions whose overlays were deleted, and may
+            have been moved. Each base is one item, which has a `holder` and no `path`.
+          schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
@@ -2837,6 +2930,7 @@ paths:
                   description: >-
                     The output of `stat -c %i:%.9W FILE`. If the node finds this file at `path`,
                     the registration ends when the file is deleted.
+                temporary: {type: boolean, default: false, description: "The file will not be moved, so its deletion leaves no doubtful base."}
             example: {name: debian, version: "12.4", path: /var/lib/libvirt/images/web.qcow2}
       responses:
         "200":
@@ -2870,7 +2964,7 @@ paths:
       security: [{token: ["images:write"]}]
       tags: [images]
       summary: End the registration of an overlay
-      description: For the overlay of a full member, any full member accepts the request, also while the overlay's node is offline. Only a consumer can end its own registrations. The file is not changed.
+      description: For the overlay of a full member, any full member accepts the request, also while the overlay's node is offline. Only a consumer can end its own registrations. The file is not changed. The `id` of a doubtful base releases that base, on any full member.
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -2891,6 +2985,7 @@ paths:
           in: query
           description: Show this import of the version instead.
           schema: {$ref: "#/components/schemas/TransferId"}
+        - {$ref: "#/components/parameters/KnownStatus"}
       responses:
         "200":
           description: The transfer of the import.
@@ -2952,6 +3047,7 @@ paths:
         nodes.
       parameters:
         - {$ref: "#/components/parameters/ReplicaWait"}
+        - {$ref: "#/components/parameters/KnownStatus"}
       responses:
         "200":
           description: The placement policy and the state of each node.
@@ -3086,6 +3182,7 @@ paths:
         - {name: presence, in: query, description: "The path of a follower, which counts as running during the wait if the caller has `configs:follow`. No change ends such a wait.", schema: {type: string, minLength: 1, maxLength: 1024}, example: /etc/nginx/conf.d}
         - {name: wait, in: query, description: Seconds to wait for a later revision., schema: {type: number, minimum: 0, maximum: 600, default: 0}, example: 30}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/KnownStatus"}
       responses:
         "200": {$ref: "#/components/responses/Configuration"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3292,6 +3389,25 @@ paths:
         "503": {$ref: "#/components/responses/Problem"}
         "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/configs/{name}/upload-base:
+    parameters:
+      - {$ref: "#/components/parameters/ConfigName"}
+    get:
+      operationId: getRevisionUploadBase
+      security: [{token: ["configs:publish"]}]
+      tags: [uploads]
+      summary: List the blocks that the next revision can omit
+      description: |
+        The base consists of the first 64 files above 256 KiB of the newest revision. The body of
+        `publishConfiguration` may be a delta of the tar archive against it.
+      parameters:
+        - {$ref: "#/components/parameters/BaseAllocated"}
+      responses:
+        "200": {$ref: "#/components/responses/BaseListing"}
+        "204": {$ref: "#/components/responses/NoBase"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/configs/{name}/blob-batch:
     parameters:
       - {$ref: "#/components/parameters/ConfigName"}
@@ -3479,6 +3595,7 @@ paths:
         - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/KnownStatus"}
       responses:
         "200": {$ref: "#/components/responses/Rollout"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3521,6 +3638,7 @@ paths:
                 paused: {type: [boolean, "null"], description: Stop or continue the downloads.}
                 background: {type: [boolean, "null"], description: "Use only spare network capacity. If the field is absent, the rule keeps its value."}
                 preload: {type: [string, "null"], description: "A version that the targets fetch until the channel next moves. `null` ends the preload; with the parameter `version`, only the preload of that version."}
+                promotion: {type: [boolean, "null"], description: "The new `preload` is part of a promotion, so a rollback moves the channel once no job waits. The default is true only with both parameters `version` and `stage_timeout`, which `firn images promote` sends."}
             example: {where: {role: hv}}
       responses:
         "200": {$ref: "#/components/responses/Rollout"}
@@ -3565,6 +3683,7 @@ paths:
                 paused: {type: [boolean, "null"], description: Stop or continue the downloads.}
                 background: {type: [boolean, "null"], description: "Use only spare network capacity. If the field is absent, the rule keeps its value."}
                 preload: {type: [string, "null"], description: "A version that the targets fetch until the channel next moves. `null` ends the preload; with the parameter `version`, only the preload of that version."}
+                promotion: {type: [boolean, "null"], description: "The new `preload` is part of a promotion, so a rollback moves the channel once no job waits. The default is true only with both parameters `version` and `stage_timeout`, which `firn images promote` sends."}
             example: {paused: true}
       responses:
         "200": {$ref: "#/components/responses/Rollout"}
@@ -3617,6 +3736,7 @@ paths:
         - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/LastEventId"}
+        - {$ref: "#/components/parameters/StatusEvents"}
       responses:
         "200": {$ref: "#/components/responses/EventStream"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3641,6 +3761,7 @@ paths:
         - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/KnownStatus"}
       responses:
         "200": {$ref: "#/components/responses/Rollout"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3710,6 +3831,7 @@ paths:
         - {$ref: "#/components/parameters/Tolerate"}
         - {$ref: "#/components/parameters/RolloutWait"}
         - {$ref: "#/components/parameters/LastEventId"}
+        - {$ref: "#/components/parameters/StatusEvents"}
       responses:
         "200": {$ref: "#/components/responses/EventStream"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3944,7 +4066,7 @@ paths:
         | `{"key_b64":"_wA","value_b64":"AAEC"}` | the same with any bytes, as base64 or base64url |
         | `{"key":"a","value":[1.50,true]}` | writes any other JSON value except `null` as its text, without white space |
         | `{"key":"a","delete":true}` | deletes a key |
-        | with `"prefix":true` | writes or deletes even if that removes longer keys that begin with this key |
+        | with `"prefix":true` | also deletes the longer keys that begin with this key |
 
         An object may span several lines. The body may also be a JSON array of such objects, or
         pages of `listDocEntries` with `values`, whose other fields are ignored. `line` and `lines`
@@ -4060,10 +4182,7 @@ paths:
         which other nodes would refuse, the response is `409` (`doc_clock`), and nothing is
         written.
 
-        An entry removes older entries of its author whose keys begin with its key: a new `a`
-        would remove `a/b` and `abc`. In that case the response is `409` (`doc_removes_keys`)
-        with the first affected keys in `keys`, and nothing is written, unless `prefix=true`. A
-        key that has a value can always be changed; the longer keys are kept.
+        Other keys do not change, unless `prefix=true`.
       parameters:
         - {$ref: "#/components/parameters/KeyEncoding"}
         - {$ref: "#/components/parameters/AuthorQuery"}
@@ -4132,7 +4251,7 @@ paths:
         | `content_ready` | `{"hash"}`: a value has arrived |
         | `sync_started` | `{"peer"}` |
         | `sync_finished` | `{"peer","entries_in","entries_out","error"}`; `error` is null after a success. The counts are totals since the start of the node |
-        | `neighbor_up`, `neighbor_down` | `{"peer"}`: a node that is notified of each new entry |
+        | `neighbor_up`, `neighbor_down` | `{"peer"}`: a node that is notified of each new entry. In the cluster's documents, the neighbour of a consumer is a full member. |
         | `deleted` | `{}`: the document was deleted from this node; the stream ends |
         | `reset` | `{"reason"}`: events between the last one received and the next were lost; read the entries again |
 
@@ -4147,6 +4266,8 @@ paths:
           schema: {type: number, minimum: 0, maximum: 600}
           example: 30
         - {$ref: "#/components/parameters/LastEventId"}
+        - {$ref: "#/components/parameters/StatusEvents"}
+        - {$ref: "#/components/parameters/KnownStatus"}
       responses:
         "200":
           description: Server-sent events in UTF-8, or the events of a long poll.
@@ -4587,6 +4708,7 @@ paths:
       summary: One transfer
       parameters:
         - {$ref: "#/components/parameters/TransferWait"}
+        - {$ref: "#/components/parameters/KnownStatus"}
       responses:
         "200":
           description: The transfer.
@@ -4700,6 +4822,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/Since"}
         - {$ref: "#/components/parameters/LastEventId"}
+        - {$ref: "#/components/parameters/StatusEvents"}
       responses:
         "200": {$ref: "#/components/responses/EventStream"}
         "204": {$ref: "#/components/responses/Done"}
@@ -4976,7 +5099,7 @@ paths:
         Sends `count` pings sequentially and waits for each reply. A stock iroh endpoint does
         not reply to pings, so the node reports the round-trip time measured by QUIC (`by` is
         `quic`). If the timeout expires after some replies, the response contains their
-        measurements and an `error`.
+        measurements and an `error`. If either node is a consumer, a missing link is opened first.
       parameters:
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
@@ -5092,6 +5215,11 @@ paths:
         included. Each link is listed once, from the lower id to the higher. Its measurements
         are those of `from`, if that node publishes any. The response may be cached for a
         second.
+
+        The nodes report their flows only for about 30 seconds after a request. The request that starts
+        the reports waits up to 1.5 seconds for them. A flow between two nodes older than 0.7.0 is missing.
+      parameters:
+        - {name: flows, in: query, description: "With `false`, the response omits `flows`, and the request starts no reports.", schema: {type: boolean, default: true}}
       responses:
         "200":
           description: The graph.
@@ -5103,10 +5231,12 @@ paths:
               schema: {$ref: "#/components/schemas/Topology"}
               example:
                 nodes:
-                  - {id: 2d6ff7611046ed67b5072d142c588d0063e942d9a75502b6ae58ff8833241ac8, name: cellar, kind: firn, state: self, version: firn/0.1.0, uptime_s: 3600, blobs: 3, bytes: 4096, free: 1073741824, site: berlin}
-                  - {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: attic, kind: firn, state: connected, version: firn/0.1.0, uptime_s: 60, blobs: 0, bytes: 0, free: null, site: null}
+                  - {id: 2d6ff7611046ed67b5072d142c588d0063e942d9a75502b6ae58ff8833241ac8, name: cellar, kind: firn, state: self, version: firn/0.1.0, uptime_s: 3600, blobs: 3, bytes: 4096, free: 1073741824, site: berlin, role: member}
+                  - {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: attic, kind: firn, state: connected, version: firn/0.1.0, uptime_s: 60, blobs: 0, bytes: 0, free: null, site: null, role: consumer}
                 links:
                   - {from: 2d6ff7611046ed67b5072d142c588d0063e942d9a75502b6ae58ff8833241ac8, to: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, rtt_ms: 0.42, loss: 0, rx_bps: 1200, tx_bps: 980, path: ipv4, since: "2026-11-20T10:11:12.345Z"}
+                flows:
+                  - {from: 2d6ff7611046ed67b5072d142c588d0063e942d9a75502b6ae58ff8833241ac8, to: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, bps: 12500000}
                 generated_at: "2026-11-20T10:11:12.345Z"
         "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
@@ -5176,6 +5306,7 @@ paths:
           in: query
           description: With `all`, start this many lines before the end of each member's log, and read forwards. Not allowed with `since` or `before`.
           schema: {type: integer, minimum: 1, maximum: 1000}
+        - {$ref: "#/components/parameters/KnownStatus"}
       responses:
         "200":
           description: The lines, oldest first.
@@ -5496,6 +5627,89 @@ paths:
                   - {name: inventory, delivered: 42, not_delivered: 1}
         "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/credentials:
+    get:
+      operationId: listCredentials
+      security: [{token: ["admin"]}]
+      tags: [tokens]
+      summary: The tokens and usable invitations of all nodes, without their secrets
+      description: |
+        A full, permanent member queries the other nodes, if the caller has a login. Otherwise the
+        list has only what this node knows, and `missing` names the other nodes.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
+      responses:
+        "200":
+          description: The tokens and invitations, the oldest first.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Credentials"}
+              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, kind: token, name: ci, node: null, node_name: null, created_by: anna, scopes: ["images:read"], created: "2026-11-20T10:11:12.345Z", expires: "2027-11-20T10:11:12.345Z", used: null, error: null}], missing: [], warning: null, complete: true, next: null}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/credentials/revoke:
+    post:
+      operationId: revokeCredentials
+      security: [{token: ["admin"]}]
+      tags: [tokens]
+      summary: Revoke a token or invitation on any full member, or all that a user has created
+      description: |
+        With `created_by`, the user need not exist any more. Repeat the request until the response
+        has `complete`, because a node in `missing` keeps its own tokens.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CredentialRevoke"}
+            example: {created_by: anna}
+      responses:
+        "200":
+          description: The selected items. Each one without an `error` was revoked.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Credentials"}
+              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, kind: token, name: ci, node: null, node_name: null, created_by: anna, scopes: ["images:read"], created: "2026-11-20T10:11:12.345Z", expires: "2027-11-20T10:11:12.345Z", used: null, error: null}], missing: [], warning: null, complete: true}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/credentials/renew:
+    post:
+      operationId: renewCredential
+      security: [{token: ["admin"]}]
+      tags: [tokens]
+      summary: Postpone the expiry of a token or invitation
+      description: |
+        The secret stays the same. An item that expires later, or never, is not changed.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CredentialRenew"}
+            example: {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, expires_s: 7776000}
+      responses:
+        "200":
+          description: The item with its expiry.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Credentials"}
+              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, kind: token, name: ci, node: null, node_name: null, created_by: anna, scopes: ["images:read"], created: "2026-11-20T10:11:12.345Z", expires: "2027-11-20T10:11:12.345Z", used: null, error: null}], missing: [], warning: null, complete: true}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/tokens:
     get:
@@ -5885,7 +6099,7 @@ paths:
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {type: object, required: [id, code, expires, reusable, ephemeral], properties: {id: {type: string}, code: {type: string}, expires: {type: string, format: date-time}, reusable: {type: boolean}, ephemeral: {type: boolean}, consumer: {type: boolean}, replace: {type: boolean}}}
+              schema: {type: object, required: [id, code, expires, reusable, ephemeral], properties: {id: {type: string}, code: {type: string}, expires: {type: string, format: date-time}, reusable: {type: boolean}, ephemeral: {type: boolean}, consumer: {type: boolean}, replace: {type: boolean}, single_member: {type: boolean, description: "The invitation is reusable for more than a day, but this node knows no other member's address to put in it."}}}
               example: {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, code: joinafcxd..., expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false, consumer: false}
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
@@ -6110,8 +6324,8 @@ paths:
         Each `key` event has the revision as its `id` and a change as its data. The node keeps
         the changes of the latest 4,096 requests, up to about 8 MiB, and always all changes of the
         latest transaction. A `reset` event (`lost` in a long poll) means
-        that some changes after `since` are no longer available. In that case, read the keys
-        again and continue from `next`.
+        that some changes after `since` are no longer available, or that the cluster has no such
+        revision. In that case, read the keys again and continue from `next`.
       parameters:
         - {name: prefix, in: query, description: Only keys that begin with this prefix., schema: {type: string, maxLength: 512}, example: app/}
         - {name: since, in: query, description: Only changes after this revision., schema: {type: string, pattern: "^[0-9]{1,18}$"}, example: "17"}
@@ -6119,6 +6333,8 @@ paths:
         - {name: limit, in: query, description: "Return one response, which ends with the revision that reaches this number of changes.", schema: {type: integer, minimum: 1, maximum: 1000}}
         - {name: wait, in: query, description: "Use a long poll and wait this many seconds for a change.", schema: {type: number, minimum: 0, maximum: 600}, example: 30}
         - {$ref: "#/components/parameters/LastEventId"}
+        - {$ref: "#/components/parameters/StatusEvents"}
+        - {$ref: "#/components/parameters/KnownStatus"}
       responses:
         "200":
           description: Server-sent events in UTF-8, or the changes of a long poll.
@@ -6220,16 +6436,41 @@ paths:
       operationId: recoverKeys
       security: [{token: ["admin"]}]
       tags: [cluster]
-      summary: Recover the keys after a majority of the voters is permanently lost
+      summary: Recover the keys after a restore, or after a majority of the voters is permanently lost
       description: |
         The cluster continues from the newest keys that this node has, or a member that responds
         within four seconds. Changes that only the lost voters had are discarded; `voters` and
         `members` of `getCluster` identify those voters. If the member with the newest keys cannot
         start the recovery, the response is `kv_newer_keys` and names it. If that member does not
         confirm the start, the response is `kv_recovery_unknown`. Call this operation on one node only.
+
+        A cluster that has a leader is recovered only while it has the finding `keys_ahead` or
+        `keys_differ`. Otherwise the response is `kv_has_majority`.
       parameters:
         - {name: force, in: query, description: "Discard the newer keys of members that cannot start the recovery, and continue from the newest of the other keys.", schema: {type: boolean, default: false}, example: false}
+        - {name: report, in: query, description: "Respond with status 200 and the losses.", schema: {type: boolean, default: false}, example: false}
       responses:
+        "200":
+          description: The keys are recovered. Consumers describe their own losses, which cannot be verified.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [source, discarded, lost]
+                properties:
+                  source: {$ref: "#/components/schemas/KeysCopy", description: The keys with which the cluster continues.}
+                  discarded: {type: array, items: {$ref: "#/components/schemas/KeysCopy"}, description: The connected nodes that had later or different keys.}
+                  lost:
+                    type: array
+                    description: The lost writes among the 16 user keys and the 16 keys of Firn that each of those nodes saw change last. Deletions are not listed.
+                    items:
+                      type: object
+                      required: [key, revision]
+                      properties:
+                        key: {type: string}
+                        revision: {type: integer, format: int64, minimum: 0}
+              example: {source: {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: atlas, revision: 31}, discarded: [{id: "5866666666666666666666666666666666666666666666666666666666666666", name: ivy, revision: 57}], lost: [{key: firn/channels/web/stable, revision: 55}]}
         "204": {$ref: "#/components/responses/Done"}
         "409": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -7055,6 +7296,18 @@ components:
         set, it is required on all addresses, unless `http.local_trust` is true. `Authorization:
         Basic` with the token as password works as well, and so does the cookie of a session.
   parameters:
+    BaseAllocated:
+      name: allocated
+      in: query
+      description: |
+        The bytes of the upload that are not zeros. Only with this parameter does the node fetch an
+        image or a file from other members. It ignores a base that is more than 16 times as large.
+      schema: {type: integer, format: int64, minimum: 0}
+    BaseSample:
+      name: sample
+      in: query
+      description: List only a sixteenth of a base of 64 MiB or more.
+      schema: {type: boolean, default: false}
     ContentDigest:
       name: Content-Digest
       in: header
@@ -7188,12 +7441,20 @@ components:
     AuthorQuery:
       name: author
       in: query
-      description: "Read: only entries of this author. Write: use this author instead of the default one."
+      description: |
+        Read: only entries of this author. Write: use this author instead of the default one.
+
+        A key that is a prefix of another key may be signed by an auxiliary author, which the node
+        derives from this one, and which the entry's `author` then names. A read includes such entries
+        if the author belongs to this node, or is the default author of a full member on its member list.
       schema: {$ref: "#/components/schemas/AuthorId"}
     PrefixFlag:
       name: prefix
       in: query
-      description: Write or delete even if that removes longer keys that begin with this key.
+      description: |
+        Also delete the longer keys that begin with this key, of all authors, as far as this node has
+        received them. Each causes an event. A condition applies to the named key, and is checked first.
+        If the request fails for another reason, some of the keys may be deleted.
       schema: {type: boolean, default: false}
     TransferWait:
       name: wait
@@ -7330,6 +7591,8 @@ components:
         their replicas and leases. Send it if many hosts make the request. Other values are ignored.
       schema: {type: string}
       example: skip
+    StatusEvents: {name: status, in: query, description: "In a stream, report the node's status as the event `status` with the field `code`, at the start and after each change, instead of as a comment.", schema: {type: boolean, default: false}}
+    KnownStatus: {name: X-Firn-Status, in: header, description: "The status that the client received last. When the node has a different one, a long poll ends as if its time were over.", schema: {type: string}, example: current}
     LastEventId:
       name: Last-Event-ID
       in: header
@@ -7355,6 +7618,7 @@ components:
       content:
         application/offset+octet-stream: {schema: {type: string, format: binary}}
         application/vnd.firn.sparse: {schema: {type: string, format: binary}}
+        application/vnd.firn.delta: {schema: {type: string, format: binary}}
     Content:
       required: true
       description: |
@@ -7375,6 +7639,17 @@ components:
         application/octet-stream: {schema: {type: string, format: binary}}
         application/vnd.firn.sparse: {schema: {type: string, format: binary}}
   responses:
+    BaseListing:
+      description: The listing, as `docs/protocol.md` specifies it under "Delta uploads".
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+      content:
+        application/octet-stream: {schema: {type: string, format: binary}}
+    BaseFetching:
+      description: The node is still fetching the base from other members. Repeat the request.
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+    NoBase:
+      description: There is no suitable base.
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
     Rollout:
       description: The rollout.
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
@@ -7793,7 +8068,8 @@ components:
         name: {type: [string, "null"]}
         since: {type: [string, "null"], format: date-time}
         added_by: {type: [string, "null"]}
-        connected: {type: boolean, description: "This node has a direct link to the member. Consumers rarely link to each other; `state` shows whether a member is running."}
+        connected: {type: boolean, description: "This node has a direct link to the member. If either node is a consumer, links are opened on demand, so it is sufficient that the member is online."}
+        linked: {type: boolean, description: The link is open at present.}
         self: {type: boolean, description: The member is this node.}
         state: {$ref: "#/components/schemas/MemberState"}
         last_seen: {$ref: "#/components/schemas/MemberLastSeen"}
@@ -7855,6 +8131,8 @@ components:
         consumer: {type: boolean}
         replace: {type: boolean}
         used_by: {type: [string, "null"]}
+        used: {type: [string, "null"], format: date-time, description: When it last admitted a node.}
+        created_by: {$ref: "#/components/schemas/Creator"}
     InvitationAdd:
       type: object
       additionalProperties: false
@@ -7962,6 +8240,7 @@ components:
           properties:
             proof: {type: string}
             fingerprint: {type: string, description: Of the TLS key at this address; empty without TLS.}
+            node: {$ref: "#/components/schemas/NodeId", description: "Any request may have this id in the header `X-Firn-If-Node`. Other nodes then refuse it with `wrong_node`."}
 
     ClusterAccess:
       type: object
@@ -8089,6 +8368,61 @@ components:
         storage_problem: {$ref: "#/components/schemas/MemberStorageProblem"}
         state_unknown: {$ref: "#/components/schemas/MemberStateUnknown"}
         labels_unknown: {type: boolean, description: Present if `labels` is empty because this consumer reaches no full member.}
+    Creator:
+      type: [string, "null"]
+      description: |
+        A user's name, `(owner)` or `(anonymous)`; null if it was not recorded. A token passes its
+        creator on to everything that is created with it.
+    Credential:
+      type: object
+      required: [id, kind, name, node, node_name, created_by, scopes, created, expires, used, error]
+      properties:
+        id: {type: string}
+        kind: {type: string, enum: [token, login, invitation]}
+        name: {type: string, description: "For an invitation, a description of what it admits."}
+        node: {type: [string, "null"], description: The node that has the token or has created the invitation; null for a token of the cluster.}
+        node_name: {type: [string, "null"]}
+        created_by: {$ref: "#/components/schemas/Creator"}
+        scopes: {type: array, items: {$ref: "#/components/schemas/Scope"}}
+        rules: {$ref: "#/components/schemas/NameRules"}
+        created: {$ref: "#/components/schemas/Time"}
+        expires: {type: [string, "null"], format: date-time}
+        used: {type: [string, "null"], format: date-time, description: The last use on any node that has responded.}
+        cluster: {type: boolean, description: As in `Token`.}
+        anonymous: {type: [boolean, "null"], description: As in `Token`.}
+        error: {type: [string, "null"], description: Why the requested change was not made.}
+    Credentials:
+      type: object
+      required: [items, missing, warning, complete]
+      properties:
+        items: {type: array, items: {$ref: "#/components/schemas/Credential"}}
+        next: {$ref: "#/components/schemas/Next"}
+        missing:
+          type: array
+          description: The members whose own tokens are not included.
+          items:
+            type: object
+            required: [id, name, reason]
+            properties:
+              id: {type: string}
+              name: {type: string}
+              reason: {type: string, enum: [no_response, too_old, refused, not_asked]}
+        warning: {type: [string, "null"], description: Describes `missing` for people.}
+        complete: {type: boolean, description: "No full, permanent member is missing, and no item has an `error`."}
+    CredentialRevoke:
+      type: object
+      additionalProperties: false
+      description: Exactly one of the fields is required.
+      properties:
+        id: {type: string}
+        created_by: {type: string, description: The name of a user.}
+    CredentialRenew:
+      type: object
+      additionalProperties: false
+      required: [id]
+      properties:
+        id: {type: string}
+        expires_s: {type: integer, minimum: 1, maximum: 31536000, default: 31536000, description: Counted from now.}
     Token:
       type: object
       required: [name, scopes, created, expires, used]
@@ -8385,14 +8719,14 @@ components:
       type: string
       description: "Why a connection failed or ended, such as `timeout`, `unreachable`, `refused`, `closed`, `auth` (another node responded), `banned` (by the peer) or `unwanted` (the peer has enough links). Absent without an error, and before version 0.6.0."
     PeerSource: {type: string, enum: [manual, ticket, static, mdns, lan, dns, dht, exchange, inbound]}
-    PathKind: {type: string, enum: [unknown, ipv4, ipv6, relay, https], description: "`relay`: through other nodes. `https`: through an HTTPS tunnel to the peer, because UDP is blocked."}
+    PathKind: {type: string, enum: [unknown, ipv4, ipv6, relay, https, iroh], description: "`relay`: through other nodes. `https`: through an HTTPS tunnel to the peer, because UDP is blocked. `iroh`: through an iroh relay."}
     PeerPath:
       type: object
       description: The address in use, and why it was chosen.
       required: [kind, addr, why]
       properties:
         kind: {$ref: "#/components/schemas/PathKind"}
-        addr: {$ref: "#/components/schemas/Address"}
+        addr: {$ref: "#/components/schemas/Address", description: Null for a relay or a tunnel.}
         why: {type: string}
     PeerDataPath:
       type: [object, "null"]
@@ -8496,7 +8830,8 @@ components:
               name: {type: [string, "null"]}
               rtt_ms: {type: [number, "null"], minimum: 0, description: Round-trip time from the previous hop.}
         direction: {type: [string, "null"], enum: [in, out, null], description: "`in`: opened by the peer. `out`: opened by this node. Null if not connected."}
-        relay: {type: [string, "null"]}
+        relay: {type: [string, "null"], description: "The iroh relay that the peer or its ticket names, whether or not this node uses it."}
+        path_relay: {type: [string, "null"], description: "The URL of the relay in use, if the kind of `path` is `iroh`."}
         first_seen: {$ref: "#/components/schemas/Time"}
         last_seen: {type: [string, "null"], format: date-time}
         last_heard: {type: [string, "null"], format: date-time, description: When the last packet of the peer arrived; null if it was never connected.}
@@ -8632,7 +8967,7 @@ components:
         state:
           type: string
           enum: [self, connected, reachable, lost]
-          description: "`connected`: to this node. `reachable`: only to other nodes. `lost`: it has no links, or no longer publishes them; it is removed after a minute."
+          description: "`connected`: to this node. `reachable`: only to other nodes. `lost`: it has no links, or no longer publishes them; it is removed after a minute, unless it is on the member list."
         version: {type: [string, "null"], description: "Program and version, such as `firn/0.1.0`."}
         uptime_s: {type: [integer, "null"], format: int64, minimum: 0}
         blobs: {type: [integer, "null"], format: int64, minimum: 0}
@@ -8640,6 +8975,15 @@ components:
         free: {type: [integer, "null"], format: int64, minimum: 0, description: Bytes of free storage on the node.}
         used: {type: [integer, "null"], format: int64, minimum: 0, description: "Bytes on the node's disk that cannot be evicted, and bytes reserved for running transfers. Null if the node does not report them."}
         site: {type: [string, "null"], description: "The node's label `site`, otherwise its label `rack`."}
+        role: {type: [string, "null"], enum: [member, consumer, null], description: "`member`: a full member. Null unless the node is on this node's member list."}
+    TopologyFlow:
+      type: object
+      description: Content that `from` sends to `to`. Both are in `nodes`, but need not have a link. A relayed flow names its ends, not the relay.
+      required: [from, to, bps]
+      properties:
+        from: {$ref: "#/components/schemas/NodeId"}
+        to: {$ref: "#/components/schemas/NodeId"}
+        bps: {type: integer, format: int64, minimum: 1, description: "Bytes of UDP payload per second, over the last four seconds, or 60 ms for each node if that is longer."}
     TopologyLink:
       type: object
       required: [from, to, rtt_ms, loss, rx_bps, tx_bps, path, since]
@@ -8658,6 +9002,7 @@ components:
       properties:
         nodes: {type: array, items: {$ref: "#/components/schemas/TopologyNode"}}
         links: {type: array, items: {$ref: "#/components/schemas/TopologyLink"}}
+        flows: {type: array, items: {$ref: "#/components/schemas/TopologyFlow"}, description: Each direction of a pair is listed at most once.}
         generated_at: {$ref: "#/components/schemas/Time"}
     LogSubject: {type: string, enum: [base, crypto, store, quic, discovery, peers, blobs, gossip, docs, cluster, images, node, http]}
     LogLine:
@@ -8824,6 +9169,8 @@ components:
         title: {type: string, description: The meaning of the code.}
         text: {type: string, description: What the node found. The wording may change.}
         remedy: {type: string, description: "What to do, in any client."}
+        cause: {type: boolean, description: "True if the problem can cause other findings, as an offline member does."}
+        rank: {type: integer, format: int64, minimum: 0, description: "Sort by it to show critical findings first, then possible causes, then other errors. The remaining findings have no rank. The numbers may change."}
         cli_remedy: {type: string, description: What to do on the command line.}
         command: {type: string, description: A shell command that completes `remedy`.}
         page: {type: string, description: "The page of the dashboard, such as `images/debian/12`."}
@@ -8893,6 +9240,7 @@ components:
             properties:
               id: {$ref: "#/components/schemas/EventId"}
               type: {type: string}
+              time: {$ref: "#/components/schemas/Time", description: When the event occurred. The events of one document have no time.}
               data:
                 description: The fields depend on `type`; the operation lists them.
                 type: object
@@ -9322,6 +9670,14 @@ components:
           properties:
             owner: {$ref: "#/components/schemas/NameOwner"}
             hash: {$ref: "#/components/schemas/Hash"}
+    KeysCopy:
+      type: object
+      description: A node, and the revision that its consistent keys had before a recovery.
+      required: [id, name, revision]
+      properties:
+        id: {$ref: "#/components/schemas/NodeId"}
+        name: {type: string}
+        revision: {type: integer, format: int64, minimum: 0}
     Site:
       type: object
       required: [name, members, voters, loses_majority, lost_images, lost_configs]
@@ -9610,6 +9966,14 @@ components:
         path: {type: [string, "null"], description: "`null` until the details have arrived from the overlay's node."}
         visible: {type: boolean, description: "The node can see the file, and will notice its deletion."}
         detached: {type: boolean, description: "The file was rebased and needs no image, so it keeps none. Only its own node lists it, and not under a `name`."}
+        temporary: {type: boolean, description: "Present if the overlay was registered as temporary."}
+        holder:
+          type: [object, "null"]
+          description: "Only for a doubtful base: the member that keeps it, or `null` if none has reported a copy."
+          required: [node, node_name]
+          properties:
+            node: {$ref: "#/components/schemas/NodeId"}
+            node_name: {type: [string, "null"]}
         registered: {type: [string, "null"], format: date-time}
     ImageUsers:
       type: array
@@ -9637,7 +10001,7 @@ components:
         release: {type: [string, "null"], description: "The command that releases the hold, or `null`."}
     HoldKind:
       type: string
-      enum: [file, folder, tag, document, pin, base, image, configuration, overlay, use, cache, rollout, channel, previous, preload]
+      enum: [file, folder, tag, document, pin, base, image, configuration, overlay, use, cache, rollout, channel, previous, preload, doubt]
       description: |
         | Kind | The node keeps the content because |
         |---|---|
@@ -9650,6 +10014,7 @@ components:
         | `rollout` | the node is a target of this channel's rollout |
         | `overlay` | this overlay is registered |
         | `use` | a VM on this node uses it, or did within a day |
+        | `doubt` | a moved overlay may need this removed version, and the space is not needed yet |
         | `cache` | the space is not needed yet |
         | `channel`, `previous`, `preload` | only in `version_holds`: a channel, its rollback or a preload needs the version |
     Drain:
@@ -9841,6 +10206,7 @@ components:
                   * `replicas_pending`: the same, while other nodes are fetching the version
                   * `rollout_paused`: the rollout of the channel is paused
               text: {type: string, description: Complete sentences for people.}
+        fallback_for: {type: string, description: "The current version of the channel, if `fallback` has selected an earlier one."}
         channel_refused: {type: string, readOnly: true, description: "Why this node refuses the latest move of the channel in the path. The response is then the version that the node accepted last."}
         archive:
           readOnly: true
@@ -9955,6 +10321,8 @@ components:
         hash: {type: [string, "null"], readOnly: true, description: Of the content.}
         size: {$ref: "#/components/schemas/Bytes", readOnly: true}
         release: {$ref: "#/components/schemas/Release", readOnly: true}
+        bytes_fetched: {type: integer, format: int64, minimum: 0, readOnly: true, description: "Of an image: the content that the targets have downloaded so far, without zeros and after compression. A target that has restarted since, or is older than 0.7.0, does not count. The list omits this field and the next."}
+        bytes_from_consumers: {type: integer, format: int64, minimum: 0, readOnly: true, description: "The part of `bytes_fetched` that consumers have sent."}
         tolerated: {type: integer, format: int64, minimum: 0, readOnly: true, description: The number of hosts that may be missing.}
         cut_off: {type: boolean, readOnly: true, description: "Present on a consumer that reaches no full member. `state`, `counts` and the other hosts in `targets` are then incomplete or out of date."}
         confirmed: {type: boolean, readOnly: true, description: "The node reaches a majority of the voters. Otherwise the status may be outdated, and `outcome` is `open`. The list omits this field and the next."}
@@ -9971,6 +10339,7 @@ components:
         where: {type: object, additionalProperties: {type: string}}
         version: {type: [string, "null"], readOnly: true}
         background: {type: boolean, description: The downloads use only spare network capacity.}
+        promotion: {type: boolean, description: "A preload exists, and is part of a promotion."}
         attended: {type: boolean, readOnly: true, description: "A job has polled the preload in the last five seconds. A job is a `GET` with `version` and without `hash`, or a change with `wait`."}
         polled_ms: {type: [integer, "null"], format: int64, readOnly: true, description: The milliseconds since that poll.}
         preloading: {type: boolean, readOnly: true, description: "The channel does not point at `version` yet."}
@@ -10232,7 +10601,9 @@ components:
         capability: {$ref: "#/components/schemas/DocCapability", description: What this node may do with the document.}
         shared: {type: boolean, description: The document belongs to the cluster and cannot be deleted.}
         entries: {type: integer, format: int64, minimum: 0, description: "Number of entries with a value. Entries of two authors for one key count twice."}
-        bytes: {$ref: "#/components/schemas/Bytes", description: Total size of all values.}
+        bytes: {$ref: "#/components/schemas/Bytes", description: Total size of the values of these entries.}
+        keys: {type: [integer, "null"], format: int64, minimum: 0, description: "Number of keys with a value. Null if the document has several authors and more than 10,000 entries, including tombstones; `entries` is an upper bound."}
+        value_bytes: {type: [integer, "null"], format: int64, minimum: 0, description: Total size of the current values. Null if `keys` is null.}
         missing: {type: integer, format: int64, minimum: 0, description: Number of values that match the policy but have not been fetched yet.}
         peers: {type: integer, format: int64, minimum: 0, description: Number of nodes that are notified of changes at once.}
         syncing: {type: integer, format: int64, minimum: 0, description: Number of running syncs.}
@@ -10364,6 +10735,8 @@ components:
       properties:
         code: {type: string, description: "Stable name, for example `not_found`, `timeout`, `unreachable`, `auth`, `mismatch`, `no_space`."}
         detail: {type: string, description: "Human-readable description, which names the peer."}
+        relay_only: {type: boolean, description: "No direct address of the peer responds, and its iroh relay has failed or is not allowed."}
+        relay_error: {type: string, description: "With `relay_only`: the cause, as a sentence for people."}
     Source:
       type: object
       required: [peer, state, bytes, rate_bps, error]
@@ -10450,6 +10823,7 @@ components:
         request_id: {type: [string, "null"], readOnly: true, description: "The request that started the transfer; null if the node started it."}
         bottleneck: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Bottleneck"}], description: "Null if the transfer is paused or has ended, and while the measurements show no single cause.", readOnly: true}
         part_of: {$ref: "#/components/schemas/PartOf", description: Present only in lists., readOnly: true}
+        configuration: {type: string, description: "The configuration of which the content is a revision. Present only in lists, and only if the caller may read it.", readOnly: true}
         folder_size: {type: integer, format: int64, minimum: 0, description: "The total size of the files of a completed collection. In `size`, identical files count once. Present only in lists, and only while the node has the collection.", readOnly: true}
         import: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Import"}], description: Null unless the transfer is an import from a URL., readOnly: true}
         priority: {$ref: "#/components/schemas/Priority"}
@@ -10590,10 +10964,15 @@ components:
         request_id: {type: string}
         retryable: {type: boolean, description: The same request may succeed later.}
         pointer: {type: string, description: "JSON pointer into the body, or `?name` of the query."}
+        unknown: {type: boolean, description: "For `invalid_request`: this version does not know the field or parameter at `pointer`."}
+        scope: {type: string, description: "The required scope, for `scope_missing`."}
+        has_rules: {type: boolean, description: "For `scope_missing`: the rules of the login, which limit it to certain names, do not cover the request."}
+        relay_error: {type: string, description: "For `peer_timeout` and `peer_unreachable`: why an iroh relay has failed or is not allowed, as a sentence for people."}
+        clone: {type: boolean, description: "For `peer_is_self`: another node uses the key of this node."}
         keys:
           type: array
           maxItems: 20
-          description: Affected keys, for `doc_removes_keys`.
+          description: Affected keys, for `doc_removes_keys`, which only nodes up to 0.6.0 return.
           items: {$ref: "#/components/schemas/DocKeyName"}
         key: {type: string, description: The key of the failed condition of a transaction.}
         revision: {type: integer, format: int64, description: "The current revision of `key`, or 0 if it does not exist."}
@@ -10661,6 +11040,7 @@ components:
         - doc_read_only
         - origin_not_allowed
         - host_not_allowed
+        - wrong_node
         - route_not_found
         - blob_not_found
         - collection_not_found

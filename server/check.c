@@ -9,8 +9,11 @@
 #include <unistd.h>
 
 #include "discovery/discovery.h"
+#include "discovery/stun.h"
 #include "server/http/server.h"
 #include "server/nat/dns_update.h"
+#include "server/nat/iroh_sockets.h"
+#include "server/nat/pkarr_put.h"
 #include "server/node/node.h"
 
 static enum err check_data_dir(const char *dir, struct errmsg *em)
@@ -152,5 +155,11 @@ enum err check_start(const struct config *c, struct config_warnings *warnings,
         e = check_certificate(c, dir, em);
     if (e == ERR_OK)
         e = check_discovery(c, em);
+    if (e == ERR_OK)
+        e = iroh_sockets_check(c, em);
+    if (e == ERR_OK)
+        e = stun_check(c->p2p_stun.at, c->p2p_stun.len, em);
+    if (e == ERR_OK)
+        e = pkarr_check_url(c->discovery_pkarr_url, em);
     return e == ERR_OK ? check_update_key(c, em) : e;
 }

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/disk_monitor.h"
-#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/pages.h"
@@ -28,12 +27,15 @@
 #include "server/api/status/fleet_events.h"
 #include "server/api/status/history.h"
 #include "server/api/uploads/tus.h"
+#include "server/api/watch_status.h"
 #include "server/configurations/cleanup.h"
 #include "server/configurations/followers.h"
 #include "server/configurations/replicas.h"
 #include "server/findings/tasks.h"
 #include "server/forward/forward.h"
 #include "server/holds/holds.h"
+#include "server/hosts/hosts.h"
+#include "server/hosts/placement_inputs.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
 #include "server/import/imports.h"
@@ -44,11 +46,11 @@
 #include "server/logs/exchange.h"
 #include "server/logs/own_log.h"
 #include "server/logs/shipper.h"
+#include "server/nat/iroh_sockets.h"
 #include "server/nat/nat.h"
 #include "server/nat/tunnels.h"
 #include "server/nbd/nbd.h"
 #include "server/node/deferred_save.h"
-#include "server/node/presence.h"
 #include "server/node/stop_stage.h"
 #include "server/release/reports.h"
 #include "server/replacement.h"
@@ -59,6 +61,7 @@
 #include "server/services/registry.h"
 #include "server/uploads/resumable.h"
 #include "store/cache_stats.h"
+#include "store/eviction.h"
 #include "transfers/transfers.h"
 
 #define TICK_MS 500
@@ -92,6 +95,7 @@ static void on_tick(struct timer *t, void *arg)
     atomic_store(&d->last_tick_ms, clock_mono_ms());
     job_queue_expire(d->jobs);
     long_polls_check(d, false);
+    events_check(d->events);
     if (d->config_followers != NULL)
         config_followers_tick(d->config_followers, TICK_MS);
     tick_logs(d);
@@ -111,6 +115,7 @@ static void on_tick(struct timer *t, void *arg)
         heap_trim();
     if (d->ticks % TICKS_PER_SECOND != 0)
         return;
+    watch_status_tick(d);
     diag_look(d->diag);
     fleet_events_tick(d->fleet_events);
     if (d->ticks % (FAILED_CALLS_PERIOD_S * TICKS_PER_SECOND) == 0)
@@ -123,7 +128,7 @@ static void on_tick(struct timer *t, void *arg)
     collection_cache_sweep(d->collections);
     resumables_tick(d->uploads);
     fleet_view_tick(d->node);
-    presence_tick(d->presence);
+    hosts_tick(d->hosts);
     cluster_save_deferred(d->node);
     directory_update(d->directory);
     if (d->config_replicas != NULL) {
@@ -185,6 +190,8 @@ enum err daemon_new(const struct config *config, struct daemon **out,
     if (e == ERR_OK)
         e = own_log_open(d->node->data_dir, config->log_max_bytes, &d->log);
     if (e == ERR_OK)
+        e = hosts_new(d->node, &d->hosts);
+    if (e == ERR_OK)
         e = log_exchanges_new(d->node, &d->log_exchanges);
     if (e == ERR_OK)
         e = shipper_new(d->node, d->log, d->log_exchanges, &d->shipper);
@@ -203,8 +210,6 @@ enum err daemon_new(const struct config *config, struct daemon **out,
                         &d->history);
     if (e == ERR_OK)
         e = hits_new(&d->hits);
-    if (e == ERR_OK)
-        e = presence_new(d->node, &d->presence);
     if (e == ERR_OK)
         e = registry_new(&(struct registry_config){d->node->data_dir, config,
                                                    is_api_port, d},
@@ -256,71 +261,32 @@ static void on_images_changed(void *arg)
 
 static void on_image_news(const struct image_news *news, void *arg)
 {
-    fleet_events_note_image(((struct daemon *)arg)->fleet_events, news);
+    struct daemon *d = arg;
+
+    fleet_events_note_image(d->fleet_events, news);
+    if (news->kind == NEWS_IMAGE_DELETED)
+        holds_note_deletion(d->holds);
+}
+
+/* Without a member list, any node that can write to the catalogue counts as a member. */
+static bool is_member(const struct node_id *id, void *arg)
+{
+    const struct node *n = ((struct daemon *)arg)->node;
+
+    return n->cluster.now == NULL || node_is_member(n, id);
 }
 
 static bool is_online(const struct node_id *id, void *arg)
 {
-    return node_is_online(((struct daemon *)arg)->node, id);
+    return hosts_is_online(((struct daemon *)arg)->hosts, id);
 }
 
-static bool is_full(const struct node_id *id, void *arg)
-{
-    const struct daemon *d = arg;
-
-    if (node_id_equal(id, &d->node->key.id))
-        return disk_is_stalled() || store_room(d->node->store) == 0 ||
-               store_get_space(d->node->store).disk == 0;
-    return d->presence != NULL && presence_is_full(d->presence, id);
-}
-
-/* Without a member list, any node that can write to the catalogue counts as a member. */
-static bool get_member(const struct node_id *id, struct survey_member *out,
-                       void *arg)
-{
-    const struct node *n = ((struct daemon *)arg)->node;
-    const struct cluster_member *m;
-
-    if (n->cluster.now == NULL)
-        return true;
-    m = members_get(n->cluster.now->members, id);
-    if (m == NULL)
-        return false;
-    out->epoch = m->epoch;
-    out->is_consumer = m->is_consumer;
-    out->is_ephemeral =
-        m->is_ephemeral &&
-        members_level(n->cluster.now->members) >= FEATURE_LEVEL_FLEET;
-    return true;
-}
-
-static bool is_member(const struct node_id *id, void *arg)
-{
-    return get_member(id, &(struct survey_member){0}, arg);
-}
-
-static bool is_node_online(const struct node_id *id, void *arg)
-{
-    return node_is_online(((struct daemon *)arg)->node, id);
-}
-
-static void on_base_leased(enum err e, void *arg)
-{
-    if (e != ERR_OK)
-        log_warn(LOG_IMAGES, "cannot keep the base of a deleted overlay: %s",
-                 err_text(e));
-}
-
-/* The lease keeps the base readable for a day, and a VM that uses the moved file renews it. */
-static void lease_base(const struct registered_overlay *r, void *arg)
+static void raise_doubt(const struct registered_overlay *r, void *arg)
 {
     struct leases *l = ((struct daemon *)arg)->leases;
-    struct disk_address a = {.has_hash = !r->is_by_name, .hash = r->hash};
 
-    memcpy(a.name, r->name, sizeof a.name);
-    memcpy(a.version, r->version, sizeof a.version);
     if (l != NULL)
-        on_base_leased(leases_acquire(l, &a, on_base_leased, NULL), NULL);
+        leases_raise_doubt(l, r->name, r->version, &r->hash);
 }
 
 /* Other content under the same name would corrupt the disk of an overlay that has no hash. */
@@ -382,17 +348,6 @@ static void on_image_refused(enum statement_kind kind, const char *name,
         node_trust_refuse(n, kind, name, word, reason, writer);
     else
         node_trust_withdraw(n, kind, name, word);
-}
-
-static size_t count_members(bool with_ephemeral, void *arg)
-{
-    const struct node *n = ((struct daemon *)arg)->node;
-    const struct cluster_member *m;
-    size_t it = 0, len = 0;
-
-    while ((m = node_next_member(n, &it)) != NULL)
-        len += !m->is_consumer && (with_ephemeral || !m->is_ephemeral);
-    return len;
 }
 
 static void on_members_changed(void *arg)
@@ -496,22 +451,24 @@ static enum err open_disks(struct daemon *d)
                                                .data_dir = d->node->data_dir,
                                                .self = d->node->key.id,
                                                .is_member = is_member,
-                                               .is_online = is_node_online,
-                                               .may_have_moved = lease_base,
+                                               .is_online = is_online,
+                                               .may_have_moved = raise_doubt,
                                                .changed = on_overlays_changed,
                                                .arg = d},
                      &d->overlays);
 
     if (e == ERR_OK)
-        e = leases_new(&(struct leases_config){.loop = d->node->loop,
-                                               .workers = d->node->workers,
-                                               .store = d->node->store,
-                                               .catalogue = d->images,
-                                               .overlays = d->overlays,
-                                               .transfers = d->node->transfers,
-                                               .data_dir = d->node->data_dir,
-                                               .self = d->node->key.id},
-                       &d->leases);
+        e = leases_new(
+            &(struct leases_config){.loop = d->node->loop,
+                                    .workers = d->node->workers,
+                                    .store = d->node->store,
+                                    .catalogue = d->images,
+                                    .overlays = d->overlays,
+                                    .survey = copies_survey(d->copies),
+                                    .transfers = d->node->transfers,
+                                    .data_dir = d->node->data_dir,
+                                    .self = d->node->key.id},
+            &d->leases);
     return e;
 }
 
@@ -537,11 +494,7 @@ static enum err open_images(struct daemon *d)
                                    .transfers = d->node->transfers,
                                    .self = d->node->key.id,
                                    .grace_ms = d->node->config->images_grace_ms,
-                                   .cluster = {.is_online = is_online,
-                                               .is_full = is_full,
-                                               .get_member = get_member,
-                                               .count_members = count_members,
-                                               .arg = d},
+                                   .cluster = hosts_placement_inputs(d->hosts),
                                    .find_tag = find_tag,
                                    .find_progress = find_progress,
                                    .arg = d};
@@ -597,17 +550,17 @@ static enum err open_configs(struct daemon *d)
     if (e == ERR_OK)
         e = config_followers_new(
             &(struct config_followers_config){d->node, d->kv, d->configs,
-                                              d->images, d->reports,
+                                              d->hosts, d->reports,
                                               on_config_news, d},
             &d->config_followers);
     if (e == ERR_OK)
-        e = config_cleanup_new(d->node, consensus, d->configs,
+        e = config_cleanup_new(d->node, d->hosts, consensus, d->configs,
                                d->config_followers, &d->config_cleanup);
     if (e != ERR_OK)
         return e;
     return config_replicas_new(
-        &(struct config_replicas_config){d->node, consensus, d->configs,
-                                         copies_survey(d->copies)},
+        &(struct config_replicas_config){d->node, d->hosts, consensus,
+                                         d->configs, copies_survey(d->copies)},
         &d->config_replicas);
 }
 
@@ -628,6 +581,8 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
 {
     enum err e = tunnels_new(d->node, &d->tunnels);
 
+    if (e == ERR_OK)
+        e = iroh_sockets_new(d->node, &d->iroh_sockets, em);
     if (e == ERR_OK)
         e = nat_new(d->node, &d->nat, em);
     if (e == ERR_OK)
@@ -653,20 +608,22 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
                               &d->channels);
     if (e == ERR_OK)
         e = host_reports_new(d->node, d->kv, &d->reports);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        hosts_attach(d->hosts, d->images, d->label_keys, d->reports);
         e = open_configs(d);
+    }
     if (e == ERR_OK)
-        e = rollouts_new(&(struct rollouts_config){d->node, d->kv, d->images,
-                                                   d->copies, d->configs,
-                                                   d->config_followers,
-                                                   d->label_keys, d->reports,
-                                                   on_rollout_news, d},
-                         &d->rollouts);
+        e = rollouts_new(
+            &(struct rollouts_config){d->node, d->kv, d->images, d->copies,
+                                      d->configs, d->config_followers, d->hosts,
+                                      d->reports, on_rollout_news, d},
+            &d->rollouts);
     if (e == ERR_OK)
         e = holds_new(
-            &(struct holds_config){d->node, copies_survey(d->copies), d->leases,
-                                   d->overlays, node_kv_consensus(d->kv),
-                                   d->configs, d->config_replicas, d->rollouts},
+            &(struct holds_config){d->node, d->hosts, copies_survey(d->copies),
+                                   d->leases, d->overlays,
+                                   node_kv_consensus(d->kv), d->configs,
+                                   d->config_replicas, d->rollouts},
             &d->holds);
     if (e == ERR_OK)
         e = imports_new(
@@ -681,6 +638,7 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
 
 static void on_draining(struct daemon *d)
 {
+    watch_status_stop(d);
     events_close(d->events);
     holds_stop(d->holds);
     long_polls_check(d, true);
@@ -742,6 +700,7 @@ static const struct api_hooks hooks = {
     .is_allowed = admit_call,
     .handle = node_names_handle,
     .audit = record_call,
+    .add_headers = watch_status_add_header,
     .login_is_valid = caller_is_valid,
     .add_options = tus_add_options,
     .unlogged_handler = handle_logs,
@@ -850,6 +809,7 @@ void daemon_stop(struct daemon *d)
 
 void daemon_close(struct daemon *d)
 {
+    watch_status_stop(d);
     job_queue_close(d->jobs);
     leases_stop(d->leases);
     nbd_close(d->nbd);
@@ -859,8 +819,10 @@ void daemon_close(struct daemon *d)
 
 static void close_images(struct daemon *d)
 {
-    if (d->holds != NULL) /* eviction queries the modules below */
+    if (d->holds != NULL) { /* eviction queries the modules below */
         store_protect(d->node->store, NULL, NULL);
+        store_spare(d->node->store, NULL, NULL);
+    }
     leases_free(d->leases);
     d->leases = NULL; /* the catalogue may still report changes */
     overlays_free(d->overlays);
@@ -912,6 +874,7 @@ void daemon_free(struct daemon *d)
     member_expiry_free(d->expiry);
     node_channels_free(d->channels);
     d->channels = NULL;
+    hosts_detach(d->hosts);
     label_keys_free(d->label_keys);
     node_settings_free(d->settings);
     stop_stage_set("the Raft process");
@@ -926,7 +889,7 @@ void daemon_free(struct daemon *d)
     collection_cache_free(d->collections);
     directory_free(d->directory);
     registry_free(d->registry);
-    presence_free(d->presence);
+    hosts_close(d->hosts);
     history_free(d->history);
     redirects_clear(d);
     fleet_events_free(d->fleet_events);
@@ -936,6 +899,7 @@ void daemon_free(struct daemon *d)
     job_queue_free(d->jobs);
     stop_stage_set("port mapping and tunnels");
     nat_free(d->nat);
+    iroh_sockets_free(d->iroh_sockets);
     tunnels_free(d->tunnels);
     own_log_close(d->log);
     node_close(d->node);
@@ -947,6 +911,7 @@ void daemon_free(struct daemon *d)
     config_followers_free(d->config_followers);
     configs_free(d->configs);
     host_reports_free(d->reports);
+    hosts_free(d->hosts);
     hits_free(d->hits);
     free(d);
 }

@@ -40,7 +40,7 @@ struct daemon {
     atomic_uint log_merges; /* calls of GET /logs?all=true; any thread */
     struct diag *diag;
     struct history *history;
-    struct presence *presence;
+    struct hosts *hosts;
     struct registry *registry;
     struct directory *directory;
     struct collection_cache *collections;
@@ -49,6 +49,8 @@ struct daemon {
     struct list downloads;            /* see api/redirect.h */
     atomic_uint tar_uploads;          /* running */
     struct list long_polls;           /* struct long_poll */
+    atomic_uint watch_status;         /* see api/watch_status.h */
+    unsigned stale_s;                 /* how long its cause has lasted */
     struct hash derived[DERIVED_MAX]; /* see image_was_derived() */
     size_t derived_count;
     struct timer *tick;
@@ -62,6 +64,7 @@ struct daemon {
 
     /* Set by daemon_open_services(). */
     struct tunnels *tunnels;
+    struct iroh_sockets *iroh_sockets;
     struct nat *nat;
     struct catalogue *images;
     struct copies *copies;

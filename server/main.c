@@ -1,5 +1,6 @@
 /* firnd: the command line and the exit code. */
 #include <fcntl.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -338,13 +339,13 @@ static void replace_identity(const struct config *c)
 
 static enum err monitor_disk(const struct node *n, struct errmsg *em)
 {
-    char path[PATH_MAX + sizeof "/lock"];
-    enum err e;
+    static const char *const folders[] = {"blobs",   "raft", "keys",
+                                          "imports", "logs", NULL};
+    enum err e = disk_monitor_start(n->data_dir, "lock", folders);
 
-    snprintf(path, sizeof path, "%s/lock", n->data_dir);
-    e = disk_monitor_start(path);
     if (e != ERR_OK)
-        err_set(em, "cannot monitor the disk of %s: %s", path, err_text(e));
+        err_set(em, "cannot monitor the disk of %s: %s", n->data_dir,
+                err_text(e));
     return e;
 }
 
@@ -430,6 +431,15 @@ static enum exit_code renew_identity(const struct config *c)
     return EXIT_OK;
 }
 
+/* glibc creates up to eight arenas for each core, and memory that is freed in one cannot serve the
+ * threads of another. The limit affects the entire process, so libfirn does not set it. */
+static void limit_arenas(void)
+{
+#ifdef M_ARENA_MAX
+    (void)mallopt(M_ARENA_MAX, 4);
+#endif
+}
+
 int main(int argc, char **argv)
 {
     struct config config = {0};
@@ -440,6 +450,7 @@ int main(int argc, char **argv)
     enum err e;
 
     run_raft(argc, argv);
+    limit_arenas();
     handle_info_flags(argc, argv);
     if (!fill_standard_streams())
         return EXIT_RUNTIME;

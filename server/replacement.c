@@ -5,13 +5,12 @@
 #include "base/log.h"
 #include "server/daemon.h"
 #include "server/holds/loss.h"
+#include "server/hosts/hosts.h"
 #include "server/kv/labels.h"
 #include "server/kv/member_expiry.h"
 #include "server/kv/settings.h"
 #include "server/node/audit.h"
 #include "server/node/node.h"
-#include "server/node/presence.h"
-#include "server/rollout/rollouts.h"
 
 #define BATCH_MAX 16 /* removals in one tick */
 /* A stopped node can appear to run for this many times peers.dead_after, until all its links have ended. */
@@ -29,17 +28,17 @@ find_successor(struct daemon *d, const struct cluster_member *old)
 {
     uint64_t dead_ms = node_settings_now(d->settings)->peers.dead_ms;
     const struct cluster_member *m;
-    struct presence_entry known;
+    uint64_t last_seen_ms;
 
     if (member_expiry_offline_ms(d->expiry, &old->id) < dead_ms)
         return NULL;
-    presence_get(d->presence, &old->id, &known);
+    last_seen_ms = hosts_get(d->hosts, &old->id).last_seen_ms;
     for (size_t it = 0;
          (m = members_next(d->node->cluster.now->members, &it)) != NULL;)
         if (member_may_replace(m, old) &&
-            known.last_seen_ms < m->since_ms + OVERLAP_FACTOR * dead_ms &&
-            node_is_online(d->node, &m->id) &&
-            rollouts_node_release(d->rollouts, &m->id) != NODE_UNREPORTED)
+            last_seen_ms < m->since_ms + OVERLAP_FACTOR * dead_ms &&
+            hosts_is_online(d->hosts, &m->id) &&
+            hosts_get(d->hosts, &m->id).release != NODE_UNREPORTED)
             return m;
     return NULL;
 }
@@ -48,6 +47,8 @@ find_successor(struct daemon *d, const struct cluster_member *old)
 static bool transfer_labels(struct daemon *d, const struct node_id *from,
                             const struct node_id *to)
 {
+    struct host replaced = hosts_get(d->hosts, from);
+    struct host successor = hosts_get(d->hosts, to);
     struct buf old, own, missing;
     bool is_done;
 
@@ -55,8 +56,8 @@ static bool transfer_labels(struct daemon *d, const struct node_id *from,
     buf_init(&own, SIZE_MAX);
     buf_init(&missing, SIZE_MAX);
     is_done =
-        rollouts_node_labels(d->rollouts, from, &old) == ERR_OK &&
-        rollouts_node_labels(d->rollouts, to, &own) == ERR_OK &&
+        host_labels(&replaced, &old) == ERR_OK &&
+        host_labels(&successor, &own) == ERR_OK &&
         labels_subtract((const char *)old.ptr, (const char *)own.ptr,
                         &missing) == ERR_OK &&
         label_keys_inherit(d->label_keys, from, to, (const char *)missing.ptr);

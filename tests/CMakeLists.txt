@@ -8,6 +8,7 @@
 #   quick   scripts/test --quick
 #   rest    scripts/test runs it only with --rest or --all
 #   tsan    runs threads, and so also under ThreadSanitizer
+#   older   some of its tests need a release before the latest: scripts/check-release older
 #   ci      .ci/run runs it under ASan
 #   asan_suffices   it checks nothing more without ASan, so .ci/run does not repeat it
 
@@ -96,8 +97,17 @@ function(firn_test kind folder file)
   if(name STREQUAL "unit/quic/overload")
     target_link_options(${target} PRIVATE -Wl,--wrap=clock_mono_ms -Wl,--wrap=clock_wall_ms)
   endif()
+  if(name STREQUAL "unit/discovery/stun")
+    target_link_options(${target} PRIVATE -Wl,--wrap=timer_start -Wl,--wrap=loop_now_ms)
+  endif()
+  if(name STREQUAL "unit/relay/punch")
+    target_link_options(${target} PRIVATE -Wl,--wrap=quic_ping -Wl,--wrap=quic_call_me)
+  endif()
   if(name STREQUAL "sim/quic/loss")
     target_link_options(${target} PRIVATE -Wl,--wrap=clock_mono_ns)
+  endif()
+  if(name STREQUAL "unit/relay/iroh")
+    target_link_options(${target} PRIVATE -Wl,--wrap=timerfd_settime)
   endif()
   if(name STREQUAL "unit/relay/relay")
     target_link_options(${target} PRIVATE -Wl,--wrap=stream_send_copy)

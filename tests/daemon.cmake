@@ -16,45 +16,50 @@ set(quick auth/audit blobs/folders browser/proxy cli/status cluster/kv_leaders c
 set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/swarm browser/uploads
   auth/cluster_logins cli/failover cli/many_files cluster/kv_leaders cluster/retire
   configs/faults configs/health configs/publish
-  configs/stages docs/contract docs/hostile http/contract http/malformed images/contract
+  configs/stages docs/contract docs/hostile docs/map http/contract http/malformed http/streams
+  images/contract
   images/drain images/holds images/host_reports images/nbd
   images/releases images/rollout import/imports
-  network/relay_hostile network/threads programs/process services/calls status/logs
+  network/iroh_relay network/relay_hostile network/threads programs/process services/calls status/logs
   uploads/protocol)
 # scripts/test runs these and the quick ones by default, and the others with --rest.
 set(default ${quick} auth/tokens blobs/api blobs/interop browser/tour cli/basics cli/help
   cluster/kv docs/interop http/contract images/images images/nbd import/imports
-  network/transfers programs/manual promises status/daemon)
+  network/transfers programs/manual programs/tour promises status/daemon)
 # Tests in which requests, callbacks or buffers pass between threads.
 set(threaded "^(configs|http|import|services|uploads)/|^blobs/(api|collections|durability|folders|packs|\
 pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd|overlays|read_errors)$|\
 ^cli/(collections|folders|large_file|many_files)$|\
-^blobs/(crash|hostile|interop|page_cache|swarm)$|^network/(limits|networks|threads|transfers)$|\
+^blobs/(crash|hostile|interop|page_cache|swarm)$|^network/(iroh_relay|limits|networks|threads|transfers)$|\
 ^status/(events|logs|stalled_disk)$|^auth/(audit|login)$|^cluster/(kv|nodes)$")
 # Under TSan, every test uses transport threads. Under ASan, these do; CI also runs them without.
 set(asan_with_threads blobs/interop images/nbd)
+# Nodes have the threads of a host with eight cores, but in these tests those of one with two.
+set(small_hosts blobs/folders cli/many_files docs/values images/sparse)
 # Tests whose results depend on the file system. The others keep their files in memory.
 set(on_disk "^blobs/(api|damage|packs|sparse|storage)$|^cli/(files|folders|get_again|large_file|many_files)$|\
 ^cluster/kv_(faults|snapshots)$|^configs/follow$|^images/(disks|mount|overlays|sparse)$|^uploads/protocol$|\
-^programs/(backup|confinement|full_disk|library|packaging)$|^released(_cluster)?$|^status/logs$")
+^programs/(backup|confinement|full_disk|library|packaging)$|^released(_.*cluster)?$|^status/logs$")
 
 # A test counts as two quarters of a processor (CMakeLists.txt), unless it is in one of
 # these lists. No test needs the machine for itself, as none asserts speed.
 set(computing blobs/base blobs/collections blobs/sizes browser/dist browser/keyboard
   cli/basics cli/collections docs/api docs/crash images/vm programs/library
-  status/daemon)
+  released_cluster released_early_cluster status/daemon)
 set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/sources blobs/swarm
   cli/errors cli/images cluster/cluster cluster/kv_locks cluster/nodes cluster/settings
   docs/gossip docs/partners http/listeners http/malformed http/tls images/images
-  network/bottleneck network/dht network/networks network/quiet
+  network/bottleneck network/dht network/homes network/networks network/quiet
+  network/interfaces network/segmentation
   network/avahi network/discovery network/lan network/limits network/mesh network/mtu
   network/nat network/p2p network/peers network/relay_hostile network/transfers
   network/transfers_queue network/wan programs/examples status/diag status/prometheus
-  cluster/clones cluster/replacement
+  cli/one_address cluster/clones cluster/replacement cluster/restore
   cluster/ephemeral cluster/retire status/members programs/weeks images/releases
-  configs/stages images/host_reports status/stalled_disk)
+  configs/stages images/host_reports status/stalled_disk cli/watch http/streams network/flows)
 # These begin first, or they would run alone at the end.
-set(longest blobs/crash images/vm network/mesh network/relay released_cluster released_rollouts)
+set(longest blobs/crash images/vm network/mesh network/relay released_cluster
+  released_early_cluster released_rollouts)
 
 # ---- fixtures ------------------------------------------------------------------
 
@@ -78,14 +83,15 @@ if(QEMU_PROGRAM AND APT_PROGRAM)
     FIXTURES_SETUP guest SKIP_RETURN_CODE 77 LABELS "daemon;rest" TIMEOUT 300 COST 100)
 endif()
 
+# scripts/check-release builds the earlier releases. Without them, their tests are skipped.
 file(GLOB releases RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/released CONFIGURE_DEPENDS
   ${CMAKE_CURRENT_SOURCE_DIR}/released/*.*.*)
-foreach(version ${releases})
-  add_test(NAME node/build-${version}
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/build ${version} ${builds}/released)
-  set_tests_properties(node/build-${version} PROPERTIES
-    FIXTURES_SETUP ${version} LABELS "daemon;rest" PROCESSORS 2 TIMEOUT 900 COST 100)
-endforeach()
+list(SORT releases COMPARE NATURAL)
+list(GET releases -1 latest_release)
+add_test(NAME node/build-${latest_release}
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/build ${latest_release} ${builds}/released)
+set_tests_properties(node/build-${latest_release} PROPERTIES
+  FIXTURES_SETUP latest_release LABELS "daemon;rest" PROCESSORS 2 TIMEOUT 900 COST 100)
 
 # ---- the environment -----------------------------------------------------------
 
@@ -160,9 +166,16 @@ foreach(name ${names})
     set(cost 60)
   endif()
 
-  string(REGEX MATCHALL "releasedPrograms[(]'[0-9.]+" fixtures "${text}")
-  list(TRANSFORM fixtures REPLACE ".*'" "")
-  list(APPEND fixtures node_packages)
+  set(fixtures node_packages)
+  string(REGEX MATCHALL "releasedPrograms[(]'[0-9.]+" versions "${text}")
+  list(TRANSFORM versions REPLACE ".*'" "")
+  if(latest_release IN_LIST versions)
+    list(APPEND fixtures latest_release)
+    list(REMOVE_ITEM versions ${latest_release})
+  endif()
+  if(versions)
+    list(APPEND labels older)
+  endif()
   if(name MATCHES "^(images/vm|programs/examples|services/client)$")
     list(APPEND fixtures guest)
   endif()
@@ -187,6 +200,11 @@ foreach(name ${names})
     TSAN_OPTIONS=${tsan}:${log})
   if(FIRN_SANITIZE STREQUAL thread OR (FIRN_SANITIZE AND name IN_LIST asan_with_threads))
     list(APPEND options TRANSPORT_THREADS=4)
+  endif()
+  if(name IN_LIST small_hosts)
+    list(APPEND options CORES=2)
+  else()
+    list(APPEND options CORES=8)
   endif()
 
   # With this variable, each start of Node.js parses all certificates.

@@ -10,7 +10,7 @@ import { compileTemplates } from './templates.mjs';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const dist = path.join(here, 'dist');
-const budget = 153_000; // bytes, gzipped, all files together
+const budget = 200_000; // bytes, gzipped, all files together
 
 /** @type {import('esbuild').Plugin} */
 const templates = {

@@ -34,7 +34,7 @@ export default [
   },
   {
     // Functions in these files are sent to a browser and run there.
-    files: ['tests/node/browser/*', 'tests/node/lib/{browser,user}.mjs', 'tests/bench/{fleet_growth,page}.mjs'],
+    files: ['tests/node/browser/*', 'tests/node/lib/{browser,user}.mjs', 'tests/bench/{fleet_growth,map_input,page}.mjs'],
     languageOptions: { globals: globals.browser },
   },
   {

@@ -26,6 +26,9 @@
 #define KEY_LIFE_MS                                                            \
     1800000 /* half of the time for which the cluster keeps a key */
 #define RESTARTS_MAX 8
+#define DRAWS_MAX                                                              \
+    4 /* connections to a shared address in one search for a member */
+#define TAKEOVER_MS 5000 /* a floating address may have no holder for so long */
 
 enum member_state {
     MEMBER_SILENT,
@@ -65,7 +68,14 @@ struct failover {
     struct listed_member *successor; /* of a member that has failed, or NULL */
     unsigned restarts;
 
+    /* A shared address is the only entry of `members`, and its probe is `http`. */
+    bool is_shared;
+    struct http_member chosen; /* has served the requests so far */
+    uint64_t takeover_ms;      /* the end of the wait for the first member */
+
     /* of the running request */
+    struct http_member excluded[DRAWS_MAX]; /* at a shared address */
+    size_t excluded_len;
     char target[1024]; /* "METHOD PATH", without the query */
     bool is_repeatable;
     uint64_t bytes, active_ms;
@@ -100,7 +110,7 @@ static enum member_state probe(struct listed_member *m, uint64_t timeout_ms)
                                     .deadline_ms =
                                         clock_mono_ms() + timeout_ms};
     reply_auto_t reply = {0};
-    enum err e = http_send(m->probe, &rq, &reply, NULL);
+    enum err e = http_attempt(m->probe, &rq, &reply, NULL);
 
     m->state = e == ERR_OK        ? read_state(&reply)
                : e == ERR_AUTH    ? MEMBER_UNVERIFIED
@@ -126,11 +136,48 @@ static struct listed_member *find_first(struct failover *f, uint64_t timeout_ms)
     return fallback;
 }
 
+static bool is_bound_to(struct failover *f, const struct http_member *m)
+{
+    return strcmp(http_login(f->http)->member.id, m->id) == 0;
+}
+
+static bool is_bound_to_excluded(struct failover *f)
+{
+    for (size_t i = 0; i < f->excluded_len; i++)
+        if (is_bound_to(f, &f->excluded[i]))
+            return true;
+    return false;
+}
+
+/* Bind to a ready member at the shared address, which may be the present one. If there is none, as
+ * during an election, a member that still responds is kept. */
+static bool draw_member(struct failover *f)
+{
+    struct http_login *login = http_login(f->http), before = *login;
+    enum member_state state = f->current->state;
+
+    for (unsigned i = 0; i < DRAWS_MAX; i++) {
+        login->is_proven = false;
+        if (probe(f->current, SLOW_PROBE_MS) == MEMBER_READY &&
+            !is_bound_to_excluded(f))
+            return true;
+        if (f->current->state < MEMBER_CUT_OFF)
+            break;
+    }
+    if (state >= MEMBER_CUT_OFF) {
+        *login = before;
+        f->current->state = state;
+    }
+    return false;
+}
+
 /* Set `successor` to another member that is ready. Returns false if there is none. */
 static bool find_successor(struct failover *f)
 {
     size_t at = (size_t)(f->current - f->members);
 
+    if (f->is_shared && f->successor == NULL && draw_member(f))
+        f->successor = f->current;
     for (size_t i = 1; i < f->len && f->successor == NULL; i++) {
         struct listed_member *m = &f->members[(at + i) % f->len];
 
@@ -147,10 +194,23 @@ static void warn_of_change(const struct listed_member *from,
              reasons[from->state], http_base(to->probe));
 }
 
+static void adopt_bound_member(struct failover *f)
+{
+    if (!is_bound_to(f, &f->chosen) && f->excluded_len == 0)
+        cli_warn("%s now leads to another member.", http_base(f->http));
+    f->chosen = http_login(f->http)->member;
+}
+
 static enum err use_successor(struct failover *f, struct errmsg *em)
 {
-    enum err e = http_change_node(f->http, http_base(f->successor->probe), em);
+    enum err e;
 
+    if (f->is_shared) {
+        adopt_bound_member(f);
+        f->successor = NULL;
+        return ERR_OK;
+    }
+    e = http_change_node(f->http, http_base(f->successor->probe), em);
     if (e != ERR_OK)
         return e;
     if (!f->current->is_excluded && f->successor != f->current)
@@ -220,7 +280,58 @@ static enum err choose_first(struct failover *f, struct errmsg *em)
     }
     for (const struct listed_member *m = f->members; m < f->current; m++)
         warn_of_change(m, f->current);
+    if (f->current->state == MEMBER_CUT_OFF)
+        cli_warn("no listed member has a majority, so the command may wait. "
+                 "`firn doctor` on a member shows the cause.");
     return http_new(http_base(f->current->probe), &f->http, em);
+}
+
+static enum err connect_single(const char *url, enum failover_mode mode,
+                               struct http **out, struct errmsg *em)
+{
+    struct failover *f;
+    struct http *h;
+    enum err e = http_new(url, &h, em);
+
+    if (e != ERR_OK)
+        return e;
+    if (mode != FAILOVER_NEVER && http_login(h)->is_cluster &&
+        strncmp(http_base(h), "https:", strlen("https:")) == 0) {
+        f = malloc(sizeof *f);
+        if (f == NULL) {
+            http_free(h);
+            return ERR_NOMEM;
+        }
+        *f = (struct failover){.http = h,
+                               .mode = mode,
+                               .members = {{.probe = h}},
+                               .current = f->members,
+                               .len = 1,
+                               .is_shared = true};
+        http_set_failover(h, f);
+    }
+    *out = h;
+    return ERR_OK;
+}
+
+/* A shared address is contacted by the first request, so that a usage error needs no node. */
+static enum err choose_first_shared(struct failover *f, struct errmsg *em)
+{
+    enum err e;
+
+    if (f->takeover_ms == 0)
+        f->takeover_ms = clock_mono_ms() + TAKEOVER_MS;
+    while ((e = http_bind(f->http, em)) != ERR_OK) {
+        if (e == ERR_AUTH || interrupt_seen() ||
+            clock_mono_ms() >= f->takeover_ms)
+            return e;
+        err_set(em, "%s", "");
+        (void)poll(NULL, 0, PAUSE_MS);
+    }
+    if (probe(f->current, SLOW_PROBE_MS) != MEMBER_READY)
+        (void)draw_member(f);
+    f->chosen = http_login(f->http)->member;
+    return ERR_OK;
 }
 
 enum err failover_connect(const char *urls, enum failover_mode mode,
@@ -230,7 +341,7 @@ enum err failover_connect(const char *urls, enum failover_mode mode,
     enum err e;
 
     if (!is_list(urls))
-        return http_new(urls, out, em);
+        return connect_single(urls, mode, out, em);
     f = calloc(1, sizeof *f);
     e = f != NULL ? read_list(f, urls, em) : ERR_NOMEM;
     if (e == ERR_OK)
@@ -247,7 +358,7 @@ enum err failover_connect(const char *urls, enum failover_mode mode,
 
 void failover_free(struct failover *f)
 {
-    for (size_t i = 0; f != NULL && i < f->len; i++)
+    for (size_t i = 0; f != NULL && !f->is_shared && i < f->len; i++)
         http_free(f->members[i].probe);
     free(f);
 }
@@ -314,7 +425,8 @@ static enum attempt_result judge_attempt(enum err e, const struct http_reply *r)
 
 bool failover_should_abort(struct failover *f, uint64_t bytes)
 {
-    if (f->mode == FAILOVER_NEVER)
+    /* A second connection to a shared address says nothing about the first. */
+    if (f->mode == FAILOVER_NEVER || f->is_shared)
         return false;
     if (bytes == f->bytes && clock_mono_ms() < f->active_ms + SILENCE_MS)
         return false;
@@ -367,6 +479,18 @@ static bool fails_recheck(struct failover *f)
 
 /* ---- repeating a request ---- */
 
+/* Returns false if enough members have been tried. */
+static bool exclude_current(struct failover *f)
+{
+    if (f->excluded_len == DRAWS_MAX)
+        return false;
+    if (f->is_shared)
+        f->excluded[f->excluded_len++] = http_login(f->http)->member;
+    else
+        f->current->is_excluded = true;
+    return true;
+}
+
 /* Pause, and return true, if the request should be sent again. `successor` may then be set. */
 static bool prepare_repetition(struct failover *f,
                                const struct http_request *rq,
@@ -381,9 +505,9 @@ static bool prepare_repetition(struct failover *f,
         (result == ATTEMPT_STALE && !(f->is_repeatable && is_read(rq))) ||
         failing_ms >= (result == ATTEMPT_STALE ? ELECTION_MS : GIVE_UP_MS))
         return false;
-    if (result == ATTEMPT_MISSING)
-        f->current->is_excluded = true;
-    else if (failing_ms > 0)
+    if (result == ATTEMPT_MISSING && !exclude_current(f))
+        return false;
+    if (result != ATTEMPT_MISSING && failing_ms > 0)
         (void)poll(NULL, 0, PAUSE_MS);
     if (!find_successor(f) && result == ATTEMPT_MISSING)
         return false;
@@ -411,6 +535,9 @@ static enum err send_to_any(struct failover *f, const struct http_request *rq,
         if (e != ERR_OK)
             return e;
         e = attempt(f, *rq, out, em);
+        /* During an election, the address may have moved without a successor. */
+        if (f->is_shared)
+            adopt_bound_member(f);
         /* The caller may have received a part of the body. */
         if (rq->write != NULL && out->status / 100 == 2)
             return e;
@@ -436,6 +563,9 @@ static void await_successor(struct failover *f)
 {
     uint64_t end_ms = clock_mono_ms() + GIVE_UP_MS;
 
+    /* If only the connection has failed, the member still has the upload. */
+    if (f->is_shared && probe(f->current, SLOW_PROBE_MS) == MEMBER_READY)
+        f->successor = f->current;
     while (!find_successor(f) && !interrupt_seen() &&
            clock_mono_ms() < end_ms &&
            probe(f->current, PROBE_MS) != MEMBER_READY)
@@ -444,20 +574,30 @@ static void await_successor(struct failover *f)
         f->successor = f->current;
 }
 
+static bool must_restart(struct failover *f)
+{
+    return f->is_shared ? !is_bound_to(f, &f->chosen) : f->successor != NULL;
+}
+
 static enum err send_in_sequence(struct failover *f,
                                  const struct http_request *rq,
                                  struct http_reply *out, struct errmsg *em)
 {
-    if (f->successor == NULL) {
-        enum err e = attempt(f, *rq, out, em);
+    if (!must_restart(f)) {
+        enum err e;
 
+        f->successor = NULL;
+        e = attempt(f, *rq, out, em);
         if (judge_attempt(e, out) >= ATTEMPT_REFUSED)
             await_successor(f);
-        if (f->successor == NULL)
+        if (!must_restart(f))
             return e;
     }
+    if (f->is_shared)
+        f->successor = f->current;
     err_set(em, "%s %s.", http_base(f->current->probe),
-            reasons[f->current->state]);
+            f->is_shared ? "now leads to another member"
+                         : reasons[f->current->state]);
     return ERR_IO;
 }
 
@@ -473,18 +613,29 @@ enum err failover_send(struct failover *f, const struct http_request *rq,
              (int)strcspn(rq->path, "?"), rq->path);
     if (f->mode == FAILOVER_NEVER)
         return attempt(f, *rq, out, em);
+    e = f->is_shared && f->current->probed_ms == 0 ? choose_first_shared(f, em)
+                                                   : ERR_OK;
+    out->is_broken = e != ERR_OK;
+    if (e != ERR_OK)
+        return e;
     if (f->successor == NULL && is_read(rq) && fails_recheck(f))
         (void)find_successor(f);
     e = f->mode == FAILOVER_SEQUENCE ? send_in_sequence(f, rq, out, em)
                                      : send_to_any(f, rq, out, em);
     for (size_t i = 0; i < f->len; i++)
         f->members[i].is_excluded = false;
+    f->excluded_len = 0;
     return e;
 }
 
 bool failover_is_enabled(const struct http *h)
 {
     return http_failover(h) != NULL && http_failover(h)->mode != FAILOVER_NEVER;
+}
+
+bool failover_has_list(const struct http *h)
+{
+    return http_failover(h) != NULL && !http_failover(h)->is_shared;
 }
 
 void failover_set_mode(struct http *h, enum failover_mode mode)
@@ -499,6 +650,16 @@ bool failover_restart(struct http *h)
 
     return f != NULL && f->successor != NULL && f->restarts++ < RESTARTS_MAX &&
            use_successor(f, NULL) == ERR_OK;
+}
+
+bool failover_move(struct http *h)
+{
+    struct failover *f = http_failover(h);
+
+    if (f == NULL || http_is_forwarded(h) || !find_successor(f))
+        return false;
+    (void)probe(f->current, PROBE_MS); /* for the reason in the warning */
+    return use_successor(f, NULL) == ERR_OK;
 }
 
 bool failover_is_in_doubt(const struct http *h)

@@ -4,7 +4,9 @@
  * repeated if it is a read, if the member has certainly not applied it, or if the cluster recognizes
  * its Idempotency-Key. Any other write whose response is lost has an unknown outcome.
  *
- * All functions accept a connection with a single URL, and then change nothing.
+ * The members are those of a list of URLs. A single HTTPS URL with a token of the cluster may be that
+ * of a load balancer or a floating address, so it counts as a *shared address*, at which a new
+ * connection may lead to another member. With any other single URL, the functions change nothing.
  *
  * Thread: that of the connection. A worker stays with the member that it was created for. */
 #pragma once
@@ -14,7 +16,7 @@
 struct failover;
 
 enum failover_mode {
-    FAILOVER_NEVER,   /* all requests go to the member that was chosen first */
+    FAILOVER_NEVER,   /* only failover_move() changes the member */
     FAILOVER_REQUEST, /* any member can serve each request */
     /* The requests depend on each other. Once their member has failed and another one is ready, all
      * of them fail with ERR_IO, until failover_restart(). */
@@ -37,13 +39,20 @@ void failover_set_mode(struct http *h, enum failover_mode mode);
  * repeat the sequence, and is responsible for the safety of that repetition. */
 bool failover_restart(struct http *h);
 
+/* Change to another member that is ready, in any mode. Returns false if there is none, or if the
+ * requests are forwarded. May block for seconds. */
+bool failover_move(struct http *h);
+
+/* Has the user listed several URLs? */
+bool failover_has_list(const struct http *h);
+
 /* May a write have been applied although it has failed? */
 bool failover_is_in_doubt(const struct http *h);
 
 /* ---- for http.c ---- */
 
 void failover_free(struct failover *f); /* may be NULL */
-/* The implementation of http_send() for a list. */
+/* The implementation of http_send() for several members. */
 ERR_RESULT enum err failover_send(struct failover *f,
                                   const struct http_request *rq,
                                   struct http_reply *out, struct errmsg *em);

@@ -310,8 +310,8 @@ static bool give_file(struct local_search *s, struct pool_worker *w,
     if (in.fd < 0)
         return false;
     in.size = (uint64_t)f->st.st_size;
-    is_held = upload_blob(&w->cli, &in, "/api/v1/blobs?keep=cache", &reply,
-                          &ignored) == ERR_OK &&
+    is_held = upload_blob(&w->cli, &in, "/api/v1/blobs?keep=cache", NULL,
+                          &reply, &ignored) == ERR_OK &&
               api_problem(&reply, &ignored) == ERR_OK &&
               api_parse(&reply, &added, &ignored) == ERR_OK &&
               strcmp(api_str(added, "hash"), f->hash) == 0;

@@ -9,8 +9,10 @@
 #include <unistd.h>
 
 #include "base/base64.h"
+#include "base/clock.h"
 #include "base/holes.h"
 #include "cli/client/api.h"
+#include "cli/util/progress.h"
 #include "crypto/tree.h"
 #include "crypto/zeros.h"
 #include "formats/collection.h"
@@ -174,6 +176,7 @@ struct hash_input {
     uint64_t size;
     struct range data; /* the latest range that is not a hole */
     uint8_t *piece;
+    struct progress *bar; /* may be NULL */
 };
 
 /* Returns the number of bytes read into `piece` in *len_out; 0 at the end of the file. */
@@ -185,6 +188,8 @@ static enum err read_piece(const struct hash_input *r, size_t len, uint64_t at,
     if (interrupt_seen() || n < 0)
         return interrupt_seen() ? ERR_CANCELLED : ERR_IO;
     *len_out = (size_t)n;
+    if (r->bar != NULL)
+        progress_update(r->bar, at, r->size, clock_mono_ms());
     return r->copy_fd >= 0 ? holes_write_at(r->copy_fd, r->piece, (size_t)n, at)
                            : ERR_OK;
 }
@@ -248,6 +253,23 @@ static bool has_holes(struct hash_input *r)
     r->size = (uint64_t)st.st_size;
     return holes_data_bytes(r->fd, 0, r->size) < r->size ||
            lseek(r->fd, 0, SEEK_SET) != 0;
+}
+
+enum err file_hash_prefix(int fd, uint64_t size, struct progress *bar,
+                          struct hash *out)
+{
+    struct hash_input r = {.fd = fd,
+                           .copy_fd = -1,
+                           .size = size,
+                           .piece = malloc(PIECE_SIZE),
+                           .bar = bar};
+    enum err e = r.piece != NULL ? ERR_OK : ERR_NOMEM;
+
+    *out = HASH_EMPTY;
+    if (e == ERR_OK && size > 0)
+        e = hash_node(&r, 0, size, out);
+    free(r.piece);
+    return e;
 }
 
 enum err file_hash(int fd, int copy_fd, char hash[static HASH_TEXT_SIZE],

@@ -46,3 +46,9 @@ void file_list_clear(struct file_list *l);
  * ERR_CANCELLED after interrupt_seen(). Thread: any. */
 ERR_RESULT enum err file_hash(int fd, int copy_fd,
                               char hash[static HASH_TEXT_SIZE], uint64_t *size);
+
+struct progress;
+
+/* The same for the first `size` bytes of a file or device at any position, with a progress bar. */
+ERR_RESULT enum err file_hash_prefix(int fd, uint64_t size,
+                                     struct progress *bar, struct hash *out);

@@ -6,7 +6,13 @@
  *   3. translate libcurl's result into `enum err` and a message
  *
  * `cb_err` keeps the error of a callback, because libcurl only reports "aborted
- * by callback". */
+ * by callback".
+ *
+ * A token of the cluster is valid on several members, which may share one address. bind_member()
+ * obtains a proof from one of them, and pins the key of the connection that has delivered it. A
+ * request that reaches another member is *misdirected*: its handshake fails before the token is
+ * sent, or, behind a proxy that ends TLS, that member responds with 421. The request is then
+ * repeated, because uploads, transfers and cursors exist on only one member. */
 #include <assert.h>
 #include <curl/curl.h>
 #include <errno.h>
@@ -26,15 +32,22 @@
 #include "cli/client/fleet_view.h"
 #include "cli/client/http.h"
 #include "cli/client/logins.h"
+#include "cli/client/proof.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
-#include "crypto/token_proof.h"
 #include "formats/sparse_stream.h"
 
 #define REPLY_MAX (64 * 1024 * 1024)
 #define PIECE_SIZE (512 * 1024L)
 #define CONNECT_TIMEOUT_MS 10000L
 #define STALE_WARNING_MS 60000
+/* A balancer that chooses among five members at random misses one so often once in a million times. */
+#define MISDIRECTIONS_MAX 64
+#define BAD_BACKENDS_MAX                                                       \
+    3 /* failed connections that a balancer may make in a row */
+#define KEEPALIVE_IDLE_S 2L
+#define KEEPALIVE_INTERVAL_S 7L
+#define CONSENT_TIMEOUT_MS 10000L
 
 #define SOCKET_PREFIX "unix:"
 #define DEFAULT_SOCKET "/run/firn/firn.sock"
@@ -43,7 +56,7 @@
 struct http {
     bool skips_fleet_view;
     const atomic_bool *stop;   /* see http_set_stop() */
-    struct failover *failover; /* NULL: a single URL */
+    struct failover *failover; /* may be NULL */
     CURL *curl;
     struct ca_store authorities;
     char *base;         /* without a slash at the end */
@@ -70,8 +83,13 @@ struct http {
     enum err cb_err;
     bool has_size; /* on_size was called */
     struct curl_slist *headers;
-    bool is_unpinned;      /* see http_must_repeat() */
+    bool is_unpinned; /* see http_must_repeat() */
+    unsigned misdirections, bad_backends;
+    bool has_lost_member;  /* every attempt was misdirected */
+    bool has_read;         /* `read` was called */
+    struct slice body;     /* the argument of http_read_slice() before that */
     bool has_proxy_failed; /* in the latest request */
+    bool is_outage;        /* see http_is_outage() */
 };
 
 /* ---- the URL of the node ---- */
@@ -297,6 +315,8 @@ enum err http_new_worker(const struct http *from, struct http **out,
         return e;
     (*out)->is_worker = true;
     (*out)->stop = from->stop;
+    if (from->login.is_proven)
+        (*out)->login = from->login;
     if (from->node == NULL)
         return ERR_OK;
     (*out)->node = strdup(from->node);
@@ -410,6 +430,11 @@ bool http_is_here(const struct http *h, struct addr *out)
     return true;
 }
 
+static bool uses_cluster_token(const struct http *h)
+{
+    return h->login.is_cluster && h->login.token[0] != '\0';
+}
+
 /* ---- callbacks ---- */
 
 void http_reply_clear(struct http_reply *r)
@@ -422,6 +447,7 @@ static size_t on_read(char *out, size_t size, size_t n, void *arg)
     struct http *h = arg;
     size_t len = 0;
 
+    h->has_read = true;
     h->cb_err = h->rq->read(h->rq->arg, out, size * n, &len);
     return h->cb_err == ERR_OK ? len : CURL_READFUNC_ABORT;
 }
@@ -539,6 +565,9 @@ static void set_body(struct http *h)
         if (rq->awaits_consent)
             curl_easy_setopt(h->curl, CURLOPT_EXPECT_100_TIMEOUT_MS,
                              (long)INT32_MAX);
+        else if (uses_cluster_token(h))
+            curl_easy_setopt(h->curl, CURLOPT_EXPECT_100_TIMEOUT_MS,
+                             CONSENT_TIMEOUT_MS);
     } else if (strcmp(rq->method, "POST") == 0) {
         curl_easy_setopt(h->curl, CURLOPT_POSTFIELDS, "");
     }
@@ -615,6 +644,11 @@ static enum err set_headers(struct http *h, struct curl_slist **list)
     for (size_t i = 0; rq->headers != NULL && rq->headers[i] != NULL; i++)
         if (!add_line(list, rq->headers[i]))
             return ERR_NOMEM;
+    /* With Expect, another member refuses the request before its stream is consumed. */
+    if (uses_cluster_token(h) && h->login.member.id[0] != '\0' &&
+        (!add_header(list, "X-Firn-If-Node", h->login.member.id) ||
+         (rq->read != NULL && !add_header(list, "Expect", "100-continue"))))
+        return ERR_NOMEM;
     if (h->login.token[0] != '\0') {
         curl_easy_setopt(h->curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
         curl_easy_setopt(h->curl, CURLOPT_XOAUTH2_BEARER, h->login.token);
@@ -624,18 +658,51 @@ static enum err set_headers(struct http *h, struct curl_slist **list)
     return ERR_OK;
 }
 
-static void set_trust(struct http *h)
+/* `pin` is as in struct http_login. libcurl would parse the authorities for each connection, even if
+ * it does not use them. */
+static enum err set_trust(struct http *h, const char *pin)
 {
-    curl_easy_setopt(h->curl, CURLOPT_CAINFO, h->authorities.file);
-    curl_easy_setopt(h->curl, CURLOPT_CAPATH, h->authorities.dir);
+    bool verifies = *pin == '\0';
+    bool is_pinned = !verifies && strcmp(pin, LOGIN_ANY_PIN) != 0;
+
+    curl_easy_setopt(h->curl, CURLOPT_CAINFO,
+                     verifies ? h->authorities.file : NULL);
+    curl_easy_setopt(h->curl, CURLOPT_CAPATH,
+                     verifies ? h->authorities.dir : NULL);
     curl_easy_setopt(h->curl, CURLOPT_PROXY_CAINFO, h->authorities.file);
     curl_easy_setopt(h->curl, CURLOPT_PROXY_CAPATH, h->authorities.dir);
-    if (h->login.pin[0] == '\0')
-        return;
-    if (strcmp(h->login.pin, LOGIN_ANY_PIN) != 0)
-        curl_easy_setopt(h->curl, CURLOPT_PINNEDPUBLICKEY, h->login.pin);
-    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYPEER, 0L);
-    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYHOST, 0L);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYPEER, verifies ? 1L : 0L);
+    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYHOST, verifies ? 2L : 0L);
+    return curl_easy_setopt(h->curl, CURLOPT_PINNEDPUBLICKEY,
+                            is_pinned ? pin : NULL) == CURLE_OK
+               ? ERR_OK
+               : ERR_NOMEM;
+}
+
+static enum err set_member(struct http *h)
+{
+    assert(h->login.is_proven);
+    assert(h->proxy.is_https == (h->login.member.pin[0] != '\0'));
+    /* Proxies forward Expect reliably only in this version. */
+    curl_easy_setopt(h->curl, CURLOPT_HTTP_VERSION,
+                     (long)CURL_HTTP_VERSION_1_1);
+    /* The new holder of a floating address resets a connection only when it receives a packet. */
+    curl_easy_setopt(h->curl, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl_easy_setopt(h->curl, CURLOPT_TCP_KEEPIDLE, KEEPALIVE_IDLE_S);
+    curl_easy_setopt(h->curl, CURLOPT_TCP_KEEPINTVL, KEEPALIVE_INTERVAL_S);
+    return set_trust(h, h->login.member.pin);
+}
+
+/* Also forgets the TLS sessions. */
+static enum err close_connections(struct http *h)
+{
+    CURL *fresh = curl_easy_init();
+
+    if (fresh == NULL)
+        return ERR_NOMEM;
+    curl_easy_cleanup(h->curl);
+    h->curl = fresh;
+    return ERR_OK;
 }
 
 static void set_limits(struct http *h)
@@ -663,6 +730,30 @@ static void set_limits(struct http *h)
     }
 }
 
+static enum err prepare_request(struct http *h, const struct http_request *rq,
+                                struct http_reply *out)
+{
+    enum err e;
+
+    memset(out, 0, sizeof *out);
+    buf_init(&out->body, REPLY_MAX);
+    h->rq = rq;
+    h->reply = out;
+    h->cb_err = ERR_OK;
+    h->has_size = h->has_read = h->is_unpinned = h->has_lost_member = false;
+    h->misdirections = h->bad_backends = 0;
+    if (rq->read == http_read_slice)
+        h->body = *(struct slice *)rq->arg;
+
+    curl_easy_reset(h->curl);
+    set_body(h);
+    set_limits(h);
+    e = set_url(h, rq->path);
+    if (e == ERR_OK)
+        e = uses_cluster_token(h) ? set_member(h) : set_trust(h, h->login.pin);
+    return e == ERR_OK ? set_headers(h, &h->headers) : e;
+}
+
 static enum err say_unreachable(const struct http *h, struct errmsg *em)
 {
     if (h->socket != NULL && access(h->socket, R_OK | W_OK) != 0 &&
@@ -677,6 +768,13 @@ static enum err say_unreachable(const struct http *h, struct errmsg *em)
         err_set(em,
                 "The default node %s does not respond.\nTo use the node on "
                 "this machine again, run `firn use local`.",
+                h->base);
+        return ERR_UNREACHABLE;
+    }
+    if (!h->is_loopback) {
+        err_set(em,
+                "no node answers at %s; check the URL, the network, and that "
+                "the node or its load balancer is running",
                 h->base);
         return ERR_UNREACHABLE;
     }
@@ -770,14 +868,6 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
         err_set(em, "the node at %s closed the connection too early", h->base);
         return ERR_RESET;
     case CURLE_SSL_PINNEDPUBKEYNOTMATCH:
-        if (h->login.is_cluster) {
-            err_set(em,
-                    "the server at %s is not the one that knows the token, so "
-                    "the token was not sent; a proxy must forward to the "
-                    "member's loopback address",
-                    h->base);
-            return ERR_AUTH;
-        }
         err_set(
             em,
             "the node at %s is not the one that issued the token, or it has a "
@@ -822,6 +912,11 @@ static const char *reply_header(const struct http *h, const char *name)
                    CURLHE_OK
                ? header->value
                : "";
+}
+
+const char *http_node_status(const struct http *h)
+{
+    return reply_header(h, "X-Firn-Status");
 }
 
 /* The warning appears even with --quiet and --json, because scripts get stale results too. A
@@ -869,6 +964,8 @@ static void note_reply(struct http *h)
         warn_of_stale_reply(h->reply->stale);
     snprintf(h->reply->member, sizeof h->reply->member, "%s",
              reply_header(h, "X-Firn-Member"));
+    snprintf(h->reply->node_status, sizeof h->reply->node_status, "%s",
+             http_node_status(h));
     h->reply->is_idempotent = *reply_header(h, "X-Firn-Idempotent") != '\0';
     h->reply->used_stored_login = h->login.is_stored;
     snprintf(h->reply->date, sizeof h->reply->date, "%s",
@@ -937,76 +1034,198 @@ void http_choose_again(struct http *h)
         try_socket(h);
 }
 
-/* Pins the key that the proof covers. A proof without a key comes through a proxy, whose certificate
- * must be trusted, or from this machine. */
-static bool accept_proof(struct http_login *login, const struct hash *token,
-                         const struct http_reply *reply)
-{
-    json_auto_t *session = NULL;
-    const json_t *answer = api_parse(reply, &session, NULL) == ERR_OK
-                               ? json_object_get(session, "token_proof")
-                               : NULL;
-    const char *pin = api_str(answer, "fingerprint");
-    struct hash given, expected;
+/* ---- the member behind the URL ---- */
 
-    token_proof_make(token, pin, &expected);
-    login->pin[0] = '\0';
-    return hash_parse(api_str(answer, "proof"), &given) == ERR_OK &&
-           hash_equal_secret(&given, &expected) &&
-           (*pin == '\0' || login_pin(pin, login->pin) == ERR_OK);
+/* In PEM; valid until the next request. NULL: the connection has no TLS. */
+static const char *peer_certificate(const struct http *h)
+{
+    static const char name[] = "Cert:";
+    struct curl_certinfo *chain = NULL;
+
+    if (!h->proxy.is_https)
+        return NULL;
+    curl_easy_getinfo(h->curl, CURLINFO_CERTINFO, &chain);
+    if (chain == NULL || chain->num_of_certs < 1)
+        return "";
+    for (const struct curl_slist *it = chain->certinfo[0]; it != NULL;
+         it = it->next)
+        if (strncmp(it->data, name, strlen(name)) == 0)
+            return it->data + strlen(name);
+    return "";
 }
 
-/* A token of the cluster goes only to a node that knows it already. After an error, `out` is that of
- * a request that was not sent. */
-static enum err verify_node(struct http *h, const struct http_request *next,
-                            struct http_reply *out, struct errmsg *em)
-{
-    char path[64 + HASH_TEXT_SIZE] = "/api/v1/session?token_id=",
-                   *node = h->node;
-    const struct http_request rq = {.method = "GET",
-                                    .path = path,
-                                    .stall_s = next->stall_s > 0 ? next->stall_s
-                                                                 : API_STALL_S,
-                                    .deadline_ms = next->deadline_ms,
-                                    .stop = next->stop};
-    const struct http_login login = h->login;
-    struct hash token, id;
-    CURL *curl;
-    enum err e;
+struct proof_request {
+    const struct http_request *next; /* has the time limits */
+    struct http_reply *reply;
+    enum proof_result result;
+    struct http_member member;
+};
 
-    if (!login.is_cluster || login.is_proven || login.token[0] == '\0')
-        return ERR_OK;
-    hash_bytes(login.token, strlen(login.token), &token);
-    token_proof_id(&token, &id);
-    hash_format(&id, path + strlen(path));
-    h->login = (struct http_login){.pin = LOGIN_ANY_PIN};
-    h->node = NULL;
-    e = http_begin(h, &rq, out, &curl);
-    if (e == ERR_OK)
-        e = http_end(h, (int)curl_easy_perform(curl), em);
-    h->rq = next;
-    h->node = node;
-    h->login = login;
-    if (e == ERR_OK && out->status >= 500) {
-        e = say_unreachable(h, em);
-    } else if (e == ERR_OK && !accept_proof(&h->login, &token, out)) {
-        err_set(em,
-                "The node at %s does not know this token, so the token was not "
-                "sent.\n"
-                "The token was revoked, or that node is not a full, permanent "
-                "member of its cluster.",
-                h->base);
-        e = ERR_AUTH;
+/* Request a proof on a new connection, without the token. The certificate must verify with
+ * `authorities`; NULL: any certificate will do. */
+static enum err request_proof(struct http *h, struct proof_request *p,
+                              const struct ca_store *authorities,
+                              struct errmsg *em)
+{
+    char path[PROOF_PATH_SIZE];
+    const struct http_request rq = {
+        .method = "GET",
+        .path = path,
+        .stall_s = p->next->stall_s > 0 ? p->next->stall_s : API_STALL_S,
+        .deadline_ms = p->next->deadline_ms,
+        .stop = p->next->stop};
+    enum err e = close_connections(h);
+    struct http anonymous = *h;
+
+    proof_path(h->login.token, path);
+    anonymous.node = NULL;
+    anonymous.login = (struct http_login){.pin = LOGIN_ANY_PIN};
+    if (authorities != NULL) {
+        anonymous.login.pin[0] = '\0';
+        anonymous.authorities = *authorities;
     }
-    if (e != ERR_OK && em != NULL)
-        redact(em->text, sizeof em->text);
-    h->login.is_proven = e == ERR_OK;
-    buf_clear(&out->body);
-    out->status = 0;
-    out->was_sent = false;
-    out->is_broken = e != ERR_OK && h->cb_err == ERR_OK;
+    if (e == ERR_OK)
+        e = prepare_request(&anonymous, &rq, p->reply);
+    if (e != ERR_OK)
+        return e;
+    curl_easy_setopt(h->curl, CURLOPT_CERTINFO, 1L);
+    curl_easy_setopt(h->curl, CURLOPT_FORBID_REUSE, (long)h->proxy.is_https);
+    e = http_end(&anonymous, (int)curl_easy_perform(h->curl), em);
+    h->cb_err = anonymous.cb_err;
+    h->has_proxy_failed = anonymous.has_proxy_failed;
+    h->has_connected = anonymous.has_connected;
+    if (e == ERR_OK && p->reply->status >= 500)
+        e = say_unreachable(h, em);
+    if (e == ERR_OK)
+        p->result = proof_check(h->login.token, p->reply, peer_certificate(h),
+                                &p->member);
+    http_reply_clear(p->reply);
     return e;
 }
+
+/* Anyone who can reach a member's TLS port can relay its proof, so the system's authorities do not
+ * suffice for such a proxy. */
+static enum err obtain_proof(struct http *h, struct proof_request *p,
+                             struct errmsg *em)
+{
+    const struct ca_store named = {.file = authorities_file()};
+    enum err e = request_proof(h, p, NULL, em);
+
+    if (e == ERR_OK && p->result == PROOF_KEYLESS)
+        e = request_proof(h, p, &h->authorities, em);
+    if (e == ERR_OK && p->result == PROOF_RELAYED) {
+        e = named.file != NULL ? request_proof(h, p, &named, em) : ERR_AUTH;
+        if (e == ERR_AUTH)
+            err_set(em,
+                    "The server at %s is not the one that knows the token, so "
+                    "the token was not sent.\n"
+                    "If it is your load balancer, set SSL_CERT_FILE to its "
+                    "certificate, which must be valid for this address.",
+                    h->base);
+    }
+    if (e != ERR_OK || p->result != PROOF_NONE)
+        return e;
+    err_set(em,
+            "The node at %s does not know this token, so the token was not "
+            "sent.\n"
+            "The token was revoked, or that node is not a full, permanent "
+            "member of its cluster.",
+            h->base);
+    return ERR_AUTH;
+}
+
+/* After an error, `out` is that of a request that was not sent. */
+static enum err bind_member(struct http *h, const struct http_request *next,
+                            struct http_reply *out, struct errmsg *em)
+{
+    struct proof_request p = {.next = next, .reply = out};
+    struct errmsg why = {0};
+    unsigned failures = 0;
+    enum err e;
+
+    if (!uses_cluster_token(h) || h->login.is_proven)
+        return ERR_OK;
+    *out = (struct http_reply){0};
+    /* A balancer may choose a member that has just failed, or has not received the token yet. */
+    do
+        e = obtain_proof(h, &p, &why);
+    while ((e == ERR_AUTH || e == ERR_RESET || e == ERR_IO ||
+            out->status >= 500) &&
+           failures++ < BAD_BACKENDS_MAX);
+    if (e != ERR_OK) {
+        redact(why.text, sizeof why.text);
+        err_set(em, "%s", why.text);
+        *out = (struct http_reply){.is_broken = h->cb_err == ERR_OK};
+        return e;
+    }
+    if (!h->is_worker && h->failover == NULL && h->login.member.id[0] != '\0' &&
+        strcmp(h->login.member.id, p.member.id) != 0)
+        cli_warn("%s now leads to another member.", h->base);
+    h->login.member = p.member;
+    h->login.is_proven = true;
+    snprintf(h->login.pin, sizeof h->login.pin, "%s",
+             p.result == PROOF_DIRECT ? p.member.pin : "");
+    return ERR_OK;
+}
+
+enum err http_bind(struct http *h, struct errmsg *em)
+{
+    reply_auto_t reply = {0};
+
+    return bind_member(h, &(struct http_request){0}, &reply, em);
+}
+
+/* Returns false if the body of the request has been consumed. */
+static bool rewind_body(struct http *h)
+{
+    if (!h->has_read)
+        return true;
+    if (h->rq->read == http_read_slice)
+        *(struct slice *)h->rq->arg = h->body;
+    else if (h->rq->rewind != NULL)
+        h->rq->rewind(h->rq->arg);
+    else
+        return false;
+    h->has_read = false;
+    return true;
+}
+
+/* Returns whether to repeat a request that has not reached the member. */
+static bool prepare_redial(struct http *h, CURLcode rc)
+{
+    long status = 0, sent = 0;
+    bool is_refused, is_unapplied;
+
+    curl_easy_getinfo(h->curl, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_getinfo(h->curl, CURLINFO_REQUEST_SIZE, &sent);
+    is_refused =
+        status == 421 && *reply_header(h, "X-Firn-Service-Node") == '\0';
+    /* A handshake can follow the request, because libcurl replaces a reused connection that breaks. */
+    is_unapplied = sent == 0 ||
+                   (!h->rq->is_sent_once && strcmp(h->rq->method, "GET") == 0);
+    if (rc == CURLE_SSL_CONNECT_ERROR && sent == 0)
+        return h->bad_backends++ < BAD_BACKENDS_MAX;
+    if (!(is_refused ||
+          (rc == CURLE_SSL_PINNEDPUBKEYNOTMATCH && is_unapplied)) ||
+        h->cb_err != ERR_OK || !rewind_body(h))
+        return false;
+    h->reply->body.len = 0;
+    h->has_lost_member = ++h->misdirections == MISDIRECTIONS_MAX;
+    return !h->has_lost_member;
+}
+
+/* The next request binds to another member. */
+static enum err say_member_lost(struct http *h, struct errmsg *em)
+{
+    h->login.is_proven = false;
+    h->reply->status = 0;
+    h->reply->was_sent &= !h->has_lost_member;
+    err_set(em, "%s no longer leads to the member that this command has used",
+            h->base);
+    return ERR_RESET;
+}
+
+/* ---- sending ---- */
 
 /* A node replaces its owner token at each start. Returns whether the login has changed. */
 static bool renew_owner_token(struct http *h)
@@ -1026,8 +1245,11 @@ static bool renew_owner_token(struct http *h)
 enum err http_begin(struct http *h, const struct http_request *rq,
                     struct http_reply *out, void **curl)
 {
-    enum err e = verify_node(h, rq, out, NULL);
+    enum err e = bind_member(h, rq, out, NULL);
 
+    /* A balancer that counts connections would avoid the member because of an idle one. */
+    if (e == ERR_OK && rq->is_sent_once && uses_cluster_token(h))
+        e = close_connections(h);
     if (e != ERR_OK)
         return e;
     if (h->may_have_restarted)
@@ -1037,42 +1259,22 @@ enum err http_begin(struct http *h, const struct http_request *rq,
         http_prefer_socket(h);
     if (h->may_change)
         try_socket(h);
-    memset(out, 0, sizeof *out);
-    buf_init(&out->body, REPLY_MAX);
-    h->rq = rq;
-    h->reply = out;
-    h->cb_err = ERR_OK;
-    h->has_size = false;
-    h->is_unpinned = false;
-
-    curl_easy_reset(h->curl);
-    e = set_url(h, rq->path);
-    if (e != ERR_OK)
-        return e;
-    set_body(h);
-    e = set_headers(h, &h->headers);
-    if (e != ERR_OK)
-        return e;
-    set_limits(h);
-    set_trust(h);
     *curl = h->curl;
-    return ERR_OK;
+    return prepare_request(h, rq, out);
 }
 
-/* The key of the node is not the pinned one, as after http.tls_cert was set or
- * renewed. A certificate that verifies for the host name is as good. The handshake
- * failed before the request was sent, so the body is still unread. */
 bool http_must_repeat(struct http *h, int result)
 {
-    if (result != CURLE_SSL_PINNEDPUBKEYNOTMATCH || h->is_unpinned ||
-        h->login.is_cluster)
+    if (uses_cluster_token(h))
+        return prepare_redial(h, (CURLcode)result);
+    if (result != CURLE_SSL_PINNEDPUBKEYNOTMATCH || h->is_unpinned)
         return false;
+    /* The key of the node is not the pinned one, as after http.tls_cert was set or
+     * renewed. A certificate that verifies for the host name is as good. The handshake
+     * failed before the request was sent, so the body is still unread. */
     h->is_unpinned = true;
-    curl_easy_setopt(h->curl, CURLOPT_PINNEDPUBLICKEY, NULL);
-    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYPEER, 1L);
-    curl_easy_setopt(h->curl, CURLOPT_SSL_VERIFYHOST, 2L);
     curl_easy_setopt(h->curl, CURLOPT_SSL_SESSIONID_CACHE, 0L);
-    return true;
+    return set_trust(h, "") == ERR_OK;
 }
 
 enum err http_end(struct http *h, int result, struct errmsg *em)
@@ -1080,7 +1282,8 @@ enum err http_end(struct http *h, int result, struct errmsg *em)
     CURLcode rc = (CURLcode)result;
     enum err e;
 
-    h->login.is_proven &= rc == CURLE_OK; /* another node may respond next */
+    /* Without a pinned key, any program could accept the next connection. */
+    h->login.is_proven &= rc == CURLE_OK || h->proxy.is_https;
     if (h->is_unpinned && rc == CURLE_PEER_FAILED_VERIFICATION)
         rc = CURLE_SSL_PINNEDPUBKEYNOTMATCH;
     if (h->is_unpinned && rc == CURLE_OK)
@@ -1090,7 +1293,13 @@ enum err http_end(struct http *h, int result, struct errmsg *em)
         rc != CURLE_OK || h->reply->status == 401 || h->reply->status == 429;
     curl_slist_free_all(h->headers);
     h->headers = NULL;
-    e = h->cb_err != ERR_OK ? say_callback(h, em) : translate(h, rc, em);
+    if (h->cb_err != ERR_OK)
+        e = say_callback(h, em);
+    else if (h->has_lost_member ||
+             (uses_cluster_token(h) && rc == CURLE_SSL_PINNEDPUBKEYNOTMATCH))
+        e = say_member_lost(h, em);
+    else
+        e = translate(h, rc, em);
     h->reply->is_broken = e != ERR_OK && h->cb_err == ERR_OK;
     if (e != ERR_OK && em != NULL)
         redact(em->text, sizeof em->text); /* the URL may contain a password */
@@ -1102,8 +1311,9 @@ static enum err perform(struct http *h, const struct http_request *rq,
 {
     CURL *curl;
     int result;
-    enum err e = verify_node(h, rq, out, em);
+    enum err e = bind_member(h, rq, out, em);
 
+    h->has_lost_member = false;
     if (e == ERR_OK)
         e = http_begin(h, rq, out, &curl);
     if (e != ERR_OK)
@@ -1119,6 +1329,12 @@ enum err http_attempt(struct http *h, const struct http_request *rq,
 {
     enum err e = perform(h, rq, out, em);
 
+    /* Where failover.c is enabled, it chooses the next member. */
+    if (h->has_lost_member && !failover_is_enabled(h)) {
+        err_set(em, "%s", "");
+        http_reply_clear(out);
+        return perform(h, rq, out, em);
+    }
     /* The node may have restarted between two requests. A stream has been consumed. */
     if (e != ERR_OK || out->status != 401 || out->is_from_service ||
         rq->read != NULL || !renew_owner_token(h))
@@ -1127,15 +1343,42 @@ enum err http_attempt(struct http *h, const struct http_request *rq,
     return perform(h, rq, out, em);
 }
 
+static bool is_outage(enum err e, const struct http_reply *r)
+{
+    static const char *const codes[] = {"shutting_down", "too_busy",
+                                        "kv_no_majority", "node_unreachable"};
+    char code[PROBLEM_CODE_SIZE];
+
+    if (e != ERR_OK)
+        return (e == ERR_UNREACHABLE || e == ERR_RESET || e == ERR_TIMEOUT ||
+                e == ERR_IO) &&
+               r->is_broken;
+    problem_read_code(r, code);
+    for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
+        if (strcmp(code, codes[i]) == 0)
+            return true;
+    /* A response without a code comes from a reverse proxy. */
+    return r->status == 408 || r->status == 504 ||
+           (*code == '\0' && (r->status == 502 || r->status == 503));
+}
+
+bool http_is_outage(const struct http *h)
+{
+    return h->is_outage;
+}
+
 enum err http_send(struct http *h, const struct http_request *rq,
                    struct http_reply *out, struct errmsg *em)
 {
     enum err e;
 
-    if (h->failover == NULL)
-        return http_attempt(h, rq, out, em);
-    e = failover_send(h->failover, rq, out, em);
-    warn_of_stale_reply(out->stale);
+    if (h->failover == NULL) {
+        e = http_attempt(h, rq, out, em);
+    } else {
+        e = failover_send(h->failover, rq, out, em);
+        warn_of_stale_reply(out->stale);
+    }
+    h->is_outage = is_outage(e, out);
     return e;
 }
 

@@ -65,6 +65,7 @@ struct http_request {
 };
 
 #define HTTP_ETAG_SIZE 128
+#define HTTP_STATUS_SIZE 24
 
 struct http_reply {
     long status;
@@ -80,8 +81,15 @@ struct http_reply {
     bool is_from_service;      /* a service has responded, and not the node */
     bool is_broken; /* the connection has failed, and not a callback */
     char stale[16], member[16]; /* X-Firn-Stale and X-Firn-Member, or "" */
-    bool is_idempotent;         /* X-Firn-Idempotent */
-    struct buf body;            /* what `write` did not take; at most 64 MiB */
+    char node_status[HTTP_STATUS_SIZE]; /* X-Firn-Status, or "" */
+    bool is_idempotent;                 /* X-Firn-Idempotent */
+    struct buf body; /* what `write` did not take; at most 64 MiB */
+};
+
+/* The member that has proved that it knows a token of the cluster. */
+struct http_member {
+    char id[65];  /* for X-Firn-If-Node; "": unknown */
+    char pin[64]; /* of its key, or that of a trusted proxy; "": no TLS */
 };
 
 /* How this program shows a node who it is, and the node shows it. */
@@ -92,7 +100,8 @@ struct http_login {
     bool is_stored;  /* by `firn login` */
     bool is_owner;   /* from the file `owner` of a data directory */
     bool is_cluster; /* a token of the cluster; see crypto/token_proof.h */
-    bool is_proven;  /* the node has proved that it knows that token */
+    bool is_proven;  /* requests go only to `member`; see http_bind() */
+    struct http_member member;
 };
 
 /* In `pin`: any certificate will do. */
@@ -131,6 +140,12 @@ void http_free(struct http *h); /* may be NULL */
  *   ERR_NOMEM  out of memory */
 ERR_RESULT enum err http_choose_node(struct http *h, const char *name);
 
+/* For a token of the cluster, obtain a proof from whichever member responds at the URL, unless
+ * `is_proven` is set. Later requests and workers stay with that member while they can reach it, also
+ * behind a load balancer. The first request does this by itself. Errors as for http_send(), and
+ *   ERR_AUTH  the node does not know the token, or is behind a proxy that is not trusted */
+ERR_RESULT enum err http_bind(struct http *h, struct errmsg *em);
+
 /* Another connection to the same node, for a thread that blocks all signals.
  * Main makes and frees it.
  *   ERR_NOMEM  out of memory */
@@ -158,6 +173,12 @@ bool http_is_forwarded(const struct http *h);
 
 /* Did the latest request fail because of a proxy of the environment? */
 bool http_has_proxy_failed(const struct http *h);
+
+/* Did the latest http_send() fail in a way that may pass soon, as during a restart or an election? */
+bool http_is_outage(const struct http *h);
+
+/* X-Firn-Status of the response that is being received, or "". Valid during a `write` callback. */
+const char *http_node_status(const struct http *h);
 
 /* Repeat that choice now, for a command that runs longer than the node. Without an earlier
  * http_may_change(), the function does nothing. */
@@ -204,11 +225,11 @@ ERR_RESULT enum err http_begin(struct http *h, const struct http_request *rq,
 bool http_must_repeat(struct http *h, int result);
 ERR_RESULT enum err http_end(struct http *h, int result, struct errmsg *em);
 
-/* ---- for failover.c ---- */
+/* ---- for failover.c and watch.c ---- */
 
 /* `h` takes over `f`, which then handles http_send(). */
 void http_set_failover(struct http *h, struct failover *f);
-struct failover *http_failover(const struct http *h); /* NULL: a single URL */
+struct failover *http_failover(const struct http *h); /* may be NULL */
 /* Use another node and its login. This invalidates http_base(). Errors as for http_new(). */
 ERR_RESULT enum err http_change_node(struct http *h, const char *base,
                                      struct errmsg *em);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "cli/client/get_list.h"
 
 static enum err fail_input(struct errmsg *em)
 {
@@ -102,6 +103,33 @@ enum err infile_read(void *arg, void *out, size_t cap, size_t *len_out)
     return ERR_OK;
 }
 
+enum err infile_read_at(void *arg, uint64_t at, void *out, size_t len)
+{
+    const struct infile *f = arg;
+
+    return pread(f->fd, out, len, (off_t)at) == (ssize_t)len ? ERR_OK : ERR_IO;
+}
+
+enum err infile_hash(const struct cli *c, struct infile *f, const char *label,
+                     struct errmsg *em)
+{
+    struct hash hash;
+    enum err e;
+
+    progress_start(&f->bar, f->count == NULL && cli_shows_progress(c), label, 0,
+                   f->size, clock_mono_ms());
+    e = file_hash_prefix(f->fd, f->size, &f->bar, &hash);
+    progress_end(&f->bar);
+    infile_seek(f, 0);
+    f->is_unreadable = e == ERR_IO;
+    if (f->is_unreadable)
+        err_set(em,
+                "the file is unreadable, or became shorter while it was read");
+    if (e == ERR_OK)
+        hash_format(&hash, f->hash);
+    return e;
+}
+
 enum err infile_send(struct cli *c, struct infile *f, struct http_request *rq,
                      struct http_reply *out, struct errmsg *em)
 {
@@ -118,6 +146,11 @@ enum err infile_send(struct cli *c, struct infile *f, struct http_request *rq,
     return e;
 }
 
+static void rewind_file(void *arg)
+{
+    infile_seek(arg, 0);
+}
+
 enum err infile_put(struct cli *c, struct infile *f, const char *path,
                     struct http_reply *out, struct errmsg *em)
 {
@@ -127,5 +160,7 @@ enum err infile_put(struct cli *c, struct infile *f, const char *path,
                               .arg = f,
                               .stall_s = INFILE_STALL_S};
 
+    if (f->size != HTTP_SIZE_UNKNOWN && lseek(f->fd, 0, SEEK_CUR) == 0)
+        rq.rewind = rewind_file;
     return infile_send(c, f, &rq, out, em);
 }

@@ -10,6 +10,7 @@
 #include "base/err.h"
 #include "cli/client/api.h"
 #include "cli/util/progress.h"
+#include "crypto/hash.h"
 
 /* A file or standard input that is streamed to the node with a progress bar.
  *
@@ -19,8 +20,9 @@
 struct infile {
     const char *name; /* borrowed */
     int fd;
-    uint64_t size; /* or HTTP_SIZE_UNKNOWN */
-    uint64_t done; /* bytes read */
+    uint64_t size;             /* or HTTP_SIZE_UNKNOWN */
+    uint64_t done;             /* bytes read */
+    char hash[HASH_TEXT_SIZE]; /* see infile_hash(); "": not known */
     struct progress bar;
     /* If not NULL, the bytes read are added here instead of to a progress bar,
      * and any thread may send the file. */
@@ -41,12 +43,21 @@ void infile_close(struct infile *f);
 ERR_RESULT enum err infile_read(void *arg, void *out, size_t cap,
                                 size_t *len_out);
 
+/* Read exactly `len` bytes at an offset of the struct infile `arg`. ERR_IO */
+ERR_RESULT enum err infile_read_at(void *arg, uint64_t at, void *out,
+                                   size_t len);
+
 /* Count `len` bytes that this process need not read. The file position does not
  * change. */
 void infile_skip(struct infile *f, uint64_t len, bool is_hole);
 
 /* Continue at `offset` of a regular file that is sent from its first byte. */
 void infile_seek(struct infile *f, uint64_t offset);
+
+/* Set `hash` for such a file, and return to its start. `label` is that of the progress bar.
+ * ERR_IO, ERR_NOMEM, ERR_CANCELLED */
+ERR_RESULT enum err infile_hash(const struct cli *c, struct infile *f,
+                                const char *label, struct errmsg *em);
 
 /* Send `rq`, by default as a PUT, with a progress bar. Results are those of
  * infile_put(). */

@@ -215,3 +215,14 @@ enum err peer_call(struct cli *c, const char *method, const char *who,
 
     return e == ERR_OK ? thing_call(c, &t, body, out, em) : e;
 }
+
+enum err peer_read_graph(struct cli *c, json_t **out, struct errmsg *em)
+{
+    enum err e =
+        api_call(c, "GET", "/api/v1/topology?flows=false", NULL, out, em);
+
+    /* A node older than 0.7.0 refuses the parameter. */
+    return e == ERR_INVALID
+               ? api_call(c, "GET", "/api/v1/topology", NULL, out, em)
+               : e;
+}

@@ -71,3 +71,7 @@ ERR_RESULT enum err peer_call(struct cli *c, const char *method,
                               const char *who, const char *suffix,
                               const json_t *body, json_t **out,
                               struct errmsg *em);
+
+/* GET /topology without the flows, so that the nodes do not start to report them. Results as api_call(). */
+ERR_RESULT enum err peer_read_graph(struct cli *c, json_t **out,
+                                    struct errmsg *em);

@@ -133,7 +133,7 @@ enum err pool_run(struct cli *c, const struct pool_config *config,
     struct pool_thread threads[POOL_CONNECTIONS_MAX];
     struct progress bar;
     size_t max = config->connections, len = 0;
-    enum err e = ERR_OK;
+    enum err e = config->len > 0 ? http_bind(c->http, em) : ERR_OK;
 
     if (max == 0)
         max = CONNECTIONS;

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "cli/client/api.h"
+#include "cli/client/legacy.h"
 #include "cli/client/logins.h"
 #include "cli/util/table.h"
 
@@ -216,8 +217,9 @@ static const struct advice {
      "`firn transfers` shows the result of the transfer."},
     {"wait_timeout", SHOW,
      "The work continues on the node; `firn transfers` shows its progress."},
-    {"peer_not_connected", HIDE,
-     "Connect to the peer with `firn connect PEER`."},
+    {"peer_not_connected", SHOW,
+     "Check that the peer is running. `firn peer PEER` shows the latest error, "
+     "and `firn connect PEER` retries."},
     {"doc_name_taken", HIDE, "Choose another name."},
     {"doc_shared", HIDE,
      "`firn docs rm DOC KEY` deletes keys from the document."},
@@ -248,6 +250,8 @@ static const struct advice {
      "ends. "
      "Otherwise add the name in --url, even localhost, to the node's "
      "http.allowed_hosts, and restart the node."},
+    {"wrong_node", HIDE,
+     "Configure the load balancer to keep each client on one member."},
     {"digest_mismatch", HIDE,
      "Check that no proxy changes the requests to the node."},
     {"hash_mismatch", HIDE,
@@ -366,24 +370,24 @@ static void write_statement(const char *title, const char *detail,
         err_set(em, "%s: %s.", title, detail);
 }
 
-/* The least privileged role that has the scope which `detail` names. */
-static const char *role_with_scope(const char *detail)
+/* The least privileged role that has `scope`. */
+static const char *role_with_scope(const char *scope)
 {
-    if (strstr(detail, ":read") != NULL)
+    if (strstr(scope, ":read") != NULL)
         return "viewer";
-    return strstr(detail, ":write") != NULL ? "operator" : "admin";
+    return strstr(scope, ":write") != NULL ? "operator" : "admin";
 }
 
 static void write_advice(const struct http_reply *r, const struct advice *a,
-                         const char *detail, struct errmsg *em)
+                         const json_t *doc, struct errmsg *em)
 {
     bool lacks_scope = strcmp(a->code, "scope_missing") == 0;
 
     if (r->status == 429 && r->retry_after_s > 0)
         err_append(em, "\nTry again in %u s.", r->retry_after_s);
-    else if (lacks_scope && strstr(detail, "has the rules") == NULL)
+    else if (lacks_scope && !legacy_flag(doc, "has_rules"))
         err_append(em, "\nThe role %s has this scope. %s",
-                   role_with_scope(detail), a->text);
+                   role_with_scope(legacy_scope(doc)), a->text);
     else if (strstr(em->text, "`firn ") == NULL) /* else the node has advised */
         err_append(em, "\n%s", a->text);
     if (r->used_stored_login &&
@@ -399,17 +403,12 @@ void problem_expect_user_fields(void)
 }
 
 /* This program usually chooses the names of fields and parameters, so only an older node rejects
- * them. The first two strings are those of 0.2.0, and the others those of later versions. */
+ * them. */
 static bool is_node_too_old(const json_t *doc)
 {
-    const char *detail = api_str(doc, "detail");
-
     return !has_user_fields &&
            strcmp(api_str(doc, "code"), "invalid_request") == 0 &&
-           (strstr(detail, "there is no such field") != NULL ||
-            strstr(detail, "there is no such query parameter") != NULL ||
-            strstr(detail, "the field is unknown") != NULL ||
-            strstr(detail, "the query parameter is unknown") != NULL);
+           legacy_flag(doc, "unknown");
 }
 
 static void write_request(const char *id, struct errmsg *em)
@@ -437,9 +436,15 @@ static void write_message(const struct http_reply *r, const json_t *doc,
 
     /* The node has the same code for its own address and for that of its clone. */
     if (strcmp(api_str(doc, "code"), "peer_is_self") == 0 &&
-        strstr(api_str(doc, "detail"), "the same key") != NULL) {
+        legacy_flag(doc, "clone")) {
         term_clean(api_str(doc, "detail"), detail, sizeof detail);
         write_statement("The key of this node is not unique", detail, em);
+        return;
+    }
+    if (*api_str(doc, "relay_error") != '\0') {
+        term_clean(api_str(doc, "relay_error"), detail, sizeof detail);
+        err_set(em, "%s", detail);
+        problem_add_details(em, api_str(doc, "detail"));
         return;
     }
     if (is_node_too_old(doc)) {
@@ -457,7 +462,7 @@ static void write_message(const struct http_reply *r, const json_t *doc,
                    strstr(detail, "/api/v1") == NULL;
     write_statement(title, shows_detail ? detail : "", em);
     if (a != NULL)
-        write_advice(r, a, detail, em);
+        write_advice(r, a, doc, em);
     else if (*hint != '\0' && strstr(hint, "/api/v1") == NULL)
         err_append(em, "\n%s", hint);
     /* The node does not log a missing item or a missing login. */

@@ -120,12 +120,15 @@ static enum err put_file(struct file_sender *s, struct file_reader *r,
 {
     reply_auto_t reply = {0};
     json_auto_t *v = NULL;
+    path_auto_t base = {0};
     enum err e;
 
+    upload_base_path(
+        &base, (const char *)s->sent->list->entries[entry].path.ptr, NULL);
     r->file.count = r->worker->done;
     r->file.stop = r->worker->stop;
     e = upload_blob(&r->worker->cli, &r->file, "/api/v1/blobs?keep=cache",
-                    &reply, em);
+                    &base, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     if (e == ERR_OK)

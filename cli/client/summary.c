@@ -19,6 +19,7 @@ static struct summary {
     uint64_t longest_ms; /* a transfer may be older than the command */
     uint64_t size, size_of_parts;
     uint64_t wire;
+    uint64_t upload_data, upload_sent;
 } total;
 
 void summary_start(void)
@@ -48,6 +49,26 @@ void summary_add(const json_t *transfer, bool is_part)
 void summary_add_size(uint64_t size)
 {
     total.size = max_u64(total.size, size);
+}
+
+void summary_add_upload(uint64_t data, uint64_t sent)
+{
+    pthread_mutex_lock(&lock);
+    total.upload_data += data;
+    total.upload_sent += sent;
+    pthread_mutex_unlock(&lock);
+}
+
+bool summary_format_saving(uint64_t data, uint64_t sent,
+                           char out[static SAVING_TEXT_SIZE])
+{
+    char data_text[HUMAN_SIZE], sent_text[HUMAN_SIZE];
+
+    human_size(data, data_text);
+    human_size(sent, sent_text);
+    snprintf(out, SAVING_TEXT_SIZE, "Uploaded %s for %s of data.", sent_text,
+             data_text);
+    return sent < data - data / 10;
 }
 
 /* The newest transfer of this blob, or NULL. The caller releases it. */
@@ -104,7 +125,10 @@ static void format_elapsed(uint64_t ms, char out[static HUMAN_SIZE])
 void summary_print(const struct cli *c)
 {
     char size[HUMAN_SIZE], elapsed[HUMAN_SIZE], wire[HUMAN_SIZE];
+    char saving[SAVING_TEXT_SIZE];
 
+    if (summary_format_saving(total.upload_data, total.upload_sent, saving))
+        cli_note(c, "%s", saving);
     if (total.wire == 0 || !cli_shows_progress(c))
         return;
     human_size(max_u64(total.size, total.size_of_parts), size);

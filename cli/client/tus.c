@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "cli/client/problems.h"
 #include "cli/util/human.h"
@@ -22,6 +23,8 @@
 
 #define STALL_S 60        /* then the connection is presumed dead */
 #define GIVE_UP_MS 60000u /* after the first failure without progress */
+#define BEGINNINGS_MAX 3
+#define PART_MIN (32u << 10)
 
 /* 32 hex digits are also valid base64. */
 #define METADATA "source %.32s,stamp %.32s"
@@ -32,8 +35,12 @@ struct tus_client {
     const struct tus_file *file;
     const char *endpoint;
     char metadata[96];
-    char address[96]; /* of the upload; "": none yet */
-    uint64_t offset;  /* as the node reported it last */
+    char address[96];         /* of the upload; "": none yet */
+    uint64_t offset;          /* as the node reported it last */
+    uint64_t part_max;        /* bytes of one request body */
+    uint64_t part_len;        /* bytes that `rest` has supplied */
+    struct http_request rest; /* its body is the file from `offset` */
+    bool was_dismissed; /* the previous attempt ended with upload_conflict */
     struct http_reply *reply;
     struct errmsg *em;
 };
@@ -113,7 +120,8 @@ static bool set_address(struct tus_client *t, const char *id)
 }
 
 /* Set the address if an earlier command left an upload of this file. An upload of its earlier
- * content is deleted. Returns false if the node has no list of uploads. */
+ * content is deleted, and so is one that would not verify the known hash.
+ * Returns false if the node has no list of uploads. */
 static bool find_upload(struct tus_client *t)
 {
     json_t *list = NULL, *item;
@@ -130,7 +138,8 @@ static bool find_upload(struct tus_client *t)
             strncmp(metadata, t->metadata, SOURCE_LEN) != 0 ||
             !set_address(t, api_str(item, "id")))
             continue;
-        if (strcmp(metadata, t->metadata) == 0)
+        if (strcmp(metadata, t->metadata) == 0 &&
+            strstr(api_str(item, "query"), t->file->f->hash) != NULL)
             break;
         delete_upload(t);
         t->address[0] = '\0';
@@ -143,6 +152,7 @@ static bool find_upload(struct tus_client *t)
 static char *make_creation_path(const struct tus_client *t)
 {
     const char *path = t->file->path, *query = strchr(path, '?');
+    const char *hash = t->file->f->hash;
     char image[512] = "", *text;
 
     if (strncmp(path, IMAGES, strlen(IMAGES)) == 0) {
@@ -152,8 +162,9 @@ static char *make_creation_path(const struct tus_client *t)
         snprintf(image, sizeof image, "&image=%.*s&version=%.*s", len, name,
                  (int)strcspn(name + len + 1, "?"), name + len + 1);
     }
-    return asprintf(&text, "%s?allocated=%" PRIu64 "%s%s%s", t->endpoint,
-                    t->file->allocated, image, query != NULL ? "&" : "",
+    return asprintf(&text, "%s?allocated=%" PRIu64 "%s%s%s%s%s", t->endpoint,
+                    t->file->allocated, *hash != '\0' ? "&hash=" : "", hash,
+                    image, query != NULL ? "&" : "",
                     query != NULL ? query + 1 : "") >= 0
                ? text
                : NULL;
@@ -192,22 +203,85 @@ static enum err take_offset(struct tus_client *t)
     return ERR_PROTO;
 }
 
-static enum err send_rest(struct tus_client *t)
+static void begin_part(void *arg)
+{
+    struct tus_client *t = arg;
+
+    infile_seek(t->file->f, t->offset);
+    t->rest = t->file->body(t->file->arg, t->part_max);
+    t->part_len = 0;
+}
+
+static enum err read_part(void *arg, void *out, size_t cap, size_t *len_out)
+{
+    struct tus_client *t = arg;
+    enum err e = t->rest.read(t->rest.arg, out, cap, len_out);
+
+    t->part_len += *len_out;
+    return e;
+}
+
+static enum err send_part(struct tus_client *t)
 {
     char offset[48];
     const char *const headers[] = {VERSION_HEADER, offset, NULL};
-    struct infile *f = t->file->f;
     struct http_request rq;
 
     snprintf(offset, sizeof offset, "Upload-Offset: %" PRIu64, t->offset);
-    infile_seek(f, t->offset);
-    rq = t->file->body(t->file->arg);
+    begin_part(t);
+    rq = t->rest;
     rq.method = "PATCH";
     rq.path = t->address;
     rq.headers = headers;
+    rq.read = read_part;
+    rq.rewind = begin_part;
+    rq.arg = t;
     rq.stall_s = STALL_S;
     http_reply_clear(t->reply);
-    return infile_send(t->c, f, &rq, t->reply, t->em);
+    return infile_send(t->c, t->file->f, &rq, t->reply, t->em);
+}
+
+static enum err send_rest(struct tus_client *t)
+{
+    enum err e;
+
+    do {
+        e = send_part(t);
+        if (e != ERR_OK || t->reply->status >= 300)
+            return e;
+        /* A proxy may remove the header, which a single part does not need. */
+        if (t->reply->upload_offset == HTTP_SIZE_UNKNOWN &&
+            t->part_max == UINT64_MAX && t->file->f->done == t->file->f->size)
+            return ERR_OK;
+        if (t->reply->upload_offset <= t->offset) {
+            err_set(t->em, "the node has not stored a part of the upload");
+            return ERR_PROTO;
+        }
+        e = take_offset(t);
+    } while (e == ERR_OK && t->offset < t->file->f->size);
+    return e;
+}
+
+bool tus_needs_parts(const struct http_reply *r)
+{
+    char code[PROBLEM_CODE_SIZE];
+
+    problem_read_code(r, code);
+    return r->status == 413 && *code == '\0';
+}
+
+/* A proxy does not state its limit. Returns whether a smaller part may pass. */
+static bool shrink_parts(struct tus_client *t)
+{
+    uint64_t half = min_u64(t->part_len, t->part_max) / 2;
+
+    if (!tus_needs_parts(t->reply) || half < PART_MIN)
+        return false;
+    if (t->part_max == UINT64_MAX && t->file->f->count == NULL)
+        cli_note(t->c, "A proxy limits the size of requests; sending the file "
+                       "in smaller parts.");
+    t->part_max = half;
+    return true;
 }
 
 /* Replace the body of the reply with the result of the upload. */
@@ -243,7 +317,8 @@ static enum err attempt(struct tus_client *t, bool is_resumed)
         else if (e == ERR_OK && t->reply->status > 500 &&
                  t->reply->status < 505)
             return ERR_OK;
-        if (e == ERR_OK && t->offset > 0 && t->file->f->count == NULL)
+        if (e == ERR_OK && t->reply->status < 300 && t->offset > 0 &&
+            t->file->f->count == NULL)
             cli_note(t->c, "Resuming the upload at %u %%.",
                      human_percent(t->offset, size));
     }
@@ -269,13 +344,14 @@ static bool is_transient(const struct tus_client *t, enum err e)
 }
 
 /* Would the same upload be refused again? A full disk, a timeout, a rate limit and an expired login
- * all pass. */
+ * all pass, and the upload can continue without the base of a delta. */
 static bool is_final_refusal(const struct tus_client *t)
 {
     long status = t->reply->status;
 
     return status >= 400 && status < 500 && status != 401 && status != 408 &&
-           status != 429 && !is_transient(t, ERR_OK);
+           status != 429 && !has_problem(t, "blob_partial") &&
+           !is_transient(t, ERR_OK);
 }
 
 /* Returns false if the command was interrupted. */
@@ -298,7 +374,13 @@ static enum err send_with_retries(struct tus_client *t, bool is_resumed)
     enum err e;
 
     backoff_init(&backoff, 100, 4000);
-    while (is_transient(t, e = attempt(t, is_resumed))) {
+    for (;; is_resumed = true) {
+        t->was_dismissed = has_problem(t, "upload_conflict");
+        e = attempt(t, is_resumed);
+        if (e == ERR_OK && shrink_parts(t))
+            continue;
+        if (!is_transient(t, e))
+            break;
         if (deadline_ms == 0 || t->offset > reached) {
             deadline_ms = clock_mono_ms() + GIVE_UP_MS;
             reached = t->offset;
@@ -311,33 +393,55 @@ static enum err send_with_retries(struct tus_client *t, bool is_resumed)
         if (!pause_for(t->file->f, backoff_fail(&backoff, rng_u64())))
             return ERR_CANCELLED;
         *t->em = (struct errmsg){0};
-        is_resumed = true;
     }
     return e;
+}
+
+/* An upload exists on one member, and the address may lead to another one by now. If that keeps
+ * happening, only a plain upload can succeed, because it is a single request. An upload that was
+ * deleted during a request stays deleted. */
+static enum err upload_on_any_member(struct tus_client *t)
+{
+    for (unsigned i = 0; i < BEGINNINGS_MAX && find_upload(t); i++) {
+        bool is_resumed = t->address[0] != '\0';
+        enum err e;
+
+        if (!is_resumed && !create_upload(t))
+            break;
+        e = send_with_retries(t, is_resumed);
+        if (e != ERR_OK || !has_problem(t, "upload_not_found") ||
+            t->was_dismissed)
+            return e;
+        if (i == 0 && t->file->f->count == NULL)
+            cli_note(t->c, "The node that responds now does not have the "
+                           "upload; starting again.");
+        t->address[0] = '\0';
+        t->offset = 0;
+        infile_seek(t->file->f, 0);
+    }
+    return ERR_AGAIN;
 }
 
 enum err tus_upload(struct cli *c, const struct tus_file *file,
                     struct http_reply *out, struct errmsg *em)
 {
-    bool is_blob = strncmp(file->path, BLOBS, strlen(BLOBS)) == 0, is_resumed;
+    bool is_blob = strncmp(file->path, BLOBS, strlen(BLOBS)) == 0;
     struct tus_client t = {.c = c,
                            .file = file,
                            .endpoint = is_blob ? "/api/v1/uploads"
                                                : "/api/v1/image-uploads",
+                           .part_max = UINT64_MAX,
                            .reply = out,
                            .em = em};
     struct errmsg cause;
     enum err e = ERR_AGAIN;
 
     *out = (struct http_reply){0};
-    if (make_metadata(&t) && find_upload(&t)) {
-        is_resumed = t.address[0] != '\0';
-        if (is_resumed || create_upload(&t))
-            e = send_with_retries(&t, is_resumed);
-        else if (has_problem(&t, "image_exists") ||
-                 has_problem(&t, "image_word_taken"))
-            return ERR_OK;
-    }
+    if (make_metadata(&t))
+        e = upload_on_any_member(&t);
+    if (e == ERR_AGAIN && (has_problem(&t, "image_exists") ||
+                           has_problem(&t, "image_word_taken")))
+        return ERR_OK;
     cause = *em;
     if (e == ERR_AGAIN) {
         http_reply_clear(out);

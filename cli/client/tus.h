@@ -9,8 +9,9 @@
 #include "base/err.h"
 #include "cli/client/infile.h"
 
-/* Returns the request whose body is the file from its current position. */
-typedef struct http_request tus_body_fn(void *arg);
+/* Returns the request whose body is the file from its current position. The body has at most
+ * `max_bytes`, which is at least 32 KiB, and may end before the file does. */
+typedef struct http_request tus_body_fn(void *arg, uint64_t max_bytes);
 
 struct tus_file {
     struct infile *f;
@@ -20,8 +21,12 @@ struct tus_file {
     void *arg;
 };
 
-/* Send the file, and continue after interruptions. `out` gets the response that the PUT would
+/* Send the file, and continue after interruptions. The node verifies its hash, if that is known.
+ * `out` gets the response that the PUT would
  * have received. Results are those of infile_put(), and
- *   ERR_AGAIN  the node cannot take a resumable upload; nothing was read, and `out` is empty */
+ *   ERR_AGAIN  the node cannot take a resumable upload; the file is at its start, and `out` is empty */
 ERR_RESULT enum err tus_upload(struct cli *c, const struct tus_file *file,
                                struct http_reply *out, struct errmsg *em);
+
+/* Has a proxy, and not the node, refused a request for its size? tus_upload() then sends parts. */
+bool tus_needs_parts(const struct http_reply *r);

@@ -8,10 +8,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/boot_id.h"
 #include "base/fd_pass.h"
 #include "base/holes.h"
+#include "base/minmax.h"
+#include "cli/client/delta_body.h"
 #include "cli/client/device.h"
 #include "cli/client/local.h"
+#include "cli/client/problems.h"
 #include "cli/client/tus.h"
 #include "formats/sparse_stream.h"
 
@@ -21,6 +25,7 @@
 #define RESUMABLE_MIN (UINT64_C(32) << 20)
 #define SAMPLED_MIN (UINT64_C(64) << 20)
 #define SAMPLES 128
+#define READ_MIN (8u << 10) /* bytes; a part ends if it has less space left */
 #define OPTIONS_PATH "/api/v1/upload-options"
 
 struct blob_upload {
@@ -32,6 +37,9 @@ struct blob_upload {
     uint64_t data_end; /* no hole begins before this offset */
     int channel;       /* see server/http/descriptors.h */
     char type[160];    /* Content-Type */
+    uint64_t
+        part_left; /* bytes that the sparse body of a part may still have */
+    struct delta_body *delta; /* NULL: parts are sparse */
 };
 
 /* ---- the sparse encoding ---- */
@@ -57,8 +65,9 @@ static uint64_t estimate_data(const struct infile *f)
 
 /* Returns the length of the hole at the current position, and moves behind it. The last byte
  * is always read, so that infile_read() notices a file that has become shorter. */
-static uint64_t skip_hole(struct blob_upload *u)
+static uint64_t skip_hole(void *arg)
 {
+    struct blob_upload *u = arg;
     struct infile *f = u->f;
     struct range data = {f->size - 1, f->size};
     uint64_t len;
@@ -71,6 +80,16 @@ static uint64_t skip_hole(struct blob_upload *u)
     len = data.begin - f->done;
     infile_skip(f, len, true);
     return len;
+}
+
+/* Like infile_read(), but stops at the next hole. */
+static enum err read_data(void *arg, void *out, size_t cap, size_t *len_out)
+{
+    struct blob_upload *u = arg;
+
+    if (u->is_regular && u->f->done < u->data_end)
+        cap = (size_t)min_u64(cap, u->data_end - u->f->done);
+    return infile_read(u->f, out, cap, len_out);
 }
 
 static enum err read_sparse(void *arg, void *out, size_t cap, size_t *len_out)
@@ -86,12 +105,18 @@ static enum err read_sparse(void *arg, void *out, size_t cap, size_t *len_out)
     }
     if (len >= HOLES_BLOCK)
         len -= (size_t)((at + len) % HOLES_BLOCK);
-    if (u->is_regular && at < u->data_end && len > u->data_end - at)
-        len = (size_t)(u->data_end - at);
-    e = infile_read(u->f, (uint8_t *)out + SPARSE_HEADER, len, &len);
+    e = read_data(u, (uint8_t *)out + SPARSE_HEADER, len, &len);
     if (e == ERR_OK)
         *len_out = sparse_encode(out, at, len);
     return e;
+}
+
+static void rewind_sparse(void *arg)
+{
+    struct blob_upload *u = arg;
+
+    u->data_end = 0;
+    infile_seek(u->f, 0);
 }
 
 /* `channel` is the id of a channel, or NULL. */
@@ -193,18 +218,37 @@ static enum err put_descriptor(struct cli *c, struct blob_upload *u,
 
 /* ---- the resumable upload ---- */
 
+static enum err read_sparse_part(void *arg, void *out, size_t cap,
+                                 size_t *len_out)
+{
+    struct blob_upload *u = arg;
+    enum err e = ERR_OK;
+
+    *len_out = 0;
+    if (u->part_left >= READ_MIN)
+        e = read_sparse(u, out, (size_t)min_u64(cap, u->part_left), len_out);
+    u->part_left -= *len_out;
+    return e;
+}
+
 /* The node reserves space for the rest of the file. Written zeros are assumed to be spread
  * evenly. */
-static struct http_request request_rest(void *arg)
+static struct http_request request_rest(void *arg, uint64_t max_bytes)
 {
     struct blob_upload *u = arg;
     struct infile *f = u->f;
     uint64_t rest = holes_data_bytes(f->fd, f->done, f->size);
+    struct http_request rq;
 
     u->allocated = (uint64_t)((double)rest * u->data_share);
     u->data_end = 0;
     infile_seek(f, f->done);
-    return sparse_request(u, NULL, NULL);
+    if (u->delta != NULL)
+        return delta_body_request(u->delta, u->allocated, max_bytes);
+    u->part_left = max_bytes;
+    rq = sparse_request(u, NULL, NULL);
+    rq.read = read_sparse_part;
+    return rq;
 }
 
 /* Every node with resumable uploads accepts the sparse encoding. */
@@ -218,13 +262,146 @@ static enum err put_resumable(struct cli *c, struct blob_upload *u,
                                   .allocated = u->allocated,
                                   .body = request_rest,
                                   .arg = u};
+    enum err e;
 
     infile_seek(u->f, 0);
     u->data_share = written > 0 ? (double)u->allocated / (double)written : 0;
-    return tus_upload(c, &file, out, em);
+    e = tus_upload(c, &file, out, em);
+    u->allocated = file.allocated;
+    return e;
+}
+
+/* `out` is a proxy's refusal of the plain upload, and remains so if the node cannot take parts. */
+static enum err put_in_parts(struct cli *c, struct blob_upload *u,
+                             const char *path, struct http_reply *out,
+                             struct errmsg *em)
+{
+    struct http_reply reply;
+    enum err e;
+
+    u->allocated = estimate_data(u->f);
+    e = put_resumable(c, u, path, &reply, em);
+    if (e == ERR_AGAIN)
+        return ERR_OK;
+    http_reply_clear(out);
+    *out = reply;
+    return e;
+}
+
+/* ---- the delta ---- */
+
+void upload_base_path(struct path *out, const char *name, const char *tag)
+{
+    path_start(out, "/api/v1/upload-base");
+    path_query(out, "path", name);
+    path_query(out, "tag", tag);
+}
+
+static bool has_problem(const struct http_reply *reply, const char *code)
+{
+    char actual[PROBLEM_CODE_SIZE];
+
+    problem_read_code(reply, actual);
+    return strcmp(actual, code) == 0;
+}
+
+/* Discard a response that another attempt will replace. */
+static void start_again(struct blob_upload *u, struct http_reply *out,
+                        struct errmsg *em)
+{
+    http_reply_clear(out);
+    *out = (struct http_reply){0};
+    *em = (struct errmsg){0};
+    rewind_sparse(u);
+}
+
+/* Blocks are matched by short hashes, so the node must verify the hash of the file. */
+static enum err put_with_base(struct cli *c, struct blob_upload *u,
+                              const char *path, const struct path *base,
+                              struct http_reply *out, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    start_again(u, out, em);
+    if (!delta_body_find_base(c, u->delta, base))
+        return ERR_AGAIN;
+    if (u->delta->base != NULL && u->f->hash[0] == '\0')
+        e = infile_hash(c, u->f, "Comparing", em);
+    return e == ERR_OK ? put_resumable(c, u, path, out, em) : e;
+}
+
+/* A base never makes an upload fail. It may have been removed or damaged, or the address may lead to
+ * another member by now. It may occupy the space that the upload needs. A wrong hash means that two
+ * blocks have collided, or that the file has changed. */
+static enum err put_with_any_base(struct cli *c, struct blob_upload *u,
+                                  const char *path, const struct path *base,
+                                  struct http_reply *out, struct errmsg *em)
+{
+    bool is_hash_required = u->f->hash[0] != '\0';
+    enum err e = put_with_base(c, u, path, base, out, em);
+
+    if (has_problem(out, "blob_partial"))
+        e = put_with_base(c, u, path, base, out, em);
+    if (u->delta->base == NULL ||
+        !(has_problem(out, "blob_partial") || has_problem(out, "no_space") ||
+          has_problem(out, "hash_mismatch")))
+        return e;
+    if (!is_hash_required)
+        u->f->hash[0] = '\0';
+    delta_body_drop_base(u->delta);
+    start_again(u, out, em);
+    return put_resumable(c, u, path, out, em);
+}
+
+/* Returns ERR_AGAIN, and leaves nothing in `out`, if the node takes no delta. */
+static enum err put_delta(struct cli *c, struct blob_upload *u,
+                          const char *path, const struct path *base,
+                          struct http_reply *out, struct errmsg *em)
+{
+    const struct delta_source source = {
+        .read = read_data, .skip_hole = skip_hole, .arg = u};
+    struct delta_body delta;
+    enum err e;
+
+    if (delta_body_open(&delta, &source, u->f, u->allocated) != ERR_OK)
+        return ERR_AGAIN;
+    *out = (struct http_reply){0};
+    u->delta = &delta;
+    e = put_with_any_base(c, u, path, base, out, em);
+    u->delta = NULL;
+    delta_body_close(&delta, e == ERR_OK && out->status < 300);
+    if (e != ERR_AGAIN && out->status != 415)
+        return e;
+    start_again(u, out, em);
+    return ERR_AGAIN;
 }
 
 /* ---- choosing the method ---- */
+
+/* A loopback address alone proves nothing, because it may be a tunnel. */
+static bool is_local(const struct cli *c, const json_t *options)
+{
+    const json_t *listener = json_object_get(options, "listener");
+    uint64_t port = api_u64(listener, "port", UINT64_MAX);
+    char boot[BOOT_ID_SIZE];
+    struct addr here;
+
+    boot_id_read(boot);
+    return http_is_here(c->http, &here) &&
+           (port == 0 || port == addr_port(&here)) &&
+           strcmp(api_str(listener, "boot_id"), boot) == 0;
+}
+
+bool upload_is_local(struct cli *c)
+{
+    json_auto_t *options = NULL;
+    struct cli quiet = *c;
+
+    return http_is_here(c->http, &(struct addr){0}) &&
+           api_call(&quiet, "GET", OPTIONS_PATH, NULL, &options,
+                    &(struct errmsg){0}) == ERR_OK &&
+           is_local(c, options);
+}
 
 static bool offers_sparse(const json_t *options)
 {
@@ -232,7 +409,8 @@ static bool offers_sparse(const json_t *options)
 }
 
 enum err upload_blob(struct cli *c, struct infile *f, const char *path,
-                     struct http_reply *out, struct errmsg *em)
+                     const struct path *base, struct http_reply *out,
+                     struct errmsg *em)
 {
     struct blob_upload u = {.f = f,
                             .is_regular = f->size != HTTP_SIZE_UNKNOWN &&
@@ -242,18 +420,22 @@ enum err upload_blob(struct cli *c, struct infile *f, const char *path,
     json_auto_t *options = NULL;
     /* The timestamps of a device do not change with its content, so a resumed upload could mix
      * two contents. */
-    bool is_resumable = u.is_regular && f->size >= RESUMABLE_MIN &&
-                        path != NULL && device_size(f->fd) == UINT64_MAX;
+    bool can_resume =
+        u.is_regular && path != NULL && device_size(f->fd) == UINT64_MAX;
+    bool is_resumable = can_resume && f->size >= RESUMABLE_MIN;
+    bool may_be_delta = can_resume && base != NULL && f->size >= DELTA_MIN;
     struct addr here;
     enum err e = ERR_AGAIN;
 
     /* After an error, the plain upload meets the same error and reports it. */
     if (f->size >= ENCODE_MIN)
         (void)!api_call(c, "GET", OPTIONS_PATH, NULL, &options, &ignored);
-    if (offers_sparse(options) || is_resumable)
+    if (offers_sparse(options) || is_resumable || may_be_delta)
         u.allocated = u.is_regular ? estimate_data(f) : f->size;
     if (offers_sparse(options) && http_is_here(c->http, &here))
         e = put_descriptor(c, &u, options, path, out, em);
+    if (e == ERR_AGAIN && may_be_delta && !is_local(c, options))
+        e = put_delta(c, &u, path, base, out, em);
     if (e == ERR_AGAIN && is_resumable)
         e = put_resumable(c, &u, path, out, em);
     if (e == ERR_AGAIN && !offers_sparse(options)) {
@@ -261,8 +443,12 @@ enum err upload_blob(struct cli *c, struct infile *f, const char *path,
     } else if (e == ERR_AGAIN) {
         struct http_request rq = sparse_request(&u, path, NULL);
 
+        u.data_end = 0;
+        rq.rewind = u.is_regular ? rewind_sparse : NULL;
         e = infile_send(c, f, &rq, out, em);
     }
+    if (e == ERR_OK && can_resume && !is_resumable && tus_needs_parts(out))
+        e = put_in_parts(c, &u, path, out, em);
     return e;
 }
 

@@ -4,14 +4,14 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
+#include "cli/client/watch.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/diag.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 
-enum { LINES = 100, WAIT_MS = 1000, GIVE_UP_MS = 30000 };
+enum { LINES = 100, WAIT_MS = 1000 };
 
 /* ---- a line -------------------------------------------------------------*/
 
@@ -199,19 +199,12 @@ static enum err print_new(struct cli *c, const struct opts *o, uint64_t *since,
 static enum err follow(struct cli *c, const struct opts *o, uint64_t since,
                        struct errmsg *em)
 {
-    const struct timespec wait = {WAIT_MS / 1000, WAIT_MS % 1000 * 1000000L};
-    uint64_t seen_ms = clock_mono_ms();
+    struct watch w = {.c = c, .interval_ms = WAIT_MS, .is_endless = true};
     enum err e = ERR_OK;
 
-    while (e == ERR_OK && !interrupt_seen()) {
-        nanosleep(&wait, NULL);
-        e = output_is_closed() ? ERR_CLOSED : print_new(c, o, &since, em);
-        if (e == ERR_OK)
-            seen_ms = clock_mono_ms();
-        else if (e == ERR_UNREACHABLE && clock_mono_ms() - seen_ms < GIVE_UP_MS)
-            e = ERR_OK;
-    }
-    return interrupt_seen() ? ERR_OK : e;
+    while (watch_next(&w, &e, em))
+        e = print_new(c, o, &since, em);
+    return e;
 }
 
 static enum err cmd_audit(struct cli *c, const struct opts *o,

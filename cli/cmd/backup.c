@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/cmd/cmd.h"
 #include "cli/util/human.h"
@@ -136,7 +137,10 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
         e = ask_data_dir(c, &node, &b.from, em);
     if (e == ERR_OK) {
         e = backup_make(&b, em);
-        if (e == ERR_ACCESS)
+        if (e == ERR_ACCESS && geteuid() == 0)
+            add_hint(em, "On NFS with root_squash, root has only the rights of "
+                         "the export's anonymous user, usually nobody.");
+        else if (e == ERR_ACCESS)
             add_hint(em, "Run the command with sudo, or as the account that "
                          "runs the node.");
         if (e == ERR_OK)

@@ -21,6 +21,7 @@
 #include "cli/cmd/collections.h"
 #include "cli/cmd/files/files.h"
 #include "cli/cmd/get.h"
+#include "cli/cmd/home_relay.h"
 #include "cli/cmd/import.h"
 #include "cli/cmd/verify.h"
 #include "cli/util/exclude.h"
@@ -35,14 +36,15 @@ static enum err send_file(struct cli *c, struct infile *f, const char *tag,
 {
     const char *slash = strrchr(f->name, '/');
     reply_auto_t reply = {0};
-    path_auto_t p = {0};
+    path_auto_t p = {0}, base = {0};
     enum err e;
 
+    upload_base_path(&base, slash != NULL ? slash + 1 : f->name, tag);
     path_start(&p, "/api/v1/blobs");
     path_query(&p, "tag", tag);
     if (strcmp(f->name, "-") != 0)
         path_file_name(&p, slash != NULL ? slash + 1 : f->name);
-    e = upload_blob(c, f, path_text(&p), &reply, em);
+    e = upload_blob(c, f, path_text(&p), &base, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     if (e == ERR_OK)
@@ -494,8 +496,10 @@ static enum err query_ticket(struct cli *c, const struct opts *o, json_t **out,
     if (e == ERR_OK &&
         (opts_has(o, "named") || (term_is_tty(stdout) && !c->json)))
         label_ticket(*out, resolved.name, 0);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        home_relay_warn(c, api_str(*out, "ticket"));
         cli_note_share(c, *out, resolved.hash);
+    }
     return e;
 }
 

@@ -1,20 +1,24 @@
 /* firn cluster and firn access: membership, invitations, and read access to
  * this node. */
+#include <inttypes.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/feature_level.h"
 #include "base/units.h"
 #include "cli/client/peer.h"
 #include "cli/cmd/clones.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/drain.h"
 #include "cli/cmd/files/files.h"
+#include "cli/cmd/home_relay.h"
 #include "cli/cmd/nodes.h"
 #include "cli/util/secret.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
+#include "crypto/invitation.h"
 
 #define CLUSTER_PATH "/api/v1/cluster"
 #define EXPIRES_MAX_S (365 * 86400) /* the limit of the node */
@@ -203,6 +207,10 @@ static void note_terms(const struct cli *c, const json_t *code)
         cli_note(
             c,
             "A node that joins replaces an offline consumer of the same name.");
+    if (api_flag(code, "single_member"))
+        cli_note(c, "Warning: the invitation has only this node's addresses, "
+                    "so it can fail while this node is down. Create it again "
+                    "when a second full member has joined.");
 }
 
 /* `created` is added to the JSON output, and may be NULL. */
@@ -235,6 +243,7 @@ static enum err invite(struct cli *c, const json_t *body, json_t *created,
                 : "Run this command on the other node. The invitation works "
                   "once; `firn cluster invite` creates another invitation.");
         note_terms(c, code);
+        home_relay_warn(c, api_str(code, "code"));
     }
     return explain_no_cluster(c, e, em);
 }
@@ -373,6 +382,13 @@ static const json_t *find_self(const json_t *cluster)
     return NULL;
 }
 
+/* Nodes before 0.7.0 have no `linked`. */
+static bool is_linked(const json_t *member)
+{
+    return api_flag(member, "connected") &&
+           !json_is_false(json_object_get(member, "linked"));
+}
+
 /* A node that has just joined knows only of a few members that they are running. */
 static void report_namesakes(const struct cli *c, const json_t *cluster)
 {
@@ -385,7 +401,7 @@ static void report_namesakes(const struct cli *c, const json_t *cluster)
         const char *id = api_str(m, "id");
 
         if (m == self || *name == '\0' ||
-            strcmp(api_str(m, "name"), name) != 0 || api_flag(m, "connected") ||
+            strcmp(api_str(m, "name"), name) != 0 || is_linked(m) ||
             strcmp(id, api_str(self, "added_by")) == 0 ||
             ++named > MAX_NAMESAKES)
             continue;
@@ -476,12 +492,26 @@ static bool was_admitted_before(struct cli *c, uint64_t wall_ms)
     return *since != '\0' && strcmp(since, time) < 0;
 }
 
+/* Returns true if the invitation names an iroh relay. */
+static bool note_relay(const struct cli *c, const char *invitation)
+{
+    struct join_code code;
+    bool has_relay = join_code_parse(invitation, &code, NULL) == ERR_OK &&
+                     *code.relay != '\0';
+
+    if (has_relay)
+        cli_note_relay(c, "invitation", code.relay);
+    explicit_bzero(&code, sizeof code);
+    return has_relay;
+}
+
 static enum err join(struct cli *c, const struct opts *o, const json_t *body,
                      struct errmsg *em)
 {
     uint64_t start_ms = clock_wall_ms();
     json_auto_t *before = get_cluster(c);
     bool was_member = strcmp(api_str(before, "state"), "member") == 0;
+    bool has_relay = note_relay(c, api_str(body, "code"));
     enum err e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
 
     if (e != ERR_OK && opts_has(o, "address") && problem_is_too_old(em))
@@ -493,8 +523,8 @@ static enum err join(struct cli *c, const struct opts *o, const json_t *body,
                     : "The node is too old for --address.\nUpgrade the node, "
                       "or join with a new invitation from `firn cluster "
                       "invite`.");
-    if (strcmp(c->problem, "peer_unreachable") == 0 ||
-        strcmp(c->problem, "peer_timeout") == 0)
+    if (!has_relay && (strcmp(c->problem, "peer_unreachable") == 0 ||
+                       strcmp(c->problem, "peer_timeout") == 0))
         problem_reword(
             em, "No member responds at the addresses in the invitation.\nIf a "
                 "member has another address, give it with --address.");
@@ -583,7 +613,7 @@ static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
     return ERR_OK;
 }
 
-/* In a pipe, the state says only whether this node has a link to the member. */
+/* In a pipe, the state says only whether this node is connected to the member. */
 static void put_member(struct table *t, const json_t *m)
 {
     const char *name = api_str(m, "name"), *since = api_str(m, "since");
@@ -879,6 +909,9 @@ static enum err confirm_recovery(const json_t *cluster, bool is_forced,
         stderr);
     fputs("Changes that only these nodes have will be lost:\n", stderr);
     print_lost(cluster);
+    fputs("  any consumer; hosts may return to earlier images and "
+          "configurations\n",
+          stderr);
     if (cluster_confirm("Continue?"))
         return ERR_OK;
     err_set(em,
@@ -886,19 +919,69 @@ static enum err confirm_recovery(const json_t *cluster, bool is_forced,
     return ERR_CANCELLED;
 }
 
+static void print_recovery(const struct cli *c, const json_t *report)
+{
+    const json_t *source = json_object_get(report, "source"), *item;
+    const json_t *discarded = json_object_get(report, "discarded");
+    const json_t *lost = json_object_get(report, "lost");
+    size_t i;
+
+    cli_note(c, "Recovered the keys of %s, at revision %" PRIu64 ".",
+             api_str(source, "name"), api_u64(source, "revision", 0));
+    cli_note(
+        c, "%s",
+        json_array_size(discarded) > 0
+            ? "These nodes had later or different keys, which are discarded:"
+            : "No connected node has reported later changes.");
+    json_array_foreach(discarded, i, item)
+    {
+        cli_note(c, "  %s, at revision %" PRIu64, api_str(item, "name"),
+                 api_u64(item, "revision", 0));
+    }
+    if (json_array_size(lost) > 0)
+        cli_note(c, "The latest lost changes were to these keys. Repeat the "
+                    "releases and writes:");
+    json_array_foreach(lost, i, item)
+    {
+        const char *key = api_str(item, "key");
+
+        cli_note(c, "  %s%s", key,
+                 strstr(key, "firn/rollouts/") == key
+                     ? " (a preload, or a change by `firn images rollout`)"
+                     : "");
+    }
+    if (json_array_size(discarded) > 0) {
+        cli_note(c, "Before any new release, repeat the last one from before "
+                    "the restore.");
+        cli_note(c, "Otherwise a rollback skips that version, and `firn images "
+                    "keep` can delete it.");
+        cli_note(c, "On a host that verifies signatures, `firn images show "
+                    "NAME:CHANNEL` names it.");
+        cli_note(c, "Until then, such hosts can appear as failed or pending, "
+                    "and report refusals.");
+    }
+}
+
 static enum err cmd_cluster_recover(struct cli *c, const struct opts *o,
                                     struct errmsg *em)
 {
-    json_auto_t *cluster = NULL;
+    json_auto_t *cluster = NULL, *report = NULL;
     enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+    bool has_report = api_u64(json_object_get(cluster, "feature_level"),
+                              "current", 0) >= FEATURE_LEVEL_DIGESTS;
+    struct path p;
 
+    path_start(&p, CLUSTER_PATH "/recover");
+    path_query(&p, "force", opts_has(o, "force") ? "true" : NULL);
+    path_query(&p, "report", has_report ? "true" : NULL);
     if (e == ERR_OK && !opts_has(o, "yes"))
         e = confirm_recovery(cluster, opts_has(o, "force"), em);
     if (e == ERR_OK)
-        e = api_call(c, "POST",
-                     opts_has(o, "force") ? CLUSTER_PATH "/recover?force=true"
-                                          : CLUSTER_PATH "/recover",
-                     NULL, NULL, em);
+        e = api_call(c, "POST", path_text(&p), NULL,
+                     has_report ? &report : NULL, em);
+    if (e == ERR_OK && has_report)
+        print_recovery(c, report);
+    path_clear(&p);
     return e;
 }
 
@@ -1237,13 +1320,17 @@ static const struct cmd cluster_subcommands[] = {
      .exec = cmd_cluster_withdraw},
     {.name = "cluster recover",
      .synopsis = "",
-     .summary = "recover after the permanent loss of most nodes",
+     .summary = "recover after a restore, or the loss of most nodes",
      .help =
          "Make the keys of `firn kv` writable again after a majority of the\n"
          "voters (the members that vote on each write) is permanently lost.\n"
          "The cluster continues from the newest keys that this node or a\n"
          "connected member has, so changes that only the lost nodes had are\n"
          "lost too. The other remaining nodes follow when they reconnect.\n"
+         "\n"
+         "Also run this command after you have restored members from backups\n"
+         "or snapshots. It prints what was lost, and ends the wait of hosts\n"
+         "that are ahead of the members. It refuses if nothing needs it.\n"
          "\n"
          "Run this command on one node only, and never for a temporary\n"
          "outage. Otherwise both parts of the cluster accept writes, and the\n"

@@ -18,6 +18,7 @@
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/collections.h"
 #include "cli/cmd/files/files.h"
+#include "cli/cmd/home_relay.h"
 #include "cli/util/exclude.h"
 #include "cli/util/human.h"
 #include "cli/util/stat_cache.h"
@@ -424,6 +425,7 @@ static enum err print_sent(struct cli *c, json_t *collection, json_t *ticket)
         return cli_print_json(collection);
     }
     human_size(api_u64(collection, "bytes", 0), size);
+    home_relay_warn(c, api_str(ticket, "ticket"));
     cli_note_share(c, ticket, api_str(collection, "hash"));
     cli_note(c, "%s: %" PRIu64 " file%s, %s. To get %s on another node:",
              api_str(collection, "name"), files, files == 1 ? "" : "s", size,

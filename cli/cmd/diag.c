@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "cli/client/problems.h"
+#include "cli/client/watch.h"
 #include "cli/cmd/cmd.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
@@ -17,10 +17,9 @@
 enum {
     LINES = 100,
     LINES_MAX = 1000,
-    GIVE_UP_MS = 30000,
+    MERGE_INTERVAL_MS = 1000,
     CLOCK_SKEW_MS = 5000
 };
-#define WAIT_S "30"
 #define UNREACHABLE "the node cannot be reached; "
 
 /* ---- firn logs ----------------------------------------------------------*/
@@ -32,8 +31,11 @@ static enum err print_log(const struct cli *c, const json_t *items)
     const json_t *line;
     size_t i;
 
-    if (c->json)
-        return cli_print_items(items);
+    if (c->json) {
+        enum err e = cli_print_items(items);
+
+        return e == ERR_OK ? output_flush() : e;
+    }
     json_array_foreach(items, i, line)
     {
         if (json_object_get(line, "node") != NULL) {
@@ -86,19 +88,19 @@ void logs_note_shipped(const struct cli *c, const json_t *response,
     note_shipped(c, json_object_get(response, "shipped"), state);
 }
 
-static void note_lost(const struct cli *c, const json_t *response)
+static void warn_of_gap(const json_t *response)
 {
     if (api_flag(response, "lost"))
-        cli_note(c, "some lines are missing, because the node logged faster "
-                    "than they were read");
+        cli_warn("some lines are missing, because the node logged faster "
+                 "than they were read");
 }
 
 /* Reads the lines after `*since`, or the latest `lines` lines if `*since` is
- * 0, and advances `*since`. `wait` is the long-poll time in seconds, or
- * NULL. Unless `lost_node` is NULL, the lines are those that it has shipped; ERR_NOT_FOUND if
+ * 0, and advances `*since`. Unless `w` is NULL, the request is a long
+ * poll. Unless `lost_node` is NULL, the lines are those that it has shipped; ERR_NOT_FOUND if
  * no member holds anything of that node. */
 static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
-                            const char *lost_node, const char *wait,
+                            const char *lost_node, struct watch *w,
                             uint64_t *since, json_t **items, struct errmsg *em)
 {
     char limit[16], after[24];
@@ -112,16 +114,16 @@ static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
     path_query(&p, "limit", limit);
     path_query(&p, "level", opts_value(o, "level"));
     path_query(&p, "since", after);
-    path_query(&p, "wait", wait);
     path_query(&p, "node", lost_node);
-    e = api_call(c, "GET", path_text(&p), NULL, &doc, em);
+    e = w != NULL ? watch_poll(w, &p, &doc, em)
+                  : api_call(c, "GET", path_text(&p), NULL, &doc, em);
     if (e == ERR_OK && lost_node != NULL &&
         json_array_size(
             json_object_get(json_object_get(doc, "shipped"), "holders")) == 0)
         e = ERR_NOT_FOUND;
     if (e == ERR_OK) {
         *since = api_u64(doc, "next", *since);
-        note_lost(c, doc);
+        warn_of_gap(doc);
         if (lost_node != NULL)
             logs_note_shipped(c, doc, UNREACHABLE);
         *items = json_incref(json_object_get(doc, "items"));
@@ -130,10 +132,10 @@ static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
 }
 
 static enum err read_log(struct cli *c, const struct opts *o, unsigned lines,
-                         const char *wait, uint64_t *since, struct errmsg *em)
+                         struct watch *w, uint64_t *since, struct errmsg *em)
 {
     json_auto_t *items = NULL;
-    enum err e = request_log(c, o, lines, NULL, wait, since, &items, em);
+    enum err e = request_log(c, o, lines, NULL, w, since, &items, em);
 
     if (e == ERR_OK)
         e = print_log(c, items);
@@ -166,27 +168,13 @@ static bool is_node_lost(const struct cli *c)
 static enum err follow_log(struct cli *c, const struct opts *o, uint64_t since,
                            struct errmsg *em)
 {
-    const struct timespec pause = {.tv_sec = 1};
-    uint64_t seen_ms = clock_mono_ms();
-    bool is_lost = false;
-    enum err e = ERR_OK;
+    struct watch w = {.c = c, .is_endless = true};
+    enum err e;
 
-    http_serve_output(c->http, true);
-    while (e == ERR_OK && !interrupt_seen()) {
-        e = read_log(c, o, LINES_MAX, WAIT_S, &since, em);
-        if (e == ERR_OK) {
-            seen_ms = clock_mono_ms();
-            is_lost = false;
-        } else if ((e == ERR_UNREACHABLE || e == ERR_RESET) &&
-                   clock_mono_ms() - seen_ms < GIVE_UP_MS) {
-            if (!is_lost)
-                cli_note(c, "the node cannot be reached; retrying");
-            is_lost = true;
-            nanosleep(&pause, NULL);
-            e = ERR_OK;
-        }
-    }
-    return interrupt_seen() ? ERR_OK : e;
+    do
+        e = read_log(c, o, LINES_MAX, &w, &since, em);
+    while (watch_next(&w, &e, em));
+    return e;
 }
 
 /* ---- firn logs --all at a node of 0.3.0 or older ---------------------------
@@ -342,46 +330,36 @@ static enum err request_all(struct cli *c, const struct opts *o, unsigned lines,
 static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
                          struct errmsg *em)
 {
-    const struct timespec pause = {.tv_sec = 1};
-    bool follows = opts_has(o, "follow");
+    bool follows = opts_has(o, "follow"), has_more;
+    struct watch w = {
+        .c = c, .is_endless = follows, .needs_first_response = true};
     json_auto_t *doc = NULL, *noted = NULL;
-    json_t *cursors = NULL; /* only if the node cannot merge */
-    uint64_t seen_ms = 0;
+    json_auto_t *cursors = NULL; /* only if the node cannot merge */
     enum err e = http_choose_node(c->http, NULL);
 
-    while (e == ERR_OK && !interrupt_seen()) {
-        bool has_more = false;
-
-        e = cursors != NULL ? merge_logs(c, o, lines, cursors, &doc, em)
-                            : request_all(c, o, lines, &doc, em);
-        if (e != ERR_OK && doc == NULL && cursors == NULL &&
-            problem_is_too_old(em)) {
+    if (e != ERR_OK)
+        return e;
+    do {
+        has_more = false;
+        if (cursors == NULL)
+            e = request_all(c, o, lines, &doc, em);
+        if (e != ERR_OK && doc == NULL && problem_is_too_old(em)) {
             *em = (struct errmsg){0};
             cursors = json_object();
-            e = cursors != NULL ? ERR_OK : ERR_NOMEM;
-            continue;
         }
+        if (cursors != NULL)
+            e = merge_logs(c, o, lines, cursors, &doc, em);
         if (e == ERR_OK) {
             const json_t *items = json_object_get(doc, "items");
 
-            seen_ms = clock_mono_ms();
             has_more = cursors == NULL && json_array_size(items) == LINES_MAX;
-            note_lost(c, doc);
+            warn_of_gap(doc);
             note_nodes(c, doc, &noted);
             e = print_log(c, items);
-        } else if (follows && doc != NULL &&
-                   clock_mono_ms() - seen_ms < GIVE_UP_MS) {
-            *em = (struct errmsg){0};
-            e = ERR_OK;
         }
-        if (has_more)
-            continue;
-        if (!follows || e != ERR_OK)
-            break;
-        nanosleep(&pause, NULL);
-    }
-    json_decref(cursors);
-    return follows && interrupt_seen() ? ERR_OK : e;
+        w.interval_ms = has_more ? 0 : MERGE_INTERVAL_MS;
+    } while ((follows || has_more) && watch_next(&w, &e, em));
+    return e;
 }
 
 static enum err cmd_logs(struct cli *c, const struct opts *o, struct errmsg *em)

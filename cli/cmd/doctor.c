@@ -21,6 +21,7 @@
 
 #include "base/addr.h"
 #include "base/clock.h"
+#include "base/interfaces.h"
 #include "base/redact.h"
 #include "cli/client/peer.h"
 #include "cli/cmd/doctor.h"
@@ -313,13 +314,22 @@ static void doctor_buffers(struct doctor *d)
 
 /* ---- firewall -----------------------------------------------------------*/
 
+static bool is_for_guests(const struct ifaddrs *i)
+{
+    struct interfaces devices;
+    struct interface_info info;
+
+    interfaces_read(&devices);
+    info = interfaces_classify(&devices, i);
+    interfaces_clear(&devices);
+    return info.is_for_guests;
+}
+
 /* The interface at which other machines reach `ip`. NULL: the address is not on this machine, or
  * it belongs to loopback or to a bridge of containers or VMs. */
 static const char *find_outer_interface(const struct ifaddrs *all,
                                         struct addr ip)
 {
-    static const char *const bridges[] = {"docker", "br-", "virbr", "podman"};
-
     addr_set_port(&ip, 0);
     for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
         struct addr a;
@@ -328,10 +338,7 @@ static const char *find_outer_interface(const struct ifaddrs *all,
             addr_from_sockaddr(i->ifa_addr, &a) != ERR_OK ||
             !addr_equal(&a, &ip))
             continue;
-        for (size_t k = 0; k < sizeof bridges / sizeof *bridges; k++)
-            if (strncmp(i->ifa_name, bridges[k], strlen(bridges[k])) == 0)
-                return NULL;
-        return addr_is_loopback(&a) ? NULL : i->ifa_name;
+        return addr_is_loopback(&a) || is_for_guests(i) ? NULL : i->ifa_name;
     }
     return NULL;
 }
@@ -916,11 +923,15 @@ static void say_no_node(struct doctor *d, const struct errmsg *why)
         return;
     }
     if (d->answer != ERR_UNREACHABLE) {
+        /* A wrong path in the URL also yields a problem of the node. */
+        const char *advice = strcmp(d->c->problem, "route_not_found") != 0
+                                 ? problem_advice(d->c->problem)
+                                 : NULL;
+
         /* The message may bring advice of its own on a second line. */
         doctor_say(d, DOCTOR_FAIL, "node",
-                   strcmp(d->c->problem, "host_not_allowed") == 0
-                       ? problem_advice(d->c->problem)
-                       : "Check the URL in --url or FIRN_URL.",
+                   advice != NULL ? advice
+                                  : "Check the URL in --url or FIRN_URL.",
                    "%.*s", (int)strcspn(why->text, "\n"), why->text);
         return;
     }

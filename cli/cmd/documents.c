@@ -15,10 +15,12 @@
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/events.h"
 #include "cli/cmd/export.h"
+#include "cli/cmd/home_relay.h"
 #include "cli/util/human.h"
 #include "cli/util/secret.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
+#include "documents/ticket.h"
 
 /* ---- requests ---- */
 
@@ -416,30 +418,53 @@ static const struct table_column columns[] = {
     {"NEIGHBOURS", true, 2}, {"SYNCED", false, 0},
 };
 
-enum { COLUMNS = sizeof columns / sizeof *columns };
+enum { ENTRIES_COLUMN = 3, COLUMNS = sizeof columns / sizeof *columns };
 
 struct document_listing {
     struct cli *c;
+    bool has_former;
+    struct table_column columns[COLUMNS];
     struct table table;
 };
+
+/* When a node changes its cluster, it appends the short id to the names of the former documents. */
+static bool is_of_former_cluster(const json_t *v)
+{
+    const char *dash = strrchr(api_str(v, "name"), '-');
+    char short_id[PEER_SHORT_SIZE];
+
+    peer_short_id(api_str(v, "id"), short_id);
+    return dash != NULL && strcmp(dash + 1, short_id) == 0;
+}
+
+/* If the node has not counted the keys, its entries are an upper bound. */
+static void put_totals(struct table *t, const json_t *v)
+{
+    const char *bound = json_is_null(json_object_get(v, "keys")) ? "<=" : "";
+    uint64_t entries = api_u64(v, "entries", 0), bytes = api_u64(v, "bytes", 0);
+    char size[HUMAN_SIZE];
+
+    if (!t->is_tty) {
+        table_cellf(t, "%" PRIu64, entries);
+        table_cellf(t, "%" PRIu64, bytes);
+        return;
+    }
+    human_size(api_u64(v, "value_bytes", bytes), size);
+    table_cellf(t, "%s%" PRIu64, bound, api_u64(v, "keys", entries));
+    table_cellf(t, "%s%s", bound, size);
+}
 
 static void put_document(struct table *t, const json_t *v)
 {
     const char *name = api_str(v, "name"), *synced = api_str(v, "last_sync");
-    char id[PEER_SHORT_SIZE], size[HUMAN_SIZE], ago[HUMAN_SIZE];
-    uint64_t bytes = api_u64(v, "bytes", 0);
+    char id[PEER_SHORT_SIZE], ago[HUMAN_SIZE];
 
     peer_short_id(api_str(v, "id"), id);
-    human_size(bytes, size);
     when_ago(synced, ago);
     table_cell(t, *name != '\0' || !t->is_tty ? name : "-");
     table_cell(t, t->is_tty ? id : api_str(v, "id"));
     table_cell(t, api_str(v, "capability"));
-    table_cellf(t, "%" PRIu64, api_u64(v, "entries", 0));
-    if (t->is_tty)
-        table_cell(t, size);
-    else
-        table_cellf(t, "%" PRIu64, bytes);
+    put_totals(t, v);
     table_cellf(t, "%" PRIu64, api_u64(v, "missing", 0));
     table_cellf(t, "%" PRIu64, api_u64(v, "peers", 0));
     table_cell(t, t->is_tty ? ago : synced);
@@ -455,7 +480,11 @@ static enum err on_document(const json_t *v, void *arg)
     if (d->c->quiet) {
         term_line(stdout, *name != '\0' ? name : api_str(v, "id"));
     } else {
+        /* A node before 0.7.0 counts only entries. */
+        if (json_object_get(v, "keys") != NULL)
+            d->columns[ENTRIES_COLUMN].title = "KEYS";
         put_document(&d->table, v);
+        d->has_former |= is_of_former_cluster(v);
     }
     return ferror(stdout) ? ERR_IO : ERR_OK;
 }
@@ -465,12 +494,16 @@ static enum err list_documents(struct cli *c, struct errmsg *em)
     struct document_listing d = {.c = c};
     enum err e;
 
-    table_init(&d.table, columns, COLUMNS, term_is_tty(stdout), stdout);
+    memcpy(d.columns, columns, sizeof columns);
+    table_init(&d.table, d.columns, COLUMNS, term_is_tty(stdout), stdout);
     e = pages_walk_all(c, "/api/v1/docs", on_document, &d, em);
     if (e == ERR_OK)
         e = table_print(&d.table);
     if (e == ERR_OK && d.table.is_tty && table_rows(&d.table) == 0)
         cli_note(c, "no documents; `firn docs new NAME` creates one");
+    if (e == ERR_OK && d.table.is_tty && d.has_former)
+        cli_note(c, "A document named NAME-ID dates from before this node "
+                    "joined or left a cluster.");
     table_clear(&d.table);
     return e;
 }
@@ -630,6 +663,18 @@ static void wait_for_entries(struct cli *c, const char *id)
     }
 }
 
+static void note_relays(const struct cli *c, const char *ticket)
+{
+    struct doc_ticket *t = malloc(sizeof *t);
+
+    if (t != NULL && doc_ticket_parse(ticket, t, NULL) == ERR_OK) {
+        for (size_t i = 0; i < t->len; i++)
+            cli_note_relay(c, "ticket", t->nodes[i].relay);
+        doc_ticket_wipe(t);
+    }
+    free(t);
+}
+
 static enum err cmd_docs_join(struct cli *c, const struct opts *o,
                               struct errmsg *em)
 {
@@ -637,6 +682,8 @@ static enum err cmd_docs_join(struct cli *c, const struct opts *o,
     char ticket[SECRET_SIZE];
     enum err e = secret_from_arg(opts_arg(o, 0), "ticket", ticket, em);
 
+    if (e == ERR_OK)
+        note_relays(c, ticket);
     if (e == ERR_OK)
         e = post_document(
             c, "/api/v1/docs/join",
@@ -671,6 +718,7 @@ static enum err cmd_docs_share(struct cli *c, const struct opts *o,
     if (c->json) {
         e = cli_print_json(v);
     } else {
+        home_relay_warn(c, api_str(v, "ticket"));
         cli_note_share(c, v, api_str(v, "id"));
         term_line(stdout, api_str(v, "ticket"));
     }
@@ -1409,7 +1457,9 @@ static const struct cmd docs_subcommands[] = {
          "Without DOC, list the documents with their name, id, permission\n"
          "(read or write), number of entries, total size, missing values,\n"
          "neighbours (nodes that receive changes immediately) and time of the\n"
-         "latest sync.\n"
+         "latest sync. A terminal shows keys instead of entries, which "
+         "include\n"
+         "the values that other authors have replaced or deleted.\n"
          "\n"
          "With DOC, list the keys of that document, or only those that begin\n"
          "with PREFIX. Each line shows the size, time and author of the\n"
@@ -1437,10 +1487,7 @@ static const struct cmd docs_subcommands[] = {
          "The new value always replaces the current one, even if the current\n"
          "value was written by a node whose clock is ahead.\n"
          "\n"
-         "Creating a key deletes all longer keys that begin with it (\"a\"\n"
-         "deletes \"a/b\"). If such keys exist, the command fails unless\n"
-         "--prefix is given. Changing the value of an existing key leaves\n"
-         "longer keys intact.",
+         "Other keys do not change, unless --prefix is given.",
      .options = set_options,
      .min_args = 2,
      .max_args = 3,
@@ -1463,9 +1510,9 @@ static const struct cmd docs_subcommands[] = {
      .synopsis = "DOC KEY...",
      .summary = "delete keys",
      .help =
-         "Delete each KEY on all nodes. If longer keys begin with KEY, the\n"
-         "command fails unless --prefix is given. With --prefix, it deletes\n"
-         "the longer keys too.",
+         "Delete each KEY on all nodes. With --prefix, also delete the longer\n"
+         "keys that begin with KEY, whichever node wrote them. A key that has\n"
+         "not reached this node yet remains.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,
@@ -1501,9 +1548,11 @@ static const struct cmd docs_subcommands[] = {
      .help =
          "Print a ticket with which another node can join the document, using\n"
          "`firn docs join` or iroh. The ticket is read-only unless --write is\n"
-         "given. If the recipient uses iroh 0.94 or later, give --format\n"
-         "iroh-0.94 so that iroh can read the addresses of this node. Firn\n"
-         "reads both formats.",
+         "given. If the recipient uses iroh 0.94 or later, including 1.x, "
+         "give\n"
+         "--format iroh-0.94 so that iroh can read the addresses of this "
+         "node.\n"
+         "Firn reads both formats.",
      .options = share_options,
      .min_args = 1,
      .max_args = 1,

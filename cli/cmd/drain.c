@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/shell.h"
+#include "cli/client/watch.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 
@@ -591,22 +592,29 @@ static enum err poll_drain(struct cli *c, const char *name, const char *id,
 {
     char shown[128] = "", remaining[128];
     uint64_t progress_ms = clock_mono_ms();
+    struct watch w = {
+        .c = c, .limit = WATCH_FIRST_ERROR, .interval_ms = POLL_MS};
     unsigned blocked = 0;
     enum err e = ERR_OK;
 
-    while (e == ERR_OK && is_running(*drain) && blocked < BLOCKED_POLLS &&
+    while (is_running(*drain) && blocked < BLOCKED_POLLS &&
            clock_mono_ms() - progress_ms < (uint64_t)STALLED_POLLS * POLL_MS) {
         uint64_t progress = sum_progress(*drain);
+        json_t *latest = NULL;
 
         describe_remaining(*drain, remaining, sizeof remaining);
         if (strcmp(remaining, shown) != 0)
             cli_note(c, "Draining %s: %s left to copy.", name, remaining);
         memcpy(shown, remaining, sizeof shown);
-        nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
+        if (!watch_next(&w, &e, em))
+            break;
+        e = call_drain(c, "GET", id, &latest, em);
+        if (e != ERR_OK) {
+            progress_ms = clock_mono_ms(); /* an outage has its own limit */
+            continue;
+        }
         json_decref(*drain);
-        *drain = NULL;
-        e = interrupt_seen() ? ERR_CANCELLED
-                             : call_drain(c, "GET", id, drain, em);
+        *drain = latest;
         blocked = has_state(*drain, "blocked") ? blocked + 1 : 0;
         if (sum_progress(*drain) != progress || !may_be_stalled(*drain))
             progress_ms = clock_mono_ms();

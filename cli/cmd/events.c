@@ -1,7 +1,4 @@
-/* firn events, and the reader of server-sent events that `firn watch` and `firn
- * docs watch` also use:
- *
- *   bytes -> sse_feed() -> an event -> a line of text or JSON */
+/* firn events, and the lines that `firn watch` and `firn docs watch` also print. */
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -9,9 +6,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
 #include "base/event_types.h"
 #include "cli/client/peer.h"
+#include "cli/client/watch.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/documents.h"
 #include "cli/cmd/events.h"
@@ -20,203 +17,6 @@
 #include "cli/util/human.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
-
-/* ---- the parser of server-sent events ---- */
-
-void sse_init(struct sse_parser *s)
-{
-    memset(s, 0, sizeof *s);
-    buf_init(&s->line, SSE_MAX_LINE);
-    buf_init(&s->type, SSE_MAX_LINE);
-    buf_init(&s->data, SSE_MAX_DATA);
-    buf_init(&s->id, SSE_MAX_LINE);
-    s->at_start = true;
-}
-
-void sse_clear(struct sse_parser *s)
-{
-    buf_clear(&s->line);
-    buf_clear(&s->type);
-    buf_clear(&s->data);
-    buf_clear(&s->id);
-}
-
-void sse_restart(struct sse_parser *s)
-{
-    s->line.len = 0;
-    s->type.len = 0;
-    s->data.len = 0;
-    s->has_data = false;
-    s->after_cr = false;
-    s->at_start = true;
-}
-
-/* The buffer as a string; "" when it was never filled. */
-static const char *text_of(const struct buf *b)
-{
-    return b->len == 0 ? "" : (const char *)b->ptr;
-}
-
-const char *sse_last_id(const struct sse_parser *s)
-{
-    return text_of(&s->id);
-}
-
-/* Replace the buffer's content with a NUL-terminated copy of `text`. An empty
- * string leaves the buffer empty. */
-static enum err set_text(struct buf *b, const char *text, size_t len)
-{
-    enum err e;
-
-    b->len = 0;
-    if (len == 0)
-        return ERR_OK;
-    e = buf_add(b, text, len);
-    return e != ERR_OK ? e : buf_add_u8(b, '\0');
-}
-
-static void set_retry(struct sse_parser *s, const char *value, size_t len)
-{
-    uint32_t ms = 0;
-
-    /* The standard allows only ASCII digits. The interval is capped at an
-     * hour. */
-    for (size_t i = 0; i < len; i++) {
-        if (value[i] < '0' || value[i] > '9')
-            return;
-        ms = ms * 10 + (uint32_t)(value[i] - '0');
-        if (ms > 3600 * 1000)
-            ms = 3600 * 1000;
-    }
-    if (len > 0)
-        s->retry_ms = ms;
-}
-
-static enum err add_data(struct sse_parser *s, const char *value, size_t len)
-{
-    enum err e = ERR_OK;
-
-    if (s->has_data)
-        e = buf_add_u8(&s->data, '\n');
-    if (e == ERR_OK)
-        e = buf_add(&s->data, value, len);
-    s->has_data = true;
-    return e;
-}
-
-static bool is_field(const char *line, size_t len, const char *name)
-{
-    return len == strlen(name) && memcmp(line, name, len) == 0;
-}
-
-static enum err take_field(struct sse_parser *s, const char *line, size_t len)
-{
-    const char *colon = memchr(line, ':', len);
-    size_t name_len = colon != NULL ? (size_t)(colon - line) : len;
-    const char *value = colon != NULL ? colon + 1 : line + len;
-    size_t value_len = len - (size_t)(value - line);
-
-    if (value_len > 0 && *value == ' ') {
-        value++;
-        value_len--;
-    }
-    if (is_field(line, name_len, "data"))
-        return add_data(s, value, value_len);
-    if (is_field(line, name_len, "event"))
-        return set_text(&s->type, value, value_len);
-    if (is_field(line, name_len, "id")) {
-        /* A NUL would truncate the Last-Event-ID header. */
-        if (memchr(value, '\0', value_len) != NULL)
-            return ERR_OK;
-        return set_text(&s->id, value, value_len);
-    }
-    if (is_field(line, name_len, "retry"))
-        set_retry(s, value, value_len);
-    return ERR_OK;
-}
-
-static enum err dispatch(struct sse_parser *s, sse_fn *fn, void *arg)
-{
-    struct sse_event ev = {.type = "message", .id = sse_last_id(s)};
-    enum err e = ERR_OK;
-
-    if (s->has_data) {
-        e = buf_add_u8(&s->data, '\0');
-        if (e != ERR_OK)
-            return e;
-        ev.data = (const char *)s->data.ptr;
-        if (s->type.len > 0)
-            ev.type = text_of(&s->type);
-        e = fn(&ev, arg);
-    }
-    s->data.len = 0;
-    s->type.len = 0;
-    s->has_data = false;
-    return e;
-}
-
-static enum err end_line(struct sse_parser *s, sse_fn *fn, void *arg)
-{
-    const char *line = s->line.len > 0 ? (const char *)s->line.ptr : "";
-    size_t len = s->line.len;
-    enum err e = ERR_OK;
-
-    if (s->at_start && len >= 3 && memcmp(line, "\xef\xbb\xbf", 3) == 0) {
-        line += 3;
-        len -= 3;
-    }
-    s->at_start = false;
-    if (len == 0)
-        e = dispatch(s, fn, arg);
-    else if (*line != ':')
-        e = take_field(s, line, len);
-    s->line.len = 0;
-    return e;
-}
-
-/* The number of bytes before the next line ending. */
-static size_t line_part(const char *p, size_t len)
-{
-    for (size_t i = 0; i < len; i++) {
-        if (p[i] == '\n' || p[i] == '\r')
-            return i;
-    }
-    return len;
-}
-
-enum err sse_feed(struct sse_parser *s, const void *bytes, size_t len,
-                  sse_fn *fn, void *arg)
-{
-    const char *p = bytes;
-
-    while (len > 0) {
-        size_t part;
-        enum err e;
-
-        if (s->after_cr && *p == '\n') {
-            s->after_cr = false;
-            p++;
-            len--;
-            continue;
-        }
-        s->after_cr = false;
-        part = line_part(p, len);
-        e = buf_add(&s->line, p, part);
-        if (e != ERR_OK)
-            return e;
-        p += part;
-        len -= part;
-        if (len == 0)
-            break;
-        s->after_cr = *p == '\r';
-        p++;
-        len--;
-        e = end_line(s, fn, arg);
-        if (e != ERR_OK)
-            return e;
-    }
-    return ERR_OK;
-}
 
 /* ---- an event as a line of text ---- */
 
@@ -411,6 +211,25 @@ static void put_fields(const json_t *data)
     }
 }
 
+/* An event of a configuration or of a rollout. A pipe gets all its fields. */
+static void put_release(const json_t *data)
+{
+    uint64_t revision = api_u64(data, "revision", 0);
+
+    if (!term_is_tty(stdout)) {
+        put_fields(data);
+        return;
+    }
+    put_field("", data, "name");
+    put_field(":", data, "channel");
+    if (revision != 0)
+        printf("  revision %" PRIu64, revision);
+    put_field("  ", data, "news");
+    put_field(" on ", data,
+              *api_str(data, "node_name") != '\0' ? "node_name" : "node");
+    put_field("  ", data, "text");
+}
+
 events_formatter_fn *events_find_formatter(const char *type)
 {
     static events_formatter_fn *const formatters[EVENT_TYPE_COUNT] = {
@@ -430,8 +249,8 @@ events_formatter_fn *events_find_formatter(const char *type)
         [EVENT_REPLICAS] = put_replicas,
         [EVENT_MEMBER] = put_member,
         [EVENT_SERVICE] = put_service,
-        [EVENT_CONFIG] = put_fields,
-        [EVENT_ROLLOUT] = put_fields,
+        [EVENT_CONFIG] = put_release,
+        [EVENT_ROLLOUT] = put_release,
         [EVENT_REFUSAL] = put_fields,
         [EVENT_REQUEST_FAILED] = put_failed_request,
     };
@@ -471,13 +290,9 @@ static void print_line(const char *type, const json_t *data)
 
 /* ---- following the stream ---- */
 
-enum { STALL_S = 45, WAIT_MS = 1000, GIVE_UP_MS = 30000 };
-
 struct event_stream {
     struct cli *c;
     const struct events_filter *filter;
-    struct sse_parser sse;
-    uint64_t seen_ms; /* when the node last sent data */
 };
 
 static enum err print_json(const struct sse_event *ev, json_t *data)
@@ -511,14 +326,6 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     return e;
 }
 
-static enum err on_bytes(void *arg, const void *bytes, size_t len)
-{
-    struct event_stream *s = arg;
-
-    s->seen_ms = clock_mono_ms();
-    return sse_feed(&s->sse, bytes, len, on_event, s);
-}
-
 static void on_tick(void *arg)
 {
     const struct event_stream *s = arg;
@@ -527,77 +334,23 @@ static void on_tick(void *arg)
         s->filter->on_tick(s->filter->arg);
 }
 
-/* The id of the latest event received, or else the id from the filter. */
-static const char *resume_after(const struct event_stream *s)
-{
-    const char *seen = sse_last_id(&s->sse);
-
-    return *seen != '\0' ? seen : s->filter->since;
-}
-
-static enum err listen_once(struct event_stream *s, struct errmsg *em)
-{
-    path_auto_t p = {0};
-    reply_auto_t reply = {0};
-    struct http_request rq = {
-        .method = "GET",
-        .write = on_bytes,
-        .on_tick = on_tick,
-        .arg = s,
-        .accept = "text/event-stream",
-        .last_event_id = resume_after(s),
-        .stall_s = STALL_S,
-    };
-    enum err e;
-
-    path_start(&p,
-               s->filter->path != NULL ? s->filter->path : "/api/v1/events");
-    path_query(&p, "types", s->filter->types);
-    rq.path = path_text(&p);
-    sse_restart(&s->sse);
-    e = http_send(s->c->http, &rq, &reply, em);
-    if (e == ERR_OK)
-        e = api_problem(&reply, em);
-    return e;
-}
-
-/* The first attempt must reach the node. After that, short outages are
- * tolerated. */
-static bool may_retry(const struct event_stream *s, enum err e)
-{
-    if (interrupt_seen() || s->seen_ms == 0)
-        return false;
-    if (e == ERR_UNREACHABLE)
-        return clock_mono_ms() - s->seen_ms <= GIVE_UP_MS;
-    return e == ERR_OK || e == ERR_RESET || e == ERR_TIMEOUT;
-}
-
 enum err events_follow(struct cli *c, const struct events_filter *f,
                        struct errmsg *em)
 {
     struct event_stream s = {.c = c, .filter = f};
-    const struct timespec wait = {WAIT_MS / 1000, WAIT_MS % 1000 * 1000000L};
-    enum err e;
+    struct watch w = {.c = c,
+                      .limit = WATCH_REFUSAL,
+                      .is_endless = true,
+                      .needs_first_response = true,
+                      .warns_if_stale = true};
+    struct watch_stream stream = {
+        .since = f->since, .on_event = on_event, .on_tick = on_tick, .arg = &s};
+    path_auto_t p = {0};
 
-    http_serve_output(c->http, true);
-    sse_init(&s.sse);
-    for (;;) {
-        struct errmsg why = {0};
-
-        e = listen_once(&s, &why);
-        if (!may_retry(&s, e)) {
-            err_set(em, "%s", why.text);
-            break;
-        }
-        if (output_is_closed()) {
-            e = ERR_CLOSED;
-            break;
-        }
-        nanosleep(&wait, NULL);
-    }
-    sse_clear(&s.sse);
-    /* Ctrl-C is the normal way to stop. */
-    return interrupt_seen() ? ERR_OK : e;
+    path_start(&p, f->path != NULL ? f->path : "/api/v1/events");
+    path_query(&p, "types", f->types);
+    stream.path = path_text(&p);
+    return watch_events(&w, &stream, em);
 }
 
 /* ---- the command ---- */
@@ -631,7 +384,10 @@ const struct cmd events_commands[] = {
          "a lost connection, the command continues from the first event that\n"
          "it has not yet printed. The event \"reset\" means that events were\n"
          "lost. With --json, each line is "
-         "{\"event\":...,\"id\":...,\"data\":...}.",
+         "{\"event\":...,\"id\":...,\"data\":...}.\n"
+         "\n"
+         "The command warns if the node is unreachable or cut off from its\n"
+         "cluster. It fails if the node stays down for 30 seconds.",
      .options = events_options,
      .exec = cmd_events},
     {0},

@@ -57,22 +57,39 @@ static json_t *peers_json(const struct opts *o, const json_t *more)
     return list;
 }
 
+/* The field `peers` cannot name a relay, so content of a sender with a relay is requested by a ticket
+ * of its own. Returns NULL if no ticket is needed. */
+static const char *choose_ticket(const struct fetch_params *f,
+                                 char buffer[static TICKET_TEXT_SIZE])
+{
+    struct ticket t = {.kind = TICKET_BLOB, .is_hashseq = f->is_sequence};
+
+    if (f->ticket != NULL || f->sender == NULL || *f->sender->relay == '\0' ||
+        hash_parse(f->hash, &t.hash) != ERR_OK)
+        return f->ticket;
+    t.node = *f->sender;
+    ticket_format(&t, buffer);
+    return buffer;
+}
+
 /* The body of POST /transfers, or NULL if an argument is not UTF-8. */
 static json_t *request_json(const struct opts *o, const struct fetch_params *f)
 {
+    char buffer[TICKET_TEXT_SIZE];
+    const char *ticket = choose_ticket(f, buffer);
+    const json_t *peers = ticket == NULL ? f->peers : NULL;
     const char *tag = f->is_part || f->has_no_tag ? NULL : opts_value(o, "tag");
-    const char *format =
-        f->ticket == NULL && f->is_sequence ? "hash_seq" : NULL;
-    json_t *rq = f->ticket != NULL
-                     ? json_pack("{s:s, s:s*, s:s*, s:s*}", "ticket", f->ticket,
+    const char *format = f->is_sequence ? "hash_seq" : NULL;
+    json_t *rq = ticket != NULL
+                     ? json_pack("{s:s, s:s*, s:s*, s:s*}", "ticket", ticket,
                                  "tag", tag, "keep", f->keep, "base", f->base)
                      : json_pack("{s:s, s:s*, s:s*, s:s*, s:s*}", "hash",
                                  f->hash, "tag", tag, "format", format, "keep",
                                  f->keep, "base", f->base);
 
-    if (rq == NULL || (!opts_has(o, "peer") && f->peers == NULL))
+    if (rq == NULL || (!opts_has(o, "peer") && peers == NULL))
         return rq;
-    if (json_object_set_new(rq, "peers", peers_json(o, f->peers)) == 0)
+    if (json_object_set_new(rq, "peers", peers_json(o, peers)) == 0)
         return rq;
     json_decref(rq);
     return NULL;
@@ -484,6 +501,7 @@ enum err get_single(struct cli *c, const struct opts *o,
                              .check = space_check_transfer,
                              .arg = &space,
                              .peers = src->peers,
+                             .sender = &src->sender,
                              .keep = "cache",
                              .base = src->base[0] != '\0' ? src->base : NULL,
                              .label = strcmp(to, "-") != 0 ? to : NULL};
@@ -560,7 +578,8 @@ static enum err fetch(struct cli *c, const struct opts *o,
         .keep = is_folder ? "collection" : NULL,
         .hash = src->hash,
         .is_sequence = src->is_collection,
-        .peers = src->ticket == NULL ? src->peers : NULL,
+        .peers = src->peers,
+        .sender = &src->sender,
         .base = src->base[0] != '\0' ? src->base : NULL,
         .label = to != NULL && strcmp(to, "-") != 0 ? to : NULL};
     struct space space;
@@ -764,6 +783,7 @@ static void read_ticket(const char *word, struct get_source *out)
     hash_format(&t.hash, out->hash);
     out->is_collection = t.is_hashseq;
     out->peers = ticket_peers(&t);
+    out->sender = t.node;
     out->has_label = t.name[0] != '\0';
     out->bytes = t.bytes;
     memcpy(out->name, t.name, sizeof out->name);
@@ -1030,37 +1050,6 @@ enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
     return get_blob(c, o, src, to, em);
 }
 
-/* The node receives only the addresses of a collection's ticket, so it cannot name the relay. The
- * note comes first, because --timeout may end the command before the node gives up. */
-static enum err get_by_ticket(struct cli *c, const struct opts *o,
-                              struct get_source *src, struct errmsg *em)
-{
-    struct ticket t;
-    bool has_relay =
-        ticket_parse(src->ticket, TICKET_BLOB, &t, NULL) == ERR_OK &&
-        *t.node.relay != '\0';
-    enum err e;
-
-    if (has_relay && t.node.len == 0)
-        cli_note(c, "The ticket names only an iroh relay, which Firn does not "
-                    "use. Unless this node finds the sender or the content by "
-                    "itself, the download fails.");
-    e = get_run(c, o, src, em);
-    if (e == ERR_OK || !has_relay)
-        return e;
-    if (transfer_blames_offline_source(em) &&
-        node_addr_explain_relay(&t.node, ERR_UNREACHABLE, em))
-        err_wrap(em, "the sender cannot be reached");
-    else if (e == ERR_TIMEOUT && t.node.len > 0 &&
-             strstr(em->text, "iroh relay") == NULL &&
-             fetch_held_bytes(c, src->hash) == 0)
-        err_append(
-            em,
-            "\nNothing has arrived. The sender may be reachable only through "
-            "the iroh relay in its ticket, and Firn does not use iroh relays.");
-    return e;
-}
-
 static enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     const char *word = opts_arg(o, 0);
@@ -1072,9 +1061,10 @@ static enum err cmd_get(struct cli *c, const struct opts *o, struct errmsg *em)
 
     if (e == ERR_OK)
         e = find_source(c, o, word, skip_command(pasted), &src, em);
-    if (e == ERR_OK)
-        e = src.ticket != NULL ? get_by_ticket(c, o, &src, em)
-                               : get_run(c, o, &src, em);
+    if (e == ERR_OK) {
+        cli_note_relay(c, "ticket", src.sender.relay);
+        e = get_run(c, o, &src, em);
+    }
     json_decref(src.peers);
     free(pasted);
     if (e == ERR_CANCELLED && interrupt_seen())

@@ -10,12 +10,14 @@
 #include "cli/client/api.h"
 #include "cli/cmd/transfers.h"
 #include "crypto/hash.h"
+#include "crypto/node_addr.h"
 
 struct manifest_entry;
 struct opts;
 
 struct get_source {
-    const char *ticket; /* or NULL */
+    const char *ticket;      /* or NULL */
+    struct node_addr sender; /* the node in the ticket, or zeroed */
     char hash[HASH_TEXT_SIZE];
     bool is_collection;
     bool is_image;   /* a named source that is an image */
@@ -69,17 +71,18 @@ ERR_RESULT enum err get_print_file(const struct cli *c, const char *hash);
 struct fetch_params {
     const char *ticket; /* if NULL, `hash` is used */
     const char *hash;
-    bool is_sequence;       /* also fetch the blobs that `hash` lists */
-    const json_t *peers;    /* candidates in addition to --peer, or NULL */
-    const char *keep;       /* field `keep` of the transfer, or NULL */
-    const char *base;       /* field `base`, or NULL */
-    bool is_base_automatic; /* the user has not named `base` */
-    const char *name;       /* field `name`, or NULL */
-    const char *label;      /* progress bar label; NULL: the hash */
-    uint64_t expected;      /* see struct follow */
-    bool has_no_tag;        /* ignore --tag */
-    bool is_part;           /* no tag, no progress bar */
-    bool is_continued;      /* see struct http_request */
+    bool is_sequence;    /* also fetch the blobs that `hash` lists */
+    const json_t *peers; /* candidates in addition to --peer, or NULL */
+    const struct node_addr *sender; /* of struct get_source, or NULL */
+    const char *keep;               /* field `keep` of the transfer, or NULL */
+    const char *base;               /* field `base`, or NULL */
+    bool is_base_automatic;         /* the user has not named `base` */
+    const char *name;               /* field `name`, or NULL */
+    const char *label;              /* progress bar label; NULL: the hash */
+    uint64_t expected;              /* see struct follow */
+    bool has_no_tag;                /* ignore --tag */
+    bool is_part;                   /* no tag, no progress bar */
+    bool is_continued;              /* see struct http_request */
     follow_check_fn *check; /* an error cancels the transfer; may be NULL */
     void *arg;
 };

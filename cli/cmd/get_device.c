@@ -82,6 +82,7 @@ static enum err fetch_image(struct device_job *j, const struct opts *o,
     const struct get_source *src = j->src;
     const struct fetch_params f = {.hash = j->file->hash,
                                    .peers = src->peers,
+                                   .sender = &src->sender,
                                    .keep = opts_has(o, "keep") ? NULL : "cache",
                                    .base =
                                        src->base[0] != '\0' ? src->base : NULL,

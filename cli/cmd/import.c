@@ -1,4 +1,5 @@
 #include "cli/cmd/import.h"
+#include "cli/client/watch.h"
 #include "cli/cmd/access/login.h"
 
 #include <ctype.h>
@@ -6,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/secret_file.h"
@@ -18,7 +18,7 @@
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 
-#define POLL_NS 200000000
+#define POLL_MS 200
 
 bool import_is_url(const char *arg)
 {
@@ -196,6 +196,8 @@ static enum err start(struct cli *c, const struct opts *o, const char *path,
 static enum err poll_import(struct cli *c, const char *route, const char *id,
                             json_t **last, struct errmsg *em)
 {
+    struct watch w = {
+        .c = c, .limit = WATCH_FIRST_ERROR, .interval_ms = POLL_MS};
     struct transfer_view t;
     path_auto_t p = {0};
     enum err e;
@@ -203,14 +205,16 @@ static enum err poll_import(struct cli *c, const char *route, const char *id,
     path_start(&p, route);
     path_query(&p, "id", id);
     err_set(em, "%s", "");
-    while ((e = api_call(c, "GET", path_text(&p), NULL, last, em)) == ERR_OK) {
+    do {
+        e = api_call(c, "GET", path_text(&p), NULL, last, em);
+        if (e != ERR_OK)
+            continue;
         transfer_read(*last, &t);
         if (transfer_is_over(&t))
             break;
         json_decref(*last);
         *last = NULL;
-        nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
-    }
+    } while (watch_next(&w, &e, em));
     return e;
 }
 

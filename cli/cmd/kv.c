@@ -9,6 +9,7 @@
 #include "base/units.h"
 #include "cli/client/infile.h"
 #include "cli/client/text_in.h"
+#include "cli/client/watch.h"
 #include "cli/cmd/cmd.h"
 #include "cli/util/output.h"
 #include "cli/util/supervisor.h"
@@ -18,7 +19,6 @@
 #define CHANGES_PATH "/api/v1/cluster/changes"
 #define TXN_PATH "/api/v1/cluster/txn"
 #define VALUE_MAX (64u << 10)
-#define WAIT_S 30
 
 struct kv_call {
     const char *method; /* PUT, DELETE, or POST: renew */
@@ -118,22 +118,20 @@ static enum err kv_read(struct cli *c, const char *key, json_t **out,
     return e;
 }
 
-/* Waits at most `seconds` for changes after revision *since to keys that
+/* One long poll for changes after revision *since to keys that
  * begin with `prefix`, and advances *since. */
-static enum err kv_wait(struct cli *c, const char *prefix, unsigned seconds,
-                        uint64_t *since, json_t **out, struct errmsg *em)
+static enum err kv_wait(struct watch *w, const char *prefix, uint64_t *since,
+                        json_t **out, struct errmsg *em)
 {
-    char after[24], wait[16];
+    char after[24];
     path_auto_t p = {0};
     enum err e;
 
     snprintf(after, sizeof after, "%" PRIu64, *since);
-    snprintf(wait, sizeof wait, "%u", seconds);
     path_start(&p, CHANGES_PATH);
     path_query(&p, "prefix", prefix);
     path_query(&p, "since", after);
-    path_query(&p, "wait", wait);
-    e = api_call(c, "GET", path_text(&p), NULL, out, em);
+    e = watch_poll(w, &p, out, em);
     if (e == ERR_OK)
         *since = api_u64(*out, "next", *since);
     return e;
@@ -203,11 +201,7 @@ static enum err read_value(char **out, size_t *len, struct errmsg *em)
 static enum err read_revision(const struct opts *o, struct kv_call *call,
                               struct errmsg *em)
 {
-    unsigned revision = 0;
-    enum err e = opts_number(o, "revision", &revision, em);
-
-    call->revision = revision;
-    return e;
+    return opts_u64(o, "revision", INT64_MAX, &call->revision, em);
 }
 
 static enum err cmd_kv_set(struct cli *c, const struct opts *o,
@@ -410,23 +404,30 @@ static enum err cmd_kv_ls(struct cli *c, const struct opts *o,
 static enum err cmd_kv_watch(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
+    struct watch w = {.c = c,
+                      .limit = WATCH_FIRST_ERROR,
+                      .is_endless = true,
+                      .warns_if_stale = true,
+                      .may_move = true};
     json_auto_t *now = NULL;
     uint64_t since;
     enum err e = read_page(c, opts_arg(o, 0), NULL, "1", NULL, &now, em);
 
+    if (e != ERR_OK)
+        return interrupt_seen() ? ERR_OK : e;
     since = api_u64(now, "revision", 0);
-    http_serve_output(c->http, true);
-    while (e == ERR_OK && !interrupt_seen()) {
+    do {
         json_auto_t *doc = NULL;
 
-        e = kv_wait(c, opts_arg(o, 0), WAIT_S, &since, &doc, em);
+        e = kv_wait(&w, opts_arg(o, 0), &since, &doc, em);
         if (e == ERR_OK && api_flag(doc, "lost"))
-            cli_note(c,
-                     "some changes were missed; `firn kv ls` lists all keys");
+            cli_warn("some changes were missed; `firn kv ls` lists all keys");
         if (e == ERR_OK)
             e = print_items(c, json_object_get(doc, "items"));
-    }
-    return interrupt_seen() ? ERR_OK : e;
+        if (e == ERR_OK)
+            e = output_flush();
+    } while (watch_next(&w, &e, em));
+    return e;
 }
 
 /* ---- lock ---- */
@@ -492,21 +493,6 @@ static enum err try_lock(struct kv_lock *l, const char *holder,
     return ERR_CONFLICT;
 }
 
-static enum err wait_for_change(struct kv_lock *l, uint64_t *since,
-                                uint64_t until_ms, struct errmsg *em)
-{
-    uint64_t now = supervisor_now_ms(), left = (until_ms - now) / 1000 + 1;
-    json_auto_t *doc = NULL;
-    enum err e;
-
-    if (now >= until_ms) {
-        err_set(em, "another process holds the lock");
-        return ERR_TIMEOUT;
-    }
-    e = kv_wait(l->c, l->key, left < 10 ? (unsigned)left : 10, since, &doc, em);
-    return interrupt_seen() ? ERR_CANCELLED : e;
-}
-
 /* "HOST, process PID, node NAME"; the dashboard parses this format. The node is
  * omitted if the caller may not read its name. */
 static enum err describe_holder(struct cli *c, char *out, size_t size,
@@ -525,26 +511,39 @@ static enum err describe_holder(struct cli *c, char *out, size_t size,
     return ERR_OK;
 }
 
+/* An attempt whose response was lost is safe to repeat: if it has taken the lock, that lease expires
+ * unused. `until_ms` is on clock_mono_ms(). */
 static enum err get_lock(struct kv_lock *l, uint64_t until_ms,
                          struct errmsg *em)
 {
+    struct watch w = {.c = l->c,
+                      .limit = WATCH_FIRST_ERROR,
+                      .deadline_ms = until_ms,
+                      .warns_if_stale = true,
+                      .may_move = true};
     char holder[600];
     uint64_t since = 0;
-    bool has_said = false;
     enum err e = describe_holder(l->c, holder, sizeof holder, em);
 
+    if (e != ERR_OK || (e = try_lock(l, holder, em)) != ERR_CONFLICT)
+        return e;
+    say_who(l->c, l);
+    for (e = ERR_OK; watch_next(&w, &e, em);) {
+        json_auto_t *changes = NULL;
+
+        e = kv_wait(&w, l->key, &since, &changes, em);
+        if (e != ERR_OK)
+            continue;
+        e = try_lock(l, holder, em);
+        if (e == ERR_OK)
+            return e;
+        if (e == ERR_CONFLICT)
+            e = ERR_OK;
+    }
     if (e != ERR_OK)
         return e;
-    while ((e = try_lock(l, holder, em)) == ERR_CONFLICT) {
-        em->text[0] = '\0';
-        if (!has_said)
-            say_who(l->c, l);
-        has_said = true;
-        e = wait_for_change(l, &since, until_ms, em);
-        if (e != ERR_OK)
-            return e;
-    }
-    return e;
+    err_set(em, "another process holds the lock");
+    return ERR_TIMEOUT;
 }
 
 /* ---- the command --------------------------------------------------------*/
@@ -671,7 +670,7 @@ static enum err cmd_kv_lock(struct cli *c, const struct opts *o,
         err_set(em, "the name of the lock is too long");
         return ERR_INVALID;
     }
-    e = get_lock(&l, supervisor_now_ms() + timeout_s * 1000, em);
+    e = get_lock(&l, clock_mono_ms() + timeout_s * 1000, em);
     if (e == ERR_OK)
         e = start_command(&l, o, em);
     if (e != ERR_OK) {
@@ -779,7 +778,12 @@ static const struct cmd kv_subcommands[] = {
     {.name = "kv watch",
      .synopsis = "[PREFIX]",
      .summary = "print changes as they happen",
-     .help = "Print changes as they happen, until interrupted.",
+     .help =
+         "Print changes as they happen, until interrupted. After a restart of\n"
+         "the node, the command continues where it stopped, or warns that\n"
+         "changes were missed. It also warns if the node is cut off from its\n"
+         "cluster. With several URLs, it then continues on another member.\n"
+         "It fails if no node responds for 30 seconds.",
      .max_args = 1,
      .exec = cmd_kv_watch},
     {.name = "kv lock",

@@ -172,7 +172,23 @@ static void put_node(struct table *t, const json_t *node, const json_t *items)
         put_labels(t, json_object_get(node, "labels"));
 }
 
-static enum err print_table(const json_t *items)
+/* `arg` is the array of members. The address of a member behind an iroh relay is unreachable. */
+static enum err replace_relayed_address(const json_t *peer, void *arg)
+{
+    json_t *items = arg, *node;
+    size_t i;
+
+    if (strcmp(api_str(json_object_get(peer, "path"), "kind"), "iroh") != 0)
+        return ERR_OK;
+    json_array_foreach(items, i, node)
+    {
+        if (strcmp(api_str(node, "id"), api_str(peer, "id")) == 0)
+            json_object_set_new(node, "address", json_string("iroh relay"));
+    }
+    return ERR_OK;
+}
+
+static enum err print_table(struct cli *c, json_t *items)
 {
     static const struct table_column columns[] = {
         {"NAME"},
@@ -189,6 +205,8 @@ static enum err print_table(const json_t *items)
 
     if (sorted == NULL)
         return ERR_NOMEM;
+    (void)!pages_walk_all(c, "/api/v1/peers", replace_relayed_address, items,
+                          NULL);
     for (size_t i = 0; i < len; i++)
         sorted[i] = json_array_get(items, i);
     qsort(sorted, len, sizeof(json_t *), compare_nodes);
@@ -231,12 +249,12 @@ static enum err cmd_nodes(struct cli *c, const struct opts *o,
 {
     json_auto_t *doc = NULL;
     enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &doc, em);
-    const json_t *items = json_object_get(doc, "items");
+    json_t *items = json_object_get(doc, "items");
 
     if (e == ERR_OK && c->json)
         e = cli_print_items(items);
     else if (e == ERR_OK && !c->quiet && term_is_tty(stdout))
-        e = print_table(items);
+        e = print_table(c, items);
     else if (e == ERR_OK)
         print_lines(c, items);
     return e;

@@ -10,6 +10,7 @@
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
+#include "crypto/ticket.h"
 
 /* ---- firn peers ---- */
 
@@ -53,11 +54,16 @@ static void put_score(struct table *t, double score)
         table_cellf(t, "%.2f", score);
 }
 
-/* The address at which blobs are exchanged, or the kind of an indirect path; "": there is none. */
+/* The address at which blobs are exchanged, or else that of the link. An indirect path is named by
+ * its kind. "": the peer is not connected. */
 static const char *data_path_of(const json_t *peer)
 {
     const json_t *path = json_object_get(peer, "data_path");
 
+    if (!json_is_object(path))
+        path = json_object_get(peer, "path");
+    if (strcmp(api_str(path, "kind"), "iroh") == 0)
+        return "iroh relay";
     return api_str(path, *api_str(path, "addr") != '\0' ? "addr" : "kind");
 }
 
@@ -214,11 +220,24 @@ static void put_quality(const struct peer_view *p)
     }
 }
 
-/* Prints whether the peer is a member, and so has the shared documents. */
-static void put_cluster(const json_t *v)
+static bool lacks_cluster(struct cli *c)
 {
-    put("cluster",
-        api_flag(v, "member") ? "member" : "not a member (see cluster.secret)");
+    json_auto_t *node = NULL;
+
+    return api_call(c, "GET", "/api/v1/node", NULL, &node, NULL) == ERR_OK &&
+           strcmp(api_str(json_object_get(node, "cluster"), "state"), "none") ==
+               0;
+}
+
+/* Prints whether the peer is a member, and so has the shared documents. Scripts rely on those two values. */
+static void put_cluster(struct cli *c, const json_t *v)
+{
+    if (term_is_tty(stdout) && lacks_cluster(c))
+        put("cluster", "this node is not in a cluster");
+    else
+        put("cluster", api_flag(v, "member")
+                           ? "member"
+                           : "not a member (see cluster.secret)");
 }
 
 /* Prints the rates over 1, 10 and 60 seconds. */
@@ -264,7 +283,7 @@ static void put_addresses(const json_t *list)
     }
 }
 
-static void print_peer(const json_t *v)
+static void print_peer(struct cli *c, const json_t *v)
 {
     const json_t *quality = json_object_get(v, "quality");
     char count[32], clones[128];
@@ -279,7 +298,7 @@ static void print_peer(const json_t *v)
     put("kind", p.kind);
     put("version", p.version);
     if (strcmp(p.state, "connected") == 0) {
-        put_cluster(v);
+        put_cluster(c, v);
         put_path(json_object_get(v, "path"));
         put("sees us at", api_str(v, "observed"));
         put_quality(&p);
@@ -308,7 +327,7 @@ static enum err cmd_peer(struct cli *c, const struct opts *o, struct errmsg *em)
     } else if (c->quiet) {
         term_line(stdout, api_str(v, "id"));
     } else {
-        print_peer(v);
+        print_peer(c, v);
     }
     return e;
 }
@@ -381,6 +400,7 @@ static void print_path(const json_t *peer)
 {
     const json_t *path = json_object_get(peer, "path");
     const json_t *hops = json_object_get(peer, "hops"), *hop;
+    const char *kind = api_str(path, "kind");
     size_t i;
 
     if (json_array_size(hops) > 0) {
@@ -396,6 +416,13 @@ static void print_path(const json_t *peer)
                 printf(" (%.1f ms)", json_number_value(rtt));
         }
         printf(": %s\n", api_str(path, "why"));
+    } else if (strcmp(kind, "relay") == 0) {
+        printf("through other nodes: %s\n", api_str(path, "why"));
+    } else if (strcmp(kind, "https") == 0) {
+        printf("through an HTTPS tunnel: %s\n", api_str(path, "why"));
+    } else if (strcmp(kind, "iroh") == 0) {
+        fputs("through the iroh relay ", stdout);
+        term_line(stdout, api_str(peer, "path_relay"));
     } else if (json_is_object(path)) {
         printf("directly, %s\n", api_str(path, "addr"));
     }
@@ -525,6 +552,10 @@ static enum err choose_address(struct cli *c, const char *whom,
     if (strchr(whom, '@') != NULL || text_is_hash(whom))
         return ERR_OK;
     if (strlen(whom) > LONGEST_NAME) {
+        struct ticket t;
+
+        if (ticket_parse_any(whom, &t, NULL) == ERR_OK)
+            cli_note_relay(c, "ticket", t.node.relay);
         *key = "ticket";
         return ERR_OK;
     }
@@ -542,6 +573,8 @@ static enum err choose_address(struct cli *c, const char *whom,
 static enum err print_connected(const struct cli *c, const json_t *v)
 {
     char label[PEER_LABEL_SIZE], rtt[32], clones[128];
+    bool is_by_iroh =
+        strcmp(api_str(json_object_get(v, "path"), "kind"), "iroh") == 0;
     struct peer_view p;
 
     if (c->json)
@@ -550,7 +583,9 @@ static enum err print_connected(const struct cli *c, const json_t *v)
     peer_label(&p, label);
     peer_rtt_text(p.rtt_ms, rtt, sizeof rtt);
     term_line(stdout, p.id);
-    cli_note(c, "connected to %s at %s, %s%s%s", label, p.address, p.kind,
+    cli_note(c, "connected to %s %s %s, %s%s%s", label,
+             is_by_iroh ? "through" : "at",
+             is_by_iroh ? "its iroh relay" : p.address, p.kind,
              p.rtt_ms >= 0 ? ", rtt " : "", p.rtt_ms >= 0 ? rtt : "");
     if (peer_clones(v, clones, sizeof clones))
         cli_note(c,

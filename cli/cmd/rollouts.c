@@ -1,13 +1,13 @@
 #include "cli/cmd/rollouts.h"
 
 #include <inttypes.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "cli/client/failover.h"
+#include "cli/client/watch.h"
 #include "cli/cmd/configs/follow_drift.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
@@ -270,15 +270,6 @@ enum err rollout_wait_start(const struct opts *o, struct rollout_wait *out,
     return e;
 }
 
-bool rollout_may_retry(const struct cli *c, enum err e)
-{
-    return e == ERR_TIMEOUT || e == ERR_UNREACHABLE || e == ERR_CLOSED ||
-           e == ERR_IO || e == ERR_RESET ||
-           strcmp(c->problem, "shutting_down") == 0 ||
-           strcmp(c->problem, "too_busy") == 0 ||
-           strcmp(c->problem, "kv_no_majority") == 0;
-}
-
 static bool has_advanced(const json_t *before, const json_t *now)
 {
     return !json_equal(json_object_get(before, "counts"),
@@ -319,27 +310,31 @@ static enum err poll_rollout(struct cli *c, struct path *path,
 {
     json_auto_t *noted = NULL;
     uint64_t noted_ms = clock_mono_ms(), advanced_ms = noted_ms;
+    struct watch watch = {.c = c,
+                          .limit = WATCH_DEADLINE,
+                          .interval_ms = POLL_FIRST_MS,
+                          .warns_if_stale = true};
+    enum err e;
 
-    for (uint64_t ms = POLL_FIRST_MS;;
-         ms = min_u64(ms + ms / POLL_GROWTH, POLL_MAX_MS)) {
+    do {
         json_t *rollout = NULL;
-        enum err e = rollout_call(c, "GET", path, NULL, &rollout, em);
-        uint64_t now = clock_mono_ms();
+        uint64_t now;
 
+        e = rollout_call(c, "GET", path, NULL, &rollout, em);
+        now = clock_mono_ms();
         /* The default timeout leaves time for any number of stages. */
         if (e == ERR_OK && *last == NULL && !w->has_timeout)
             w->end_ms += api_u64(rollout, "remaining_s", 0) * 1000;
-        if (e == ERR_OK) {
-            json_decref(*last);
-            *last = rollout;
-        }
-        if (now >= w->end_ms || (e == ERR_OK ? !has(rollout, "outcome", "open")
-                                             : !rollout_may_retry(c, e)))
-            return e;
-        if (e == ERR_OK && has_lost_version(c, rollout, em))
+        watch.deadline_ms = w->end_ms;
+        if (e != ERR_OK)
+            continue;
+        json_decref(*last);
+        *last = rollout;
+        if (now >= w->end_ms || !has(rollout, "outcome", "open"))
+            break;
+        if (has_lost_version(c, rollout, em))
             return ERR_CONFLICT;
-        if (e == ERR_OK &&
-            now >= noted_ms + (has_advanced(noted, rollout) ? NOTE_MIN_MS
+        if (now >= noted_ms + (has_advanced(noted, rollout) ? NOTE_MIN_MS
                                                             : NOTE_MAX_MS)) {
             uint64_t settle_s =
                 api_u64(json_object_get(rollout, "release"), "settle_s", 0);
@@ -351,11 +346,10 @@ static enum err poll_rollout(struct cli *c, struct path *path,
             noted = json_incref(rollout);
             noted_ms = now;
         }
-        *em = (struct errmsg){0};
-        (void)poll(NULL, 0, (int)min_u64(ms, w->end_ms - now));
-        if (interrupt_seen())
-            return ERR_CANCELLED;
-    }
+        watch.interval_ms = min_u64(
+            watch.interval_ms + watch.interval_ms / POLL_GROWTH, POLL_MAX_MS);
+    } while (watch_next(&watch, &e, em));
+    return e;
 }
 
 static void note_success(const struct cli *c, const json_t *rollout)

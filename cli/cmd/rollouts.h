@@ -19,9 +19,6 @@ ERR_RESULT enum err rollout_call(struct cli *c, const char *method,
                                  struct path *path, const json_t *body,
                                  json_t **out, struct errmsg *em);
 
-/* May the same request succeed soon, as after a restart of the node or an election? */
-bool rollout_may_retry(const struct cli *c, enum err e);
-
 /* Print the field `warnings`. `rollout` may be NULL. */
 void rollout_print_warnings(const json_t *rollout);
 /* Print the targets, and then the summary. */

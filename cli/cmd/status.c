@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/client/peer.h"
 #include "cli/cmd/doctor.h"
 #include "cli/cmd/documents.h"
 #include "cli/cmd/files/files.h"
@@ -17,7 +18,27 @@
 
 /* ---- health ---------------------------------------------------------------*/
 
-static void print_health(const char *name, const json_t *problems)
+/* On a terminal, a cause that is not itself the problem of a component precedes those problems. */
+static void print_cause(const json_t *findings)
+{
+    const json_t *first = NULL, *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(findings, "items"), i, item)
+    {
+        if (api_u64(item, "rank", UINT64_MAX) <
+            api_u64(first, "rank", UINT64_MAX))
+            first = item;
+    }
+    if (!term_is_tty(stdout) || !api_flag(first, "cause") ||
+        *api_str(first, "component") != '\0')
+        return;
+    term_put(stdout, api_str(first, "text"));
+    fputs("; ", stdout);
+}
+
+static void print_health(const char *name, const json_t *problems,
+                         const json_t *findings)
 {
     size_t len = json_array_size(problems), i;
     bool works = true;
@@ -29,6 +50,8 @@ static void print_health(const char *name, const json_t *problems)
     json_array_foreach(problems, i, v)
     {
         fputs(i == 0 ? ": " : "; ", stdout);
+        if (i == 0)
+            print_cause(findings);
         term_put(stdout, api_str(v, "component"));
         fputs(": ", stdout);
         term_put(stdout, api_str(v, "problem"));
@@ -413,7 +436,7 @@ static enum err print_status(const struct cli *c, const struct status *s)
 
     if (c->json)
         return print_json(s);
-    print_health(api_str(s->node, "name"), s->problems);
+    print_health(api_str(s->node, "name"), s->problems, s->findings);
     if (c->quiet)
         return ERR_OK;
     if (term_is_tty(stdout))
@@ -494,7 +517,7 @@ static void read_graph_states(struct machines *m)
     struct errmsg ignored = {0};
     size_t i;
 
-    if (api_call(m->c, "GET", "/api/v1/topology", NULL, &graph, NULL) != ERR_OK)
+    if (peer_read_graph(m->c, &graph, &ignored) != ERR_OK)
         return;
     m->states = json_object();
     json_array_foreach(json_object_get(graph, "nodes"), i, node)

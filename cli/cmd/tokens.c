@@ -5,6 +5,7 @@
 #include "base/base64.h"
 #include "base/text.h"
 #include "cli/cmd/access/cluster_logins.h"
+#include "cli/cmd/access/credentials.h"
 #include "cli/cmd/access/login.h"
 #include "cli/cmd/cmd.h"
 #include "cli/util/table.h"
@@ -122,6 +123,21 @@ enum err login_add_rules(struct cli *c, json_t *body, const char *list,
                : ERR_NOMEM;
 }
 
+/* If the node reports no external address, the port is the default of `firn remote enable`. */
+static void note_remote_use(struct cli *c)
+{
+    json_auto_t *remote = NULL;
+    const char *url, *port;
+
+    (void)!api_call(c, "GET", "/api/v1/remote", NULL, &remote, NULL);
+    url = json_string_value(json_array_get(json_object_get(remote, "urls"), 0));
+    port = url != NULL ? strrchr(url, ':') : NULL;
+    cli_note(c,
+             "The token is shown only once. To use it on another machine:\n"
+             "  export FIRN_URL=https://THIS-MACHINE%s FIRN_TOKEN=...",
+             port != NULL ? port : ":8420");
+}
+
 static enum err cmd_token_new(struct cli *c, const struct opts *o,
                               struct errmsg *em)
 {
@@ -157,10 +173,9 @@ static enum err cmd_token_new(struct cli *c, const struct opts *o,
     } else if (e == ERR_OK) {
         term_put(stdout, api_str(token, "token"));
         putchar('\n');
-        cli_note(c,
-                 "The token is shown only once. To use it on another machine:\n"
-                 "  export FIRN_URL=https://THIS-MACHINE:8420 "
-                 "FIRN_TOKEN=...");
+        fflush(stdout);
+        if (!c->quiet)
+            note_remote_use(c);
     }
     return e;
 }
@@ -220,8 +235,11 @@ static enum err cmd_token_ls(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
     json_auto_t *list = NULL;
-    enum err e = api_call(c, "GET", TOKENS_PATH, NULL, &list, em);
+    enum err e;
 
+    if (opts_has(o, "cluster"))
+        return cmd_token_ls_cluster(c, o, em);
+    e = api_call(c, "GET", TOKENS_PATH, NULL, &list, em);
     if (e == ERR_OK && c->json)
         e = cli_print_items(json_object_get(list, "items"));
     else if (e == ERR_OK)
@@ -244,6 +262,8 @@ static enum err remove_one(struct cli *c, const struct opts *o,
 static enum err cmd_token_rm(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
+    if (opts_has(o, "cluster"))
+        return cmd_token_rm_cluster(c, o, em);
     return cli_each(c, o, 0, "token rm", remove_one);
 }
 
@@ -258,6 +278,18 @@ static const struct opt new_options[] = {
     {"cluster", 0, NULL, OPT_NOTHING, "for all full, permanent members"},
     {"if-needed", 0, NULL, OPT_NOTHING,
      "with --cluster, succeed if the token exists"},
+    {0},
+};
+
+static const struct opt cluster_options[] = {
+    {"cluster", 0, NULL, OPT_NOTHING,
+     "include invitations, and the tokens of all nodes"},
+    {0},
+};
+
+static const struct opt renew_options[] = {
+    {"days", 0, "N", OPT_NOTHING,
+     "expire N days from now (default and limit 365)"},
     {0},
 };
 
@@ -279,13 +311,33 @@ static const struct cmd token_subcommands[] = {
     {.name = "token ls",
      .synopsis = "",
      .summary = "list tokens",
-     .help = "List the tokens with their name, expiry, latest use and scopes.",
+     .help = "List the tokens with their name, expiry, latest use and scopes.\n"
+             "\n"
+             "With --cluster, the list has the tokens and invitations of all\n"
+             "nodes, with their ids, creators and latest use on any node. A\n"
+             "warning names the nodes that did not respond.",
+     .options = cluster_options,
      .exec = cmd_token_ls},
+    {.name = "token renew",
+     .synopsis = "NAME|ID",
+     .summary = "postpone the expiry of a token or invitation",
+     .help = "Postpone the expiry of a token or invitation that is listed by\n"
+             "`firn token ls --cluster`. The secret stays the same, so its "
+             "holders\n"
+             "need no change. The command never shortens a lifetime.",
+     .options = renew_options,
+     .min_args = 1,
+     .max_args = 1,
+     .exec = cmd_token_renew},
     {.name = "token rm",
      .synopsis = "NAME...",
      .summary = "revoke tokens",
-     .help = "Revoke tokens. The node rejects them immediately, and so do all\n"
-             "connected members for a token of the cluster.",
+     .help =
+         "Revoke tokens. The node rejects them immediately, and so do all\n"
+         "connected members for a token of the cluster.\n"
+         "\n"
+         "With --cluster, NAME is a name or id from `firn token ls --cluster`.",
+     .options = cluster_options,
      .min_args = 1,
      .max_args = CMD_MANY,
      .exec = cmd_token_rm},

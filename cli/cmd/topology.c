@@ -26,9 +26,23 @@ static const struct table_column link_columns[] = {
     {"PATH", false, 2}, {"SINCE", false, 0},
 };
 
+/* The rates of links are older than the flows, and would contradict them. */
+static const struct table_column rateless_columns[] = {
+    {"LINK", false, 0}, {"", false, 0},     {"RTT", true, 0},
+    {"LOSS", true, 0},  {"PATH", false, 2}, {"SINCE", false, 0},
+};
+
+static const struct table_column flow_columns[] = {
+    {"SENDER", false, 0},
+    {"RECEIVER", false, 0},
+    {"RATE", true, 0},
+};
+
 enum {
     NODE_COLUMNS = sizeof node_columns / sizeof *node_columns,
     LINK_COLUMNS = sizeof link_columns / sizeof *link_columns,
+    RATELESS_COLUMNS = sizeof rateless_columns / sizeof *rateless_columns,
+    FLOW_COLUMNS = sizeof flow_columns / sizeof *flow_columns,
 };
 
 /* A state in words. */
@@ -129,8 +143,10 @@ static void put_link_row(struct table *t, const json_t *v, const json_t *names)
         table_cellf(t, "%.1f%%", json_number_value(loss) * 100);
     else
         table_cell(t, "-");
-    put_rate(t, v, "rx_bps");
-    put_rate(t, v, "tx_bps");
+    if (t->columns_len == LINK_COLUMNS) {
+        put_rate(t, v, "rx_bps");
+        put_rate(t, v, "tx_bps");
+    }
     table_cell(t, api_str(v, "path"));
     when_ago(api_str(v, "since"), since);
     table_cell(t, since);
@@ -187,14 +203,17 @@ static enum err print_nodes(const json_t *nodes, bool is_tty)
 }
 
 static enum err print_links(const json_t *links, const json_t *names,
-                            bool is_tty)
+                            bool is_tty, bool shows_flows)
 {
     const json_t *v;
     table_auto_t t = {0};
     size_t i;
 
-    table_init(&t, link_columns, is_tty ? LINK_COLUMNS : LINK_COLUMNS + 1,
-               is_tty, stdout);
+    if (shows_flows)
+        table_init(&t, rateless_columns, RATELESS_COLUMNS, true, stdout);
+    else
+        table_init(&t, link_columns, is_tty ? LINK_COLUMNS : LINK_COLUMNS + 1,
+                   is_tty, stdout);
     json_array_foreach(links, i, v)
     {
         if (is_tty)
@@ -207,19 +226,40 @@ static enum err print_links(const json_t *links, const json_t *names,
     return table_print(&t);
 }
 
+static enum err print_flows(const json_t *flows, const json_t *names)
+{
+    const json_t *v;
+    table_auto_t t = {0};
+    size_t i;
+
+    table_init(&t, flow_columns, FLOW_COLUMNS, true, stdout);
+    json_array_foreach(flows, i, v)
+    {
+        put_end(&t, names, api_str(v, "from"));
+        put_end(&t, names, api_str(v, "to"));
+        put_rate(&t, v, "bps");
+    }
+    puts("\nContent in transit, also between nodes without a link:");
+    return table_print(&t);
+}
+
 static enum err print_tables(struct cli *c, const json_t *v)
 {
     const json_t *nodes = json_object_get(v, "nodes");
     const json_t *links = json_object_get(v, "links");
+    const json_t *flows = json_object_get(v, "flows");
     json_auto_t *names = names_by_id(nodes);
     bool is_tty = term_is_tty(stdout);
+    bool shows_flows = is_tty && json_array_size(flows) > 0;
     enum err e = ERR_NOMEM;
 
     if (names == NULL)
         return e;
     e = print_nodes(nodes, is_tty);
     if (e == ERR_OK)
-        e = print_links(links, names, is_tty);
+        e = print_links(links, names, is_tty, shows_flows);
+    if (e == ERR_OK && shows_flows)
+        e = print_flows(flows, names);
     if (e == ERR_OK && is_tty)
         cli_note(c, "%zu node%s, %zu link%s", json_array_size(nodes),
                  json_array_size(nodes) == 1 ? "" : "s", json_array_size(links),
@@ -341,7 +381,11 @@ static enum err cmd_topology(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
     json_auto_t *v = NULL;
-    enum err e = api_call(c, "GET", "/api/v1/topology", NULL, &v, em);
+    bool shows_flows =
+        !opts_has(o, "dot") && (c->json || (!c->quiet && term_is_tty(stdout)));
+    enum err e = shows_flows
+                     ? api_call(c, "GET", "/api/v1/topology", NULL, &v, em)
+                     : peer_read_graph(c, &v, em);
 
     if (e != ERR_OK)
         return e;
@@ -370,7 +414,10 @@ const struct cmd topology_commands[] = {
      .help =
          "Show the network as this node knows it: first the nodes, then the\n"
          "links. The incoming and outgoing rates of a link are measured by\n"
-         "the first of the two nodes listed.\n"
+         "the first of the two nodes listed. A terminal and --json also show\n"
+         "which nodes are sending content to each other; a terminal then "
+         "omits\n"
+         "the rates of the links, which are less recent.\n"
          "\n"
          "In a pipe, fields are separated by tabs. A node line has \"node\",\n"
          "name, id, state, version, uptime in seconds, blobs and bytes. A\n"

@@ -3,14 +3,16 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/buf.h"
 #include "base/clock.h"
+#include "cli/client/legacy.h"
 #include "cli/client/peer.h"
 #include "cli/client/summary.h"
+#include "cli/client/watch.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/events.h"
+#include "cli/cmd/files/files.h"
 #include "cli/cmd/transfers.h"
 #include "cli/util/human.h"
 #include "cli/util/output.h"
@@ -40,7 +42,7 @@ static size_t count_sources(const json_t *sources)
     return n;
 }
 
-/* The name of the image, of the folder, or of the file. */
+/* The name of the image, configuration, folder or file. */
 static const char *read_name(const json_t *v)
 {
     const char *tag = api_str(v, "tag");
@@ -51,7 +53,11 @@ static const char *read_name(const json_t *v)
         return tag + strlen("image:");
     if (*image != '\0')
         return image;
-    return *folder != '\0' ? folder : api_str(v, "name");
+    if (*api_str(v, "configuration") != '\0' && term_is_tty(stdout))
+        return api_str(v, "configuration");
+    if (*folder != '\0')
+        return folder;
+    return term_is_tty(stdout) ? file_shown_name(v) : api_str(v, "name");
 }
 
 void transfer_read(const json_t *v, struct transfer_view *out)
@@ -87,6 +93,7 @@ void transfer_read(const json_t *v, struct transfer_view *out)
     if (out->import != NULL && out->hash[strspn(out->hash, "0")] == '\0')
         out->hash = "";
     read_id(v, out->id, sizeof out->id);
+    out->is_relay_only = legacy_flag(error, "relay_only");
     if (json_is_object(error))
         out->error = api_str(error, "detail");
 }
@@ -165,11 +172,6 @@ static enum err err_from_code(const char *code)
 static const char offline_text[] =
     "is offline, and no other node has this file.";
 
-bool transfer_blames_offline_source(const struct errmsg *em)
-{
-    return strstr(em->text, offline_text) != NULL;
-}
-
 /* Each text continues a sentence that begins with the name of the source. */
 static const struct source_failure {
     enum err code;
@@ -200,16 +202,26 @@ static const char *describe_source(const json_t *source)
 
 /* Names the first source, which is the sender of a ticket. Returns false if the
  * node's own message is more useful: the transfer failed for a local reason, or
- * the node explains that it does not use iroh's relays. */
+ * an older node explains that it does not use iroh relays. */
 static bool explain_sources(struct cli *c, const struct transfer_view *t,
                             struct errmsg *em)
 {
     const json_t *first = json_array_get(t->source_list, 0);
     const char *id = api_str(first, "peer"), *text = describe_source(first);
+    const char *relay_error =
+        api_str(json_object_get(first, "error"), "relay_error");
     char name[PEER_LABEL_SIZE];
     json_auto_t *names = NULL;
 
-    if (text == NULL || strstr(t->error, "iroh relay") != NULL ||
+    if (t->is_relay_only && *relay_error != '\0') {
+        char clean[ERRMSG_MAX];
+
+        term_clean(relay_error, clean, sizeof clean);
+        err_set(em, "%s", clean);
+        problem_add_details(em, t->error);
+        return true;
+    }
+    if (text == NULL || t->is_relay_only ||
         strcmp(api_str(json_object_get(first, "error"), "code"),
                t->error_code) != 0)
         return false;
@@ -242,22 +254,12 @@ enum err transfer_result(struct cli *c, const struct transfer_view *t,
 
 /* ---- following a transfer ---- */
 
-enum {
-    STALL_S = 45, /* three missed heartbeats */
-    WAIT_FIRST_MS = 250,
-    WAIT_MAX_MS = 5000,
-    GIVE_UP_MS = 30000,
-};
-
 struct transfer_watch {
     const struct follow *what;
-    struct sse_parser sse;
     struct progress bar;
     json_t *last; /* the latest event, or NULL */
     bool is_over;
-    struct errmsg *em; /* of the current request */
-    uint64_t seen_ms;  /* when the node last sent data */
-    struct backoff backoff;
+    struct errmsg why; /* of the current request */
 };
 
 /* Flush each line, because the reader of a pipe is waiting for it. */
@@ -302,6 +304,7 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     struct transfer_view t;
     char note[TRANSFER_BOTTLENECK_SIZE];
     uint64_t left_s;
+    enum err e;
 
     transfer_read(v, &t);
     if (*t.state == '\0') {
@@ -323,99 +326,29 @@ static enum err on_event(const struct sse_event *ev, void *arg)
                     transfer_left(&t, &left_s) ? left_s : PROGRESS_UNKNOWN);
     progress_update(&w->bar, t.done, t.size, clock_mono_ms());
     if (w->what->check != NULL && !w->is_over)
-        return w->what->check(w->what->arg, v, w->em);
-    return w->what->print_json ? print_now(v) : ERR_OK;
-}
-
-static enum err on_bytes(void *arg, const void *bytes, size_t len)
-{
-    struct transfer_watch *w = arg;
-    enum err e;
-
-    w->seen_ms = clock_mono_ms();
-    backoff_reset(&w->backoff);
-    e = sse_feed(&w->sse, bytes, len, on_event, w);
-    /* Stop at the final event without waiting for the node to close the
-     * stream. */
-    return e == ERR_OK && w->is_over ? ERR_CLOSED : e;
-}
-
-/* Read events from one connection. */
-static enum err listen_once(struct cli *c, struct transfer_watch *w,
-                            struct errmsg *em)
-{
-    path_auto_t p = {0};
-    reply_auto_t reply = {0};
-    struct http_request rq = {
-        .method = "GET",
-        .write = on_bytes,
-        .arg = w,
-        .accept = "text/event-stream",
-        .last_event_id = sse_last_id(&w->sse),
-        .stall_s = STALL_S,
-        .deadline_ms = w->what->deadline_ms,
-    };
-    enum err e;
-
-    path_start(&p, "/api/v1/transfers/");
-    path_segment(&p, w->what->id);
-    path_fixed(&p, "/events");
-    rq.path = path_text(&p);
-    sse_restart(&w->sse);
-    w->em = em;
-    e = http_send(c->http, &rq, &reply, em);
-    if (e == ERR_OK)
-        e = api_problem(&reply, em);
-    return w->is_over ? ERR_OK : e;
-}
-
-/* Timeouts and broken connections are retried. A refusal, the caller's deadline
- * and Ctrl-C are final. */
-static bool may_retry(const struct transfer_watch *w, enum err e)
-{
-    uint64_t now = clock_mono_ms();
-
-    if (w->what->deadline_ms != 0 && now >= w->what->deadline_ms)
-        return false;
-    if (interrupt_seen() || now - w->seen_ms > GIVE_UP_MS + STALL_S * 1000)
-        return false;
-    if (e == ERR_UNREACHABLE)
-        return now - w->seen_ms <= GIVE_UP_MS;
-    return e == ERR_OK || e == ERR_RESET || e == ERR_TIMEOUT;
-}
-
-static void wait_a_little(struct transfer_watch *w)
-{
-    uint32_t wait_ms = (uint32_t)backoff_fail(&w->backoff, 0);
-    uint32_t ms = wait_ms > w->sse.retry_ms ? wait_ms : w->sse.retry_ms;
-    struct timespec ts;
-
-    if (ms > WAIT_MAX_MS)
-        ms = WAIT_MAX_MS;
-    ts = (struct timespec){ms / 1000, (long)(ms % 1000) * 1000000};
-    /* Ctrl-C interrupts the sleep, as intended. */
-    nanosleep(&ts, NULL);
+        return w->what->check(w->what->arg, v, &w->why);
+    e = w->what->print_json ? print_now(v) : ERR_OK;
+    /* Stop at the final event without waiting for the node to close the stream. */
+    return w->is_over ? ERR_CLOSED : e;
 }
 
 static enum err listen_to_end(struct cli *c, struct transfer_watch *w,
                               struct errmsg *em)
 {
-    for (;;) {
-        struct errmsg why = {0};
-        enum err e = listen_once(c, w, &why);
+    struct watch watch = {.c = c, .deadline_ms = w->what->deadline_ms};
+    struct watch_stream stream = {.on_event = on_event, .arg = w};
+    path_auto_t p = {0};
+    enum err e;
 
-        if (w->is_over)
-            return ERR_OK;
-        if (!may_retry(w, e)) {
-            /* A stream that ends early produces no error message of its own. */
-            if (e == ERR_OK)
-                err_set(&why, "the node closed its event stream before the "
-                              "transfer ended");
-            err_set(em, "%s", why.text);
-            return e == ERR_OK ? ERR_RESET : e;
-        }
-        wait_a_little(w);
-    }
+    path_start(&p, "/api/v1/transfers/");
+    path_segment(&p, w->what->id);
+    path_fixed(&p, "/events");
+    stream.path = path_text(&p);
+    e = watch_events(&watch, &stream, &w->why);
+    if (w->is_over)
+        return ERR_OK;
+    err_set(em, "%s", w->why.text);
+    return e;
 }
 
 static void report_stop(const struct transfer_watch *w, struct errmsg *em)
@@ -436,16 +369,13 @@ static void report_stop(const struct transfer_watch *w, struct errmsg *em)
 enum err follow_transfer(struct cli *c, const struct follow *what,
                          json_t **last, struct errmsg *em)
 {
-    struct transfer_watch w = {.what = what, .seen_ms = clock_mono_ms()};
+    struct transfer_watch w = {.what = what};
     enum err e;
 
-    backoff_init(&w.backoff, WAIT_FIRST_MS, WAIT_MAX_MS);
-    sse_init(&w.sse);
     progress_start(&w.bar, cli_shows_progress(c), what->label, 0,
                    PROGRESS_UNKNOWN, clock_mono_ms());
     e = listen_to_end(c, &w, em);
     progress_end(&w.bar);
-    sse_clear(&w.sse);
     if (e == ERR_CANCELLED && what->is_resumable)
         report_stop(&w, em);
     if (e != ERR_OK) {

@@ -20,6 +20,7 @@ struct transfer_view {
     const char *state;
     const char *error;      /* the message, or "" */
     const char *error_code; /* "" when there is none */
+    bool is_relay_only;     /* the error: a source may need an iroh relay */
     const char *request_id; /* of the request that started it, or "" */
     uint64_t size;          /* bytes, or TRANSFER_SIZE_UNKNOWN */
     uint64_t expected; /* bytes without holes, as a ticket claims; 0: unknown */
@@ -59,9 +60,6 @@ void transfer_bottleneck_text(const struct transfer_view *t,
 /* Returns whether the transfer is completed, failed or cancelled. */
 bool transfer_is_over(const struct transfer_view *t);
 
-/* Is this the message of transfer_result() for a first source that cannot be reached? */
-bool transfer_blames_offline_source(const struct errmsg *em);
-
 /* Returns ERR_OK for a completed transfer. Otherwise returns ERR_CANCELLED,
  * ERR_NOT_FOUND, ERR_MISMATCH, ERR_TIMEOUT or, for any other cause,
  * ERR_REFUSED. `c` is used only to look up the name of a failed source. */
@@ -71,9 +69,7 @@ ERR_RESULT enum err transfer_result(struct cli *c,
 
 /* Following a transfer to its end through its server-sent events.
  *
- * A broken connection is resumed after the latest event, with a backoff of up
- * to five seconds. If the node is unreachable for thirty seconds, following
- * fails; the transfer is not cancelled.
+ * If an outage ends the watch (client/watch.h), the transfer is not cancelled.
  *
  * Thread: main. */
 typedef enum err follow_check_fn(void *arg, const json_t *transfer,

@@ -55,6 +55,14 @@ void cli_note(const struct cli *c, const char *fmt, ...)
         term_line(stderr, line);
 }
 
+void cli_note_relay(const struct cli *c, const char *what, const char *url)
+{
+    /* The URL is untrusted, and must not add words or lines to the note. */
+    if (*url != '\0')
+        cli_note(c, "The %s names the iroh relay %.*s", what,
+                 (int)strcspn(url, " \n"), url);
+}
+
 void cli_note_share(const struct cli *c, const json_t *response, const char *id)
 {
     const char *readers = api_str(response, "readers");

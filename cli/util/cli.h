@@ -39,6 +39,9 @@ ERR_RESULT enum err cli_print_items(const json_t *items);
 void cli_note(const struct cli *c, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* A note that a "ticket" or an "invitation" names a third party. `url` may be "", for none. */
+void cli_note_relay(const struct cli *c, const char *what, const char *url);
+
 /* A note on who can download with the ticket in `response`, until when, and how to revoke the
  * share of `id`. Older nodes report none of this, and nothing is printed. Call it before the
  * ticket is printed: words after a pasted ticket are taken as its continuation. */

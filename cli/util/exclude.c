@@ -52,6 +52,61 @@ enum err exclude_check_namesake(const struct exclude_list *l, struct slice top,
     return ERR_OK;
 }
 
+/* ---- full paths ---- */
+
+/* An empty path is the working directory. */
+static bool is_same_folder(const char *a, size_t a_len, const char *b,
+                           size_t b_len)
+{
+    char paths[2][PATH_MAX];
+    struct stat st[2];
+
+    snprintf(paths[0], PATH_MAX, "%.*s%s.", (int)a_len, a,
+             a_len > 0 && a[a_len - 1] != '/' ? "/" : "");
+    snprintf(paths[1], PATH_MAX, "%.*s%s.", (int)b_len, b,
+             b_len > 0 && b[b_len - 1] != '/' ? "/" : "");
+    return strcmp(paths[0], paths[1]) == 0 ||
+           (stat(paths[0], &st[0]) == 0 && stat(paths[1], &st[1]) == 0 &&
+            st[0].st_dev == st[1].st_dev && st[0].st_ino == st[1].st_ino);
+}
+
+/* Do the first `len` bytes of the pattern name the local folder that contains the top folder? */
+static bool names_parent(const char *pattern, size_t len,
+                         const struct exclude_path *p)
+{
+    if (p->targets == NULL)
+        return is_same_folder(pattern, len, p->source, p->name_at);
+    for (size_t i = 0; p->targets[i] != NULL; i++)
+        if (is_same_folder(pattern, len, p->targets[i], strlen(p->targets[i])))
+            return true;
+    return false;
+}
+
+/* Does the pattern begin with the full path of the top folder, and does `matches` accept the rest?
+ * The command may name the same folder by a relative path, or through a link. */
+static bool matches_full_path(const char *pattern, const struct exclude_path *p,
+                              bool (*matches)(const char *pattern,
+                                              const char *path, bool is_folder))
+{
+    struct slice top = top_of(p);
+    const char *inner = p->source + p->name_at + top.len;
+
+    if (*pattern != '/')
+        return false;
+    if (*inner == '\0') {
+        const char *name = strrchr(pattern, '/');
+
+        return !p->is_folder && matches(name, p->source + p->name_at, false) &&
+               names_parent(pattern, (size_t)(name + 1 - pattern), p);
+    }
+    for (const char *at = pattern; (at = strchr(at + 1, '/')) != NULL;)
+        if (begins_with_top(at + 1, top) &&
+            matches(at + 1 + top.len, inner + 1, p->is_folder) &&
+            names_parent(pattern, (size_t)(at - pattern), p))
+            return true;
+    return false;
+}
+
 /* ---- --exclude ---- */
 
 static const struct wildcard_mode anchored = {.skips_folder = true};
@@ -107,6 +162,12 @@ static bool matches_source(struct exclude_rule *r, const struct exclude_path *p)
     return true;
 }
 
+static bool matches_rooted(const char *pattern, const char *path,
+                           bool is_folder)
+{
+    return wildcard_matches(pattern + 1, path, anchored);
+}
+
 static bool pattern_matches(struct exclude_rule *r,
                             const struct exclude_path *p)
 {
@@ -127,7 +188,8 @@ static bool pattern_matches(struct exclude_rule *r,
     for (size_t i = 0; p->targets != NULL && p->targets[i] != NULL; i++)
         if (matches_below(p->targets[i], r, p))
             return true;
-    return matches_source(r, p);
+    return matches_source(r, p) ||
+           matches_full_path(r->pattern, p, matches_rooted);
 }
 
 /* Drop leading components until a receiver would match the path. */
@@ -179,6 +241,9 @@ static bool filter_matches(const struct exclude_rule *r,
 
     if (r->needs_folder && !p->is_folder)
         return false;
+    /* rsync ignores such a rule, and then sends or deletes the file. */
+    if (matches_full_path(r->pattern, p, filter_matches_path))
+        return true;
     if (path[top.len] == '\0')
         return !p->is_folder && filter_matches_path(r->pattern, path, false);
     if (!begins_with_top(r->pattern + (*r->pattern == '/'), top))

@@ -1,4 +1,5 @@
 #include <assert.h>
+#include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -310,23 +311,32 @@ const char *opts_arg(const struct opts *o, size_t i)
     return i < o->args_len ? o->args[i] : NULL;
 }
 
-enum err opts_number(const struct opts *o, const char *name, unsigned *out,
-                     struct errmsg *em)
+enum err opts_u64(const struct opts *o, const char *name, uint64_t max,
+                  uint64_t *out, struct errmsg *em)
 {
     const char *text = opts_value(o, name);
-    char *end;
-    unsigned long v;
+    uint64_t v;
 
     if (text == NULL)
         return ERR_OK;
-    v = strtoul(text, &end, 10);
-    if (*text < '0' || *text > '9' || *end != '\0' || v == 0 || v > 1000000) {
-        err_set(em, "--%s: \"%s\" is not a whole number from 1 to 1000000",
-                name, text);
+    if (!units_parse_count(text, &v) || v == 0 || v > max) {
+        err_set(em, "--%s: \"%s\" is not a whole number from 1 to %" PRIu64,
+                name, text, max);
         return ERR_INVALID;
     }
-    *out = (unsigned)v;
+    *out = v;
     return ERR_OK;
+}
+
+enum err opts_number(const struct opts *o, const char *name, unsigned *out,
+                     struct errmsg *em)
+{
+    uint64_t v = 0;
+    enum err e = opts_u64(o, name, 1000000, &v, em);
+
+    if (v != 0)
+        *out = (unsigned)v;
+    return e;
 }
 
 enum err opts_seconds(const struct opts *o, const char *name, unsigned *out,

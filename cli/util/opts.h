@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/err.h"
 
@@ -66,8 +67,13 @@ size_t opts_args(const struct opts *o);
 /* The one at position `i` from 0, or NULL. */
 const char *opts_arg(const struct opts *o, size_t i);
 
-/* A positive whole number. An absent option leaves *out as it is.
+/* A whole number from 1 to `max`. An absent option leaves *out as it is.
  * ERR_INVALID when the value is something else. */
+ERR_RESULT enum err opts_u64(const struct opts *o, const char *name,
+                             uint64_t max, uint64_t *out, struct errmsg *em);
+
+/* The same for a count of up to a million. A number that the node issues needs opts_u64(), with the
+ * maximum of the API. */
 ERR_RESULT enum err opts_number(const struct opts *o, const char *name,
                                 unsigned *out, struct errmsg *em);
 

@@ -72,6 +72,8 @@ static const struct message_rule {
     {MESSAGES_RAFT_REQUEST, 4, "join", ALLOW},
     {MESSAGES_RAFT_REQUEST, 5, "leave", DENY}, /* it would remove a server */
     {MESSAGES_RAFT_REQUEST, 6, "recover", DENY},
+    {MESSAGES_RAFT_REQUEST, 7, "compare", ALLOW},
+    {MESSAGES_RAFT_REQUEST, 8, "claim", ALLOW}, /* it changes no key */
 
     /* The first two apply only to the reports of the consumer's own followers. */
     {MESSAGES_RAFT_COMMAND, 1, "put", ALLOW},

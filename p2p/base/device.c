@@ -2,15 +2,52 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/holes.h"
 #include "base/minmax.h"
 
 #define WINDOW ((size_t)2 << 20)
+#define FOLIO_MAX (UINT64_C(2) << 20) /* bytes, on x86-64 */
 #define OPEN_FLAGS (O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
+
+/* Btrfs accepts O_DIRECT, but reads compressed extents, and the rest of a short read, through the
+ * page cache. ext4 does so for all files with data=journal, which statx() reports from Linux 6.1. */
+static bool ignores_direct(int fd)
+{
+    struct statfs fs;
+#ifdef STATX_DIOALIGN
+    struct statx st;
+
+    if (statx(fd, "", AT_EMPTY_PATH, STATX_DIOALIGN, &st) == 0 &&
+        (st.stx_mask & STATX_DIOALIGN) != 0 && st.stx_dio_offset_align == 0)
+        return true;
+#endif
+    return fstatfs(fd, &fs) == 0 && (uint32_t)fs.f_type == BTRFS_SUPER_MAGIC;
+}
+
+/* The range [0, 0) stands for the entire file. */
+static void evict_range(int fd, uint64_t begin, uint64_t end)
+{
+    struct range r = device_round_to_folios(begin, end);
+    off_t at = (off_t)r.begin, len = (off_t)(r.end - r.begin);
+
+    (void)sync_file_range(fd, at, len,
+                          SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
+                              SYNC_FILE_RANGE_WAIT_AFTER);
+    (void)posix_fadvise(fd, at, len, POSIX_FADV_DONTNEED);
+}
+
+struct range device_round_to_folios(uint64_t begin, uint64_t end)
+{
+    return (struct range){begin / FOLIO_MAX * FOLIO_MAX,
+                          (end + FOLIO_MAX - 1) / FOLIO_MAX * FOLIO_MAX};
+}
 
 enum err device_open(struct device_reader *r, int dir, const char *name,
                      uint64_t limit)
@@ -19,6 +56,9 @@ enum err device_open(struct device_reader *r, int dir, const char *name,
                                 .limit = limit};
     if (r->fd < 0)
         return err_from_errno(errno);
+    r->ignores_direct = ignores_direct(r->fd);
+    /* Pages that the kernel reads ahead would be evicted, and read twice. */
+    (void)posix_fadvise(r->fd, 0, 0, POSIX_FADV_RANDOM);
     r->window = aligned_alloc(DEVICE_ALIGN, WINDOW);
     return r->window != NULL ? ERR_OK : ERR_NOMEM;
 }
@@ -48,10 +88,12 @@ static bool fill_window(struct device_reader *r, uint64_t begin, uint64_t end)
                                      DEVICE_ALIGN);
     ssize_t n = -1;
 
+    if (r->ignores_direct)
+        evict_range(r->fd, at, at + len);
     if (fcntl(r->fd, F_SETFL, O_DIRECT) == 0)
         n = read_at(r->fd, r->window, len, at);
     if (n < 0 && errno == EINVAL && fcntl(r->fd, F_SETFL, 0) == 0) {
-        (void)posix_fadvise(r->fd, (off_t)at, (off_t)len, POSIX_FADV_DONTNEED);
+        evict_range(r->fd, at, at + len);
         n = read_at(r->fd, r->window, len, at);
     }
     if (n < 0)
@@ -117,9 +159,6 @@ void device_evict(int dir, const char *name)
 
     if (fd < 0)
         return;
-    (void)sync_file_range(fd, 0, 0,
-                          SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
-                              SYNC_FILE_RANGE_WAIT_AFTER);
-    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    evict_range(fd, 0, 0);
     close(fd);
 }

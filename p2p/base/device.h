@@ -2,8 +2,9 @@
  *
  * After a failed write-back, Linux keeps the unwritten pages and marks them clean. They outlive the
  * process, so only the device shows what a file will contain after a reboot. O_DIRECT reads it, and
- * evicts nothing that VMs need. Without O_DIRECT, the range is evicted and then read, which misses
- * the pages that are mapped. OpenZFS may respond from its own cache in either case.
+ * evicts nothing that VMs need. If the file system refuses or ignores O_DIRECT, the range is evicted
+ * and then read. The kernel evicts no mapped page, so callers first release their maps of the range.
+ * OpenZFS may respond from its own cache in either case.
  *
  * Thread: any but the loop. */
 #pragma once
@@ -13,6 +14,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/ranges.h"
 
 #define DEVICE_ALIGN 4096 /* bytes */
 
@@ -22,7 +24,11 @@ struct device_reader {
     uint64_t begin, end; /* of the bytes in the window */
     uint64_t limit;      /* read-ahead stops here */
     uint64_t failed_end; /* of the latest window with a read error */
+    bool ignores_direct; /* O_DIRECT may read the page cache */
 };
+
+/* Widen a range of bytes to the units in which the kernel may cache a file. */
+struct range device_round_to_folios(uint64_t begin, uint64_t end);
 
 /* Open `name` in the directory `dir`, for reads that end at byte `limit` or earlier. Call
  * device_close() even after an error. ERR_NOMEM, and the errors of openat(). */

@@ -1,6 +1,6 @@
-/* Detects that the disk of the data directory has stopped responding. A process has one monitor.
+/* Detects that a disk of the data directory has stopped responding. A process has one monitor.
  *
- * One thread probes the disk, and a second one samples the first, so the verdict depends neither
+ * One thread probes the disks in turn, and a second one samples the first, so the verdict depends neither
  * on the loop nor on the store. Time is counted in samples: a process that was stopped or starved
  * of CPU time takes none. A probe that waits behind other requests is not a stall while the
  * block device completes requests of the same direction.
@@ -13,9 +13,13 @@
 
 #include "base/err.h"
 
-/* `path` names a small existing file on the disk. Only its timestamps change.
+#define DISK_FOLDERS_MAX 5
+
+/* `file` names a small existing file in `dir`. Only its timestamps change. `folders` ends with NULL,
+ * and names folders of `dir`. One that is on another file system gets the file ".probe".
  * ERR_LIMIT, and the errors of open(). */
-ERR_RESULT enum err disk_monitor_start(const char *path);
+ERR_RESULT enum err disk_monitor_start(const char *dir, const char *file,
+                                       const char *const *folders);
 /* Waits for the current probe. Does nothing unless the monitor runs. */
 void disk_monitor_stop(void);
 

@@ -23,12 +23,14 @@ enum feature_level {
     /* The leader records the outcome of each release, and hosts report only to
      * the full members. A consumer can replace an offline one. */
     FEATURE_LEVEL_RELEASES,
+    /* Nodes compare digests of their keys. */
+    FEATURE_LEVEL_DIGESTS,
 
-    FEATURE_LEVEL_MAX = FEATURE_LEVEL_RELEASES
+    FEATURE_LEVEL_MAX = FEATURE_LEVEL_DIGESTS
 };
 
 /* The ALPN of Raft at each level, from FEATURE_LEVEL_BASE on. It keeps a member
  * that does not support the cluster's level away from the log. */
 #define FEATURE_LEVEL_RAFT_ALPNS                                               \
-    {"/firn/raft/1", "/firn/raft/2", "/firn/raft/3", "/firn/raft/4",           \
-     "/firn/raft/5"}
+    {"/firn/raft/1", "/firn/raft/2", "/firn/raft/3",                           \
+     "/firn/raft/4", "/firn/raft/5", "/firn/raft/6"}

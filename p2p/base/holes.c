@@ -181,8 +181,21 @@ uint64_t holes_data_bytes(int fd, uint64_t from, uint64_t end)
     return sum;
 }
 
+/* A small file on OpenZFS is one record, whose size need not be a power of two. OpenZFS omits its
+ * check for read errors before it clears a part of such a record, and hangs if the record is
+ * damaged. A part of a record frees no block anyway. */
+static bool is_one_odd_record(int fd)
+{
+    struct stat st;
+
+    return fstat(fd, &st) == 0 && (st.st_blksize & (st.st_blksize - 1)) != 0 &&
+           holes_is_on_zfs(fd);
+}
+
 bool holes_punch(int fd, uint64_t from, uint64_t end)
 {
+    if (is_one_odd_record(fd))
+        return false;
     return fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
                      (off_t)from, (off_t)(end - from)) == 0;
 }

@@ -502,6 +502,8 @@ static unsigned long long log_writer_dropped(void)
 static void on_crash(int signum)
 {
     log_drain(LOG_CRASH_MS);
+    /* SA_RESETHAND has no effect if another handler has called this one. */
+    signal(signum, SIG_DFL);
     raise(signum);
 }
 

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <stddef.h>
-#include <stdint.h>
 
 /* Remove all pages that overlap `len` bytes at `at` from the resident memory of the process.
  * They stay in the page cache, and the next access maps them again. The bytes must be part
@@ -17,6 +16,3 @@ void pages_release(const void *at, size_t len);
 /* The allocator keeps freed pages that lie between used ones. Without this call, a process would
  * stay as large as it was at its busiest moment. */
 void heap_trim(void);
-
-/* The bytes of memory of the host, or of this process's control group if that has less. Reads /proc. */
-uint64_t memory_limit(void);

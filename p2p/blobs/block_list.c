@@ -2,11 +2,11 @@
 
 #include <endian.h>
 #include <stdlib.h>
-#include <xxhash.h>
 
 #include "base/holes.h"
 #include "base/minmax.h"
 #include "blobs/anchor.h"
+#include "crypto/checksum.h"
 #include "store/blob.h"
 
 #define READ_GROUPS 16 /* read at a time; they fit into the processor's cache */
@@ -43,7 +43,7 @@ enum err block_list_load(const struct blob *b, uint64_t at, uint8_t *out,
 
 bool block_hash_matches(const struct block_hash *h, const uint8_t *bytes)
 {
-    return XXH3_64bits(bytes, (size_t)h->blocks * BLOCK_BYTES) == h->hash;
+    return checksum_hash(bytes, (size_t)h->blocks * BLOCK_BYTES) == h->hash;
 }
 
 /* `anchors` may be NULL. */
@@ -52,7 +52,7 @@ static struct block_hash hash_span(const struct anchor_finder *anchors,
                                    size_t len)
 {
     struct block_hash h = {.block = block,
-                           .hash = XXH3_64bits(bytes, len),
+                           .hash = checksum_hash(bytes, len),
                            .blocks = (uint32_t)(len / BLOCK_BYTES)};
 
     if (anchors != NULL)

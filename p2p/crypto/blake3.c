@@ -172,6 +172,28 @@ void blake3_parent(const uint8_t pair[static BLAKE3_BLOCK], bool is_root,
     store_cv(cv, out);
 }
 
+/* Hash an input of at most one block. `cv` is the key, and receives the result. */
+static void hash_block(uint32_t cv[8], const void *data, size_t len,
+                       uint32_t mode)
+{
+    uint8_t block[BLAKE3_BLOCK] = {0};
+
+    assert(len <= BLAKE3_BLOCK);
+    memcpy(block, data, len);
+    compress(cv, block, 0, (uint32_t)len,
+             mode | BLAKE3_CHUNK_START | BLAKE3_CHUNK_END | BLAKE3_ROOT);
+}
+
+void blake3_derive_key(const char *context, const uint8_t *material, size_t len,
+                       struct hash *out)
+{
+    uint32_t cv[8] = BLAKE3_IV;
+
+    hash_block(cv, context, strlen(context), BLAKE3_DERIVE_KEY_CONTEXT);
+    hash_block(cv, material, len, BLAKE3_DERIVE_KEY_MATERIAL);
+    store_cv(cv, out);
+}
+
 /* The kernel for the next call, `n` >= 2 inputs being left. */
 static const struct kernel *pick(const struct kernel *set, size_t n)
 {

@@ -48,6 +48,10 @@ void blake3_chunk(const uint8_t *data, size_t len, uint64_t counter,
 void blake3_parent(const uint8_t pair[static BLAKE3_BLOCK], bool is_root,
                    struct hash *out);
 
+/* BLAKE3's mode derive_key. `context` and `material` have at most BLAKE3_BLOCK bytes each. */
+void blake3_derive_key(const char *context, const uint8_t *material, size_t len,
+                       struct hash *out);
+
 /* For tests and benchmarks: which kernels can run here, which one does, and
  * making one of them run (process-wide; not while others hash). */
 bool blake3_has(enum blake3_isa isa);

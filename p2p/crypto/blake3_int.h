@@ -16,7 +16,9 @@ enum blake3_flags {
     BLAKE3_CHUNK_START = 1,
     BLAKE3_CHUNK_END = 2,
     BLAKE3_PARENT = 4,
-    BLAKE3_ROOT = 8
+    BLAKE3_ROOT = 8,
+    BLAKE3_DERIVE_KEY_CONTEXT = 32,
+    BLAKE3_DERIVE_KEY_MATERIAL = 64
 };
 
 #define BLAKE3_IV                                                              \

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/base64.h"
 #include "base/rng.h"
 
 #define YEARS 20
@@ -62,5 +63,26 @@ enum err cert_generate(const char *host, gnutls_x509_crt_t *crt_out,
     }
     *crt_out = crt;
     *key_out = key;
+    return ERR_OK;
+}
+
+enum err cert_fingerprint(const char *pem,
+                          char out[static CERT_FINGERPRINT_SIZE])
+{
+    gnutls_datum_t cert = {(unsigned char *)pem, (unsigned)strlen(pem)};
+    gnutls_x509_crt_t crt;
+    uint8_t id[32];
+    size_t len = sizeof id;
+    int rc;
+
+    if (gnutls_x509_crt_init(&crt) != 0)
+        return ERR_NOMEM;
+    rc = gnutls_x509_crt_import(crt, &cert, GNUTLS_X509_FMT_PEM);
+    if (rc == 0)
+        rc = gnutls_x509_crt_get_key_id(crt, GNUTLS_KEYID_USE_SHA256, id, &len);
+    gnutls_x509_crt_deinit(crt);
+    if (rc != 0)
+        return ERR_INVALID;
+    base64_format(id, sizeof id, out);
     return ERR_OK;
 }

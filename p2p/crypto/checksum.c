@@ -11,12 +11,15 @@
 extern XXH64_hash_t XXH3_64bits_dispatch(const void *bytes, size_t len)
     __attribute__((weak));
 
+uint64_t checksum_hash(const void *bytes, size_t len)
+{
+    return XXH3_64bits_dispatch != NULL ? XXH3_64bits_dispatch(bytes, len)
+                                        : XXH3_64bits(bytes, len);
+}
+
 uint32_t checksum_block(const uint8_t *bytes, size_t len)
 {
-    len = (size_t)min_u64(len, CHECKSUM_BLOCK);
-    return (uint32_t)(XXH3_64bits_dispatch != NULL
-                          ? XXH3_64bits_dispatch(bytes, len)
-                          : XXH3_64bits(bytes, len));
+    return (uint32_t)checksum_hash(bytes, (size_t)min_u64(len, CHECKSUM_BLOCK));
 }
 
 uint64_t checksum_append(uint64_t range, uint32_t block)

@@ -9,6 +9,9 @@
 
 #define CHECKSUM_BLOCK 4096u /* bytes */
 
+/* XXH3 with 64 bits. */
+uint64_t checksum_hash(const void *bytes, size_t len);
+
 /* The checksum of the first block of `len` bytes, which may be short. */
 uint32_t checksum_block(const uint8_t *bytes, size_t len);
 

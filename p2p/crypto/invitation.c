@@ -15,7 +15,9 @@ static const char code_prefix[] = "join";
 static const char join_command[] = "firn cluster join ";
 static const char founder_prefix[] = "founder";
 
-enum { CODE_ADDRS = 1, CODE_HOSTS }; /* the versions of a code */
+enum { CODE_ADDRS = 1, CODE_HOSTS, CODE_RELAY }; /* the versions of a code */
+/* The limit of releases before 0.7.0, which must be able to read a code without a relay. */
+#define PLAIN_CODE_SIZE 256
 #define FOUNDER_VERSION 1
 
 /* ---- writing ------------------------------------------------------------*/
@@ -43,19 +45,29 @@ static bool put_addr(struct buf *b, const struct addr *a)
            put_number(b, addr_port(a));
 }
 
+/* The lowest version that can hold the code. */
+static unsigned version_of(const struct join_code *c)
+{
+    if (c->relay[0] != '\0')
+        return CODE_RELAY;
+    return c->hosts_len > 0 ? CODE_HOSTS : CODE_ADDRS;
+}
+
 static bool put_code(struct buf *b, const struct join_code *c)
 {
-    bool ok = put_number(b, c->hosts_len > 0 ? CODE_HOSTS : CODE_ADDRS) &&
-              put(b, c->founder.b, NODE_ID_LEN) &&
+    unsigned version = version_of(c);
+    bool ok = put_number(b, version) && put(b, c->founder.b, NODE_ID_LEN) &&
               put(b, c->seed, JOIN_SEED_LEN) && put_number(b, c->addrs_len);
 
     for (size_t i = 0; i < c->addrs_len; i++)
         ok = ok && put_addr(b, &c->addrs[i]);
-    if (c->hosts_len > 0)
+    if (version >= CODE_HOSTS)
         ok = ok && put_number(b, c->hosts_len);
     for (size_t i = 0; i < c->hosts_len; i++)
         ok = ok && put_text(b, c->hosts[i].name) &&
              put_number(b, c->hosts[i].port);
+    if (version >= CODE_RELAY)
+        ok = ok && put(b, c->inviter.b, NODE_ID_LEN) && put_text(b, c->relay);
     return ok;
 }
 
@@ -115,12 +127,27 @@ static bool read_host(struct cursor *c, struct join_host *out)
            cursor_varint_u16(c, &out->port);
 }
 
+static bool read_relay(struct cursor *c, struct join_code *out)
+{
+    uint8_t id[NODE_ID_LEN], len;
+
+    if (!cursor_bytes(c, id, sizeof id) ||
+        node_id_from_bytes(id, &out->inviter) != ERR_OK ||
+        !cursor_u8(c, &len) || len == 0 || len >= JOIN_RELAY_SIZE ||
+        !cursor_bytes(c, out->relay, len))
+        return false;
+    for (size_t i = 0; i < len; i++)
+        if (out->relay[i] <= ' ' || out->relay[i] > '~')
+            return false;
+    return true;
+}
+
 static bool read_code(struct cursor *c, struct join_code *out)
 {
     uint8_t id[NODE_ID_LEN], version, len;
 
     if (!cursor_u8(c, &version) || version < CODE_ADDRS ||
-        version > CODE_HOSTS || !cursor_bytes(c, id, sizeof id) ||
+        version > CODE_RELAY || !cursor_bytes(c, id, sizeof id) ||
         node_id_from_bytes(id, &out->founder) != ERR_OK ||
         !cursor_bytes(c, out->seed, JOIN_SEED_LEN) || !cursor_u8(c, &len) ||
         len > JOIN_ADDRS)
@@ -135,7 +162,7 @@ static bool read_code(struct cursor *c, struct join_code *out)
     for (; out->hosts_len < len; out->hosts_len++)
         if (!read_host(c, &out->hosts[out->hosts_len]))
             return false;
-    return true;
+    return version == CODE_HOSTS || read_relay(c, out);
 }
 
 /* A pasted string and the bytes that it encodes. */
@@ -195,7 +222,9 @@ bool join_code_format(const struct join_code *c,
                       char out[static JOIN_CODE_SIZE])
 {
     struct buf b;
-    bool ok = begin_text(&b, code_prefix, JOIN_CODE_SIZE) && put_code(&b, c);
+    size_t size =
+        version_of(c) == CODE_RELAY ? JOIN_CODE_SIZE : PLAIN_CODE_SIZE;
+    bool ok = begin_text(&b, code_prefix, size) && put_code(&b, c);
 
     return end_text(&b, ok, code_prefix, out);
 }

@@ -22,7 +22,8 @@
 #define CLUSTER_NAME_MAX 63
 
 /* These sizes include the NUL. */
-#define JOIN_CODE_SIZE 256
+#define JOIN_CODE_SIZE 512
+#define JOIN_RELAY_SIZE 128
 #define JOIN_HOST_SIZE 100
 #define FOUNDER_SECRET_SIZE 512
 
@@ -39,6 +40,10 @@ struct join_code {
     /* Host names of members. Released versions cannot parse a code that has any. */
     struct join_host hosts[JOIN_ADDRS];
     size_t hosts_len;
+    /* The URL of the iroh relay of the member `inviter`, in printable ASCII; "": none. Releases
+     * before 0.7.0 cannot parse a code that has one. */
+    char relay[JOIN_RELAY_SIZE];
+    struct node_id inviter;
 };
 
 /* True for a non-empty string of letters, digits, '-', '_' and '.' that fits a join_host. */

@@ -27,6 +27,16 @@ enum err node_addr_add(struct node_addr *na, const struct addr *a)
     return ERR_OK;
 }
 
+void node_addr_set_relay(struct node_addr *na, const char *url)
+{
+    snprintf(na->relay, sizeof na->relay, "%s", url != NULL ? url : "");
+}
+
+bool node_addr_has_hints(const struct node_addr *na)
+{
+    return na->len > 0 || na->relay[0] != '\0';
+}
+
 static enum err add_text(struct node_addr *na, const char *text,
                          struct errmsg *em)
 {
@@ -99,22 +109,23 @@ void node_addr_format(const struct node_addr *na, size_t at,
 }
 
 bool node_addr_explain_relay(const struct node_addr *na, enum err e,
-                             struct errmsg *em)
+                             const char *dial_error, struct errmsg *em)
 {
     char url[48];
     size_t len = 0;
 
-    if (na->relay[0] == '\0' || (e != ERR_UNREACHABLE && e != ERR_TIMEOUT))
+    if (na->relay[0] == '\0' || (e != ERR_UNREACHABLE && e != ERR_TIMEOUT) ||
+        (dial_error != NULL && strstr(dial_error, "iroh relay") != NULL))
         return false;
     /* The URL is untrusted; a valid one is printable ASCII. */
     for (const char *c = na->relay; *c != '\0' && len < sizeof url - 1; c++)
         url[len++] = (char)(*c > ' ' && *c <= '~' ? *c : '?');
     url[len] = '\0';
-    err_set(em, "%s the iroh relay %s, and Firn does not use iroh relays",
-            na->len == 0
-                ? "the node has no direct address; it needs"
-                : "no direct address responds; the node is offline or needs",
-            url);
+    err_set(em, "the node %sneeds the iroh relay %s, which %s",
+            na->len > 0 ? "is offline or " : "", url,
+            strncmp(url, "https://", strlen("https://")) == 0
+                ? "is not allowed here (see relay.iroh_others)"
+                : "lacks HTTPS and is allowed only as relay.iroh");
     return true;
 }
 

@@ -32,6 +32,12 @@ void node_addr_init(struct node_addr *na, const struct node_id *id);
 /* Known already: nothing changes. ERR_LIMIT: NODE_ADDR_MAX are held. */
 ERR_RESULT enum err node_addr_add(struct node_addr *na, const struct addr *a);
 
+/* `url` may be NULL or "", for none. */
+void node_addr_set_relay(struct node_addr *na, const char *url);
+
+/* Is there an address or a relay to dial? */
+bool node_addr_has_hints(const struct node_addr *na);
+
 /* Read the text form, as pasted_clean() takes it.
  *   ERR_PARSE    id, address or port missing or wrong; `em` says which
  *   ERR_INVALID  the id is not a key, or port 0 or a wildcard was given,
@@ -43,11 +49,10 @@ ERR_RESULT enum err node_addr_parse(const char *text, struct node_addr *out,
 void node_addr_format(const struct node_addr *na, size_t at,
                       char out[static NODE_ADDR_TEXT_SIZE]);
 
-/* Explains a dial that failed with `e`, if the cause may be that the node is only
- * reachable through its iroh relay. False: there is nothing to explain, and `em`
- * is unchanged. */
+/* Explains a dial that failed with `e` and `dial_error` (may be NULL), if the node has an iroh
+ * relay that the dial did not try. False: there is nothing to explain, and `em` is unchanged. */
 bool node_addr_explain_relay(const struct node_addr *na, enum err e,
-                             struct errmsg *em);
+                             const char *dial_error, struct errmsg *em);
 
 /* Where a node may be found, as tickets of iroh have it: what follows the
  * node's id. docs/protocol.md, "Tickets", has the bytes.

@@ -283,15 +283,15 @@ static bool is_same(const struct tree_diff *d, const struct tree_diff_node *n,
     return hash_equal(&zeros, &n->value);
 }
 
-/* A subtree of zeros in a large blob is fetched as one item if it differs, so the parents
- * inside it are neither followed nor stored. This check hashes nothing. */
+/* A large subtree of zeros is fetched as one item if it differs, so the parents inside it are
+ * neither followed nor stored. Stored parents would lead each later check to small subtrees, whose
+ * zeros must be hashed. This check hashes nothing. */
 static bool is_known_zeros(const struct tree_diff *d,
                            const struct tree_diff_node *n)
 {
     struct hash zeros;
 
-    if (d->new.size <= LARGE_BLOB || n->groups < ZEROS_STEP_GROUPS ||
-        n->groups > ZEROS_MAX_GROUPS ||
+    if (n->groups < ZEROS_STEP_GROUPS || n->groups > ZEROS_MAX_GROUPS ||
         n->first + n->groups == tree_groups(d->new.size))
         return false;
     for (uint64_t at = 0; at < n->groups; at += ZEROS_STEP_GROUPS)

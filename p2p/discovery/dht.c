@@ -288,7 +288,7 @@ static void dht_announce(void *self, const struct addr *addrs, size_t len)
         if (txt_may_tell(&addrs[i]))
             usable[n++] = addrs[i];
     if (n > 0)
-        pkarr_write(s->client.cfg->id, usable, n, &own);
+        pkarr_write(s->client.cfg->id, usable, n, s->client.cfg->relay, &own);
     else if (len > 0)
         source_failed(s->client.host, DISCOVERY_FAULT_SEND,
                       "this node has no address that other machines can "

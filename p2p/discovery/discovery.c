@@ -102,8 +102,9 @@ struct discovery {
     size_t at_len;
     bool is_looking;
     bool is_quiet;
-    uint64_t quiet_until_ms;
-    bool is_telling; /* the listener is being called */
+    bool is_sparing;
+    uint64_t quiet_until_ms; /* 0: no period */
+    bool is_telling;         /* the listener is being called */
 };
 
 const char *discovery_kind_name(enum discovery_kind k)
@@ -463,12 +464,14 @@ static enum err copy_config(struct discovery *d,
 
     *own = *cfg;
     own->id = &d->id;
-    own->name = own->version = NULL;
+    own->name = own->version = own->relay = NULL;
     own->entries = own->domains = own->bootstrap = NULL;
     own->dns_servers = NULL;
     e = copy_text(cfg->name, &own->name);
     if (e == ERR_OK)
         e = copy_text(cfg->version, &own->version);
+    if (e == ERR_OK)
+        e = copy_text(cfg->relay, &own->relay);
     if (e == ERR_OK)
         e = copy_texts(cfg->entries, cfg->entries_len, &own->entries);
     if (e == ERR_OK)
@@ -484,6 +487,7 @@ static void free_config(struct discovery_config *own)
 {
     free((char *)own->name);
     free((char *)own->version);
+    free((char *)own->relay);
     free_texts(own->entries);
     free_texts(own->domains);
     free_texts(own->bootstrap);
@@ -635,6 +639,11 @@ bool source_is_quiet(const struct source_host *h)
     return h->d->is_quiet && is_multicast(h);
 }
 
+bool source_is_sparing(const struct source_host *h)
+{
+    return h->d->is_sparing;
+}
+
 static void announce_through(struct source_host *h)
 {
     if (h->self != NULL && h->ops->announce != NULL)
@@ -644,7 +653,7 @@ static void announce_through(struct source_host *h)
 
 void discovery_keep_quiet(struct discovery *d, uint64_t period_ms)
 {
-    d->quiet_until_ms = loop_now_ms(d->loop) + period_ms;
+    d->quiet_until_ms = period_ms > 0 ? loop_now_ms(d->loop) + period_ms : 0;
 }
 
 void discovery_announce(struct discovery *d, const struct addr *addrs,
@@ -652,17 +661,20 @@ void discovery_announce(struct discovery *d, const struct addr *addrs,
 {
     struct addr ours[NODE_ADDR_MAX];
     size_t n = pick_addrs(addrs, len, false, ours);
-    bool was_quiet = d->is_quiet, is_new;
+    bool was_quiet = d->is_quiet, was_sparing = d->is_sparing;
+    bool is_new, has_new_mode;
 
     if (n == 0)
         n = pick_addrs(addrs, len, true, ours);
     is_new = !is_announced(d, ours, n);
     d->is_quiet = loop_now_ms(d->loop) < d->quiet_until_ms;
+    d->is_sparing = !d->is_quiet && d->quiet_until_ms != 0;
+    has_new_mode = d->is_quiet != was_quiet || d->is_sparing != was_sparing;
     if (n > 0)
         memcpy(d->addrs, ours, n * sizeof *ours);
     d->addrs_len = n;
     for (size_t k = 0; k < DISCOVERY_KINDS; k++)
-        if (is_new || (d->is_quiet != was_quiet && is_multicast(&d->hosts[k])))
+        if (is_new || (has_new_mode && is_multicast(&d->hosts[k])))
             announce_through(&d->hosts[k]);
 }
 

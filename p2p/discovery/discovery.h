@@ -83,6 +83,7 @@ struct discovery_config {
     const struct node_id *id; /* ours; copied, as all that follows */
     const char *name;         /* ours */
     const char *version;      /* ours */
+    const char *relay;        /* URL of our iroh relay; NULL or "": none */
     bool is_enabled[DISCOVERY_KINDS];
     /* static: "ID@ip:port", "ID@host:port", "ID" (for dns or dht to find), a ticket of
      * any kind, "host:port" or "ip:port" */

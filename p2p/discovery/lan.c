@@ -157,6 +157,19 @@ static void step_both(struct lan *l, enum lan_event_kind kind, bool is_on)
         step(l, (enum lan_gen)g, &ev, &acts);
 }
 
+/* Only Firn nodes search for a sparing node, and they all read the new generation. */
+static void step_announce(struct lan *l)
+{
+    struct lan_event ev = {.kind = LAN_EVENT_ANNOUNCE,
+                           .is_sparing = source_is_sparing(l->host)};
+    struct lan_actions acts;
+
+    for (size_t g = 0; g < LAN_GENS; g++) {
+        ev.is_on = l->ours.node.len > 0 && (g == LAN_NEW || !ev.is_sparing);
+        step(l, (enum lan_gen)g, &ev, &acts);
+    }
+}
+
 static void on_clock(struct timer *t, void *arg)
 {
     struct lan *l = arg;
@@ -261,7 +274,7 @@ static void look_around(struct lan *l)
     if (em.text[0] != '\0')
         source_fault(l->host, DISCOVERY_FAULT_SOCKET, "%s", em.text);
     if (is_new)
-        step_both(l, LAN_EVENT_ANNOUNCE, l->ours.node.len > 0);
+        step_announce(l);
 }
 
 static void on_scan(struct timer *t, void *arg)
@@ -304,7 +317,7 @@ static void announce(void *self, const struct addr *addrs, size_t len)
     }
     if (na->len == 0)
         source_announced(l->host, false);
-    step_both(l, LAN_EVENT_ANNOUNCE, na->len > 0);
+    step_announce(l);
 }
 
 static void set_looking(void *self, bool is_looking)

@@ -56,6 +56,8 @@ struct lan_core {
     uint64_t dice;
     bool is_looking;
     bool has_addresses;
+    bool is_sparing;
+    bool has_announced; /* the current addresses */
     uint64_t query_at;
     uint64_t query_ms;  /* the last one, anybody's; 0: none */
     uint64_t answer_at; /* to a query */
@@ -207,14 +209,17 @@ static void on_answer(struct lan_core *c, uint64_t now,
     acts->ttl_ms = ttl(c);
 }
 
-static void on_announce(struct lan_core *c, uint64_t now, bool is_on)
+static void on_announce(struct lan_core *c, uint64_t now,
+                        const struct lan_event *ev)
 {
-    c->has_addresses = is_on;
+    c->has_addresses = ev->is_on;
+    c->is_sparing = ev->is_sparing;
+    c->has_announced = false;
     c->answer_at = NEVER;
     c->must_at = NEVER;
     c->starts_left = 0;
     plan_word(c, now);
-    if (!is_on)
+    if (!ev->is_on)
         return;
     c->starts_left = START_TIMES - 1;
     c->must_at = soon(c, now, ANSWER_PER_PEER_MS, c->cfg.answer_every_ms);
@@ -230,10 +235,13 @@ static void on_looking(struct lan_core *c, uint64_t now, bool is_looking)
     c->query_at = max_u64(c->query_at, now + roll(c, QUERY_FIRST_MS));
 }
 
-static bool is_time_to_answer(const struct lan_core *c, uint64_t now)
+static uint64_t next_answer_ms(const struct lan_core *c)
 {
-    return c->has_addresses &&
-           (c->answer_at <= now || c->must_at <= now || c->word_at <= now);
+    uint64_t at = min_u64(c->answer_at, min_u64(c->must_at, c->word_at));
+
+    if (!c->is_sparing || !c->has_announced)
+        return at;
+    return max_u64(at, c->sent_ms + WORD_PER_PEER_MS * c->by_id.len);
 }
 
 static void send_answer(struct lan_core *c, uint64_t now,
@@ -242,6 +250,7 @@ static void send_answer(struct lan_core *c, uint64_t now,
     acts->answer = true;
     c->sent_ms = now;
     c->has_sent = true;
+    c->has_announced = true;
     c->was_last = true;
     c->answer_at = NEVER;
     c->must_at = NEVER;
@@ -275,7 +284,7 @@ void lan_core_step(struct lan_core *c, uint64_t now_ms,
         on_answer(c, now_ms, ev->id, acts);
         break;
     case LAN_EVENT_ANNOUNCE:
-        on_announce(c, now_ms, ev->is_on);
+        on_announce(c, now_ms, ev);
         break;
     case LAN_EVENT_LOOKING:
         on_looking(c, now_ms, ev->is_on);
@@ -286,10 +295,9 @@ void lan_core_step(struct lan_core *c, uint64_t now_ms,
         c->query_ms = now_ms;
         plan_query(c, now_ms);
     }
-    if (is_time_to_answer(c, now_ms))
+    if (next_answer_ms(c) <= now_ms)
         send_answer(c, now_ms, acts);
-    acts->next_ms = min_u64(min_u64(c->query_at, c->answer_at),
-                            min_u64(c->must_at, c->word_at));
+    acts->next_ms = min_u64(c->query_at, next_answer_ms(c));
     check_invariants(c);
 }
 

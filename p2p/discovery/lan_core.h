@@ -19,6 +19,10 @@
  * The last two only when `is_eager`. Never more often than every
  * `answer_every_ms`.
  *
+ * Greetings grow with the square of the nodes that appear one after another. A
+ * sparing node therefore announces new addresses at once, but then waits 0.5 s per
+ * peer between any two answers. All such nodes together repeat two answers a second.
+ *
  * Thread: none of its own. */
 #pragma once
 
@@ -48,7 +52,8 @@ enum lan_event_kind {
 struct lan_event {
     enum lan_event_kind kind;
     const struct node_id *id; /* ANSWER */
-    bool is_on; /* ANNOUNCE: there are addresses; LOOKING: looking */
+    bool is_on;      /* ANNOUNCE: there are addresses; LOOKING: looking */
+    bool is_sparing; /* ANNOUNCE */
 };
 
 /* What to do now. */

@@ -6,6 +6,9 @@
 
 #include "discovery/discovery_int.h"
 
+#define HEADER_LEN 12
+#define ANSWERS_AT 7 /* the low byte of the number of answers */
+
 static void append(struct dht_item *item, const void *bytes, size_t len)
 {
     assert(len <= sizeof item->value - item->len);
@@ -25,33 +28,44 @@ static void append_string(struct dht_item *item, const char *text)
     append(item, text, strlen(text));
 }
 
-void pkarr_write(const struct node_id *id, const struct addr *addrs, size_t len,
-                 struct dht_item *item)
+static void append_record(struct dht_item *item, const struct node_id *id,
+                          const char *key, const char *value)
 {
-    /* A response that contains only answers. */
-    const uint8_t header[12] = {[2] = 0x80, [7] = (uint8_t)len};
-    static const uint8_t first_name[] = {0xc0, sizeof header};
+    static const uint8_t first_name[] = {0xc0, HEADER_LEN};
     /* Type TXT, class IN, a time to live of 30 seconds, the high byte of the length. */
     static const uint8_t record[] = {0, 16, 0, 1, 0, 0, 0, 30, 0};
-    char z32[NODE_ID_BASE32_SIZE], addr[ADDR_TEXT_SIZE], text[TXT_STRING_SIZE];
+    char z32[NODE_ID_BASE32_SIZE], text[UINT8_MAX];
+
+    if (snprintf(text, sizeof text, "%s=%s", key, value) >= (int)sizeof text)
+        return;
+    if (item->value[ANSWERS_AT]++ == 0) {
+        node_id_zbase32(id, z32);
+        append_string(item, "_iroh");
+        append_string(item, z32);
+        append_string(item, "");
+    } else {
+        append(item, first_name, sizeof first_name);
+    }
+    append(item, record, sizeof record);
+    append_byte(item, 1 + strlen(text));
+    append_string(item, text);
+}
+
+void pkarr_write(const struct node_id *id, const struct addr *addrs, size_t len,
+                 const char *relay, struct dht_item *item)
+{
+    /* A response that contains only answers. */
+    static const uint8_t header[HEADER_LEN] = {[2] = 0x80};
+    char addr[ADDR_TEXT_SIZE];
 
     assert(len <= PKARR_MAX_ADDRS);
-    node_id_zbase32(id, z32);
     item->len = 0;
     append(item, header, sizeof header);
+    if (*relay != '\0')
+        append_record(item, id, "relay", relay);
     for (size_t i = 0; i < len; i++) {
-        if (i == 0) {
-            append_string(item, "_iroh");
-            append_string(item, z32);
-            append_string(item, "");
-        } else {
-            append(item, first_name, sizeof first_name);
-        }
         addr_format(&addrs[i], addr);
-        snprintf(text, sizeof text, "addr=%s", addr);
-        append(item, record, sizeof record);
-        append_byte(item, 1 + strlen(text));
-        append_string(item, text);
+        append_record(item, id, "addr", addr);
     }
 }
 

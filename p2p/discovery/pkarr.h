@@ -15,9 +15,10 @@
 /* A peer keeps no more addresses of one source. */
 #define PKARR_MAX_ADDRS 8
 
-/* Set the value of `item`; `len` is at most PKARR_MAX_ADDRS. */
+/* Set the value of `item`; `len` is at most PKARR_MAX_ADDRS. `relay` is the URL of the node's
+ * iroh relay, or "". A URL that does not fit a TXT string is omitted. */
 void pkarr_write(const struct node_id *id, const struct addr *addrs, size_t len,
-                 struct dht_item *item);
+                 const char *relay, struct dht_item *item);
 
 /* Read the value of `item`, skipping invalid records.
  *   ERR_PROTO  the value is not a DNS packet */

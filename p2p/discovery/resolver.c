@@ -494,7 +494,7 @@ struct names {
     bool is_running;    /* the thread */
 };
 
-struct hosts {
+struct system_resolver {
     struct names *names;
     struct mailbox *answers;
     bool is_closing;
@@ -583,15 +583,15 @@ static enum err start(struct names *n)
 static void on_answer(struct mail *m, void *arg)
 {
     struct host_job *j = LIST_ENTRY(m, struct host_job, mail);
-    const struct hosts *h = arg;
+    const struct system_resolver *h = arg;
 
     if (!h->is_closing)
         j->done(j->status, j->addrs, j->len, j->arg);
     free(j);
 }
 
-enum err hosts_look_up(struct hosts *h, const char *name,
-                       resolver_host_fn *done, void *arg)
+enum err system_resolver_look_up(struct system_resolver *h, const char *name,
+                                 resolver_host_fn *done, void *arg)
 {
     struct names *n = h->names;
     struct host_job *j = calloc(1, sizeof *j);
@@ -613,9 +613,9 @@ enum err hosts_look_up(struct hosts *h, const char *name,
     return e;
 }
 
-enum err hosts_new(struct loop *loop, struct hosts **out)
+enum err system_resolver_new(struct loop *loop, struct system_resolver **out)
 {
-    struct hosts *h = calloc(1, sizeof *h);
+    struct system_resolver *h = calloc(1, sizeof *h);
     struct names *n = calloc(1, sizeof *n);
     enum err e = ERR_NOMEM;
 
@@ -634,7 +634,7 @@ enum err hosts_new(struct loop *loop, struct hosts **out)
     return ERR_OK;
 }
 
-void hosts_free(struct hosts *h)
+void system_resolver_free(struct system_resolver *h)
 {
     struct names *n;
     struct list *it;

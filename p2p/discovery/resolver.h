@@ -77,17 +77,19 @@ const char *resolver_text(enum err status);
  * and nobody ever waits for that thread, not even at the end.
  *
  * Thread: the loop, for every function and every callback. */
-struct hosts;
+struct system_resolver;
 struct loop;
 
 /* ERR_NOMEM, ERR_LIMIT */
-ERR_RESULT enum err hosts_new(struct loop *loop, struct hosts **out);
+ERR_RESULT enum err system_resolver_new(struct loop *loop,
+                                        struct system_resolver **out);
 
 /* Look-ups under way end without a callback. Not from within a callback. May be
  * NULL. */
-void hosts_free(struct hosts *h);
+void system_resolver_free(struct system_resolver *h);
 
 /* `done` as of resolver_host(): ERR_OK, ERR_NOT_FOUND, ERR_TIMEOUT, ERR_NOMEM.
  * ERR_NOMEM, ERR_LIMIT: it will not run. */
-ERR_RESULT enum err hosts_look_up(struct hosts *h, const char *name,
-                                  resolver_host_fn *done, void *arg);
+ERR_RESULT enum err system_resolver_look_up(struct system_resolver *h,
+                                            const char *name,
+                                            resolver_host_fn *done, void *arg);

@@ -42,8 +42,8 @@ struct static_node {
 struct static_source {
     struct source_host *host;
     struct loop *loop;
-    struct resolver *resolver; /* NULL: there is no name to look up */
-    struct hosts *hosts;       /* the same */
+    struct resolver *resolver;     /* NULL: there is no name to look up */
+    struct system_resolver *hosts; /* the same */
     struct timer *timer;
     bool is_looking; /* peers are missing */
     size_t len;
@@ -202,7 +202,7 @@ static void on_host(enum err status, const struct addr *addrs, size_t len,
     struct static_node *e = arg;
 
     if (status == ERR_OK ||
-        hosts_look_up(e->s->hosts, e->is.host, on_known, e) != ERR_OK)
+        system_resolver_look_up(e->s->hosts, e->is.host, on_known, e) != ERR_OK)
         on_known(status, addrs, len, e);
 }
 
@@ -215,7 +215,7 @@ static void look_up(struct static_node *e)
         return;
     }
     status = is_local(e->is.host)
-                 ? hosts_look_up(e->s->hosts, e->is.host, on_known, e)
+                 ? system_resolver_look_up(e->s->hosts, e->is.host, on_known, e)
                  : resolver_host(e->s->resolver, e->is.host, on_host, e);
     if (status == ERR_OK)
         e->is_asked = true;
@@ -262,7 +262,7 @@ static void static_close(void *self)
     struct static_source *s = self;
 
     resolver_free(s->resolver);
-    hosts_free(s->hosts);
+    system_resolver_free(s->hosts);
     timer_free(s->timer);
     free(s);
 }
@@ -320,7 +320,7 @@ static void *static_open(struct source_host *host,
         backoff_init(&s->entries[i].backoff, RETRY_MIN_MS, LOOKUP_EVERY_MS);
     if (timer_new(s->loop, on_timer, s, &s->timer) != ERR_OK ||
         (has_names(s) && (resolver_new(&names, &s->resolver) != ERR_OK ||
-                          hosts_new(s->loop, &s->hosts) != ERR_OK))) {
+                          system_resolver_new(s->loop, &s->hosts) != ERR_OK))) {
         static_close(s);
         return NULL;
     }

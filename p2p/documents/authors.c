@@ -16,7 +16,10 @@
 #define CATCH_UP_IDLE_MS 30000
 
 #define BINDING_PATTERN "@/author/"
-#define BINDING_KEY_SIZE (2 * NODE_ID_HEX_SIZE + sizeof BINDING_PATTERN)
+#define BINDING_KEY_SIZE (2 * NODE_ID_HEX_SIZE + sizeof "/auxiliary/")
+
+/* Higher ranks remain unbound, so that one node cannot fill the tables of all members. */
+#define ANNOUNCED_RANKS_MAX 16
 
 /* ---- roles -------------------------------------------------------------*/
 
@@ -68,6 +71,17 @@ static bool parse_binding(const struct doc *doc, const struct node_id *signer,
     return strlen(hex) == sizeof hex - 1 && node_id_reread(hex, author);
 }
 
+/* A node reads its bindings only some time after its start. If all members were restored, only the
+ * consumers have the entries that it has dropped until then. */
+static void request_dropped(struct docs *d)
+{
+    for (size_t i = 0; i < d->len; i++) {
+        if (d->at[i]->catch_up.awaits_binding)
+            feeds_fall_behind(d->at[i]);
+        d->at[i]->catch_up.awaits_binding = false;
+    }
+}
+
 /* An author that does not fit into the table stays unbound, which only delays its entries. */
 void authors_note(struct doc *doc, const struct node_id *author,
                   struct slice key)
@@ -80,10 +94,12 @@ void authors_note(struct doc *doc, const struct node_id *author,
         map_get(&d->bindings, &bound) != NULL)
         return;
     node = malloc(sizeof *node);
-    if (node != NULL && map_set(&d->bindings, &bound, node) == ERR_OK)
-        *node = *author;
-    else
+    if (node == NULL || map_set(&d->bindings, &bound, node) != ERR_OK) {
         free(node);
+        return;
+    }
+    *node = *author;
+    request_dropped(d);
 }
 
 static bool is_of_full_member(const struct docs *d,
@@ -94,7 +110,24 @@ static bool is_of_full_member(const struct docs *d,
     return get_role(d, node != NULL ? node : author) == DOC_ROLE_FULL;
 }
 
+enum err authors_list_aliases(const struct docs *d,
+                              const struct node_id *author,
+                              struct author_list *out)
+{
+    const struct node_id *owner = map_get(&d->bindings, author), *node;
+    const void *other;
+    enum err e = ERR_OK;
+    size_t it = 0;
+
+    while (e == ERR_OK && owner != NULL &&
+           (node = map_next(&d->bindings, &it, &other)) != NULL)
+        if (node_id_equal(node, owner) && !node_id_equal(other, author))
+            e = author_list_add(out, other);
+    return e;
+}
+
 struct binding_write {
+    struct docs *docs;
     struct doc_write write;
     char key[BINDING_KEY_SIZE];
 };
@@ -103,29 +136,141 @@ static void on_binding_written(enum err e, void *arg)
 {
     struct binding_write *b = arg;
 
-    if (e != ERR_OK)
+    if (e != ERR_OK) {
+        b->docs->ranks_announced = 0;
         log_debug(LOG_DOCS, "cannot bind the author of this node: %s",
                   err_text(e));
-    buf_clear(&b->write.below);
+    }
     free(b);
 }
 
-/* After a failure, the next authors_update() tries again. */
-static void write_binding(struct doc *doc)
+/* The write of NODE/KIND/AUTHOR for a rank of the default author. NULL: out of memory. */
+static struct binding_write *new_binding(struct docs *d, const char *kind,
+                                         size_t rank)
 {
+    struct node_id id = auxiliary_id(keyring_default(&d->keys), rank);
     struct binding_write *b = malloc(sizeof *b);
     char node[NODE_ID_HEX_SIZE], author[NODE_ID_HEX_SIZE];
 
     if (b == NULL)
-        return;
-    node_id_hex(&doc->docs->cfg.self, node);
-    node_id_hex(&keyring_default(&doc->docs->keys)->id, author);
-    snprintf(b->key, sizeof b->key, "%s/author/%s", node, author);
+        return NULL;
+    node_id_hex(&d->cfg.self, node);
+    node_id_hex(&id, author);
+    snprintf(b->key, sizeof b->key, "%s/%s/%s", node, kind, author);
+    b->docs = d;
     b->write = (struct doc_write){.key = slice_of_string(b->key),
                                   .content = DOC_BYTES,
-                                  .bytes = slice_of_string("{}"),
-                                  .only_if = DOC_IF_ABSENT};
-    writer_write_as_node(doc, &b->write, on_binding_written, b);
+                                  .bytes = slice_of_string("{}")};
+    return b;
+}
+
+static void write_bindings(struct doc *doc)
+{
+    for (size_t rank = 0; rank <= doc->docs->ranks_used; rank++) {
+        struct binding_write *b = new_binding(doc->docs, "author", rank);
+
+        if (b == NULL)
+            return;
+        b->write.only_if = DOC_IF_ABSENT;
+        writer_write_as_node(doc, &b->write, on_binding_written, b);
+    }
+}
+
+/* An existing entry does not suffice: a change of the cluster copies it as the default author. */
+static void announce_auxiliaries(struct doc *doc)
+{
+    struct docs *d = doc->docs;
+
+    for (size_t rank = d->ranks_announced + 1; rank <= d->ranks_used; rank++) {
+        struct binding_write *b = new_binding(d, "auxiliary", rank);
+
+        if (b == NULL)
+            return;
+        d->ranks_announced++;
+        writer_write_as_auxiliary(doc, rank, &b->write, on_binding_written, b);
+    }
+}
+
+/* After a failure, the next authors_update() tries again. */
+static void publish_authors(struct docs *d)
+{
+    bool is_full = get_role(d, &d->cfg.self) == DOC_ROLE_FULL;
+    bool has_consumers = authors_has_consumers(d);
+
+    for (size_t i = 0; i < d->len; i++) {
+        const struct docs_shared *shared = members_get_shared(d->at[i]);
+
+        if (shared == NULL || !shared->has_bindings)
+            continue;
+        if (is_full && (has_consumers || d->ranks_used > 0))
+            write_bindings(d->at[i]);
+        if (is_full || !has_consumers)
+            announce_auxiliaries(d->at[i]);
+    }
+}
+
+void authors_note_ranks(struct docs *d, const struct node_id *author,
+                        size_t rank)
+{
+    if (rank > ANNOUNCED_RANKS_MAX)
+        rank = ANNOUNCED_RANKS_MAX;
+    if (rank <= d->ranks_used ||
+        !node_id_equal(author, &keyring_default(&d->keys)->id))
+        return;
+    d->ranks_used = rank;
+    publish_authors(d);
+}
+
+/* A search for ranks that the default author has used before this process started. */
+struct rank_search {
+    struct docs *docs;
+    struct key author;
+    size_t used, len;
+    int64_t numbers[]; /* of all documents */
+};
+
+static enum err search_ranks_step(struct db *db, void *arg)
+{
+    struct rank_search *s = arg;
+    struct node_id next = auxiliary_id(&s->author, s->used + 1);
+
+    for (size_t i = 0; i < s->len && s->used < ANNOUNCED_RANKS_MAX;) {
+        uint64_t newest;
+        enum err e = doc_head(db, s->numbers[i], &next, &newest);
+
+        if (e == ERR_OK)
+            next = auxiliary_id(&s->author, ++s->used + 1);
+        else if (e == ERR_NOT_FOUND)
+            i++;
+        else
+            return e;
+    }
+    return ERR_OK;
+}
+
+static void on_ranks_found(enum err e, void *arg)
+{
+    struct rank_search *s = arg;
+
+    if (e == ERR_OK && !s->docs->is_closing)
+        authors_note_ranks(s->docs, &s->author.id, s->used);
+    s->docs->alive--;
+    key_wipe(&s->author);
+    free(s);
+}
+
+static void search_ranks(struct docs *d)
+{
+    struct rank_search *s = malloc(sizeof *s + d->len * sizeof *s->numbers);
+
+    if (s == NULL)
+        return;
+    *s = (struct rank_search){d, *keyring_default(&d->keys), d->ranks_used,
+                              d->len};
+    for (size_t i = 0; i < d->len; i++)
+        s->numbers[i] = d->at[i]->row.number;
+    d->alive++;
+    store_step(d->cfg.store, STORE_READ, search_ranks_step, on_ranks_found, s);
 }
 
 void authors_update(struct docs *d)
@@ -136,14 +281,8 @@ void authors_update(struct docs *d)
     for (size_t it = 0; (node = map_next(&d->bindings, &it, &author)) != NULL;)
         if (get_role(d, node) != DOC_ROLE_FULL)
             free(map_remove(&d->bindings, author));
-    if (get_role(d, &d->cfg.self) != DOC_ROLE_FULL || !authors_has_consumers(d))
-        return;
-    for (size_t i = 0; i < d->len; i++) {
-        const struct docs_shared *shared = members_get_shared(d->at[i]);
-
-        if (shared != NULL && shared->has_bindings)
-            write_binding(d->at[i]);
-    }
+    publish_authors(d);
+    search_ranks(d);
 }
 
 void authors_clear(struct docs *d)
@@ -172,6 +311,7 @@ static void schedule_catch_up(struct doc *doc)
     struct catch_up *c = &doc->catch_up;
     uint64_t now = loop_now_ms(doc->docs->cfg.loop);
 
+    c->awaits_binding = true;
     if (c->due_ms != 0)
         return;
     if (c->last_ms == 0 || now - c->last_ms > CATCH_UP_IDLE_MS)

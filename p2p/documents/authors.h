@@ -13,6 +13,10 @@
  * has no entry that a consumer has forged. No permission depends on an entry's timestamp, which the
  * author chooses.
  *
+ * A full member binds the auxiliaries of its default author (auxiliary.h) in the same way. Each of
+ * them also signs an entry NODE/auxiliary/AUTHOR. Other nodes, including older ones, regard the
+ * authors in that document as those of members, and clients show the node's name for them.
+ *
  * An entry that a consumer may not write, signed with its node key, is refused from every sender. A
  * member that stored such an entry before it learned of a demotion removes the entry (purge.h).
  *
@@ -32,6 +36,7 @@
 #include "crypto/id.h"
 #include "documents/entry.h"
 
+struct author_list;
 struct doc;
 struct doc_write;
 struct docs;
@@ -45,7 +50,8 @@ struct recon_set;
 
 /* A pending sync of one document with a full member. Times are by the loop's clock. */
 struct catch_up {
-    uint64_t due_ms; /* 0: none is pending */
+    bool awaits_binding; /* an entry was dropped since the latest new binding */
+    uint64_t due_ms;     /* 0: none is pending */
     uint64_t last_ms;
     struct backoff backoff;
 };
@@ -99,6 +105,13 @@ void authors_note(struct doc *doc, const struct node_id *author,
                   struct slice key);
 /* The member list may have changed: forget obsolete bindings, and write this node's binding. */
 void authors_update(struct docs *d);
+/* The local `author` has used its auxiliaries up to this rank. */
+void authors_note_ranks(struct docs *d, const struct node_id *author,
+                        size_t rank);
+/* Append the other authors that are bound to the same member as `author`. ERR_NOMEM */
+ERR_RESULT enum err authors_list_aliases(const struct docs *d,
+                                         const struct node_id *author,
+                                         struct author_list *out);
 void authors_clear(struct docs *d);
 
 /* Sync with a full member now, if the cluster has consumers. */

@@ -97,6 +97,7 @@ void docs_own_addrs(const struct docs *d, struct node_addr *node)
     size_t len =
         d->quic != NULL ? quic_addresses(d->quic, at, NODE_ADDR_MAX) : 0;
 
+    node_addr_set_relay(node, d->cfg.relay);
     for (size_t i = 0; i < len; i++)
         if (node_addr_add(node, &at[i]) != ERR_OK)
             return;
@@ -720,17 +721,57 @@ bool doc_is_stale(const struct doc *doc)
 struct summing {
     struct doc *doc;
     int64_t number;
-    struct doc_sum sum;
+    struct doc_totals totals; /* the previous ones, until the step has run */
     doc_sum_fn *done;
     void *arg;
 };
+
+static enum err count_key(const struct doc_entry *e, void *arg)
+{
+    struct doc_totals *t = arg;
+
+    t->keys++;
+    t->value_bytes += e->size;
+    return ERR_OK;
+}
+
+static enum err count_keys(struct db *db, int64_t doc, struct doc_totals *t)
+{
+    const struct doc_query all = {.limit = SIZE_MAX, .max_looks = SIZE_MAX};
+    uint64_t newest;
+    struct buf next;
+    bool more;
+    enum err e = doc_newest_head(db, doc, 1, &newest);
+
+    /* A sole author has one entry for each key. */
+    if (e == ERR_OK) {
+        t->is_counted = true;
+        t->keys = t->sum.entries - t->sum.tombstones;
+        t->value_bytes = t->sum.bytes;
+    }
+    if (e != ERR_LIMIT)
+        return e;
+    if (t->sum.entries > DOC_COUNTED_ENTRIES_MAX)
+        return ERR_OK;
+    t->is_counted = true;
+    buf_init(&next, SIZE_MAX);
+    e = doc_list(db, doc, &all, count_key, t, &next, &more);
+    buf_clear(&next);
+    return e;
+}
 
 static enum err sum_step(struct db *db, void *arg)
 {
     struct summing *s = arg;
     struct doc_span all = {0};
+    struct doc_sum sum;
+    enum err e = doc_sum(db, s->number, &all, &sum);
 
-    return doc_sum(db, s->number, &all, &s->sum);
+    if (e != ERR_OK ||
+        (s->totals.is_counted && hash_equal(&sum.marks, &s->totals.sum.marks)))
+        return e;
+    s->totals = (struct doc_totals){.sum = sum};
+    return count_keys(db, s->number, &s->totals);
 }
 
 static void on_sum(enum err e, void *arg)
@@ -738,7 +779,9 @@ static void on_sum(enum err e, void *arg)
     struct summing *s = arg;
     struct doc *doc = s->doc;
 
-    s->done(e, &s->sum, s->arg);
+    if (e == ERR_OK)
+        doc->totals = s->totals;
+    s->done(e, &s->totals, s->arg);
     free(s);
     doc_drop(doc);
 }
@@ -748,11 +791,14 @@ void doc_get_sum(struct doc *doc, doc_sum_fn *done, void *arg)
     struct summing *s = calloc(1, sizeof *s);
 
     if (s == NULL) {
-        done(ERR_NOMEM, &(struct doc_sum){0}, arg);
+        done(ERR_NOMEM, &(struct doc_totals){0}, arg);
         return;
     }
-    *s = (struct summing){
-        .doc = doc, .number = doc->row.number, .done = done, .arg = arg};
+    *s = (struct summing){.doc = doc,
+                          .number = doc->row.number,
+                          .totals = doc->totals,
+                          .done = done,
+                          .arg = arg};
     doc_hold(doc);
     store_step(doc->docs->cfg.store, STORE_READ, sum_step, on_sum, s);
 }

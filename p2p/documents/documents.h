@@ -95,7 +95,7 @@ struct doc_access {
     bool is_shared; /* the document is one of the cluster's */
     /* Every node without a cluster has the document, and the peer's address is public. */
     bool is_beyond_lan;
-    /* This node has dialled the peer, because a ticket or a caller of doc_sync() named it. */
+    /* A ticket that this node has used, or a caller of doc_sync(), has named the peer. */
     bool is_chosen;
 };
 
@@ -110,6 +110,7 @@ struct docs_config {
      * call back. May be NULL. */
     void (*find)(struct node_addr *node, void *arg);
     void *find_arg;
+    const char *relay;          /* URL for tickets; borrowed. May be NULL */
     const char *keys_dir;       /* secrets, one file each; made when missing */
     const char *cluster_secret; /* "": the cluster of nodes without a secret */
     const struct docs_shared *shared; /* borrowed, and must outlive */
@@ -251,8 +252,17 @@ void doc_trust_clock(struct doc *doc, const struct node_id *peer,
 /* Borrowed. */
 const struct node_id *doc_get_id(const struct doc *doc);
 
-/* Number of entries, and the sum of their hashes. */
-typedef void doc_sum_fn(enum err e, const struct doc_sum *sum, void *arg);
+/* With several authors, only a scan finds the keys. This bounds the delay that it causes writers. */
+#define DOC_COUNTED_ENTRIES_MAX 10000
+
+struct doc_totals {
+    struct doc_sum sum; /* includes entries that those of other authors hide */
+    bool is_counted;    /* false: the scan would exceed its bound */
+    uint64_t keys, value_bytes; /* as a reader sees them */
+};
+
+/* Read the totals. The keys are counted again only if the entries have changed. */
+typedef void doc_sum_fn(enum err e, const struct doc_totals *totals, void *arg);
 void doc_get_sum(struct doc *doc, doc_sum_fn *done, void *arg);
 
 const struct policy *doc_policy(const struct doc *doc);

@@ -16,6 +16,7 @@
 #include "base/loop.h"
 #include "base/map.h"
 #include "documents/authors.h"
+#include "documents/auxiliary.h"
 #include "documents/contents.h"
 #include "documents/documents.h"
 #include "documents/entry.h"
@@ -52,6 +53,7 @@ struct doc {
     struct catch_up catch_up;
     struct value_index values;
     struct doc_authors authors;
+    struct doc_totals totals; /* the latest result of doc_get_sum() */
 };
 
 struct docs {
@@ -67,6 +69,9 @@ struct docs {
         member_authors; /* value_index.c: authors in the cluster's documents */
     struct map
         bindings; /* authors.c: author -> struct node_id of a full member */
+    size_t ranks_used; /* authors.c: auxiliaries of the default author, */
+    size_t
+        ranks_announced; /* and those that this process has announced in this cluster */
     /* The cluster's documents of nodes without a secret. Their ids are known to
      * everybody, also when this node belongs to another cluster now. */
     struct node_id public_ids[DOCS_MAX_SHARED];
@@ -196,8 +201,6 @@ void members_neighbor(struct doc *doc, const struct node_id *id, bool is_up);
 /* Sync the cluster's documents with a random connected member. That member need not be a
  * neighbour, so entries also pass between the parts of a divided swarm. */
 void members_round(struct docs *d);
-/* Sync the cluster's documents with this member. */
-void members_sync(struct docs *d, const struct node_id *id);
 /* Does this node (NULL: the local one) stay out of the document's gossip, as a light consumer? */
 bool members_skips_gossip(const struct doc *doc, const struct node_id *id);
 

@@ -445,7 +445,9 @@ void feeds_note_link(struct docs *d, const struct node_id *id, bool is_up)
         timer_start(fs->retry, 0);
     } else if (!choose_upstream(d, &member)) {
         /* The neighbour may have entries that the members published before they went offline. */
-        members_sync(d, id);
+        for (size_t i = 0; i < d->len; i++)
+            if (d->at[i]->shared != NULL)
+                partners_meet(d->at[i], id);
     }
 }
 

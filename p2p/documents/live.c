@@ -194,6 +194,8 @@ static void report_own(struct doc *doc)
         if (w->clocks[i].last_us > 0)
             heads[len++] =
                 (struct doc_head){w->clocks[i].author, w->clocks[i].last_us};
+    if (w->clocks_len > LIVE_HEADS_MAX)
+        live_sync(doc);
     heads_sort(heads, len);
     live_report(doc, heads, len);
 }
@@ -270,7 +272,7 @@ static void on_neighbor(struct gossip_topic *t, const struct node_id *peer,
 static bool is_welcome(const struct node_id *peer, const struct addr *remote,
                        void *arg)
 {
-    return members_may_read(arg, peer, remote, false);
+    return members_may_read(arg, peer, remote, partners_is_origin(arg, peer));
 }
 
 static bool may_publish(const struct node_id *peer, void *arg)
@@ -568,7 +570,7 @@ static void finish_item(struct doc *doc, const struct intake_item *it)
     partners_lag(doc, &it->from, d->stats.lag_us);
     partners_changed(doc, 1);
     resync_entry(doc, &it->entry);
-    value_index_add(doc, &it->entry);
+    value_index_add(doc, &it->entry, false);
     feeds_put(doc, &it->entry, it->content, &it->from);
     if (members_skips_gossip(doc, &it->from))
         relay_entry(doc, &it->entry, it->content);

@@ -100,7 +100,7 @@ void members_neighbor(struct doc *doc, const struct node_id *id, bool is_up)
             gossip_prefer(d->at[i]->live.topic, id, is_up);
 }
 
-void members_sync(struct docs *d, const struct node_id *id)
+static void sync_with(struct docs *d, const struct node_id *id)
 {
     for (size_t i = 0; i < d->len; i++)
         if (d->at[i]->shared != NULL)
@@ -118,7 +118,7 @@ void members_round(struct docs *d)
             rng_below(++n) == 0)
             chosen = at;
     if (chosen != NULL && !d->feeds.upstream.is_subscribed)
-        members_sync(d, &chosen->id);
+        sync_with(d, &chosen->id);
 }
 
 static bool may_access(const struct doc *doc, struct doc_access a)
@@ -356,6 +356,7 @@ static void end_change(struct docs_change *x, enum err e)
                  x->left);
     x->docs->alive--;
     x->docs->is_changing = false;
+    x->docs->ranks_announced = 0;
     value_index_forget_authors(x->docs);
     for (size_t i = 0; i < x->docs->len; i++)
         scope_track_authors(x->docs->at[i]);
@@ -432,8 +433,7 @@ static enum err take_page(struct docs_change *x, const struct doc_page *page)
                                .content = DOC_HELD,
                                .hash = item->hash,
                                .size = item->size,
-                               .only_if = DOC_IF_ABSENT,
-                               .may_remove = true};
+                               .only_if = DOC_IF_ABSENT};
         e = buf_add(&x->keys, item->key.ptr, item->key.len);
     }
     for (size_t i = 0; i < x->writes_len && e == ERR_OK; i++) {

@@ -171,7 +171,7 @@ void partners_changed(struct doc *doc, size_t len)
 
 static void set_hint(struct partner *p, const struct node_addr *node)
 {
-    if (node->len == 0)
+    if (!node_addr_has_hints(node))
         return;
     if (p->hint == NULL)
         p->hint = malloc(sizeof *p->hint);
@@ -554,6 +554,27 @@ void partner_ended(struct partner *p, const struct session_result *r)
 
 /* ---- neighbours --------------------------------------------------------*/
 
+/* Leave the first sync to the partner with the lower id. A sync that it starts cancels ours. */
+static bool defer_sync(struct partner *p)
+{
+    struct docs *d = p->doc->docs;
+
+    if (p->doc->shared == NULL || p->out != NULL || p->in != NULL ||
+        node_id_compare(&d->cfg.self, &p->id) < 0)
+        return false;
+    p->retry_ms = loop_now_ms(d->cfg.loop) + SECOND_SYNC_MS;
+    docs_wake(d);
+    return true;
+}
+
+void partners_meet(struct doc *doc, const struct node_id *id)
+{
+    struct partner *p = doc->is_gone ? NULL : partner_get(doc, id);
+
+    if (p != NULL && !defer_sync(p))
+        request_news_sync(p);
+}
+
 void partners_neighbor(struct doc *doc, const struct node_id *id, bool is_up)
 {
     struct partner *p = partner_get(doc, id);
@@ -571,11 +592,7 @@ void partners_neighbor(struct doc *doc, const struct node_id *id, bool is_up)
             purge_soon(doc->docs);
     } else if (members_skips_gossip(doc, NULL)) {
         request_sync(p);
-    } else if (doc->shared != NULL && p->out == NULL && p->in == NULL &&
-               node_id_compare(&doc->docs->cfg.self, id) > 0) {
-        p->retry_ms = loop_now_ms(doc->docs->cfg.loop) + SECOND_SYNC_MS;
-        docs_wake(doc->docs);
-    } else {
+    } else if (!defer_sync(p)) {
         request_news_sync(p);
     }
 }

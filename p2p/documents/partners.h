@@ -59,6 +59,8 @@ void partners_clear(struct partners *ps);
 
 /* Sync with this node: now, or after the running sync with it. */
 void partners_sync(struct doc *doc, const struct node_id *id);
+/* Sync soon with a newly linked node. If both ends call this, usually only one of them dials. */
+void partners_meet(struct doc *doc, const struct node_id *id);
 /* The same, with addresses of the node. `is_origin`: see struct partner. */
 void partners_sync_at(struct doc *doc, const struct node_addr *node,
                       bool is_origin);

@@ -16,6 +16,9 @@ struct page {
     size_t prefix_len;
     bool has_after, has_author, has_values, more;
     struct node_id author;
+    bool is_own; /* `author_key` is that of `author` */
+    struct key author_key;
+    struct author_list aliases; /* of `author` */
     uint64_t since;
     size_t limit, max_value_bytes;
     struct db *db;
@@ -78,14 +81,51 @@ static enum err add_item(const struct doc_entry *e, void *arg)
     return err;
 }
 
+static enum err begin_step(struct db *db, struct page *p)
+{
+    p->db = db;
+    return p->is_own
+               ? auxiliary_list(db, p->number, &p->author_key, &p->aliases)
+               : ERR_OK;
+}
+
+static enum err keep_newer(const struct doc_entry *e, void *arg)
+{
+    struct doc_entry *newest = arg;
+
+    if (doc_entry_compare(e, newest) > 0)
+        *newest = *e;
+    return ERR_OK;
+}
+
+/* Replace p->author by the alias that has a newer entry of the key, if there is one. */
+static enum err choose_alias(struct page *p, struct slice key)
+{
+    struct doc_entry newest = {.author = p->author};
+
+    for (size_t i = 0; i <= p->aliases.len; i++) {
+        enum err e = doc_newest(p->db, p->number, key,
+                                i == 0 ? &p->author : &p->aliases.at[i - 1],
+                                keep_newer, &newest);
+
+        if (e != ERR_OK && e != ERR_NOT_FOUND)
+            return e;
+    }
+    p->author = newest.author;
+    return ERR_OK;
+}
+
 static enum err get_step(struct db *db, void *arg)
 {
     struct page *p = arg;
-    enum err e;
+    const struct slice key = {p->text.ptr, p->text.len};
+    enum err e = begin_step(db, p);
 
-    p->db = db;
-    e = doc_newest(db, p->number, (struct slice){p->text.ptr, p->text.len},
-                   p->has_author ? &p->author : NULL, add_item, p);
+    if (e == ERR_OK && p->aliases.len > 0)
+        e = choose_alias(p, key);
+    if (e == ERR_OK)
+        e = doc_newest(db, p->number, key, p->has_author ? &p->author : NULL,
+                       add_item, p);
     if (e == ERR_OK && p->items[0].size == 0)
         return ERR_NOT_FOUND;
     return e;
@@ -104,10 +144,13 @@ static enum err find_step(struct db *db, void *arg)
         .limit = p->limit,
         .max_looks = MAX_LOOKS,
     };
-    enum err e;
+    enum err e = begin_step(db, p);
     size_t key_len;
 
-    p->db = db;
+    if (e != ERR_OK)
+        return e;
+    q.aliases = p->aliases.at;
+    q.aliases_len = p->aliases.len;
     e = doc_list(db, p->number, &q, add_item, p, &p->next, &p->more);
     if (e != ERR_LIMIT || p->len == 0)
         return e;
@@ -129,6 +172,8 @@ static void free_page(struct page *p)
     buf_clear(&p->keys);
     buf_clear(&p->values);
     buf_clear(&p->next);
+    key_wipe(&p->author_key);
+    free(p->aliases.at);
     free(p->items);
     free(p);
     doc_drop(doc);
@@ -183,8 +228,22 @@ static struct page *new_page(struct doc *doc, const struct node_id *author,
     return p;
 }
 
+static enum err prepare_aliases(struct page *p)
+{
+    const struct docs *d = p->doc->docs;
+    const struct key *key = keyring_get(&d->keys, KEYRING_AUTHOR, &p->author);
+
+    if (key == NULL)
+        return authors_list_aliases(d, &p->author, &p->aliases);
+    p->is_own = true;
+    p->author_key = *key;
+    return ERR_OK;
+}
+
 static void start_page(struct page *p, enum err e, store_step_fn *step)
 {
+    if (e == ERR_OK && p->has_author)
+        e = prepare_aliases(p);
     if (e == ERR_OK) {
         store_step(p->doc->docs->cfg.store, STORE_READ, step, on_page, p);
         return;

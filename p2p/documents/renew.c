@@ -27,12 +27,15 @@ struct renewal {
     int64_t number;
     struct key doc_key, author; /* private copies */
     size_t at;                  /* of the keyring: the next author */
-    uint64_t now;               /* the clock in this step */
-    struct buf from;            /* place of the next entry, or one before it */
-    struct doc_head head;       /* newest date of the entries so far */
-    bool is_ahead;              /* the author has entries to be replaced */
-    bool is_over;               /* no more of the author */
-    size_t renewed;             /* of all authors */
+    struct key principal; /* `author` is this one, or one of its auxiliaries */
+    size_t rank;
+    bool has_written;     /* `author` has, so the next rank may have too */
+    uint64_t now;         /* the clock in this step */
+    struct buf from;      /* place of the next entry, or one before it */
+    struct doc_head head; /* newest date of the entries so far */
+    bool is_ahead;        /* the author has entries to be replaced */
+    bool is_over;         /* no more of the author */
+    size_t renewed;       /* of all authors */
     struct renewed_entry found[RENEW_EACH];
     size_t len, looks;
 };
@@ -154,6 +157,7 @@ static enum err check_author(struct db *db, void *arg)
     uint64_t newest = 0;
     enum err e = doc_head(db, r->number, &r->author.id, &newest);
 
+    r->has_written = e == ERR_OK;
     r->is_ahead = newest > r->now + WRITE_DRIFT_MAX_US;
     return e == ERR_NOT_FOUND ? ERR_OK : e;
 }
@@ -177,6 +181,7 @@ static void finish_renewal(struct renewal *r, enum err e)
     }
     key_wipe(&r->doc_key);
     key_wipe(&r->author);
+    key_wipe(&r->principal);
     buf_clear(&r->from);
     free(r);
     doc->writer.has_renewed = e == ERR_OK;
@@ -184,7 +189,7 @@ static void finish_renewal(struct renewal *r, enum err e)
     doc_drop(doc);
 }
 
-static bool next_author(struct renewal *r)
+static bool next_principal(struct renewal *r)
 {
     const struct keyring *k = &r->doc->docs->keys;
     const struct key *node_key =
@@ -192,11 +197,25 @@ static bool next_author(struct renewal *r)
 
     while (r->at < k->len && k->is_doc[r->at])
         r->at++;
-    if (r->at >= k->len + (node_key != NULL) || r->doc->is_gone)
+    if (r->at >= k->len + (node_key != NULL))
         return false;
     /* The node key comes last; see authors.h. */
-    r->author = r->at < k->len ? k->at[r->at] : *node_key;
+    r->principal = r->at < k->len ? k->at[r->at] : *node_key;
     r->at++;
+    r->rank = 0;
+    return true;
+}
+
+/* A key's entry of a higher rank is the newer one, and remains so in this order. */
+static bool next_author(struct renewal *r)
+{
+    if (r->doc->is_gone)
+        return false;
+    if (r->has_written && r->rank < AUXILIARY_MAX)
+        r->rank++;
+    else if (!next_principal(r))
+        return false;
+    auxiliary_derive(&r->principal, r->rank, &r->author);
     r->head = (struct doc_head){.author = r->author.id};
     r->is_ahead = r->is_over = false;
     r->from.len = 0;

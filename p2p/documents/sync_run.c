@@ -156,7 +156,7 @@ static void on_stored(struct session *s, const struct doc_entry *entries,
         live_sync(doc);
     for (size_t i = 0; i < len; i++) {
         e.entry = &entries[i];
-        value_index_add(doc, &entries[i]);
+        value_index_add(doc, &entries[i], false);
         feeds_put(doc, &entries[i], (struct slice){0}, peer);
         docs_notify(run->docs, &e);
         contents_entry(doc, &entries[i], &puts[i], peer, status[i]);
@@ -295,7 +295,7 @@ static void fail_dial(struct sync_run *run, enum err e, const char *text)
     const struct node_addr *hint = run->partner->hint;
     struct errmsg relay;
 
-    if (hint != NULL && node_addr_explain_relay(hint, e, &relay))
+    if (hint != NULL && node_addr_explain_relay(hint, e, text, &relay))
         text = relay.text;
     fail_run(run, e, text);
 }
@@ -356,7 +356,7 @@ static enum err dial_peer(struct sync_run *run)
     node_addr_init(&at, &p->id);
     partners_find_addrs(p->doc, &at);
     docs_find_addrs(d, &at);
-    if (at.len == 0)
+    if (!node_addr_has_hints(&at))
         return ERR_UNREACHABLE;
     /* A caller that waits gets a new connection, because the peer may have restarted. */
     run->shares_conn =

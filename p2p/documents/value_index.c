@@ -61,9 +61,9 @@ static enum doc_value look_up_value(const struct doc *doc, const struct hash *h)
 }
 
 static enum err index_value(struct doc *doc, const struct node_id *author,
-                            const struct hash *h)
+                            const struct hash *h, bool is_local)
 {
-    bool is_member = docs_has_author(doc->docs, author) ||
+    bool is_member = is_local || docs_has_author(doc->docs, author) ||
                      map_get(&doc->docs->member_authors, author) != NULL;
     uintptr_t value = is_member ? DOC_VALUE_OF_MEMBER : DOC_VALUE_OF_GUEST;
 
@@ -72,7 +72,7 @@ static enum err index_value(struct doc *doc, const struct node_id *author,
     return map_set(&doc->values.by_hash, h->b, (void *)value);
 }
 
-void value_index_add(struct doc *doc, const struct doc_entry *e)
+void value_index_add(struct doc *doc, const struct doc_entry *e, bool is_local)
 {
     struct value_index *v = &doc->values;
 
@@ -80,7 +80,7 @@ void value_index_add(struct doc *doc, const struct doc_entry *e)
         drop_all_indexes(doc->docs);
     if (e->size > 0 &&
         (v->state == VALUES_LOADING || v->state == VALUES_READY) &&
-        index_value(doc, &e->author, &e->hash) != ERR_OK)
+        index_value(doc, &e->author, &e->hash, is_local) != ERR_OK)
         value_index_drop(v);
 }
 
@@ -92,6 +92,10 @@ struct value_scan {
     int64_t
         shared[DOCS_MAX_SHARED]; /* documents whose authors are not read yet */
     size_t shared_len;
+    size_t next_author; /* for docs_next_author() */
+    bool has_author;    /* this step lists the auxiliaries of `author` */
+    struct key author;
+    struct author_list auxiliaries; /* of the local authors */
     struct buf place, next_place; /* where this step begins, and the next one */
     /* The results of one step. */
     struct doc_head heads[VALUES_MAX_AUTHORS];
@@ -121,7 +125,7 @@ static enum err collect_entry(const struct doc_entry *e, void *arg)
     return err == ERR_OK ? ERR_AGAIN : err;
 }
 
-/* First the authors of members, then the entries. ERR_AGAIN: another step follows. */
+/* First the local authors and those of members, then the entries. ERR_AGAIN: another step follows. */
 static enum err read_values_step(struct db *db, void *arg)
 {
     struct value_scan *s = arg;
@@ -129,6 +133,10 @@ static enum err read_values_step(struct db *db, void *arg)
     enum err e;
 
     s->heads_len = s->entries_len = 0;
+    if (s->has_author) {
+        e = auxiliary_list(db, s->number, &s->author, &s->auxiliaries);
+        return e == ERR_OK ? ERR_AGAIN : e;
+    }
     if (s->shared_len == 0)
         return doc_walk(db, s->number, &span, collect_entry, s);
     e = doc_heads(db, s->shared[--s->shared_len], s->heads, VALUES_MAX_AUTHORS,
@@ -153,10 +161,34 @@ static void end_value_scan(struct value_scan *s, enum err e)
     }
     buf_clear(&s->place);
     buf_clear(&s->next_place);
+    key_wipe(&s->author);
+    free(s->auxiliaries.at);
     free(s);
     if (cfg->values_indexed != NULL && !doc->docs->is_closing)
         cfg->values_indexed(cfg->access_arg);
     doc_drop(doc);
+}
+
+static bool is_auxiliary(const struct value_scan *s,
+                         const struct node_id *author)
+{
+    for (size_t i = 0; i < s->auxiliaries.len; i++)
+        if (node_id_equal(&s->auxiliaries.at[i], author))
+            return true;
+    return false;
+}
+
+static void on_values_read(enum err e, void *arg);
+
+static void continue_value_scan(struct value_scan *s)
+{
+    const struct docs *d = s->doc->docs;
+    const struct node_id *author = docs_next_author(d, &s->next_author);
+
+    s->has_author = author != NULL;
+    if (author != NULL)
+        s->author = *keyring_get(&d->keys, KEYRING_AUTHOR, author);
+    store_step(d->cfg.store, STORE_READ, read_values_step, on_values_read, s);
 }
 
 static void on_values_read(enum err e, void *arg)
@@ -177,15 +209,17 @@ static void on_values_read(enum err e, void *arg)
     e = ERR_OK;
     for (size_t i = 0; i < s->entries_len && e == ERR_OK; i++)
         if (!hash_equal(&s->entries[i].hash, &tombstone))
-            e = index_value(doc, &s->entries[i].author, &s->entries[i].hash);
+            e = index_value(doc, &s->entries[i].author, &s->entries[i].hash,
+                            is_auxiliary(s, &s->entries[i].author));
     if (e != ERR_OK || !has_more) {
         end_value_scan(s, e);
         return;
     }
-    s->place = s->next_place;
-    s->next_place = used;
-    store_step(doc->docs->cfg.store, STORE_READ, read_values_step,
-               on_values_read, s);
+    if (s->entries_len > 0) {
+        s->place = s->next_place;
+        s->next_place = used;
+    }
+    continue_value_scan(s);
 }
 
 /* False: out of memory. */
@@ -205,7 +239,7 @@ static bool start_value_scan(struct doc *doc)
     buf_init(&s->next_place, SIZE_MAX);
     doc->values.state = VALUES_LOADING;
     doc_hold(doc);
-    store_step(d->cfg.store, STORE_READ, read_values_step, on_values_read, s);
+    continue_value_scan(s);
     return true;
 }
 

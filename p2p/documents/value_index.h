@@ -39,8 +39,8 @@ void value_index_init(struct value_index *v);
 /* Free the index; the next lookup builds it again. */
 void value_index_drop(struct value_index *v);
 
-/* This entry was stored. */
-void value_index_add(struct doc *doc, const struct doc_entry *e);
+/* This entry was stored. `is_local`: this node has written it. */
+void value_index_add(struct doc *doc, const struct doc_entry *e, bool is_local);
 
 /* This node belongs to another cluster, which has other authors. */
 void value_index_forget_authors(struct docs *d);

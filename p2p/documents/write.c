@@ -29,6 +29,7 @@ struct write_job {
     struct doc *doc;
     struct node_id author;
     bool is_by_node; /* the author is the node key, which the keyring lacks */
+    size_t rank; /* above 0: the author is this auxiliary of the default one */
     struct doc_write *writes;
     size_t len, taken, ended;
     enum err e;
@@ -51,6 +52,7 @@ struct write_batch {
     struct write_step step;
     struct entry_signer signers[SIGNERS];
     size_t signing;
+    size_t sent; /* other nodes know the writes before this one */
 };
 
 static void start_batches(struct doc *doc);
@@ -130,43 +132,49 @@ static void set_dates(struct write_batch *b)
 
 /* ---- after the store ---------------------------------------------------*/
 
-/* Longer keys that stay have later dates now. Other nodes must get these
- * entries before the shorter key, or they would remove the old ones. */
-static void send_kept(struct doc *doc, const struct write_keep *k)
-{
-    if (k->has_more) {
-        live_fall_behind(doc);
-        feeds_fall_behind(doc);
-    }
-    for (size_t i = 0; i < k->told_len; i++)
-        live_put(doc, &k->told[i]->entry, (struct slice){0});
-}
-
 static struct slice written_bytes(const struct doc_write *w)
 {
     return w->content == DOC_BYTES ? w->bytes : (struct slice){0};
 }
 
-static void send_written(struct doc *doc, const struct write_step *s)
+static void send_entry(struct doc *doc, const struct doc_entry *entry,
+                       struct slice content)
 {
-    send_kept(doc, &s->keep);
-    for (size_t i = 0; i < s->len; i++) {
-        struct doc_event e = {.news = DOC_INSERT_LOCAL,
-                              .doc = &doc->row.id,
-                              .entry = &s->entries[i]};
+    struct doc_event e = {
+        .news = DOC_INSERT_LOCAL, .doc = &doc->row.id, .entry = entry};
 
-        if (s->writes[i].err != ERR_OK)
-            continue;
-        doc->docs->stats.entries_local++;
-        live_put(doc, &s->entries[i], written_bytes(&s->writes[i]));
-        partners_changed(doc, 1);
-        resync_entry(doc, &s->entries[i]);
-        value_index_add(doc, &s->entries[i]);
-        docs_notify(doc->docs, &e);
-    }
-    if (s->has_led) {
-        live_sync(doc);
-        feeds_fall_behind(doc);
+    if (doc->is_gone)
+        return;
+    doc->docs->stats.entries_local++;
+    note_clock(&doc->writer, &entry->author, entry->timestamp);
+    live_put(doc, entry, content);
+    partners_changed(doc, 1);
+    resync_entry(doc, entry);
+    value_index_add(doc, entry, true);
+    docs_notify(doc->docs, &e);
+}
+
+static void send_written(struct write_batch *b, size_t end)
+{
+    const struct write_step *s = &b->step;
+
+    for (; b->sent < end; b->sent++)
+        if (write_step_has_entry(s, b->sent))
+            send_entry(b->job->doc, &s->entries[b->sent],
+                       written_bytes(&s->writes[b->sent]));
+}
+
+/* Listeners get the tombstones between the writes, in the order of their effect. */
+static void send_tombstones(struct write_batch *b)
+{
+    LIST_FOREACH (it, next, &b->step.tombstones) {
+        struct write_tombstone *t =
+            LIST_ENTRY(it, struct write_tombstone, node);
+
+        send_written(b, t->write);
+        send_entry(b->job->doc, &t->entry, (struct slice){0});
+        list_remove(it);
+        free(t);
     }
 }
 
@@ -176,7 +184,12 @@ static void finish_batch(struct write_batch *b)
     struct doc *doc = j->doc;
 
     if (!doc->is_gone)
-        send_written(doc, &b->step);
+        authors_note_ranks(doc->docs, &j->author, b->step.auxiliaries_len);
+    send_written(b, b->step.len);
+    if (!doc->is_gone && b->step.has_led) {
+        live_sync(doc);
+        feeds_fall_behind(doc);
+    }
     note_clock(&doc->writer, &j->author, b->step.newest);
     j->ended += b->step.len;
     doc->writer.storing -= b->step.len;
@@ -248,7 +261,12 @@ static void on_stored(enum err e, void *arg)
     }
     if (e == ERR_OK) {
         write_step_commit(&b->step);
-    } else {
+        send_tombstones(b);
+        /* A long deletion must not delay the shutdown. */
+        if (!is_done && b->job->doc->is_gone)
+            e = ERR_CLOSED;
+    }
+    if (e != ERR_OK) {
         b->job->e = e;
         write_step_fail(&b->step, e);
     }
@@ -312,21 +330,32 @@ static void sign_batch(struct write_batch *b)
 
 /* ---- batches -----------------------------------------------------------*/
 
+static void copy_author_key(const struct write_job *j, struct key *out)
+{
+    const struct docs *d = j->doc->docs;
+
+    if (j->is_by_node)
+        *out = *d->cfg.node_key;
+    else if (j->rank > 0)
+        auxiliary_derive(keyring_default(&d->keys), j->rank, out);
+    else
+        *out = *keyring_get(&d->keys, KEYRING_AUTHOR, &j->author);
+}
+
 static struct write_batch *new_batch(struct write_job *j)
 {
     struct doc *doc = j->doc;
     struct write_batch *b = calloc(1, sizeof *b);
     size_t len = j->len - j->taken;
     enum err e = b == NULL ? ERR_NOMEM : ERR_OK;
+    struct key author;
 
     len = len > WRITER_BATCH ? WRITER_BATCH : len;
+    copy_author_key(j, &author);
     if (e == ERR_OK)
-        e = write_step_init(
-            &b->step, doc->row.number, &doc->key,
-            j->is_by_node
-                ? doc->docs->cfg.node_key
-                : keyring_get(&doc->docs->keys, KEYRING_AUTHOR, &j->author),
-            j->writes + j->taken, len);
+        e = write_step_init(&b->step, doc->row.number, &doc->key, &author,
+                            j->writes + j->taken, len);
+    key_wipe(&author);
     if (e != ERR_OK) {
         free(b);
         return NULL;
@@ -483,7 +512,7 @@ static enum err check_access(const struct write_job *j)
     if (authors_is_consumer(doc, &doc->docs->cfg.self) &&
         !(j->is_by_node && authors_allows_writes(doc, j->writes, j->len)))
         return ERR_ACCESS;
-    if (!j->is_by_node &&
+    if (!j->is_by_node && j->rank == 0 &&
         keyring_get(&doc->docs->keys, KEYRING_AUTHOR, &j->author) == NULL)
         return ERR_NOT_FOUND;
     return ERR_OK;
@@ -491,8 +520,8 @@ static enum err check_access(const struct write_job *j)
 
 /* `author` NULL: the node key. */
 static void start_job(struct doc *doc, const struct node_id *author,
-                      struct doc_write *writes, size_t len, doc_write_fn *done,
-                      void *arg)
+                      size_t rank, struct doc_write *writes, size_t len,
+                      doc_write_fn *done, void *arg)
 {
     struct write_job *j = calloc(1, sizeof *j);
 
@@ -508,6 +537,7 @@ static void start_job(struct doc *doc, const struct node_id *author,
                             .author =
                                 author != NULL ? *author : doc->docs->cfg.self,
                             .is_by_node = author == NULL,
+                            .rank = rank,
                             .writes = writes,
                             .len = len,
                             .done = done,
@@ -519,6 +549,9 @@ static void start_job(struct doc *doc, const struct node_id *author,
         loop_defer(doc->docs->cfg.loop, &j->refusal);
         return;
     }
+    /* The node key may sign only the keys that it names (authors.h). */
+    for (size_t i = 0; j->is_by_node && i < len; i++)
+        writes[i].may_remove = false;
     list_push_back(&doc->writer.jobs, &j->node);
     docs_check_clock(doc->docs);
     start_batches(doc);
@@ -544,13 +577,22 @@ void doc_write(struct doc *doc, const struct node_id *author,
 {
     if (author == NULL && !signs_as_node(doc, writes, len))
         author = &keyring_default(&doc->docs->keys)->id;
-    start_job(doc, author, writes, len, done, arg);
+    start_job(doc, author, 0, writes, len, done, arg);
 }
 
 void writer_write_as_node(struct doc *doc, struct doc_write *write,
                           doc_write_fn *done, void *arg)
 {
-    start_job(doc, NULL, write, 1, done, arg);
+    start_job(doc, NULL, 0, write, 1, done, arg);
+}
+
+void writer_write_as_auxiliary(struct doc *doc, size_t rank,
+                               struct doc_write *write, doc_write_fn *done,
+                               void *arg)
+{
+    struct node_id id = auxiliary_id(keyring_default(&doc->docs->keys), rank);
+
+    start_job(doc, &id, rank, write, 1, done, arg);
 }
 
 /* ---- dates -------------------------------------------------------------*/
@@ -567,14 +609,10 @@ static uint64_t date_after(uint64_t date, uint64_t other)
 
 enum err write_date(uint64_t now, const struct write_past *past, uint64_t *out)
 {
-    uint64_t date = date_after(now, past->key);
+    uint64_t date = date_after(date_after(now, past->key), past->above);
 
-    if (write_date_leads(now, past)) {
-        date = date_after(date, past->above);
-        date = date_after(date, past->below);
-    } else {
+    if (!write_date_leads(now, past))
         date = date_after(date, past->author);
-    }
     *out = date;
     return date > now + WRITE_DRIFT_MAX_US ? ERR_CLOCK : ERR_OK;
 }

@@ -2,11 +2,8 @@
  * workers, stored in a few durable commits, and sent to other nodes when they
  * are on disk.
  *
- * A new entry removes the same author's older entries under its key and under
- * every longer key that begins with it. That is the protocol's rule, and
- * callers seldom want it. So a new key or a deletion that would remove longer
- * keys is refused unless `may_remove` is set. A key that has a value can be
- * changed, and the longer keys stay (write_step.h).
+ * A write changes exactly the keys that it names, whoever wrote them before.
+ * auxiliary.h explains how that is possible in iroh's protocol.
  *
  * Thread: the loop, but for write_date() and write_date_leads(), which are
  * pure. */
@@ -28,7 +25,6 @@ struct write_batch;
 
 #define DOC_WRITE_KEY_MAX 1024 /* bytes of a key that is written here */
 #define DOC_WRITE_MAX 4096     /* writes in one call */
-#define DOC_BELOW_MAX 20       /* longer keys that a refusal names */
 
 /* One version of a value; an ETag of the REST interface. */
 struct doc_etag {
@@ -64,12 +60,13 @@ struct doc_write {
     /* As the only write of its call: date the entry directly after `version`, so
      * that it overrides no later write that has yet to arrive. */
     bool is_backdated;
-    bool may_remove; /* longer keys too */
-    bool asks_new;   /* sets `is_new`, which costs a look-up */
+    /* First delete the longer keys that begin with `key`, as far as this node knows them. That can
+     * take several commits, so an error other than MISMATCH may leave some of them deleted. */
+    bool may_remove;
+    bool asks_new; /* sets `is_new`, which costs a look-up */
 
     /* The answer. */
-    enum err err;     /* OK: it is on disk
-                     CONFLICT: it would remove longer keys, see `below`
+    enum err err;            /* OK: it is on disk
                      MISMATCH: `only_if` does not hold
                      CLOCK: the entry to be replaced is dated more than ten
                      minutes ahead of our clock; written.timestamp is that date
@@ -77,14 +74,10 @@ struct doc_write {
                      RANGE: the key is too long
                      INVALID: a content of no bytes, which would be a deletion
                      others of the store */
-    bool is_new;      /* the key had no value; with asks_new */
-    bool has_removed; /* a deletion: it has removed entries, whatever `err` */
+    bool is_new;             /* the key had no value; with asks_new */
     struct doc_etag written; /* on OK; on MISMATCH the present value */
     uint64_t written_size;
-    size_t below_len;
-    struct buf
-        below; /* CONFLICT: for each longer key its length as varint, then
-                         the key; the caller clears it */
+    struct node_id signer; /* on OK: the author, or an auxiliary author of it */
 };
 
 /* Write all that can be written, each with its own result. The writes take
@@ -134,6 +127,11 @@ struct writer {
 void writer_write_as_node(struct doc *doc, struct doc_write *write,
                           doc_write_fn *done, void *arg);
 
+/* The same for an auxiliary author of the default author. */
+void writer_write_as_auxiliary(struct doc *doc, size_t rank,
+                               struct doc_write *write, doc_write_fn *done,
+                               void *arg);
+
 void writer_init(struct writer *w);
 /* Nothing may be at the workers or the store. */
 void writer_clear(struct writer *w);
@@ -172,10 +170,9 @@ struct write_past {
     uint64_t key;    /* this key, of all authors, deletions too */
     uint64_t author; /* all entries of the author in the document */
     uint64_t above;  /* the author's entries whose keys begin this key */
-    uint64_t below;  /* the author's longer keys that the write removes */
 };
 
-/* Is `author` too far ahead to count? Then `above` and `below` count, and other
+/* Is `author` too far ahead to count? Then `above` counts, and other
  * nodes do not notice the new entry when they compare newest dates of
  * authors. */
 bool write_date_leads(uint64_t now, const struct write_past *past);

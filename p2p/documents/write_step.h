@@ -3,8 +3,9 @@
  *     write_step_init -> write_step_date -> write_step_sign (workers, in parts)
  *     -> write_step_run (store thread) until it is done -> write_step_clear
  *
- * Entries are signed with the clock's time. Only the store knows whether that
- * is late enough. If it is not, the step that writes the entry signs it again.
+ * Entries are signed by the author, with the clock's time. Only the store knows
+ * whether that is late enough, and whether an auxiliary author must sign. The
+ * step that writes the entry then signs it again.
  *
  * Thread: one at a time, or parts that do not overlap. */
 #pragma once
@@ -20,24 +21,12 @@
 
 struct db;
 
-#define WRITE_KEEP_MAX 16384 /* longer keys that one write may leave in place */
-#define WRITE_KEEP_TOLD 32   /* of them are sent to other nodes one by one */
-
-/* A longer key, which stays when a shorter one changes. */
-struct kept_entry {
+/* The deletion of a longer key, for doc_write.may_remove. */
+struct write_tombstone {
+    struct list node;
+    size_t write; /* its index in write_step.writes */
     struct doc_entry entry;
     uint8_t key[];
-};
-
-/* All zeros at first. */
-struct write_keep {
-    struct kept_entry **at; /* below the present write, in order */
-    size_t len, cap;
-    uint64_t date; /* of the last of them */
-    /* With new dates, in the order in which other nodes may get them. */
-    struct kept_entry *told[WRITE_KEEP_TOLD];
-    size_t told_len;
-    bool has_more; /* than are in `told` */
 };
 
 struct write_step {
@@ -47,9 +36,7 @@ struct write_step {
     struct doc_write *writes;   /* borrowed */
     struct doc_entry *entries;  /* one for each; keys are borrowed from it */
     size_t len;
-    uint64_t now_us; /* the clock when the entries were dated */
-    size_t cleared;  /* deletions before it have room: doc_make_room() */
-    struct doc_room room;
+    uint64_t now_us;          /* the clock when the entries were dated */
     struct doc_write **order; /* NULL: as given */
     size_t at;                /* writes before it, in this order, are done, */
     size_t committed;         /* and on disk */
@@ -57,9 +44,14 @@ struct write_step {
     uint64_t newest_of_all; /* no author has a newer one; UINT64_MAX: unknown */
     bool is_latest;         /* all dates are later than any in the document */
     bool has_led;           /* write_date_leads(): a date is no news */
-    struct write_keep keep; /* longer keys of writes[at] */
-    bool has_kept;          /* all of them have later dates */
-    size_t signs;           /* left for this run */
+    size_t budget;          /* of this run, in signatures */
+    struct key *auxiliaries; /* from rank 1 on, as far as they were needed */
+    size_t auxiliaries_len;
+    struct buf
+        longer_key;   /* the last one that writes[at] has visited, or empty */
+    bool has_deleted; /* writes[at] has deleted a longer key */
+    struct list
+        tombstones; /* of the last run; the caller may take and free them */
 };
 
 /* ERR_NOMEM */
@@ -78,11 +70,11 @@ uint64_t write_step_date(struct write_step *s, uint64_t now_us,
 void write_step_sign(struct write_step *s, size_t begin, size_t end);
 
 /* Write as many as one step may; each `err` is its result. An error is the
- * store's, and undoes this run. Before the first write, deletions that remove
- * many entries and have no condition do so in steps of their own. These are not
- * undone if the deletion itself fails later. */
+ * store's, and undoes this run. */
 ERR_RESULT enum err write_step_run(struct db *db, struct write_step *s);
 bool write_step_is_done(const struct write_step *s);
+/* Did this finished write store entries[i]? A deletion may have found only longer keys. */
+bool write_step_has_entry(const struct write_step *s, size_t i);
 
 /* What the last run did is on disk; or it failed, and the rest fails too. */
 void write_step_commit(struct write_step *s);

@@ -18,14 +18,16 @@ const char *forward_field_name(unsigned field)
 unsigned forward_field_number(const char *name, size_t len)
 {
     for (unsigned i = 1; i < FORWARD_FIELD_END; i++)
-        if (strlen(names[i]) == len && strncasecmp(names[i], name, len) == 0)
+        if (names[i] != NULL && strlen(names[i]) == len &&
+            strncasecmp(names[i], name, len) == 0)
             return i;
     return 0;
 }
 
 bool forward_field_is_firns(unsigned field)
 {
-    return field >= FORWARD_FIRN_STATE && field <= FORWARD_FIRN_AUTHOR;
+    return (field >= FORWARD_FIRN_STATE && field <= FORWARD_FIRN_AUTHOR) ||
+           field == FORWARD_FIRN_STATUS;
 }
 
 /* ---- custom fields --------------------------------------------------------*/

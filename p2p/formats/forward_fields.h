@@ -11,7 +11,7 @@
 
 #define FORWARD_VALUE_MAX 8192 /* bytes of one string in a head */
 
-/* The header fields that have a number. X(NUMBER, NAME, text) */
+/* The header fields that have a number; 28 marks a custom field. X(NUMBER, NAME, text) */
 #define FORWARD_FIELD_LIST(X)                                                  \
     X(1, ACCEPT, "Accept")                                                     \
     X(2, CONTENT_TYPE, "Content-Type")                                         \
@@ -39,14 +39,15 @@
     X(24, UPLOAD_OFFSET, "Upload-Offset")                                      \
     X(25, UPLOAD_METADATA, "Upload-Metadata")                                  \
     X(26, UPLOAD_EXPIRES, "Upload-Expires")                                    \
-    X(27, REQUEST_ID, "X-Request-Id")
+    X(27, REQUEST_ID, "X-Request-Id")                                          \
+    X(29, FIRN_STATUS, "X-Firn-Status")
 
 enum forward_field {
 #define FORWARD_FIELD_ENUM(number, name, text) FORWARD_##name = (number),
     FORWARD_FIELD_LIST(FORWARD_FIELD_ENUM)
 #undef FORWARD_FIELD_ENUM
 };
-#define FORWARD_FIELD_END 28 /* one more than the highest */
+#define FORWARD_FIELD_END 30 /* one more than the highest */
 
 /* The name of a field, such as "Accept"; NULL for an unknown number. */
 const char *forward_field_name(unsigned field);

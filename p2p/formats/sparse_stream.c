@@ -169,10 +169,13 @@ static bool read_number(const char *text, uint64_t *out)
 
 bool sparse_type_number(const char *header, const char *name, uint64_t *out)
 {
+    return sparse_is_type(header) && media_type_number(header, name, out);
+}
+
+bool media_type_number(const char *header, const char *name, uint64_t *out)
+{
     size_t len = strlen(name);
 
-    if (!sparse_is_type(header))
-        return false;
     /* A comma begins the next media type of an Accept header. */
     for (header += strcspn(header, ";,"); *header == ';';
          header += strcspn(header, ";,")) {

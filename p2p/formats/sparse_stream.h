@@ -87,3 +87,5 @@ bool sparse_is_type(const char *header);
 /* Read the numeric parameter `name` of that media type, as in "TYPE; size=10". Returns
  * false if the parameter is absent, or is not a decimal number of at most INT64_MAX. */
 bool sparse_type_number(const char *header, const char *name, uint64_t *out);
+/* The same for any media type. */
+bool media_type_number(const char *header, const char *name, uint64_t *out);

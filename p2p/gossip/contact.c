@@ -246,7 +246,7 @@ static void start_dial(struct contact *c)
 
     find_addrs(c, &na);
     c->is_one = gossip_refuses_zero(g, &c->id);
-    if (na.len == 0)
+    if (!node_addr_has_hints(&na))
         e = ERR_UNREACHABLE;
     else if (g->conns >= g->cfg.max_conns)
         e = ERR_LIMIT;

@@ -12,6 +12,7 @@
 #include "crypto/tree.h"
 #include "images/channel_history.h"
 #include "images/labels.h"
+#include "images/lifecycle/doubts.h"
 #include "images/placement.h"
 #include "images/usage.h"
 
@@ -43,6 +44,7 @@ void entry_free(struct catalogue_record *r)
     free(r->labels);
     free(r->progress);
     free(r->overlay);
+    free(r->doubt);
     free(r->state);
     ranges_clear(&r->boot);
     free(r);
@@ -135,6 +137,23 @@ static bool parse_overlay_key(const char **at, struct catalogue_record *r)
     return true;
 }
 
+static bool parse_doubt_key(const char **at, struct catalogue_record *r)
+{
+    char digits[HASH_TEXT_SIZE];
+    struct hash id;
+
+    if (!parse_image_key(at, r) ||
+        (r->doubt = calloc(1, sizeof *r->doubt)) == NULL)
+        return false;
+    hash_bytes(r->key, strlen(r->key), &id);
+    hash_format(&id, digits);
+    memcpy(r->doubt->id, digits, OVERLAY_ID_SIZE - 1);
+    memcpy(r->doubt->name, r->image.name, IMAGE_NAME_SIZE);
+    memcpy(r->doubt->version, r->image.version, IMAGE_NAME_SIZE);
+    r->doubt->hash = r->image.hash;
+    return true;
+}
+
 static bool parse_boot_key(const char **at, struct catalogue_record *r)
 {
     char hash[HASH_TEXT_SIZE];
@@ -159,6 +178,7 @@ static const struct {
                   [ENTRY_OVERLAY] = {OVERLAY_KEY, parse_overlay_key},
                   [ENTRY_PIN] = {PIN_KEY, parse_lease_key},
                   [ENTRY_REMOVAL] = {REMOVAL_KEY, parse_image_key},
+                  [ENTRY_DOUBT] = {DOUBT_KEY, parse_doubt_key},
                   [ENTRY_BOOT] = {BOOT_KEY, parse_boot_key}};
 
 void entry_parse_key(struct catalogue_record *r)
@@ -291,10 +311,10 @@ static bool copy_signatures(struct catalogue_record *r, const json_t *all)
 static void drop_local_fields(const struct image *im, json_t *metadata)
 {
     static const char *const fields[] = {
-        "signatures",      "refused",        "nbd_socket", "state",
-        "conflict",        "channels",       "in_use",     "overlays",
-        "readers",         "replicas",       "counter",    "expires",
-        "signed_channels", "channel_refused"};
+        "signatures",      "refused",         "nbd_socket",  "state",
+        "conflict",        "channels",        "in_use",      "overlays",
+        "readers",         "replicas",        "counter",     "expires",
+        "signed_channels", "channel_refused", "fallback_for"};
 
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
         (void)json_object_del(metadata, fields[i]);
@@ -379,6 +399,7 @@ static bool parse_node(struct catalogue_record *r, json_t *metadata)
     r->follows_auto = json_is_true(json_object_get(metadata, "auto"));
     r->queries_progress = json_is_true(json_object_get(metadata, "queries"));
     r->follows_rollouts = json_is_true(json_object_get(metadata, "rollouts"));
+    r->holds_doubts = json_is_true(json_object_get(metadata, "doubts"));
     r->full_from = full_from > 0 ? (uint64_t)full_from : 0;
     snprintf(r->day, sizeof r->day, "%s", day != NULL ? day : "");
     return take_labels(r, json_object_get(metadata, "labels"));
@@ -466,6 +487,7 @@ static bool parse_lease(struct catalogue_record *r, json_t *metadata)
 
     r->read_ms = (uint64_t)read_ms;
     r->has_overlay = json_is_true(json_object_get(metadata, "overlay"));
+    r->has_doubt = json_is_true(json_object_get(metadata, "doubt"));
     r->use =
         (struct use_report){.used_ms = used_ms > 0 ? (uint64_t)used_ms : 0};
     for (enum use_kind k = USE_RECENT; k <= USE_OPEN && use != NULL; k++)
@@ -499,6 +521,7 @@ bool entry_parse_overlay(const json_t *value, struct registered_overlay *out)
     out->size = (uint64_t)size;
     out->registered_ms = (uint64_t)registered_ms;
     out->is_by_name = json_is_true(json_object_get(value, "by_name"));
+    out->is_temporary = json_is_true(json_object_get(value, "temporary"));
     out->is_visible = json_is_true(json_object_get(value, "visible"));
     out->is_ended = json_is_true(json_object_get(value, "unregistered"));
     out->base = BASE_PENDING;
@@ -512,6 +535,24 @@ bool entry_parse_overlay(const json_t *value, struct registered_overlay *out)
 static bool parse_overlay(struct catalogue_record *r, json_t *metadata)
 {
     return entry_parse_overlay(metadata, r->overlay);
+}
+
+static bool parse_doubt(struct catalogue_record *r, json_t *metadata)
+{
+    struct doubt *d = r->doubt;
+    const char *node, *holder;
+    json_int_t size, allocated;
+
+    if (json_unpack(metadata, "{s:s, s:s, s:I, s:I}", "node", &node, "holder",
+                    &holder, "size", &size, "allocated_size",
+                    &allocated) != 0 ||
+        size < 0 || allocated < 0)
+        return false;
+    d->size = (uint64_t)size;
+    d->allocated = (uint64_t)allocated;
+    if (node_id_parse(holder, &d->holder, NULL) != ERR_OK)
+        d->holder = (struct node_id){0};
+    return node_id_parse(node, &d->node, NULL) == ERR_OK;
 }
 
 /* The key says everything. */
@@ -563,7 +604,8 @@ bool entry_parse_value(struct catalogue_record *r, const struct slice *value)
         [ENTRY_LEASE] = parse_lease,     [ENTRY_DRAIN] = parse_drain,
         [ENTRY_AUTO] = parse_auto,       [ENTRY_PROGRESS] = parse_progress,
         [ENTRY_OVERLAY] = parse_overlay, [ENTRY_LATER] = parse_later,
-        [ENTRY_PIN] = parse_pin,         [ENTRY_REMOVAL] = parse_removal};
+        [ENTRY_PIN] = parse_pin,         [ENTRY_REMOVAL] = parse_removal,
+        [ENTRY_DOUBT] = parse_doubt};
     /* A removal contains the value of an image. */
     size_t max_len =
         r->kind == ENTRY_REMOVAL ? 2 * IMAGE_JSON_MAX : IMAGE_JSON_MAX;

@@ -123,6 +123,8 @@ static void edit_indexes(struct catalogue *c, struct catalogue_record *r,
         (void)edit(&c->overlays, order_by_key, r);
     if (r->kind == ENTRY_PIN && (r->is_read || r->is_missing))
         (void)edit(&c->pins, order_by_key, r);
+    if (r->kind == ENTRY_DOUBT && (r->is_read || r->is_missing))
+        (void)edit(&c->doubts, order_by_key, r);
     if (!r->is_read) /* invariant 3 */
         return;
     if (r->kind == ENTRY_LEASE) {
@@ -160,7 +162,8 @@ enum err index_reserve(struct catalogue *c)
     return reserve(&c->images) && reserve(&c->by_hash) && reserve(&c->leases) &&
                    reserve(&c->refused) && reserve(&c->overlays) &&
                    reserve(&c->pins) && reserve(&c->stored_channels) &&
-                   reserve(&c->removals) && reserve(&c->missing)
+                   reserve(&c->removals) && reserve(&c->doubts) &&
+                   reserve(&c->missing)
                ? ERR_OK
                : ERR_NOMEM;
 }
@@ -173,11 +176,12 @@ void index_clear(struct catalogue *c)
     free(c->leases.at);
     free(c->overlays.at);
     free(c->pins.at);
+    free(c->doubts.at);
     free(c->removals.at);
     free(c->stored_channels.at);
     free(c->missing.at);
     c->images = c->by_hash = c->refused = c->leases = c->overlays = c->pins =
-        c->removals = c->stored_channels = c->missing =
+        c->doubts = c->removals = c->stored_channels = c->missing =
             (struct record_index){0};
 }
 

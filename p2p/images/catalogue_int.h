@@ -35,6 +35,7 @@
 #define OVERLAY_KEY "overlay/"
 #define PIN_KEY "pin/"
 #define REMOVAL_KEY "removal/"
+#define DOUBT_KEY "doubt/"
 
 /* The value of a POLICY entry that exempts its version from the LATER entry. Older releases ignore
  * the value as malformed. */
@@ -61,6 +62,7 @@ enum entry_kind {
     ENTRY_OVERLAY,  /* an overlay is registered; see overlays.h */
     ENTRY_PIN,      /* a node has a pinned copy; see pins.h */
     ENTRY_REMOVAL,  /* an unconfirmed deletion; see lifecycle/removals.h */
+    ENTRY_DOUBT,    /* the base of a deleted overlay; see lifecycle/doubts.h */
     ENTRY_BOOT      /* the boot profile of an image */
 };
 
@@ -86,6 +88,7 @@ struct catalogue_record {
     struct list shortage, anticipated;
     bool is_inherited; /* COPY: the replica is from a former cluster */
     /* POLICY: `image.hash` is the content that the policy was set for, or zero if unknown. */
+    /* CHANNEL, in `verified`: `image.hash` is the latest earlier content that was served. */
     struct image image;
     char *json, *description, *refusal; /* owned; `image` points to them */
     struct image_signature *signatures; /* likewise */
@@ -104,6 +107,7 @@ struct catalogue_record {
     bool follows_auto;              /* NODE: the node applies AUTO entries */
     bool queries_progress;          /* NODE: the node knows /firn/progress/1 */
     bool follows_rollouts;          /* NODE: see enum node_release */
+    bool holds_doubts;              /* NODE: the node applies DOUBT entries */
     bool is_full;                   /* NODE: no space for more replicas */
     uint64_t full_from; /* NODE: `is_full` applies from this size on; bytes */
     uint32_t epoch;     /* DRAIN: the membership that is drained */
@@ -115,6 +119,8 @@ struct catalogue_record {
     uint64_t read_ms;               /* LEASE: wall clock */
     struct use_report use;          /* LEASE */
     bool has_overlay;               /* LEASE: of a consumer's overlay */
+    bool has_doubt;                 /* LEASE: such an overlay was deleted */
+    struct doubt *doubt;            /* DOUBT; owned */
     struct progress_list *progress; /* PROGRESS; owned */
     struct registered_overlay *overlay; /* OVERLAY; owned */
     char channel[IMAGE_NAME_SIZE];      /* CHANNEL: points to image.version */
@@ -154,6 +160,7 @@ struct catalogue {
     struct record_index leases;   /* by key */
     struct record_index overlays; /* by key, with or without a value */
     struct record_index pins;     /* by key, with or without a value */
+    struct record_index doubts;   /* by key, with or without a value */
     struct record_index removals; /* by key */
     struct record_index stored_channels; /* of the document, by key */
     struct record_index missing; /* records whose value has not arrived */

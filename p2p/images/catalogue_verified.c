@@ -120,6 +120,7 @@ static void update_verified(struct catalogue *c, struct catalogue_record *v,
 {
     struct image_channel *out = v->state;
     const struct accepted *last;
+    const struct channel_target before = out->target;
     struct errmsg reason = {0};
     enum err e = ERR_OK;
 
@@ -134,6 +135,10 @@ static void update_verified(struct catalogue *c, struct catalogue_record *v,
         schedule_check(c, 0);
     last = find_accepted(c, v);
     serve_accepted(c, v, last);
+    if (!hash_equal(&before.hash, &out->target.hash) &&
+        catalogue_content(c, v->image.name, before.version, &before.hash) !=
+            NULL)
+        v->image.hash = before.hash;
     memcpy(v->image.version, out->target.version, sizeof v->image.version);
     /* After a start, the local keys pass through states that the node has seen before. */
     if (e != ERR_OK &&

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "images/copies_int.h"
 #include "images/holders.h"
+#include "store/named/automatic.h"
 
 bool own_is_guest(const struct own_copy *o)
 {
@@ -295,10 +296,12 @@ static void prepare_fetch(struct hold_attempt *a)
     struct catalogue *c = o->copies->cfg.catalogue;
     const struct image *im = catalogue_version(c, o->name, o->version);
 
-    if (im != NULL)
-        holders_fetch(c, im, a);
-    else
+    if (im == NULL) {
         hold_start_transfer(a, ERR_NOT_FOUND);
+        return;
+    }
+    store_mark_automatic(a->table->store, &a->tag.hash);
+    holders_fetch(c, im, a);
 }
 
 static bool init_replica(struct hold *h)

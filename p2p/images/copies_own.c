@@ -170,7 +170,7 @@ void copies_publish_node(struct copies *k)
     survey_format_day(day, 0);
     if (k->is_publishing || !may_publish(k) ||
         (r != NULL && r->weight == weight && r->follows_auto &&
-         r->queries_progress && r->follows_rollouts &&
+         r->queries_progress && r->follows_rollouts && r->holds_doubts &&
          r->is_full == k->is_full && r->full_from == k->full_from &&
          strcmp(r->day, day) == 0 && strcmp(r->labels, k->cfg.labels) == 0))
         return;
@@ -179,9 +179,9 @@ void copies_publish_node(struct copies *k)
     k->alive++;
     copies_write_entry(
         k, key,
-        json_pack("{s:s, s:b, s:b, s:b, s:i, s:b, s:o*, s:o}", "day", day,
-                  "auto", true, "rollouts", true, "queries", true, "weight",
-                  weight, "full", k->is_full, "full_from",
+        json_pack("{s:s, s:b, s:b, s:b, s:b, s:i, s:b, s:o*, s:o}", "day", day,
+                  "auto", true, "rollouts", true, "queries", true, "doubts",
+                  true, "weight", weight, "full", k->is_full, "full_from",
                   k->full_from > 0 ? json_integer((json_int_t)k->full_from)
                                    : NULL,
                   "labels", labels_to_json(k->cfg.labels)),

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "images/catalogue_int.h"
+#include "images/lifecycle/doubts.h"
 
 void drain_set(struct survey *s, const struct node_id *node, bool is_draining,
                catalogue_done_fn *done, void *arg)
@@ -102,6 +103,38 @@ static void list_removed_bases(const struct survey *s,
     }
 }
 
+/* A doubtful base yields to a lack of space, so it delays a drain only if it has a successor. */
+static void list_doubts(struct survey *s, const struct node_id *node,
+                        drain_item_fn *fn, void *arg)
+{
+    const struct doubt_filter all = {0};
+    bool is_online = node_id_equal(node, &s->self_id) ||
+                     s->cluster.is_online(node, s->cluster.arg);
+    const struct doubt *d;
+
+    for (size_t it = 0; (d = doubts_next(s->catalogue, &all, &it)) != NULL;) {
+        struct image im = {
+            .hash = d->hash, .size = d->size, .allocated = d->allocated};
+        struct drain_item item = {.image = &im,
+                                  .state = DRAIN_COPYING,
+                                  .needed = 1,
+                                  .is_removed_base = true,
+                                  .is_doubtful = true};
+        size_t successor;
+
+        if (!node_id_equal(&d->holder, node) ||
+            (successor = doubt_choose_successor(s, d)) == ROSTER_NONE)
+            continue;
+        memcpy(im.name, d->name, sizeof im.name);
+        memcpy(im.version, d->version, sizeof im.version);
+        if (!is_online)
+            item.state = DRAIN_NO_SOURCE;
+        else if (!s->roster.status[successor].is_online)
+            item.state = DRAIN_OFFLINE;
+        fn(&item, arg);
+    }
+}
+
 /* The node may have the last replica of a version that is yet to be signed. No node that refuses the
  * version fetches it. */
 static void list_refused(struct survey *s, const struct node_id *node,
@@ -146,6 +179,7 @@ void drain_list(struct survey *s, const struct node_id *node, drain_item_fn *fn,
     }
     list_refused(s, node, index, fn, arg);
     list_removed_bases(s, node, fn, arg);
+    list_doubts(s, node, fn, arg);
 }
 
 /* ---- the content of one node ----------------------------------------------*/

@@ -32,10 +32,12 @@ struct drain_item {
     /* The version was removed, and the node of an overlay lacks it. The holders of such a base are
      * unknown, so it may depend on any node. */
     bool is_removed_base;
+    bool is_doubtful; /* instead, the node holds it as a doubtful base */
 };
 
 /* Call `fn` for each image of which `node` has a replica, in the order of catalogue_next(), and then
- * for each removed base that another node lacks. If the node is not draining, the items describe what a drain would have to do. */
+ * for each removed base that another node lacks or must take over.
+ * If the node is not draining, the items describe what a drain would have to do. */
 typedef void drain_item_fn(const struct drain_item *item, void *arg);
 void drain_list(struct survey *s, const struct node_id *node, drain_item_fn *fn,
                 void *arg);

@@ -10,6 +10,7 @@
 
 #include "base/byte_order.h"
 #include "base/minmax.h"
+#include "images/image_compression.h"
 
 #define SECTOR 512
 #define DESCRIPTOR_MAX                                                         \
@@ -20,7 +21,7 @@ struct image_file {
     void *arg;
     uint64_t size;
     uint64_t table_bytes; /* bytes read by table_next() so far */
-    bool skips_tables;
+    bool skips_tables, has_compressed_clusters;
     struct errmsg *em;
 };
 
@@ -189,7 +190,7 @@ struct qcow2_layout {
     size_t entry_size;
 };
 
-static enum err check_cluster(const struct image_file *f,
+static enum err check_cluster(struct image_file *f,
                               const struct qcow2_layout *q, uint64_t index,
                               const uint8_t *entry)
 {
@@ -200,6 +201,7 @@ static enum err check_cluster(const struct image_file *f,
         unsigned shift = 62 - (q->bits - 8);
         uint64_t more = (word & (QCOW2_COMPRESSED - 1)) >> shift;
 
+        f->has_compressed_clusters = true;
         at = word & ((UINT64_C(1) << shift) - 1);
         return check_range(f, more > 0 ? (at / SECTOR + more) * SECTOR : at, 1);
     }
@@ -889,4 +891,15 @@ enum err image_format_read_headers(image_read_fn *read, void *arg,
         .read = read, .arg = arg, .size = size, .skips_tables = true, .em = em};
 
     return read_format(&f, out);
+}
+
+bool image_has_compressed_clusters(image_read_fn *read, void *arg,
+                                   uint64_t size)
+{
+    struct errmsg ignored = {0};
+    struct image_file f = {
+        .read = read, .arg = arg, .size = size, .em = &ignored};
+
+    return read_format(&f, &(struct image_format_info){0}) == ERR_OK &&
+           f.has_compressed_clusters;
 }

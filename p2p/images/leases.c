@@ -2,14 +2,15 @@
  *
  *     NAME VERSION HASH ADDRESS [USE] READ_MS
  *
- * ADDRESS is "hash" or "name". USE stands for the five numbers of struct use_saved. The file also
- * has the lines of signed_disks.h.
+ * ADDRESS is "hash" or "name". USE stands for the five numbers of struct use_saved. The line of a lease
+ * with a doubt begins with DOUBT_LINE. The file also has the lines of signed_disks.h.
  *
  * One idempotent pass derives all other state from these leases and from the catalogue. The
  * pass runs after each change and every RECONCILE_MS:
  *
  *     drop expired leases -> save the file
  *     -> publish the leases as entries lease/NAME/VERSION/HASH/NODE/
+ *     -> turn the doubts of leases into entries (lifecycle/doubts.h)
  *     -> of the leased blobs and the bases of overlays that are no longer in the catalogue, tag
  *        the former replicas and those that are in use here; remove the tags of all other blobs */
 #include "images/leases.h"
@@ -25,6 +26,7 @@
 #include "base/statefile.h"
 #include "base/workers.h"
 #include "images/catalogue_int.h"
+#include "images/lifecycle/doubts.h"
 #include "images/lifecycle/hold_kinds.h"
 #include "images/removed_bases.h"
 #include "images/signed_disks.h"
@@ -37,6 +39,8 @@
 #define QUIET_MS 1000
 #define TAGS_MAX 256 /* lease tags checked in one pass */
 #define LINE_SIZE 400
+#define DOUBT_LINE "doubt: "
+#define NEVER_READ 1 /* a read_ms that is valid, but not current */
 
 struct lease {
     struct disk_address address; /* `hash` is set even if `has_hash` is false */
@@ -45,6 +49,7 @@ struct lease {
     /* Earliest time to publish the lease again, by the loop's clock. */
     uint64_t quiet_ms;
     bool has_warned;
+    bool has_doubt; /* that the catalogue lacks; see leases_raise_doubt() */
     struct disk_use use;
     bool
         has_new_use; /* `use` has changed, and update_use() has not acted yet */
@@ -63,6 +68,8 @@ struct leases {
     char path[PATH_MAX + 16];
     struct map own; /* address_id() -> struct lease */
     struct removed_bases bases;
+    struct doubts doubts;
+    uint64_t doubts_quiet_ms; /* like lease.quiet_ms, for new doubts */
     struct signed_disks signed_disks;
     /* The replicas that this process released because their versions were removed. A lease may
      * arrive after the removal. Maps a hash to the wall-clock time of the release. */
@@ -97,6 +104,16 @@ static bool is_current(uint64_t read_ms)
     uint64_t now = clock_wall_ms();
 
     return read_ms < now + LEASE_MS && now < read_ms + LEASE_MS + RENEW_MS;
+}
+
+static struct disk_address make_address(const char *name, const char *version,
+                                        const struct hash *hash)
+{
+    struct disk_address a = {.has_hash = true, .hash = *hash};
+
+    snprintf(a.name, sizeof a.name, "%s", name);
+    snprintf(a.version, sizeof a.version, "%s", version);
+    return a;
 }
 
 static void address_id(const struct disk_address *a, struct hash *out)
@@ -184,12 +201,15 @@ static enum err load_lease(char *line, void *arg)
     struct leases *l = arg;
     struct disk_address a;
     struct use_saved use = {0};
+    bool has_doubt = strncmp(line, DOUBT_LINE, strlen(DOUBT_LINE)) == 0;
     struct lease *lease;
     uint64_t read_ms;
 
     if (strncmp(line, SIGNED_DISK_LINE, strlen(SIGNED_DISK_LINE)) == 0)
         return signed_disks_parse(&l->signed_disks,
                                   line + strlen(SIGNED_DISK_LINE));
+    if (has_doubt)
+        line += strlen(DOUBT_LINE);
     if (!parse_address(&line, &a) || !parse_numbers(line, &use, &read_ms))
         return ERR_CORRUPT;
     if (find_lease(l, &a) != NULL)
@@ -197,6 +217,7 @@ static enum err load_lease(char *line, void *arg)
     lease = add_lease(l, &a, read_ms);
     if (lease == NULL)
         return ERR_NOMEM;
+    lease->has_doubt = has_doubt;
     if (is_current(read_ms)) {
         lease->use.saved = use;
         disk_use_resume(&lease->use, clock_wall_ms());
@@ -232,11 +253,12 @@ static enum err format_leases(const struct leases *l, struct buf *out)
 
         hash_format(&a->hash, hash);
         e = buf_printf(out,
-                       "%s %s %s %s %" PRIu64 " %" PRIu64 " %" PRIu64
+                       "%s%s %s %s %s %" PRIu64 " %" PRIu64 " %" PRIu64
                        " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n",
-                       a->name, a->version, hash, a->has_hash ? "hash" : "name",
-                       u->connections, u->has_handles, u->lost, u->lost_ms,
-                       u->read_ms, lease->read_ms);
+                       lease->has_doubt ? DOUBT_LINE : "", a->name, a->version,
+                       hash, a->has_hash ? "hash" : "name", u->connections,
+                       u->has_handles, u->lost, u->lost_ms, u->read_ms,
+                       lease->read_ms);
     }
     return e == ERR_OK ? signed_disks_format(&l->signed_disks, out) : e;
 }
@@ -335,7 +357,7 @@ static void update_uses(struct timer *t, void *arg)
 static bool has_expired(const struct lease *lease)
 {
     return lease->use.report.kind != USE_OPEN && !is_current(lease->read_ms) &&
-           lease->read_ms < clock_wall_ms();
+           lease->read_ms < clock_wall_ms() && !lease->has_doubt;
 }
 
 /* The lease has expired since leases_acquire() only if the clock has jumped. Returns NULL if memory
@@ -567,6 +589,26 @@ static bool reports_overlay(const struct leases *l,
            next_overlay(l, f, &(size_t){0}) != NULL;
 }
 
+static bool reports_doubt(const struct leases *l, const struct lease *lease)
+{
+    return lease != NULL && lease->has_doubt &&
+           catalogue_is_consumer(l->cfg.catalogue);
+}
+
+/* Returns false, and schedules another pass, if `*quiet_ms` has not come. */
+static bool begin_publication(struct leases *l, uint64_t *quiet_ms)
+{
+    uint64_t now = loop_now_ms(l->cfg.loop);
+
+    if (now < *quiet_ms) {
+        l->is_publication_due = true;
+        schedule_update(l, *quiet_ms - now);
+        return false;
+    }
+    *quiet_ms = now + QUIET_MS;
+    return true;
+}
+
 /* Twins share one catalogue entry. The entry's timestamps do not go back, so the entry remembers
  * the use under an earlier lease.
  *
@@ -580,8 +622,8 @@ static void publish_lease(struct leases *l, struct lease *lease)
     const struct catalogue_record *r;
     char key[CATALOGUE_KEY_MAX + 1], json[128];
     bool has_overlay = reports_overlay(l, a);
+    bool has_doubt = reports_doubt(l, lease) || reports_doubt(l, twin);
     char hash[HASH_TEXT_SIZE], self[NODE_ID_HEX_SIZE];
-    uint64_t now = loop_now_ms(l->cfg.loop);
     struct hash id;
 
     /* The twin with the later timestamp publishes. */
@@ -599,21 +641,19 @@ static void publish_lease(struct leases *l, struct lease *lease)
     if (r != NULL && r->use.used_ms > use.used_ms &&
         r->use.used_ms <= clock_wall_ms())
         use.used_ms = r->use.used_ms;
-    if (r != NULL && is_current(r->read_ms) && r->read_ms >= lease->read_ms &&
-        r->use.kind == use.kind && r->use.used_ms == use.used_ms &&
-        r->has_overlay == has_overlay)
+    if (r != NULL && (is_current(r->read_ms) || r->read_ms == lease->read_ms) &&
+        r->read_ms >= lease->read_ms && r->use.kind == use.kind &&
+        r->use.used_ms == use.used_ms && r->has_overlay == has_overlay &&
+        r->has_doubt == has_doubt)
         return;
-    if (now < lease->quiet_ms) {
-        l->is_publication_due = true;
-        schedule_update(l, lease->quiet_ms - now);
+    if (!begin_publication(l, &lease->quiet_ms))
         return;
-    }
     snprintf(json, sizeof json,
              "{\"read_ms\":%" PRIu64 ",\"used_ms\":%" PRIu64
-             ",\"use\":\"%s\"%s}",
+             ",\"use\":\"%s\"%s%s}",
              lease->read_ms, use.used_ms, lease_use_names[use.kind],
-             has_overlay ? ",\"overlay\":true" : "");
-    lease->quiet_ms = now + QUIET_MS;
+             has_overlay ? ",\"overlay\":true" : "",
+             has_doubt ? ",\"doubt\":true" : "");
     write_entry(l, key, json);
 }
 
@@ -623,9 +663,11 @@ static bool is_obsolete(const struct leases *l,
 {
     const struct catalogue_record *policy =
         catalogue_auto_policy(l->cfg.catalogue, r->image.name);
+    struct disk_address a =
+        make_address(r->image.name, r->image.version, &r->image.hash);
 
-    return !is_current(r->read_ms) &&
-           (policy == NULL ||
+    return !is_current(r->read_ms) && !reports_doubt(l, find_lease(l, &a)) &&
+           (policy == NULL || r->has_doubt ||
             use_report_demand(&r->use, policy->unused_after_ms,
                               clock_wall_ms()) == 0);
 }
@@ -643,8 +685,136 @@ static void publish_leases(struct leases *l)
             write_entry(l, r->key, NULL);
     l->is_sweep_due = false;
     for (it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;)
-        if (is_current(lease->read_ms))
+        if (is_current(lease->read_ms) || reports_doubt(l, lease))
             publish_lease(l, lease);
+}
+
+/* ---- doubts -------------------------------------------------------------- */
+
+void leases_raise_doubt(struct leases *l, const char *name, const char *version,
+                        const struct hash *hash)
+{
+    struct disk_address a = make_address(name, version, hash);
+    struct lease *lease = find_lease(l, &a);
+
+    if (lease == NULL && (lease = add_lease(l, &a, NEVER_READ)) == NULL) {
+        log_warn(LOG_IMAGES, "cannot keep the base of a deleted overlay: %s",
+                 err_text(ERR_NOMEM));
+        return;
+    }
+    lease->has_doubt = true;
+    l->changes++;
+    start_save(l);
+    leases_reconcile(l);
+}
+
+static void clear_doubt(struct leases *l, struct lease *lease)
+{
+    lease->has_doubt = false;
+    l->changes++;
+    start_save(l);
+    leases_reconcile(l);
+}
+
+bool leases_release_doubts(struct leases *l, const char *name,
+                           const char *version, const struct hash *hash)
+{
+    const struct doubt_filter f = {.name = name,
+                                   .version = version,
+                                   .hash = hash,
+                                   .includes_listed = true};
+    const struct doubt *d;
+    struct lease *lease;
+    bool has_released = false;
+
+    for (size_t it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;)
+        if (lease->has_doubt && strcmp(lease->address.name, name) == 0 &&
+            strcmp(lease->address.version, version) == 0 &&
+            (hash == NULL || hash_equal(hash, &lease->address.hash)))
+            clear_doubt(l, lease);
+    for (size_t it = 0; (d = doubts_next(l->cfg.catalogue, &f, &it)) != NULL;) {
+        has_released = true;
+        l->calls++;
+        doubt_release(l->cfg.catalogue, d, end_call, l);
+    }
+    return has_released;
+}
+
+/* `a` has a hash, and may lack a name. */
+static const struct doubt *find_doubt(const struct leases *l,
+                                      const struct disk_address *a)
+{
+    bool has_name = *a->name != '\0';
+
+    return doubts_find(
+        l->cfg.catalogue,
+        &(struct doubt_filter){.name = has_name ? a->name : NULL,
+                               .version = has_name ? a->version : NULL,
+                               .hash = &a->hash,
+                               .includes_listed = true});
+}
+
+static bool holds_doubt(const struct leases *l, const struct hash *hash)
+{
+    const struct doubt_filter f = {.hash = hash};
+    const struct doubt *d;
+
+    for (size_t it = 0; (d = doubts_next(l->cfg.catalogue, &f, &it)) != NULL;)
+        if (node_id_equal(&d->holder, &l->cfg.self))
+            return true;
+    return false;
+}
+
+/* `*has_begun` is true once the pass may write. */
+static void record_doubt(struct leases *l, const struct disk_address *a,
+                         const struct node_id *node, bool *has_begun)
+{
+    struct doubt d = {.hash = a->hash, .node = *node};
+
+    if (catalogue_is_consumer(l->cfg.catalogue) ||
+        (!*has_begun && !begin_publication(l, &l->doubts_quiet_ms)))
+        return;
+    *has_begun = true;
+    memcpy(d.name, a->name, sizeof d.name);
+    memcpy(d.version, a->version, sizeof d.version);
+    l->calls++;
+    doubt_write(l->cfg.catalogue, &d, end_call, l);
+}
+
+/* A doubt makes its blob readable as an image, and a consumer could report any hash. */
+static bool is_known_base(const struct leases *l, const struct image *im,
+                          const struct store_tag *tags, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        if (hash_equal(&tags[i].hash, &im->hash) &&
+            hold_parse_tag(tags[i].name, NULL) == HOLD_BASE)
+            return true;
+    return catalogue_has_entry(l->cfg.catalogue, im);
+}
+
+/* `tags` are those of the removed versions that this node keeps. */
+static void record_doubts(struct leases *l, const struct store_tag *tags,
+                          size_t len)
+{
+    const struct catalogue_record *r;
+    struct lease *lease;
+    bool has_begun = false;
+
+    for (size_t it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;) {
+        if (lease->has_doubt && find_doubt(l, &lease->address) != NULL)
+            clear_doubt(l, lease);
+        else if (lease->has_doubt)
+            record_doubt(l, &lease->address, &l->cfg.self, &has_begun);
+    }
+    for (size_t it = 0; (r = next_entry(l, &it)) != NULL;) {
+        struct disk_address a;
+
+        if (!r->has_doubt || l->cfg.catalogue->is_guarded)
+            continue;
+        a = make_address(r->image.name, r->image.version, &r->image.hash);
+        if (find_doubt(l, &a) == NULL && is_known_base(l, &r->image, tags, len))
+            record_doubt(l, &a, &r->node, &has_begun);
+    }
 }
 
 /* ---- keeping removed content that is leased ------------------------------ */
@@ -771,6 +941,7 @@ static void update_tags(enum err e, const struct store_tag *tags, size_t len,
     const void *hash;
     size_t it = 0;
 
+    record_doubts(l, tags, len);
     map_init(&untagged, HASH_SIZE, SIZE_MAX);
     if (e == ERR_OK)
         e = find_removed(l, &untagged);
@@ -779,23 +950,14 @@ static void update_tags(enum err e, const struct store_tag *tags, size_t len,
             map_remove(&untagged, &tags[i].hash) == NULL)
             store_tag_delete(l->cfg.store, tags[i].name, NULL, NULL);
     while (map_next(&untagged, &it, &hash) != NULL)
-        if (map_get(&l->former_replicas, hash) != NULL || is_in_use(l, hash))
+        if (map_get(&l->former_replicas, hash) != NULL || is_in_use(l, hash) ||
+            holds_doubt(l, hash))
             tag_content(l, hash);
     map_clear(&untagged);
     end_call(e, l);
 }
 
 /* ---- signatures ---------------------------------------------------------- */
-
-static struct disk_address make_address(const char *name, const char *version,
-                                        const struct hash *hash)
-{
-    struct disk_address a = {.has_hash = true, .hash = *hash};
-
-    snprintf(a.name, sizeof a.name, "%s", name);
-    snprintf(a.version, sizeof a.version, "%s", version);
-    return a;
-}
 
 bool leases_allow_overlay(const struct leases *l, const char *name,
                           const char *version, const struct hash *hash)
@@ -834,7 +996,8 @@ static bool needs_signer(const struct disk_address *a, void *arg)
         if (lease != NULL && hash_equal(&lease->address.hash, &a->hash))
             return true;
     }
-    return next_overlay(l,
+    return find_doubt(l, a) != NULL ||
+           next_overlay(l,
                         (struct overlay_filter){.name = a->name,
                                                 .version = a->version,
                                                 .hash = &a->hash,
@@ -857,6 +1020,7 @@ static void continue_pass(enum err e, void *arg)
                    update_tags, l);
     publish_leases(l);
     note_signers(l);
+    doubts_reconcile(&l->doubts);
     if (l->cfg.overlays != NULL && !l->is_closing)
         removed_bases_update(&l->bases);
 }
@@ -954,6 +1118,9 @@ static enum err resolve_removed_name(struct leases *l, struct disk_address *a)
 {
     const struct overlay_filter f = {.name = a->name, .version = a->version};
     const struct registered_overlay *r;
+    const struct doubt *d = doubts_find(
+        l->cfg.catalogue,
+        &(struct doubt_filter){.name = a->name, .version = a->version});
     enum err e = ERR_NOT_FOUND;
 
     for (size_t it = 0; (r = next_overlay(l, f, &it)) != NULL;) {
@@ -965,7 +1132,10 @@ static enum err resolve_removed_name(struct leases *l, struct disk_address *a)
             a->hash = r->hash;
         e = ERR_OK;
     }
-    return e;
+    if (e == ERR_OK || d == NULL)
+        return e;
+    a->hash = d->hash;
+    return ERR_OK;
 }
 
 static enum err resolve_name(struct leases *l, struct disk_address *a)
@@ -989,6 +1159,7 @@ static enum err resolve_hash(struct leases *l, struct disk_address *a)
     struct lease_reader reader;
     const struct registered_overlay *overlay;
     const struct lease *own;
+    const struct doubt *doubt;
     const struct image *im;
     size_t it = 0;
 
@@ -1012,6 +1183,12 @@ static enum err resolve_hash(struct leases *l, struct disk_address *a)
     if (overlay != NULL) {
         memcpy(a->name, overlay->name, sizeof a->name);
         memcpy(a->version, overlay->version, sizeof a->version);
+        return ERR_OK;
+    }
+    doubt = find_doubt(l, a);
+    if (doubt != NULL) {
+        memcpy(a->name, doubt->name, sizeof a->name);
+        memcpy(a->version, doubt->version, sizeof a->version);
         return ERR_OK;
     }
     /* An address without a name must also survive the removal of its version. */
@@ -1126,6 +1303,7 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
                                       .overlays = cfg->overlays,
                                       .changed = on_bases_changed,
                                       .arg = l};
+    l->doubts = (struct doubts){.table = l->bases.table, .survey = cfg->survey};
     buf_init(&l->text, SIZE_MAX);
     l->save = (struct work){.run = write_file, .done = finish_save};
     l->defer.fn = start_pass;
@@ -1134,6 +1312,8 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
         e = timer_new(cfg->loop, update_uses, l, &l->use_timer);
     if (e == ERR_OK && cfg->store != NULL)
         e = removed_bases_open(&l->bases);
+    if (e == ERR_OK && cfg->overlays != NULL)
+        e = doubts_open(&l->doubts);
     if (e == ERR_OK)
         e = load_leases(l);
     if (e == ERR_NOMEM) {
@@ -1169,6 +1349,7 @@ void leases_free(struct leases *l)
     timer_free(l->use_timer);
     loop_defer_cancel(&l->defer);
     hold_table_close(&l->bases.table, false);
+    doubts_close(&l->doubts);
     while (l->calls > 0 || l->saving != l->attempted)
         loop_run_once(l->cfg.loop, 100);
     while ((lease = map_next(&l->own, &it, NULL)) != NULL)

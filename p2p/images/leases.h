@@ -18,7 +18,7 @@
  * what the nodes have published about the use of their disks.
  *
  * The base of a registered overlay (overlays.h) is kept in the same ways without a read, for as
- * long as the registration counts.
+ * long as the registration counts. A doubtful base (lifecycle/doubts.h) stays readable too.
  *
  * Under a protected name, these guarantees apply only to content that signed_disks.h allows.
  *
@@ -41,6 +41,7 @@ struct leases;
 struct loop;
 struct overlays;
 struct store;
+struct survey;
 struct transfers;
 struct workers;
 
@@ -52,6 +53,7 @@ struct leases_config {
     struct catalogue *catalogue;
     struct overlays *overlays;   /* may be NULL */
     struct transfers *transfers; /* required with `overlays` */
+    struct survey *survey;       /* likewise */
     const char *data_dir;
     struct node_id self;
 };
@@ -88,6 +90,15 @@ struct disk_address {
  *   ERR_NOMEM */
 ERR_RESULT enum err leases_acquire(struct leases *l, struct disk_address *a,
                                    catalogue_done_fn *done, void *arg);
+
+/* An overlay of this node was deleted, and may have been moved. The node remembers that, also across
+ * restarts, until the catalogue has a doubt for the base. */
+void leases_raise_doubt(struct leases *l, const char *name, const char *version,
+                        const struct hash *hash);
+/* Release the doubts of a version in the background. `hash` is NULL for any content. Returns whether
+ * the catalogue had one. */
+bool leases_release_doubts(struct leases *l, const char *name,
+                           const char *version, const struct hash *hash);
 
 /* May this content become the base of a new overlay, as far as signatures are concerned? */
 bool leases_allow_overlay(const struct leases *l, const char *name,

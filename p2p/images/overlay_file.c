@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "base/io.h"
-#include "base/minmax.h"
 #include "crypto/hash.h"
 
 /* Returns 0 or an errno. Links are followed. */
@@ -181,84 +180,40 @@ static void watch_file(int inotify, const char *path, const struct statx *st,
     if (f->watch != 0 || inotify < 0)
         return;
     snprintf(dir, sizeof dir, "%s", path);
-    /* Without IN_OPEN, inotify would merge the events of consecutive reads. */
     f->watch =
-        inotify_add_watch(inotify, path, IN_DELETE_SELF | IN_OPEN | IN_CLOSE);
+        inotify_add_watch(inotify, path, IN_DELETE_SELF | IN_CLOSE_WRITE);
     f->watches_directory = f->watch < 0;
     if (f->watches_directory && st->stx_nlink == 1 && go_up(dir))
-        f->watch =
-            inotify_add_watch(inotify, dir, IN_DELETE | IN_MOVE | IN_CLOSE);
+        f->watch = inotify_add_watch(inotify, dir,
+                                     IN_DELETE | IN_MOVE | IN_CLOSE_WRITE);
     /* The path may have changed before the watch began. */
     if (f->watch < 0 || !is_same_file(path, f, &(struct statx){0}))
         f->watch = 0;
 }
 
-static void note_deletion(struct checked_file *c, uint64_t now_ms)
-{
-    struct overlay_file *f = &c->file;
-    uint64_t unread_ms = now_ms - f->read_ms;
-
-    c->may_have_moved = c->is_new && f->read_ms != 0;
-    if (f->is_read_recent && !c->is_new)
-        return;
-    if (c->is_new || f->read_ms == 0 || unread_ms > OVERLAY_COPY_MS)
-        f->was_deleted = true;
-    else
-        f->proof_ms = now_ms + min_u64(unread_ms, OVERLAY_REMOVE_MS);
-}
-
-/* A file that takes the path ends the wait, because a move would not have left one. */
-static void await_proof(const char *path, struct overlay_file *f,
-                        uint64_t now_ms)
-{
-    char dir[OVERLAY_PATH_SIZE];
-    uint64_t fingerprint = 0;
-    struct statx st;
-
-    snprintf(dir, sizeof dir, "%s", path);
-    if (!go_up(dir) || read_directory(dir, &st, &fingerprint) != 0 ||
-        fingerprint != f->dirs[0]) {
-        f->proof_ms = 0;
-    } else if (now_ms >= f->proof_ms || access(path, F_OK) == 0) {
-        f->proof_ms = 0;
-        f->was_deleted = true;
-    }
-}
-
-static void apply_event(const struct inotify_event *e, struct checked_file *c,
-                        uint64_t now_ms)
+static void apply_event(const struct inotify_event *e, struct checked_file *c)
 {
     struct overlay_file *f = &c->file;
 
     if ((e->mask & IN_Q_OVERFLOW) != 0) {
-        /* A lost event may be a read, or may have given the name to another file. */
-        f->read_ms = now_ms;
-        f->is_read_recent = true;
+        /* A lost event may have given the name to another file. */
         if (f->watches_directory)
             f->watch = 0;
         return;
     }
-    if (e->wd != f->watch || (e->mask & (IN_ISDIR | IN_OPEN)) != 0 ||
+    if (e->wd != f->watch || (e->mask & IN_ISDIR) != 0 ||
         (e->len > 0 && strcmp(e->name, strrchr(c->path, '/') + 1) != 0))
         return;
-    if ((e->mask & IN_CLOSE_NOWRITE) != 0 && f->awaits_own_close) {
-        f->awaits_own_close = false;
-        return;
-    }
-    if ((e->mask & IN_CLOSE_WRITE) != 0)
+    if ((e->mask & IN_CLOSE_WRITE) != 0) {
         f->header_ns = 0;
-    if ((e->mask & IN_CLOSE) != 0) {
-        f->is_read_recent = (e->mask & IN_CLOSE_NOWRITE) != 0;
-        f->read_ms = f->is_read_recent ? now_ms : 0;
         return;
     }
     if ((e->mask & (IN_DELETE_SELF | IN_DELETE | IN_MOVED_TO)) != 0)
-        note_deletion(c, now_ms);
+        f->was_deleted = c->saw_deletion = true;
     f->watch = 0;
 }
 
-static void read_events(int inotify, struct checked_file *files, size_t len,
-                        uint64_t now_ms)
+static void read_events(int inotify, struct checked_file *files, size_t len)
 {
     _Alignas(struct inotify_event) char bytes[4096];
     ssize_t got;
@@ -268,7 +223,7 @@ static void read_events(int inotify, struct checked_file *files, size_t len,
             const struct inotify_event *e = (const void *)(bytes + at);
 
             for (size_t i = 0; i < len; i++)
-                apply_event(e, &files[i], now_ms);
+                apply_event(e, &files[i]);
             at += sizeof *e + e->len;
         }
     }
@@ -292,7 +247,6 @@ static void read_header(const char *path, const struct statx *st,
         opened.st_ino == st->stx_ino) {
         overlay_header_read(fd, path, &f->header);
         f->header_ns = changed_ns;
-        f->awaits_own_close = f->watch != 0;
     }
     close(fd);
 }
@@ -325,17 +279,9 @@ static enum overlay_presence check_file(int inotify, char *path,
     return OVERLAY_PRESENT;
 }
 
-void overlay_files_check(int inotify, struct checked_file *files, size_t len,
-                         uint64_t now_ms)
+void overlay_files_check(int inotify, struct checked_file *files, size_t len)
 {
-    read_events(inotify, files, len, now_ms);
-    for (size_t i = 0; i < len; i++) {
-        struct overlay_file *f = &files[i].file;
-
-        if (now_ms >= f->read_ms + OVERLAY_MOVE_MS)
-            f->is_read_recent = false;
-        if (f->proof_ms != 0)
-            await_proof(files[i].path, f, now_ms);
-        files[i].presence = check_file(inotify, files[i].path, f);
-    }
+    read_events(inotify, files, len);
+    for (size_t i = 0; i < len; i++)
+        files[i].presence = check_file(inotify, files[i].path, &files[i].file);
 }

@@ -208,12 +208,13 @@ static void format_key(const struct registered_overlay *r,
 static char *format_value(const struct registered_overlay *r,
                           const struct overlay_file *f)
 {
-    json_t *v =
-        json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:b, s:s}", "host", r->host,
-                  "path", r->path, "size", (json_int_t)r->size, "registered_ms",
-                  (json_int_t)r->registered_ms, "by_name", (int)r->is_by_name,
-                  "visible", (int)r->is_visible, "unregistered",
-                  (int)r->is_ended, "base", overlay_base_names[r->base]);
+    json_t *v = json_pack(
+        "{s:s, s:s, s:I, s:I, s:b, s:b, s:b, s:s, s:o*}", "host", r->host,
+        "path", r->path, "size", (json_int_t)r->size, "registered_ms",
+        (json_int_t)r->registered_ms, "by_name", (int)r->is_by_name, "visible",
+        (int)r->is_visible, "unregistered", (int)r->is_ended, "base",
+        overlay_base_names[r->base], "temporary",
+        r->is_temporary ? json_true() : NULL);
     json_t *dirs = f != NULL ? json_array() : NULL;
     int failed = v == NULL;
     char *text;
@@ -367,8 +368,7 @@ static void *run_check(void *arg)
 {
     struct overlay_check *check = arg;
 
-    overlay_files_check(check->inotify, check->files, check->len,
-                        clock_mono_ms());
+    overlay_files_check(check->inotify, check->files, check->len);
     release_check(check);
     return NULL;
 }
@@ -413,8 +413,6 @@ static void start_check(struct overlays *o, uint64_t now_ms)
         memcpy(check->ids[i], o->own[i].r.id, OVERLAY_ID_SIZE);
         memcpy(check->files[i].path, o->own[i].r.path, OVERLAY_PATH_SIZE);
         check->files[i].file = o->own[i].file;
-        check->files[i].is_new =
-            clock_wall_ms() - o->own[i].r.registered_ms < OVERLAY_NEW_MS;
     }
     if (pthread_create(&thread, NULL, run_check, check) != 0) {
         atomic_store(&check->owners, 1);
@@ -432,11 +430,9 @@ static void apply_result(struct overlays *o, struct own_overlay *v,
     bool is_visible = f->presence != OVERLAY_HIDDEN;
 
     v->file = f->file;
-    /* The sooner a check ends the doubt after a read, the more deletions are proved. */
-    if (v->file.is_read_recent)
-        o->check_due_ms = min_u64(o->check_due_ms,
-                                  loop_now_ms(o->cfg.loop) + OVERLAY_MOVE_MS);
-    if (f->may_have_moved && !v->r.is_ended && !v->r.is_detached)
+    /* A crash can follow the check that saw the deletion. */
+    if ((f->saw_deletion || (old.was_deleted && !v->is_checked)) &&
+        !v->r.is_ended && !v->r.is_detached && !v->r.is_temporary)
         o->cfg.may_have_moved(&v->r, o->cfg.arg);
     if (v->is_displaced)
         return;
@@ -731,8 +727,10 @@ static void end_replaced(struct overlays *o, const struct own_overlay *new,
                          bool replaces)
 {
     for (struct own_overlay *v = o->own; v < new; v++) {
-        if ((!replaces && !has_same_base(&v->r, &new->r)) ||
-            strcmp(v->r.host, new->r.host) != 0)
+        bool is_weaker = !has_same_base(&v->r, &new->r) ||
+                         (new->r.is_temporary && !v->r.is_temporary);
+
+        if ((!replaces && is_weaker) || strcmp(v->r.host, new->r.host) != 0)
             continue;
         if (strcmp(v->r.path, new->r.path) == 0)
             displace_own(o, v, "the path was registered again");

@@ -58,7 +58,8 @@ struct registered_overlay {
     uint64_t registered_ms; /* wall clock */
     bool is_visible;        /* the node found the file at its latest check */
     bool is_detached;
-    bool is_ended; /* private */
+    bool is_temporary; /* its deletion leaves no doubt (lifecycle/doubts.h) */
+    bool is_ended;     /* private */
 };
 
 struct overlays_config {
@@ -70,7 +71,7 @@ struct overlays_config {
     struct node_id self;
     bool (*is_member)(const struct node_id *node, void *arg);
     bool (*is_online)(const struct node_id *node, void *arg);
-    /* The file was deleted, perhaps by a move to another file system. */
+    /* A file that is not temporary was deleted, perhaps by a move to another file system. */
     void (*may_have_moved)(const struct registered_overlay *r, void *arg);
     void (*changed)(void *arg); /* a registration of this node began or ended */
     void *arg;
@@ -116,7 +117,8 @@ void overlays_set_base(struct overlays *o, const struct registered_overlay *r,
 
 /* Register the overlay that `r` describes from `name` to `path`, and set `r->id`. `file_id` is as
  * in overlay_file.h, or "". The call ends this node's earlier registrations of the same host, path
- * and base; with `replaces`, also those of another base. A registration whose file may have been
+ * and base; with `replaces`, also those of another base. A temporary registration needs `replaces`
+ * to end one that is not temporary. A registration whose file may have been
  * moved away is not ended: " (moved)" is appended to its path. It ends when that file is registered.
  *
  * `done` runs when the node has checked the file and saved the registration, possibly inside

@@ -17,8 +17,6 @@
 #define ID_DIGITS 16
 /* The savings of a smaller image are not worth a write. */
 #define REPORTED_MIN_BYTES (1u << 20)
-/* Sums over many nodes must not overflow. */
-#define FIGURE_MAX (UINT64_C(1) << 50)
 
 static const char *const state_names[PROGRESS_STATES] = {
     [PROGRESS_QUEUED] = "queued",         [PROGRESS_RUNNING] = "running",
@@ -152,7 +150,7 @@ static bool read_figure(const json_t *item, const char *name, uint64_t *out)
     const json_t *figure = json_object_get(item, name);
 
     *out = (uint64_t)json_integer_value(figure);
-    return json_is_integer(figure) && *out <= FIGURE_MAX;
+    return json_is_integer(figure) && *out <= PROGRESS_FIGURE_MAX;
 }
 
 /* Version 0.3.0 reports no sources. A malformed source does not invalidate the figures. */
@@ -209,6 +207,10 @@ static bool parse_report(const json_t *item, struct progress_report *out)
     if (!read_figure(item, "remaining", &out->remaining_s))
         out->remaining_s = 0;
     out->is_yielding = json_is_true(json_object_get(item, "yielding"));
+    if (!read_figure(item, "fetched", &out->fetched.total) ||
+        !read_figure(item, "from_consumers", &out->fetched.from_consumers) ||
+        out->fetched.from_consumers > out->fetched.total)
+        out->fetched = (struct fetched_bytes){0};
     read_sources(item, out);
     return out->state < PROGRESS_NO_SPACE &&
            read_figure(item, "done", &out->done) &&
@@ -406,17 +408,21 @@ static json_t *json_sources(const struct progress_report *r)
 
 static json_t *json_report(const struct progress_report *r)
 {
+    const struct fetched_bytes *f = &r->fetched;
     char hash[HASH_TEXT_SIZE];
 
     hash_format(&r->hash, hash);
     return json_pack(
-        "{s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:o*, s:o*, s:o*}", "hash", hash,
-        "state", state_names[r->state], "done", (json_int_t)r->done, "wire",
-        (json_int_t)r->wire, "copied", (json_int_t)r->copied, "zeros",
-        (json_int_t)r->zeros, "compression", (json_int_t)r->compression,
-        "sources", json_sources(r), "remaining",
+        "{s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:o*, s:o*, s:o*, s:o*, s:o*}",
+        "hash", hash, "state", state_names[r->state], "done",
+        (json_int_t)r->done, "wire", (json_int_t)r->wire, "copied",
+        (json_int_t)r->copied, "zeros", (json_int_t)r->zeros, "compression",
+        (json_int_t)r->compression, "sources", json_sources(r), "remaining",
         r->remaining_s > 0 ? json_integer((json_int_t)r->remaining_s) : NULL,
-        "yielding", r->is_yielding ? json_true() : NULL);
+        "yielding", r->is_yielding ? json_true() : NULL, "fetched",
+        f->total > 0 ? json_integer((json_int_t)f->total) : NULL,
+        "from_consumers",
+        f->total > 0 ? json_integer((json_int_t)f->from_consumers) : NULL);
 }
 
 static json_t *json_rollouts(const struct rollout_reports *l)

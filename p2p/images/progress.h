@@ -42,13 +42,23 @@ enum progress_state {
     PROGRESS_STATES
 };
 
+/* Sums over many nodes must not overflow. */
+#define PROGRESS_FIGURE_MAX (UINT64_C(1) << 50)
+
+/* The content that the download of a rollout has received, without the savings. */
+struct fetched_bytes {
+    uint64_t total;
+    uint64_t from_consumers; /* at most `total` */
+};
+
 /* One download. All figures are in bytes, and mean the same as in struct transfer_info. */
 struct progress_report {
     struct hash hash;
     enum progress_state state;
     uint64_t done, wire, copied, zeros, compression;
-    uint64_t remaining_s; /* only of a rollout's download; 0: unknown */
-    bool is_yielding;     /* likewise; see transfer_is_yielding() */
+    uint64_t remaining_s;         /* only of a rollout's download; 0: unknown */
+    bool is_yielding;             /* likewise; see transfer_is_yielding() */
+    struct fetched_bytes fetched; /* likewise */
     /* The peers that deliver most of a running download, the fastest first. A change of sources
      * causes no write. The ids are for display only: they are not checked to be public keys. */
     size_t sources_len;

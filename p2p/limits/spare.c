@@ -23,7 +23,9 @@
 #define TARGET_BYTES (UINT64_C(64) << 10)
 #define TARGET_MIN_US 300
 #define TARGET_MAX_US 1500
+#define ACK_DELAY_MAX_US 25000 /* QUIC's default */
 
+#define GENTLE_ROUNDS 3
 #define YIELD_ROUNDS 6
 #define YIELD_SHOWN_US (3 * US_PER_S)
 
@@ -57,20 +59,29 @@ static void slow_down(struct spare_rate *s, uint64_t now_us, uint64_t used)
         s->peak = max_u64(rate, s->peak - s->peak / 16);
     s->calm_rounds = 0;
     s->late_rounds++;
-    rate -= rate / (s->late_rounds <= 3 ? 12 : s->late_rounds == 4 ? 5 : 2);
+    rate -= rate / (s->late_rounds <= GENTLE_ROUNDS       ? 12
+                    : s->late_rounds == GENTLE_ROUNDS + 1 ? 5
+                                                          : 2);
     s->rate = max_u64(rate, SPARE_FLOOR);
     if (s->late_rounds >= YIELD_ROUNDS)
         s->yields_until_us = now_us + YIELD_SHOWN_US;
 }
 
+/* A queue that shrinks soon after a slowdown is our own. A further slowdown would idle the link. */
+static bool is_draining(const struct spare_rate *s, uint64_t passed_us)
+{
+    return s->late_rounds > 0 && s->late_rounds < YIELD_ROUNDS &&
+           s->round.delay_us + passed_us / 24 < s->last_delay_us;
+}
+
 /* The rate returns quickly to just below its peak. Beyond that, the steps grow with the time since the
- * latest queue. Rounds are long near the floor, so a step is at least as large as the floor. */
+ * latest queue. Rounds are long near the floor, so the steps also have an absolute minimum. */
 static void speed_up(struct spare_rate *s, uint64_t used)
 {
     uint64_t rounds = min_u64(++s->calm_rounds, 30);
-    uint64_t percent = 2 + rounds * rounds / 24;
+    uint64_t percent = 1 + rounds * rounds / 24;
     uint64_t known = s->peak != 0 ? s->peak - s->peak / 8 : MAX_RATE;
-    uint64_t step = max_u64(s->rate * percent / 100, SPARE_FLOOR);
+    uint64_t step = max_u64(s->rate * percent / 100, SPARE_FLOOR * rounds / 32);
 
     step = max_u64(step, min_u64(s->rate / 3, sub_or_zero(known, s->rate)));
     s->late_rounds = 0;
@@ -84,6 +95,15 @@ static uint64_t target_us(uint64_t rate)
                    TARGET_MIN_US);
 }
 
+/* The effect of a gentle step must pass through the queue before the next step. */
+static uint64_t round_us(const struct spare_rate *s, uint64_t base_us)
+{
+    bool is_gentle = s->late_rounds > 0 && s->late_rounds <= GENTLE_ROUNDS;
+
+    return max_u64(ROUND_US,
+                   2 * (base_us + (is_gentle ? s->round.delay_us : 0)));
+}
+
 static bool is_queue_proven(const struct spare_rate *s, uint64_t passed_us)
 {
     if (s->late_rounds > 0)
@@ -91,11 +111,16 @@ static bool is_queue_proven(const struct spare_rate *s, uint64_t passed_us)
     return s->round.samples >= FIRST_LATE_SAMPLES && passed_us >= FIRST_LATE_US;
 }
 
+uint64_t spare_ack_delay_us(uint64_t base_us)
+{
+    return min_u64(base_us / 8, ACK_DELAY_MAX_US);
+}
+
 void spare_sample(struct spare_rate *s, uint64_t now_us, uint64_t rtt_us,
                   uint64_t base_us)
 {
-    /* A peer may delay an acknowledgement by an eighth of the round trip. */
-    uint64_t delay_us = sub_or_zero(rtt_us, base_us + base_us / 8);
+    uint64_t delay_us =
+        sub_or_zero(rtt_us, base_us + spare_ack_delay_us(base_us));
     uint64_t passed_us = sub_or_zero(now_us, s->round.since_us), used;
     bool is_late;
 
@@ -104,15 +129,16 @@ void spare_sample(struct spare_rate *s, uint64_t now_us, uint64_t rtt_us,
     if (s->round.samples++ == 0 || delay_us < s->round.delay_us)
         s->round.delay_us = delay_us;
     is_late = s->round.delay_us > target_us(s->rate);
-    if (passed_us < max_u64(ROUND_US, 2 * base_us))
+    if (passed_us < round_us(s, base_us))
         return;
     if (is_late && !is_queue_proven(s, passed_us))
         return;
     used = s->round.bytes * 1000 / (passed_us / 1000);
-    if (is_late)
-        slow_down(s, now_us, used);
-    else
+    if (!is_late)
         speed_up(s, used);
+    else if (!is_draining(s, passed_us))
+        slow_down(s, now_us, used);
+    s->last_delay_us = s->round.delay_us;
     s->round = (struct spare_round){.since_us = now_us};
 }
 

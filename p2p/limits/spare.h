@@ -18,6 +18,7 @@ struct spare_rate {
     uint64_t rate;   /* bytes per second; 0: unused so far */
     uint64_t peak;   /* at which queues have recently formed; 0: none has */
     unsigned calm_rounds, late_rounds; /* consecutive; one of them is 0 */
+    uint64_t last_delay_us;            /* of the previous round */
     uint64_t yields_until_us;
     struct spare_round {
         uint64_t since_us, bytes;
@@ -35,6 +36,9 @@ void spare_spend(struct spare_rate *s, uint64_t now_us, uint64_t bytes);
 /* A request's round trip took `rtt_us` on a path that needs `base_us` without queues. */
 void spare_sample(struct spare_rate *s, uint64_t now_us, uint64_t rtt_us,
                   uint64_t base_us);
+
+/* A peer may delay an acknowledgement this long. spare_sample() ignores that part of a delay. */
+uint64_t spare_ack_delay_us(uint64_t base_us);
 
 /* Has a queue recently persisted although the rate was falling? Other traffic then causes it. */
 bool spare_is_yielding(const struct spare_rate *s, uint64_t now_us);

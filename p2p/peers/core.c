@@ -211,6 +211,7 @@ static void init_lists(struct core *c)
     map_init(&c->asks, sizeof(struct record_key), CORE_ASKS_MAX);
     buf_init(&c->body, RECORD_BODY_MAX);
     buf_init(&c->record, RECORD_MAX);
+    buf_init(&c->flows.body, RECORD_BODY_MAX);
 }
 
 enum err core_new(const struct core_config *cfg, struct core **out)
@@ -284,6 +285,8 @@ void core_free(struct core *c)
     buf_clear(&c->body);
     buf_clear(&c->record);
     buf_clear(&c->services);
+    buf_clear(&c->flows.body);
+    free(c->flows.counts);
     free(c->links_body);
     free(c->relays_body);
     records_free(c->records);
@@ -538,6 +541,7 @@ static void tick(struct core *c)
     core_expire_requests(c);
     c->is_reachable_stale |= records_expire(c->records, c->now) > 0;
     core_count_nodes(c);
+    c->flows.is_stale = true;
     if (c->now >= c->save_ms)
         core_save_unsaved(c);
     if (c->now >= c->sweep_ms)
@@ -554,6 +558,7 @@ static void do_due(struct core *c)
     core_dial_due(c);
     core_poll_lookups(c);
     core_publish_due(c);
+    core_update_flows(c);
     core_offer_due(c);
     core_update_looking(c);
 }

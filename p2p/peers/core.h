@@ -41,6 +41,7 @@ struct core_config {
     const char *name;      /* ours; borrowed, as the next */
     const char *agent;     /* "firn/0.1.0" */
     const char *site;      /* where we stand; borrowed. NULL: not told */
+    const char *relay;     /* URL of our iroh relay; borrowed. May be NULL */
     uint32_t level_limit;  /* published: the highest feature level allowed */
     struct hash cluster;   /* cluster_key(secret, "member", "") */
     bool is_open;          /* there is no secret */
@@ -59,6 +60,8 @@ struct core_config {
     bool is_exchange_on;  /* pass on and use address records */
     bool is_reconnect_on; /* dial automatically; else once for CORE_WANT */
     peer_may_fn *may;     /* NULL: names for members, the rest for all peers */
+    /* Can the peer be dialled through an iroh relay, without an address? May be NULL. */
+    bool (*has_relay)(const struct peer *peer, void *arg);
     void *may_arg;
 };
 

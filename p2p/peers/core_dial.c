@@ -300,18 +300,20 @@ static bool has_link(const struct core_peer *cp)
     return false;
 }
 
-static bool update_dialable(struct core_peer *cp)
+static bool update_dialable(const struct core *c, struct core_peer *cp)
 {
     struct addr first;
 
-    cp->p.is_inbound_only = peer_dial_addrs(&cp->p, &first, 1) == 0;
+    cp->p.is_inbound_only =
+        peer_dial_addrs(&cp->p, &first, 1) == 0 &&
+        (c->cfg.has_relay == NULL || !c->cfg.has_relay(&cp->p, c->cfg.may_arg));
     return !cp->p.is_inbound_only;
 }
 
 void core_plan_dial(struct core *c, struct core_peer *cp)
 {
-    bool is_needed = update_dialable(cp) && c->is_online && core_wants(c, cp) &&
-                     !has_link(cp);
+    bool is_needed = update_dialable(c, cp) && c->is_online &&
+                     core_wants(c, cp) && !has_link(cp);
 
     if (cp->is_dialling)
         return;
@@ -333,6 +335,7 @@ void core_dial_at(struct core *c, struct core_peer *cp, uint64_t at_ms)
 {
     if (cp->is_dialling)
         return;
+    at_ms = core_leaf_turn_ms(c, cp, at_ms);
     cp->p.next_dial_ms = at_ms;
     if (list_is_linked(&cp->dial) && at_ms < c->dial_ms)
         c->dial_ms = at_ms;
@@ -364,7 +367,7 @@ static bool act_dial(struct core *c, struct core_peer *cp)
         return false;
     a->is_node = cp->dial_is_node;
     a->addrs_len = peer_dial_addrs(&cp->p, a->addrs, PEER_MAX_ADDRS);
-    assert(a->addrs_len > 0);
+    assert(a->addrs_len > 0 || c->cfg.has_relay != NULL);
     cp->dial_end_ms =
         c->now + c->cfg.dial_ms + c->dial_grace_ms + DIAL_MARGIN_MS;
     c->stats.dials++;

@@ -11,6 +11,7 @@
  *   core_forward.c  such queries of other members
  *   core_demand.c   temporary links
  *   core_leaves.c   links and records of light consumers
+ *   core_flows.c    the flows of this node, and the request for those of others
  *   clones.c        two nodes with one key
  *
  * Thread: the core's. */
@@ -23,7 +24,9 @@
 #include "base/map.h"
 #include "crypto/id.h"
 #include "peers/core.h"
+#include "peers/flows.h"
 #include "peers/leaves.h"
+#include "quic/endpoint.h"
 
 /* After this number of failed dials in a row, the mesh is chosen as if the peer
  * did not exist. */
@@ -60,6 +63,7 @@ struct core_conn {
     size_t offers_len, offers_cap;
     struct node_id neighbours[LEAF_LINKS]; /* a leaf receives their addresses */
     bool is_spared; /* the latest HAVE_ASK for all links skipped this leaf */
+    unsigned flow_hops_rx, flow_hops_tx; /* of the latest HELLO; see flows.h */
 };
 
 /* A process of the peer that said HELLO. */
@@ -88,15 +92,16 @@ struct core_peer {
     struct peer p;
     struct core_process processes[CORE_PROCESSES]; /* the newest first */
     size_t processes_len;
-    size_t index;        /* in core.table */
-    struct list conns;   /* core_conn.of_peer */
-    struct list unsaved; /* core.unsaved */
-    struct list dial;    /* core.dialling or core.waiting */
-    bool is_wanted;      /* by the mesh */
-    bool is_reachable;   /* in core.reachable */
-    bool is_listed;      /* belongs in this node's link record */
-    bool is_own_leaf;    /* belongs in its RECORD_LEAVES instead */
-    bool is_asked;       /* CORE_WANT, and not yet connected nor failed */
+    size_t index;                 /* in core.table */
+    struct list conns;            /* core_conn.of_peer */
+    struct list unsaved;          /* core.unsaved */
+    struct list dial;             /* core.dialling or core.waiting */
+    bool is_wanted;               /* by the mesh */
+    bool is_reachable;            /* in core.reachable */
+    bool is_listed;               /* belongs in this node's link record */
+    bool is_own_leaf;             /* belongs in its RECORD_LEAVES instead */
+    enum quic_detour_kind detour; /* of the listed link */
+    bool is_asked; /* CORE_WANT, and not yet connected nor failed */
     bool is_dialling, dial_is_node;
     bool is_refused;       /* refused NODE_ALPN, the last time it was tried */
     bool has_proof;        /* connected, and it knows the cluster's secret */
@@ -143,6 +148,29 @@ struct core_own {
     uint64_t due_ms;  /* of the next one; UINT64_MAX: never */
 };
 
+/* The content exchanged with one peer in the current period. */
+struct flow_count {
+    struct node_id peer;
+    uint64_t rx_bytes, tx_bytes; /* in the current period */
+    uint64_t rx_bps, tx_bps;     /* in the previous period */
+};
+
+struct core_flows {
+    uint64_t began_ms; /* of the current period */
+    struct flow_count *counts;
+    size_t counts_len, counts_cap;
+    bool has_flows;  /* in the previous period */
+    struct buf body; /* the record of that period */
+    bool is_due;     /* `body` awaits publication */
+
+    uint64_t watched_until_ms; /* by a client of this node */
+    uint64_t loaded_ms;        /* when the first records count as received */
+    /* The highest number received; FLOW_HOPS_MAX + 1 during this node's own watch. It rises at once,
+     * but falls only with the tick, so that a peer cannot cause a flood of HELLO frames. */
+    unsigned hops;
+    bool is_stale; /* `hops` must be computed again */
+};
+
 struct core {
     struct core_config cfg;
     char name[NODE_NAME_MAX + 1], agent[NODE_NAME_MAX + 1];
@@ -186,7 +214,7 @@ struct core {
     uint64_t save_ms, sweep_ms, tick_ms;
 
     struct records *records;
-    struct core_own own[RECORD_LEAVES + 1]; /* by kind */
+    struct core_own own[RECORD_FLOWS + 1]; /* by kind */
     size_t nodes;           /* with a link record; as of the last tick */
     size_t counted_records; /* when `nodes` was counted */
     bool has_offers;
@@ -200,9 +228,12 @@ struct core {
     /* The records of all leaves: a client needs them; HELLO has requested them; a full member has
      * offered them; they have arrived. */
     bool is_view_open, wants_fleet, has_fleet_offers, has_fleet;
+    bool needs_all_links;   /* see core_set_all_links() */
     bool needs_leaf_lists;  /* see core_track_leaves() */
     bool has_list_offers;   /* since the request */
     uint64_t leaf_lists_ms; /* when they count as received; 0: not requested */
+
+    struct core_flows flows;
 
     struct holders *holders;
     struct list requests;
@@ -370,6 +401,10 @@ bool core_serves_leaf(const struct core *c, const struct node_id *id);
 size_t core_count_leaves(const struct core *c);
 /* Mark the wanted links that have a leaf at either end. `room` has space for all peers. */
 void core_choose_leaf_links(struct core *c, struct mesh_peer *room);
+/* The first time from `at_ms` at which this node may dial `cp`. It is later only for a leaf of a
+ * large cluster that waits for its full members. */
+uint64_t core_leaf_turn_ms(const struct core *c, const struct core_peer *cp,
+                           uint64_t at_ms);
 /* Must this full member keep a link that its own mesh does not want? */
 bool core_leaf_needs_link(const struct core *c, const struct core_conn *conn);
 /* Is this record offered on this link? */
@@ -383,6 +418,16 @@ void core_update_view(struct core *c);
 bool core_lacks_fleet(const struct core *c);
 /* Append the links that each leaf would choose, in no order. Does nothing without memory. */
 void core_predict_links(const struct core *c, struct topology *graph);
+
+/* ---- core_flows.c -------------------------------------------------------*/
+
+/* A HELLO with these capabilities has arrived on a link. */
+void core_read_flow_hops(struct core *c, struct core_conn *conn,
+                         uint64_t capabilities);
+/* Does the peer request the flow records, and may it see them? */
+bool core_requests_flows(const struct core *c, const struct core_conn *conn);
+/* In each step: forward a changed request, and publish this node's flows if they are requested. */
+void core_update_flows(struct core *c);
 
 /* ---- core_reachable.c ---------------------------------------------------*/
 
@@ -487,6 +532,9 @@ void core_leaves_changed(struct core *c);
 void core_addresses_changed(struct core *c);
 /* Links were measured: busy ones are published more often. */
 void core_links_measured(struct core *c);
+/* Sign a record of this node, and offer it to the neighbours. */
+void core_publish(struct core *c, uint8_t kind, const struct buf *body,
+                  uint32_t ttl_s);
 /* Make our records whose time has come. */
 void core_publish_due(struct core *c);
 

@@ -3,12 +3,19 @@
 #include <string.h>
 
 #include "base/byte_order.h"
+#include "base/minmax.h"
 #include "peers/core_int.h"
 #include "quic/endpoint.h"
 
 /* Of the leaves that do not respond, a node keeps dialling this many. */
 #define RETRIED_LEAVES 6
 #define LEAF_LISTS_MS 3000 /* for the full members to send their lists */
+
+/* See core_leaf_turn_ms(). */
+#define CROWD_MEMBERS 64
+#define CYCLE_PER_MEMBER_MS UINT64_C(120)
+#define CYCLE_MAX_MS 30000
+#define TURN_MS 1000
 
 _Static_assert(MEMBERS_MAX <= RECORD_BODY_MAX / LEAF_PREFIX_LEN,
                "a record can list every member");
@@ -26,6 +33,14 @@ bool core_serves_leaf(const struct core *c, const struct node_id *id)
 static bool is_full_member(const struct core *c, const struct node_id *id)
 {
     return !core_is_leaf(c, id) && !core_is_foreign(c, id);
+}
+
+static bool has_full_member_link(const struct core *c)
+{
+    for (size_t i = 0; i < c->table_len; i++)
+        if (c->table[i]->is_listed && is_full_member(c, &c->table[i]->p.id))
+            return true;
+    return false;
 }
 
 size_t core_count_leaves(const struct core *c)
@@ -132,6 +147,37 @@ static bool was_dialled_by_leaf(const struct core *c)
     return false;
 }
 
+bool core_links_on_demand(const struct core *c, const struct node_id *id)
+{
+    return (core_is_leaf(c, id) || core_is_leaf(c, &c->self)) &&
+           core_may_be_member(c, id);
+}
+
+void core_set_all_links(struct core *c, bool is_on)
+{
+    c->needs_all_links = is_on;
+    c->is_mesh_stale = true;
+}
+
+static bool is_link_requested(const struct core *c, const struct core_peer *cp)
+{
+    return c->needs_all_links && core_links_on_demand(c, &cp->p.id) &&
+           members_len(c->cfg.members) <= c->cfg.max_links + 1 &&
+           is_eligible(cp) && cp->is_reachable;
+}
+
+bool core_awaits_all_links(const struct core *c)
+{
+    for (size_t i = 0; c->cfg.is_reconnect_on && i < c->table_len; i++) {
+        const struct core_peer *cp = c->table[i];
+
+        if (is_link_requested(c, cp) &&
+            (cp->p.conn != 0 ? !cp->p.is_member : is_promising(cp)))
+            return true;
+    }
+    return false;
+}
+
 /* A full member that no leaf has dialled may have a new address, or may be behind a NAT. */
 void core_choose_leaf_links(struct core *c, struct mesh_peer *room)
 {
@@ -139,6 +185,28 @@ void core_choose_leaf_links(struct core *c, struct mesh_peer *room)
 
     if (is_leaf ? !choose_upstreams(c, room) : !was_dialled_by_leaf(c))
         choose_successors(c, room, !is_leaf);
+    for (size_t i = 0; i < c->table_len; i++)
+        c->table[i]->is_wanted |= is_link_requested(c, c->table[i]);
+}
+
+/* A full member that returns would get several handshakes from every leaf at once, and would drop
+ * most of them. The leaves therefore take turns, in a cycle of the wall clock. A leaf also dials
+ * once a neighbour reaches the member, so the turns follow the ring of ids. */
+uint64_t core_leaf_turn_ms(const struct core *c, const struct core_peer *cp,
+                           uint64_t at_ms)
+{
+    uint64_t cycle_ms, own_ms, past_ms;
+
+    if (cp->p.failures < CORE_GONE_FAILURES || cp->is_asked ||
+        !core_is_leaf(c, &c->self) ||
+        members_len(c->cfg.members) <= CROWD_MEMBERS ||
+        !is_full_member(c, &cp->p.id) || has_full_member_link(c))
+        return at_ms;
+    cycle_ms = min_u64(CYCLE_PER_MEMBER_MS * members_len(c->cfg.members),
+                       CYCLE_MAX_MS);
+    own_ms = cycle_ms * get_be(c->self.b, 2) >> 16;
+    past_ms = (c->wall + at_ms - c->now + cycle_ms - own_ms) % cycle_ms;
+    return past_ms < TURN_MS ? at_ms : at_ms + cycle_ms - past_ms;
 }
 
 bool core_leaf_needs_link(const struct core *c, const struct core_conn *conn)
@@ -164,6 +232,8 @@ static bool is_neighbour(const struct core_conn *conn, const struct node_id *id)
 bool core_passes_record(const struct core *c, const struct core_conn *conn,
                         const struct record_key *key)
 {
+    if (key->kind == RECORD_FLOWS)
+        return core_requests_flows(c, conn);
     if ((conn->capabilities & NODE_CAP_FLEET) != 0 ||
         !core_is_leaf(c, &conn->peer->p.id))
         return true;
@@ -224,14 +294,6 @@ void core_set_view(struct core *c, bool is_open)
     c->is_view_open = is_open;
 }
 
-static bool has_full_member_link(const struct core *c)
-{
-    for (size_t i = 0; i < c->table_len; i++)
-        if (c->table[i]->is_listed && is_full_member(c, &c->table[i]->p.id))
-            return true;
-    return false;
-}
-
 bool core_track_leaves(struct core *c)
 {
     c->needs_leaf_lists = true;
@@ -247,17 +309,6 @@ bool core_tracks_leaves(const struct core *c)
 bool core_awaits_leaf_lists(const struct core *c)
 {
     return c->now < c->leaf_lists_ms && has_full_member_link(c);
-}
-
-bool core_is_listed_leaf(const struct core *c, const struct node_id *id)
-{
-    const struct cluster_member *m;
-
-    for (size_t it = 0; (m = members_next(c->cfg.members, &it)) != NULL;)
-        if (!m->is_consumer && core_is_reachable(c, &m->id) &&
-            records_has_leaf(c->records, &m->id, id))
-            return true;
-    return false;
 }
 
 static void send_capabilities(struct core *c)

@@ -143,6 +143,7 @@ static void update_listed(struct core *c, struct core_peer *cp)
         (link != NULL ? !link->is_temporary
                       : cp->is_handover || !publishes_records(c, &cp->p.id));
     bool is_own_leaf = is_listed && core_serves_leaf(c, &cp->p.id);
+    enum quic_detour_kind detour = quic_detour_kind(&cp->p.remote);
 
     if (is_own_leaf != cp->is_own_leaf) {
         core_leaves_changed(c);
@@ -150,9 +151,10 @@ static void update_listed(struct core *c, struct core_peer *cp)
     }
     cp->is_own_leaf = is_own_leaf;
     is_listed &= !is_own_leaf;
-    if (is_listed != cp->is_listed)
+    if (is_listed != cp->is_listed || (is_listed && detour != cp->detour))
         core_links_changed(c);
     cp->is_listed = is_listed;
+    cp->detour = detour;
     if (link != NULL || cp->p.state != PEER_CONNECTED)
         cp->p.is_temporary = link != NULL && link->is_temporary;
     if (was_temporary && !cp->p.is_temporary && cp->p.is_member)
@@ -192,7 +194,9 @@ void core_set_error(struct core_peer *cp, enum err e, const char *text)
 
 void core_forget_refusal(struct core_peer *cp)
 {
-    if (cp->p.last_err != ERR_ACCESS)
+    /* A close code is stored only as its text. */
+    if (cp->p.last_err != ERR_ACCESS &&
+        strstr(cp->p.last_error, node_close_text(NODE_CLOSE_FOREIGN)) == NULL)
         return;
     cp->p.last_err = ERR_OK;
     cp->p.last_error[0] = '\0';
@@ -321,6 +325,7 @@ void core_send_hello(struct core *c, const struct core_conn *conn)
             (c->cfg.members != NULL ? NODE_CAP_MEMBERS | NODE_CAP_SUMMARY : 0) |
             (c->wants_fleet ? NODE_CAP_FLEET : 0) |
             (c->leaf_lists_ms != 0 ? NODE_CAP_LEAF_LISTS : 0) |
+            (conn->flow_hops_tx << NODE_CAP_FLOW_HOPS_SHIFT) |
             (conn->is_temporary ? NODE_CAP_TEMPORARY : 0),
         .session = c->cfg.session,
         .name = {c->name, strlen(c->name)},
@@ -734,6 +739,7 @@ static void take_later_hello(struct core *c, struct core_conn *conn,
     if ((change & h->capabilities) != 0 &&
         (conn->capabilities & NODE_CAP_RECORDS) && !conn->is_temporary)
         core_offer_all(c, conn);
+    core_read_flow_hops(c, conn, h->capabilities);
 }
 
 void core_on_hello(struct core *c, struct core_conn *conn,
@@ -774,6 +780,7 @@ void core_on_hello(struct core *c, struct core_conn *conn,
         send_member(c, conn);
     if ((conn->capabilities & NODE_CAP_RECORDS) && !conn->is_temporary)
         core_offer_all(c, conn);
+    core_read_flow_hops(c, conn, h->capabilities);
 }
 
 /* ---- down ---------------------------------------------------------------*/

@@ -279,7 +279,7 @@ void core_drop_asks(struct core *c)
 /* Does this node offer and request records of this kind? */
 static bool takes_kind(const struct core *c, uint8_t kind)
 {
-    return kind == RECORD_LINKS ||
+    return kind == RECORD_LINKS || kind == RECORD_FLOWS ||
            (kind == RECORD_LEAVES && c->cfg.members != NULL) ||
            (kind == RECORD_ADDRESSES && c->cfg.is_exchange_on);
 }
@@ -608,8 +608,9 @@ static void take_record(struct core *c, struct core_conn *conn,
 
     if (e == ERR_OK) {
         ask->is_repeat = before == sum_facts(c, &ask->key);
-        c->is_reachable_stale |=
-            !ask->is_repeat && r->key.kind != RECORD_ADDRESSES;
+        c->is_reachable_stale |= !ask->is_repeat &&
+                                 r->key.kind != RECORD_ADDRESSES &&
+                                 r->key.kind != RECORD_FLOWS;
         if (node_id_equal(&r->key.origin, &c->self))
             continue_own(c, &r->record);
         else
@@ -675,17 +676,18 @@ void core_count_nodes(struct core *c)
         c->nodes += r->key.kind == RECORD_LINKS;
 }
 
-static void put_own(struct core *c, enum record_kind kind, uint32_t ttl_s)
+void core_publish(struct core *c, uint8_t kind, const struct buf *body,
+                  uint32_t ttl_s)
 {
     struct core_own *own = &c->own[kind];
-    struct record_key key = {c->self, (uint8_t)kind};
+    struct record_key key = {c->self, kind};
     enum err e;
 
     own->seq = own->seq == 0 ? c->wall : own->seq + 1;
     own->last_ms = c->now;
     c->record.len = 0;
-    e = record_write(&c->record, c->cfg.key, (uint8_t)kind, own->seq, ttl_s,
-                     c->body.ptr, c->body.len);
+    e = record_write(&c->record, c->cfg.key, kind, own->seq, ttl_s, body->ptr,
+                     body->len);
     if (e == ERR_OK)
         e = records_put(c->records, c->now, c->record.ptr, c->record.len, 0,
                         true, NULL);
@@ -708,14 +710,16 @@ static void publish_addresses(struct core *c)
     memcpy(a.name, c->name, sizeof a.name);
     memcpy(a.agent, c->agent, sizeof a.agent);
     node_addr_init(&a.node, &c->self);
+    node_addr_set_relay(&a.node, c->cfg.relay);
     for (size_t i = 0; i < c->own_addrs_len; i++)
         if (node_addr_add(&a.node, &c->own_addrs[i]) != ERR_OK)
             break;
     c->own[RECORD_ADDRESSES].due_ms = c->now + interval;
     c->body.len = 0;
     if (record_write_addresses(&c->body, &a) == ERR_OK)
-        put_own(c, RECORD_ADDRESSES,
-                interval > ADDRESSES_MS ? RECORD_TTL_MAX_S : ADDRESSES_TTL_S);
+        core_publish(c, RECORD_ADDRESSES, &c->body,
+                     interval > ADDRESSES_MS ? RECORD_TTL_MAX_S
+                                             : ADDRESSES_TTL_S);
     else
         c->out->is_short = true;
 }
@@ -800,7 +804,8 @@ static void publish_links(struct core *c)
     c->body.len = 0;
     if (record_write_links(&c->body, c->links_body) == ERR_OK &&
         (!c->is_disk_stalled || record_write_stall(&c->body) == ERR_OK))
-        put_own(c, RECORD_LINKS, interval_s * TTL_INTERVALS + TTL_MORE_S);
+        core_publish(c, RECORD_LINKS, &c->body,
+                     interval_s * TTL_INTERVALS + TTL_MORE_S);
     else
         c->out->is_short = true;
 }
@@ -809,7 +814,7 @@ static void publish_leaves(struct core *c)
 {
     c->body.len = 0;
     if (core_list_leaves(c, &c->body) == ERR_OK)
-        put_own(c, RECORD_LEAVES, ADDRESSES_TTL_S);
+        core_publish(c, RECORD_LEAVES, &c->body, ADDRESSES_TTL_S);
     else
         c->out->is_short = true;
     c->own[RECORD_LEAVES].due_ms = c->now + ADDRESSES_MS;

@@ -263,8 +263,10 @@ static bool add_addrs(struct core *c, struct core_peer *cp,
 
     for (size_t i = 0; i < node->len; i++)
         is_any |= peer_add_addr(&cp->p, &node->addrs[i], source, c->wall);
-    if (node->relay[0] != '\0')
+    if (node->relay[0] != '\0' && strcmp(cp->p.relay, node->relay) != 0) {
         memcpy(cp->p.relay, node->relay, sizeof cp->p.relay);
+        is_any = true;
+    }
     return is_any;
 }
 
@@ -346,7 +348,8 @@ void core_on_want(struct core *c, const struct core_event *e)
     cp->is_asked = cp->p.state != PEER_CONNECTED;
     core_plan_dial(c, cp);
     core_dial_at(c, cp, c->now);
-    if (cp->p.is_inbound_only && cp->is_asked && !cp->is_dialling)
+    if ((cp->p.is_inbound_only || cp->p.addrs_len == 0) && cp->is_asked &&
+        !cp->is_dialling)
         core_act(c, CORE_DO_RESOLVE, &cp->p.id);
 }
 

@@ -52,6 +52,16 @@ void peers_set_view(struct peers *p, bool is_open);
 /* Are those records still on their way? */
 bool core_is_view_loading(const struct core *c);
 
+/* Is `id` a member to which a link may be missing only because one of the two nodes is a leaf? */
+bool core_links_on_demand(const struct core *c, const struct node_id *id);
+
+/* Start or stop linking this leaf to every online member, which needs the view. This has no effect
+ * in a cluster that exceeds `max_links`, where no node promises such links. */
+void core_set_all_links(struct core *c, bool is_on);
+void peers_set_all_links(struct peers *p, bool is_on);
+/* Is the first attempt at one of those links still in progress? */
+bool core_awaits_all_links(const struct core *c);
+
 /* From now on, receive the lists of leaves, which show who is online. They cost far less than the view.
  * Returns whether the next step requests them. */
 bool core_track_leaves(struct core *c);
@@ -60,8 +70,6 @@ void peers_track_leaves(struct peers *p);
 bool core_awaits_leaf_lists(const struct core *c);
 /* Have they arrived, and does a full member keep them current? */
 bool core_tracks_leaves(const struct core *c);
-/* Does an online full member list the leaf `id`? */
-bool core_is_listed_leaf(const struct core *c, const struct node_id *id);
 
 /* Is `id` a leaf that may be online although core_is_reachable() is false? */
 bool core_is_out_of_view(const struct core *c, const struct node_id *id);

@@ -19,10 +19,13 @@
 #include "peers/membership/join.h"
 #include "peers/peers_int.h"
 #include "quic/conn.h"
+#include "quic/dial_probe.h"
 #include "quic/stream.h"
 
 /* A whole frame with its length, and bytes that arrived with its end. */
 #define IN_MAX (2 * NODE_FRAME_MAX)
+/* Of so many dials from a leaf to a silent member, one does not depend on a ping. */
+#define FULL_DIAL_EVERY 16
 
 static const char too_slow[] = "it does not read the data sent to it";
 
@@ -506,6 +509,7 @@ void link_closed(struct conn *c, const struct conn_end *end, void *arg)
     conn_get_stats(c, &st);
     if (l->meter != NULL)
         meter_keep(l->meter, &st);
+    link_count_content(l, &st);
     l->is_over = true;
     if (l->is_up)
         send_down(l, end);
@@ -626,17 +630,31 @@ static void on_not_started(struct defer *defer)
     free(d);
 }
 
+/* All leaves keep dialling the same members for as long as those are offline. */
+static bool should_probe(const struct peers *p, const struct core_action *a)
+{
+    const struct peer *peer = core_peer(p->core, &a->id);
+
+    return a->kind == CORE_DO_DIAL && core_is_leaf(p->core, &p->cfg.key->id) &&
+           peer != NULL && !peer->is_pinned && peer->last_err == ERR_TIMEOUT &&
+           peer->failures % FULL_DIAL_EVERY != 0;
+}
+
 static enum err begin_dial(struct peers *p, struct peer_dial *d,
                            const struct core_action *a)
 {
     const char *alpn = a->is_node ? NODE_ALPN : p->cfg.iroh_alpn;
+    enum err e;
 
     if (p->quic == NULL)
         return ERR_CLOSED;
     if (alpn == NULL)
         return ERR_REFUSED;
-    return quic_dial(p->quic, &a->id, a->addrs, a->addrs_len, alpn,
-                     p->cfg.dial_ms, on_dialled, d, &d->dial);
+    e = quic_dial(p->quic, &a->id, a->addrs, a->addrs_len, alpn, p->cfg.dial_ms,
+                  on_dialled, d, &d->dial);
+    if (e == ERR_OK && should_probe(p, a))
+        quic_dial_probe_first(d->dial);
+    return e;
 }
 
 /* Without memory, the core ends the dial when its time is over. */

@@ -17,6 +17,7 @@
 #include "base/feature_level.h"
 #include "base/minmax.h"
 #include "peers/dial_grace.h"
+#include "peers/flows.h"
 #include "peers/peers_int.h"
 #include "peers/stall.h"
 #include "quic/conn.h"
@@ -58,6 +59,8 @@
 /* A node of 0.5.0 leaves a forbidden subnet only by dialling again. */
 #define FORBIDDEN_UNUSED_MS 3000
 #define DATA_MIN_BYTES 32768 /* more than a handshake and its MTU probes */
+/* Packets of a smaller mean size are acknowledgements and requests. */
+#define CONTENT_PACKET_BYTES 200
 
 /* A control connection that the core does not use is closed after this multiple
  * of the dial timeout. The core's own close action can be lost if memory runs
@@ -284,6 +287,39 @@ static void note_data_path(struct link *l, uint64_t bytes)
     conn_remote(l->conn, &l->meter->last.data_remote);
 }
 
+static bool is_for_blobs(const struct link *l)
+{
+    const char *alpn = l->peers->cfg.iroh_alpn;
+
+    return alpn != NULL && strcmp(conn_alpn(l->conn), alpn) == 0;
+}
+
+/* Returns the bytes since `mark` if they were content, or else 0. */
+static uint64_t take_content(struct traffic_mark *mark, uint64_t bytes,
+                             uint64_t packets)
+{
+    uint64_t new_bytes = sub_or_zero(bytes, mark->bytes);
+    uint64_t new_packets = sub_or_zero(packets, mark->packets);
+
+    if (bytes < DATA_MIN_BYTES)
+        return 0;
+    *mark = (struct traffic_mark){bytes, packets};
+    return new_bytes >= new_packets * CONTENT_PACKET_BYTES ? new_bytes : 0;
+}
+
+/* In a swarm, one connection carries content in both directions. */
+void link_count_content(struct link *l, const struct conn_stats *st)
+{
+    uint64_t rx, tx;
+
+    if (l->is_self || !is_for_blobs(l))
+        return;
+    rx = take_content(&l->counted_rx, st->bytes_rx, st->packets_rx);
+    tx = take_content(&l->counted_tx, st->bytes_tx, st->packets_tx);
+    if (rx > 0 || tx > 0)
+        core_count_content(l->peers->core, &l->id, rx, tx);
+}
+
 static void count_traffic(struct peers *p, struct link *l, uint64_t now_ms)
 {
     struct conn_stats st;
@@ -299,8 +335,8 @@ static void count_traffic(struct peers *p, struct link *l, uint64_t now_ms)
     l->meter->now_tx += st.bytes_tx;
     l->meter->now_packets += st.packets_tx;
     l->meter->now_lost += st.packets_lost;
-    if (p->cfg.iroh_alpn != NULL &&
-        strcmp(conn_alpn(l->conn), p->cfg.iroh_alpn) == 0)
+    link_count_content(l, &st);
+    if (is_for_blobs(l))
         note_data_path(l, st.bytes_rx + st.bytes_tx);
     if (!is_control(p, l))
         return;
@@ -563,6 +599,7 @@ void peers_measure(struct peers *p)
                                   overload_grace_ms(p->quic));
     core_set_dial_grace(p->core, OVERLOAD_GRACE_MAX_MS);
     measure_links(p, now_ms);
+    core_measure_flows(p->core, now_ms);
     check_links(p, now_ms);
     if (core_set_stalled(p->core, disk_is_stalled()) || now_ms >= p->own_ms) {
         p->own_ms = now_ms + OWN_MS;

@@ -120,7 +120,7 @@ struct peer {
     uint64_t last_heard_ms;
     bool is_pinned; /* an operator wants it: always connected */
     bool is_banned;
-    bool is_inbound_only; /* it has no address to dial */
+    bool is_inbound_only; /* it has no address or relay to dial */
     bool is_member;       /* CONNECTED, and it knows the cluster's secret */
     bool is_temporary;  /* it is connected for a single use, not by the mesh */
     bool was_dialled;   /* we opened the present connection */

@@ -21,9 +21,9 @@
 #include "base/minmax.h"
 #include "base/rng.h"
 #include "crypto/cluster.h"
+#include "peers/flows.h"
 #include "peers/leaves.h"
 #include "peers/peers_int.h"
-#include "peers/stall.h"
 
 #define MEASURE_MS 1000
 
@@ -439,10 +439,12 @@ static struct core_config core_config_of(const struct peers *p)
                                 .name = cfg->name,
                                 .agent = cfg->agent,
                                 .site = cfg->site,
+                                .relay = cfg->relay,
                                 .level_limit = cfg->level_limit,
                                 .is_open = *cfg->cluster_secret == '\0',
                                 .members = cfg->members,
                                 .may = cfg->may,
+                                .has_relay = cfg->has_relay,
                                 .may_arg = cfg->may_arg,
                                 .session = p->clones.session,
                                 .max_links = cfg->max_links,
@@ -686,9 +688,23 @@ void peers_set_view(struct peers *p, bool is_open)
         peers_step(p, &(struct core_event){.kind = CORE_TICK});
 }
 
+void peers_set_all_links(struct peers *p, bool is_on)
+{
+    core_set_all_links(p->core, is_on);
+    if (p->is_online)
+        peers_step(p, &(struct core_event){.kind = CORE_TICK});
+}
+
 void peers_track_leaves(struct peers *p)
 {
     if (core_track_leaves(p->core) && p->is_online)
+        peers_step(p, &(struct core_event){.kind = CORE_TICK});
+}
+
+void peers_watch_flows(struct peers *p)
+{
+    core_watch_flows(p->core, peers_now(p));
+    if (p->is_online)
         peers_step(p, &(struct core_event){.kind = CORE_TICK});
 }
 
@@ -703,15 +719,6 @@ void peers_set_services(struct peers *p, struct slice names)
 const struct peer *peers_get(const struct peers *p, const struct node_id *id)
 {
     return core_peer(p->core, id);
-}
-
-bool peers_is_stalled(const struct peers *p, const struct node_id *id)
-{
-    const struct record_key key = {.origin = *id, .kind = RECORD_LINKS};
-    const struct records_entry *r =
-        p != NULL ? records_get(core_records(p->core), &key) : NULL;
-
-    return r != NULL && record_has_stall(&r->record);
 }
 
 const struct peer *peers_next(const struct peers *p, size_t *it)

@@ -35,6 +35,7 @@ struct peers_config {
     const char *name;           /* ours */
     const char *agent;          /* "firn/0.1.0" */
     const char *site;           /* where this machine stands. NULL: not told */
+    const char *relay;          /* URL of our iroh relay; NULL or "": none */
     uint32_t level_limit;       /* the highest feature level that it allows */
     const char *cluster_secret; /* "": none; borrowed, as the next, until
                                    peers_set_cluster() */
@@ -76,6 +77,8 @@ struct peers_config {
      * `what` names the frame's type, or is "connect". May be NULL. */
     void (*consumer_refused)(const struct node_id *id, const char *alpn,
                              const char *what, void *arg);
+    /* As core_config.has_relay. It may only read the peer table. */
+    bool (*has_relay)(const struct peer *peer, void *arg);
     void *may_arg;
     size_t max_links;        /* 32 */
     uint64_t ping_ms;        /* 4000: a silent connection is pinged */
@@ -176,6 +179,7 @@ ERR_RESULT enum err peers_ban(struct peers *p, const struct node_id *id,
 
 /* Send `count` pings, one after the other, each with `size` bytes of payload.
  * Stock iroh has no ping: then the RTT is that of QUIC, and `is_quic` is set.
+ * If core_links_on_demand() applies, a missing link is opened first.
  *   ERR_NOT_FOUND    no such peer
  *   ERR_UNREACHABLE  it is not connected
  *   ERR_TIMEOUT, ERR_CLOSED  *r has the answers so far */

@@ -218,6 +218,11 @@ void peers_task_ran(struct peers *p, enum peers_task t, enum err e,
 
 /* ---- link.c: connections ------------------------------------------------*/
 
+/* The counters of one direction of a connection, at some earlier time. */
+struct traffic_mark {
+    uint64_t bytes, packets;
+};
+
 /* One connection of a peer, of any protocol. A connection of `/firn/node/1` has
  * a control stream, which the side that dialled opens at once, and which
  * carries frames in both directions until the connection ends.
@@ -259,6 +264,7 @@ struct link {
     uint64_t packets_rx, heard_ms; /* heard_ms: when packets_rx last rose */
     uint64_t ping_ms;              /* keep-alive interval */
     uint64_t bytes, recent_bytes;  /* in both directions; the latter decays */
+    struct traffic_mark counted_rx, counted_tx; /* see link_count_content() */
 };
 
 /* Callbacks of struct quic_watch and struct quic_protocol; `arg` is the struct
@@ -350,6 +356,9 @@ void meter_forget(struct peers *p, const struct node_id *id);
 void meters_clear(struct peers *p);
 /* A connection is closed; these are its last counters. */
 void meter_keep(struct meter *m, const struct conn_stats *st);
+
+/* Add the new bytes of a blob connection to this node's flows. */
+void link_count_content(struct link *l, const struct conn_stats *st);
 
 /* Measure all connections, and check each of them. */
 void peers_measure(struct peers *p);

@@ -202,20 +202,25 @@ enum err record_read_addresses(const struct record *r,
 
 enum record_path record_path_of(const struct addr *remote)
 {
-    enum quic_detour_kind kind = quic_detour_kind(remote);
-
-    if (kind != QUIC_NO_DETOUR)
-        return kind == QUIC_BY_HTTPS ? RECORD_PATH_HTTPS : RECORD_PATH_RELAY;
+    switch (quic_detour_kind(remote)) {
+    case QUIC_BY_NODES:
+        return RECORD_PATH_RELAY;
+    case QUIC_BY_HTTPS:
+        return RECORD_PATH_HTTPS;
+    case QUIC_BY_IROH:
+        return RECORD_PATH_IROH;
+    case QUIC_NO_DETOUR:
+        break;
+    }
     return addr_is_v6(remote) ? RECORD_PATH_IPV6 : RECORD_PATH_IPV4;
 }
 
 const char *record_path_name(enum record_path p)
 {
-    static const char *const names[] = {[RECORD_PATH_UNKNOWN] = "unknown",
-                                        [RECORD_PATH_IPV4] = "ipv4",
-                                        [RECORD_PATH_IPV6] = "ipv6",
-                                        [RECORD_PATH_RELAY] = "relay",
-                                        [RECORD_PATH_HTTPS] = "https"};
+    static const char *const names[] = {
+        [RECORD_PATH_UNKNOWN] = "unknown", [RECORD_PATH_IPV4] = "ipv4",
+        [RECORD_PATH_IPV6] = "ipv6",       [RECORD_PATH_RELAY] = "relay",
+        [RECORD_PATH_HTTPS] = "https",     [RECORD_PATH_IROH] = "iroh"};
 
     return names[p];
 }

@@ -92,6 +92,7 @@ enum record_path {
     RECORD_PATH_IPV6,
     RECORD_PATH_RELAY, /* through other nodes */
     RECORD_PATH_HTTPS, /* where UDP does not get through */
+    RECORD_PATH_IROH,  /* through an iroh relay */
     RECORD_PATHS
 };
 /* Of a connection to this address. */

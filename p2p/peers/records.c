@@ -4,6 +4,7 @@
 
 #include "base/list.h"
 #include "base/map.h"
+#include "peers/flows.h"
 #include "peers/leaves.h"
 #include "peers/records.h"
 
@@ -154,7 +155,7 @@ void records_free(struct records *rs)
 static bool is_known_kind(uint8_t kind)
 {
     return kind == RECORD_ADDRESSES || kind == RECORD_LINKS ||
-           kind == RECORD_LEAVES;
+           kind == RECORD_LEAVES || kind == RECORD_FLOWS;
 }
 
 bool records_wants(const struct records *rs, const struct record_key *key,
@@ -187,10 +188,13 @@ static bool is_body_good(const struct record *r, struct slice *services)
     union {
         struct record_addresses addresses;
         struct record_links links;
+        struct record_flows flows;
     } body;
 
     if (r->key.kind == RECORD_LEAVES)
         return is_leaf_list(r);
+    if (r->key.kind == RECORD_FLOWS)
+        return record_read_flows(r, &body.flows) == ERR_OK;
     if (r->key.kind == RECORD_ADDRESSES)
         return record_read_addresses(r, &body.addresses) == ERR_OK;
     if (record_read_links(r, &body.links) != ERR_OK)
@@ -433,10 +437,10 @@ size_t records_expire(struct records *rs, uint64_t now)
 
 /* All kinds of one origin. */
 static size_t find_kinds(const struct records *rs, const struct node_id *origin,
-                         struct record_entry *out[static RECORD_LEAVES])
+                         struct record_entry *out[static RECORD_FLOWS])
 {
     static const uint8_t kinds[] = {RECORD_ADDRESSES, RECORD_LINKS,
-                                    RECORD_LEAVES};
+                                    RECORD_LEAVES, RECORD_FLOWS};
     size_t len = 0;
 
     for (size_t i = 0; i < sizeof kinds; i++) {
@@ -450,7 +454,7 @@ static size_t find_kinds(const struct records *rs, const struct node_id *origin,
 
 void records_forget(struct records *rs, const struct node_id *origin)
 {
-    struct record_entry *all[RECORD_LEAVES];
+    struct record_entry *all[RECORD_FLOWS];
     size_t len = find_kinds(rs, origin, all);
 
     for (size_t i = 0; i < len; i++)
@@ -459,7 +463,7 @@ void records_forget(struct records *rs, const struct node_id *origin)
 
 void records_set_proven(struct records *rs, const struct node_id *origin)
 {
-    struct record_entry *all[RECORD_LEAVES];
+    struct record_entry *all[RECORD_FLOWS];
     size_t len = find_kinds(rs, origin, all);
 
     for (size_t i = 0; i < len; i++) {

@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/rng.h"
+#include "peers/leaves.h"
 #include "peers/peers_int.h"
 #include "quic/conn.h"
 
@@ -22,6 +23,10 @@
 
 #define BURST (NODE_FRAMES_BURST / 2)
 #define PAUSE_MS (2 * 1000 / NODE_FRAMES_PER_S)
+
+/* Pings poll for their temporary link, and then renew it until they end. */
+#define LINK_POLL_MS 20
+#define LINK_RENEW_MS 2000
 
 struct add {
     struct list node; /* peers.adds */
@@ -42,13 +47,15 @@ struct add {
 struct ping_run {
     struct list node; /* pings.runs */
     struct peers *peers;
+    struct node_id id;
+    uint64_t dial_end_ms;
     uint64_t conn; /* number of the link; 0: none */
     uint32_t count;
     size_t size;
     uint64_t token; /* of the last ping */
     uint64_t sent_ns, sum_us;
     struct peers_pings r;
-    struct timer *deadline, *pause;
+    struct timer *deadline, *pause, *link_timer;
     bool is_out; /* the last ping awaits its response */
     bool is_over;
     enum err err;
@@ -64,7 +71,7 @@ static void end_add(struct add *a, enum err e, const char *text)
         return;
     a->is_over = true;
     a->err = e;
-    if (e != ERR_OK && !node_addr_explain_relay(&a->addr, e, &a->em))
+    if (e != ERR_OK && !node_addr_explain_relay(&a->addr, e, text, &a->em))
         err_set(&a->em, "%s",
                 text != NULL && text[0] != '\0' ? text : err_text(e));
     timer_stop(a->timer);
@@ -242,11 +249,17 @@ static void on_timer(struct timer *t, void *arg)
 {
     struct add *a = arg;
     const struct peer *peer = core_peer(a->peers->core, &a->addr.id);
+    const struct peers_config *cfg = &a->peers->cfg;
 
     if (a->is_checking)
         end_add(a, ERR_OK, NULL);
     else if (peer != NULL && peer->is_inbound_only)
         end_add(a, ERR_UNREACHABLE, "no address is known");
+    else if (peer != NULL && cfg->has_relay != NULL &&
+             cfg->has_relay(peer, cfg->may_arg))
+        end_add(a, ERR_TIMEOUT,
+                "the peer did not respond in time, directly or through an iroh "
+                "relay");
     else
         end_add(a, ERR_TIMEOUT, "the peer did not respond in time");
 }
@@ -344,6 +357,7 @@ static void end_run(struct ping_run *run, enum err e)
     run->err = e;
     timer_stop(run->deadline);
     timer_stop(run->pause);
+    timer_stop(run->link_timer);
     peers_notify_soon(run->peers);
 }
 
@@ -351,6 +365,7 @@ static void free_run(struct ping_run *run)
 {
     timer_free(run->deadline);
     timer_free(run->pause);
+    timer_free(run->link_timer);
     free(run);
 }
 
@@ -437,7 +452,9 @@ static void on_pause(struct timer *t, void *arg)
 
 static void on_deadline(struct timer *t, void *arg)
 {
-    end_run(arg, ERR_TIMEOUT);
+    struct ping_run *run = arg;
+
+    end_run(run, run->conn != 0 ? ERR_TIMEOUT : ERR_UNREACHABLE);
 }
 
 /* ---- responses ----------------------------------------------------------*/
@@ -536,11 +553,11 @@ static void answer_from_quic(struct ping_run *run, const struct link *l)
     end_run(run, ERR_OK);
 }
 
-static void start_run(struct ping_run *run, const struct node_id *id)
+static void start_run(struct ping_run *run)
 {
     struct peers *p = run->peers;
-    const struct peer *peer = core_peer(p->core, id);
-    struct link *l = find_any_link(p, id);
+    const struct peer *peer = core_peer(p->core, &run->id);
+    struct link *l = find_any_link(p, &run->id);
 
     if (peer == NULL) {
         end_run(run, ERR_NOT_FOUND);
@@ -554,6 +571,28 @@ static void start_run(struct ping_run *run, const struct node_id *id)
     }
 }
 
+static void on_link_timer(struct timer *t, void *arg)
+{
+    struct ping_run *run = arg;
+    struct peers *p = run->peers;
+    const struct peer *peer = core_peer(p->core, &run->id);
+
+    timer_start(t, LINK_RENEW_MS);
+    if (run->conn != 0)
+        peers_reach(p, &run->id);
+    else if (peer != NULL && peer->conn == 0 && peers_now(p) < run->dial_end_ms)
+        timer_start(t, LINK_POLL_MS);
+    else
+        start_run(run);
+}
+
+/* A member that is known to be offline is not worth the wait for a dial. */
+static bool should_reach(const struct core *c, const struct node_id *id)
+{
+    return core_links_on_demand(c, id) &&
+           (core_is_reachable(c, id) || core_is_out_of_view(c, id));
+}
+
 static struct ping_run *new_run(struct peers *p)
 {
     struct ping_run *run = calloc(1, sizeof *run);
@@ -562,7 +601,9 @@ static struct ping_run *new_run(struct peers *p)
         return NULL;
     run->peers = p;
     if (timer_new(p->cfg.loop, on_deadline, run, &run->deadline) != ERR_OK ||
-        timer_new(p->cfg.loop, on_pause, run, &run->pause) != ERR_OK) {
+        timer_new(p->cfg.loop, on_pause, run, &run->pause) != ERR_OK ||
+        timer_new(p->cfg.loop, on_link_timer, run, &run->link_timer) !=
+            ERR_OK) {
         free_run(run);
         return NULL;
     }
@@ -580,6 +621,7 @@ void peers_ping(struct peers *p, const struct node_id *id, uint32_t count,
         done(ERR_NOMEM, &none, arg);
         return;
     }
+    run->id = *id;
     run->count = count > 0 ? count : 1;
     run->size = size <= NODE_PAYLOAD_MAX ? size : NODE_PAYLOAD_MAX;
     run->r.is_in_order = true;
@@ -587,5 +629,11 @@ void peers_ping(struct peers *p, const struct node_id *id, uint32_t count,
     run->arg = arg;
     list_push_back(&p->pings.runs, &run->node);
     timer_start(run->deadline, timeout_ms);
-    start_run(run, id);
+    if (should_reach(p->core, id)) {
+        run->dial_end_ms = peers_now(p) + p->cfg.dial_ms;
+        timer_start(run->link_timer, 0);
+        peers_reach(p, id);
+    } else {
+        start_run(run);
+    }
 }

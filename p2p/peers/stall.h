@@ -10,8 +10,6 @@
 
 struct buf;
 struct core;
-struct node_id;
-struct peers;
 struct record;
 
 /* Append the flag to a link record's body that has every optional field.
@@ -21,6 +19,3 @@ bool record_has_stall(const struct record *links);
 
 /* Returns true if the state has changed. The core then publishes a new record. */
 bool core_set_stalled(struct core *c, bool is_stalled);
-
-/* Does the latest link record of this node report a stall? `p` may be NULL. */
-bool peers_is_stalled(const struct peers *p, const struct node_id *id);

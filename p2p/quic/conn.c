@@ -319,8 +319,11 @@ bool conn_watch_opened(struct conn *c)
     struct addr remote;
 
     conn_remote(c, &remote);
-    if (d->met != NULL && !c->dialled && quic_detour_id(&remote) != NULL)
-        d->met(&c->peer, &remote, d->arg);
+    if (d->met != NULL && quic_detour_id(&remote) != NULL &&
+        !d->met(&c->peer, &remote, d->arg)) {
+        conn_close(c, 0, "the key does not match the id at the relay");
+        return false;
+    }
     c->is_watched = true;
     if (w->opened != NULL)
         w->opened(c, w->arg);

@@ -17,6 +17,7 @@
 #include "quic/endpoint_int.h"
 #include "quic/expiry.h"
 #include "quic/pacing.h"
+#include "quic/segmentation.h"
 #include "quic/tls.h"
 
 enum conn_state {
@@ -83,6 +84,7 @@ struct conn {
     uint64_t heard_ns; /* when the last datagram came */
     uint64_t seen_ns;  /* latest time told to ng: it must never go back */
     struct conn_mtu mtu;
+    struct segmentation_sample segmented;
     bool uses_bbr;
     struct conn_pacing pacing;
     /* Sampled by quic_move_back(): the latest RTT, and since when an acknowledgement is due. */

@@ -87,6 +87,7 @@ struct packet_batch {
     size_t count;
     ngtcp2_path_storage path;
     uint8_t ecn;
+    bool may_segment;
 };
 
 static void send_batch(struct packet_batch *b)
@@ -104,6 +105,8 @@ static void send_batch(struct packet_batch *b)
         return;
     b->c->bytes_tx += b->len;
     b->c->packets_tx += b->count;
+    if (b->count > 1)
+        segmentation_sent(b->c, b->count);
     if (addr_from_sockaddr(b->path.path.remote.addr, &remote) == ERR_OK) {
         /* On a dialled connection the kernel chooses our address. */
         if (!b->c->dialled &&
@@ -151,7 +154,7 @@ static void add_packet(struct packet_batch *b, const ngtcp2_path_storage *ps,
         send_batch(b);
         begin_batch(b, ps, ecn, at, len);
     }
-    if (len < b->segment || b->count == QUIC_TX_SEGMENTS ||
+    if (!b->may_segment || len < b->segment || b->count == QUIC_TX_SEGMENTS ||
         b->start + b->len + b->segment > QUIC_TX_BYTES)
         send_batch(b);
 }
@@ -265,6 +268,11 @@ static uint64_t run_bytes(const struct conn *c, const ngtcp2_conn_info *info)
                    QUIC_TX_LEAST * packet);
 }
 
+static bool has_queue(const ngtcp2_conn_info *info)
+{
+    return info->smoothed_rtt >= 2 * info->min_rtt + QUEUE_NS;
+}
+
 /* Behind a full link, each acknowledgement frees the window for a packet or two, and the runs would
  * never grow again. Bulk data therefore waits for further acknowledgements, as in TCP with
  * segmentation offload. */
@@ -273,8 +281,7 @@ static void defer_bulk(struct conn *c, const ngtcp2_conn_info *info)
     uint64_t run = run_bytes(c, info);
 
     if (info->bytes_in_flight < run ||
-        info->bytes_in_flight + run <= info->cwnd ||
-        info->smoothed_rtt < 2 * info->min_rtt + QUEUE_NS)
+        info->bytes_in_flight + run <= info->cwnd || !has_queue(info))
         return;
     LIST_FOREACH (it, tmp, &c->sending) {
         struct stream *s = LIST_ENTRY(it, struct stream, turn);
@@ -320,6 +327,10 @@ static size_t turn_bytes(const struct conn *c, const ngtcp2_conn_info *info)
         return longest_turn_bytes(c);
     if (bytes < least)
         bytes = least;
+    /* defer_bulk() would leave the rest of the window unused. ngtcp2 enlarges only a window that has
+     * been full, so each loss would shrink it permanently. */
+    if (has_queue(info) && info->bytes_in_flight + bytes + least > info->cwnd)
+        bytes += least;
     return min_u64(bytes, longest_turn_bytes(c));
 }
 
@@ -368,6 +379,7 @@ static int write_packets(struct conn *c, uint64_t now_ns)
         most = min_u64(most, run_bytes(c, &info));
     defer_bulk(c, &info);
     conn_mtu_update(c, now_ns);
+    b.may_segment = segmentation_begin_turn(c, info.bytes_in_flight, now_ns);
     protect_update_keys(c, now_ns);
     ngtcp2_path_storage_zero(&p.ps);
     while (turn < most && !is_blocked(c)) {
@@ -619,6 +631,7 @@ static int on_acked(ngtcp2_conn *ng, int64_t id, uint64_t offset, uint64_t len,
 {
     (void)ng;
     conn_mtu_acked(conn_from_user(user), id, offset + len);
+    conn_from_user(user)->segmented.has_progress = true;
     stream_acked(stream_user, offset + len);
     return 0;
 }

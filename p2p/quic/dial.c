@@ -7,6 +7,7 @@
 #include "base/minmax.h"
 #include "base/rng.h"
 #include "quic/conn_int.h"
+#include "quic/dial_probe.h"
 #include "quic/disco.h"
 #include "quic/endpoint_int.h"
 #include "quic/forbidden.h"
@@ -56,6 +57,7 @@ struct attempt {
     bool has_late_detours;  /* the circuits were looked up again at that time */
     bool is_long_silent;    /* for DETOUR_BEHIND_MAX_MS, in a series of dials */
     bool has_pong;          /* a direct address has responded to a ping */
+    bool needs_pong;        /* see quic_dial_probe_first() */
     uint64_t https_at_ms;   /* a relayed circuit has a lead until then */
     uint64_t start_at_ms;   /* next QUIC start */
     uint64_t give_up_at_ms; /* somebody refused: the others have so long */
@@ -113,13 +115,15 @@ static enum err attempt_verdict(const struct attempt *a);
 static void describe_address(const struct addr *a,
                              char out[static ADDR_TEXT_SIZE])
 {
+    static const char *const names[] = {[QUIC_BY_NODES] = "through other nodes",
+                                        [QUIC_BY_HTTPS] = "by HTTPS",
+                                        [QUIC_BY_IROH] = "by iroh relay"};
     enum quic_detour_kind kind = quic_detour_kind(a);
 
     if (kind == QUIC_NO_DETOUR)
         addr_format(a, out);
     else
-        snprintf(out, ADDR_TEXT_SIZE, "%s",
-                 kind == QUIC_BY_HTTPS ? "by HTTPS" : "through other nodes");
+        snprintf(out, ADDR_TEXT_SIZE, "%s", names[kind]);
 }
 
 static void attempt_describe(const struct attempt *a, struct errmsg *em);
@@ -337,6 +341,7 @@ static enum err join(struct dial *d, const struct wish *w)
             return e;
         a->is_fresh = w->is_fresh;
     }
+    a->needs_pong = false;
     attempt_add(a, w->addrs, w->addrs_len);
     d->a = a;
     list_push_back(&a->dials, &d->node);
@@ -408,6 +413,16 @@ enum err quic_dial_fresh(struct quic *q, const struct node_id *peer,
     return dial(q, &w, done, arg, out);
 }
 
+void quic_dial_probe_first(struct dial *d)
+{
+    struct attempt *a = d->a;
+
+    if (a == NULL)
+        return; /* the peer is connected */
+    assert(!a->is_blind);
+    a->needs_pong = !a->has_pong && a->dials.next == &d->node;
+}
+
 void quic_dial_cancel(struct dial *d)
 {
     struct attempt *a = d->a;
@@ -460,6 +475,7 @@ void dial_close_all(struct quic *q)
 #define FIRST_PING_AGAIN_MS 300
 /* Each dial that joins the attempt doubles the interval too, so the interval could overflow. */
 #define PING_AGAIN_MAX_MS 30000
+#define PROBE_AGAIN_MS 2500 /* see quic_dial_probe_first() */
 #define REFUSED_WAIT_MS 250
 #define DETOUR_WAIT_MS 1500
 /* Added after a pong. The peer is then probably busy, but the path may also drop
@@ -576,13 +592,20 @@ static void attempt_free(struct attempt *a)
     free(a);
 }
 
-static void describe_candidate(const struct candidate *k, bool is_first,
+static bool awaits_pong(const struct attempt *a, const struct candidate *k)
+{
+    return a->needs_pong && quic_detour_id(&k->addr) == NULL;
+}
+
+static void describe_candidate(const struct attempt *a,
+                               const struct candidate *k, bool is_first,
                                struct errmsg *em)
 {
-    const char *why = k->state == CANDIDATE_FAILED   ? k->why
-                      : k->state == CANDIDATE_TRYING ? "no answer"
-                      : k->state == CANDIDATE_WON    ? "connected"
-                                                     : "not tried";
+    bool was_tried = k->state == CANDIDATE_TRYING || awaits_pong(a, k);
+    const char *why = k->state == CANDIDATE_FAILED ? k->why
+                      : k->state == CANDIDATE_WON  ? "connected"
+                      : was_tried                  ? "no answer"
+                                                   : "not tried";
     size_t at = strlen(em->text);
     char addr[ADDR_TEXT_SIZE];
 
@@ -591,16 +614,23 @@ static void describe_candidate(const struct candidate *k, bool is_first,
              is_first ? ":" : ";", addr, why);
 }
 
-/* Is it forbidden, or an HTTPS path that failed for a known reason, such as a proxy? */
+/* Is it forbidden, or a path over TCP that failed for a known reason, such as a proxy? */
 static bool has_local_cause(const struct candidate *k)
 {
+    enum quic_detour_kind kind = quic_detour_kind(&k->addr);
+
     return k->state == CANDIDATE_FAILED && k->err == ERR_UNREACHABLE &&
            (strcmp(k->why, FORBIDDEN_REASON) == 0 ||
-            (quic_detour_kind(&k->addr) == QUIC_BY_HTTPS &&
+            ((kind == QUIC_BY_HTTPS || kind == QUIC_BY_IROH) &&
              strcmp(k->why, NO_CONNECTION) != 0));
 }
 
-/* A local cause comes first, because users of the message truncate it. */
+/* Users of the message truncate it. node_addr_explain_relay() relies on finding the iroh relay. */
+static bool is_described_first(const struct candidate *k)
+{
+    return has_local_cause(k) || quic_detour_kind(&k->addr) == QUIC_BY_IROH;
+}
+
 static void attempt_describe(const struct attempt *a, struct errmsg *em)
 {
     char peer[NODE_ID_SHORT_SIZE];
@@ -612,11 +642,11 @@ static void attempt_describe(const struct attempt *a, struct errmsg *em)
     err_set(em, "dial %s (%s)%s", peer, a->alpn,
             a->len == 0 ? ": no address is known" : "");
     for (size_t i = 0; i < a->len; i++)
-        if (has_local_cause(&a->candidates[i]))
-            describe_candidate(&a->candidates[i], described++ == 0, em);
+        if (is_described_first(&a->candidates[i]))
+            describe_candidate(a, &a->candidates[i], described++ == 0, em);
     for (size_t i = 0; i < a->len; i++)
-        if (!has_local_cause(&a->candidates[i]))
-            describe_candidate(&a->candidates[i], described++ == 0, em);
+        if (!is_described_first(&a->candidates[i]))
+            describe_candidate(a, &a->candidates[i], described++ == 0, em);
 }
 
 static enum err attempt_verdict(const struct attempt *a)
@@ -746,8 +776,15 @@ static uint64_t earliest_start(const struct attempt *a,
                                const struct candidate *k)
 {
     enum quic_detour_kind kind = quic_detour_kind(&k->addr);
+    /* A node that is behind postpones circuits until its dial ends, so only a series of dials
+     * reaches them. An iroh relay is exempt, because it is often the only path of a single dial,
+     * such as a join, and it adds no load to other members. */
+    uint64_t behind_ms =
+        a->is_long_silent || kind == QUIC_BY_IROH ? 0 : a->q->behind_until_ms;
     uint64_t at_ms = 0;
 
+    if (awaits_pong(a, k))
+        return UINT64_MAX;
     for (size_t i = 0; i < a->len; i++) {
         const struct candidate *other = &a->candidates[i];
 
@@ -759,9 +796,8 @@ static uint64_t earliest_start(const struct attempt *a,
     }
     for (size_t i = 0; i < a->len && kind != QUIC_NO_DETOUR; i++) {
         const struct candidate *other = &a->candidates[i];
-        uint64_t until_ms =
-            max_u64(a->detour_at_ms + (a->has_pong ? DETOUR_PONG_MS : 0),
-                    a->is_long_silent ? 0 : a->q->behind_until_ms);
+        uint64_t until_ms = max_u64(
+            a->detour_at_ms + (a->has_pong ? DETOUR_PONG_MS : 0), behind_ms);
 
         /* The pong shows that the refusal came from the peer itself. */
         if (other->err == ERR_REFUSED && a->has_pong)
@@ -769,7 +805,7 @@ static uint64_t earliest_start(const struct attempt *a,
         if (other == k || other->state == CANDIDATE_FAILED)
             continue;
         if (quic_detour_id(&other->addr) != NULL)
-            until_ms = kind == QUIC_BY_HTTPS ? a->https_at_ms : 0;
+            until_ms = kind != QUIC_BY_NODES ? a->https_at_ms : 0;
         else if (other->c != NULL && other->c->packets_rx > 0)
             return UINT64_MAX;
         at_ms = until_ms > at_ms ? until_ms : at_ms;
@@ -836,7 +872,8 @@ static void send_pings(struct attempt *a, uint64_t now_ms)
     }
     for (size_t i = 0; i < a->len; i++)
         ping(a, &a->candidates[i]);
-    a->ping_at_ms = now_ms + a->ping_every_ms;
+    a->ping_at_ms =
+        now_ms + (a->needs_pong ? PROBE_AGAIN_MS : a->ping_every_ms);
     a->ping_every_ms = min_u64(2 * a->ping_every_ms, PING_AGAIN_MAX_MS);
 }
 
@@ -959,6 +996,10 @@ static void note_pong(struct attempt *a, struct candidate *k)
     uint64_t now_ms = loop_now_ms(a->q->loop), until_ms;
 
     k->has_pong = true;
+    if (a->needs_pong) {
+        a->needs_pong = false;
+        timer_start(a->timer, 0); /* to schedule the other addresses */
+    }
     restart_if_stalled(a, k);
     if (!a->has_pong) {
         a->has_pong = true;
@@ -1068,7 +1109,7 @@ static struct attempt *attempt_find(struct quic *q, const struct node_id *peer,
     return NULL;
 }
 
-/* Through other nodes, or by HTTPS. At once if the other addresses did not answer lately. */
+/* Add the circuits. One starts at once if the other addresses have not responded lately. */
 static void add_detours(struct attempt *a, const struct addr *addrs,
                         size_t addrs_len)
 {

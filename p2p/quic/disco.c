@@ -8,6 +8,7 @@
 #include "quic/disco.h"
 #include "quic/endpoint_int.h"
 #include "quic/path_rank.h"
+#include "quic/segmentation.h"
 #include "quic/steer.h"
 #include "quic/udp.h"
 
@@ -266,6 +267,7 @@ void ping_received(struct quic *q, const struct quic_datagram *d)
         (void)note_source(q, &m.sender, &d->remote);
         dial_pong(q, &m);
         steer_pong(q, &m);
+        segmentation_pong(q->segmentation, &m);
     }
     notify_relay(q, d, &m);
 }
@@ -472,6 +474,17 @@ static size_t write_plain(const struct disco_msg *m, uint8_t *out)
     return PONG_LEN + (size_t)(out[PONG_LEN] != 0);
 }
 
+static size_t seal_plain(const struct box_key *k, const struct node_id *sender,
+                         const uint8_t nonce[static BOX_NONCE_LEN],
+                         const uint8_t *plain, size_t len, uint8_t *out)
+{
+    memcpy(out, magic, sizeof magic);
+    memcpy(out + sizeof magic, sender->b, NODE_ID_LEN);
+    box_seal(k, nonce, plain, len, out + DISCO_HEADER_LEN);
+    memcpy(out + DISCO_HEADER_LEN + BOX_TAG_LEN + len, nonce, BOX_NONCE_LEN);
+    return len + DISCO_OVERHEAD;
+}
+
 size_t disco_seal_with(const struct box_key *k, const struct disco_msg *m,
                        const uint8_t nonce[static BOX_NONCE_LEN],
                        uint8_t out[static DISCO_SEAL_SIZE])
@@ -479,11 +492,7 @@ size_t disco_seal_with(const struct box_key *k, const struct disco_msg *m,
     uint8_t plain[PING_LEN + 1];
     size_t len = write_plain(m, plain);
 
-    memcpy(out, magic, sizeof magic);
-    memcpy(out + sizeof magic, m->sender.b, NODE_ID_LEN);
-    box_seal(k, nonce, plain, len, out + DISCO_HEADER_LEN);
-    memcpy(out + DISCO_HEADER_LEN + BOX_TAG_LEN + len, nonce, BOX_NONCE_LEN);
-    return len + DISCO_OVERHEAD;
+    return seal_plain(k, &m->sender, nonce, plain, len, out);
 }
 
 size_t disco_seal(const struct box_key *k, const struct disco_msg *m,
@@ -505,11 +514,27 @@ size_t disco_seal_call(const struct box_key *k, const struct disco_msg *m,
     for (size_t i = 0; i < m->addrs_len; i++)
         put_addr(plain + 2 + i * 18, &m->addrs[i]);
     rng_bytes(nonce, sizeof nonce);
-    memcpy(out, magic, sizeof magic);
-    memcpy(out + sizeof magic, m->sender.b, NODE_ID_LEN);
-    box_seal(k, nonce, plain, len, out + DISCO_HEADER_LEN);
-    memcpy(out + DISCO_HEADER_LEN + BOX_TAG_LEN + len, nonce, BOX_NONCE_LEN);
-    return len + DISCO_OVERHEAD;
+    return seal_plain(k, &m->sender, nonce, plain, len, out);
+}
+
+enum err ping_seal_padded(struct quic *q, const struct node_id *peer,
+                          const uint8_t tx[static DISCO_TX_LEN],
+                          uint8_t out[static DISCO_PADDED_LEN])
+{
+    struct disco_msg m = {
+        .type = DISCO_PING, .sender = q->cfg.key->id, .ranks_paths = true};
+    uint8_t plain[DISCO_PADDED_LEN - DISCO_OVERHEAD] = {0};
+    uint8_t nonce[BOX_NONCE_LEN];
+    const struct box_key *key;
+    enum err e = get_key(q, peer, true, 0, &key);
+
+    if (e != ERR_OK)
+        return e;
+    memcpy(m.tx, tx, sizeof m.tx);
+    (void)write_plain(&m, plain);
+    rng_bytes(nonce, sizeof nonce);
+    (void)seal_plain(key, &m.sender, nonce, plain, sizeof plain, out);
+    return ERR_OK;
 }
 
 enum err box_shared(const struct key *own, const struct node_id *peer,

@@ -91,8 +91,7 @@ struct disco_msg {
 /* True if the magic and the length identify a DISCO datagram. */
 bool disco_is(const uint8_t *datagram, size_t len);
 
-/* True for a STUN datagram. Only iroh relays send those, so the caller drops
- * it. */
+/* True for a STUN datagram. */
 bool disco_is_stun(const uint8_t *datagram, size_t len);
 
 /* Get the claimed sender of a datagram for which disco_is() holds. Returns
@@ -150,6 +149,13 @@ void ping_received(struct quic *q, const struct quic_datagram *d);
 /* Send this node's addresses to a peer; see quic_call_me(). */
 void call_send(struct quic *q, const struct node_id *peer,
                const struct addr *detour, const struct addr *own, size_t len);
+
+#define DISCO_PADDED_LEN 1200 /* every path of QUIC carries this size */
+
+/* Build a ping that is padded with zeros. ERR_NOMEM, ERR_INVALID. */
+ERR_RESULT enum err ping_seal_padded(struct quic *q, const struct node_id *peer,
+                                     const uint8_t tx[static DISCO_TX_LEN],
+                                     uint8_t out[static DISCO_PADDED_LEN]);
 
 /* Send a ping. ERR_UNREACHABLE, ERR_IO, ERR_NOMEM, ERR_INVALID. */
 ERR_RESULT enum err ping_send(struct quic *q, struct udp *u,

@@ -316,6 +316,8 @@ static void free_endpoint(struct quic *q)
     free(q->protocols);
     free(q->tx);
     own_addrs_free(q->own_addrs);
+    if (q->thread == NULL)
+        segmentation_free(q->segmentation);
     explicit_bzero(q->reset_secret, sizeof(q->reset_secret));
     free(q);
 }
@@ -363,7 +365,8 @@ static enum err build(struct quic *q, const struct quic_config *cfg,
         return e;
     q->tx = malloc(QUIC_TX_BUFFER);
     q->own_addrs = own_addrs_new();
-    if (q->tx == NULL || q->own_addrs == NULL)
+    q->segmentation = segmentation_new(q);
+    if (q->tx == NULL || q->own_addrs == NULL || q->segmentation == NULL)
         return ERR_NOMEM;
     e = tls_new(cfg->key, q->protocols, cfg->protocols_len, &q->tls, em);
     if (e != ERR_OK)
@@ -445,6 +448,7 @@ enum err quic_open_child(struct quic *parent, struct quic_thread *t,
     q->cfg = parent->cfg;
     q->loop = q->cfg.loop = t->loop;
     q->threads = t->all;
+    q->segmentation = parent->segmentation;
     q->thread = t;
     init_tables(q);
     e = build_child(q, parent);
@@ -762,6 +766,7 @@ enum quic_detour_kind quic_detour_kind(const struct addr *a)
 {
     return quic_detour_id(a) == NULL       ? QUIC_NO_DETOUR
            : addr_port(a) == QUIC_BY_HTTPS ? QUIC_BY_HTTPS
+           : addr_port(a) == QUIC_BY_IROH  ? QUIC_BY_IROH
                                            : QUIC_BY_NODES;
 }
 
@@ -889,13 +894,23 @@ void quic_dispatch(struct quic *q, const struct quic_datagram *d)
     quic_route(q, d);
 }
 
+static void dispatch_stun(struct quic *q, const struct quic_datagram *d)
+{
+    if (q->on_stun != NULL)
+        q->on_stun(&d->remote, (struct slice){d->bytes, d->len}, q->stun_arg);
+    else if (!threads_forward(q, d, NULL))
+        q->stats.datagrams_dropped++;
+}
+
 /* A circuit or a tunnel can deliver an empty datagram, which would make ngtcp2 abort. */
 void quic_route(struct quic *q, const struct quic_datagram *d)
 {
     if (disco_is(d->bytes, d->len)) {
         if (!threads_forward(q, d, NULL))
             ping_received(q, d);
-    } else if (d->len == 0 || disco_is_stun(d->bytes, d->len)) {
+    } else if (disco_is_stun(d->bytes, d->len)) {
+        dispatch_stun(q, d);
+    } else if (d->len == 0) {
         q->stats.datagrams_dropped++;
     } else {
         dispatch_quic(q, d);

@@ -57,7 +57,7 @@ struct quic_way {
     bool is_open;       /* in use, so other addresses did not answer lately */
     uint64_t silent_ms; /* for how long earlier dials have received no pong */
 };
-#define QUIC_WAYS_MAX 2
+#define QUIC_WAYS_MAX 3
 
 /* A way to peers that no socket reaches: through other nodes (relay/relay.h). Such a peer
  * has an address of its own here, which looks like one of IPv6 and means nothing to others.
@@ -78,8 +78,9 @@ struct quic_detour {
     /* It names its addresses, and pings ours now: quic_call_me(). */
     void (*called)(const struct node_id *peer, const struct addr *from,
                    const struct addr *addrs, size_t len, void *arg);
-    /* A connection that came by this detour proves who is at its other end. */
-    void (*met)(const struct node_id *peer, const struct addr *from, void *arg);
+    /* A handshake on this circuit has authenticated the peer. Returns false if the circuit belongs
+     * to another node; the connection is then closed. */
+    bool (*met)(const struct node_id *peer, const struct addr *from, void *arg);
     /* See quic_forget_peer(). May be NULL. */
     void (*forget)(const struct node_id *peer, void *arg);
     /* The endpoint closes, and what went by detours has been sent. Last call. */
@@ -92,7 +93,8 @@ struct quic_detour {
 enum quic_detour_kind {
     QUIC_NO_DETOUR,
     QUIC_BY_NODES, /* others are between */
-    QUIC_BY_HTTPS  /* to the peer itself, where UDP does not get through */
+    QUIC_BY_HTTPS, /* to the peer itself, where UDP does not get through */
+    QUIC_BY_IROH   /* through a relay server of iroh */
 };
 void quic_detour_addr(const uint8_t id[static QUIC_DETOUR_ID],
                       enum quic_detour_kind kind, struct addr *out);

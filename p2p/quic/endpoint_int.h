@@ -9,6 +9,7 @@
 #include "quic/disco.h"
 #include "quic/endpoint.h"
 #include "quic/expiry.h"
+#include "quic/reflexive.h"
 #include "quic/udp.h"
 
 /* The inside of the endpoint. */
@@ -62,7 +63,10 @@ struct quic {
     struct udp *sockets[QUIC_MAX_SOCKETS];
     size_t sockets_len;
     struct own_addrs *own_addrs;
-    struct addr mapped; /* quic_set_mapped() */
+    struct addr mapped;    /* quic_set_mapped() */
+    struct addr reflexive; /* quic_set_reflexive() */
+    quic_stun_fn *on_stun; /* may be NULL */
+    void *stun_arg;
     char unbound[QUIC_MAX_SOCKETS * (ADDR_TEXT_SIZE + 48)];
     struct udp_alarm *alarm;
     uint64_t alarm_ms;         /* when it is due; UINT64_MAX: it is not set */
@@ -105,6 +109,7 @@ struct quic {
     struct quic_threads *threads;
     size_t offloaded_len; /* proxies in `conns` */
     struct rate_gauge bulk;
+    struct segmentation *segmentation; /* a child borrows its parent's */
     /* Only in a child endpoint (threads.h). The arrays are parallel to `sockets`. */
     struct quic_thread *thread;
     struct udp *parent_sockets[QUIC_MAX_SOCKETS];  /* only for comparison */

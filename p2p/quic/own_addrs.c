@@ -8,13 +8,12 @@
 #include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/interface_watch.h"
+#include "base/interfaces.h"
 #include "base/map.h"
 #include "quic/endpoint_int.h"
 #include "quic/forbidden.h"
-#include "quic/interfaces.h"
 #include "quic/path_rank.h"
 #include "quic/steer.h"
 
@@ -24,17 +23,16 @@
 
 #define CHECK_MS 1000
 #define ROUTES_MS 60000 /* the watch does not report a new default route */
-#define UNKNOWN_MBIT_PER_S 1000
-#define VPN_MBIT_PER_S 1 /* it is slower than the network that carries it */
 
 /* The bits of a rank; the lower rank is the better one. */
 enum {
     RANK_PRIVATE = 1 << 0, /* neither public nor a VPN address */
     RANK_BRIDGE = 1 << 1,  /* on any bridge; it may lead to the LAN */
     RANK_IPV6 = 1 << 2,
-    RANK_ALIAS = 1 << 3,    /* a further address of its interface and family */
-    RANK_INTERNAL = 1 << 4, /* for containers or VMs, or without a carrier */
-    RANK_LOOPBACK = 1 << 5
+    RANK_ALIAS = 1 << 3,     /* a further address of its interface and family */
+    RANK_TEMPORARY = 1 << 4, /* published only if no better address exists */
+    RANK_INTERNAL = 1 << 5,  /* for containers or VMs, or without a carrier */
+    RANK_LOOPBACK = 1 << 6
 };
 
 struct ranked_addr {
@@ -87,36 +85,9 @@ void own_addrs_free(struct own_addrs *own)
 
 /* ---- ranks ----------------------------------------------------------------*/
 
-static bool has_any_prefix(const char *name, const char *const *prefixes)
+static bool is_internal(const struct interface_info *info)
 {
-    for (; *prefixes != NULL; prefixes++)
-        if (strncmp(name, *prefixes, strlen(*prefixes)) == 0)
-            return true;
-    return false;
-}
-
-static bool is_for_guests(const struct ifaddrs *i)
-{
-    static const char *const prefixes[] = {
-        "docker", "br-",     "virbr",   "podman", "cni",   "lxcbr",
-        "lxdbr",  "incusbr", "vboxnet", "vmnet",  "kube-", "flannel",
-        "cali",   "cilium_", "tunl",    "weave",  NULL};
-
-    return has_any_prefix(i->ifa_name, prefixes);
-}
-
-static bool is_internal(const struct ifaddrs *i)
-{
-    return (i->ifa_flags & IFF_RUNNING) == 0 || is_for_guests(i);
-}
-
-static bool is_vpn(const struct ifaddrs *i)
-{
-    static const char *const prefixes[] = {"wg", "tun", "tailscale", "zt",
-                                           NULL};
-
-    return (i->ifa_flags & IFF_POINTOPOINT) != 0 ||
-           has_any_prefix(i->ifa_name, prefixes);
+    return info->mbit_per_s == 0 || info->is_for_guests;
 }
 
 /* The address of an entry, if the interface is up and others can use it. A
@@ -128,27 +99,44 @@ static bool read_interface(const struct ifaddrs *i, struct addr *out)
            !(addr_is_v6(out) && IN6_IS_ADDR_LINKLOCAL(&out->in6.sin6_addr));
 }
 
+static bool is_temporary(const struct temporary_addrs *temporary,
+                         const struct addr *a)
+{
+    for (size_t i = 0; i < temporary->len && addr_is_v6(a); i++)
+        if (IN6_ARE_ADDR_EQUAL(&temporary->at[i], &a->in6.sin6_addr))
+            return true;
+    return false;
+}
+
 /* An IPv4 alias may have a label, as in "eth0:1". */
-static bool is_alias(const struct ifaddrs *all, const struct ifaddrs *i)
+static bool is_alias(const struct ifaddrs *all,
+                     const struct temporary_addrs *temporary,
+                     const struct ifaddrs *i)
 {
     struct addr a;
 
     for (; all != i; all = all->ifa_next)
         if (strcmp(all->ifa_name, i->ifa_name) == 0 &&
-            read_interface(all, &a) && a.sa.sa_family == i->ifa_addr->sa_family)
+            read_interface(all, &a) &&
+            a.sa.sa_family == i->ifa_addr->sa_family &&
+            !is_temporary(temporary, &a))
             return true;
     return strchr(i->ifa_name, ':') != NULL;
 }
 
-static unsigned rank_address(int fd, const struct ifaddrs *all,
+static unsigned rank_address(const struct interfaces *devices,
+                             const struct ifaddrs *all,
+                             const struct temporary_addrs *temporary,
                              const struct ifaddrs *i, const struct addr *a)
 {
-    return (addr_is_local(a) && !is_vpn(i) ? RANK_PRIVATE : 0u) |
-           (interface_has_driver(fd, i->ifa_name, "bridge") ? RANK_BRIDGE
-                                                            : 0u) |
+    struct interface_info info = interfaces_classify(devices, i);
+
+    return (addr_is_local(a) && !info.is_vpn ? RANK_PRIVATE : 0u) |
+           (info.is_bridge ? RANK_BRIDGE : 0u) |
            (addr_is_v6(a) ? RANK_IPV6 : 0u) |
-           (is_alias(all, i) ? RANK_ALIAS : 0u) |
-           (is_internal(i) ? RANK_INTERNAL : 0u) |
+           (is_alias(all, temporary, i) ? RANK_ALIAS : 0u) |
+           (is_temporary(temporary, a) ? RANK_TEMPORARY : 0u) |
+           (is_internal(&info) ? RANK_INTERNAL : 0u) |
            (addr_is_loopback(a) ? RANK_LOOPBACK : 0u);
 }
 
@@ -210,16 +198,6 @@ static bool read_subnet(const struct ifaddrs *i, struct subnet *out)
     return !IN6_IS_ADDR_LINKLOCAL(&out->addr.in6.sin6_addr);
 }
 
-static uint32_t estimate_speed(int fd, const struct ifaddrs *i)
-{
-    uint32_t speed;
-
-    if (is_internal(i))
-        return 0;
-    speed = is_vpn(i) ? VPN_MBIT_PER_S : interface_speed(fd, i->ifa_name);
-    return speed != 0 ? speed : UNKNOWN_MBIT_PER_S;
-}
-
 /* Ignores the labels of aliases. */
 static bool is_same_interface(const char *a, const char *b)
 {
@@ -228,38 +206,38 @@ static bool is_same_interface(const char *a, const char *b)
     return len == strcspn(b, ":") && strncmp(a, b, len) == 0;
 }
 
-static void read_networks(const struct quic *q, const struct ifaddrs *all)
+static void read_networks(const struct quic *q,
+                          const struct interfaces *devices,
+                          const struct ifaddrs *all)
 {
     struct host_networks *h = &q->own_addrs->networks;
-    int fd = socket(udp_bound(q->sockets[0])->sa.sa_family,
-                    SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    char default_route[IF_NAMESIZE];
     const char *first = NULL;
 
     q->own_addrs->read_ms = loop_now_ms(q->loop);
-    interface_of_default_route(default_route);
     h->len = 0;
     h->has_several = false;
     for (const struct ifaddrs *i = all; i != NULL && h->len < HOST_SUBNETS_MAX;
          i = i->ifa_next) {
         struct host_subnet *s = &h->at[h->len];
+        struct interface_info info;
 
+        if (!read_subnet(i, &s->subnet) || !listens_at(q, &s->subnet.addr))
+            continue;
+        info = interfaces_classify(devices, i);
+        s->is_advertised = is_advertised(q, &s->subnet.addr);
+        info.is_for_guests &= !s->is_advertised;
         /* Bridges of containers must not fill the table. */
-        if (!read_subnet(i, &s->subnet) || !listens_at(q, &s->subnet.addr) ||
-            (is_for_guests(i) && h->len >= HOST_SUBNETS_MAX / 2))
+        if (info.is_for_guests && h->len >= HOST_SUBNETS_MAX / 2)
             continue;
         h->len++;
-        s->mbit_per_s = estimate_speed(fd, i);
-        s->is_internal = is_for_guests(i);
-        s->is_advertised = is_advertised(q, &s->subnet.addr);
-        s->has_default_route = is_same_interface(i->ifa_name, default_route);
-        if (is_internal(i))
+        s->mbit_per_s = is_internal(&info) ? 0 : info.mbit_per_s;
+        s->is_internal = info.is_for_guests;
+        s->has_default_route = info.has_default_route;
+        if (is_internal(&info))
             continue;
         first = first != NULL ? first : i->ifa_name;
         h->has_several |= !is_same_interface(first, i->ifa_name);
     }
-    if (fd >= 0)
-        close(fd);
 }
 
 /* ---- the addresses of the sockets -----------------------------------------*/
@@ -271,21 +249,23 @@ static void push_ranked(struct ranked_list *list, const struct addr *a,
     list->len++;
 }
 
-static void push_interfaces(struct ranked_list *list, const struct ifaddrs *all,
+static void push_interfaces(struct ranked_list *list,
+                            const struct interfaces *devices,
+                            const struct ifaddrs *all,
                             const struct addr *wildcard)
 {
-    int fd = socket(wildcard->sa.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    struct temporary_addrs temporary = {0};
 
+    if (addr_is_v6(wildcard))
+        interface_list_temporary(&temporary);
     for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
         struct addr a;
 
         if (!read_interface(i, &a) || addr_is_v6(&a) != addr_is_v6(wildcard))
             continue;
         addr_set_port(&a, addr_port(wildcard));
-        push_ranked(list, &a, rank_address(fd, all, i, &a));
+        push_ranked(list, &a, rank_address(devices, all, &temporary, i, &a));
     }
-    if (fd >= 0)
-        close(fd);
 }
 
 /* List all addresses of the sockets, sorted by rank. The list is empty if
@@ -294,6 +274,7 @@ static struct ranked_list list_bound(const struct quic *q)
 {
     struct ranked_list list = {0};
     struct ifaddrs *all = NULL;
+    struct interfaces devices;
     size_t per_socket = 1;
 
     if (q->sockets_len == 0)
@@ -302,7 +283,8 @@ static struct ranked_list list_bound(const struct quic *q)
         return q->own_addrs->bound;
     if (getifaddrs(&all) != 0)
         all = NULL;
-    read_networks(q, all);
+    interfaces_read(&devices);
+    read_networks(q, &devices, all);
     for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next)
         per_socket++;
     list.at = calloc(per_socket * QUIC_MAX_SOCKETS, sizeof *list.at);
@@ -310,10 +292,11 @@ static struct ranked_list list_bound(const struct quic *q)
         const struct addr *a = udp_bound(q->sockets[i]);
 
         if (addr_is_wildcard(a))
-            push_interfaces(&list, all, a);
+            push_interfaces(&list, &devices, all, a);
         else
             push_ranked(&list, a, addr_is_loopback(a) ? RANK_INTERNAL : 0);
     }
+    interfaces_clear(&devices);
     if (all == NULL || list.at == NULL) /* the next call tries again */
         interface_watch_clear(&q->own_addrs->watch);
     if (all != NULL)
@@ -332,7 +315,7 @@ const struct host_networks *quic_networks(const struct quic *q)
 
     if (now_ms >= own->checked_ms + CHECK_MS) {
         own->checked_ms = now_ms;
-        if (own->networks.has_several && now_ms >= own->read_ms + ROUTES_MS)
+        if (now_ms >= own->read_ms + ROUTES_MS)
             interface_watch_clear(&own->watch);
         (void)list_bound(q);
     }
@@ -429,8 +412,14 @@ static size_t list_addresses(const struct quic *q, bool with_internal,
             break;
         if (rank >= RANK_INTERNAL && !with_internal)
             break;
+        if ((rank & RANK_TEMPORARY) != 0 && len > 0)
+            continue;
         if ((rank & (RANK_BRIDGE | RANK_INTERNAL)) == 0 || len < FILL_MAX)
             len = add_unique(out, len, &bound.at[i].addr);
+        /* Most routers admit packets to the reflexive address only after hole punching, so it must
+         * not displace the address that neighbours use. */
+        if (i == 0 && addr_port(&q->reflexive) != 0 && len < max)
+            len = add_unique(out, len, &q->reflexive);
     }
     return len;
 }
@@ -451,7 +440,7 @@ bool quic_is_own_address(const struct quic *q, const struct addr *a)
     struct addr external[QUIC_MAX_ADVERTISED + 1];
     size_t len = list_external(q, external, QUIC_MAX_ADVERTISED + 1);
     struct ranked_list bound = list_bound(q);
-    bool is_own = false;
+    bool is_own = addr_equal(a, &q->reflexive);
 
     for (size_t i = 0; i < len; i++)
         is_own |= addr_equal(&external[i], a);

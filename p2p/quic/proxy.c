@@ -237,6 +237,7 @@ void proxy_take_report(struct quic_task *t)
 
     copy_state(c, &o->known);
     offload_measure(c);
+    segmentation_poll(c->q->segmentation);
     while ((s = take_stream_report(o, &due, &report)) != NULL)
         apply_stream_report(c, s, &report);
     if (o->known.has_ended) {

@@ -1,10 +1,10 @@
 #include "quic/threads.h"
 
-#include <sched.h>
 #include <stdio.h>
 
 #include "base/log.h"
 #include "base/minmax.h"
+#include "base/resources.h"
 #include "base/thread.h"
 #include "quic/offload.h"
 #include "quic/run.h"
@@ -395,12 +395,7 @@ struct quic_thread *threads_choose(struct quic_threads *all)
 
 size_t quic_default_threads(void)
 {
-    cpu_set_t cores;
-
-    /* The call fails if the machine has more cores than the set. */
-    if (sched_getaffinity(0, sizeof cores, &cores) != 0)
-        return DEFAULT_THREADS_MAX;
-    return min_u64((uint64_t)CPU_COUNT(&cores) / 2, DEFAULT_THREADS_MAX);
+    return min_u64(cpu_limit() / 2, DEFAULT_THREADS_MAX);
 }
 
 struct quic_threads *threads_new(struct quic *parent)

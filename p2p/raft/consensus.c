@@ -490,6 +490,8 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         take_state(c, content);
     } else if (type == FRAME_CHANGE) {
         take_change(c, content);
+    } else if (type == FRAME_AHEAD) {
+        comparison_set_result(c, KEYS_AHEAD);
     } else if (type == FRAME_LOG) {
         take_log(content);
     } else if (type == FRAME_FAILURE) {
@@ -518,6 +520,7 @@ static void detach_process(struct consensus *c)
     c->frames = NULL;
     c->state = (struct process_state){0};
     drop_calls(c);
+    comparison_cancel(c);
     consensus_wake(c);
 }
 
@@ -581,6 +584,9 @@ static enum err open_process(struct consensus *c)
     int pair[2];
     enum err e;
 
+    /* The saved keys may be older than earlier recoveries, whose revisions are also used up. */
+    if (c->member.epoch != c->inherited_epoch)
+        open.first_revision = (c->member.epoch - 1) * KV_REVISIONS_LOST;
     snprintf(open.dir, sizeof open.dir, "%s", c->dir);
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) != 0)
         return err_from_errno(errno);
@@ -602,6 +608,7 @@ static enum err open_process(struct consensus *c)
 static void start_process(struct consensus *c)
 {
     char recovery[PATH_MAX + 16];
+    struct member_status *s;
     enum err e;
 
     assert(c->member.id != 0 && c->pid == 0);
@@ -609,6 +616,8 @@ static void start_process(struct consensus *c)
     file_path(c, PROCESS_RECOVERY_FILE, recovery);
     (void)unlink(recovery);
     c->run = rng_u64();
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        comparison_forget(s);
     c->grace_limit_ms = 0;
     c->has_started = false;
     c->exit_reason[0] = '\0';
@@ -642,6 +651,8 @@ static void take_new_id(struct consensus *c, uint64_t epoch, bool is_first)
     if (c->pid != 0 || !move_former_data(c))
         return;
     prepare_raft_dir(c, is_first);
+    c->comparison.result = KEYS_AGREE;
+    c->comparison.read_revision = 0;
     c->member.epoch = epoch;
     c->member.id = (rng_u64() >> 1) + 1;
     c->member.is_first = is_first;
@@ -680,13 +691,20 @@ uint64_t consensus_saved_revision(const struct consensus *c)
 
 void consensus_retire(struct consensus *c, uint64_t epoch, const char *why)
 {
+    struct member_status *s;
+
     if (c->member.id == 0)
         return;
+    /* A recent response must not lead this node back into the epoch that has ended. */
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        if (s->epoch < epoch)
+            s->responded_ms = 0;
     log_warn(LOG_CLUSTER, "this node rejoins Raft: %s", why);
     detach_process(c);
     c->member.id = 0;
     c->member.epoch = epoch;
     c->member.is_first = false;
+    c->comparison.result = KEYS_AGREE;
     c->has_heir = false;
     c->restart_ms = 0;
     (void)!consensus_save_member(c);
@@ -739,9 +757,8 @@ static void reap_process(struct consensus *c)
     on_exit_code(c, status);
 }
 
-/* `call->done` runs once, never inside this call. ERR_CLOSED: there is no process. */
-static enum err call_with_frame(struct consensus *c, struct process_call *call,
-                                enum frame_type type, struct slice content)
+enum err consensus_call(struct consensus *c, struct process_call *call,
+                        enum frame_type type, struct slice content)
 {
     uint64_t number = c->next_call + 1;
     enum err e;
@@ -834,7 +851,8 @@ static void accept_appointment(struct consensus *c)
             continue;
         s->has_appointed = false;
         c->member.epoch = s->epoch;
-        consensus_begin_epoch(c, s->epoch + 1);
+        c->inherited_epoch = s->epoch + 1;
+        consensus_begin_epoch(c, c->inherited_epoch);
     }
 }
 
@@ -975,6 +993,17 @@ static void follow_without_process(struct consensus *c)
     }
 }
 
+/* A node whose keys have diverged receives no Raft messages either. */
+static void await_recovery(struct consensus *c)
+{
+    const struct member_status *leader = polls_find_leader(c);
+
+    if (leader != NULL && leader->epoch > c->member.epoch)
+        consensus_retire(c, leader->epoch, CONSENSUS_RECOVERED);
+    else
+        polls_search(c, RAFT_REQUEST_LEADER, false);
+}
+
 /* ---- duties of the leader -------------------------------------------------*/
 
 static void on_changed(struct process_call *call,
@@ -1067,7 +1096,7 @@ static void add_light_consumers(struct consensus *c)
             batch[len++] =
                 (struct consensus_server){.id = s->id, .node = s->node};
     c->batch_ms = now + BATCH_PAUSE_PER_SERVER_MS * c->state.servers_len;
-    (void)!call_with_frame(
+    (void)!consensus_call(
         c, &c->change, FRAME_STANDBYS,
         (struct slice){(uint8_t *)batch, len * sizeof *batch});
     free(batch);
@@ -1091,7 +1120,7 @@ static void change_servers(struct consensus *c)
             status_is_light(c, map_get(&c->statuses, &next.server.node)))
             add_light_consumers(c);
         else
-            (void)!call_with_frame(
+            (void)!consensus_call(
                 c, &c->change, FRAME_MEMBER,
                 (struct slice){(uint8_t *)&next, sizeof next});
     }
@@ -1255,12 +1284,14 @@ static enum err call_process(struct consensus *c, struct process_call *call,
     enum err e;
 
     if (kind == RAFT_REQUEST_WRITE)
-        return call_with_frame(c, call, FRAME_WRITE, content);
+        return consensus_call(c, call, FRAME_WRITE, content);
+    if (kind == RAFT_REQUEST_COMPARE)
+        return consensus_call(c, call, FRAME_COMPARE, content);
     buf_init(&frame, sizeof(struct consensus_query) + 2 * KV_KEY_MAX);
     e = translate_read(content, is_strong, &frame);
     if (e == ERR_OK)
-        e = call_with_frame(c, call, FRAME_READ,
-                            (struct slice){frame.ptr, frame.len});
+        e = consensus_call(c, call, FRAME_READ,
+                           (struct slice){frame.ptr, frame.len});
     buf_clear(&frame);
     return e;
 }
@@ -1348,6 +1379,15 @@ static void on_response(enum err e, const struct raft_response *a, void *arg)
         c->has_hint = a->has_leader;
         c->hint = a->leader;
     }
+    /* The request may have waited for a new connection. */
+    if (w->kind == RAFT_REQUEST_READ && !comparison_trusts(c, &w->recipient)) {
+        schedule_retry(c);
+        return;
+    }
+    if (w->kind == RAFT_REQUEST_READ && a->result.status == ERR_OK &&
+        a->epoch == c->member.epoch)
+        c->comparison.read_revision =
+            max_u64(c->comparison.read_revision, a->result.revision);
     take_call_result(w, &a->result, a->entries);
 }
 
@@ -1386,7 +1426,8 @@ static void try_call(struct local_call *w)
     if ((w->is_local && c->failure == PROCESS_OK) ||
         (c->frames != NULL && c->state.is_leader))
         e = call_process(c, &w->call, w->kind, content, !w->is_local);
-    else if (leader != NULL && may_send_call(w, leader)) {
+    else if (leader != NULL && may_send_call(w, leader) &&
+             comparison_trusts(c, leader)) {
         w->recipient = *leader;
         e = links_request(c, leader, w->kind, content, w->request_timeout_ms,
                           on_response, w, &w->request);
@@ -1604,7 +1645,7 @@ static void serve_forwarded(struct consensus *c, struct stream *s,
     list_push_back(&c->forwarded, &x->node);
     stream_set_ops(s, &forwarded_ops, x);
     e = kind == RAFT_REQUEST_WRITE && status_is_consumer(from)
-            ? call_with_frame(c, &x->call, FRAME_REPORT, content)
+            ? consensus_call(c, &x->call, FRAME_REPORT, content)
             : call_process(c, &x->call, kind, content, true);
     if (e == ERR_OK)
         return;
@@ -1631,6 +1672,28 @@ static void serve_consumer_write(struct consensus *c, struct stream *s,
     else
         send_response(c, s, &a);
     buf_clear(&checked);
+}
+
+static void serve_comparison(struct consensus *c, struct stream *s,
+                             const struct member_status *from,
+                             struct slice content)
+{
+    struct comparison_request r;
+    struct raft_response a = {0};
+
+    if (!comparison_read_request(content, &r)) {
+        stream_reset(s, 0);
+    } else if (c->state.is_leader && r.epoch != c->member.epoch) {
+        a.result.key_revision =
+            r.epoch > c->member.epoch ? LINEAGE_AHEAD : LINEAGE_UNKNOWN;
+        send_response(c, s, &a);
+    } else {
+        serve_forwarded(
+            c, s, from, RAFT_REQUEST_COMPARE,
+            (struct slice){(uint8_t *)&r.position, sizeof r.position});
+        if (r.has_dropped)
+            consensus_resume(c, from);
+    }
 }
 
 static bool read_leaving(struct consensus *c, struct cursor *in,
@@ -1702,6 +1765,13 @@ static void serve_request(struct consensus *c, struct stream *s,
         if (cursor_u64le(&in, &id))
             read_flags(&in, m);
         break;
+    case RAFT_REQUEST_COMPARE:
+        serve_comparison(c, s, m, content);
+        return;
+    case RAFT_REQUEST_CLAIM:
+        a.result.status = claims_serve(c, m, content);
+        send_response(c, s, &a);
+        return;
     case RAFT_REQUEST_RECOVER:
         a.result.status = recovery_serve(c, m, content);
         send_response(c, s, &a);
@@ -1809,6 +1879,8 @@ static bool is_demoted_leader(const struct consensus *c)
 
 static void reconcile(struct consensus *c)
 {
+    const struct member_status *leader;
+
     if (!c->is_in_cluster || c->is_closing || c->is_reconciling)
         return;
     c->is_reconciling = true;
@@ -1822,6 +1894,8 @@ static void reconcile(struct consensus *c)
         if (c->failure != PROCESS_OK)
             follow_without_process(c);
         bring_up_process(c);
+    } else if (comparison_has_diverged(c)) {
+        await_recovery(c);
     } else if (c->state.has_leader && !is_demoted_leader(c)) {
         c->search.began_ms = 0;
         c->has_hint = false;
@@ -1832,6 +1906,10 @@ static void reconcile(struct consensus *c)
         polls_search(c, RAFT_REQUEST_JOIN, may_create_log(c));
         accept_appointment(c);
     }
+    /* Its messages start the comparisons with a leader, unless that leader is in an earlier epoch. */
+    if (!c->state.has_leader && (leader = polls_find_leader(c)) != NULL)
+        (void)comparison_trusts(c, &leader->node);
+    claims_send(c);
     c->is_reconciling = false;
 }
 
@@ -1931,6 +2009,8 @@ static void leave_cluster(struct consensus *c)
     c->search.began_ms = 0;
     c->member = (struct raft_member){0};
     c->has_former_data = true;
+    c->comparison = (struct key_comparison){0};
+    c->inherited_epoch = c->announce_until_ms = 0;
     c->hinted_voters_len = 0;
     c->is_founder = c->has_heir = c->has_hint = false;
     c->next_epoch = 0;
@@ -2056,6 +2136,8 @@ static enum err predict_write(const struct consensus *c)
 
     if (!c->is_in_cluster)
         return ERR_UNSUPPORTED;
+    if (comparison_has_diverged(c))
+        return ERR_UNREACHABLE;
     if (c->state.is_leader)
         return c->state.is_full ? ERR_NO_SPACE : ERR_OK;
     if (leader != NULL)
@@ -2069,6 +2151,8 @@ static const char *describe_state(const struct consensus *c)
         return "";
     if (c->failure != PROCESS_OK)
         return c->failure_reason;
+    if (comparison_has_diverged(c))
+        return comparison_describe(c);
     if (predict_write(c) == ERR_NO_SPACE)
         return CONSENSUS_NO_SPACE;
     return c->state.lacks_snapshots ? PROCESS_NO_SNAPSHOTS : c->why;
@@ -2083,7 +2167,7 @@ void consensus_get_info(const struct consensus *c, struct consensus_info *out)
     *out = (struct consensus_info){
         .write = predict_write(c),
         .why = describe_state(c),
-        .has_leader = s->has_leader,
+        .has_leader = s->has_leader && !comparison_has_diverged(c),
         .leader = s->leader,
         .epoch = c->member.epoch,
         .term = s->term,
@@ -2104,7 +2188,7 @@ void consensus_get_info(const struct consensus *c, struct consensus_info *out)
         out->state = CONSENSUS_NONE;
     else if (c->failure != PROCESS_OK)
         out->state = CONSENSUS_FAILED;
-    else if (c->member.id == 0)
+    else if (c->member.id == 0 || comparison_has_diverged(c))
         out->state = CONSENSUS_WAITING;
     else
         out->state = s->has_leader ? CONSENSUS_READY : CONSENSUS_NO_LEADER;

@@ -110,6 +110,32 @@ typedef void consensus_left_fn(enum err e, void *arg);
 void consensus_leave(struct consensus *c, const struct node_id *id,
                      consensus_left_fn *done, void *arg);
 
+/* How the keys of a node relate to those of the leader. The values are part of the protocol. */
+enum keys_agreement {
+    KEYS_AGREE,   /* as far as the node knows */
+    KEYS_AHEAD,   /* it has changes that the leader has lost */
+    KEYS_DIFFER,  /* it has other keys at the same position */
+    KEYS_REPLACED /* a consumer recently had, and has loaded the leader's */
+};
+
+/* The latest claim of a node about its keys. A consumer may lie. */
+struct consensus_claim {
+    struct node_id node;
+    enum keys_agreement agreement;
+    uint64_t epoch, revision;
+};
+/* Iterate over the claims, including this node's. Start with *it = 0; returns false at the end. */
+bool consensus_next_claim(const struct consensus *c, size_t *it,
+                          struct consensus_claim *out);
+
+/* A node whose keys a recovery has discarded, although they were not simply older. */
+struct consensus_loss {
+    struct node_id node;
+    uint64_t revision;
+    /* The keys that it saw change last, without values, for consensus_next_entry(). Untrusted. */
+    struct buf keys;
+};
+
 struct consensus_keys {
     struct node_id node;
     uint64_t revision;        /* 0: there are no such keys */
@@ -122,21 +148,23 @@ bool consensus_keys_are_newer(const struct consensus_keys *a,
 struct consensus_recovery {
     /* For ERR_UNSUPPORTED, ERR_ACCESS, ERR_EXISTS, ERR_IO and ERR_BUSY. */
     struct errmsg em;
-    /* For ERR_CONFLICT, ERR_REFUSED and ERR_TIMEOUT: the newest keys of the members that can create
-     * the log, including this node. */
+    /* For ERR_OK, ERR_CONFLICT, ERR_REFUSED and ERR_TIMEOUT: the newest keys of the members that can
+     * create the log, including this node. */
     struct consensus_keys usable;
     /* For ERR_CONFLICT: the newest keys of the ephemeral members, and of the permanent members that
      * cannot create the log on request. At least one of them is newer than `usable`. */
     struct consensus_keys ephemeral, permanent;
+    struct consensus_loss *losses; /* for ERR_OK */
+    size_t losses_len;
 };
 
-/* Create a new Raft log after the majority of the voters is permanently lost. The log starts with
- * the newest keys of any member that responds. With `is_forced`, the keys of members that cannot
- * create the log are ignored.
+/* Create a new Raft log after the majority of the voters is permanently lost, or after keys have
+ * diverged. The log starts with the newest keys of any member that responds. With `is_forced`, the keys
+ * of members that cannot create the log are ignored.
  * `done` runs once, within 15 seconds, and may run inside the call. `r` is borrowed.
  *   ERR_UNSUPPORTED  this node is not in a cluster
  *   ERR_ACCESS       this node is a consumer
- *   ERR_EXISTS       the cluster has a leader
+ *   ERR_EXISTS       the cluster has a leader, and no node is ahead or differs
  *   ERR_IO           Raft cannot run on this node
  *   ERR_CONFLICT     a member that cannot create the log has the newest keys
  *   ERR_REFUSED      the member with the usable keys has refused to create the log
@@ -152,7 +180,7 @@ void consensus_recover(struct consensus *c, bool is_forced,
 
 enum consensus_state {
     CONSENSUS_NONE,      /* not in a cluster with a member list */
-    CONSENSUS_WAITING,   /* no Raft id yet: see `why` */
+    CONSENSUS_WAITING,   /* no Raft id, or diverged keys: see `why` */
     CONSENSUS_NO_LEADER, /* no majority, or an election is running */
     CONSENSUS_READY,
     CONSENSUS_FAILED /* the process cannot run here: see `why` */

@@ -1,4 +1,4 @@
-/* Declarations shared by consensus.c, statuses.c, polls.c, recovery.c, consumers.c and raft_links.c.
+/* Declarations shared by the files that implement consensus.h.
  *
  * Thread: the loop. */
 #pragma once
@@ -10,6 +10,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "raft/consensus.h"
+#include "raft/lineage.h"
 
 struct conn;
 struct dial;
@@ -19,6 +20,8 @@ struct timer;
 
 /* Epochs from peers and files must be lower, so that an increment cannot wrap. */
 #define RAFT_EPOCH_LIMIT UINT32_MAX
+
+#define CONSENSUS_RECOVERED "the cluster was recovered from another member"
 
 /* The Raft member state, which is stored in the file "member". */
 struct raft_member {
@@ -48,6 +51,16 @@ enum raft_flag {
     RAFT_FLAG_BEGIN = 16,      /* the requester must create the log */
     RAFT_FLAG_SURVEY = 32,     /* the requester prepares a recovery */
     RAFT_FLAG_CAN_RECOVER = 64 /* the responder serves RAFT_REQUEST_RECOVER */
+};
+
+/* The claims between a member and this node; see claims.c. */
+struct member_claim {
+    uint64_t received_ms; /* of the next four fields; 0: never */
+    enum keys_agreement agreement;
+    uint64_t epoch, revision;
+    struct buf keys;              /* as in struct consensus_loss */
+    struct raft_request *request; /* with this node's claim */
+    uint64_t send_ms;             /* the earliest time of the next request */
 };
 
 /* The latest information about a member, mostly from its responses. */
@@ -87,7 +100,10 @@ struct member_status {
     bool is_surveying; /* `request` has that flag */
     /* Since when this node, as the leader, has seen the member without interruption; 0: absent. */
     uint64_t present_since_ms;
-    uint64_t probed_ms; /* by status_confirm_presence(); 0: no probe is open */
+    uint64_t probed_ms;  /* by status_confirm_presence(); 0: no probe is open */
+    bool is_compared;    /* as the leader, on its current connection */
+    uint64_t compare_ms; /* when the next comparison with it is due */
+    struct member_claim claim;
     struct {
         uint64_t next_id_ms, next_write_ms; /* the earliest times */
         /* Since `ahead_ms`, the consumer has claimed a higher term than this one. */
@@ -103,6 +119,18 @@ struct leader_search {
     struct node_id swept[2];
 };
 
+/* The state of comparison.c. */
+struct key_comparison {
+    enum keys_agreement result; /* never KEYS_REPLACED */
+    uint64_t replaced_ms; /* when this consumer discarded its keys; 0: never */
+    uint64_t read_revision; /* see struct lineage_position */
+    struct process_call call;
+    struct raft_request *request;
+    struct node_id leader; /* the recipient of `request` */
+    bool has_failed;       /* the last request got no verdict */
+    bool has_dropped;      /* a message of the leader, since the last request */
+};
+
 /* A call of consensus_recover(). */
 struct key_recovery {
     consensus_recovered_fn *done; /* NULL: there is no such call */
@@ -111,6 +139,9 @@ struct key_recovery {
     uint64_t began_ms;
     struct raft_request *request; /* to the member that has newer keys */
     uint64_t epoch;               /* that this node is beginning; 0: none yet */
+    uint64_t
+        begun_epoch;   /* that the other members are about to join; 0: none */
+    bool has_diverged; /* some node had, when the keys were chosen */
     struct consensus_recovery outcome;
 };
 
@@ -131,6 +162,7 @@ struct consensus {
     bool has_former_data;
     bool has_heir; /* `heir` was appointed to create the log */
     struct node_id heir;
+    uint64_t inherited_epoch; /* that this node began as the heir; 0: none */
     uint32_t level;
     uint64_t
         election_ms; /* the election timeout; longer while the voters are slow */
@@ -162,6 +194,9 @@ struct consensus {
     bool is_batch_waiting;
     uint64_t next_epoch; /* to begin once the process exits; 0: none */
     struct key_recovery recovery;
+    struct key_comparison comparison;
+    struct process_call latest_keys; /* for this node's claim */
+    uint64_t announce_until_ms;      /* see claims_announce() */
 
     struct map statuses; /* id of a member -> struct member_status */
     size_t light_len;    /* the light consumers among them */
@@ -200,6 +235,10 @@ void consensus_retire(struct consensus *c, uint64_t epoch, const char *why);
 void consensus_begin_epoch(struct consensus *c, uint64_t epoch);
 /* The revision of those keys; 0 if there are none. May read and hash a file. */
 uint64_t consensus_saved_revision(const struct consensus *c);
+/* `call->done` runs once, never inside this call. ERR_CLOSED: there is no process. */
+ERR_RESULT enum err consensus_call(struct consensus *c,
+                                   struct process_call *call,
+                                   enum frame_type type, struct slice content);
 /* Run the periodic work within RAFT_TICK_MS, or within a second on a light consumer. */
 #define RAFT_TICK_MS 100
 void consensus_wake(struct consensus *c);
@@ -214,12 +253,14 @@ bool consensus_load_member(struct consensus *c, const struct hash *cluster);
 
 /* The numeric values are part of the protocol. */
 enum raft_request_kind {
-    RAFT_REQUEST_WRITE = 1,  /* command of kv.h */
-    RAFT_REQUEST_READ = 2,   /* is_list, limit, key, after */
-    RAFT_REQUEST_LEADER = 3, /* a poll for the current leader */
-    RAFT_REQUEST_JOIN = 4,   /* the sender's Raft id */
-    RAFT_REQUEST_LEAVE = 5,  /* the node id of the leaving member */
-    RAFT_REQUEST_RECOVER = 6 /* the highest epoch that the sender knows */
+    RAFT_REQUEST_WRITE = 1,   /* command of kv.h */
+    RAFT_REQUEST_READ = 2,    /* is_list, limit, key, after */
+    RAFT_REQUEST_LEADER = 3,  /* a poll for the current leader */
+    RAFT_REQUEST_JOIN = 4,    /* the sender's Raft id */
+    RAFT_REQUEST_LEAVE = 5,   /* the node id of the leaving member */
+    RAFT_REQUEST_RECOVER = 6, /* the highest epoch that the sender knows */
+    RAFT_REQUEST_COMPARE = 7, /* struct comparison_request */
+    RAFT_REQUEST_CLAIM = 8    /* see claims.c */
 };
 
 struct raft_response {
@@ -318,6 +359,46 @@ void polls_publish_flags(struct consensus *c);
 void polls_query(struct consensus *c, struct member_status *s);
 /* Send the request LEAVE for `left_id` to the voters. */
 void polls_announce_leaving(struct consensus *c);
+
+/* ---- the comparison with the leader (comparison.c) ------------------------*/
+
+/* May this node rely on the responses of that leader? Starts a comparison if one is due. */
+bool comparison_trusts(struct consensus *c, const struct node_id *leader);
+/* Likewise for a Raft message from any member. */
+bool comparison_admits(struct consensus *c, const struct node_id *from,
+                       struct slice message);
+/* Require a new comparison with the member. */
+void comparison_forget(struct member_status *s);
+/* Drop the pending request, because its position is no longer that of this node. */
+void comparison_cancel(struct consensus *c);
+void comparison_set_result(struct consensus *c, enum keys_agreement result);
+enum keys_agreement comparison_agreement(const struct consensus *c);
+bool comparison_has_diverged(const struct consensus *c);
+/* consensus_info.why for keys that have diverged. */
+const char *comparison_describe(const struct consensus *c);
+
+struct comparison_request {
+    uint64_t epoch;
+    bool has_dropped; /* the leader must repeat its last message */
+    struct lineage_position position;
+};
+/* Returns false if the content is malformed. */
+bool comparison_read_request(struct slice content,
+                             struct comparison_request *out);
+
+/* ---- claims (claims.c) ----------------------------------------------------*/
+
+/* Send the claims that are due. Call this periodically. */
+void claims_send(struct consensus *c);
+/* Send this node's claim to all permanent members, now and for as long as an earlier one is valid. */
+void claims_announce(struct consensus *c);
+/* Handle the request CLAIM. ERR_REFUSED: it is malformed or implausible. */
+ERR_RESULT enum err claims_serve(struct consensus *c,
+                                 struct member_status *from,
+                                 struct slice content);
+/* Returns false if the member has no valid claim; `out` then has KEYS_AGREE and zeros. */
+bool claims_get(const struct consensus *c, const struct member_status *s,
+                struct consensus_claim *out);
 
 /* ---- recovery (recovery.c) ------------------------------------------------*/
 

@@ -1,12 +1,14 @@
 #include "raft/kv.h"
 
 #include <assert.h>
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "crypto/hash.h"
 #include "raft/kv_txn.h"
 
 #define MAGIC UINT64_C(0x31766b6e72696600) /* "\0firnkv1" */
@@ -21,6 +23,7 @@ _Static_assert(KV_TXN_ENCODED_MAX + 128 <= KV_COMMAND_MAX,
 /* The key and the value follow the entry in the same allocation. */
 struct kv_item {
     struct kv_entry e;
+    uint64_t fingerprint; /* its part of kv.sum */
     uint8_t bytes[];
 };
 
@@ -40,6 +43,8 @@ struct kv {
     size_t len, cap;
     struct kv_usage usage;
     uint64_t revision;
+    uint64_t sum;         /* of the fingerprints of all items, modulo 2^64 */
+    size_t rehashed;      /* the index of the item that kv_rehash() took last */
     size_t unreported;    /* changes of the transaction that is being applied */
     struct list sessions; /* least recently used first */
     struct map by_id;
@@ -200,6 +205,7 @@ static struct kv_item *make_item(struct slice key, struct slice value)
     memcpy(it->bytes, key.ptr, key.len);
     if (value.len > 0)
         memcpy(it->bytes + key.len, value.ptr, value.len);
+    it->fingerprint = 0;
     it->e = (struct kv_entry){.key = {it->bytes, key.len},
                               .value = {it->bytes + key.len, value.len}};
     return it;
@@ -304,6 +310,53 @@ const struct kv_entry *kv_next(const struct kv *kv, struct slice key)
     return kv_at(kv, at + is_found);
 }
 
+/* ---- comparing ------------------------------------------------------------*/
+
+uint64_t kv_fingerprint(const void *bytes, size_t len)
+{
+    struct hash h;
+    uint64_t first;
+
+    hash_bytes(bytes, len, &h);
+    memcpy(&first, h.b, sizeof first);
+    return le64toh(first);
+}
+
+static void hash_item(struct kv *kv, struct kv_item *it)
+{
+    const uint64_t fields[] = {htole64(kv_fingerprint(it->bytes, size_of(it))),
+                               htole64(it->e.key.len), htole64(it->e.created),
+                               htole64(it->e.revision), htole64(it->e.ttl_ms)};
+
+    kv->sum -= it->fingerprint;
+    it->fingerprint = kv_fingerprint(fields, sizeof fields);
+    kv->sum += it->fingerprint;
+}
+
+uint64_t kv_digest(const struct kv *kv)
+{
+    return kv->sum + kv->revision;
+}
+
+void kv_rehash(struct kv *kv, size_t count)
+{
+    for (size_t i = 0; i < count && i < kv->len; i++) {
+        kv->rehashed = (kv->rehashed + 1) % kv->len;
+        hash_item(kv, kv->items[kv->rehashed]);
+    }
+}
+
+bool kv_has_newer(const struct kv *kv, const struct kv *other)
+{
+    for (size_t i = 0; i < kv->len; i++) {
+        const struct kv_entry *e = kv_get(other, kv->items[i]->e.key);
+
+        if (e != NULL && e->revision < kv->items[i]->e.revision)
+            return true;
+    }
+    return other->revision < kv->revision;
+}
+
 /* ---- sessions -------------------------------------------------------------*/
 
 static void drop_session(struct kv *kv, struct kv_session *s)
@@ -382,6 +435,7 @@ static void report_change(const struct kv_step *s, const struct kv_entry *e,
 static void delete_item(const struct kv_step *s, struct kv_item *it)
 {
     discount_item(amount_of(s->kv, it->e.key), it);
+    s->kv->sum -= it->fingerprint;
     s->kv->revision++;
     report_change(s, &it->e, true);
     free(it);
@@ -425,8 +479,11 @@ static enum err put_item(struct kv_step *s)
     it->e.created = s->old != NULL ? s->old->e.created : it->e.revision;
     it->e.ttl_ms = c->ttl_ms;
     kv->items[s->at] = it;
-    if (s->old != NULL)
+    if (s->old != NULL) {
         discount_item(amount_of(kv, c->key), s->old);
+        kv->sum -= s->old->fingerprint;
+    }
+    hash_item(kv, it);
     count_item(amount_of(kv, c->key), it);
     report_change(s, &it->e, false);
     free(s->old);
@@ -788,6 +845,7 @@ static enum err restore_item(struct kv *kv, struct cursor *in)
     it->e.revision = v[1];
     it->e.ttl_ms = v[2];
     it->e.renewals = v[3];
+    hash_item(kv, it);
     count_item(amount_of(kv, key), it);
     return ERR_OK;
 }

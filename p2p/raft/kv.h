@@ -173,6 +173,17 @@ const struct kv_entry *kv_next(const struct kv *kv, struct slice key);
 /* The entry at this index in key order, or NULL. */
 const struct kv_entry *kv_at(const struct kv *kv, size_t number);
 
+/* ---- comparing ------------------------------------------------------------*/
+
+/* The first 64 bits of a hash. They reveal accidents, but not forgeries. */
+uint64_t kv_fingerprint(const void *bytes, size_t len);
+/* A digest of the revision and of all entries, without their renewals. It takes constant time. */
+uint64_t kv_digest(const struct kv *kv);
+/* Hash the next `count` entries again, in rotation, so that the digest reveals damage in memory. */
+void kv_rehash(struct kv *kv, size_t count);
+/* Would `other` lower the revision of `kv`, or that of one of its keys? */
+bool kv_has_newer(const struct kv *kv, const struct kv *other);
+
 /* ---- serialization --------------------------------------------------------*/
 
 /* Append the state. Equal states produce equal bytes. ERR_TOO_LARGE, ERR_NOMEM */

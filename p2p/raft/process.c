@@ -57,7 +57,8 @@ struct pending_write {
 struct pending_read {
     struct list node;
     uint64_t number;
-    bool is_behind; /* arrived after the barrier started */
+    enum frame_type type; /* FRAME_READ or FRAME_COMPARE */
+    bool is_behind;       /* arrived after the barrier started */
     uint8_t content[];
 };
 
@@ -263,6 +264,11 @@ void process_fail(struct raft_process *proc, enum process_exit code,
     _exit((int)code);
 }
 
+void process_report_ahead(struct raft_process *proc)
+{
+    send_frame(proc, FRAME_AHEAD, (struct slice){0}, (struct slice){0});
+}
+
 static void on_log(enum log_level level, const char *subject,
                    const char *message, void *arg)
 {
@@ -447,6 +453,10 @@ static void on_receive(struct raft_process *proc, struct slice content,
     node_id_hex(&from.node, address);
     m.server_id = from.id;
     m.server_address = address;
+    if (!process_accepts_message(proc, &m)) {
+        raft_clear_message(&m);
+        return;
+    }
     is_heartbeat =
         m.type == RAFT_APPEND_ENTRIES || m.type == RAFT_APPEND_ENTRIES_RESULT;
     if (m.type == RAFT_APPEND_ENTRIES_RESULT)
@@ -756,9 +766,11 @@ static void import_old_keys(struct raft_process *proc)
         return;
     if (proc->old_next == 0 &&
         propose_command(
-            proc, &(struct kv_command){.kind = KV_BEGIN,
-                                       .revision = kv_revision(proc->old) +
-                                                   KV_REVISIONS_LOST}))
+            proc,
+            &(struct kv_command){
+                .kind = KV_BEGIN,
+                .revision = max_u64(kv_revision(proc->old) + KV_REVISIONS_LOST,
+                                    proc->cfg.first_revision)}))
         proc->old_next = 1;
     while (proc->old_next > 0) {
         const struct kv_entry *e = kv_at(proc->old, proc->old_next - 1);
@@ -860,6 +872,10 @@ void process_apply(struct raft_process *proc, uint64_t index,
                  &result) != ERR_OK)
         process_fail(proc, PROCESS_FAILED, PROCESS_NO_MEMORY);
     proc->applied = index;
+    lineage_add(&proc->lineage,
+                (struct lineage_state){index,
+                                       kv_fingerprint(command.ptr, command.len),
+                                       kv_digest(proc->kv)});
     process_trim_tail(proc);
     if (w != NULL)
         w->result = result;
@@ -936,6 +952,49 @@ static void serve_read(struct raft_process *proc, uint64_t number,
     buf_clear(&out);
 }
 
+static void serve_latest(struct raft_process *proc, uint64_t number)
+{
+    struct consensus_result result = {.number = number,
+                                      .revision = kv_revision(proc->kv)};
+    struct kv_entry latest[2 * PROCESS_LATEST_KEYS];
+    size_t len = process_find_latest(proc, true, latest);
+    struct buf out;
+
+    len += process_find_latest(proc, false, latest + len);
+    buf_init(&out, LIST_BYTES_MAX);
+    for (size_t i = 0; i < len; i++)
+        result.entries += put_entry(&out, &latest[i]) == ERR_OK;
+    send_result(proc, &result, process_bytes(out.ptr, out.len));
+    buf_clear(&out);
+}
+
+static void serve_position(struct raft_process *proc, uint64_t number)
+{
+    struct lineage_position p = process_position(proc);
+
+    send_result(proc, &(struct consensus_result){.number = number},
+                process_bytes(&p, sizeof p));
+}
+
+static enum lineage_verdict judge_position(struct raft_process *proc,
+                                           const uint8_t *content)
+{
+    struct lineage_position p;
+
+    memcpy(&p, content, sizeof p);
+    if (p.read_revision > kv_revision(proc->kv))
+        return LINEAGE_AHEAD;
+    return lineage_judge(&proc->lineage, process_position(proc).log_index, &p);
+}
+
+static void send_verdict(struct raft_process *proc, uint64_t number,
+                         enum lineage_verdict verdict)
+{
+    struct consensus_result r = {.number = number, .key_revision = verdict};
+
+    send_result(proc, &r, (struct slice){0});
+}
+
 static void start_barrier(struct raft_process *proc);
 
 /* Called once the process has applied every entry that was committed before the barrier
@@ -953,7 +1012,9 @@ static void on_barrier(struct raft_barrier *req, int status)
             w->is_behind = false;
             continue;
         }
-        if (status == 0)
+        if (status == 0 && w->type == FRAME_COMPARE)
+            send_verdict(proc, w->number, judge_position(proc, w->content));
+        else if (status == 0)
             serve_read(proc, w->number, w->content);
         else
             send_status(proc, w->number, ERR_UNREACHABLE);
@@ -980,33 +1041,52 @@ void process_barrier(struct raft_process *proc)
         start_barrier(proc);
 }
 
-static void handle_read(struct raft_process *proc, uint64_t number,
-                        struct slice content)
+static void await_barrier(struct raft_process *proc, enum frame_type type,
+                          uint64_t number, struct slice content)
 {
-    struct pending_read *w;
-    struct consensus_query r;
+    struct pending_read *w = NULL;
 
-    memcpy(&r, content.ptr, sizeof r);
-    if (!r.is_strong) {
-        serve_read(proc, number, content.ptr);
-        return;
-    }
     if (!proc->is_started || raft_state(&proc->raft) != RAFT_LEADER) {
         send_status(proc, number, ERR_UNREACHABLE);
         return;
     }
-    w = proc->reads_len < PROCESS_MAX_READS ? malloc(sizeof *w + content.len)
-                                            : NULL;
+    /* The keys are incomplete while a recovery imports them. */
+    if (proc->reads_len < PROCESS_MAX_READS && proc->old == NULL)
+        w = malloc(sizeof *w + content.len);
     if (w == NULL) {
         send_status(proc, number, ERR_BUSY);
         return;
     }
-    *w =
-        (struct pending_read){.number = number, .is_behind = proc->has_barrier};
+    *w = (struct pending_read){
+        .number = number, .type = type, .is_behind = proc->has_barrier};
     memcpy(w->content, content.ptr, content.len);
     list_push_back(&proc->reads, &w->node);
     proc->reads_len++;
     process_barrier(proc);
+}
+
+static void handle_read(struct raft_process *proc, uint64_t number,
+                        struct slice content)
+{
+    struct consensus_query r;
+
+    memcpy(&r, content.ptr, sizeof r);
+    if (r.is_strong)
+        await_barrier(proc, FRAME_READ, number, content);
+    else
+        serve_read(proc, number, content.ptr);
+}
+
+/* A new or deposed leader may only be behind. Agreement needs no barrier, so an idle log stays idle. */
+static void handle_comparison(struct raft_process *proc, uint64_t number,
+                              struct slice content)
+{
+    enum lineage_verdict verdict = judge_position(proc, content.ptr);
+
+    if (verdict > LINEAGE_UNKNOWN)
+        await_barrier(proc, FRAME_COMPARE, number, content);
+    else
+        send_verdict(proc, number, verdict);
 }
 
 /* ---- saved state ----------------------------------------------------------
@@ -1050,6 +1130,7 @@ enum err process_restore(struct raft_process *proc, struct slice bytes)
     if (e != ERR_OK)
         return e;
     proc->applied = applied;
+    process_restart_lineage(proc);
     process_trim_tail(proc);
     rebuild_leases(proc);
     report_reset(proc);
@@ -1132,6 +1213,8 @@ static enum err load_saved_keys(struct raft_process *proc)
     if (e == ERR_OK && bytes.len > sizeof(uint64_t))
         e = proc->cfg.is_first ? keep_old(proc, bytes)
                                : process_restore(proc, bytes);
+    else if (e == ERR_OK && proc->cfg.is_first && proc->cfg.first_revision > 0)
+        e = kv_new(&proc->old); /* the revision must jump even without keys */
     buf_clear(&file);
     return e;
 }
@@ -1273,6 +1356,7 @@ static void on_timer(struct timer *t, void *arg)
     tick_raft(proc);
     expire_leases(proc, clock_mono_ms());
     (void)process_check_space(proc);
+    process_rehash_keys(proc, now);
     if (now - proc->trimmed_ms >= HEAP_TRIM_MS) {
         proc->trimmed_ms = now;
         heap_trim();
@@ -1414,6 +1498,7 @@ static void on_open(struct raft_process *proc, struct slice content)
     int rc;
 
     memcpy(&proc->cfg, content.ptr, sizeof proc->cfg);
+    process_restart_lineage(proc);
     e = lock_dir(proc);
     if (e == ERR_OK)
         e = load_saved_keys(proc);
@@ -1511,6 +1596,20 @@ static int change_member(struct raft_process *proc,
                        on_member_changed);
 }
 
+/* An earlier leader may have left an uncommitted change on other servers. That change and a new one
+ * could have disjoint majorities. A committed entry of this term ensures that the earlier change
+ * can no longer win an election. libraft does not wait for such an entry. */
+static bool needs_own_entry(struct raft_process *proc, struct slice content)
+{
+    struct raft *r = &proc->raft;
+    struct server_change m;
+
+    memcpy(&m, content.ptr, sizeof m);
+    return m.what != SERVER_HAND_OVER &&
+           (m.server.role == CONSENSUS_VOTER || is_voter(r, m.server.id)) &&
+           process_term_of(proc, raft_commit_index(r)) != r->current_term;
+}
+
 static void on_member(struct raft_process *proc, enum frame_type type,
                       uint64_t number, struct slice content)
 {
@@ -1521,6 +1620,9 @@ static void on_member(struct raft_process *proc, enum frame_type type,
     if (!proc->is_started || raft_state(&proc->raft) != RAFT_LEADER) {
         status = ERR_UNREACHABLE;
     } else if (proc->is_changing) {
+        status = ERR_BUSY;
+    } else if (type == FRAME_MEMBER && needs_own_entry(proc, content)) {
+        process_barrier(proc);
         status = ERR_BUSY;
     } else {
         proc->change.data = proc;
@@ -1563,11 +1665,13 @@ static void on_handed_over(struct raft_transfer *req)
     stop_loop(proc, PROCESS_OK);
 }
 
-/* Transfer leadership, so that the other voters need not wait for an election timeout. */
+/* Transfer leadership, so that the other voters need not wait for an election timeout. In a recovery,
+ * a successor would accept writes that the new log lacks. */
 static void on_close(struct raft_process *proc)
 {
     proc->transfer.data = proc;
     if (!proc->is_started || raft_state(&proc->raft) != RAFT_LEADER ||
+        proc->is_recovering ||
         raft_transfer(&proc->raft, &proc->transfer, 0, on_handed_over) != 0)
         stop_loop(proc, PROCESS_OK);
 }
@@ -1588,7 +1692,8 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
     struct slice rest = content;
 
     if ((type >= FRAME_WRITE && type <= FRAME_MEMBER) || type == FRAME_REPORT ||
-        type == FRAME_STANDBYS) {
+        type == FRAME_STANDBYS ||
+        (type >= FRAME_POSITION && type <= FRAME_LATEST)) {
         memcpy(&number, content.ptr, sizeof number);
         rest = process_bytes(content.ptr + sizeof number,
                              content.len - sizeof number);
@@ -1610,6 +1715,12 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         handle_report(proc, number, rest);
     else if (type == FRAME_READ)
         handle_read(proc, number, rest);
+    else if (type == FRAME_POSITION)
+        serve_position(proc, number);
+    else if (type == FRAME_COMPARE)
+        handle_comparison(proc, number, rest);
+    else if (type == FRAME_LATEST)
+        serve_latest(proc, number);
     else if (type == FRAME_MEMBER || type == FRAME_STANDBYS)
         on_member(proc, (enum frame_type)type, number, rest);
     else if (type == FRAME_LEVEL)

@@ -7,7 +7,8 @@
  *
  *     FRAME_OPEN           -> FRAME_STATE
  *     WRITE, READ, MEMBER  -> FRAME_RESULT
- *     REPORT               -> FRAME_RESULT
+ *     REPORT, LATEST       -> FRAME_RESULT
+ *     POSITION, COMPARE    -> FRAME_RESULT
  *     RECEIVE, SEND        carry the messages of other members
  *     FRAME_CLOSE          -> the process transfers leadership, saves its keys, and exits
  *
@@ -30,6 +31,8 @@
 
 #define PROCESS_MAX_WRITES 1024 /* pending at a time */
 #define PROCESS_MAX_READS 4096
+/* FRAME_LATEST names this many own keys, and as many user keys. */
+#define PROCESS_LATEST_KEYS 16
 
 /* The keys with all commands of the log applied, committed or not, in the format of "state". The
  * file may replace "state" only after the log is deleted. */
@@ -56,13 +59,17 @@
     X(13, STANDBYS)  /* number, struct consensus_server for each to add */     \
     X(14, LIGHT_ACK) /* as RECEIVE, from a light consumer; see pacing.h */     \
     X(15, CATCH_UP)  /* id: this light consumer needs the current keys */      \
+    X(16, POSITION)  /* number; the result has a struct lineage_position */    \
+    X(17, COMPARE)   /* number, such a struct; key_revision is the verdict */  \
+    X(18, LATEST)    /* number; the result has entries without values */       \
     /* from the process */                                                     \
     X(20, SEND)    /* id, node, message */                                     \
     X(21, RESULT)  /* struct consensus_result, entries */                      \
     X(22, STATE)   /* struct process_state */                                  \
     X(23, CHANGE)  /* one change of a key */                                   \
     X(24, LOG)     /* level, text */                                           \
-    X(25, FAILURE) /* the reason for exiting; the last frame */
+    X(25, FAILURE) /* the reason for exiting; the last frame */                \
+    X(26, AHEAD)   /* the leader lacks commands that were applied here */
 
 enum frame_type {
 #define FRAME_ENUM(number, name) FRAME_##name = (number),
@@ -79,6 +86,7 @@ struct process_config {
      * node sets this flag each time it starts the process, until the process has reported
      * process_state.is_complete. */
     bool is_first;
+    uint64_t first_revision; /* of that log, at least; 0 in a new cluster */
     uint64_t election_ms, heartbeat_ms;
     uint32_t level; /* base/feature_level.h */
 };
@@ -178,6 +186,11 @@ enum process_exit process_run(int fd);
 #define PROCESS_NO_SNAPSHOTS                                                   \
     "Raft cannot write snapshots, because the file system of data_dir lacks "  \
     "O_TMPFILE or /proc is not mounted; move data_dir to ext4, XFS or Btrfs"
+
+/* The reason for rejoining with keys that are correct. */
+#define PROCESS_OTHER_LOG                                                      \
+    "its Raft log has entries that the leader has lost, but they changed no "  \
+    "key"
 
 /* When the program is run as `PROGRAM PROCESS_FLAG DESCRIPTOR`, it must call process_run(). */
 #define PROCESS_FLAG "--raft-process"

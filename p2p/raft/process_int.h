@@ -11,6 +11,7 @@
 #include "base/map.h"
 #include "base/workers.h"
 #include "raft/grace.h"
+#include "raft/lineage.h"
 #include "raft/pacing.h"
 #include "raft/process.h"
 #include "raft/raft_message.h"
@@ -120,6 +121,9 @@ struct raft_process {
     struct work dump;
     struct buf dump_bytes;
     bool is_dumping;
+
+    uint64_t rehashed_ms;
+    struct lineage lineage; /* ends with the current keys */
 };
 
 struct raft_process *process_of(struct raft_io *io);
@@ -129,6 +133,9 @@ struct slice process_bytes(const void *at, size_t len);
 _Noreturn void process_fail(struct raft_process *proc, enum process_exit code,
                             const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* Send FRAME_AHEAD. */
+void process_report_ahead(struct raft_process *proc);
 
 /* Apply a committed log entry to the keys. */
 void process_apply(struct raft_process *proc, uint64_t index,
@@ -155,6 +162,26 @@ void process_extend_tail(struct raft_process *proc, raft_index begin,
 void process_trim_tail(struct raft_process *proc);
 /* A copy of the keys with the tail applied, which the caller frees. May call process_fail(). */
 struct kv *process_keys_with_tail(struct raft_process *proc);
+
+/* ---- keys that have diverged (process_lineage.c) ---------------------------*/
+
+/* Call this whenever all keys were replaced. */
+void process_restart_lineage(struct raft_process *proc);
+/* Add the loaded commands that led to the saved keys. The first entry has the index `begin`. */
+void process_load_lineage(struct raft_process *proc, raft_index begin,
+                          const struct raft_entry *entries, size_t len);
+/* Call this periodically; see kv_rehash(). */
+void process_rehash_keys(struct raft_process *proc, uint64_t now_ms);
+struct lineage_position process_position(struct raft_process *proc);
+/* Find the permanent own keys or user keys that were set last, and return their number. The entries
+ * have only a borrowed key and its revision. */
+size_t process_find_latest(const struct raft_process *proc, bool is_own,
+                           struct kv_entry out[static PROCESS_LATEST_KEYS]);
+/* 0 if the log lacks that entry. */
+raft_term process_term_of(const struct raft_process *proc, raft_index index);
+/* Returns false if the message contradicts committed entries. May call process_fail(). */
+bool process_accepts_message(struct raft_process *proc,
+                             const struct raft_message *m);
 
 /* ---- new non-voters (process_standbys.c) -----------------------------------*/
 

@@ -192,8 +192,10 @@ static int load_log(struct raft_io *io, raft_term *term, raft_id *voted_for,
         if (rc == 0)
             rc = io->set_vote(io, *voted_for);
     }
-    if (rc == 0)
+    if (rc == 0) {
         process_extend_tail(proc, *begin, *entries, *len);
+        process_load_lineage(proc, *begin, *entries, *len);
+    }
     if (rc != 0 || *snapshot == NULL)
         return rc;
     bytes = slice_of_buffer(&(*snapshot)->bufs[0]);

@@ -22,6 +22,7 @@
 #include "base/minmax.h"
 #include "base/rng.h"
 #include "quic/conn.h"
+#include "quic/dial_probe.h"
 #include "quic/framing.h"
 #include "quic/overload.h"
 #include "quic/stream.h"
@@ -37,6 +38,8 @@
 #define DIAL_FACTOR_MAX 4
 #define DIAL_AGAIN_FIRST_MS 50
 #define DIAL_AGAIN_MAX_MS 1000
+#define DIAL_OFFLINE_MS 300000 /* see awaits_member() */
+#define MANY_CONSUMERS 64      /* see awaits_consumer() */
 /* After a member has refused this node. The first waits are short, because a member refuses a new
  * node until it has received that node's record. */
 #define REFUSED_FIRST_MS 100
@@ -120,6 +123,7 @@ struct raft_in {
     struct raft_dictionary dictionary;
     enum raft_stream kind; /* 0: the head has not arrived */
     uint64_t from, to;     /* Raft ids */
+    uint64_t epoch;
 };
 
 /* The header that starts a message stream or a snapshot stream. */
@@ -351,6 +355,12 @@ static void reject_sender(struct conn *conn, enum raft_close why, uint64_t id)
     conn_close(conn, why, text);
 }
 
+/* A member would ignore a consumer's order to rejoin, and the consumer needs the connection. */
+static bool may_end_epochs(const struct consensus *c)
+{
+    return !status_is_consumer(statuses_self(c));
+}
+
 static bool accepts_message(struct raft_in *in, struct member_status *sender,
                             struct slice message)
 {
@@ -372,10 +382,16 @@ static void deliver_message(struct raft_in *in, struct slice message)
     uint8_t head[sizeof(uint64_t) + NODE_ID_LEN];
 
     assert(in->kind == STREAM_MESSAGES || in->kind == STREAM_SNAPSHOT);
+    if (in->epoch < c->member.epoch) {
+        if (may_end_epochs(c))
+            reject_sender(in->conn, RAFT_CLOSE_OLD, in->from);
+        return;
+    }
     /* The link of a removed member outlives its status. */
     if (l == NULL || m == NULL || !accepts_message(in, m, message) ||
         c->frames == NULL || in->to != c->member.id ||
-        frames_unsent(c->frames) > RAFT_MESSAGE_MAX)
+        frames_unsent(c->frames) > RAFT_MESSAGE_MAX ||
+        !comparison_admits(c, &l->node, message))
         return;
     m->message_ms = loop_now_ms(c->cfg.loop);
     if (m->probed_ms != 0)
@@ -437,7 +453,7 @@ static bool take_head(struct raft_in *in, const struct raft_head *h)
     else if ((h->kind != STREAM_MESSAGES && h->kind != STREAM_SNAPSHOT) ||
              h->epoch >= RAFT_EPOCH_LIMIT)
         why = RAFT_CLOSE_PROTO;
-    else if (h->epoch < c->member.epoch)
+    else if (h->epoch < c->member.epoch && may_end_epochs(c))
         why = RAFT_CLOSE_OLD;
     else if (status_is_consumer(m) && !accepts_consumer_head(c, m, h))
         why = RAFT_CLOSE_CONSUMER;
@@ -448,9 +464,9 @@ static bool take_head(struct raft_in *in, const struct raft_head *h)
         return false;
     }
     if (h->epoch > c->member.epoch && c->member.id != 0)
-        consensus_retire(c, h->epoch,
-                         "the cluster was recovered from another member");
+        consensus_retire(c, h->epoch, CONSENSUS_RECOVERED);
     in->kind = h->kind;
+    in->epoch = h->epoch;
     in->from = h->from;
     in->to = h->to;
     return true;
@@ -600,8 +616,7 @@ static void on_conn_closed(struct conn *conn, const struct conn_end *end,
                          "its Raft log lacks acknowledged entries; was it "
                          "restored from a snapshot?");
     else
-        consensus_retire(c, c->member.epoch + 1,
-                         "the cluster was recovered from another member");
+        consensus_retire(c, c->member.epoch + 1, CONSENSUS_RECOVERED);
 }
 
 static const struct conn_ops conn_ops = {
@@ -638,6 +653,13 @@ void links_close_outdated(struct consensus *c)
 
 static void use_conn(struct raft_link *l, struct conn *conn)
 {
+    struct member_status *s = map_get(&l->c->statuses, &l->node);
+
+    /* The member may have been restored, and has then also forgotten this node's claim. */
+    if (s != NULL) {
+        comparison_forget(s);
+        s->claim.send_ms = 0;
+    }
     release_conn(l);
     l->conn = conn;
     /* A connection that a newer one replaces then ends by QUIC's idle timeout. */
@@ -648,7 +670,7 @@ static void use_conn(struct raft_link *l, struct conn *conn)
     backoff_reset(&l->backoff);
     l->dial_ms = 0;
     send_requests(l);
-    consensus_resume(l->c, map_get(&l->c->statuses, &l->node));
+    consensus_resume(l->c, s);
 }
 
 void consensus_accept(struct conn *conn, void *arg)
@@ -713,11 +735,35 @@ static bool is_silent(const struct raft_link *l, uint64_t for_ms)
            loop_now_ms(l->c->cfg.loop) - l->waiting_ms > for_ms;
 }
 
+/* A light consumer leaves it to p2p/peers to detect the return of an offline member. */
+static bool awaits_member(const struct raft_link *l)
+{
+    const struct consensus_members *m = &l->c->cfg.members;
+
+    return status_is_light(l->c, statuses_self(l->c)) &&
+           !m->is_online(&l->node, m->arg);
+}
+
+/* After an outage, many light consumers return in turns, which a new leader must not defeat. */
+static bool awaits_consumer(const struct raft_link *l)
+{
+    const struct consensus_members *m = &l->c->cfg.members;
+
+    return l->c->light_len > MANY_CONSUMERS &&
+           find_consumer(l->c, &l->node) != NULL &&
+           !m->is_online(&l->node, m->arg);
+}
+
 static bool may_dial(struct raft_link *l)
 {
     struct consensus *c = l->c;
     uint64_t now = loop_now_ms(c->cfg.loop);
 
+    if (l->backoff.failures > 0 && now < l->dial_ms + DIAL_OFFLINE_MS &&
+        awaits_member(l))
+        return false;
+    if (awaits_consumer(l))
+        return false;
     if (now - c->dials_ms >= RAFT_TICK_MS) {
         c->dials_ms = now;
         c->dials = 0;
@@ -756,6 +802,8 @@ static bool has_conn(struct raft_link *l)
                   alpns[l->c->level - FEATURE_LEVEL_BASE], dial_timeout_of(l),
                   on_dialled, l, &l->dial) != ERR_OK)
         l->dial_ms = now + DIAL_AGAIN_MAX_MS;
+    else if (awaits_member(l))
+        quic_dial_probe_first(l->dial);
     return false;
 }
 
@@ -928,7 +976,7 @@ void links_send(struct consensus *c, const struct node_id *to, uint64_t id,
     if (status_is_consumer(statuses_self(c)) &&
         (message.len == 0 || !consumer_may_send(MESSAGES_RAFT, message.ptr[0])))
         l = NULL;
-    if (l == NULL || !has_conn(l)) {
+    if (l == NULL || comparison_has_diverged(c) || !has_conn(l)) {
         if (is_snapshot && c->frames != NULL)
             (void)!frames_send(c->frames, FRAME_SENT,
                                (struct slice){(uint8_t *)&id, sizeof id},

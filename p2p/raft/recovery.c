@@ -1,6 +1,7 @@
-/* The recovery from a lost majority. It continues with the newest keys that a member still has:
+/* The recovery from a lost majority or from diverged keys. It continues with the newest keys that a
+ * member still has:
  *
- *     poll all members -> one is the leader       -> refuse
+ *     poll all members -> one is the leader       -> refuse, unless a node is ahead or differs
  *                      -> none has newer keys     -> this node creates the log of the next epoch
  *                      -> one has newer keys      -> that member creates the log
  *                                                    -> it cannot: refuse, unless forced to use
@@ -10,16 +11,19 @@
  * share an epoch, so the requester saves the delegated epoch and reports it to later surveys.
  *
  * Revisions can be compared across epochs, because each recovery adds KV_REVISIONS_LOST. Consumers
- * are not polled, because their keys are not trusted. */
+ * are not polled, because their keys are not trusted. Their claims (claims.c) show what is lost. */
 #include <assert.h>
 #include <inttypes.h>
+#include <stdlib.h>
 
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/minmax.h"
 #include "raft/consensus_int.h"
 
 #define SURVEY_MS 4000 /* a member that has not responded by then is lost */
 #define REQUEST_MS 8000
+#define NOT_NEEDED "the cluster has a majority, so it needs no recovery"
 
 static bool can_run_raft(const struct consensus *c)
 {
@@ -52,7 +56,38 @@ uint64_t recovery_log_term(const struct consensus *c)
                : 0;
 }
 
-static enum err check_recovery(const struct consensus *c, struct errmsg *em)
+static bool has_diverged(const struct consensus_claim *claim)
+{
+    return claim->agreement == KEYS_AHEAD || claim->agreement == KEYS_DIFFER;
+}
+
+static bool has_any_diverged(const struct consensus *c)
+{
+    struct consensus_claim claim;
+
+    for (size_t it = 0; consensus_next_claim(c, &it, &claim);)
+        if (has_diverged(&claim))
+            return true;
+    return false;
+}
+
+/* After a restore, the consumers need a moment to reconnect. */
+static bool awaits_claims(const struct consensus *c)
+{
+    const struct member_status *s;
+
+    if (c->level < FEATURE_LEVEL_DIGESTS ||
+        clock_mono_ms() - c->recovery.began_ms > SURVEY_MS)
+        return false;
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        if (status_is_consumer(s) &&
+            !claims_get(c, s, &(struct consensus_claim){0}))
+            return true;
+    return false;
+}
+
+static enum err check_recovery(const struct consensus *c, bool may_have_leader,
+                               struct errmsg *em)
 {
     struct consensus_info info;
 
@@ -66,8 +101,8 @@ static enum err check_recovery(const struct consensus *c, struct errmsg *em)
                     "another member");
         return ERR_ACCESS;
     }
-    if (info.has_leader) {
-        err_set(em, "the cluster has a majority, so it needs no recovery");
+    if (info.has_leader && !may_have_leader) {
+        err_set(em, NOT_NEEDED);
         return ERR_EXISTS;
     }
     if (!can_run_raft(c)) {
@@ -81,11 +116,14 @@ static enum err check_recovery(const struct consensus *c, struct errmsg *em)
 }
 
 /* A restored node may have missed several epochs, so `epoch` is the highest one of any member. */
-static void recover_here(struct consensus *c, uint64_t epoch)
+static void recover_here(struct consensus *c, uint64_t epoch,
+                         bool may_have_leader)
 {
     log_warn(LOG_CLUSTER, "an operator started a recovery; the cluster "
                           "continues with this node's keys");
     consensus_begin_epoch(c, epoch + 1);
+    if (may_have_leader)
+        claims_announce(c);
 }
 
 void recovery_finish(struct consensus *c, enum err e)
@@ -96,6 +134,9 @@ void recovery_finish(struct consensus *c, enum err e)
     links_request_cancel(r.request);
     if (r.done != NULL)
         r.done(e, &r.outcome, r.arg);
+    for (size_t i = 0; i < r.outcome.losses_len; i++)
+        buf_clear(&r.outcome.losses[i].keys);
+    free(r.outcome.losses);
 }
 
 /* ---- the choice of the keys -----------------------------------------------*/
@@ -114,7 +155,7 @@ static bool is_survey_complete(const struct consensus *c)
         if (!is_surveyed(c, s) && !status_is_consumer(s) &&
             !node_id_equal(&s->node, &c->cfg.self))
             return false;
-    return !recovery_is_loading(c);
+    return !recovery_is_loading(c) && !awaits_claims(c);
 }
 
 /* The term comes first, as in an election: a deposed leader may have many commands that were never
@@ -128,17 +169,118 @@ bool consensus_keys_are_newer(const struct consensus_keys *a,
     return a->revision > b->revision;
 }
 
-static void note_keys(struct consensus_recovery *out,
+/* The full members that take part in a recovery, including this node. */
+struct recovery_survey {
+    const struct member_status *leader; /* NULL: none */
+    size_t members, ahead, differing;
+    uint64_t epoch; /* the highest one that any node knows */
+};
+
+static struct recovery_survey sum_up_survey(const struct consensus *c)
+{
+    struct recovery_survey v = {.epoch = recovery_known_epoch(c)};
+    const struct member_status *s;
+
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
+        bool is_self = s == statuses_self(c);
+        struct consensus_claim claim;
+
+        if (claims_get(c, s, &claim))
+            v.epoch = max_u64(v.epoch, claim.epoch);
+        if (!is_self && !is_surveyed(c, s))
+            continue;
+        if (is_self ? c->state.is_leader
+                    : s->has_leader && node_id_equal(&s->leader, &s->node))
+            v.leader = s;
+        v.epoch = max_u64(v.epoch, max_u64(s->epoch, s->known_epoch));
+        v.members++;
+        v.ahead += claim.agreement == KEYS_AHEAD;
+        v.differing += claim.agreement == KEYS_DIFFER;
+    }
+    return v;
+}
+
+/* If most members differ from the leader, the damaged keys are the leader's. Otherwise a leader
+ * stands for its followers, because it may still be accepting writes. */
+static bool is_candidate(const struct consensus *c,
+                         const struct recovery_survey *v,
+                         const struct member_status *s)
+{
+    struct consensus_claim claim;
+
+    (void)claims_get(c, s, &claim);
+    if ((claim.agreement == KEYS_DIFFER) != (2 * v->differing > v->members))
+        return false;
+    return v->leader == NULL || v->leader == s || has_diverged(&claim);
+}
+
+static struct consensus_keys keys_of(const struct consensus *c,
+                                     const struct member_status *s)
+{
+    if (s == statuses_self(c))
+        return (struct consensus_keys){s->node, consensus_saved_revision(c),
+                                       c->member.epoch, recovery_log_term(c)};
+    return (struct consensus_keys){s->node, s->saved_revision, s->epoch,
+                                   s->log_term};
+}
+
+static void note_keys(struct consensus *c, const struct recovery_survey *v,
                       const struct member_status *s)
 {
+    struct consensus_recovery *out = &c->recovery.outcome;
     struct consensus_keys *keys = s->member.is_ephemeral ? &out->ephemeral
-                                  : s->can_recover       ? &out->usable
-                                                         : &out->permanent;
-    struct consensus_keys offered = {s->node, s->saved_revision, s->epoch,
-                                     s->log_term};
+                                  : s->can_recover || s == statuses_self(c)
+                                      ? &out->usable
+                                      : &out->permanent;
+    struct consensus_keys offered = keys_of(c, s);
 
-    if (consensus_keys_are_newer(&offered, keys))
+    /* Restored voters have a higher term with older keys. */
+    if (v->ahead > 0)
+        offered.log_term = 0;
+    if (is_candidate(c, v, s) && consensus_keys_are_newer(&offered, keys))
         *keys = offered;
+}
+
+/* ERR_NOMEM */
+static enum err list_losses(struct consensus *c,
+                            const struct recovery_survey *v)
+{
+    struct consensus_recovery *out = &c->recovery.outcome;
+    const struct member_status *s,
+        *source = map_get(&c->statuses, &out->usable.node);
+    struct consensus_claim kept, claim;
+
+    out->losses = calloc(c->statuses.len, sizeof *out->losses);
+    if (out->losses == NULL || source == NULL)
+        return ERR_NOMEM;
+    (void)claims_get(c, source, &kept);
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
+        struct consensus_loss *loss = &out->losses[out->losses_len];
+        size_t len = claims_get(c, s, &claim) ? s->claim.keys.len : 0;
+        bool is_other_side =
+            has_diverged(&kept) ? s == v->leader : has_diverged(&claim);
+        bool is_newer;
+
+        loss->node = s->node;
+        loss->revision = is_surveyed(c, s) ? s->saved_revision : claim.revision;
+        /* A follower may have responded later than its leader. */
+        is_newer = source != v->leader && loss->revision > out->usable.revision;
+        if (s == source || !(is_other_side || is_newer))
+            continue;
+        out->losses_len++;
+        buf_init(&loss->keys, SIZE_MAX);
+        if (buf_add(&loss->keys, s->claim.keys.ptr, len) != ERR_OK)
+            return ERR_NOMEM;
+    }
+    return ERR_OK;
+}
+
+/* Without diverged keys, no member has a leader in the former epoch. */
+static void note_new_log(struct consensus *c, uint64_t epoch)
+{
+    c->recovery.begun_epoch = epoch;
+    if (!c->recovery.has_diverged)
+        recovery_finish(c, ERR_OK);
 }
 
 static void on_delegated(enum err e, const struct raft_response *a, void *arg)
@@ -148,8 +290,10 @@ static void on_delegated(enum err e, const struct raft_response *a, void *arg)
     c->recovery.request = NULL;
     if (e != ERR_OK)
         recovery_finish(c, ERR_TIMEOUT);
+    else if (a->result.status != ERR_OK)
+        recovery_finish(c, ERR_REFUSED);
     else
-        recovery_finish(c, a->result.status == ERR_OK ? ERR_OK : ERR_REFUSED);
+        note_new_log(c, c->member.delegated_epoch);
 }
 
 static enum err delegate_recovery(struct consensus *c, uint64_t epoch)
@@ -174,8 +318,10 @@ static enum err delegate_recovery(struct consensus *c, uint64_t epoch)
              "because its keys have revision %" PRIu64
              " and this node's %" PRIu64,
              id, keys->revision, consensus_saved_revision(c));
-    buf_init(&content, sizeof epoch);
+    buf_init(&content, sizeof epoch + 1);
     e = buf_add_u64le(&content, epoch);
+    if (e == ERR_OK)
+        e = buf_add_u8(&content, r->has_diverged);
     if (e == ERR_OK)
         e = links_request(c, &keys->node, RAFT_REQUEST_RECOVER,
                           (struct slice){content.ptr, content.len}, REQUEST_MS,
@@ -187,26 +333,24 @@ static enum err delegate_recovery(struct consensus *c, uint64_t epoch)
 static void choose_keys(struct consensus *c)
 {
     struct consensus_recovery *out = &c->recovery.outcome;
-    uint64_t epoch = recovery_known_epoch(c);
-    const struct member_status *s;
+    struct recovery_survey v = sum_up_survey(c);
+    const struct member_status *s = statuses_self(c);
+    uint64_t epoch = v.epoch;
     enum err e = ERR_OK;
 
-    out->usable =
-        (struct consensus_keys){c->cfg.self, consensus_saved_revision(c),
-                                c->member.epoch, recovery_log_term(c)};
-    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
-        if (!is_surveyed(c, s))
-            continue;
-        if (s->has_leader && node_id_equal(&s->leader, &s->node)) {
-            err_set(&out->em, "the cluster has a majority, so it needs "
-                              "no recovery");
-            recovery_finish(c, ERR_EXISTS);
-            return;
-        }
-        epoch = max_u64(epoch, max_u64(s->epoch, s->known_epoch));
-        note_keys(out, s);
-    }
-    if (epoch + 1 >= RAFT_EPOCH_LIMIT) {
+    c->recovery.has_diverged = has_any_diverged(c);
+    out->usable.node = c->cfg.self;
+    if (s != NULL)
+        note_keys(c, &v, s);
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;)
+        if (is_surveyed(c, s))
+            note_keys(c, &v, s);
+    if (v.leader != NULL && !c->recovery.has_diverged) {
+        err_set(&out->em, NOT_NEEDED);
+        e = ERR_EXISTS;
+    } else if (list_losses(c, &v) != ERR_OK) {
+        e = ERR_NOMEM;
+    } else if (epoch + 1 >= RAFT_EPOCH_LIMIT) {
         err_set(&out->em, "a member reports the highest possible Raft epoch");
         e = ERR_IO;
     } else if (!c->recovery.is_forced &&
@@ -215,7 +359,7 @@ static void choose_keys(struct consensus *c)
         e = ERR_CONFLICT;
     } else if (node_id_equal(&out->usable.node, &c->cfg.self)) {
         c->recovery.epoch = epoch + 1;
-        recover_here(c, epoch);
+        recover_here(c, epoch, c->recovery.has_diverged);
         return;
     } else {
         e = delegate_recovery(c, epoch);
@@ -230,13 +374,31 @@ static void await_new_log(struct consensus *c)
     if (c->next_epoch != 0)
         return;
     if (c->member.epoch >= c->recovery.epoch) {
-        recovery_finish(c, ERR_OK);
+        note_new_log(c, c->recovery.epoch);
         return;
     }
     err_set(&c->recovery.outcome.em,
             "this node cannot save its keys, so nothing was changed; its log "
             "gives the reason");
     recovery_finish(c, ERR_IO);
+}
+
+/* The former leader must accept no write after the operator has seen the recovery succeed. */
+static void await_members(struct consensus *c)
+{
+    const struct key_recovery *r = &c->recovery;
+    bool has_joined = c->member.epoch >= r->begun_epoch, is_done = has_joined;
+    struct member_status *s;
+
+    for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
+        if (!is_surveyed(c, s) || !status_is_permanent(s) ||
+            s->epoch >= r->begun_epoch)
+            continue;
+        is_done = false;
+        polls_query(c, s);
+    }
+    if (is_done || clock_mono_ms() - r->began_ms > SURVEY_MS + REQUEST_MS)
+        recovery_finish(c, has_joined ? ERR_OK : ERR_TIMEOUT);
 }
 
 void recovery_advance(struct consensus *c)
@@ -247,11 +409,16 @@ void recovery_advance(struct consensus *c)
 
     if (r->done == NULL || r->request != NULL)
         return;
+    if (r->begun_epoch != 0) {
+        await_members(c);
+        return;
+    }
     if (r->epoch != 0) {
         await_new_log(c);
         return;
     }
-    e = check_recovery(c, &r->outcome.em);
+    e = check_recovery(c, has_any_diverged(c) || awaits_claims(c),
+                       &r->outcome.em);
     if (e != ERR_OK) {
         recovery_finish(c, e);
     } else if (is_survey_complete(c) ||
@@ -291,14 +458,16 @@ enum err recovery_serve(struct consensus *c, const struct member_status *from,
 {
     struct cursor in;
     uint64_t epoch;
+    bool may_have_leader =
+        content.len > sizeof epoch && content.ptr[sizeof epoch] != 0;
 
     cursor_init(&in, content.ptr, content.len);
     /* A request below the known epoch was delayed, and another recovery has superseded it. */
     if (!cursor_u64le(&in, &epoch) || epoch >= RAFT_EPOCH_LIMIT - 1 ||
         epoch < recovery_known_epoch(c) || !status_is_permanent(from) ||
         !recovery_can_serve(c) || c->is_closing ||
-        check_recovery(c, &(struct errmsg){0}) != ERR_OK)
+        check_recovery(c, may_have_leader, &(struct errmsg){0}) != ERR_OK)
         return ERR_REFUSED;
-    recover_here(c, epoch);
+    recover_here(c, epoch, may_have_leader);
     return ERR_OK;
 }

@@ -43,6 +43,8 @@ static void drop_status(struct consensus *c, struct member_status *s)
 {
     map_remove(&c->statuses, &s->node);
     links_request_cancel(s->request);
+    links_request_cancel(s->claim.request);
+    buf_clear(&s->claim.keys);
     free(s);
 }
 

@@ -15,6 +15,7 @@
 #include "base/rng.h"
 #include "quic/conn.h"
 #include "quic/framing.h"
+#include "quic/overload.h"
 #include "quic/stream.h"
 #include "relay/relay_int.h"
 
@@ -35,6 +36,8 @@
 #define PROBE_MS 500
 #define IDLE_MS 60000
 #define SERIES_MS 10000 /* dials this close together form a series */
+/* Each dial of a node that is behind lasts longer, which must not end the series. */
+#define SERIES_BEHIND_MS (SERIES_MS + DIAL_MS + OVERLOAD_GRACE_MAX_MS)
 #define BAD_MS 10000
 #define PAUSE_MS 2000 /* retry delay after no path was found */
 #define TUNNEL_PAUSE_MS 10000
@@ -42,8 +45,17 @@
 static const struct framing datagram_frames = {FRAMING_VARINT, DATAGRAM_MAX};
 
 static void close_circuit(struct circuit *ci);
-static void free_circuit(struct circuit *ci);
 static void open_circuit(struct circuit *ci);
+
+static bool is_tunnel(const struct circuit *ci)
+{
+    return quic_detour_kind(&ci->addr) == QUIC_BY_HTTPS;
+}
+
+static bool is_iroh(const struct circuit *ci)
+{
+    return quic_detour_kind(&ci->addr) == QUIC_BY_IROH;
+}
 
 /* ---- unresponsive hops ----------------------------------------------------*/
 
@@ -76,7 +88,7 @@ static void set_tick(struct relay *r)
 }
 
 /* Circuits that this node started remain in the table when closed. Evict the least recently used
- * closed circuit. */
+ * closed circuit, but none that find_circuits() may be holding. */
 static void evict_circuit(struct relay *r)
 {
     struct circuit *ci, *oldest = NULL;
@@ -84,15 +96,16 @@ static void evict_circuit(struct relay *r)
 
     while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
         if (ci->state == CIRCUIT_IDLE &&
+            ci->offered_ms != loop_now_ms(r->cfg.loop) &&
             (oldest == NULL || ci->used_ms < oldest->used_ms))
             oldest = ci;
     if (oldest != NULL)
-        free_circuit(oldest);
+        circuit_free(oldest);
 }
 
-static enum err new_circuit(struct relay *r, const uint8_t id[QUIC_DETOUR_ID],
-                            enum quic_detour_kind kind,
-                            const struct node_id *peer, struct circuit **out)
+enum err circuit_new(struct relay *r, const uint8_t id[QUIC_DETOUR_ID],
+                     enum quic_detour_kind kind, const struct node_id *peer,
+                     struct circuit **out)
 {
     struct circuit *ci;
 
@@ -118,9 +131,10 @@ static enum err new_circuit(struct relay *r, const uint8_t id[QUIC_DETOUR_ID],
     return ERR_OK;
 }
 
-static void free_circuit(struct circuit *ci)
+void circuit_free(struct circuit *ci)
 {
     close_circuit(ci);
+    iroh_unlink(ci);
     map_remove(&ci->r->circuits, ci->id);
     loop_defer_cancel(&ci->work);
     buf_clear(&ci->waiting);
@@ -155,7 +169,7 @@ static void lose_circuit(struct circuit *ci)
     if (ci->is_origin)
         close_circuit(ci);
     else
-        free_circuit(ci);
+        circuit_free(ci);
 }
 
 /* The other end has finished the stream. Datagrams that arrived earlier are still read, because
@@ -197,10 +211,15 @@ static void on_send(const struct addr *to, const uint8_t *datagram, size_t len,
     struct relay *r = arg;
     struct circuit *ci = map_get(&r->circuits, quic_detour_id(to));
 
-    if (ci == NULL || ci->has_ended)
+    /* A peer could announce the id of its circuit with another kind, to appear nearer. */
+    if (ci == NULL || ci->has_ended || !addr_equal(to, &ci->addr))
         return;
     ci->used_ms = loop_now_ms(r->cfg.loop);
     set_tick(r);
+    if (is_iroh(ci)) {
+        iroh_send(ci, (struct slice){datagram, len});
+        return;
+    }
     if (ci->tunnel != NULL) {
         send_frame(ci, datagram, len);
         return;
@@ -279,10 +298,11 @@ static void on_work(struct defer *d)
 
 /* ---- opening --------------------------------------------------------------*/
 
-static void mark_open(struct circuit *ci)
+void circuit_mark_open(struct circuit *ci)
 {
     ci->state = CIRCUIT_OPEN;
     ci->was_open = true;
+    set_tick(ci->r);
     ci->unanswered_ms = 0;
     ci->r->stats.ways_opened++;
     ci->calls = 0;
@@ -325,7 +345,7 @@ static void on_response(struct circuit *ci)
     ci->hops_len = len;
     buf_drop_front(&ci->in, used);
     stream_consume(ci->s, used);
-    mark_open(ci);
+    circuit_mark_open(ci);
 }
 
 static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
@@ -468,18 +488,11 @@ static size_t list_avoided(const struct circuit *ci,
     return len;
 }
 
-static bool is_tunnel(const struct circuit *ci)
-{
-    return quic_detour_kind(&ci->addr) == QUIC_BY_HTTPS;
-}
-
-/* Report a failed tunnel to QUIC, so that dials stop waiting for it. The failure of a relayed
- * circuit is not reported, because a path may still be found. */
-static void report_failure(struct circuit *ci)
+void circuit_report_failure(struct circuit *ci)
 {
     ci->state = CIRCUIT_IDLE;
     ci->waiting.len = 0;
-    ci->has_failed = is_tunnel(ci);
+    ci->has_failed = is_tunnel(ci) || is_iroh(ci);
     if (ci->has_failed)
         loop_defer(ci->r->cfg.loop, &ci->work);
 }
@@ -487,7 +500,7 @@ static void report_failure(struct circuit *ci)
 static void tunnel_failed(struct circuit *ci)
 {
     ci->pause_ms = loop_now_ms(ci->r->cfg.loop) + TUNNEL_PAUSE_MS;
-    report_failure(ci);
+    circuit_report_failure(ci);
 }
 
 static void open_circuit(struct circuit *ci)
@@ -499,7 +512,7 @@ static void open_circuit(struct circuit *ci)
 
     assert(ci->is_origin && ci->state == CIRCUIT_IDLE);
     if (now < ci->pause_ms) {
-        report_failure(ci);
+        circuit_report_failure(ci);
         return;
     }
     if (is_tunnel(ci)) {
@@ -531,7 +544,7 @@ enum err circuit_accept(struct relay *r, struct stream *s,
     enum err e;
 
     rng_bytes(id, sizeof id);
-    e = new_circuit(r, id, QUIC_BY_NODES, &rq->passed[0], &ci);
+    e = circuit_new(r, id, QUIC_BY_NODES, &rq->passed[0], &ci);
     if (e != ERR_OK)
         return e;
     buf_init(&response, SIZE_MAX);
@@ -542,7 +555,7 @@ enum err circuit_accept(struct relay *r, struct stream *s,
         e = buf_add(&ci->in, rest, rest_len);
     buf_clear(&response);
     if (e != ERR_OK) {
-        free_circuit(ci);
+        circuit_free(ci);
         return e;
     }
     /* The hops from this node to the origin, nearest first. */
@@ -550,7 +563,7 @@ enum err circuit_accept(struct relay *r, struct stream *s,
         ci->hops[ci->hops_len++] = rq->passed[i];
     ci->s = s;
     stream_set_ops(s, &circuit_ops, ci);
-    mark_open(ci);
+    circuit_mark_open(ci);
     if (rest_len > 0)
         loop_defer(r->cfg.loop, &ci->work);
     return ERR_OK;
@@ -577,7 +590,7 @@ static enum err set_tunnel(struct circuit *ci, int fd)
                             on_tunnel_lost, ci, &ci->tunnel);
 
     if (e == ERR_OK)
-        mark_open(ci);
+        circuit_mark_open(ci);
     return e;
 }
 
@@ -606,10 +619,10 @@ void relay_tunnel_accept(struct relay *r, int fd,
 
     rng_bytes(id, QUIC_DETOUR_ID);
     if (r->q == NULL ||
-        new_circuit(r, id, QUIC_BY_HTTPS, &unknown, &ci) != ERR_OK)
+        circuit_new(r, id, QUIC_BY_HTTPS, &unknown, &ci) != ERR_OK)
         close(fd);
     else if (set_tunnel(ci, fd) != ERR_OK)
-        free_circuit(ci);
+        circuit_free(ci);
 }
 
 bool relay_tunnel_is_proven(const struct relay *r,
@@ -622,14 +635,24 @@ bool relay_tunnel_is_proven(const struct relay *r,
             quic_has_connection_at(r->q, &ci->addr));
 }
 
-static void on_met(const struct node_id *peer, const struct addr *from,
+static bool on_met(const struct node_id *peer, const struct addr *from,
                    void *arg)
 {
     const struct relay *r = arg;
     struct circuit *ci = map_get(&r->circuits, quic_detour_id(from));
 
-    if (ci != NULL && !ci->is_origin)
+    if (ci == NULL)
+        return quic_detour_kind(from) != QUIC_BY_IROH;
+    if (!ci->is_origin && !is_iroh(ci))
         ci->peer = *peer;
+    /* An iroh relay can put any source id on a datagram. */
+    if (!node_id_equal(&ci->peer, peer))
+        return !is_iroh(ci);
+    ci->is_proven = true;
+    if (is_iroh(ci))
+        circuit_punch_again(ci);
+    iroh_touch(ci);
+    return true;
 }
 
 void relay_find(const struct relay *r, struct node_addr *node)
@@ -645,6 +668,9 @@ void relay_find(const struct relay *r, struct node_addr *node)
         for (size_t i = 0; i < ci->at_len; i++)
             (void)!node_addr_add(node, &ci->at[i]);
     }
+    if (incoming != NULL)
+        (void)!node_addr_add(node, &incoming->addr);
+    incoming = iroh_find_at_home(r, &node->id);
     if (incoming != NULL)
         (void)!node_addr_add(node, &incoming->addr);
 }
@@ -667,7 +693,7 @@ static void check_circuit(struct circuit *ci, uint64_t now)
 
     if ((now - ci->used_ms > IDLE_MS && !ci->is_origin) ||
         (ci->is_forgotten && ci->state == CIRCUIT_IDLE)) {
-        free_circuit(ci);
+        circuit_free(ci);
         return;
     }
     /* Close an idle circuit but keep its table entry. A connection that has moved to a direct path
@@ -711,6 +737,12 @@ static void on_tick(struct timer *t, void *arg)
 
 /* ---- callbacks of the endpoint --------------------------------------------*/
 
+void circuit_offer(struct circuit *ci)
+{
+    ci->is_forgotten = false;
+    ci->offered_ms = loop_now_ms(ci->r->cfg.loop);
+}
+
 /* Find the circuit, or create it if `may_begin` is set. */
 static struct circuit *get_circuit(struct relay *r,
                                    const uint8_t id[QUIC_DETOUR_ID],
@@ -720,10 +752,10 @@ static struct circuit *get_circuit(struct relay *r,
     struct circuit *ci = map_get(&r->circuits, id);
 
     if (ci == NULL && may_begin &&
-        new_circuit(r, id, kind, peer, &ci) == ERR_OK)
+        circuit_new(r, id, kind, peer, &ci) == ERR_OK)
         ci->is_origin = true;
     if (ci != NULL)
-        ci->is_forgotten = false;
+        circuit_offer(ci);
     return ci;
 }
 
@@ -790,15 +822,50 @@ static bool is_needed(const struct circuit *ci)
             loop_now_ms(ci->r->cfg.loop) - ci->pong_ms > IDLE_MS);
 }
 
+/* Does an open circuit show that the direct addresses have failed? Stock iroh sends its first
+ * datagrams on all paths, so an iroh circuit must carry a connection. */
+static bool is_in_use(const struct circuit *ci, bool is_direct)
+{
+    if (is_iroh(ci))
+        return ci->is_proven && quic_has_connection_at(ci->r->q, &ci->addr);
+    return is_tunnel(ci) || !is_direct;
+}
+
 /* Returns the duration of the series of dials that this dial continues. */
 static uint64_t note_dial(struct circuit *ci)
 {
     uint64_t now = loop_now_ms(ci->r->cfg.loop);
+    uint64_t gap_ms = quic_is_behind(ci->r->q) ? SERIES_BEHIND_MS : SERIES_MS;
 
-    if (ci->first_dial_ms == 0 || now - ci->last_dial_ms > SERIES_MS)
+    if (ci->first_dial_ms == 0 || now - ci->last_dial_ms > gap_ms)
         ci->first_dial_ms = now;
     ci->last_dial_ms = now;
     return now - ci->first_dial_ms;
+}
+
+/* If the first hop is itself reached through an iroh relay, a circuit through that hop only
+ * lengthens the path. */
+static bool is_iroh_shorter(const struct relay *r, const struct node_id *peer)
+{
+    const struct circuit *ci;
+    struct node_id hop;
+    size_t it = 0;
+
+    if (!r->cfg.next(peer, NULL, 0, true, &hop, r->cfg.arg))
+        return false;
+    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
+        if (is_iroh(ci) && node_id_equal(&ci->peer, &hop) &&
+            quic_has_connection_at(r->q, &ci->addr))
+            return true;
+    return false;
+}
+
+static void swap_circuits(struct circuit **a, struct circuit **b)
+{
+    struct circuit *first = *a;
+
+    *a = *b;
+    *b = first;
 }
 
 static size_t find_circuits(const struct node_id *peer,
@@ -815,18 +882,24 @@ static size_t find_circuits(const struct node_id *peer,
     if (!r->is_dialling && peer != NULL && may_reach(r, peer, len > 0))
         found[0] = get_circuit(r, peer->b, QUIC_BY_NODES, peer, !is_direct);
     found[1] = find_tunnel(r, peer, addrs, len, is_direct);
+    if (peer != NULL)
+        found[2] = iroh_find_circuit(r, peer);
     /* A direct path works, and no circuit has ever been needed. */
     for (size_t i = 0; i < QUIC_WAYS_MAX && is_direct && len > 0; i++)
         if (found[i] != NULL && !found[i]->was_open && found[i]->pong_ms != 0)
             found[i] = NULL;
+    if (found[0] != NULL && found[2] != NULL && is_iroh_shorter(r, peer))
+        swap_circuits(&found[0], &found[2]);
+    if (cfg->is_https_first)
+        swap_circuits(&found[0], &found[1]);
     for (size_t i = 0; i < QUIC_WAYS_MAX; i++) {
-        struct circuit *ci = found[cfg->is_https_first ? 1 - i : i];
+        struct circuit *ci = found[i];
 
         if (ci != NULL)
             out[out_len++] = (struct quic_way){
                 .addr = ci->addr,
                 .silent_ms = note_dial(ci),
-                .is_open = is_needed(ci) && (is_tunnel(ci) || !is_direct)};
+                .is_open = is_needed(ci) && is_in_use(ci, is_direct)};
     }
     return out_len;
 }
@@ -854,8 +927,9 @@ static void on_endpoint_closed(void *arg)
 
     r->q = NULL;
     while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
-        free_circuit(ci);
+        circuit_free(ci);
     transit_close_all(r);
+    iroh_follow_endpoint(r);
     timer_stop(r->tick);
 }
 
@@ -872,6 +946,7 @@ void relay_attach(struct relay *r, struct quic *q)
 
     quic_set_detour(q, &d);
     r->q = q;
+    iroh_follow_endpoint(r);
 }
 
 struct quic_protocol relay_protocol(struct relay *r)
@@ -925,6 +1000,7 @@ void relay_free(struct relay *r)
 {
     if (r == NULL)
         return;
+    assert(r->iroh == NULL);
     timer_free(r->tick);
     map_clear(&r->circuits);
     free(r);

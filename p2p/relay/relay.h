@@ -56,6 +56,9 @@ struct relay_config {
     bool (*has_tunnel)(const struct addr *addrs, size_t len, void *arg);
     bool (*open_tunnel)(const uint8_t id[static QUIC_DETOUR_ID],
                         const struct addr *addrs, size_t len, void *arg);
+    /* The URL of the iroh relay at which `peer` may be dialled, or NULL; see iroh.h. Called for each
+     * dial. Returning a URL permits the node to contact that server. May be NULL. */
+    const char *(*find_iroh_url)(const struct node_id *peer, void *arg);
     void *arg;
     size_t max_passing; /* maximum number of streams forwarded at once */
     /* maximum number of those streams for one peer */
@@ -76,8 +79,8 @@ struct quic_protocol relay_protocol(struct relay *r);
 /* The relay stays attached until the endpoint closes. */
 void relay_attach(struct relay *r, struct quic *q);
 
-/* Add the addresses at which `node` may be reachable over HTTPS. These are the addresses to which
- * this node has tried a tunnel, and the address of an incoming tunnel from `node`. */
+/* Add the addresses at which `node` may be reachable without UDP. These are the addresses to which
+ * this node has tried a tunnel, and those of its incoming tunnel and its circuit on the home relay. */
 void relay_find(const struct relay *r, struct node_addr *node);
 
 /* Report the outcome of open_tunnel(). `fd` is a socket that carries one datagram per frame

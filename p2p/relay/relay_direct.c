@@ -1,6 +1,10 @@
-/* Hole punching: while a circuit is in use, both ends search for a direct path. */
-#include <string.h>
+/* Hole punching: while a circuit is in use, both ends search for a direct path.
+ *
+ * The peer chooses the addresses that this node pings. A non-member may do so only on an iroh relay,
+ * after this node has dialled it or granted it content, and within the GUEST limits. */
+#include "relay/relay_direct.h"
 
+#include "quic/subnet.h"
 #include "relay/relay_int.h"
 
 #define CALLS_FIRST 10 /* quick attempts, before the slow interval applies */
@@ -11,6 +15,51 @@
 /* Pings answered with a ping in each round. The peer answers these pings in the
  * same way, so the exchange would never end without a limit. */
 #define PING_BACKS 2
+#define GUEST_ADDRS_MAX 4
+#define GUEST_PORT_MIN 1024
+#define GUEST_PINGS_PER_S 40 /* for all non-members together */
+
+static bool is_member(const struct circuit *ci)
+{
+    return ci->r->cfg.is_member(&ci->peer, ci->r->cfg.arg);
+}
+
+/* A non-member on the same private network needs no hole, because it dials directly. */
+static bool is_guest_address(const struct addr *a)
+{
+    static const char *const reserved[] = {"0.0.0.0/8",   "100.64.0.0/10",
+                                           "224.0.0.0/3", "::/3",
+                                           "4000::/2",    "8000::/1"};
+    struct subnet_rule rule;
+
+    for (size_t i = 0; i < sizeof reserved / sizeof *reserved; i++)
+        if (!subnet_rule_parse(reserved[i], &rule) ||
+            subnet_contains(&rule.subnet, a))
+            return false;
+    return !addr_is_local(a) && addr_port(a) >= GUEST_PORT_MIN;
+}
+
+static void set_peer_addrs(struct circuit *ci, const struct addr *addrs,
+                           size_t len)
+{
+    bool is_guest = !is_member(ci);
+    size_t max = is_guest ? GUEST_ADDRS_MAX : DISCO_MAX_ADDRS;
+
+    ci->peer_addrs_len = 0;
+    for (size_t i = 0; i < len && ci->peer_addrs_len < max; i++)
+        if (!is_guest || is_guest_address(&addrs[i]))
+            ci->peer_addrs[ci->peer_addrs_len++] = addrs[i];
+}
+
+static void ping_peer_addrs(const struct circuit *ci)
+{
+    struct relay *r = ci->r;
+
+    for (size_t i = 0; i < ci->peer_addrs_len; i++)
+        if (is_member(ci) || rate_take(&r->guest_pings, GUEST_PINGS_PER_S,
+                                       loop_now_ns(r->cfg.loop)))
+            quic_ping(r->q, &ci->peer, &ci->peer_addrs[i]);
+}
 
 void circuit_punch(struct circuit *ci)
 {
@@ -23,8 +72,14 @@ void circuit_punch(struct circuit *ci)
     ci->call_ms = loop_now_ms(r->cfg.loop) +
                   (ci->calls < CALLS_FIRST ? CALL_FIRST_MS : CALL_MS);
     quic_call_me(r->q, &ci->peer, &ci->addr, own, len);
-    for (size_t i = 0; i < ci->peer_addrs_len; i++)
-        quic_ping(r->q, &ci->peer, &ci->peer_addrs[i]);
+    ping_peer_addrs(ci);
+}
+
+void circuit_punch_again(struct circuit *ci)
+{
+    ci->calls = ci->calls > 0; /* the round for IPv6 alone is not repeated */
+    ci->call_ms = 0;
+    ci->move_ms = 0;
 }
 
 static struct circuit *find_open_circuit(const struct relay *r,
@@ -44,22 +99,37 @@ void relay_called(const struct node_id *peer, const struct addr *from,
 {
     struct relay *r = arg;
     struct circuit *ci = map_get(&r->circuits, quic_detour_id(from));
-
+    bool is_iroh = quic_detour_kind(from) == QUIC_BY_IROH;
     uint64_t now = loop_now_ms(r->cfg.loop);
 
     /* Limit the rate, because each hole-punching request makes this node ping addresses that the
      * peer has chosen. */
     if (ci == NULL || ci->state != CIRCUIT_OPEN ||
-        now < ci->called_ms + CALLED_MS || !r->cfg.is_member(peer, r->cfg.arg))
+        now < ci->called_ms + CALLED_MS || !node_id_equal(peer, &ci->peer) ||
+        !(is_iroh || is_member(ci)))
         return;
     ci->called_ms = now;
-    ci->peer_addrs_len = len;
-    memcpy(ci->peer_addrs, addrs, len * sizeof *addrs);
+    set_peer_addrs(ci, addrs, len);
     if (ci->is_origin)
-        for (size_t i = 0; i < len; i++)
-            quic_ping(r->q, peer, &addrs[i]);
-    else
+        ping_peer_addrs(ci);
+    else if (ci->is_granted || is_member(ci))
         circuit_punch(ci);
+}
+
+/* The peer's first call precedes its first request, so that call is answered here. */
+void relay_allow_direct(struct relay *r, const struct node_id *peer)
+{
+    struct circuit *ci;
+    size_t it = 0;
+
+    while (r->q != NULL && (ci = map_next(&r->circuits, &it, NULL)) != NULL) {
+        if (ci->is_granted || quic_detour_kind(&ci->addr) != QUIC_BY_IROH ||
+            !node_id_equal(&ci->peer, peer))
+            continue;
+        ci->is_granted = true;
+        if (ci->state == CIRCUIT_OPEN && ci->called_ms != 0)
+            circuit_punch(ci);
+    }
 }
 
 /* If the peer has an IPv6 address, the first round of hole punching accepts only IPv6 paths. An

@@ -12,6 +12,8 @@
 #include "relay/relay.h"
 
 struct conn;
+struct iroh;
+struct iroh_server;
 struct stream;
 
 /* ---- relay_wire.c ---------------------------------------------------------*/
@@ -63,15 +65,16 @@ struct circuit {
     struct addr at[TUNNEL_ADDRS]; /* the peer's addresses for HTTPS */
     size_t at_len;
     struct frames *tunnel;  /* replaces the stream in an HTTPS tunnel */
-    char tunnel_error[100]; /* why it did not open; "": unknown */
+    char tunnel_error[128]; /* why it did not open; "": unknown */
     struct node_id hop;     /* the first hop */
     struct node_id refused[TRIES];
     size_t refused_len;
     struct node_id hops[RELAY_MAX_HOPS];
     size_t hops_len;
-    struct buf in;      /* received, not yet read */
-    struct buf waiting; /* frames queued until the circuit opens */
-    uint64_t used_ms;   /* when the last datagram was sent */
+    struct buf in;       /* received, not yet read */
+    struct buf waiting;  /* frames queued until the circuit opens */
+    uint64_t used_ms;    /* when the last datagram was sent */
+    uint64_t offered_ms; /* when a dial last found the circuit */
     uint64_t requested_ms;
     /* when the oldest unanswered datagram was sent; 0: none */
     uint64_t unanswered_ms;
@@ -87,6 +90,7 @@ struct circuit {
     /* the addresses that the peer reported */
     struct addr peer_addrs[DISCO_MAX_ADDRS];
     size_t peer_addrs_len;
+    bool is_granted;   /* see relay_allow_direct() */
     struct defer work; /* opens the circuit, or reads from it */
     bool has_failed;   /* the failure is not yet reported to QUIC */
     /* The peer has finished the stream; the circuit closes once `in` is read. */
@@ -94,6 +98,12 @@ struct circuit {
     bool
         is_forgotten; /* the peer is gone; free the circuit once it is closed */
     bool was_open;
+    bool is_proven; /* a handshake on the circuit has authenticated `peer` */
+    struct {
+        struct iroh_server *server;  /* NULL: the URL was refused */
+        struct circuit_queue *queue; /* NULL: not on the home relay */
+        struct list node;            /* in `queue` */
+    } iroh;
     bool is_reading, is_freed;
 };
 
@@ -110,12 +120,27 @@ struct relay {
         uint64_t until_ms;
     } bad[BAD_MAX];
     size_t bad_next;
+    struct rate guest_pings; /* to the addresses that non-members name */
     /* A hop is being dialled, and that dial must not use a relayed circuit. */
     bool is_dialling;
     struct list transits;              /* struct transit */
     struct limit_own own_down, own_up; /* for all forwarded bytes */
     struct relay_stats stats;
+    struct iroh *iroh; /* NULL: not started */
 };
+
+/* ERR_LIMIT, ERR_NOMEM */
+ERR_RESULT enum err circuit_new(struct relay *r,
+                                const uint8_t id[QUIC_DETOUR_ID],
+                                enum quic_detour_kind kind,
+                                const struct node_id *peer,
+                                struct circuit **out);
+void circuit_free(struct circuit *ci);
+void circuit_offer(struct circuit *ci); /* a dial may use the circuit */
+void circuit_mark_open(struct circuit *ci);
+/* Close the circuit, and fail the dials that wait for it with `tunnel_error`. The failure of a
+ * circuit through other nodes is not reported, because a path may still be found. */
+void circuit_report_failure(struct circuit *ci);
 
 /* Connect to a hop without using a relayed circuit. `done` runs once, from the loop, unless
  * hop_cancel() is called first. `done` receives a reference to the connection, or NULL on
@@ -134,6 +159,20 @@ ERR_RESULT enum err circuit_accept(struct relay *r, struct stream *s,
                                    const struct relay_request *rq,
                                    const uint8_t *rest, size_t rest_len);
 
+/* ---- iroh.c ---------------------------------------------------------------*/
+
+/* The circuit for a dial of `peer`, or NULL if there is none. */
+struct circuit *iroh_find_circuit(struct relay *r, const struct node_id *peer);
+/* The circuit of the home relay through which `peer` is connected, or NULL. */
+struct circuit *iroh_find_at_home(const struct relay *r,
+                                  const struct node_id *peer);
+void iroh_send(struct circuit *ci, struct slice datagram);
+/* Make a circuit of the home relay the last to be evicted. This may free another one. */
+void iroh_touch(struct circuit *ci);
+void iroh_unlink(struct circuit *ci); /* the circuit is being freed */
+/* Call this when an endpoint has been attached or closed. */
+void iroh_follow_endpoint(struct relay *r);
+
 /* ---- relay_forward.c ------------------------------------------------------*/
 
 void transit_accept(struct conn *c, void *arg); /* as quic_protocol.accept */
@@ -144,6 +183,8 @@ void transit_close_all(struct relay *r);
 /* Send this node's addresses to the peer, and ping all of the peer's addresses. A node's outgoing
  * pings make its NAT accept packets from the peer. */
 void circuit_punch(struct circuit *ci);
+/* Repeat the quick attempts, because a new connection uses the circuit. */
+void circuit_punch_again(struct circuit *ci);
 /* Callbacks of struct quic_detour. */
 void relay_seen(const struct node_id *peer, const struct addr *at, bool is_pong,
                 void *arg);

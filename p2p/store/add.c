@@ -20,6 +20,7 @@
 #include "store/cache.h"
 #include "store/doc_refs.h"
 #include "store/list.h"
+#include "store/named/automatic.h"
 #include "store/read/checksums.h"
 #include "store/sparse/add_copy.h"
 #include "store/sparse/values.h"
@@ -822,7 +823,9 @@ static enum err put_names(struct store_add *a, struct db *db)
     struct slice name = {a->file_name, a->file_name_len};
     enum err e = ERR_OK;
 
-    if (name.len > 0)
+    if (a->owner == ROW_CACHED)
+        e = automatic_unmark(db, &a->added.hash);
+    if (e == ERR_OK && name.len > 0)
         e = name_row_add(db, &a->added.hash, &name, clock_wall_ms());
     if (e != ERR_OK || !a->has_tag)
         return e;

@@ -80,6 +80,7 @@ static const struct {
     {"blobs", DATA_STORE}, /* without unfinished uploads */
 
     {"access", DATA_COPIED},
+    {"access-lasting", DATA_COPIED},
     {"cluster", DATA_COPIED},
     {"cluster-access", DATA_COPIED},
     {"counters", DATA_COPIED},
@@ -91,9 +92,11 @@ static const struct {
     {"labels", DATA_COPIED},
     {"limits", DATA_COPIED},
     {"overlays", DATA_COPIED},
+    {"relays", DATA_COPIED},
     {"remote", DATA_COPIED},
     {"services", DATA_COPIED},
     {"settings", DATA_COPIED},
+    {"token-creators", DATA_COPIED},
     {"token-rules", DATA_COPIED},
     {"tokens", DATA_COPIED},
     {"users", DATA_COPIED},
@@ -211,6 +214,18 @@ static enum err copy_bytes(struct cloner *c, int in, int out, off_t size)
     return e;
 }
 
+/* Give a file that root has created the owner in `like`, so that a node without root can use the
+ * backup. `name` is "" for `at` itself. The file keeps its owner if the file system forbids the change,
+ * as NFS does with root_squash, or does not know the user. Returns false, with errno, after another error. */
+static bool copy_owner(int at, const char *name, const struct stat *like)
+{
+    return geteuid() != 0 ||
+           fchownat(at, name, like->st_uid, like->st_gid,
+                    AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW) == 0 ||
+           errno == EPERM || errno == EACCES || errno == EINVAL ||
+           errno == EOPNOTSUPP;
+}
+
 /* ERR_UNSUPPORTED: not `may_copy`, and it cannot be a reflink. */
 static enum err fill_copy(struct cloner *c, int in, int out,
                           const struct stat *st, bool may_copy)
@@ -224,10 +239,8 @@ static enum err fill_copy(struct cloner *c, int in, int out,
         e = may_copy ? copy_bytes(c, in, out, st->st_size) : ERR_UNSUPPORTED;
     if (e != ERR_OK)
         return e;
-    /* Only root may give files away; for others the copy is their own. */
-    if (geteuid() == 0 && fchown(out, st->st_uid, st->st_gid) != 0)
-        return err_from_errno(errno);
-    if (fchmod(out, st->st_mode & 0777) != 0 || futimens(out, times) != 0)
+    if (!copy_owner(out, "", st) || fchmod(out, st->st_mode & 0777) != 0 ||
+        futimens(out, times) != 0)
         return err_from_errno(errno);
     return ERR_OK;
 }
@@ -387,14 +400,11 @@ static enum err open_dir(struct backup_work *w, int at, const char *name,
     return *out >= 0 ? ERR_OK : failed(w, "open", name);
 }
 
-/* A directory made by root gets the owner of the data, so that a node that does not
- * run as root can use the backup. */
 static enum err make_dir(struct backup_work *w, int at, const char *name)
 {
     if (mkdirat(at, name, 0700) != 0)
         return errno == EEXIST ? ERR_OK : failed(w, "create", name);
-    if (geteuid() == 0 &&
-        fchownat(at, name, w->owner.st_uid, w->owner.st_gid, 0) != 0)
+    if (!copy_owner(at, name, &w->owner))
         return failed(w, "change the owner of", name);
     return ERR_OK;
 }
@@ -1183,8 +1193,7 @@ static enum err replace_db(struct backup_work *w)
     /* These exist if an earlier backup was opened with sqlite3. */
     (void)unlinkat(w->to, "firn.db-wal", 0);
     (void)unlinkat(w->to, "firn.db-shm", 0);
-    if (geteuid() == 0 &&
-        fchownat(w->to, DB_NEW, w->owner.st_uid, w->owner.st_gid, 0) != 0)
+    if (!copy_owner(w->to, DB_NEW, &w->owner))
         return failed(w, "change the owner of", DB_NEW);
     if (syncfs(w->to) != 0)
         return failed(w, "flush", w->b->to);

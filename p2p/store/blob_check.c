@@ -21,6 +21,7 @@
 #include "store/read/checksums.h"
 #include "store/sparse/values.h"
 #include "store/store_int.h"
+#include "store/unreadable.h"
 
 /* Hashing what is on disk, and mending what is damaged.
  *
@@ -192,18 +193,27 @@ enum err blob_scan(struct blob *b, uint64_t first, uint64_t n,
     return scan_files(b, b, &source, first, n, valid);
 }
 
-void blob_evict(struct blob *b, enum file_kind kind)
+void blob_release_pages(struct blob *b, enum file_kind kind, uint64_t first,
+                        uint64_t n)
 {
-    char name[FILES_NAME_SIZE];
+    uint64_t unit = kind == FILE_DATA ? TREE_GROUP : TREE_PARENT;
+    struct range r = device_round_to_folios(first * unit, (first + n) * unit);
     const struct mapping *map;
 
     pthread_mutex_lock(&b->lock);
     map = kind == FILE_DATA ? b->data : b->tree;
-    if (map != NULL)
-        pages_release(mapping_at(map), kind == FILE_DATA
-                                           ? b->size
-                                           : tree_outboard_size(b->size));
+    r.end = min_u64(r.end,
+                    kind == FILE_DATA ? b->size : tree_outboard_size(b->size));
+    if (map != NULL && r.begin < r.end)
+        pages_release(mapping_at(map) + r.begin, r.end - r.begin);
     pthread_mutex_unlock(&b->lock);
+}
+
+void blob_evict(struct blob *b, enum file_kind kind)
+{
+    char name[FILES_NAME_SIZE];
+
+    blob_release_pages(b, kind, 0, tree_groups(blob_size(b, NULL)));
     files_name(&b->hash, kind, name);
     device_evict(b->store->files.blobs, name);
 }
@@ -239,6 +249,7 @@ enum err blob_scan_device(struct blob *b, uint64_t first, uint64_t n,
     pthread_mutex_unlock(&b->lock);
     if (source.outboard == NULL)
         return scan_small(b, valid);
+    blob_release_pages(b, FILE_DATA, first, n);
     e = open_device(b, (first + n) * TREE_GROUP, &r);
     if (e == ERR_OK)
         e = scan_files(b, b, &source, first, n, valid);
@@ -450,6 +461,16 @@ static enum err check_piece(struct blob *b, uint64_t first, uint64_t n)
     return e;
 }
 
+/* One bad bit makes 128 KiB unreadable in a record of OpenZFS or a compressed extent of Btrfs. A
+ * repair of only the groups that a reader has needed would leave the rest damaged. */
+#define EXTENT_GROUPS 8
+
+static void check_if_unreadable(struct blob *b, uint64_t begin, uint64_t end)
+{
+    if (unreadable_exists(blob_fd(b), begin * TREE_GROUP, end * TREE_GROUP))
+        (void)check_piece(b, begin, end - begin);
+}
+
 enum err blob_check(struct blob *b, uint64_t begin, uint64_t end)
 {
     uint64_t groups;
@@ -467,6 +488,10 @@ enum err blob_check(struct blob *b, uint64_t begin, uint64_t end)
         e = check_piece(b, at, n);
         if (e != ERR_OK)
             worst = e;
+    }
+    if (worst == ERR_CORRUPT) {
+        check_if_unreadable(b, sub_or_zero(begin, EXTENT_GROUPS), begin);
+        check_if_unreadable(b, end, min_u64(end + EXTENT_GROUPS, groups));
     }
     return worst;
 }
@@ -948,6 +973,8 @@ static enum err hash_piece(struct job *j)
     struct device_reader r;
     enum err e = open_device(h->blob, h->size, &r);
 
+    if (v->size == 0)
+        blob_release_pages(h->blob, FILE_DATA, 0, tree_groups(h->size));
     for (uint64_t n = 0; n < HEAL_PIECE && v->size < h->size && e == ERR_OK;
          n += RUN) {
         size_t len;

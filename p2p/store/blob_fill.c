@@ -16,6 +16,7 @@
 #include "store/files.h"
 #include "store/read/checksums.h"
 #include "store/store_int.h"
+#include "store/unreadable.h"
 
 /* Filling a partial blob: group by group as it is fetched, from another blob, or at once
  * from an add.
@@ -235,6 +236,7 @@ static enum err write_sparse(struct blob *b, int fd, uint64_t offset,
     struct write_run run = {.begin = offset, .end = offset};
     enum err e = ERR_OK;
 
+    pthread_mutex_lock(&b->write_lock);
     for (size_t i = 0; i < len; i++) {
         uint8_t *bytes = iov[i].iov_base;
 
@@ -251,7 +253,10 @@ static enum err write_sparse(struct blob *b, int fd, uint64_t offset,
                 run.iov[run.len++] = (struct iovec){bytes + at, n};
         }
     }
-    return e == ERR_OK ? finish_run(b, fd, &run) : e;
+    if (e == ERR_OK)
+        e = finish_run(b, fd, &run);
+    pthread_mutex_unlock(&b->write_lock);
+    return e;
 }
 
 static size_t count_data(uint64_t offset, const struct iovec *iov, size_t len)
@@ -345,15 +350,14 @@ static enum err check_quota(struct blob *b, int fd)
                : ERR_OK;
 }
 
-/* To write a part of a block, the kernel reads the rest, so such a write cannot replace a bad
- * sector. Returns true if the block at `offset` was unreadable and is a hole now. */
-static bool discard_unreadable(int fd, uint64_t offset)
+/* Prepare the second attempt at a write that has failed with ERR_IO. The check drops the other
+ * groups of a discarded block, so that they are fetched too. */
+static void discard_data(struct blob *b, uint64_t begin, uint64_t end)
 {
-    uint64_t begin = offset - offset % HOLES_BLOCK;
-    uint8_t byte;
+    struct range bytes = {begin, end};
 
-    return pread(fd, &byte, 1, (off_t)begin) < 0 && errno == EIO &&
-           holes_punch(fd, begin, begin + HOLES_BLOCK);
+    if (unreadable_discard(b, FILE_DATA, &bytes))
+        (void)!blob_check(b, bytes.begin / TREE_GROUP, tree_groups(bytes.end));
 }
 
 /* Spare the first reader a second verification. */
@@ -386,12 +390,11 @@ enum err blob_write_data(struct blob *b, uint64_t offset,
         e = admit_write(b, data);
     if (e != ERR_OK || fd < 0)
         return e;
-    pthread_mutex_lock(&b->write_lock);
     e = write_sparse(b, fd, offset, iov, len);
-    pthread_mutex_unlock(&b->write_lock);
-    if (e == ERR_IO && end == blob_size(b, NULL) &&
-        end - offset >= end % HOLES_BLOCK && discard_unreadable(fd, end))
+    if (e == ERR_IO) {
+        discard_data(b, offset, end);
         e = write_sparse(b, fd, offset, iov, len);
+    }
     store_note_write(b->store, e, false);
     if (e != ERR_OK || data == 0)
         return e;
@@ -400,17 +403,15 @@ enum err blob_write_data(struct blob *b, uint64_t offset,
     return check_quota(b, fd);
 }
 
-/* The other parents of a discarded block are rebuilt or fetched when a check misses them. */
-static enum err write_tree(int fd, const uint8_t *bytes, size_t len,
+static enum err write_tree(struct blob *b, const uint8_t *bytes, size_t len,
                            uint64_t at)
 {
-    enum err e = io_write_at(fd, bytes, len, at);
+    enum err e = io_write_at(b->tree_fd, bytes, len, at);
 
-    if (e == ERR_IO && discard_unreadable(fd, at))
-        e = io_write_at(fd, bytes, len, at);
-    if (e == ERR_IO && discard_unreadable(fd, at + len - 1))
-        e = io_write_at(fd, bytes, len, at);
-    return e;
+    if (e != ERR_IO)
+        return e;
+    unreadable_discard(b, FILE_TREE, &(struct range){at, at + len});
+    return io_write_at(b->tree_fd, bytes, len, at);
 }
 
 enum err blob_write_parents(struct blob *b, uint64_t first_index,
@@ -418,7 +419,6 @@ enum err blob_write_parents(struct blob *b, uint64_t first_index,
 {
     uint64_t room;
     enum err e = store_may_write(b->store);
-    int fd = -1;
 
     if (e != ERR_OK || b->packed != NULL)
         return e;
@@ -428,11 +428,10 @@ enum err blob_write_parents(struct blob *b, uint64_t first_index,
         e = ERR_RANGE;
     else if (parents > 0)
         e = blob_writable(b);
-    fd = b->tree_fd;
     pthread_mutex_unlock(&b->lock);
     if (e != ERR_OK || parents == 0)
         return e;
-    e = write_tree(fd, bytes, parents * TREE_PARENT, first_index * TREE_PARENT);
+    e = write_tree(b, bytes, parents * TREE_PARENT, first_index * TREE_PARENT);
     store_note_write(b->store, e, false);
     return e;
 }
@@ -520,6 +519,10 @@ enum err blob_hold_zeros(struct blob *b, uint64_t first, uint64_t groups)
     pthread_mutex_unlock(&b->lock);
     if (e == ERR_OK && fd >= 0) {
         e = write_zeros(b, fd, begin, end);
+        if (e == ERR_IO) {
+            discard_data(b, begin, end);
+            e = write_zeros(b, fd, begin, end);
+        }
         store_note_write(b->store, e, false);
     }
     return e == ERR_OK ? blob_mark_held(b, first, first + groups) : e;
@@ -598,6 +601,18 @@ static enum err begin_copy(struct blob *b, const struct blob *from)
     return e;
 }
 
+static enum err copy_bytes(struct blob *b, const struct blob *from,
+                           uint64_t begin, uint64_t end, bool is_zero)
+{
+    if (is_zero)
+        return holes_clear(b->data_fd, begin, end);
+    if (from->packed == NULL)
+        return blob_copy_range(from->read_fd, b->data_fd, begin, end);
+    if (end > from->size)
+        return ERR_TRUNCATED;
+    return io_write_at(b->data_fd, from->packed + begin, end - begin, begin);
+}
+
 /* Copy the groups from `*at` on, up to `end`, that are all zeros or all data. The other
  * file may have its zeros written out, as released versions did. */
 static enum err copy_run(struct blob *b, const struct blob *from, uint64_t *at,
@@ -613,14 +628,11 @@ static enum err copy_run(struct blob *b, const struct blob *from, uint64_t *at,
     e = admit_write(b, is_zero ? 0 : to - begin);
     if (e != ERR_OK)
         return e;
-    if (is_zero)
-        e = holes_clear(b->data_fd, begin, to);
-    else if (from->packed == NULL)
-        e = blob_copy_range(from->read_fd, b->data_fd, begin, to);
-    else if (to <= from->size)
-        e = io_write_at(b->data_fd, from->packed + begin, to - begin, begin);
-    else
-        e = ERR_TRUNCATED;
+    e = copy_bytes(b, from, begin, to, is_zero);
+    if (e == ERR_IO) {
+        discard_data(b, begin, to);
+        e = copy_bytes(b, from, begin, to, is_zero);
+    }
     store_note_write(b->store, e, false);
     if (e == ERR_OK && !is_zero)
         ask_write_back(b, b->data_fd, to - begin);
@@ -701,6 +713,20 @@ static enum err prepare_fill(struct blob *b, uint64_t size, struct ranges *gaps)
     return e;
 }
 
+/* An add has all bytes, so it also replaces the rest of a discarded block. */
+static enum err copy_added(struct blob *b, enum file_kind kind, int from,
+                           uint64_t begin, uint64_t end)
+{
+    int to = kind == FILE_DATA ? b->data_fd : b->tree_fd;
+    struct range bytes = {begin, end};
+    enum err e = blob_copy_range(from, to, begin, end);
+
+    if (e != ERR_IO)
+        return e;
+    unreadable_discard(b, kind, &bytes);
+    return blob_copy_range(from, to, bytes.begin, bytes.end);
+}
+
 static enum err copy_gaps(struct blob *b, const struct ranges *gaps,
                           uint64_t size, int data_fd)
 {
@@ -709,8 +735,8 @@ static enum err copy_gaps(struct blob *b, const struct ranges *gaps,
     for (size_t i = 0; i < gaps->len && e == ERR_OK; i++) {
         uint64_t end = gaps->at[i].end * TREE_GROUP;
 
-        e = blob_copy_range(data_fd, b->data_fd, gaps->at[i].begin * TREE_GROUP,
-                            end < size ? end : size);
+        e = copy_added(b, FILE_DATA, data_fd, gaps->at[i].begin * TREE_GROUP,
+                       end < size ? end : size);
     }
     return e;
 }
@@ -728,7 +754,12 @@ enum err fill_files(struct blob *b, uint64_t size, int data_fd, int tree_fd)
     if (e == ERR_OK)
         e = copy_gaps(b, &gaps, size, data_fd);
     if (e == ERR_OK && gaps.len > 0)
-        e = blob_copy_range(tree_fd, b->tree_fd, 0, tree_outboard_size(size));
+        e = copy_added(b, FILE_TREE, tree_fd, 0, tree_outboard_size(size));
+    if (e == ERR_OK) {
+        pthread_mutex_lock(&b->lock);
+        e = repair_maps(b);
+        pthread_mutex_unlock(&b->lock);
+    }
     if (e == ERR_OK)
         e = blob_sync(b);
     if (e == ERR_OK)

@@ -269,6 +269,11 @@ ERR_RESULT enum err blob_scan(struct blob *b, uint64_t first, uint64_t n,
 ERR_RESULT enum err blob_scan_device(struct blob *b, uint64_t first, uint64_t n,
                                      struct ranges *valid);
 
+/* Drop `n` groups of the data, or `n` parents of the tree, from the handle's map, so that a read of
+ * the device can evict them. This causes no I/O. Any thread. */
+void blob_release_pages(struct blob *b, enum file_kind kind, uint64_t first,
+                        uint64_t n);
+
 /* Drop a file from the handle's map and from the page cache. Any thread but the loop. */
 void blob_evict(struct blob *b, enum file_kind kind);
 

@@ -8,7 +8,7 @@
 #include "base/io.h"
 #include "base/loop.h"
 #include "base/minmax.h"
-#include "base/pages.h"
+#include "base/resources.h"
 #include "crypto/tree.h"
 #include "store/blob_int.h"
 #include "store/db.h"

@@ -5,6 +5,7 @@
  *     -> headroom left? -> answer who waits
  *     -> else write down what was used since, find the next by-products, delete them,
  *        wait for the files of collections among them, and look again
+ *     -> none left: the same again, with the spared files
  *     -> none left: who waits gets ERR_NO_SPACE */
 #include "store/cache.h"
 
@@ -74,6 +75,10 @@ struct cache {
     size_t lot_len, waiting;
     bool has_after;
     struct cached_row after; /* the last that was looked at */
+    store_spare_fn *spare;
+    void *spare_arg;
+    bool has_spared, evicts_spared; /* in this run */
+    bool is_paused, waits_for_resumption;
 };
 
 /* ---- how much is left -------------------------------------------------------*/
@@ -515,7 +520,29 @@ bool cache_is_protected(const struct store *s, const struct hash *h)
     return s->protect != NULL && s->protect(h, s->protect_arg);
 }
 
+void store_spare(struct store *s, store_spare_fn *fn, void *arg)
+{
+    s->cache->spare = fn;
+    s->cache->spare_arg = arg;
+}
+
+static bool is_spared(const struct cache *c, const struct hash *h)
+{
+    return c->spare != NULL && c->spare(h, c->spare_arg);
+}
+
 static void next_step(struct cache *c);
+
+void store_pause_eviction(struct store *s, bool is_paused)
+{
+    struct cache *c = s->cache;
+
+    c->is_paused = is_paused;
+    if (is_paused || !c->waits_for_resumption)
+        return;
+    c->waits_for_resumption = false;
+    next_step(c);
+}
 
 static void step_ended(struct job *j)
 {
@@ -576,7 +603,7 @@ static void end_run(struct cache *c, bool is_empty)
     struct space_use u = measure_use(c->store);
 
     c->is_running = false;
-    c->has_after = false;
+    c->has_after = c->has_spared = c->evicts_spared = false;
     atomic_store(&c->is_stuck, is_empty);
     if (is_empty)
         atomic_store(&c->empty_until_ms, clock_mono_ms() + EMPTY_MS);
@@ -645,6 +672,10 @@ static void remove_lot(struct cache *c)
         c->after = *row;
         if (needs_files && !row->has_files && !row->has_children)
             continue;
+        if (!c->evicts_spared && is_spared(c, &row->hash)) {
+            c->has_spared = true;
+            continue;
+        }
         missing -= (int64_t)row->bytes;
         c->waiting++;
         atomic_fetch_add(&c->evicting, row->bytes);
@@ -664,10 +695,17 @@ static void lot_found(struct job *j)
     job_end(j);
     if (e != ERR_OK)
         log_warn(LOG_STORE, "cannot list the cached files: %s", err_text(e));
-    if (e != ERR_OK || c->lot_len == 0)
-        end_run(c, true);
-    else
+    if (c->is_paused) {
+        c->waits_for_resumption = true;
+    } else if (e == ERR_OK && c->lot_len > 0) {
         remove_lot(c);
+    } else if (e == ERR_OK && c->has_spared && !c->evicts_spared) {
+        c->evicts_spared = true;
+        c->has_after = false;
+        next_step(c);
+    } else {
+        end_run(c, true);
+    }
 }
 
 static enum err find_lot(struct job *j, struct db *db)
@@ -1247,7 +1285,7 @@ static void pruned_read(struct job *j)
         prune_lot(op);
 }
 
-/* remove_unneeded() refuses these blobs anyway, but the response must not list them. */
+/* remove_unneeded() refuses protected blobs anyway, but the response must not list them. */
 static void skip_protected(struct prune_op *op)
 {
     size_t len = 0;
@@ -1255,7 +1293,8 @@ static void skip_protected(struct prune_op *op)
     for (size_t i = 0; i < op->len; i++) {
         const struct pruned_row *row = &op->rows[i];
 
-        if (cache_is_protected(op->job.store, &row->hash))
+        if (cache_is_protected(op->job.store, &row->hash) ||
+            is_spared(op->job.store->cache, &row->hash))
             count_out(op, 0, row->bytes, row->holes);
         else
             op->rows[len++] = *row;

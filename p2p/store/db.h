@@ -56,6 +56,8 @@ struct store;
                     "AND name < 'damaged;'")                                   \
     X(DAMAGE_LIST, "SELECT substr(name, 9) FROM meta WHERE name > 'damaged:' " \
                    "AND name < 'damaged;' LIMIT ?1")                           \
+    X(AUTOMATIC_LIST, "SELECT substr(name, 11) FROM meta "                     \
+                      "WHERE name > 'automatic:' AND name < 'automatic;'")     \
     X(ROW_GET, "SELECT size, proven, state, held, content, added_ms, owner, "  \
                "used_ms, holes FROM blobs WHERE hash = ?1")                    \
     X(ROW_PUT, "REPLACE INTO blobs (hash, size, proven, state, held, "         \
@@ -229,6 +231,7 @@ struct store;
     X(DOC_LIST, "SELECT doc, id, name, policy, created_ms, synced_ms "         \
                 "FROM docs ORDER BY doc")                                      \
     X(DOC_HAS, "SELECT 1 FROM docs WHERE doc = ?1")                            \
+    X(DOC_NUMBER, "SELECT doc FROM docs WHERE id = ?1")                        \
     X(DOC_CLASH, "SELECT 1 FROM docs WHERE doc <> ?1 AND "                     \
                  "(id = ?2 OR (name = ?3 AND name <> ''))")                    \
     X(DOC_ADD, "INSERT INTO docs (id, name, policy, created_ms, synced_ms) "   \
@@ -282,6 +285,8 @@ struct store;
     X(KEY_WALK, "SELECT key, timestamp, author FROM doc_entries "              \
                 "INDEXED BY doc_entries_by_key WHERE doc = ?1 AND key >= ?2 "  \
                 "ORDER BY key, timestamp DESC, author")                        \
+    X(KEY_BEFORE, "SELECT key FROM doc_entries INDEXED BY doc_entries_by_key " \
+                  "WHERE doc = ?1 AND key < ?2 ORDER BY key DESC LIMIT 1")     \
     X(KEY_GET, "SELECT timestamp, author FROM doc_entries "                    \
                "INDEXED BY doc_entries_by_key WHERE doc = ?1 AND key = ?2 "    \
                "ORDER BY timestamp DESC, author")                              \

@@ -5,14 +5,22 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
+#include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/statvfs.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/list.h"
+#include "store/files.h"
 #include "store/room.h"
 
 /* Bytes of one write; SQLite's VFS takes less than 128 KiB. */
 #define GATHER_MAX (120u << 10)
+#define SPACE_POLL_MS 250
 
 static struct db_file_kind *kind_of(sqlite3_file *file)
 {
@@ -133,6 +141,55 @@ static int fill_index(struct db_vfs *v, int page, int len)
     return rc == ENOSPC || rc == EDQUOT ? SQLITE_IOERR_SHMSIZE : SQLITE_OK;
 }
 
+/* Btrfs needs a new block whenever a page of a map changes after its write-back, and raises SIGBUS
+ * if it has none. SQLite cannot fail at that point, so the thread releases the reserve and waits.
+ * A page that is not in memory was unreadable or cut off, which no space would cure.
+ *
+ * The signal interrupts only SQLite's own access to the index, so room_spend() is safe here. */
+static bool await_space(void *page, void *arg)
+{
+    struct db_vfs *v = arg;
+    unsigned char state;
+    struct statfs fs;
+
+    if (fstatfs(v->index, &fs) != 0 || fs.f_type != BTRFS_SUPER_MAGIC ||
+        (fs.f_flags & ST_RDONLY) != 0 || mincore(page, 1, &state) != 0 ||
+        (state & 1) == 0)
+        return false;
+    if (!room_spend(v->room))
+        (void)poll(NULL, 0, SPACE_POLL_MS);
+    return true;
+}
+
+/* All connections of a process share one map, so this covers the readers too. Without memory, the
+ * region is not watched. */
+static void watch_region(struct db_vfs *v, void *at, size_t len)
+{
+    struct mapping **grown =
+        reallocarray(v->regions, v->regions_len + 1, sizeof(struct mapping *));
+
+    if (grown == NULL)
+        return;
+    v->regions = grown;
+    if (mapping_watch(at, len, await_space, v, &grown[v->regions_len]) ==
+        ERR_OK)
+        v->regions_len++;
+}
+
+static void forget_regions(struct db_vfs *v)
+{
+    while (v->regions_len > 0)
+        mapping_free(v->regions[--v->regions_len]);
+    free(v->regions);
+    v->regions = NULL;
+}
+
+static int unmap_index(sqlite3_file *file, int should_delete)
+{
+    forget_regions(kind_of(file)->owner);
+    return kind_of(file)->real->xShmUnmap(file, should_delete);
+}
+
 static int map_index(sqlite3_file *file, int page, int len, int extend,
                      void volatile **out)
 {
@@ -143,6 +200,7 @@ static int map_index(sqlite3_file *file, int page, int len, int extend,
         rc = k->real->xShmMap(file, page, len, extend, out);
     if (rc != SQLITE_OK || *out == NULL)
         return rc;
+    watch_region(k->owner, (void *)*out, (size_t)len);
     rc = fill_index(k->owner, page, len);
     return note_failure(k->owner, rc) ? fill_index(k->owner, page, len) : rc;
 }
@@ -186,8 +244,10 @@ static int open_file(sqlite3_vfs *vfs, const char *name, sqlite3_file *file,
         k->methods.xRead = read_log;
         k->methods.xSync = sync_log;
     }
-    if (k->real->xShmMap != NULL)
+    if (k->real->xShmMap != NULL) {
         k->methods.xShmMap = map_index;
+        k->methods.xShmUnmap = unmap_index;
+    }
     file->pMethods = &k->methods;
     return rc;
 }
@@ -216,6 +276,7 @@ void db_vfs_clear(struct db_vfs *v)
 {
     if (v->room == NULL)
         return;
+    forget_regions(v);
     sqlite3_vfs_unregister(&v->vfs);
     if (v->index >= 0)
         close(v->index);

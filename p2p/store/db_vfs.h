@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 
+struct mapping;
 struct room;
 
 /* The methods of one kind of file: ours, and SQLite's below them. */
@@ -26,6 +27,9 @@ struct db_vfs {
     struct db_file_kind main, log, others;
     int index; /* descriptor of the index of the log; -1. It is closed last, since
                   that ends the locks that SQLite has on the file. */
+    struct mapping *
+        *regions; /* of the index, as far as SQLite has mapped them */
+    size_t regions_len;
     enum err err; /* of the last call that failed, as the system said it */
     bool
         is_powersafe; /* else SQLite pads a commit after its flush: no gathering */

@@ -335,6 +335,19 @@ static enum err read_doc(sqlite3_stmt *st, struct doc_row *out)
     return place_column_id(st, 1, &out->id);
 }
 
+enum err doc_find_number(struct db *db, const struct node_id *id, int64_t *out)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_DOC_NUMBER);
+    enum err e;
+
+    sqlite3_bind_blob(st, 1, id->b, NODE_ID_LEN, SQLITE_STATIC);
+    e = db_find(db, st);
+    if (e == ERR_OK)
+        *out = sqlite3_column_int64(st, 0);
+    sqlite3_reset(st);
+    return e;
+}
+
 enum err doc_all(struct db *db, struct doc_row **out, size_t *len)
 {
     sqlite3_stmt *st = db_stmt(db, DB_DOC_LIST);

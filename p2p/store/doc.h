@@ -51,6 +51,10 @@ ERR_RESULT enum err doc_save_policy(struct db *db, int64_t doc,
 ERR_RESULT enum err doc_save_synced(struct db *db, int64_t doc,
                                     uint64_t synced_ms);
 
+/* ERR_NOT_FOUND */
+ERR_RESULT enum err doc_find_number(struct db *db, const struct node_id *id,
+                                    int64_t *out);
+
 /* By number; the caller frees. */
 ERR_RESULT enum err doc_all(struct db *db, struct doc_row **out, size_t *len);
 
@@ -215,7 +219,8 @@ ERR_RESULT enum err doc_newest(struct db *db, int64_t doc, struct slice key,
                                void *arg);
 
 /* The newest timestamp of this key, of all authors, tombstones as well; 0: there
- * is none. `is_shared`, which may be NULL: several authors have it. */
+ * is none. `is_shared`, which may be NULL: several authors have it. May be called from a
+ * doc_walk_fn. */
 ERR_RESULT enum err doc_key_date(struct db *db, int64_t doc, struct slice key,
                                  uint64_t *newest, bool *is_shared);
 
@@ -229,9 +234,12 @@ struct doc_query {
     struct slice after; /* continue after this key; used only with has_after */
     bool has_after;
     const struct node_id *author; /* NULL: of each key the newest of all */
-    uint64_t since;               /* microseconds; older ones are left out */
-    size_t limit;                 /* entries to find */
-    size_t max_looks;             /* entries to look at */
+    /* With `author`: further authors, whose entries count as its own. */
+    const struct node_id *aliases;
+    size_t aliases_len;
+    uint64_t since;   /* microseconds; older ones are left out */
+    size_t limit;     /* entries to find */
+    size_t max_looks; /* entries to look at */
 };
 
 /* Entries by key, each key once, without tombstones and the entries that they hide.
@@ -239,6 +247,12 @@ struct doc_query {
 ERR_RESULT enum err doc_list(struct db *db, int64_t doc,
                              const struct doc_query *q, doc_walk_fn *fn,
                              void *arg, struct buf *next, bool *more);
+
+/* Iterate in descending order over the keys of all authors that are longer than `prefix` and begin
+ * with it, including deleted keys. `key` is empty at first, and is replaced by the next one; its
+ * limit must exceed DOC_KEY_MAX. ERR_NOT_FOUND: the end. */
+ERR_RESULT enum err doc_previous_key(struct db *db, int64_t doc,
+                                     struct slice prefix, struct buf *key);
 
 /* The newest timestamp of this author's entries with this key or a beginning of it; 0:
  * there is none. */

@@ -261,6 +261,64 @@ static enum err list_author(struct key_listing *l, struct slice start,
     return e;
 }
 
+/* Update `best`, whose key is l->key, with the author's first entry from `start` on. */
+static enum err merge_author(struct key_listing *l,
+                             const struct node_id *author, struct slice start,
+                             struct best *best)
+{
+    struct buf *place = &l->db->docs->other;
+    enum err e = place_set(place, author, start);
+    struct doc_entry row;
+    sqlite3_stmt *st;
+
+    if (e != ERR_OK)
+        return e;
+    l->looks++;
+    st = doc_entry_stmt(l->db, DB_ENTRY_SCAN, l->doc, place_of(place));
+    e = db_find(l->db, st);
+    if (e == ERR_OK)
+        e = doc_entry_read(st, false, &row);
+    if (e == ERR_OK && node_id_equal(&row.author, author) &&
+        place_begins_with(row.key, l->q->prefix)) {
+        int order =
+            best->is_there ? place_compare(row.key, place_of(l->key)) : -1;
+
+        if (order < 0) {
+            *best = (struct best){true, row.author, doc_entry_version(&row)};
+            e = place_copy(l->key, row.key);
+        } else if (order == 0) {
+            e = compare_best(&row, best);
+        }
+    }
+    sqlite3_reset(st);
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
+/* List the newest entry of each key among the author and its aliases. Advances `start`. */
+static enum err list_aliased(struct key_listing *l, struct buf *start,
+                             bool *more)
+{
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK && !*more) {
+        struct best best = {0};
+
+        e = merge_author(l, l->q->author, place_of(start), &best);
+        for (size_t i = 0; i < l->q->aliases_len && e == ERR_OK; i++)
+            e = merge_author(l, &l->q->aliases[i], place_of(start), &best);
+        if (e != ERR_OK || !best.is_there)
+            break;
+        e = db_named(doc_entry_give(l->db, l->doc, &best.author,
+                                    place_of(l->key), give_entry, l));
+        if (e == ERR_OK)
+            e = place_copy(start, place_of(l->key));
+        if (e == ERR_OK)
+            e = buf_add_u8(start, 0);
+        *more = is_full(l);
+    }
+    return e;
+}
+
 /* The first key that may be listed. */
 static enum err find_start(const struct doc_query *q, struct buf *out)
 {
@@ -283,8 +341,52 @@ enum err doc_list(struct db *db, int64_t doc, const struct doc_query *q,
     *more = false;
     if (e != ERR_OK)
         return e;
+    if (q->author != NULL && q->aliases_len > 0)
+        return list_aliased(&l, start, more);
     return q->author != NULL ? list_author(&l, place_of(start), more)
                              : list_all(&l, place_of(start), more);
+}
+
+/* The least string after all keys that begin with `prefix`. */
+static enum err find_prefix_end(struct slice prefix, struct buf *out)
+{
+    enum err e;
+
+    while (prefix.len > 0 && prefix.ptr[prefix.len - 1] == 0xff)
+        prefix.len--;
+    e = place_copy(out, prefix);
+    if (e == ERR_OK && prefix.len > 0)
+        out->ptr[out->len - 1]++;
+    /* Such a prefix has no successor, so exceed the greatest possible key. */
+    while (e == ERR_OK && prefix.len == 0 && out->len <= DOC_KEY_MAX)
+        e = buf_add_u8(out, 0xff);
+    return e;
+}
+
+enum err doc_previous_key(struct db *db, int64_t doc, struct slice prefix,
+                          struct buf *key)
+{
+    enum err e = key->len == 0 ? find_prefix_end(prefix, key) : ERR_OK;
+    sqlite3_stmt *st;
+
+    if (e != ERR_OK)
+        return e;
+    st = db_stmt(db, DB_KEY_BEFORE);
+    sqlite3_bind_int64(st, 1, doc);
+    place_bind_bytes(st, 2, place_of(key));
+    e = db_find(db, st);
+    if (e == ERR_OK) {
+        struct slice found = place_column(st, 0);
+
+        if (place_compare(found, place_of(key)) >= 0)
+            e = ERR_CORRUPT;
+        else if (found.len > prefix.len && place_begins_with(found, prefix))
+            e = place_copy(key, found);
+        else
+            e = ERR_NOT_FOUND;
+    }
+    sqlite3_reset(st);
+    return e;
 }
 
 /* ---- the same author above and below ----------------------------------------------*/

@@ -295,13 +295,16 @@ enum err files_open_dir(const struct files *f, const struct hash *h,
 struct mapping_slot {
     atomic_uintptr_t begin;
     atomic_uintptr_t end;
-    atomic_bool is_damaged;
+    struct mapping *mapping;
 };
 
 struct mapping {
     uint8_t *at;
     size_t len;
     struct mapping_slot *slot;
+    atomic_bool is_damaged;
+    mapping_retry_fn *retry; /* only for a map of another owner */
+    void *arg;
 };
 
 static struct mapping_slot slots[SLOTS];
@@ -336,6 +339,17 @@ static void call_earlier_handler(int sig, siginfo_t *info, void *context)
     }
 }
 
+static bool handle_fault(struct mapping *m, void *page)
+{
+    if (m->retry != NULL)
+        return m->retry(page, m->arg);
+    if (mmap(page, page_size, PROT_READ,
+             MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) == MAP_FAILED)
+        return false;
+    atomic_store(&m->is_damaged, true);
+    return true;
+}
+
 static void on_sigbus(int sig, siginfo_t *info, void *context)
 {
     uintptr_t addr = (uintptr_t)info->si_addr;
@@ -343,13 +357,8 @@ static void on_sigbus(int sig, siginfo_t *info, void *context)
     int saved = errno;
     void *page = (void *)(addr & ~(uintptr_t)(page_size - 1));
 
-    if (slot == NULL ||
-        mmap(page, page_size, PROT_READ,
-             MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) == MAP_FAILED) {
+    if (slot == NULL || !handle_fault(slot->mapping, page))
         call_earlier_handler(sig, info, context);
-        return;
-    }
-    atomic_store(&slot->is_damaged, true);
     errno = saved;
 }
 
@@ -370,8 +379,9 @@ void mapping_catch_faults(void)
     pthread_once(&once, install_handler);
 }
 
-static struct mapping_slot *take_slot(uintptr_t begin, size_t len)
+static struct mapping_slot *take_slot(struct mapping *m)
 {
+    uintptr_t begin = (uintptr_t)m->at;
     struct mapping_slot *slot = NULL;
 
     pthread_mutex_lock(&slots_lock);
@@ -384,8 +394,8 @@ static struct mapping_slot *take_slot(uintptr_t begin, size_t len)
         slots_hint = i + 1;
         if (i >= atomic_load(&slots_used))
             atomic_store(&slots_used, i + 1);
-        atomic_store(&slot->is_damaged, false);
-        atomic_store(&slot->end, begin + len);
+        slot->mapping = m;
+        atomic_store(&slot->end, begin + m->len);
         atomic_store(&slot->begin, begin);
     }
     pthread_mutex_unlock(&slots_lock);
@@ -402,26 +412,16 @@ static void give_slot(struct mapping_slot *slot)
     pthread_mutex_unlock(&slots_lock);
 }
 
-enum err mapping_new(int fd, uint64_t len, struct mapping **out)
+enum err mapping_watch(void *at, size_t len, mapping_retry_fn *retry, void *arg,
+                       struct mapping **out)
 {
-    struct mapping *m;
-    void *at;
+    struct mapping *m = malloc(sizeof *m);
 
-    if (len > PTRDIFF_MAX)
-        return ERR_TOO_LARGE;
-    m = calloc(1, sizeof *m);
     if (m == NULL)
         return ERR_NOMEM;
-    at = mmap(NULL, len, PROT_READ, MAP_SHARED, fd, 0);
-    if (at == MAP_FAILED) {
-        free(m);
-        return errno == ENOMEM ? ERR_TOO_LARGE : err_from_errno(errno);
-    }
-    m->at = at;
-    m->len = len;
-    m->slot = take_slot((uintptr_t)at, len);
+    *m = (struct mapping){.at = at, .len = len, .retry = retry, .arg = arg};
+    m->slot = take_slot(m);
     if (m->slot == NULL) {
-        munmap(at, len);
         free(m);
         return ERR_LIMIT;
     }
@@ -429,12 +429,29 @@ enum err mapping_new(int fd, uint64_t len, struct mapping **out)
     return ERR_OK;
 }
 
+enum err mapping_new(int fd, uint64_t len, struct mapping **out)
+{
+    enum err e;
+    void *at;
+
+    if (len > PTRDIFF_MAX)
+        return ERR_TOO_LARGE;
+    at = mmap(NULL, len, PROT_READ, MAP_SHARED, fd, 0);
+    if (at == MAP_FAILED)
+        return errno == ENOMEM ? ERR_TOO_LARGE : err_from_errno(errno);
+    e = mapping_watch(at, len, NULL, NULL, out);
+    if (e != ERR_OK)
+        munmap(at, len);
+    return e;
+}
+
 void mapping_free(struct mapping *m)
 {
     if (m == NULL)
         return;
     give_slot(m->slot);
-    munmap(m->at, m->len);
+    if (m->retry == NULL)
+        munmap(m->at, m->len);
     free(m);
 }
 
@@ -445,16 +462,16 @@ const uint8_t *mapping_at(const struct mapping *m)
 
 bool mapping_is_damaged(const struct mapping *m)
 {
-    return atomic_load(&m->slot->is_damaged);
+    return atomic_load(&m->is_damaged);
 }
 
 enum err mapping_repair(struct mapping *m, int fd)
 {
     /* Cleared first, so that damage found while mapping is not lost. */
-    atomic_store(&m->slot->is_damaged, false);
+    atomic_store(&m->is_damaged, false);
     if (mmap(m->at, m->len, PROT_READ, MAP_SHARED | MAP_FIXED, fd, 0) ==
         MAP_FAILED) {
-        atomic_store(&m->slot->is_damaged, true);
+        atomic_store(&m->is_damaged, true);
         return err_from_errno(errno);
     }
     return ERR_OK;

@@ -94,6 +94,15 @@ void mapping_catch_faults(void);
 ERR_RESULT enum err mapping_new(int fd, uint64_t len, struct mapping **out);
 void mapping_free(struct mapping *m); /* may be NULL */
 
+/* Runs in the signal handler of the thread that has accessed `page`. Returns whether to repeat the
+ * access; otherwise the signal goes to the earlier handler. */
+typedef bool mapping_retry_fn(void *page, void *arg);
+
+/* Pass the faults in a map of another owner to `retry`. mapping_free() ends that, and leaves the
+ * map in place. ERR_LIMIT, ERR_NOMEM */
+ERR_RESULT enum err mapping_watch(void *at, size_t len, mapping_retry_fn *retry,
+                                  void *arg, struct mapping **out);
+
 /* The first byte. */
 const uint8_t *mapping_at(const struct mapping *m);
 

@@ -18,6 +18,7 @@
 #include "store/cache.h"
 #include "store/doc_refs.h"
 #include "store/list.h"
+#include "store/named/automatic.h"
 #include "store/named/superseded.h"
 #include "store/pack/pack_rows.h"
 #include "store/store_int.h"
@@ -267,6 +268,8 @@ static enum err row_delete(struct db *db, const struct hash *h,
         e = note_damage(db, h, false);
     if (e == ERR_OK)
         e = row_forget_held(db, h);
+    if (e == ERR_OK)
+        e = automatic_unmark(db, h);
     if (e == ERR_OK)
         count_row(&db->tally, old, false);
     return e;
@@ -770,6 +773,7 @@ struct remove_op {
     struct hash hash;
     bool force;
     bool takes_any;       /* not only cached files */
+    bool needs_mark;      /* only an automatic copy */
     uint64_t max_used_ms; /* a blob that was used later stays; 0: no limit */
     int64_t doubt;        /* the note of REMOVE_DOUBTFUL */
     const struct superseded_value *value; /* of REMOVE_SUPERSEDED; borrowed */
@@ -968,6 +972,8 @@ static enum err delete_unneeded(struct job *j, struct db *db)
         return ERR_CONFLICT;
     if (e == ERR_OK && op->max_used_ms != 0 && row.used_ms > op->max_used_ms)
         return ERR_CONFLICT;
+    if (e == ERR_OK && op->needs_mark)
+        e = automatic_check(db, &op->hash);
     if (e == ERR_OK)
         e = delete_tags(op, db);
     if (e == ERR_OK)
@@ -1078,6 +1084,19 @@ void store_discard(struct store *s, const struct hash *h, uint64_t added_ms,
     if (op == NULL)
         return;
     op->max_used_ms = added_ms + STORE_CACHE_SAFE_MS;
+    start_remove(op);
+}
+
+void store_remove_automatic(struct store *s, const struct hash *h,
+                            uint64_t max_used_ms, store_done_fn *done,
+                            void *arg)
+{
+    struct remove_op *op = new_remove(s, REMOVE_UNNEEDED, h, done, arg);
+
+    if (op == NULL)
+        return;
+    op->needs_mark = true;
+    op->max_used_ms = max_used_ms;
     start_remove(op);
 }
 

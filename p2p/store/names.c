@@ -532,7 +532,8 @@ static const char *const named_filters[] = {
 
 /* A folder also matches by the names of its top-level entries. */
 #define NAMED_FITS                                                             \
-    FITS " OR (f.name IS NOT NULL AND fits(f.name)) OR (NOT f.single AND "     \
+    FITS " OR fits(ifnull(" NAMED_REQUESTED_NAME ", ''))"                      \
+         " OR (f.name IS NOT NULL AND fits(f.name)) OR (NOT f.single AND "     \
          "f.hash IN (SELECT parent FROM children WHERE +child IN "             \
          "(SELECT hash FROM names WHERE fits(name))))"
 

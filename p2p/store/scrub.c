@@ -464,6 +464,16 @@ static void piece_checked(struct job *j)
     }
 }
 
+static void release_mapped_piece(const struct scrub *sc)
+{
+    struct blob *b = table_peek(sc->store, &sc->hash);
+
+    if (b == NULL)
+        return;
+    blob_release_pages(b, FILE_DATA, sc->first, sc->groups);
+    blob_release_pages(b, FILE_TREE, sc->first, sc->groups);
+}
+
 static void check_piece(struct scrub *sc)
 {
     struct job *j = &sc->job;
@@ -478,6 +488,7 @@ static void check_piece(struct scrub *sc)
         job_db_read(j, check_inline, piece_checked);
         return;
     }
+    release_mapped_piece(sc);
     if (sc->thread == NULL)
         j->err = workers_new(j->store->loop, 1, &sc->thread);
     if (j->err == ERR_OK)

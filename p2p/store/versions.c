@@ -160,6 +160,16 @@ void store_set_seen(struct store *s, const char *name,
     store_step_copy(s, STORE_WRITE, put_seen, on_seen_put, &r, sizeof r);
 }
 
+/* The hash comes first, because named_sql.h looks the rows up by it. */
+void store_note_request(struct store *s, const struct hash *h, const char *name)
+{
+    char key[SEEN_NAME_SIZE], hex[HASH_TEXT_SIZE];
+
+    hash_format(h, hex);
+    snprintf(key, sizeof key, "/%s:%s", hex, name);
+    store_set_seen(s, key, &(struct store_seen){.hash = *h});
+}
+
 /* ---- names that a drain has brought here ----------------------------------*/
 
 static struct node_id reserved_owner(void)

@@ -7,6 +7,7 @@
  *   latest     the rows "seen:NAME/" and "seen:NAME/OWNER" have the same format; see below
  *   removed    so has the row "seen:NAME/removed"
  *   inherited  so has the row "seen:NAME//HASH", for a file name that a drain has brought here
+ *   requested  so has the row "seen:/HASH:NAME"; see store_note_request()
  *
  * Thread: the store thread, within a transaction where something changes, unless a function is
  * marked [loop]. */
@@ -65,6 +66,12 @@ void store_get_latest(struct store *s, const char *name,
 void store_set_latest(struct store *s, const char *name,
                       const struct node_id *owner,
                       const struct store_seen *latest);
+
+/* [loop] Record in the background that a client has requested this blob of another node, so that the
+ * list of files includes the cached copy. The list shows `name` unless the copy has a file name. It is
+ * "" or a valid file name, and never resolves to the blob. The blob need not be local yet. */
+void store_note_request(struct store *s, const struct hash *h,
+                        const char *name);
 
 /* [loop] Like store_get_latest(), for the newest version of the name that this node has added and
  * then removed. Members use it to distinguish a removal from a restore. It is kept for at least a

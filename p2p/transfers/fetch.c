@@ -171,13 +171,13 @@ static void note_activity(struct fetch_request *rq)
     fetch_feed(f, ev);
 }
 
-/* The latest round trip is now that of the request, which its own response has not delayed. */
+/* The latest round trip is now that of this request or a later one. */
 static void measure_delay(const struct fetch_request *rq)
 {
     struct fetch *f = rq->fetch;
     const struct conn *conn = f->cfg.sources->at[rq->source]->conn;
     uint64_t now_ms = loop_now_ms(fetch_loop(f));
-    uint64_t waited_ns;
+    uint64_t waited_ns, rtt_ns;
     struct delay_sample d = {0};
     struct conn_stats st;
 
@@ -186,8 +186,10 @@ static void measure_delay(const struct fetch_request *rq)
     conn_get_stats(conn, &st);
     waited_ns = clock_mono_ns() - rq->sent_ns;
     /* The acknowledgement may follow the first byte. */
-    d.rtt_us = min_u64(st.rtt_latest_ns, waited_ns) / 1000;
-    if (f->scheduler.source[rq->source].background.base.least == 0)
+    rtt_ns = min_u64(st.rtt_latest_ns, waited_ns);
+    d.id = rtt_ns;
+    d.rtt_us = rtt_ns / 1000;
+    if (f->scheduler.source[rq->source].background.path.base_us == 0)
         d.path_rtt_us = conn_find_path_rtt_ns(conn) / 1000;
     if (rq->is_alone)
         d.first_byte_us = waited_ns / 1000;

@@ -34,6 +34,7 @@
 struct pull {
     struct pull_config cfg;
     uint64_t ahead;       /* of a short read: bytes after its end */
+    uint64_t started;     /* the id of its transfer; 0: it has joined one */
     struct list node;     /* transfers.pulls; the longest wait first */
     struct blob *blob;    /* own reference, once it is known */
     uint64_t at;          /* what is, or was last, waited for */
@@ -356,11 +357,10 @@ static enum err join_or_start(struct pull *p)
                                   .has_priority = true,
                                   .priority = PRIORITY_HIGH};
     const struct transfer *t = transfer_of(p);
-    uint64_t id;
 
     if (t != NULL)
         return join_transfer(p->cfg.transfers, t);
-    return transfer_start(p->cfg.transfers, &rq, NULL, NULL, &id);
+    return transfer_start(p->cfg.transfers, &rq, NULL, NULL, &p->started);
 }
 
 /* ---- life ---------------------------------------------------------------*/
@@ -433,6 +433,17 @@ void pull_close(struct pull *p)
     free(p);
     ts->stats.pulls_active--;
     set_reader_of(ts, &hash);
+}
+
+void pull_abandon(struct pull *p)
+{
+    struct transfers *ts = p->cfg.transfers;
+    struct hash hash = p->cfg.hash;
+    uint64_t started = p->started;
+
+    pull_close(p);
+    if (started != 0 && !pulls_include(ts, &hash))
+        (void)!transfer_cancel(ts, started);
 }
 
 void pulls_clear(struct transfers *ts)

@@ -72,3 +72,7 @@ struct blob *pull_blob(const struct pull *p);
 
 /* A wait under way ends without `ready`. */
 void pull_close(struct pull *p);
+
+/* The same, but also cancel the transfer, if this pull has started it and was its only reader. Not
+ * after ERR_CLOSED. */
+void pull_abandon(struct pull *p);

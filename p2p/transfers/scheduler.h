@@ -49,6 +49,7 @@
 #include "base/err.h"
 #include "base/ranges.h"
 #include "blobs/demand.h"
+#include "limits/path_delay.h"
 #include "limits/spare.h"
 #include "transfers/plan.h"
 
@@ -264,9 +265,9 @@ struct source_trial {
 /* See scheduler_background.c. */
 struct background_source {
     struct spare_rate rate;
-    struct recent_min base; /* the round trip in microseconds */
-    struct recent_min
-        latency; /* the same until the first byte, without queues */
+    struct path_delay path;
+    uint64_t sample_id;        /* of the latest struct delay_sample */
+    struct recent_min service; /* microseconds until the source responds */
 };
 
 struct scheduler_source {
@@ -468,6 +469,7 @@ void scheduler_set_background(struct scheduler *c, struct spare_rate *shared);
 
 /* The measurements at the first byte of a response. */
 struct delay_sample {
+    uint64_t id; /* changes whenever the round trip is measured again */
     uint64_t rtt_us;
     uint64_t path_rtt_us;   /* the least that was ever seen; 0: unknown */
     uint64_t first_byte_us; /* 0: the request has waited behind another */
@@ -539,6 +541,8 @@ void scheduler_shorten_wish(const struct scheduler *c, uint64_t now,
                             size_t source, struct plan_wish *wish);
 void scheduler_spend_spare(struct scheduler *c, uint64_t now, size_t source,
                            uint64_t bytes);
+/* The number of requests that a background fetch may have open at a source outside a swarm. */
+size_t scheduler_background_depth(const struct scheduler *c, size_t source);
 
 /* Zeros (scheduler_zeros.c). The functions handle FETCH_ZEROS; make the requests for
  * zeros; replace `out` with the free units that are left for ordinary requests; and

@@ -730,7 +730,7 @@ static enum err rescue(struct scheduler *c, uint64_t now, size_t source,
 /* ---- all sources --------------------------------------------------------*/
 
 /* No request is in flight, or one of which less than half is to come, or one so short
- * that the source would soon be without work. Every background request is that short. */
+ * that the source would soon be without work. */
 static bool has_room(const struct scheduler *c, uint64_t now, size_t source)
 {
     const struct scheduler_source *s = &c->source[source];
@@ -753,9 +753,10 @@ static bool has_room(const struct scheduler *c, uint64_t now, size_t source)
         }
     if (n == 0)
         return true;
-    return n == 1 &&
-           (c->spare != NULL || 2 * only->wire_units < only->asked_units ||
-            only->asked_units * c->cfg.unit_bytes < PLAN_PIECE_MIN);
+    if (c->spare != NULL)
+        return n < scheduler_background_depth(c, source);
+    return n == 1 && (2 * only->wire_units < only->asked_units ||
+                      only->asked_units * c->cfg.unit_bytes < PLAN_PIECE_MIN);
 }
 
 static enum err ask_source(struct scheduler *c, uint64_t now, size_t source,

@@ -8,17 +8,19 @@
 
 #define US_PER_MS 1000
 
-/* The duration of a request at each rate. It also lasts PIECE_LATENCIES times the wait for its first
- * byte, or a distant source or a slow disk would leave the link idle. */
+/* The least duration of a request at each rate. */
 #define NODE_PIECE_MS 12
 #define SOURCE_PIECE_MS 32
-#define PIECE_LATENCIES 4
+/* Several requests overlap the wait for a distant source or a slow disk. A single long response would
+ * arrive as a burst, which displaces other traffic between two samples. */
+#define DEPTH_MIN 2
+#define DEPTH_MAX 8
+/* A source in a swarm gets one request at a time, which must last several times the wait. */
+#define SWARM_PIECE_LATENCIES 4
 /* A rationed source is also idle during the wait for each grant. */
 #define GRANT_PIECE_MS 60
 
-/* The base delay must outlast the other traffic, but follow a change of the route. */
-#define BASE_PERIOD_US UINT64_C(600000000)
-#define LATENCY_PERIOD_US 500000
+#define SERVICE_PERIOD_US 500000
 
 void scheduler_set_background(struct scheduler *c, struct spare_rate *shared)
 {
@@ -27,23 +29,47 @@ void scheduler_set_background(struct scheduler *c, struct spare_rate *shared)
     c->spare = shared;
 }
 
+static bool is_yielding(const struct scheduler *c,
+                        const struct background_source *s, uint64_t now_us)
+{
+    return spare_is_yielding(&s->rate, now_us) ||
+           spare_is_yielding(c->spare, now_us);
+}
+
 bool scheduler_note_delay(struct scheduler *c, uint64_t now, size_t source,
                           const struct delay_sample *d)
 {
     struct background_source *s = &c->source[source].background;
-    uint64_t now_us = now * US_PER_MS;
+    uint64_t now_us = now * US_PER_MS, rtt_us;
 
+    /* Responses that have waited at the source can begin without a new measurement between them. */
+    if (d->id == s->sample_id)
+        return is_yielding(c, s, now_us);
+    s->sample_id = d->id;
     if (d->path_rtt_us != 0)
-        recent_min_add(&s->base, now_us, BASE_PERIOD_US, d->path_rtt_us);
-    recent_min_add(&s->base, now_us, BASE_PERIOD_US, d->rtt_us);
+        path_delay_seed(&s->path, now_us, d->path_rtt_us);
+    path_delay_sample(&s->path, now_us, d->rtt_us, is_yielding(c, s, now_us));
     if (d->first_byte_us != 0)
-        recent_min_add(&s->latency, now_us, LATENCY_PERIOD_US,
-                       s->base.least +
-                           sub_or_zero(d->first_byte_us, d->rtt_us));
-    spare_sample(&s->rate, now_us, d->rtt_us, s->base.least);
-    spare_sample(c->spare, now_us, d->rtt_us, s->base.least);
-    return spare_is_yielding(&s->rate, now_us) ||
-           spare_is_yielding(c->spare, now_us);
+        recent_min_add(&s->service, now_us, SERVICE_PERIOD_US,
+                       sub_or_zero(d->first_byte_us, d->rtt_us));
+    rtt_us = sub_or_zero(d->rtt_us, s->path.margin_us);
+    spare_sample(&s->rate, now_us, rtt_us, s->path.base_us);
+    spare_sample(c->spare, now_us, rtt_us, s->path.base_us);
+    return is_yielding(c, s, now_us);
+}
+
+/* The wait for the first byte of a response, without queues. */
+static uint64_t latency_us(const struct background_source *s)
+{
+    return s->path.base_us + s->path.margin_us + s->service.least;
+}
+
+size_t scheduler_background_depth(const struct scheduler *c, size_t source)
+{
+    uint64_t ms = latency_us(&c->source[source].background) / US_PER_MS;
+
+    /* Rounding can halve a request, and the depth covers the wait twice. */
+    return min_u64(DEPTH_MIN + 4 * ms / NODE_PIECE_MS, DEPTH_MAX);
 }
 
 bool scheduler_has_spare(struct scheduler *c, uint64_t now, size_t source)
@@ -70,7 +96,10 @@ void scheduler_shorten_wish(const struct scheduler *c, uint64_t now,
 
     if (c->spare == NULL)
         return;
-    ms = min_u64(PIECE_LATENCIES * s->latency.least / US_PER_MS, PLAN_PIECE_MS);
+    ms = scheduler_follows_swarm(c, source)
+             ? SWARM_PIECE_LATENCIES * latency_us(s) / US_PER_MS
+             : 4 * latency_us(s) / DEPTH_MAX / US_PER_MS;
+    ms = min_u64(ms, PLAN_PIECE_MS);
     if (scheduler_is_rationed(c, source))
         ms = max_u64(ms, GRANT_PIECE_MS);
     bytes =

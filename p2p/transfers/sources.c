@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "blobs/blob_wire.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/getter.h"
@@ -112,6 +113,7 @@ void source_total(const struct sources *all, size_t i,
         if (!is_second_to(second, &all->at[i]->node.id))
             continue;
         out->bytes += second->info.bytes;
+        out->sent_bytes += second->info.sent_bytes;
         out->wasted += second->info.wasted;
         out->rate_bps += second->info.rate_bps;
         if (second->info.state == SOURCE_ACTIVE)
@@ -161,8 +163,8 @@ void source_sample(struct source *s)
     }
     s->recent_bytes -= s->recent_bytes / 16;
     if (s->samples_len > 0)
-        s->recent_bytes += s->sent_bytes - at[s->samples_len - 1];
-    at[s->samples_len++] = s->sent_bytes;
+        s->recent_bytes += s->info.sent_bytes - at[s->samples_len - 1];
+    at[s->samples_len++] = s->info.sent_bytes;
     ms = (s->samples_len - 1) * PROGRESS_TICK_MS;
     if (ms > 0)
         s->info.rate_bps = (at[s->samples_len - 1] - at[0]) * 1000 / ms;
@@ -198,6 +200,7 @@ enum err source_dial(struct transfers *ts, const struct source *s,
 void source_clear(struct source *s)
 {
     status_query_clear(&s->status);
+    list_remove(&s->parallel);
     if (s->is_parallel && s->conn != NULL)
         conn_close(s->conn, 0, "");
     conn_unref(s->conn);
@@ -435,7 +438,7 @@ static void fail_dial(struct fetch *f, size_t source, enum err e,
     struct errmsg relay;
     char what[200];
 
-    if (node_addr_explain_relay(&s->node, e, &relay))
+    if (node_addr_explain_relay(&s->node, e, dial_error(f, e, em), &relay))
         em = &relay;
     if (e == ERR_AUTH)
         snprintf(what, sizeof what, "identified itself as another node: %.150s",
@@ -463,6 +466,9 @@ static void add_second(struct fetch *f, const struct source *s,
         return;
     all->at[all->len - 1]->is_second = true;
     all->at[all->len - 1]->is_parallel = is_parallel;
+    if (is_parallel)
+        list_push_back(&f->cfg.transfers->parallel,
+                       &all->at[all->len - 1]->parallel);
     fetch_source_added(f);
 }
 
@@ -475,13 +481,15 @@ static void add_second_if_lossy(struct fetch *f, const struct source *s)
         add_second(f, s, false);
 }
 
-/* A swarm, or a fetch from several nodes, already has connections for several threads. */
+/* A swarm, or a fetch from several nodes, already has connections for several threads. All
+ * transfers share the threads, and more connections than threads would only add receive windows. */
 void fetch_add_parallel(struct fetch *f, size_t source)
 {
     const struct sources *all = f->cfg.sources;
     const struct source *s = all->at[source];
     const struct scheduler *c = &f->scheduler;
-    size_t wanted = s->conn != NULL ? conn_parallelism(s->conn) : 1, used = 0;
+    size_t wanted = s->conn != NULL ? conn_parallelism(s->conn) : 1;
+    size_t used = 0, used_by_all = 1;
 
     if (wanted == 1 || c->is_done || !c->is_count_known ||
         scheduler_is_in_swarm(c) ||
@@ -489,6 +497,9 @@ void fetch_add_parallel(struct fetch *f, size_t source)
         return;
     for (size_t i = 0; i < all->len; i++)
         used += all->at[i]->asked > 0 || all->at[i]->is_second;
+    LIST_FOREACH (it, tmp, &f->cfg.transfers->parallel)
+        used_by_all++;
+    used = max_u64(used, used_by_all);
     for (; used < wanted && used < SWARM_SOURCES && s->conn != NULL; used++)
         add_second(f, s, true);
 }
@@ -598,6 +609,8 @@ void fetch_dial_source(struct fetch *f, size_t source)
         return;
     }
     source_clear(s);
+    if (s->is_parallel)
+        list_push_back(&f->cfg.transfers->parallel, &s->parallel);
     start_dial(f, source);
 }
 

@@ -44,11 +44,11 @@ struct source {
     /* A further connection to the node of an earlier source: sources.c. */
     bool is_second;
     bool is_parallel; /* such a connection, for the sake of transport threads */
-    uint64_t sent_bytes; /* info.bytes minus the savings, in this process */
-    uint64_t samples[SOURCE_RATE_SAMPLES]; /* of sent_bytes */
+    uint64_t samples[SOURCE_RATE_SAMPLES]; /* of info.sent_bytes */
     size_t samples_len;
-    uint64_t recent_bytes; /* a decaying sum of sent_bytes */
+    uint64_t recent_bytes; /* a decaying sum of info.sent_bytes */
     struct transfer_source info;
+    struct list parallel; /* in transfers.parallel, until source_clear() */
 };
 
 /* During an attempt none is removed, so an index stays valid. */

@@ -45,7 +45,7 @@ void tally_content(struct transfers *ts, struct sources *all, size_t source,
     ts->stats.bytes_zeros += zeros;
     ts->stats.bytes_compression += compression;
     /* Rates describe the network, so that they can be compared with speed limits. */
-    all->at[source]->sent_bytes += sent;
+    info->sent_bytes += sent;
     traffic_add(ts->traffic, &info->peer, sent, 0);
 }
 

@@ -148,11 +148,12 @@ const char *source_state_name(enum source_state s);
 struct transfer_source {
     struct node_id peer;
     enum source_state state;
-    uint64_t bytes;    /* verified content bytes from this peer */
-    uint64_t wasted;   /* received from it and not kept, in this process */
-    uint64_t rate_bps; /* of them, bytes per second, mean of the last one */
-    enum err err;      /* why FAILED */
-    char error[256];   /* the same as a text; "" when nothing is wrong */
+    uint64_t bytes;      /* verified content bytes from this peer */
+    uint64_t sent_bytes; /* `bytes` minus the savings, in this process */
+    uint64_t wasted;     /* received from it and not kept, in this process */
+    uint64_t rate_bps;   /* of them, bytes per second, mean of the last one */
+    enum err err;        /* why FAILED */
+    char error[256];     /* the same as a text; "" when nothing is wrong */
 };
 
 /* A transfer as it is shown. */

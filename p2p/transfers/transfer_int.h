@@ -89,6 +89,7 @@ struct transfers {
     uint64_t alarm_ms;    /* when it fires; UINT64_MAX: not at all */
     transfer_listener_fn *listener;
     void *listener_arg;
+    struct list parallel; /* the sources with `is_parallel` that are in use */
 };
 
 /* A tag, or the list of the children, on its way into the store. Outlives the

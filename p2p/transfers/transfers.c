@@ -823,6 +823,7 @@ enum err transfers_new(const struct transfers_config *cfg,
     run_pool_init(&ts->runs);
     list_init(&ts->pulls);
     list_init(&ts->watching);
+    list_init(&ts->parallel);
     e = init_table(ts);
     if (e == ERR_OK)
         e = limits_new(cfg->loop, &ts->limits);

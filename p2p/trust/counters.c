@@ -13,6 +13,7 @@
 
 #include "base/base64.h"
 #include "base/map.h"
+#include "base/minmax.h"
 #include "base/statefile.h"
 #include "base/units.h"
 
@@ -177,6 +178,26 @@ const struct accepted *counters_latest(const struct counters *c,
     return latest;
 }
 
+/* `firn` uses its clock as the counter. After a restore of the members, it may not know a counter
+ * from a clock that was ahead, and signing again at once does not help. A refusal keeps 160 bytes. */
+static void explain_low_counter(uint64_t counter, uint64_t accepted,
+                                uint64_t wall_ms, struct errmsg *em)
+{
+    char cause[128] = "which this host has already accepted";
+    char until[STATEMENT_EXPIRY_SIZE];
+
+    if (accepted > wall_ms) {
+        statement_format_expiry(
+            min_u64(accepted / 1000 + 1, STATEMENT_EXPIRY_MAX_S), until);
+        snprintf(cause, sizeof cause,
+                 "accepted from a clock that was ahead; sign again after %s, "
+                 "or replace that key",
+                 until);
+    }
+    err_set(em, "its counter %" PRIu64 " is not above %" PRIu64 ", %s", counter,
+            accepted, cause);
+}
+
 enum err counters_check(const struct counters *c, const struct publishers *list,
                         const struct statement *s, const char *signature,
                         uint64_t wall_ms, const struct publisher **out,
@@ -191,10 +212,7 @@ enum err counters_check(const struct counters *c, const struct publishers *list,
         return e;
     if (latest != NULL && s->counter <= latest->statement.counter &&
         !is_same_statement(s, &latest->statement)) {
-        err_set(em,
-                "its counter %" PRIu64 " is not above %" PRIu64
-                ", which this host has already accepted",
-                s->counter, latest->statement.counter);
+        explain_low_counter(s->counter, latest->statement.counter, wall_ms, em);
         return ERR_CONFLICT;
     }
     if (statement_is_expired(s, wall_ms)) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "trust/retired.h"
 
 #define SPACES " \t\r\n"
 #define ALPHANUMERIC                                                           \
@@ -75,7 +76,7 @@ static enum err add_pattern(struct publisher *p, size_t *cap, const char *word,
                 p->label);
         return ERR_INVALID;
     }
-    if (!is_pattern(word)) {
+    if (!is_pattern(skip_prefix(word, RETIRED_PREFIX))) {
         err_set(em,
                 "pattern %zu of \"%s\" cannot match any name; write a name "
                 "without a version, such as debian, web-*, " IMAGE_PREFIX
@@ -144,23 +145,23 @@ void publishers_clear(struct publishers *list)
 /* ---- decisions ---- */
 
 /* `flags` are those of fnmatch(). */
-static bool has_match(const struct publisher *p, enum statement_kind kind,
-                      const char *name, int flags)
+static bool is_match(const char *pattern, enum statement_kind kind,
+                     const char *name, int flags)
 {
     const char *prefix =
         kind == STATEMENT_CONFIG ? CONFIG_PREFIX : IMAGE_PREFIX;
 
-    /* The prefix of the other kind stays in the pattern, and no name has a colon. */
-    for (size_t i = 0; i < p->patterns_len; i++)
-        if (fnmatch(skip_prefix(p->patterns[i], prefix), name, flags) == 0)
-            return true;
-    return false;
+    /* Any other prefix stays in the pattern, and no name has a colon. */
+    return fnmatch(skip_prefix(pattern, prefix), name, flags) == 0;
 }
 
 bool publisher_covers(const struct publisher *p, enum statement_kind kind,
                       const char *name)
 {
-    return has_match(p, kind, name, 0);
+    for (size_t i = 0; i < p->patterns_len; i++)
+        if (is_match(p->patterns[i], kind, name, 0))
+            return true;
+    return false;
 }
 
 /* If the image "debian" is missing, `firn` takes "Debian" in its place. */
@@ -168,8 +169,10 @@ bool publishers_protect(const struct publishers *list, enum statement_kind kind,
                         const char *name)
 {
     for (size_t i = 0; i < list->len; i++)
-        if (has_match(&list->at[i], kind, name, FNM_CASEFOLD))
-            return true;
+        for (size_t k = 0; k < list->at[i].patterns_len; k++)
+            if (is_match(skip_prefix(list->at[i].patterns[k], RETIRED_PREFIX),
+                         kind, name, FNM_CASEFOLD))
+                return true;
     return false;
 }
 
@@ -195,6 +198,19 @@ static enum err find_signer(const struct publishers *list,
     return e;
 }
 
+/* Does a pattern of the key `id` match the name, whether or not it is retired? */
+static bool is_listed_for(const struct publishers *list, uint64_t id,
+                          const struct statement *s)
+{
+    for (size_t i = 0; i < list->len; i++)
+        for (size_t k = 0; k < list->at[i].patterns_len; k++)
+            if (list->at[i].key.id == id &&
+                is_match(skip_prefix(list->at[i].patterns[k], RETIRED_PREFIX),
+                         s->kind, s->name, 0))
+                return true;
+    return false;
+}
+
 enum err publishers_verify(const struct publishers *list,
                            const struct statement *s, const char *signature,
                            const struct publisher **out, struct errmsg *em)
@@ -216,8 +232,8 @@ enum err publishers_verify(const struct publishers *list,
     if (e == ERR_INVALID)
         err_set(em, "a signed field is missing or invalid");
     else if (e == ERR_ACCESS)
-        err_set(em, "its key %s is not in trust.publishers for this name",
-                id_text);
+        err_set(em, "its key %s is %s in trust.publishers for this name",
+                id_text, is_listed_for(list, id, s) ? "retired" : "not");
     else if (e != ERR_OK)
         err_set(em,
                 "its signature by the key %s is for other content or another "

@@ -10,6 +10,8 @@
 #include <zstd.h>
 #include <zstd_errors.h>
 
+#include "base/minmax.h"
+#include "base/resources.h"
 #include "unpack/unpack.h"
 
 #define XZ_THREADS_MAX 8
@@ -73,11 +75,9 @@ static bool matches_xz(const uint8_t *head)
 /* Blocks are decoded in parallel if the file states their sizes, as `xz -T0` does. */
 static void *open_xz(void)
 {
-    uint32_t cores = lzma_cputhreads();
     lzma_mt options = {.flags = LZMA_CONCATENATED,
-                       .threads = cores < 1                ? 1
-                                  : cores > XZ_THREADS_MAX ? XZ_THREADS_MAX
-                                                           : cores,
+                       .threads =
+                           (uint32_t)min_u64(cpu_limit(), XZ_THREADS_MAX),
                        .memlimit_threading = UNPACK_MEMORY_MAX,
                        .memlimit_stop = LZMA_MEMORY_MAX};
     lzma_stream *z = calloc(1, sizeof *z);

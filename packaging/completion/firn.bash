@@ -40,11 +40,11 @@ _firn()
         images) kind=images-commands; options=" --url --node --json --quiet --verbose --help " ;;
         images\ add) kind=files; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --authfile --no-unpack --if-changed --owner --url --node --json --quiet --verbose --help " ;;
         images\ import) kind=nothing; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --authfile --no-unpack --if-changed --owner --url --node --json --quiet --verbose --help " ;;
-        images\ ls) kind=images; options=" --os --arch --label --format --in-use --overlays --refused --url --node --json --quiet --verbose --help " ;;
+        images\ ls) kind=images; options=" --os --arch --label --format --in-use --overlays --doubtful --refused --url --node --json --quiet --verbose --help " ;;
         images\ show) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
         images\ url) kind=images; options=" --nbd --url --node --json --quiet --verbose --help " ;;
-        images\ overlay) kind=images; options=" --nbd --http --token --token-file --register --unregister --url --node --json --quiet --verbose --help " ;;
+        images\ overlay) kind=images; options=" --nbd --http --token --token-file --temporary --register --unregister --url --node --json --quiet --verbose --help " ;;
         images\ commit) kind=files; options=" --os --arch --description --label --copies --sign --url --node --json --quiet --verbose --help " ;;
         images\ promote) kind=images; options=" --from --sign --expires --wait --preload --timeout --tolerate --allow-offline --url --node --json --quiet --verbose --help " ;;
         images\ rollout) kind=images; options=" --where --all --background --foreground --status --pause --resume --remove --wait --timeout --tolerate --allow-offline --url --node --json --quiet --verbose --help " ;;
@@ -136,11 +136,12 @@ _firn()
         passwd) kind=nothing; options=" --role --rule --cluster --url --node --json --quiet --verbose --help " ;;
         user) kind=user-commands; options=" --url --node --json --quiet --verbose --help " ;;
         user\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        user\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        user\ rm) kind=nothing; options=" --revoke --url --node --json --quiet --verbose --help " ;;
         token) kind=token-commands; options=" --url --node --json --quiet --verbose --help " ;;
         token\ new) kind=nothing; options=" --scope --rule --days --cluster --if-needed --url --node --json --quiet --verbose --help " ;;
-        token\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        token\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        token\ ls) kind=nothing; options=" --cluster --url --node --json --quiet --verbose --help " ;;
+        token\ renew) kind=nothing; options=" --days --url --node --json --quiet --verbose --help " ;;
+        token\ rm) kind=nothing; options=" --cluster --url --node --json --quiet --verbose --help " ;;
         publisher) kind=publisher-commands; options=" --url --node --json --quiet --verbose --help " ;;
         publisher\ new) kind=files; options=" --if-needed --url --node --json --quiet --verbose --help " ;;
         publisher\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -347,6 +348,7 @@ _firn()
         token\ new:--scope) kind=nothing ;;
         token\ new:--rule) kind=nothing ;;
         token\ new:--days) kind=nothing ;;
+        token\ renew:--days) kind=nothing ;;
         doctor:--data-dir) kind=files ;;
         logs:--level|logs:-l) kind=nothing ;;
         logs:--lines|logs:-n) kind=nothing ;;

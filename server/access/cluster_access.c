@@ -15,9 +15,10 @@
 #include "base/loop.h"
 #include "base/minmax.h"
 #include "base/rng.h"
+#include "server/access/inventory.h"
 #include "server/http/server.h"
-#include "server/node/exchange.h"
 #include "server/node/level.h"
+#include "server/node/provisional.h"
 #include "server/release/reports.h"
 
 #define REPORT_KEY "access"
@@ -89,6 +90,13 @@ static enum credential_view view_of(const struct cluster_access *k,
                                     const struct node_id *id)
 {
     return is_holder(k, id) ? VIEW_ALL : VIEW_PUBLIC;
+}
+
+bool cluster_access_has_logins(const struct cluster_access *k)
+{
+    return is_holder(k, &k->node->key.id) &&
+           k->node->config->http_cluster_logins &&
+           node_level_is_reached(k->node, FEATURE_LEVEL_RELEASES);
 }
 
 static size_t count_holders(const struct cluster_access *k)
@@ -175,6 +183,11 @@ enum err cluster_access_commit(struct cluster_access *k)
     if (!k->is_dirty && k->digests[VIEW_ALL] == k->own.digest)
         return ERR_OK;
     e = apply_logins(k, false);
+    if ((k->set.requires_login || k->must_lock) && !disk_is_stalled()) {
+        enum err of_peers = node_access_end_provisional(k->node);
+
+        e = e != ERR_OK ? e : of_peers;
+    }
     if (e == ERR_OK && disk_is_stalled())
         e = ERR_TIMEOUT; /* the write would block the loop */
     if (e == ERR_OK && k->must_lock) {
@@ -220,6 +233,9 @@ void cluster_access_note_members(struct cluster_access *k)
     }
     k->set.requires_login |= c != NULL && c->requires_login;
     (void)!cluster_access_commit(k);
+    access_set_waiting(api_access(k->api),
+                       node_is_outside_its_cluster(k->node) &&
+                           !k->node->config->http_local_trust);
 }
 
 /* ---- the state of members -------------------------------------------------*/
@@ -285,6 +301,27 @@ static enum err merge_from(struct cluster_access *k, const struct node_id *peer,
     return e != ERR_OK ? e : saved;
 }
 
+/* A holder may change tokens only where it could make itself an admin anyway. It sends a renewal only
+ * if it has a majority. */
+static void serve_inventory(struct cluster_access *k, struct exchange *x,
+                            const struct node_id *peer, struct slice request)
+{
+    const struct inventory_context context = {
+        .api = k->api,
+        .peer = peer,
+        .set = cluster_access_has_logins(k) ? &k->set : NULL,
+        .has_majority = true};
+    struct buf response;
+    enum err e = ERR_ACCESS;
+
+    buf_init(&response, CREDENTIALS_ENCODED_MAX);
+    if (is_holder(k, peer) && k->node->config->http_cluster_logins) {
+        e = inventory_serve(&context, request, &response);
+        (void)!cluster_access_commit(k);
+    }
+    exchange_reply(x, e, &response);
+}
+
 /* A node that cannot save still responds, because it may be the only one that knows of a revocation.
  * Its report then has the old digest. */
 static void serve_exchange(struct exchange *x, const struct node_id *peer,
@@ -295,6 +332,10 @@ static void serve_exchange(struct exchange *x, const struct node_id *peer,
     struct cursor c;
     enum err e = ERR_ACCESS;
 
+    if (inventory_is_request(request)) {
+        serve_inventory(k, x, peer, request);
+        return;
+    }
     cursor_init(&c, request.ptr, request.len);
     buf_init(&response, CREDENTIALS_ENCODED_MAX);
     if (is_holder(k, peer) && merge_from(k, peer, &c) != ERR_PROTO) {
@@ -366,6 +407,26 @@ void cluster_access_sync(struct cluster_access *k, cluster_access_fn *done,
             (member_can_sign(m) || !cluster_access_is_current(k, &m->id)))
             start_exchange(r, &m->id);
     release_round(r);
+}
+
+enum err cluster_access_request(struct cluster_access *k,
+                                const struct node_id *id,
+                                const struct inventory_request *r,
+                                exchange_fn *done, void *arg)
+{
+    struct buf request;
+    enum err e;
+
+    if (!can_exchange(k, id))
+        return ERR_UNREACHABLE;
+    if (node_level_is_below(k->node, id, FEATURE_LEVEL_DIGESTS))
+        return ERR_UNSUPPORTED;
+    buf_init(&request, CREDENTIALS_ENCODED_MAX);
+    e = inventory_write_request(r, &request);
+    if (e == ERR_OK)
+        e = exchange_start(k->exchanges, id, &request, done, arg);
+    buf_clear(&request);
+    return e;
 }
 
 /* The holders contact a light consumer in turns, so that one exchange is usually enough. `place` is

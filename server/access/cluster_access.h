@@ -5,7 +5,9 @@
 
 #include "crypto/id.h"
 #include "server/access/access_report.h"
+#include "server/access/inventory_wire.h"
 #include "server/auth/credentials.h"
+#include "server/node/exchange.h"
 
 struct cluster_access;
 struct host_reports;
@@ -37,6 +39,17 @@ ERR_RESULT enum err cluster_access_commit(struct cluster_access *k);
 typedef void cluster_access_fn(bool has_majority, void *arg);
 void cluster_access_sync(struct cluster_access *k, cluster_access_fn *done,
                          void *arg);
+
+/* Is this node a full, permanent member that accepts the logins of its cluster? */
+bool cluster_access_has_logins(const struct cluster_access *k);
+
+/* Send a request to another member, as exchange_start() does. inventory_merge() reads the response.
+ *   ERR_UNREACHABLE  the member is offline
+ *   ERR_UNSUPPORTED  it is too old */
+ERR_RESULT enum err cluster_access_request(struct cluster_access *k,
+                                           const struct node_id *id,
+                                           const struct inventory_request *r,
+                                           exchange_fn *done, void *arg);
 
 /* Get the latest report of a member, which may be this node. Returns false if there is none. */
 bool cluster_access_find_report(struct cluster_access *k,

@@ -1,8 +1,13 @@
 #include "server/api/long_poll.h"
 
+#include <stdio.h>
+#include <string.h>
+
+#include "server/api/watch_status.h"
 #include "server/daemon.h"
 #include "server/http/job.h"
 #include "server/http/json.h"
+#include "server/http/routes.h"
 #include "server/http/server.h"
 
 #define WAIT_MAX_S 600
@@ -20,10 +25,12 @@ bool long_poll_is_requested(const struct call *c)
 bool long_poll_prepare(struct long_poll *p, struct call *c)
 {
     struct http_job *job = c->job;
+    const char *known = call_header(c, WATCH_STATUS_HEADER);
 
     job->timeout_ms = 0;
     p->has_client = true;
-    p->client_fd = call_socket(c);
+    if (known != NULL && long_poll_is_requested(c) && !route_is_write(c->route))
+        snprintf(p->known_status, sizeof p->known_status, "%s", known);
     return long_poll_read_wait(c, &p->wait_ms);
 }
 
@@ -59,6 +66,13 @@ static void on_poll_timeout(struct timer *t, void *arg)
     long_poll_end(arg, ERR_OK);
 }
 
+static bool has_new_status(const struct long_poll *p)
+{
+    return *p->known_status != '\0' &&
+           strcmp(p->known_status,
+                  watch_status_code(watch_status_get(p->job->daemon))) != 0;
+}
+
 bool long_poll_start(struct long_poll *p, struct http_job *job)
 {
     enum err e = timer_new(job->node->loop, on_poll_timeout, p, &p->timer);
@@ -92,9 +106,11 @@ void long_polls_notify(struct daemon *daemon, enum long_poll_source source)
     }
 }
 
+/* A half-close counts too: libmicrohttpd closes such a connection when it is resumed without a
+ * response. */
 static bool has_lost_client(const struct long_poll *p)
 {
-    return p->has_client && client_has_left(p->client_fd);
+    return p->has_client && client_has_left(p->job->client_fd);
 }
 
 void long_polls_check(struct daemon *daemon, bool is_stopping)
@@ -102,7 +118,8 @@ void long_polls_check(struct daemon *daemon, bool is_stopping)
     LIST_FOREACH (it, tmp, &daemon->long_polls) {
         struct long_poll *p = LIST_ENTRY(it, struct long_poll, node);
 
-        if (is_stopping || has_lost_client(p) || is_ready(p))
+        if (is_stopping || has_lost_client(p) || is_ready(p) ||
+            has_new_status(p))
             long_poll_end(p, ERR_OK);
     }
 }

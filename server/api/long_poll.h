@@ -1,8 +1,9 @@
 /* A long poll: a job that waits until its source has something to report.
  *
  * The poll ends once: when its source ends it, when its wait time is over, when its client
- * disconnects, or when the node stops. Its job then finishes with ERR_OK, and the response carries
- * whatever has arrived, which may be nothing.
+ * disconnects, when the node's status (watch_status.h) differs from the one that the client has
+ * sent, or when the node stops. Its job then finishes with ERR_OK, and the response carries whatever
+ * has arrived, which may be nothing.
  *
  * Thread: the loop, unless a function is marked [http]. */
 #pragma once
@@ -42,7 +43,7 @@ struct long_poll {
     struct timer *timer;
     struct defer soon;
     bool has_client;
-    int client_fd; /* valid while the job is open */
+    char known_status[32]; /* the code that the client has sent, or "" */
 };
 
 /* [http] Read the parameter `wait`; `*wait_ms` is unchanged if it is absent. False: an
@@ -73,5 +74,6 @@ void long_poll_end_soon(struct long_poll *p);
 /* `source` has changed: end those of its polls that are ready. */
 void long_polls_notify(struct daemon *daemon, enum long_poll_source source);
 
-/* End the polls that are ready or have lost their client, or all of them if `is_stopping`. */
+/* End the polls that are ready, have lost their client or have a new status to report, or all of
+ * them if `is_stopping`. */
 void long_polls_check(struct daemon *daemon, bool is_stopping);

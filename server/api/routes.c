@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "server/http/reply.h"
 #include "server/http/server.h"
 #include "server/http/static_files.h"
 
@@ -40,4 +41,11 @@ void handle_asset(struct call *c)
 void handle_openapi(struct call *c)
 {
     reply_embedded(c, "/openapi.json");
+}
+
+void handle_api_index(struct call *c)
+{
+    reply_json(c, 200,
+               json_pack("{s:s, s:s, s:s}", "explorer", "/#/api", "openapi",
+                         "/openapi.json", "metrics", "/metrics"));
 }

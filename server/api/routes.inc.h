@@ -17,6 +17,7 @@ ROUTE("GET", "/assets/{file}", "getAsset", "", BODY_NONE, SCOPE_NONE,
       handle_asset)
 ROUTE("GET", "/openapi.json", "getOpenapi", "", BODY_NONE, SCOPE_NONE,
       handle_openapi)
+ROUTE("GET", V1, "getApiIndex", "", BODY_NONE, SCOPE_NONE, handle_api_index)
 ROUTE("GET", "/livez", "getLivez", "verbose exclude", BODY_NONE, SCOPE_NONE,
       handle_livez)
 ROUTE("GET", "/readyz", "getReadyz", "verbose exclude", BODY_NONE, SCOPE_NONE,
@@ -41,7 +42,7 @@ ROUTE("POST", V1 "/p2p/stop", "stopP2p", "", BODY_NONE, SCOPE_NODE_WRITE,
       handle_p2p_stop)
 ROUTE("GET", V1 "/config", "getConfig", "cursor limit", BODY_NONE,
       SCOPE_NODE_READ, handle_config)
-ROUTE("GET", V1 "/events", "getEvents", "types since wait", BODY_NONE,
+ROUTE("GET", V1 "/events", "getEvents", "types since wait status", BODY_NONE,
       SCOPE_NODE_READ, handle_events)
 
 /* Forwarded writes: blobs are stored by hash. The tags of images and configurations are reserved. */
@@ -65,6 +66,8 @@ ROUTE("GET", V1 "/blobs/{hash}/descriptor", "getBlobDescriptor", "", BODY_NONE,
 ROUTE("GET", V1 "/upload-options", "getUploadOptions", "channel", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_upload_options, .rule = RULE_BY_HANDLER,
       .rule_scopes = SCOPE_IMAGES_WRITE)
+ROUTE("GET", V1 "/upload-base", "getUploadBase", "path tag allocated sample",
+      BODY_NONE, SCOPE_BLOBS_READ, handle_upload_base)
 ROUTE("POST", V1 "/blobs/{hash}/verify", "verifyBlob", "", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_blob_verify, .forwarded = WRITE_ALLOWED)
 ROUTE("GET", V1 "/blobs/{hash}/ticket", "getBlobTicket",
@@ -166,7 +169,7 @@ ROUTE("POST", V1 "/peers/{id}/unban", "unbanPeer", "", BODY_NONE,
       .node = {NODE_IN_PATH, NAMES_OF_PEERS, NULL})
 ROUTE("GET", V1 "/discovery", "getDiscovery", "", BODY_NONE, SCOPE_NODE_READ,
       handle_discovery)
-ROUTE("GET", V1 "/topology", "getTopology", "", BODY_NONE, SCOPE_NODE_READ,
+ROUTE("GET", V1 "/topology", "getTopology", "flows", BODY_NONE, SCOPE_NODE_READ,
       handle_topology, .shows_fleet = true)
 
 ROUTE("GET", V1 "/logs", "getLogs",
@@ -177,7 +180,7 @@ ROUTE("GET", V1 "/log-shipping", "getLogShipping", "", BODY_NONE,
 ROUTE("GET", V1 "/findings", "listFindings", "passed time cursor limit",
       BODY_NONE, SCOPE_NODE_READ, handle_findings, .shows_fleet = true)
 ROUTE("GET", V1 "/diag", "getDiag", "download", BODY_NONE, SCOPE_NODE_READ,
-      handle_diag)
+      handle_diag, .shows_fleet = true)
 ROUTE("GET", V1 "/diag/tasks", "getDiagTasks", "cursor limit", BODY_NONE,
       SCOPE_NODE_READ, handle_diag_tasks)
 ROUTE("GET", V1 "/diag/errors", "getDiagErrors", "cursor limit", BODY_NONE,
@@ -211,7 +214,7 @@ ROUTE("GET", V1 "/history", "getHistory", "span", BODY_NONE, SCOPE_NODE_READ,
 ROUTE("GET", V1 "/storage", "getStorage", "", BODY_NONE, SCOPE_NODE_READ,
       handle_storage)
 ROUTE("GET", V1 "/cache", "getCache", "", BODY_NONE, SCOPE_NODE_READ,
-      handle_cache)
+      handle_cache, .shows_fleet = true)
 ROUTE("POST", V1 "/storage/prune", "pruneStorage", "", BODY_JSON_OPTIONAL,
       SCOPE_BLOBS_WRITE, handle_prune, .forwarded = WRITE_ALLOWED)
 
@@ -236,14 +239,14 @@ ROUTE("POST", V1 "/cluster/txn", "transactKeys", "", BODY_JSON_LARGE,
       SCOPE_DOCS_WRITE, handle_kv_txn, .rule = RULE_BY_HANDLER,
       .forwarded = WRITE_ALLOWED, .consumer_cannot = "change keys")
 ROUTE("GET", V1 "/cluster/changes", "getKeyChanges",
-      "prefix since cursor limit wait", BODY_NONE, SCOPE_DOCS_READ,
+      "prefix since cursor limit wait status", BODY_NONE, SCOPE_DOCS_READ,
       handle_kv_changes, .rule = RULE_BY_HANDLER)
 ROUTE("GET", V1 "/cluster/settings", "listSharedSettings", "cursor limit",
       BODY_NONE, SCOPE_NODE_READ, handle_shared_settings)
 ROUTE_IF("PATCH", V1 "/cluster/settings", "changeSharedSettings", "", BODY_JSON,
          SCOPE_ADMIN, handle_shared_settings_change,
          .consumer_cannot = "change shared settings")
-ROUTE("POST", V1 "/cluster/recover", "recoverKeys", "force", BODY_NONE,
+ROUTE("POST", V1 "/cluster/recover", "recoverKeys", "force report", BODY_NONE,
       SCOPE_ADMIN, handle_kv_recover, .consumer_cannot = "change keys")
 ROUTE("GET", V1 "/cluster/sites", "listSites", "cursor limit", BODY_NONE,
       SCOPE_NODE_READ, handle_sites, .shows_fleet = true)
@@ -275,8 +278,8 @@ ROUTE("DELETE", V1 "/images/{name}", "deleteOldImages",
       "keep_last dry_run delete_unsigned", BODY_NONE, SCOPE_IMAGES_WRITE,
       handle_image_keep, .rule = RULE_BY_PATH, .forwarded = WRITE_ALLOWED,
       .consumer_cannot = "change images")
-ROUTE("GET", V1 "/images/{name}/{version}", "getImage", "channel", BODY_NONE,
-      SCOPE_IMAGES_READ, handle_image_get, .rule = RULE_BY_PATH,
+ROUTE("GET", V1 "/images/{name}/{version}", "getImage", "channel fallback",
+      BODY_NONE, SCOPE_IMAGES_READ, handle_image_get, .rule = RULE_BY_PATH,
       .shows_fleet = true)
 ROUTE_IF("PUT", V1 "/images/{name}/{version}", "putImage",
          "format os arch description labels signature_b64", BODY_UPLOAD,
@@ -301,6 +304,9 @@ ROUTE("GET", V1 "/images/{name}/{version}/content", "getImageContent",
       .rule = RULE_BY_PATH)
 ROUTE("GET", V1 "/images/{name}/{version}/zeros", "getImageZeros",
       "hash offset", BODY_NONE, SCOPE_IMAGES_READ, handle_image_zeros,
+      .rule = RULE_BY_PATH)
+ROUTE("GET", V1 "/images/{name}/{version}/upload-base", "getImageUploadBase",
+      "allocated sample", BODY_NONE, SCOPE_IMAGES_READ, handle_image_base,
       .rule = RULE_BY_PATH)
 ROUTE("POST", V1 "/images/{name}/{version}/patch", "deriveImage",
       "parent parent_hash", BODY_UPLOAD, SCOPE_IMAGES_WRITE,
@@ -354,18 +360,19 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{channel}/rollout", "deleteImageRollout",
          .rule = RULE_BY_PATH, .forwarded = WRITE_ALLOWED,
          .consumer_cannot = "change rollouts")
 ROUTE("GET", V1 "/images/{name}/{channel}/rollout/events",
-      "getImageRolloutEvents", "version hash allow_offline tolerate wait",
-      BODY_NONE, SCOPE_IMAGES_READ, handle_image_rollout_events,
-      .rule = RULE_BY_PATH, .shows_fleet = true)
+      "getImageRolloutEvents",
+      "version hash allow_offline tolerate wait status", BODY_NONE,
+      SCOPE_IMAGES_READ, handle_image_rollout_events, .rule = RULE_BY_PATH,
+      .shows_fleet = true)
 
 /* A client with a rule reads the cluster's id before it makes or checks a signature. */
 ROUTE("GET", V1 "/trust", "getTrust", "", BODY_NONE, SCOPE_TRUST_READ,
       handle_trust, .rule = RULE_BY_HANDLER,
       .rule_scopes = SCOPE_IMAGES_READ | SCOPE_CONFIGS_READ)
 
-ROUTE("GET", V1 "/overlays", "listOverlays", "name version path cursor limit",
-      BODY_NONE, SCOPE_IMAGES_READ, handle_overlay_list,
-      .rule = RULE_BY_HANDLER)
+ROUTE("GET", V1 "/overlays", "listOverlays",
+      "name version path doubtful cursor limit", BODY_NONE, SCOPE_IMAGES_READ,
+      handle_overlay_list, .rule = RULE_BY_HANDLER)
 /* If this were forwarded, the node would examine a path that the caller chooses. */
 ROUTE("POST", V1 "/overlays", "registerOverlay", "", BODY_JSON,
       SCOPE_IMAGES_READ, handle_overlay_register, .rule = RULE_BY_HANDLER,
@@ -398,6 +405,9 @@ ROUTE("GET", V1 "/configs/{name}/revisions", "listRevisions", "cursor limit",
 ROUTE("GET", V1 "/configs/{name}/content", "getRevisionContent",
       "revision cursor limit format", BODY_NONE, SCOPE_CONFIGS_READ,
       handle_config_content, .rule = RULE_BY_PATH)
+ROUTE("GET", V1 "/configs/{name}/upload-base", "getRevisionUploadBase",
+      "allocated", BODY_NONE, SCOPE_CONFIGS_PUBLISH, handle_config_base,
+      .rule = RULE_BY_PATH)
 ROUTE("GET", V1 "/configs/{name}/blob-batch", "getRevisionBatch",
       "revision hashes sizes", BODY_NONE, SCOPE_CONFIGS_READ,
       handle_config_batch, .rule = RULE_BY_PATH)
@@ -421,13 +431,13 @@ ROUTE_IF("PATCH", V1 "/configs/{name}/rollout", "patchConfigRollout",
          SCOPE_CONFIGS_PUBLISH, handle_config_rollout_patch,
          .rule = RULE_BY_PATH, .consumer_cannot = "change rollouts")
 ROUTE("GET", V1 "/configs/{name}/rollout/events", "getConfigRolloutEvents",
-      "revision hash allow_offline tolerate wait", BODY_NONE,
+      "revision hash allow_offline tolerate wait status", BODY_NONE,
       SCOPE_CONFIGS_READ, handle_config_rollout_events, .rule = RULE_BY_PATH,
       .shows_fleet = true)
 
 /* Forwarded writes: the system documents need the scope admin. */
 ROUTE("GET", V1 "/docs", "listDocs", "cursor limit", BODY_NONE, SCOPE_DOCS_READ,
-      handle_doc_list)
+      handle_doc_list, .shows_fleet = true)
 ROUTE("POST", V1 "/docs", "createDoc", "", BODY_JSON, SCOPE_DOCS_WRITE,
       handle_doc_create, .forwarded = WRITE_ALLOWED)
 ROUTE("POST", V1 "/docs/join", "joinDoc", "", BODY_JSON, SCOPE_DOCS_WRITE,
@@ -452,8 +462,8 @@ ROUTE_IF("PUT", V1 "/docs/{doc}/entries/{+key}", "putDocValue",
 ROUTE_IF("DELETE", V1 "/docs/{doc}/entries/{+key}", "deleteDocValue",
          "enc author prefix", BODY_NONE, SCOPE_DOCS_WRITE,
          handle_doc_delete_value, .forwarded = WRITE_ALLOWED)
-ROUTE("GET", V1 "/docs/{doc}/events", "getDocEvents", "since wait", BODY_NONE,
-      SCOPE_DOCS_READ, handle_doc_events)
+ROUTE("GET", V1 "/docs/{doc}/events", "getDocEvents", "since wait status",
+      BODY_NONE, SCOPE_DOCS_READ, handle_doc_events)
 ROUTE("GET", V1 "/docs/{doc}/sync", "getDocSync", "cursor limit", BODY_NONE,
       SCOPE_DOCS_READ, handle_doc_sync_get)
 ROUTE("POST", V1 "/docs/{doc}/sync", "syncDoc", "", BODY_JSON_OPTIONAL,
@@ -488,7 +498,7 @@ ROUTE_IF("PATCH", V1 "/transfers/{id}", "patchTransfer", "", BODY_JSON,
          SCOPE_BLOBS_WRITE, handle_transfer_patch, .forwarded = WRITE_ALLOWED)
 ROUTE_IF("DELETE", V1 "/transfers/{id}", "cancelTransfer", "", BODY_NONE,
          SCOPE_BLOBS_WRITE, handle_transfer_cancel, .forwarded = WRITE_ALLOWED)
-ROUTE("GET", V1 "/transfers/{id}/events", "getTransferEvents", "since",
+ROUTE("GET", V1 "/transfers/{id}/events", "getTransferEvents", "since status",
       BODY_NONE, SCOPE_BLOBS_READ, handle_transfer_events)
 
 ROUTE("GET", V1 "/tokens", "listTokens", "cursor limit", BODY_NONE, SCOPE_ADMIN,
@@ -497,6 +507,12 @@ ROUTE("POST", V1 "/tokens", "addToken", "", BODY_JSON, SCOPE_ADMIN,
       handle_token_add)
 ROUTE("DELETE", V1 "/tokens/{*name}", "deleteToken", "", BODY_NONE, SCOPE_ADMIN,
       handle_token_delete)
+ROUTE("GET", V1 "/credentials", "listCredentials", "cursor limit", BODY_NONE,
+      SCOPE_ADMIN, handle_credential_list)
+ROUTE("POST", V1 "/credentials/revoke", "revokeCredentials", "", BODY_JSON,
+      SCOPE_ADMIN, handle_credential_revoke)
+ROUTE("POST", V1 "/credentials/renew", "renewCredential", "", BODY_JSON,
+      SCOPE_ADMIN, handle_credential_renew)
 
 ROUTE("GET", V1 "/cluster", "getCluster", "", BODY_NONE, SCOPE_NODE_READ,
       handle_cluster, .shows_fleet = true)
@@ -520,7 +536,7 @@ ROUTE("POST", V1 "/cluster/members/{id}/labels", "changeMemberLabels", "",
       .consumer_cannot = "change labels",
       .node = {NODE_IN_PATH, NAMES_OF_MEMBERS, NULL})
 ROUTE("GET", V1 "/cluster/members/{id}/drain", "getDrain", "", BODY_NONE,
-      SCOPE_IMAGES_READ, handle_drain_get,
+      SCOPE_IMAGES_READ, handle_drain_get, .shows_fleet = true,
       .node = {NODE_IN_PATH, NAMES_OF_MEMBERS, NULL})
 ROUTE_IF("PUT", V1 "/cluster/members/{id}/drain", "startDrain", "", BODY_NONE,
          SCOPE_ADMIN, handle_drain_put,

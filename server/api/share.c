@@ -1,8 +1,11 @@
 #include "server/api/share.h"
 
 #include "base/clock.h"
+#include "server/http/job.h"
 #include "server/http/json.h"
 #include "server/node/node.h"
+#include "server/node/provision.h"
+#include "server/node/provisional.h"
 
 /* Returns the expiry time of the share that covers everything `t` refers to, or 0 if there is
  * no such share. */
@@ -21,11 +24,23 @@ static uint64_t find_expiry(const struct node_access *a,
     return 0;
 }
 
-enum err share_resolve(struct node *n, const struct access_ticket *t,
-                       bool opens, struct share *out)
+bool share_is_provisional(const struct http_job *job)
 {
-    enum err e = opens ? node_access_add_ticket(n, t) : ERR_OK;
+    return job->caller.kind == CALLER_HERE &&
+           node_is_outside_its_cluster(job->node) &&
+           !job->node->config->http_local_trust;
+}
 
+enum err share_resolve(const struct http_job *job,
+                       const struct access_ticket *t, bool opens,
+                       struct share *out)
+{
+    struct node *n = job->node;
+    enum err e = ERR_OK;
+
+    if (opens)
+        e = share_is_provisional(job) ? node_access_add_provisional_ticket(n, t)
+                                      : node_access_add_ticket(n, t);
     if (e != ERR_OK)
         return e;
     *out = (struct share){.rule = node_access_rule(n)};

@@ -12,6 +12,11 @@
 
 #include "server/node/membership.h"
 
+struct http_job;
+
+/* [loop] Are the job's changes to the access of peers provisional? See node/provisional.h. */
+bool share_is_provisional(const struct http_job *job);
+
 /* The peers that can read one blob or document from this node. */
 struct share {
     enum access_rule rule;
@@ -22,8 +27,9 @@ struct share {
 /* [loop] If `opens` is true, create or extend the share `t`. In either case, describe the
  * share of t->id in `out`. If any peer may read the object anyway, no share is needed and
  * none is recorded. Returns the same errors as node_access_add_ticket(). */
-ERR_RESULT enum err share_resolve(struct node *n, const struct access_ticket *t,
-                                  bool opens, struct share *out);
+ERR_RESULT enum err share_resolve(const struct http_job *job,
+                                  const struct access_ticket *t, bool opens,
+                                  struct share *out);
 
 /* [any] Add the fields `opened`, `readers` and `expires` to `response`. Takes ownership of
  * `response` and returns it, or returns NULL if out of memory. */

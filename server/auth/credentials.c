@@ -1,5 +1,6 @@
 #include "server/auth/credentials.h"
 
+#include <assert.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,8 +14,8 @@
 /* A merge has higher limits than an addition, because members add concurrently. */
 #define MERGED_MAX (2 * (size_t)CREDENTIALS_MAX)
 #define MERGED_VALID_MAX ((size_t)ACCESS_MAX_MERGED_TOKENS)
-#define REVOKED 0                       /* in place of the kind */
-#define TIME_MAX_MS (UINT64_C(1) << 47) /* has a year of four digits */
+#define REVOKED 0        /* in place of the kind */
+#define EXTENDED_TOKEN 4 /* likewise: a token with its creator and renewal */
 
 /* ---- entries --------------------------------------------------------------*/
 
@@ -37,11 +38,12 @@ static bool is_well_formed(const struct credential *c)
     if (c->kind == CREDENTIAL_USER)
         return users_is_name(c->user.user.name) &&
                users_is_role(c->user.user.role) &&
-               c->user.user.changed_ms < TIME_MAX_MS;
+               c->user.user.changed_ms < CREDENTIAL_TIME_MAX_MS;
     if (c->kind == CREDENTIAL_TOKEN)
         return access_is_name(c->token.token.name) &&
-               c->token.token.created_ms < TIME_MAX_MS &&
-               c->token.token.expires_ms < TIME_MAX_MS;
+               access_is_creator(c->token.token.created_by) &&
+               c->token.token.created_ms < CREDENTIAL_TIME_MAX_MS &&
+               c->token.token.expires_ms < CREDENTIAL_TIME_MAX_MS;
     return c->listen.sa.sa_family == AF_UNSPEC || addr_is_wildcard(&c->listen);
 }
 
@@ -60,6 +62,23 @@ static void drop_value(struct credentials *s, struct credential_entry *e)
     free(e->value);
     e->value = NULL;
     s->valid--;
+}
+
+static bool has_hash(const struct credential *c, const struct hash *hash)
+{
+    return c != NULL && c->kind == CREDENTIAL_TOKEN &&
+           hash_equal(&c->token.hash, hash);
+}
+
+static void postpone_expiry(struct credential *c, uint64_t expires_ms)
+{
+    struct access_token *t = &c->token.token;
+
+    assert(c->kind == CREDENTIAL_TOKEN && expires_ms < CREDENTIAL_TIME_MAX_MS);
+    if (t->expires_ms == 0 || t->expires_ms >= expires_ms)
+        return;
+    t->expires_ms = expires_ms;
+    c->is_renewed = true;
 }
 
 /* The index of the first entry whose id is not below `id`. */
@@ -88,6 +107,9 @@ static enum err merge_entry(struct credentials *s, struct credential_entry new,
     if (i < s->len && memcmp(s->at[i].id, new.id, sizeof new.id) == 0) {
         if (value == NULL)
             drop_value(s, &s->at[i]);
+        else if (value->is_renewed &&
+                 has_hash(s->at[i].value, &value->token.hash))
+            postpone_expiry(s->at[i].value, value->token.token.expires_ms);
         return ERR_OK;
     }
     if (s->len == MERGED_MAX || (value != NULL && s->valid == MERGED_VALID_MAX))
@@ -172,6 +194,21 @@ bool credentials_revoke(struct credentials *s, enum credential_kind kind,
     return s->valid < before;
 }
 
+void credentials_revoke_token(struct credentials *s, const struct hash *hash)
+{
+    for (size_t i = 0; i < s->len; i++)
+        if (has_hash(s->at[i].value, hash))
+            drop_value(s, &s->at[i]);
+}
+
+void credentials_renew_token(struct credentials *s, const struct hash *hash,
+                             uint64_t expires_ms)
+{
+    for (size_t i = 0; i < s->len; i++)
+        if (has_hash(s->at[i].value, hash))
+            postpone_expiry(s->at[i].value, expires_ms);
+}
+
 void credentials_keep_public(struct credentials *s)
 {
     size_t kept = 0;
@@ -197,15 +234,18 @@ uint64_t credentials_digest(const struct credentials *s,
 
         cursor_init(&c, e->id + (e->value != NULL ? 0 : sizeof half),
                     sizeof half);
-        if ((view == VIEW_ALL || e->is_public) && cursor_u64le(&c, &half))
-            sum += half;
+        if ((view != VIEW_ALL && !e->is_public) || !cursor_u64le(&c, &half))
+            continue;
+        sum += half;
+        if (e->value != NULL && e->value->is_renewed)
+            sum += (half | 1) * e->value->token.token.expires_ms;
     }
     return sum;
 }
 
 /* ---- encoding -------------------------------------------------------------*/
 
-static enum err write_strings(struct buf *out, const char *const *strings)
+enum err credentials_write_strings(struct buf *out, const char *const *strings)
 {
     enum err e = ERR_OK;
 
@@ -222,16 +262,17 @@ static enum err write_value(const struct credential *c, struct buf *out)
     enum err e;
 
     if (c->kind == CREDENTIAL_USER) {
-        e = write_strings(out, (const char *[]){u->name, u->rules.text,
-                                                c->user.hash, u->role, NULL});
+        e = credentials_write_strings(
+            out, (const char *[]){u->name, u->rules.text, c->user.hash, u->role,
+                                  NULL});
         return e == ERR_OK ? buf_add_varint(out, u->changed_ms) : e;
     }
     if (c->kind == CREDENTIAL_TOKEN) {
         const uint64_t numbers[] = {t->scopes, t->created_ms, t->expires_ms};
 
         hash_format(&c->token.hash, text);
-        e = write_strings(out,
-                          (const char *[]){t->name, t->rules.text, text, NULL});
+        e = credentials_write_strings(
+            out, (const char *[]){t->name, t->rules.text, text, NULL});
         return e == ERR_OK ? buf_add_varints(out, numbers, 3) : e;
     }
     if (c->listen.sa.sa_family != AF_UNSPEC)
@@ -239,15 +280,38 @@ static enum err write_value(const struct credential *c, struct buf *out)
     return buf_add_sized(out, text, strlen(text));
 }
 
+static enum err write_extension(const struct credential *c, struct buf *out)
+{
+    const char *creator = c->token.token.created_by;
+    enum err e = buf_add_sized(out, creator, strlen(creator));
+
+    return e == ERR_OK ? buf_add_u8(out, c->is_renewed) : e;
+}
+
+static unsigned encode_kind(const struct credential *c)
+{
+    if (c == NULL)
+        return REVOKED;
+    if (c->kind == CREDENTIAL_TOKEN &&
+        (c->is_renewed || *c->token.token.created_by != '\0'))
+        return EXTENDED_TOKEN;
+    return c->kind;
+}
+
 static enum err write_entry(const struct credential_entry *one, struct buf *out)
 {
-    const uint64_t head[] = {one->is_public,
-                             one->value != NULL ? one->value->kind : REVOKED};
+    unsigned kind = encode_kind(one->value);
+    const uint64_t head[] = {one->is_public, kind};
     enum err e = buf_add(out, one->id, sizeof one->id);
 
     if (e == ERR_OK)
         e = buf_add_varints(out, head, 2);
-    return e == ERR_OK && one->value != NULL ? write_value(one->value, out) : e;
+    if (e != ERR_OK || one->value == NULL)
+        return e;
+    e = write_value(one->value, out);
+    return e == ERR_OK && kind == EXTENDED_TOKEN
+               ? write_extension(one->value, out)
+               : e;
 }
 
 static enum err write_head(const struct credentials *s, struct buf *out)
@@ -268,7 +332,7 @@ enum err credentials_write(const struct credentials *s,
     return e;
 }
 
-static bool read_string(struct cursor *c, char *out, size_t size)
+bool credentials_read_string(struct cursor *c, char *out, size_t size)
 {
     struct slice s;
 
@@ -279,11 +343,11 @@ static bool read_string(struct cursor *c, char *out, size_t size)
     return strlen(out) == s.len;
 }
 
-static bool read_rules(struct cursor *c, struct rules *out)
+bool credentials_read_rules(struct cursor *c, struct rules *out)
 {
     char text[RULES_SIZE];
 
-    return read_string(c, text, sizeof text) &&
+    return credentials_read_string(c, text, sizeof text) &&
            rules_parse(text, out) == ERR_OK;
 }
 
@@ -295,21 +359,31 @@ static bool read_value(struct cursor *c, struct credential *out)
     uint64_t scopes;
 
     if (out->kind == CREDENTIAL_USER)
-        return read_string(c, u->name, sizeof u->name) &&
-               read_rules(c, &u->rules) &&
-               read_string(c, out->user.hash, sizeof out->user.hash) &&
-               read_string(c, u->role, sizeof u->role) &&
+        return credentials_read_string(c, u->name, sizeof u->name) &&
+               credentials_read_rules(c, &u->rules) &&
+               credentials_read_string(c, out->user.hash,
+                                       sizeof out->user.hash) &&
+               credentials_read_string(c, u->role, sizeof u->role) &&
                cursor_varint(c, &u->changed_ms);
     if (out->kind == CREDENTIAL_REMOTE)
-        return read_string(c, text, sizeof text) &&
+        return credentials_read_string(c, text, sizeof text) &&
                (*text == '\0' ||
                 addr_parse(text, &out->listen, NULL) == ERR_OK);
-    if (!read_string(c, t->name, sizeof t->name) || !read_rules(c, &t->rules) ||
-        !read_string(c, text, sizeof text) || !cursor_varint(c, &scopes))
+    if (!credentials_read_string(c, t->name, sizeof t->name) ||
+        !credentials_read_rules(c, &t->rules) ||
+        !credentials_read_string(c, text, sizeof text) ||
+        !cursor_varint(c, &scopes))
         return false;
     t->scopes = (unsigned)scopes;
     return scopes <= UINT_MAX && hash_parse(text, &out->token.hash) == ERR_OK &&
            cursor_varint(c, &t->created_ms) && cursor_varint(c, &t->expires_ms);
+}
+
+static bool read_extension(struct cursor *c, struct credential *out)
+{
+    return credentials_read_string(c, out->token.token.created_by,
+                                   ACCESS_CREATOR_SIZE) &&
+           cursor_bool(c, &out->is_renewed);
 }
 
 static enum err read_entry(struct credentials *s, enum credential_view view,
@@ -321,12 +395,14 @@ static enum err read_entry(struct credentials *s, enum credential_view view,
 
     if (!cursor_bytes(c, new.id, sizeof new.id) ||
         !cursor_bool(c, &new.is_public) || !cursor_u8(c, &kind) ||
-        kind > CREDENTIAL_REMOTE)
+        kind > EXTENDED_TOKEN)
         return ERR_PROTO;
     memset(&value, 0, sizeof value);
-    value.kind = kind;
-    if (kind != REVOKED && (!read_value(c, &value) || !is_well_formed(&value) ||
-                            new.is_public != is_public(&value)))
+    value.kind = kind == EXTENDED_TOKEN ? CREDENTIAL_TOKEN : kind;
+    if (kind != REVOKED &&
+        (!read_value(c, &value) ||
+         (kind == EXTENDED_TOKEN && !read_extension(c, &value)) ||
+         !is_well_formed(&value) || new.is_public != is_public(&value)))
         return ERR_PROTO;
     return view == VIEW_ALL || new.is_public
                ? merge_entry(s, new, kind != REVOKED ? &value : NULL)

@@ -4,6 +4,9 @@
  * the id forever. A new password revokes the old entry and adds another. An outdated copy can
  * therefore not undo a revocation, and no clock takes part in it.
  *
+ * The exception is the expiry of a token, which a renewal postpones. A merge keeps the later time. The
+ * entry keeps its id, so that a renewal cannot undo a concurrent revocation either.
+ *
  * Thread: none of its own. */
 #pragma once
 
@@ -14,6 +17,8 @@
 #include "server/auth/users.h"
 
 #define CREDENTIAL_ID_LEN 16
+#define CREDENTIAL_TIME_MAX_MS                                                 \
+    (UINT64_C(1) << 47)       /* has a year of four digits */
 #define CREDENTIALS_MAX 20000 /* including the revoked ones */
 #define CREDENTIALS_ENCODED_MAX (4u << 20)
 
@@ -30,6 +35,7 @@ struct credential {
         struct token_record token;
         struct addr listen; /* zeroed: each member's default address */
     };
+    bool is_renewed; /* of a token */
 };
 
 struct credential_entry {
@@ -69,6 +75,14 @@ ERR_RESULT enum err credentials_put(struct credentials *s,
 bool credentials_revoke(struct credentials *s, enum credential_kind kind,
                         const char *name);
 
+/* Revoke the token with this hash, if it exists, but no other token of its name. */
+void credentials_revoke_token(struct credentials *s, const struct hash *hash);
+
+/* Postpone the expiry of the token with this hash, if it expires earlier. A renewal, like a token with
+ * `created_by`, requires FEATURE_LEVEL_DIGESTS. */
+void credentials_renew_token(struct credentials *s, const struct hash *hash,
+                             uint64_t expires_ms);
+
 /* Forget the entries that are not public, without revoking them. */
 void credentials_keep_public(struct credentials *s);
 
@@ -87,6 +101,13 @@ ERR_RESULT enum err credentials_write(const struct credentials *s,
 ERR_RESULT enum err credentials_merge(struct credentials *s,
                                       enum credential_view view,
                                       struct cursor *c);
+
+/* Append a NULL-terminated list of strings, each with its length. ERR_NOMEM, ERR_TOO_LARGE */
+ERR_RESULT enum err credentials_write_strings(struct buf *out,
+                                              const char *const *strings);
+/* Read one such string. These return false if it is malformed or too long. */
+bool credentials_read_string(struct cursor *c, char *out, size_t size);
+bool credentials_read_rules(struct cursor *c, struct rules *out);
 
 /* Does the data directory contain the file "cluster-access"? */
 bool credentials_exist(const char *data_dir);

@@ -36,22 +36,25 @@
  *     firn-token-rules 1
  *     HASH RULES
  *
- * That file is saved first, when a token with rules is added. Lines without a token are ignored. */
+ * The file "token-creators" likewise has lines "HASH CREATOR", for local tokens that a login has created.
+ * These two side files are saved before a token that needs them. Lines without a token are ignored. */
 #define FILE_MAX (1u << 20)
 #define LOGIN "login"
 #define CLUSTER "cluster"
 #define BY_LOGIN "known"
 #define BY_ANONYMOUS "anon"
+#define PROVISIONAL "early"
 #define PREFIX "firn_"
 #define SECRET_BYTES 32
 
 /* A token's time of last use is saved with the next change to the file, or after this
- * interval. */
+ * interval. Its first use, and a use after a longer pause, are saved at once. */
 #define SAVE_USE_MS 3600000
 
 struct access {
     char dir[PATH_MAX];
     char path[PATH_MAX + 16], rules_path[PATH_MAX + 16];
+    char creators_path[PATH_MAX + 16];
     struct users *users;
     struct attempts attempts;
     pthread_mutex_t lock; /* protects the fields below */
@@ -60,6 +63,7 @@ struct access {
     size_t len;
     uint64_t saved_ms;
     bool is_unsaved; /* see access_set_cluster() */
+    bool is_waiting; /* see access_set_waiting() */
 };
 
 /* ---- scopes -------------------------------------------------------------*/
@@ -121,11 +125,12 @@ static enum err put_entry(struct buf *out, const struct token_record *e)
     if (len == 0)
         len = (size_t)snprintf(scopes, sizeof scopes, "none");
     if (t->is_login || t->creator != TOKEN_BY_UNKNOWN)
-        snprintf(scopes + len, sizeof scopes - len, ",%s",
+        snprintf(scopes + len, sizeof scopes - len, ",%s%s",
                  t->is_login                    ? LOGIN
                  : t->is_cluster                ? CLUSTER
                  : t->creator == TOKEN_BY_LOGIN ? BY_LOGIN
-                                                : BY_ANONYMOUS);
+                                                : BY_ANONYMOUS,
+                 t->is_provisional ? "," PROVISIONAL : "");
     return buf_printf(out, "%s %s %" PRIu64 " %" PRIu64 " %" PRIu64 " %s\n",
                       hash, scopes, t->created_ms, t->expires_ms, t->used_ms,
                       t->name);
@@ -136,7 +141,7 @@ static void parse_scopes(char *list, struct access_token *t)
     char *rest = NULL;
 
     t->scopes = 0;
-    t->is_login = t->is_cluster = false;
+    t->is_login = t->is_cluster = t->is_provisional = false;
     t->creator = TOKEN_BY_UNKNOWN;
 
     for (char *w = strtok_r(list, ",", &rest); w != NULL;
@@ -147,11 +152,22 @@ static void parse_scopes(char *list, struct access_token *t)
                 t->scopes |= 1u << i;
         t->is_login |= strcmp(w, LOGIN) == 0;
         t->is_cluster |= strcmp(w, CLUSTER) == 0;
+        t->is_provisional |= strcmp(w, PROVISIONAL) == 0;
         if (t->is_cluster || strcmp(w, BY_LOGIN) == 0)
             t->creator = TOKEN_BY_LOGIN;
         else if (strcmp(w, BY_ANONYMOUS) == 0)
             t->creator = TOKEN_BY_ANONYMOUS;
     }
+}
+
+/* Set `created_by` if the other fields imply it. */
+static void derive_creator(struct access_token *t)
+{
+    if (t->is_login)
+        utf8_copy_text(t->created_by, sizeof t->created_by, t->name,
+                       strcspn(t->name, "@"));
+    else if (t->creator == TOKEN_BY_ANONYMOUS)
+        snprintf(t->created_by, sizeof t->created_by, ACCESS_ANONYMOUS);
 }
 
 static bool parse_entry(char *line, struct token_record *out)
@@ -167,7 +183,9 @@ static bool parse_entry(char *line, struct token_record *out)
         return false;
     snprintf(t->name, sizeof t->name, "%s", line + at);
     t->rules = (struct rules){0};
+    t->created_by[0] = '\0';
     parse_scopes(scopes, t);
+    derive_creator(t);
     return hash_parse(hash, &out->hash) == ERR_OK;
 }
 
@@ -253,19 +271,61 @@ static enum err put_rules(struct buf *out, const struct token_record *e)
     return buf_printf(out, "%s %s\n", hash, e->token.rules.text);
 }
 
-/* [lock] Save the rules of all tokens, and those of `new`, which is not yet among them. */
-static enum err save_rules(const struct access *a,
-                           const struct token_record *new)
+static enum err parse_token_creator(char *line, void *arg)
+{
+    struct access *a = arg;
+    const char *hash_text = strsep(&line, " ");
+    struct hash hash;
+
+    if (line == NULL || hash_parse(hash_text, &hash) != ERR_OK ||
+        !access_is_creator(line))
+        return ERR_CORRUPT;
+    for (size_t i = 0; i < a->len; i++)
+        if (hash_equal(&a->at[i].hash, &hash))
+            snprintf(a->at[i].token.created_by, ACCESS_CREATOR_SIZE, "%s",
+                     line);
+    return ERR_OK;
+}
+
+static const struct statefile creators_file = {
+    .magic = "firn-token-creators",
+    .version = 1,
+    .parse_line = parse_token_creator,
+    .needs_final_newline = true,
+};
+
+static bool needs_creator_line(const struct access_token *t)
+{
+    return !t->is_cluster && t->creator == TOKEN_BY_LOGIN &&
+           *t->created_by != '\0';
+}
+
+static enum err put_creator(struct buf *out, const struct token_record *e)
+{
+    char hash[HASH_TEXT_SIZE];
+
+    if (!needs_creator_line(&e->token))
+        return ERR_OK;
+    hash_format(&e->hash, hash);
+    return buf_printf(out, "%s %s\n", hash, e->token.created_by);
+}
+
+typedef enum err put_line_fn(struct buf *out, const struct token_record *e);
+
+/* [lock] Save the lines of all tokens, and that of `new`, which is not yet among them. */
+static enum err save_side_file(const struct access *a,
+                               const struct statefile *format, const char *path,
+                               put_line_fn *put, const struct token_record *new)
 {
     struct buf text;
     enum err e;
 
     buf_init(&text, FILE_MAX);
-    e = statefile_header(&rules_file, &text);
+    e = statefile_header(format, &text);
     for (size_t i = 0; i <= a->len && e == ERR_OK; i++)
-        e = put_rules(&text, i < a->len ? &a->at[i] : new);
+        e = put(&text, i < a->len ? &a->at[i] : new);
     if (e == ERR_OK)
-        e = buf_save(&text, a->rules_path);
+        e = buf_save(&text, path);
     buf_clear(&text);
     return e;
 }
@@ -293,9 +353,13 @@ enum err access_open(const char *data_dir, struct access **out,
     snprintf(a->dir, sizeof a->dir, "%s", data_dir);
     path_of(data_dir, a->path);
     snprintf(a->rules_path, sizeof a->rules_path, "%s/token-rules", data_dir);
+    snprintf(a->creators_path, sizeof a->creators_path, "%s/token-creators",
+             data_dir);
     e = statefile_read(&tokens_file, a->path, a, em);
     if (e == ERR_OK)
         e = statefile_read(&rules_file, a->rules_path, a, em);
+    if (e == ERR_OK || e == ERR_NOT_FOUND)
+        e = statefile_read(&creators_file, a->creators_path, a, em);
     if (e == ERR_OK || e == ERR_NOT_FOUND)
         e = users_open(data_dir, &a->users, em);
     if (e != ERR_OK) {
@@ -355,6 +419,13 @@ bool access_is_name(const char *name)
     return len > 0 && len < sizeof((struct access_token *)0)->name &&
            name[0] != ' ' && utf8_is_text(name, len) &&
            strpbrk(name, "\r\n\t") == NULL;
+}
+
+bool access_is_creator(const char *name)
+{
+    return *name == '\0' || users_is_name(name) ||
+           strcmp(name, USERS_OWNER) == 0 ||
+           strcmp(name, ACCESS_ANONYMOUS) == 0;
 }
 
 /* A new login replaces the user's previous login from that machine. */
@@ -418,8 +489,16 @@ enum err access_add(struct access *a, const struct access_token *t,
     make_secret(PREFIX, secret, &new.hash);
     new.token.created_ms = clock_wall_ms();
     new.token.used_ms = 0;
+    derive_creator(&new.token);
     pthread_mutex_lock(&a->lock);
-    e = rules_any(&t->rules) ? save_rules(a, &new) : ERR_OK;
+    new.token.is_provisional |=
+        a->is_waiting &&strcmp(new.token.created_by, ACCESS_ANONYMOUS) == 0;
+    e = rules_any(&t->rules)
+            ? save_side_file(a, &rules_file, a->rules_path, put_rules, &new)
+            : ERR_OK;
+    if (e == ERR_OK && needs_creator_line(t))
+        e = save_side_file(a, &creators_file, a->creators_path, put_creator,
+                           &new);
     if (e == ERR_OK)
         e = add_entry(a, &new);
     pthread_mutex_unlock(&a->lock);
@@ -451,6 +530,26 @@ enum err access_remove(struct access *a, const char *name)
 
     pthread_mutex_lock(&a->lock);
     e = remove_entry(a, find_name(a, name, false));
+    pthread_mutex_unlock(&a->lock);
+    return e;
+}
+
+enum err access_set_expiry(struct access *a, const char *name,
+                           uint64_t expires_ms)
+{
+    enum err e = ERR_NOT_FOUND;
+    size_t i;
+
+    pthread_mutex_lock(&a->lock);
+    i = find_name(a, name, false);
+    if (i < a->len) {
+        uint64_t old_ms = a->at[i].token.expires_ms;
+
+        a->at[i].token.expires_ms = expires_ms;
+        e = save_tokens(a);
+        if (e != ERR_OK)
+            a->at[i].token.expires_ms = old_ms;
+    }
     pthread_mutex_unlock(&a->lock);
     return e;
 }
@@ -492,6 +591,19 @@ struct access_token *access_list(struct access *a, size_t *len)
     *len = list != NULL ? a->len : 0;
     for (size_t i = 0; i < *len; i++)
         list[i] = a->at[i].token;
+    pthread_mutex_unlock(&a->lock);
+    return list;
+}
+
+struct token_record *access_list_records(struct access *a, size_t *len)
+{
+    struct token_record *list;
+
+    pthread_mutex_lock(&a->lock);
+    list = calloc(a->len + 1, sizeof *list);
+    *len = list != NULL ? a->len : 0;
+    for (size_t i = 0; i < *len; i++)
+        list[i] = a->at[i];
     pthread_mutex_unlock(&a->lock);
     return list;
 }
@@ -548,8 +660,11 @@ static bool has_expired(const struct access_token *t)
 /* [lock] */
 static void record_use(struct access *a, struct token_record *e)
 {
+    /* After a crash, a token that is in use must not look abandoned. */
+    bool was_idle = clock_wall_ms() > e->token.used_ms + SAVE_USE_MS;
+
     e->token.used_ms = clock_wall_ms();
-    if (clock_mono_ms() - a->saved_ms > SAVE_USE_MS) {
+    if (was_idle || clock_mono_ms() - a->saved_ms > SAVE_USE_MS) {
         /* Update saved_ms even if saving fails, so that a full disk does not cause a write
          * attempt on every request. */
         a->saved_ms = clock_mono_ms();
@@ -594,6 +709,19 @@ unsigned access_check(struct access *a, const char *authorization,
     return scopes;
 }
 
+bool access_find(struct access *a, const struct hash *id,
+                 struct access_token *out)
+{
+    const struct token_record *found;
+
+    pthread_mutex_lock(&a->lock);
+    found = find_hash(a, id);
+    if (found != NULL)
+        *out = found->token;
+    pthread_mutex_unlock(&a->lock);
+    return found != NULL;
+}
+
 bool access_is_valid(struct access *a, const struct hash *id)
 {
     bool is_valid = false;
@@ -623,6 +751,21 @@ static void drop_logins(const char *user, void *arg)
     for (size_t i = a->len; i-- > 0;)
         if (is_login_of(&a->at[i].token, user))
             drop_entry(a, i);
+}
+
+/* [lock] */
+static void drop_provisional(struct access *a)
+{
+    for (size_t i = a->len; i-- > 0;) {
+        if (!a->at[i].token.is_provisional)
+            continue;
+        log_warn(
+            LOG_HTTP,
+            "token \"%s\" was revoked: it was created without a login while "
+            "this node waited to join, and the cluster requires a login",
+            a->at[i].token.name);
+        drop_entry(a, i);
+    }
 }
 
 /* Is it the login of a user that this node no longer has, as after http.cluster_logins was turned off? */
@@ -668,6 +811,8 @@ enum err access_set_cluster(struct access *a,
 
     pthread_mutex_lock(&a->lock);
     of_users = users_set_cluster(a->users, logins, drop_logins, a);
+    if (logins->requires_login)
+        drop_provisional(a);
     for (size_t i = a->len; i-- > 0;)
         if (a->at[i].token.is_cluster ? !lists_token(logins, &a->at[i].hash)
                                       : is_orphan(a, &a->at[i].token))
@@ -679,6 +824,13 @@ enum err access_set_cluster(struct access *a,
     a->is_unsaved &= e != ERR_OK;
     pthread_mutex_unlock(&a->lock);
     return e != ERR_OK ? e : of_users;
+}
+
+void access_set_waiting(struct access *a, bool is_waiting)
+{
+    pthread_mutex_lock(&a->lock);
+    a->is_waiting = is_waiting;
+    pthread_mutex_unlock(&a->lock);
 }
 
 bool access_has_name(struct access *a, const char *name, bool is_cluster)

@@ -66,6 +66,12 @@ unsigned scope_parse(const char *word);
 
 #define ACCESS_NAME_SIZE 65
 
+/* The creator of a token or an invitation is a user's name, USERS_OWNER or ACCESS_ANONYMOUS; "" if it
+ * is unknown. A token passes its creator on to everything that is created with it. */
+#define ACCESS_CREATOR_SIZE 33
+#define ACCESS_ANONYMOUS "(anonymous)"
+bool access_is_creator(const char *name);
+
 struct access_token {
     char name[ACCESS_NAME_SIZE]; /* 1 to 64 bytes, no control characters */
     unsigned scopes;             /* enum scope */
@@ -77,6 +83,8 @@ struct access_token {
     bool is_cluster;     /* from access_set_cluster() */
     /* Versions up to 0.5.0 did not record the creator. */
     enum { TOKEN_BY_UNKNOWN, TOKEN_BY_LOGIN, TOKEN_BY_ANONYMOUS } creator;
+    char created_by[ACCESS_CREATOR_SIZE];
+    bool is_provisional; /* see access_set_waiting() */
 };
 
 struct token_record {
@@ -122,6 +130,10 @@ ERR_RESULT enum err access_add(struct access *a, const struct access_token *t,
 /* Revoke a local token at once. ERR_NOT_FOUND, ERR_IO, ERR_NO_SPACE */
 ERR_RESULT enum err access_remove(struct access *a, const char *name);
 
+/* Set the expiry of a local token. ERR_NOT_FOUND, ERR_IO, ERR_NO_SPACE */
+ERR_RESULT enum err access_set_expiry(struct access *a, const char *name,
+                                      uint64_t expires_ms);
+
 /* Revoke all login tokens of `user`. If `name` is not NULL, revoke only the login token
  * with that name. */
 ERR_RESULT enum err access_end_logins(struct access *a, const char *user,
@@ -130,6 +142,8 @@ ERR_RESULT enum err access_end_logins(struct access *a, const char *user,
 /* Returns a copy of all tokens, oldest first, or NULL if out of memory. The caller frees the
  * array. */
 struct access_token *access_list(struct access *a, size_t *len);
+/* The same with the hashes. */
+struct token_record *access_list_records(struct access *a, size_t *len);
 
 /* Returns the scopes and the rules that an Authorization header grants: none if the header is NULL or
  * has no valid token. The header is either "Bearer TOKEN", or "Basic" with any user name and the
@@ -140,6 +154,10 @@ unsigned access_check(struct access *a, const char *authorization,
 /* The id of the token in an Authorization header. Unlike a name, an id is never reused.
  * Returns false if `authorization` is NULL or too long. */
 bool access_token_id(const char *authorization, struct hash *out);
+
+/* Copy the token with this id. Returns false if there is none. */
+bool access_find(struct access *a, const struct hash *id,
+                 struct access_token *out);
 
 /* Returns false once the token is revoked or has expired. */
 bool access_is_valid(struct access *a, const struct hash *id);
@@ -161,6 +179,10 @@ struct cluster_logins {
  * Revocations take effect even after an error. ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
 ERR_RESULT enum err access_set_cluster(struct access *a,
                                        const struct cluster_logins *logins);
+
+/* While the node waits to join, it cannot know whether its cluster requires a login. New tokens of
+ * ACCESS_ANONYMOUS are then provisional: access_set_cluster() ends them once a login is required. */
+void access_set_waiting(struct access *a, bool is_waiting);
 
 /* Does the cluster, or else this node itself, have a token of that name? */
 bool access_has_name(struct access *a, const char *name, bool is_cluster);

@@ -136,9 +136,17 @@ struct config {
     enum { RELAY_MEMBERS, RELAY_NOBODY } relay_serve;
     enum { RELAY_FIRST_MEMBERS, RELAY_FIRST_HTTPS } relay_first;
     bool p2p_port_mapping;
+    struct config_texts p2p_stun;
+    char *discovery_pkarr_url;
     char *discovery_dns_publish, *discovery_dns_update_key;
     struct config_addrs discovery_dns_update_server;
     struct config_texts relay_https;
+    char *relay_iroh, *relay_iroh_token_file;
+    enum {
+        IROH_OTHERS_NONE,
+        IROH_OTHERS_TICKETS,
+        IROH_OTHERS_ANY
+    } relay_iroh_others;
     struct config_addrs relay_listen;
     bool relay_tcp;
     uint64_t relay_max_speed; /* bytes per second; 0: no limit */

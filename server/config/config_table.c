@@ -201,6 +201,10 @@ const struct setting config_settings[] = {
             SHARED | LIVE),
     BOOL("p2p.port_mapping", p2p_port_mapping, "false",
          "request a port mapping from the router through UPnP"),
+    TEXTS("p2p.stun", p2p_stun, "",
+          "STUN servers, each written as host or host:port, from which a node "
+          "behind NAT learns its public IPv4 address. If one fails, the node "
+          "uses the next"),
     CHOICE("p2p.congestion", quic.cc, "cubic", "cubic|bbr",
            "congestion control algorithm for data sent to other nodes; bbr is "
            "faster on paths with random packet loss, but is less fair to other "
@@ -328,6 +332,10 @@ const struct setting config_settings[] = {
     TEXT("discovery.dns.update_key", discovery_dns_update_key, "",
          "file with the TSIG key for dynamic updates, in the format of "
          "`tsig-keygen`"),
+    TEXT("discovery.pkarr.url", discovery_pkarr_url, "",
+         "URL of a pkarr server at which the node publishes its signed "
+         "addresses, such as https://dns.example/pkarr; this makes the "
+         "addresses public"),
     SECRET("cluster.secret", cluster_secret, "",
            "shared secret that defines a cluster. Nodes with the same secret "
            "share the cluster documents, such as metadata and node-state, on "
@@ -404,6 +412,18 @@ const struct setting config_settings[] = {
           "URLs of HTTPS tunnels, such as https://hub.example. If UDP is "
           "blocked, the node tries these URLs in addition to the known "
           "addresses of its peers"),
+    TEXT("relay.iroh", relay_iroh, "",
+         "URL of an iroh relay, such as https://relay.example, through which "
+         "the node stays reachable behind NAT. The node's tickets and "
+         "invitations name this relay"),
+    TEXT("relay.iroh_token_file", relay_iroh_token_file, "",
+         "file with the access token for relay.iroh; no other relay receives "
+         "the token"),
+    CHOICE("relay.iroh_others", relay_iroh_others, "tickets",
+           "none|tickets|any",
+           "iroh relays that the node may contact besides relay.iroh. tickets: "
+           "relays named in a ticket or invitation that a user passes to the "
+           "node; any: also relays that peers or DNS announce"),
     SPEED(
         "relay.max_speed", relay_max_speed,
         "maximum bytes per second that this node forwards for other nodes; 0: "

@@ -8,12 +8,14 @@
 #include "peers/membership/members.h"
 #include "raft/consensus.h"
 #include "server/configurations/followers.h"
+#include "server/hosts/hosts.h"
 #include "server/kv/walk.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
 
 struct config_cleanup {
     struct node *node;
+    struct hosts *hosts;
     struct consensus *consensus;
     const struct configs *configs;
     const struct config_followers *followers;
@@ -30,7 +32,8 @@ static void ignore_write(enum err e, const struct consensus_result *r,
 static bool is_offline_consumer(const struct config_cleanup *c,
                                 const struct node_id *id)
 {
-    return node_is_consumer(c->node, id) && !node_is_online(c->node, id);
+    return node_is_consumer(c->node, id) &&
+           hosts_presence(c->hosts, id) == HOST_OFFLINE;
 }
 
 /* The members would otherwise forget at their next start what an offline consumer runs. */
@@ -136,7 +139,8 @@ void config_cleanup_tick(struct config_cleanup *c)
     walk_prefix(c, CONFIG_KEY_PREFIX);
 }
 
-enum err config_cleanup_new(struct node *n, struct consensus *consensus,
+enum err config_cleanup_new(struct node *n, struct hosts *hosts,
+                            struct consensus *consensus,
                             const struct configs *configs,
                             const struct config_followers *followers,
                             struct config_cleanup **out)
@@ -145,6 +149,7 @@ enum err config_cleanup_new(struct node *n, struct consensus *consensus,
     if (*out == NULL)
         return ERR_NOMEM;
     **out = (struct config_cleanup){.node = n,
+                                    .hosts = hosts,
                                     .consensus = consensus,
                                     .configs = configs,
                                     .followers = followers};

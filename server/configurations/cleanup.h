@@ -11,10 +11,11 @@ struct config_cleanup;
 struct config_followers;
 struct configs;
 struct consensus;
+struct hosts;
 struct node;
 
 /* The arguments are borrowed. ERR_NOMEM */
-ERR_RESULT enum err config_cleanup_new(struct node *n,
+ERR_RESULT enum err config_cleanup_new(struct node *n, struct hosts *hosts,
                                        struct consensus *consensus,
                                        const struct configs *configs,
                                        const struct config_followers *followers,

@@ -8,6 +8,7 @@
 #include "base/feature_level.h"
 #include "base/map.h"
 #include "server/configurations/verify.h"
+#include "server/hosts/hosts.h"
 #include "server/kv/follow.h"
 #include "server/kv/kv.h"
 #include "server/kv/receipts.h"
@@ -27,6 +28,8 @@ struct configs {
     /* node_kv_revision() at the start of the current read, and of the last complete one. */
     uint64_t reading_revision, loaded_revision;
     uint64_t reading_epoch, loaded_epoch; /* likewise, consensus_info.epoch */
+    uint64_t
+        leader_revision; /* of all keys, at the latest read from the leader */
     bool is_loaded;
     struct kv_watcher watcher;
     uint64_t seen; /* the latest revision that was examined for news */
@@ -326,6 +329,8 @@ static void on_refreshed(enum err e, const struct consensus_result *r,
     struct refresh *x = arg;
     struct kv_entry entry;
 
+    if (e == ERR_OK && x->is_strong)
+        x->configs->leader_revision = r->revision;
     if (e == ERR_OK && consensus_next_entry(&entries, &entry))
         e = take_record(x->configs, x->name, &entry, false);
     if (x->may_be_stale && e != ERR_CLOSED && (e != ERR_OK || !x->is_strong))
@@ -429,6 +434,9 @@ static void write_record(enum err e, void *arg)
     if (c == NULL)
         c = &absent;
     x->record = c->stored;
+    if (node_level_is_reached(x->configs->cfg.node, FEATURE_LEVEL_DIGESTS))
+        x->record.used = x->configs->leader_revision / KV_REVISIONS_LOST *
+                         CONFIG_REVISIONS_LOST;
     if (e == ERR_OK)
         e = x->edit(x, &x->record);
     config_record_settle(&x->record);
@@ -462,7 +470,8 @@ static void write_record(enum err e, void *arg)
 }
 
 /* The stage would otherwise wait again for the nodes that are offline. */
-static void withdraw_offline(struct node *n, struct release *r)
+static void withdraw_offline(const struct node *n, struct hosts *hosts,
+                             struct release *r)
 {
     for (size_t i = r->admitted.len; i-- > 0;) {
         const struct cluster_member *m;
@@ -471,16 +480,16 @@ static void withdraw_offline(struct node *n, struct release *r)
         while ((m = members_next(n->cluster.now->members, &it)) != NULL)
             if (release_host_id(&m->id, NULL) == r->admitted.at[i].id)
                 break;
-        if (m == NULL ||
-            !(node_id_equal(&m->id, &n->key.id) || node_is_online(n, &m->id)))
+        if (m == NULL || hosts_presence(hosts, &m->id) == HOST_OFFLINE)
             release_withdraw(r, r->admitted.at[i].id);
     }
 }
 
-void configs_resume_stages(struct node *n, struct config_record *record)
+void configs_resume_stages(const struct node *n, struct hosts *hosts,
+                           struct config_record *record)
 {
     if (record->release.state == RELEASE_HALTED && n->cluster.now != NULL) {
-        withdraw_offline(n, &record->release);
+        withdraw_offline(n, hosts, &record->release);
         record->attempt++;
     }
     if (record->release.state != RELEASE_RUNNING)

@@ -22,6 +22,7 @@
 #define CONFIGS_KEY_MS 10000 /* the timeout of a read or write of a key */
 
 struct configs;
+struct hosts;
 struct node;
 struct kv_receipt;
 struct node_kv;
@@ -147,4 +148,5 @@ void configs_change(struct configs *k, struct config_change *x);
 
 /* For config_change.edit: continue the stages. After a halt, the followers that have failed try
  * again, and the nodes that are offline are no longer waited for. */
-void configs_resume_stages(struct node *n, struct config_record *record);
+void configs_resume_stages(const struct node *n, struct hosts *hosts,
+                           struct config_record *record);

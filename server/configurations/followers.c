@@ -9,7 +9,7 @@
 #include "base/feature_level.h"
 #include "base/loop.h"
 #include "base/minmax.h"
-#include "images/catalogue.h"
+#include "server/hosts/hosts.h"
 #include "server/kv/follow.h"
 #include "server/kv/kv.h"
 #include "server/node/level.h"
@@ -226,8 +226,7 @@ static bool hides_staged(const struct config_followers *f)
     while ((m = node_next_member(n, &it)) != NULL) {
         if (m->is_consumer)
             continue;
-        if (catalogue_node_release(f->cfg.catalogue, &m->id) ==
-            NODE_WITHOUT_ROLLOUTS)
+        if (hosts_get(f->cfg.hosts, &m->id).release == NODE_WITHOUT_ROLLOUTS)
             hides = true;
         else if (node_level_is_below(n, &m->id, FEATURE_LEVEL_RELEASES))
             return false;

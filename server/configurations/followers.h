@@ -16,15 +16,15 @@
 #include "server/configurations/configs.h"
 #include "server/kv/walk.h"
 
-struct catalogue;
 struct config_followers;
 struct host_reports;
+struct hosts;
 
 struct config_followers_config {
     struct node *node; /* borrowed, like every pointer here */
     struct node_kv *kv;
     const struct configs *configs;
-    const struct catalogue *catalogue;
+    struct hosts *hosts;
     struct host_reports *reports;
     /* As in struct configs_config, for the outcomes that change no key. */
     void (*news)(enum config_news news, const char *name, uint64_t revision,

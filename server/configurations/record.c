@@ -139,6 +139,12 @@ static bool parse_revision(const json_t *v, struct config_revision *out)
            node_id_reread(stored_string(v, "node"), &out->node);
 }
 
+static bool is_successor(uint64_t number, uint64_t earlier)
+{
+    return number == earlier + 1 ||
+           (number > earlier && number % CONFIG_REVISIONS_LOST == 1);
+}
+
 /* Append the revisions of `list` that fit. Their numbers must descend from `first` without gaps. */
 static bool parse_revisions(const json_t *list, uint64_t first,
                             struct config_record *out)
@@ -150,7 +156,8 @@ static bool parse_revisions(const json_t *list, uint64_t first,
         struct config_revision *r = &out->at[out->len++];
 
         ok = parse_revision(json_array_get(list, i), r) &&
-             r->number == first - i;
+             (i == 0 ? r->number == first
+                     : is_successor(r[-1].number, r->number));
     }
     return ok;
 }
@@ -279,7 +286,7 @@ void config_record_add(struct config_record *r,
                        const struct config_revision *revision,
                        const struct release_plan *plan)
 {
-    uint64_t number = r->last + 1;
+    uint64_t number = max_u64(r->last, r->used) + 1;
     bool is_staged = *plan->stages != '\0' && r->len > 0;
 
     r->at[0].is_abandoned |= r->current > 0;
@@ -308,7 +315,7 @@ void config_record_settle(struct config_record *r)
     r->current = 0;
     /* The history ends at a gap that an abandoned revision has left. */
     for (size_t i = 1; i < r->len; i++)
-        if (r->at[i].number != r->last - i)
+        if (!is_successor(r->at[i - 1].number, r->at[i].number))
             r->len = i;
 }
 

@@ -29,6 +29,9 @@
 
 #define CONFIG_HISTORY 10 /* revisions that are kept */
 #define CONFIG_REVISION_MAX (UINT64_C(1) << 53)
+/* A recovery may have lost revisions that hosts still run, so the numbers continue after the next
+ * multiple of this step. The gap requires FEATURE_LEVEL_DIGESTS. */
+#define CONFIG_REVISIONS_LOST 1000000
 #define CONFIG_MESSAGE_MAX 200 /* bytes */
 
 enum config_key_kind {
@@ -97,6 +100,8 @@ bool config_revision_same_content(const struct config_revision *a,
 /* A deleted configuration keeps `last`, so that no number is used twice. */
 struct config_record {
     uint64_t last;
+    uint64_t
+        used; /* Not stored. A new revision also exceeds this multiple of CONFIG_REVISIONS_LOST. */
     /* 1 for a new revision. A publication of the same content increases it if a follower has failed,
      * which makes that follower try again. So does a new signature. */
     uint64_t attempt;
@@ -115,7 +120,7 @@ ERR_RESULT enum err config_record_parse(struct slice value,
 /* The caller frees the result. NULL: out of memory. */
 char *config_record_format(const struct config_record *r);
 /* Insert the newest revision, and drop the oldest one if necessary. Only a record whose numbers
- * have no gaps can be stored. */
+ * have no gaps, except those of recoveries, can be stored. */
 void config_record_push(struct config_record *r,
                         const struct config_revision *revision);
 /* Add a revision under the next number, as the first attempt, and begin its release. It becomes the

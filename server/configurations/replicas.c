@@ -14,6 +14,7 @@
 #include "images/survey.h"
 #include "peers/membership/members.h"
 #include "raft/consensus.h"
+#include "server/hosts/hosts.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
 #include "transfers/hold.h"
@@ -105,13 +106,15 @@ static void on_loaded(void *owner)
     config_replicas_reconcile(owner);
 }
 
-static bool is_source(struct node *n, const struct node_id *id)
+static bool is_source(const struct config_replicas *k, const struct node_id *id)
 {
-    return !node_id_equal(id, &n->key.id) && node_is_online(n, id);
+    return !node_id_equal(id, &k->cfg.node->key.id) &&
+           hosts_is_online(k->cfg.hosts, id);
 }
 
 /* The transfer finds further sources by itself, such as the nodes of other followers. */
-static size_t list_sources(struct node *n, const struct configuration *c,
+static size_t list_sources(const struct config_replicas *k,
+                           const struct configuration *c,
                            const struct config_revision *r,
                            struct node_addr out[static SOURCES_MAX])
 {
@@ -122,12 +125,12 @@ static size_t list_sources(struct node *n, const struct configuration *c,
         const struct config_holder *h = &c->holders[i];
 
         if (config_holding_has(&h->holding, &r->hash) &&
-            is_source(n, &h->node)) {
+            is_source(k, &h->node)) {
             node_addr_init(&out[len++], &h->node);
             has_publisher |= node_id_equal(&h->node, &r->node);
         }
     }
-    if (!has_publisher && is_source(n, &r->node))
+    if (!has_publisher && is_source(k, &r->node))
         node_addr_init(&out[len++], &r->node);
     return len;
 }
@@ -150,7 +153,7 @@ static void prepare_fetch(struct hold_attempt *a)
             if (rq->base == NULL && has_replica(k, c->name, &r->hash))
                 rq->base = &r->hash;
         } else if (rq->sources_len == 0) {
-            rq->sources_len = list_sources(k->cfg.node, c, r, sources);
+            rq->sources_len = list_sources(k, c, r, sources);
         }
     }
     rq->sources = sources;
@@ -376,11 +379,6 @@ void config_replicas_survey(struct config_replicas *k)
     survey_nodes(k->cfg.survey);
 }
 
-bool config_node_is_online(struct node *n, const struct node_id *id)
-{
-    return node_id_equal(id, &n->key.id) || node_is_online(n, id);
-}
-
 /* The roster lacks a member that has just joined, and can lack one of an older release. */
 struct config_replica_count config_replicas_count(struct config_replicas *k,
                                                   const struct configuration *c,
@@ -394,8 +392,8 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
     for (size_t it = 0; (m = node_next_member(n, &it)) != NULL;) {
         size_t node = roster_find(roster, &m->id);
         bool is_self = node_id_equal(&m->id, &n->key.id);
-        bool is_online = node != ROSTER_NONE ? roster->status[node].is_online
-                                             : config_node_is_online(n, &m->id);
+        bool is_online =
+            !m->is_consumer && hosts_is_online(k->cfg.hosts, &m->id);
         bool is_able =
             node != ROSTER_NONE
                 ? can_hold(roster, node)
@@ -442,14 +440,12 @@ static bool has_lasting_holder(const struct config_replicas *k,
                                const struct hash *hash,
                                const struct node_id *except)
 {
-    struct node *n = k->cfg.node;
-
     for (size_t i = 0; i < c->holders_len; i++) {
         const struct config_holder *h = &c->holders[i];
 
         if (config_holding_has(&h->holding, hash) &&
             !node_id_equal(&h->node, except) && is_permanent(k, &h->node) &&
-            config_node_is_online(n, &h->node) &&
+            hosts_is_online(k->cfg.hosts, &h->node) &&
             !survey_is_draining(k->cfg.survey, &h->node))
             return true;
     }
@@ -482,7 +478,7 @@ static void list_revision(const struct config_replicas *k,
                         hash_equal(&revision->hash,
                                    &config_record_find(&c->record, 0)->hash)),
         .bytes = revision->bytes,
-        .has_source = config_node_is_online(k->cfg.node, id)};
+        .has_source = hosts_is_online(k->cfg.hosts, id)};
 
     for (size_t i = 0; i < chosen.len; i++) {
         const struct roster *r = &k->cfg.survey->roster;

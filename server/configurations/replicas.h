@@ -26,11 +26,13 @@
 
 struct config_replicas;
 struct consensus;
+struct hosts;
 struct node;
 struct survey;
 
 struct config_replicas_config {
     struct node *node; /* borrowed, like every pointer here */
+    struct hosts *hosts;
     struct consensus *consensus;
     struct configs *configs;
     struct survey *survey;
@@ -54,9 +56,6 @@ void config_replicas_tick(struct config_replicas *k);
 void config_replicas_keep(struct config_replicas *k, const char *name,
                           const struct hash *hash, configs_done_fn *done,
                           void *arg);
-
-/* Like node_is_online(), but also true for this node. */
-bool config_node_is_online(struct node *n, const struct node_id *id);
 
 struct config_replica_count {
     size_t online;     /* members that are online and report the content */

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "server/node/node.h"
+#include "trust/retired.h"
 
 bool config_is_protected(const struct node *n, const char *name)
 {
@@ -121,22 +122,27 @@ static void serve_revision(struct configuration *c,
     c->valid_until_ms = min_u64(c->valid_until_ms, expiry_ms(r));
 }
 
-/* Counters must rise with the numbers, which omits the replays from the history. */
-static void serve_with_history(struct configuration *c,
+/* Counters must rise with the numbers, which omits the replays from the history. A retired key counts
+ * only here, so its revisions cannot become current. */
+static void serve_with_history(const struct node *n, struct configuration *c,
                                const struct config_revision *current)
 {
     uint64_t counter = 0;
 
     for (size_t i = c->stored.len; i-- > 0;) {
-        const struct config_revision *r = &c->stored.at[i];
+        struct config_revision r = c->stored.at[i];
+        struct statement s = config_statement(n, c->name, &r);
 
-        if (r->signature.signer == NULL || r->number >= current->number ||
-            r->signature.counter <= counter ||
-            r->signature.counter >= current->signature.counter)
+        if (r.signature.signer == NULL)
+            r.signature.signer =
+                retired_find_signer(&n->trust.publishers, &s, r.signature.text);
+        if (r.signature.signer == NULL || r.number >= current->number ||
+            r.signature.counter <= counter ||
+            r.signature.counter >= current->signature.counter)
             continue;
-        counter = r->signature.counter;
-        if (c->verified_ms < expiry_ms(r))
-            serve_revision(c, r);
+        counter = r.signature.counter;
+        if (c->verified_ms < expiry_ms(&r))
+            serve_revision(c, &r);
     }
     serve_revision(c, current);
     c->record.attempt = c->stored.attempt;
@@ -187,7 +193,7 @@ static void choose_revisions(struct node *n, struct configuration *c)
     const struct config_revision *current = find_highest_counter(&c->stored);
     struct last_accepted last;
     const struct config_revision *saved;
-    bool is_behind;
+    bool is_behind, is_superseded;
 
     load_accepted(n, c->name, &last);
     saved = config_record_find(&last.record, 0);
@@ -206,8 +212,13 @@ static void choose_revisions(struct node *n, struct configuration *c)
                       ? saved
                       : NULL;
     if (current != NULL)
-        serve_with_history(c, current);
-    if (current != &c->stored.at[c->stored.current] &&
+        serve_with_history(n, c, current);
+    /* A recovery has undone the accepted revision, and the stages are about to replace it. */
+    is_superseded =
+        current != NULL && current == saved &&
+        c->stored.at[c->stored.current].number / CONFIG_REVISIONS_LOST <
+            c->stored.last / CONFIG_REVISIONS_LOST;
+    if (current != &c->stored.at[c->stored.current] && !is_superseded &&
         (!is_behind || current == NULL))
         refuse_revision(n, c, &c->stored.at[c->stored.current]);
     if (c->stored.current > 0 && current != NULL && !is_behind)

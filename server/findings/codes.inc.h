@@ -45,12 +45,26 @@ FINDING(
     "Start them, or check the network. Until then, this consumer receives no "
     "updates, and does not know the state of other hosts.",
     .page = "nodes")
-FINDING(
-    NO_MAJORITY, "no_majority", SEVERITY_ERROR, "health",
-    "The cluster has no majority",
-    "Start the offline voters. Only if they are permanently lost, recover on "
-    "one node that is not a consumer.",
-    .command = "firn cluster recover", .page = "nodes", .component = "keys")
+FINDING(NO_MAJORITY, "no_majority", SEVERITY_ERROR, "health",
+        "The cluster has no majority",
+        "Start the offline voters. Only if they are permanently lost, or were "
+        "restored, recover on one node that is not a consumer.",
+        .command = "firn cluster recover", .page = "nodes", .component = "keys")
+FINDING(KEYS_AHEAD, "keys_ahead", SEVERITY_ERROR, "keys",
+        "Nodes have changes that the leader has lost",
+        "They receive no updates. If members were restored, start all of them, "
+        "and recover on one node that is not a consumer.",
+        .command = "firn cluster recover", .page = "nodes")
+FINDING(KEYS_DIFFER, "keys_differ", SEVERITY_ERROR, "keys",
+        "Nodes have other keys than the leader",
+        "Check their memory and disks, and those of the leader. Then recover "
+        "on a full member, which keeps the keys that most full members have.",
+        .command = "firn cluster recover", .page = "nodes")
+FINDING(KEYS_REPLACED, "keys_replaced", SEVERITY_WARNING, "keys",
+        "Consumers have replaced keys that differed from the leader's",
+        "Check their memory and disks. Their former keys are in "
+        "raft/state.old. This finding ends after an hour.",
+        .page = "nodes")
 FINDING(KEYS_UNAVAILABLE, "keys_unavailable", SEVERITY_WARNING, "health",
         "Keys cannot be changed",
         "Check that the voters are online and have free space.",
@@ -160,6 +174,16 @@ FINDING(BEHIND_NAT, "behind_nat", SEVERITY_NOTICE, "nat",
         "If possible, forward the UDP port of p2p.listen from the router "
         "to this machine, so that all nodes can reach this node directly.",
         .page = "node")
+FINDING(STUN_FAILED, "stun_failed", SEVERITY_WARNING, "stun",
+        "The node cannot learn its public address",
+        "Check p2p.stun, and allow outgoing UDP. Until then, transfers with "
+        "nodes behind NAT may stay on a relay.",
+        .page = "settings")
+FINDING(
+    PKARR_FAILED, "pkarr_failed", SEVERITY_WARNING, "pkarr",
+    "The node cannot publish its addresses",
+    "Check discovery.pkarr.url and that server. The node retries every minute.",
+    .page = "settings")
 FINDING(DISCOVERY_FAILED, "discovery_failed", SEVERITY_WARNING, "discovery",
         "A discovery source has failed",
         "Check the network and the settings of that source.",
@@ -184,6 +208,19 @@ FINDING(ALLOWED_NETWORK_DOWN, "allowed_network_down", SEVERITY_WARNING,
 FINDING(FORBIDDEN_NETWORK_USED, "forbidden_network_used", SEVERITY_WARNING,
         "networks", "Transfers used a forbidden subnet",
         "Check both hosts' networks and versions.", .page = "nodes")
+FINDING(IROH_RELAY_FAILED, "iroh_relay_failed", SEVERITY_WARNING, "relay",
+        "The iroh relay is unusable",
+        "Check the relay, relay.iroh and relay.iroh_token_file.",
+        .page = "nodes")
+FINDING(IROH_RELAY_THROTTLED, "iroh_relay_throttled", SEVERITY_NOTICE, "relay",
+        "The iroh relay limits the speed",
+        "Set p2p.stun to find a direct path, or use your own relay.",
+        .page = "nodes")
+FINDING(SEGMENTED_SENDS_LOST, "segmented_sends_lost", SEVERITY_WARNING,
+        "offload", "UDP segmentation offload is faulty",
+        "Update the network driver, or turn off its feature "
+        "tx-udp-segmentation with ethtool.",
+        .page = "nodes")
 FINDING(PEERS_RELAYED, "peers_relayed", SEVERITY_NOTICE, "peers",
         "Some paths are relayed",
         "For faster transfers, allow UDP between the nodes.",
@@ -213,6 +250,24 @@ FINDING(
            "nodes, and replace those that you need. See `sudo firn remote "
            "status --cluster`.",
     .command = "sudo firn remote status --cluster", .page = "access")
+FINDING(CREDENTIAL_EXPIRING, "credential_expiring", SEVERITY_WARNING, "logins",
+        "A token or invitation of the cluster expires within 14 days",
+        "Renew it, or revoke it if it is no longer needed.",
+        .cli = "Run `sudo firn token renew ID`, or revoke it with `sudo firn "
+               "token rm --cluster ID`.",
+        .page = "access", .scope = SCOPE_ADMIN)
+FINDING(TOKEN_EXPIRING, "token_expiring", SEVERITY_WARNING, "logins",
+        "A token of this node expires within 14 days",
+        "Renew it, or revoke it if it is no longer needed.",
+        .cli = "Run `sudo firn token renew ID`, or revoke it with `sudo firn "
+               "token rm --cluster ID`.",
+        .page = "access", .scope = SCOPE_ADMIN)
+FINDING(TOKEN_ORPHANED, "token_orphaned", SEVERITY_NOTICE, "logins",
+        "The creator of a token is not a user of this node",
+        "If that person has left, replace the token and revoke it.",
+        .cli = "If that person has left, replace the token, and revoke it with "
+               "`sudo firn token rm --cluster ID`.",
+        .page = "access", .scope = SCOPE_ADMIN)
 FINDING(HTTP_OPEN, "http_open", SEVERITY_WARNING, "http", "No password is set",
         "Anyone who reaches the node has full access. Set a password.",
         .cli = "Anyone who can reach this address has full control: set "
@@ -308,6 +363,12 @@ FINDING(IMAGE_CONFLICT, "image_conflict", SEVERITY_WARNING, "images",
         .cli =
             "`firn images ls` lists both contents. Delete the wrong one with "
             "`firn images rm`.",
+        .page = "images", .scope = SCOPE_IMAGES_READ)
+FINDING(DOUBTFUL_BASES, "doubtful_bases", SEVERITY_NOTICE, "images",
+        "The node keeps removed versions for overlays that may have moved",
+        "Register each moved overlay again, before the node needs the space.",
+        .cli = "`firn images ls --doubtful` lists the versions. Register each "
+               "moved overlay with `firn images overlay --register`.",
         .page = "images", .scope = SCOPE_IMAGES_READ)
 FINDING(IMAGE_ROLLOUT_STUCK, "image_rollout_stuck", SEVERITY_WARNING,
         "rollouts", "The rollout of an image is stuck",

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
+#include "images/lifecycle/doubts.h"
 #include "images/survey.h"
 #include "server/configurations/replicas.h"
 #include "server/daemon.h"
@@ -48,7 +49,7 @@ static size_t check_downloads(struct findings *f, const struct survey *s,
 
         if (r != NULL && r->state > PROGRESS_COMPLETED)
             name_list_add(r->state == PROGRESS_REFUSED ? &refusing : &failed,
-                          node_display_name(f->stats.job.node, id));
+                          hosts_name(f->stats.job.daemon->hosts, id));
     }
     if (failed.len > 0)
         link_image(findings_add(f, FINDING_REPLICA_FAILED, NULL,
@@ -88,6 +89,18 @@ static bool survey_shortage(struct findings *f, json_t *summary)
     return is_supplied;
 }
 
+/* Consumers serve their copies, which the catalogue does not list. */
+static bool has_online_consumer(const struct findings *f)
+{
+    const struct cluster_member *m;
+
+    for (size_t it = 0; (m = node_next_member(f->stats.job.node, &it)) != NULL;)
+        if (m->is_consumer &&
+            hosts_is_online(f->stats.job.daemon->hosts, &m->id))
+            return true;
+    return false;
+}
+
 void check_replicas(struct findings *f)
 {
     const struct copies_shortage *s = &f->stats.copies.shortage;
@@ -98,7 +111,7 @@ void check_replicas(struct findings *f)
     bool is_light = node_is_light(n, &n->key.id);
 
     /* Only full members have replicas, so no_full_member covers every shortage. */
-    if (f->is_cut_off)
+    if (f->reaches_no_full_member)
         return;
     if (s->unreadable > COPIES_NAMED_MAX)
         err_set(&more, " and %" PRIu64 " more",
@@ -108,7 +121,9 @@ void check_replicas(struct findings *f)
             f, FINDING_IMAGES_UNREADABLE, s->unreadable_names,
             "%s%s %s no replica online, and %s %s", s->unreadable_names,
             more.text, is_one ? "has" : "have", is_one ? "is" : "are",
-            is_light ? "readable only if a consumer has a copy" : "unreadable");
+            is_light || has_online_consumer(f)
+                ? "readable only if a consumer has a copy"
+                : "unreadable unless a node has a cached or rolled-out copy");
     if (is_one)
         finding_fill_remedy(item, "NAME:VERSION", s->unreadable_names);
     is_supplied = f->depth != FINDINGS_READINESS &&
@@ -140,6 +155,25 @@ static void check_conflicts(struct findings *f, struct catalogue *c)
                              im->name, im->version),
                 im);
     }
+}
+
+static void check_doubts(struct findings *f, const struct catalogue *c)
+{
+    const struct doubt_filter all = {0};
+    struct name_list held = {0};
+    const struct doubt *d;
+    char ref[2 * IMAGE_NAME_SIZE];
+
+    for (size_t it = 0; (d = doubts_next(c, &all, &it)) != NULL;)
+        if (node_id_equal(&d->holder, &f->stats.job.node->key.id)) {
+            snprintf(ref, sizeof ref, "%s:%s", d->name, d->version);
+            name_list_add(&held, ref);
+        }
+    if (held.len > 0)
+        findings_add(f, FINDING_DOUBTFUL_BASES, NULL,
+                     "overlays of %s were deleted or moved; this node keeps "
+                     "their bases until it needs the space",
+                     name_list_end(&held));
 }
 
 /* A deleted channel keeps its key, whereas one that has never existed has none. */
@@ -180,15 +214,16 @@ static void check_rollouts(struct findings *f, const struct rollouts *r)
         if (is_image && has_lost_channel(r->cfg.catalogue, s))
             report_lost_channel(f, s, name.text);
         else if (s->is_stuck)
-            finding_set(findings_add(f,
-                                     is_image ? FINDING_IMAGE_ROLLOUT_STUCK
-                                              : FINDING_CONFIG_ROLLOUT_STUCK,
-                                     name.text,
-                                     "the rollout of %s has halted, or an "
-                                     "online target cannot complete it",
-                                     name.text),
-                        "page", "%s/%s", is_image ? "images" : "configurations",
-                        s->name);
+            finding_set(
+                findings_add(f,
+                             is_image ? FINDING_IMAGE_ROLLOUT_STUCK
+                                      : FINDING_CONFIG_ROLLOUT_STUCK,
+                             name.text, "the rollout of %s %s", name.text,
+                             s->is_halted
+                                 ? "has halted"
+                                 : "cannot complete on an online target"),
+                "page", "%s/%s", is_image ? "images" : "configurations",
+                s->name);
     }
 }
 
@@ -200,7 +235,7 @@ static void on_loss_report(enum err e, struct loss_report *r, void *arg)
 
     if (e == ERR_OK && job_is_open(&f->stats.job) &&
         strcmp(loss_drain_state(r), "blocked") == 0) {
-        const char *name = node_display_name(f->stats.job.node, &r->node);
+        const char *name = hosts_name(f->stats.job.daemon->hosts, &r->node);
         json_t *item = findings_add(f, FINDING_DRAIN_BLOCKED, name,
                                     "the drain of %s cannot finish", name);
         char id[NODE_ID_HEX_SIZE];
@@ -226,12 +261,14 @@ static void check_drains(struct findings *f, struct daemon *d)
         member_describe_all(d, &all, &len) != ERR_OK)
         return;
     for (size_t i = 0; i < len && asked < DRAINS_MAX; i++) {
-        if (!survey_is_draining(copies_survey(d->copies), &all[i].id) ||
-            ((f->depth != FINDINGS_ALL || f->is_cut_off) && !all[i].is_self))
+        if (!survey_is_draining(copies_survey(d->copies), &all[i].host.id) ||
+            ((f->depth != FINDINGS_ALL || f->reaches_no_full_member) &&
+             !all[i].host.is_self))
             continue;
         asked++;
         f->pending++;
-        loss_report(d->holds, &all[i].id, LOSS_AS_KNOWN, on_loss_report, f);
+        loss_report(d->holds, &all[i].host.id, LOSS_AS_KNOWN, on_loss_report,
+                    f);
     }
     free(all);
 }
@@ -268,7 +305,8 @@ static void tally_follower(struct findings *f, const char *kind,
     entry = json_object_get(tally, kind);
     if (count_of(tally, kind) == 0)
         finding_set(entry, "example", "%s:%s",
-                    node_display_name(f->stats.job.node, &key->node), r->path);
+                    hosts_name(f->stats.job.daemon->hosts, &key->node),
+                    r->path);
     (void)json_object_set_new(entry, "count",
                               json_integer(count_of(tally, kind) + 1));
 }
@@ -283,16 +321,18 @@ static void count_follower(const struct config_key *key,
     if (!job_is_open(&f->stats.job) ||
         (c = configs_find(f->stats.job.daemon->configs, key->name)) == NULL)
         return;
-    if (f->is_cut_off && !node_id_equal(&key->node, &f->stats.job.node->key.id))
+    if (f->reaches_no_full_member &&
+        !node_id_equal(&key->node, &f->stats.job.node->key.id))
         return;
     state = config_report_state(r, configuration_goal(c, &key->node));
     if (state == CONFIG_FOLLOWER_FAILED)
         tally_follower(f, "failed", key, r);
     /* A follower with --once is pending until its next run. */
-    if (r->is_once || !config_node_is_online(f->stats.job.node, &key->node))
+    if (r->is_once || !hosts_is_online(f->stats.job.daemon->hosts, &key->node))
         return;
     if (state == CONFIG_FOLLOWER_PENDING)
-        tally_follower(f, "pending", key, r);
+        tally_follower(f, r->applied > c->stored.last ? "ahead" : "pending",
+                       key, r);
     if (r->is_stopped || r->is_outdated)
         tally_follower(f, r->is_stopped ? "stopped" : "outdated", key, r);
 }
@@ -319,6 +359,17 @@ static bool check_processes(struct findings *f, const char *name)
     return stopped > 0 || outdated > 0;
 }
 
+/* A host that verifies signatures keeps a revision that a restore has undone. `item` may be NULL. */
+static json_t *advise_publishing(json_t *item)
+{
+    const char *remedy =
+        "After a recovery, publish the files that the hosts run again.";
+
+    finding_set(item, "remedy", "%s", remedy);
+    finding_set(item, "cli_remedy", "%s", remedy);
+    return item;
+}
+
 /* Returns whether the configuration has a problem. */
 static bool check_config(struct findings *f, const struct configuration *c)
 {
@@ -327,14 +378,16 @@ static bool check_config(struct findings *f, const struct configuration *c)
         f->stats.job.daemon->config_replicas, c, &r->hash);
     const json_t *tally = json_object_get(f->followers, c->name);
     long long failed = count_of(tally, "failed"),
-              late = count_of(tally, "pending");
+              late = count_of(tally, "pending"),
+              ahead = count_of(tally, "ahead");
     bool needs_start = check_processes(f, c->name);
+    bool is_undone = r->number > c->stored.last;
 
     /* The followers of a staged revision wait for their stage. */
     if (clock_wall_ms() - (uint64_t)f->clock_lead_ms <
             r->published_ms + FOLLOWER_LATE_MS ||
         configuration_staged(c) != NULL)
-        late = 0;
+        late = ahead = 0;
     if (failed > 0)
         link_config(findings_add(
                         f, FINDING_FOLLOWER_FAILED, c->name,
@@ -342,18 +395,32 @@ static bool check_config(struct findings *f, const struct configuration *c)
                         configuration_staged(c) != NULL ? "staged" : "current",
                         c->name, failed),
                     c->name);
-    if (count.online < count.wanted && !f->is_cut_off)
-        findings_add(f, FINDING_CONFIG_UNDERREPLICATED, c->name,
-                     "%s has %zu of %zu replicas", c->name, count.online,
-                     count.wanted);
-    if (late > 0)
-        link_config(
+    if (count.online < count.wanted && !f->reaches_no_full_member) {
+        json_t *item = findings_add(f, FINDING_CONFIG_UNDERREPLICATED, c->name,
+                                    "%s has %zu of %zu replicas", c->name,
+                                    count.online, count.wanted);
+
+        if (is_undone)
+            advise_publishing(item);
+    }
+    if (ahead > 0)
+        link_config(advise_publishing(findings_add(
+                        f, FINDING_FOLLOWER_LATE, c->name,
+                        "a revision of %s that the cluster no longer has runs "
+                        "on %lld of its followers, such as %s",
+                        c->name, ahead, example_of(tally, "ahead"))),
+                    c->name);
+    if (late > 0) {
+        json_t *item =
             findings_add(f, FINDING_FOLLOWER_LATE, c->name,
                          "the current revision of %s has not reached %lld of "
                          "its followers on online nodes, such as %s",
-                         c->name, late, example_of(tally, "pending")),
-            c->name);
-    return needs_start || failed > 0 || late > 0 || count.online < count.wanted;
+                         c->name, late, example_of(tally, "pending"));
+
+        link_config(is_undone ? advise_publishing(item) : item, c->name);
+    }
+    return needs_start || failed > 0 || late + ahead > 0 ||
+           count.online < count.wanted;
 }
 
 static void on_followers_counted(enum err e, void *arg)
@@ -367,7 +434,7 @@ static void on_followers_counted(enum err e, void *arg)
         config_replicas_survey(d->config_replicas);
         for (size_t it = 0; (c = configs_next(d->configs, &it)) != NULL;)
             problems += c->record.len > 0 && check_config(f, c);
-        if (e == ERR_OK && problems == 0 && !f->is_cut_off &&
+        if (e == ERR_OK && problems == 0 && !f->reaches_no_full_member &&
             findings_may_show(f, SCOPE_CONFIGS_READ))
             findings_pass(f, "configs",
                           "each configuration (%zu) has its replicas, and no "
@@ -407,9 +474,7 @@ static void check_services(struct findings *f, const struct daemon *d)
     if (directory_list(d->directory, NULL, &all, &len) != ERR_OK)
         return;
     for (size_t i = 0; i < len; i++) {
-        is_online |=
-            all[i].is_online || (node_is_light(d->node, &all[i].node) &&
-                                 !fleet_view_is_complete(d->node));
+        is_online |= hosts_presence(d->hosts, &all[i].node) != HOST_OFFLINE;
         /* The list is sorted by name. */
         if (i + 1 < len && strcmp(all[i].name, all[i + 1].name) == 0)
             continue;
@@ -426,14 +491,31 @@ static void check_services(struct findings *f, const struct daemon *d)
     free(all);
 }
 
+/* Correct the finding if all refused statements have a trusted signature, but a low counter. */
+static void explain_counters(json_t *item, const struct list *refusals)
+{
+    if (refusals->next == refusals)
+        return;
+    for (const struct list *it = refusals->next; it != refusals; it = it->next)
+        if (strstr(LIST_ENTRY(it, struct trust_refusal, link)->reason,
+                   "counter") == NULL)
+            return;
+    finding_set(
+        item, "title",
+        "This node refuses a release that is older than one it has accepted");
+    finding_set(item, "remedy",
+                "Read the reasons. After a recovery, repeat the release that "
+                "the hosts run.");
+}
+
 /* Signing is optional. The first check is not named "signing", because scripts take "ok signing" to
  * mean that the node is protected. */
 static void check_trust(struct findings *f, struct node *n)
 {
     size_t publishers = n->trust.publishers.len, refused;
     bool is_shown = findings_may_show(f, SCOPE_TRUST_READ);
+    const struct list *refusals = node_trust_refusals(n, &refused);
 
-    (void)node_trust_refusals(n, &refused);
     refused += n->trust.has_unlisted;
     if (is_shown)
         findings_pass(f, "signatures", "the node %s",
@@ -446,10 +528,12 @@ static void check_trust(struct findings *f, struct node *n)
                      "the counters of signed statements cannot be saved: %s",
                      err_text(n->trust.save_error));
     if (refused > 0)
-        findings_add(
-            f, FINDING_SIGNATURE_REFUSED, NULL,
-            "the node refuses versions, channels or configurations (%zu)",
-            refused);
+        explain_counters(
+            findings_add(
+                f, FINDING_SIGNATURE_REFUSED, NULL,
+                "the node refuses versions, channels or configurations (%zu)",
+                refused),
+            refusals);
     else if (publishers > 0 && is_shown)
         findings_pass(f, "signing",
                       "the node trusts publishers (%zu), and refuses nothing",
@@ -528,6 +612,7 @@ void check_content(struct findings *f)
     struct daemon *d = f->stats.job.daemon;
 
     check_conflicts(f, d->images);
+    check_doubts(f, d->images);
     check_rollouts(f, d->rollouts);
     check_services(f, d);
     check_trust(f, d->node);
@@ -535,7 +620,7 @@ void check_content(struct findings *f)
     check_config_expiry(f, d->configs);
     check_drains(f, d);
     if (f->depth == FINDINGS_ALL || f->stats.leads) {
-        if (!f->is_cut_off)
+        if (!f->reaches_no_full_member)
             check_sites(f);
         check_configs(f, d);
     }

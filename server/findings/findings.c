@@ -165,22 +165,9 @@ void findings_resume(struct findings *f)
         job_finish(&f->stats.job, f->items != NULL ? ERR_OK : ERR_NOMEM);
 }
 
-static bool is_cut_off(struct node *n)
-{
-    const struct cluster_member *m;
-
-    if (!node_is_light(n, &n->key.id))
-        return false;
-    for (size_t it = 0;
-         (m = members_next(n->cluster.now->members, &it)) != NULL;)
-        if (!m->is_consumer && node_is_online(n, &m->id))
-            return false;
-    return true;
-}
-
 static void check_upstream(struct findings *f)
 {
-    if (f->is_cut_off && !f->is_starting)
+    if (f->reaches_no_full_member && !f->is_starting)
         findings_add(
             f, FINDING_NO_FULL_MEMBER, NULL,
             "all full members are offline or unreachable; this consumer serves "
@@ -214,7 +201,8 @@ void findings_run(void *arg)
     }
     f->items = json_array();
     f->pending = 1;
-    f->is_cut_off = is_cut_off(f->stats.job.node);
+    f->reaches_no_full_member =
+        hosts_reaches_no_full_member(f->stats.job.daemon->hosts);
     f->is_starting =
         clock_mono_ms() - f->stats.job.node->started_mono_ms < STARTING_MS &&
         !f->stats.members.has_lost_member;

@@ -60,7 +60,7 @@ struct findings {
     job_fn *run;       /* see findings_refresh() */
     json_t *followers; /* the tally of `walk`, by configuration */
     /* This light consumer reaches no full member, so its state of other nodes is stale. */
-    bool is_cut_off;
+    bool reaches_no_full_member;
 };
 
 job_fn findings_run, findings_release;

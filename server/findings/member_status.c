@@ -5,19 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/disk_monitor.h"
-#include "base/text.h"
-#include "images/catalogue.h"
 #include "images/copies.h"
 #include "images/labels.h"
 #include "images/survey.h"
-#include "peers/leaves.h"
-#include "peers/stall.h"
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/kv/kv.h"
-#include "store/store.h"
 
 const char *member_state_name(enum member_state s)
 {
@@ -44,58 +37,17 @@ static enum member_role find_role(struct daemon *d, const struct node_id *id)
     return MEMBER_ROLE_MEMBER;
 }
 
-static void describe_self(const struct node *n, struct presence_entry *out)
-{
-    *out = (struct presence_entry){.is_online = true,
-                                   .last_seen_ms = clock_wall_ms(),
-                                   .version = FIRN_VERSION,
-                                   .has_free_bytes = true,
-                                   .free_bytes = store_get_free(n->store),
-                                   .has_cache = true,
-                                   .cache = store_get_cache_stats(n->store),
-                                   .cache_ms = clock_wall_ms()};
-    utf8_copy_text(out->name, sizeof out->name, n->name, strlen(n->name));
-    out->has_address = node_p2p_addresses(n, &out->address, 1) > 0;
-}
-
 void member_describe(struct daemon *d, const struct node_id *id,
                      struct member_report *out)
 {
     const struct node *n = d->node;
     const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
-    const struct cluster_member *m = node_find_member(n, id);
 
-    *out = (struct member_report){
-        .id = *id,
-        .is_self = node_id_equal(id, &n->key.id),
-        .is_linked = p != NULL && p->state == PEER_CONNECTED,
-        .is_consumer = m != NULL && m->is_consumer,
-        .role = m != NULL && m->is_ephemeral ? MEMBER_ROLE_EPHEMERAL
-                                             : find_role(d, id)};
-    if (out->is_self)
-        describe_self(n, &out->known);
-    else
-        presence_get(d->presence, id, &out->known);
-    out->is_stalled =
-        out->is_self ? disk_is_stalled() : peers_is_stalled(n->peers, id);
-    /* The link record of a consumer may claim any name. */
-    if (m != NULL && (*out->known.name == '\0' || m->is_consumer))
-        memcpy(out->known.name, m->name, sizeof out->known.name);
-    out->labels =
-        out->is_self ? n->labels.text : catalogue_node_labels(d->images, id);
-    out->lacks_labels =
-        out->is_consumer && !out->is_self && !fleet_view_is_complete(d->node) &&
-        catalogue_node_release(d->images, id) == NODE_UNREPORTED;
-    out->is_unknown = !out->known.is_online && out->is_consumer &&
-                      !fleet_view_is_complete(d->node);
-    if (m != NULL && out->is_unknown && n->peers != NULL &&
-        core_tracks_leaves(peers_core(n->peers))) {
-        out->is_unknown = false;
-        out->known = (struct presence_entry){
-            .is_online = core_is_listed_leaf(peers_core(n->peers), id)};
-        memcpy(out->known.name, m->name, sizeof out->known.name);
-    }
-    if (!out->known.is_online)
+    out->host = hosts_get(d->hosts, id);
+    out->is_linked = p != NULL && p->state == PEER_CONNECTED;
+    out->role =
+        out->host.is_ephemeral ? MEMBER_ROLE_EPHEMERAL : find_role(d, id);
+    if (out->host.presence != HOST_ONLINE)
         out->state = MEMBER_OFFLINE;
     else if (survey_is_draining(copies_survey(d->copies), id))
         out->state = MEMBER_DRAINING;
@@ -162,13 +114,14 @@ enum err member_count(struct daemon *d, struct member_counts *out)
     if (node_has_cluster(d->node) && node_is_member(d->node, &d->node->key.id))
         e = member_describe_all(d, &all, &len);
     for (size_t i = 0; i < len; i++) {
-        out->unknown += all[i].is_unknown;
-        if (all[i].is_unknown)
+        if (all[i].host.presence == HOST_UNKNOWN) {
+            out->unknown++;
             continue;
+        }
         out->members[all[i].state]++;
         out->has_lost_member |=
             all[i].state == MEMBER_OFFLINE &&
-            all[i].known.last_seen_ms >= d->node->started_wall_ms;
+            all[i].host.last_seen_ms >= d->node->started_wall_ms;
         out->voters[all[i].state] += all[i].role == MEMBER_ROLE_LEADER ||
                                      all[i].role == MEMBER_ROLE_VOTER;
     }
@@ -178,11 +131,9 @@ enum err member_count(struct daemon *d, struct member_counts *out)
 
 static const char *find_storage_problem(const struct member_report *m)
 {
-    if (m->state == MEMBER_OFFLINE)
-        return NULL;
-    if (m->is_stalled)
+    if (m->host.storage == HOST_STORAGE_STALLED)
         return "stalled";
-    return m->known.has_free_bytes && m->known.free_bytes == 0 ? "full" : NULL;
+    return m->host.storage == HOST_STORAGE_FULL ? "full" : NULL;
 }
 
 json_t *json_member_state(const struct member_report *m)
@@ -192,29 +143,48 @@ json_t *json_member_state(const struct member_report *m)
                                         [MEMBER_ROLE_MEMBER] = "member",
                                         [MEMBER_ROLE_EPHEMERAL] = "ephemeral"};
 
-    return json_pack("{s:s, s:o, s:s, s:b, s:s*, s:o*}", "state",
-                     member_state_name(m->state), "last_seen",
-                     json_time(m->known.is_online ? 0 : m->known.last_seen_ms),
-                     "role", roles[m->role], "consumer", (int)m->is_consumer,
-                     "storage_problem", find_storage_problem(m),
-                     "state_unknown", m->is_unknown ? json_true() : NULL);
+    return json_pack(
+        "{s:s, s:o, s:s, s:b, s:s*, s:o*}", "state",
+        member_state_name(m->state), "last_seen",
+        json_time(m->host.presence == HOST_ONLINE ? 0 : m->host.last_seen_ms),
+        "role", roles[m->role], "consumer", m->host.role == HOST_CONSUMER,
+        "storage_problem", find_storage_problem(m), "state_unknown",
+        m->host.presence == HOST_UNKNOWN ? json_true() : NULL);
 }
 
-json_t *json_member_report(const struct node *n, const struct member_report *m)
+json_t *json_host_labels(const struct host *h)
 {
-    const struct presence_entry *k = &m->known;
-    bool is_connected = m->is_self || (k->is_online && may_call(n, &m->id));
+    json_t *out = NULL;
+    struct buf labels;
+
+    buf_init(&labels, SIZE_MAX);
+    if (host_labels(h, &labels) == ERR_OK)
+        out = labels_to_json((const char *)labels.ptr);
+    buf_clear(&labels);
+    return out;
+}
+
+json_t *json_member_report(struct daemon *d, const struct member_report *m)
+{
+    const struct host *h = &m->host;
+    bool is_connected =
+        h->is_self || (h->presence == HOST_ONLINE && may_call(d->node, &h->id));
+    bool lacks_labels = h->role == HOST_CONSUMER &&
+                        h->release == NODE_UNREPORTED &&
+                        !hosts_knows_fleet(d->hosts);
+    struct addr address;
+    bool has_address = hosts_find_address(d->hosts, &h->id, &address);
 
     return json_merge(
         json_pack("{s:o, s:s, s:b, s:b, s:b, s:o, s:o, s:o, s:o*, s:o}", "id",
-                  json_node_id(&m->id), "name", m->is_self ? n->name : k->name,
-                  "self", (int)m->is_self, "connected", (int)is_connected,
+                  json_node_id(&h->id), "name", hosts_name(d->hosts, &h->id),
+                  "self", (int)h->is_self, "connected", (int)is_connected,
                   "linked", (int)m->is_linked, "address",
-                  k->has_address ? json_address(&k->address) : json_null(),
-                  "version", json_text(k->version), "labels",
-                  labels_to_json(m->labels), "labels_unknown",
-                  m->lacks_labels ? json_true() : NULL, "free_bytes",
-                  k->has_free_bytes ? json_u64(k->free_bytes) : json_null()),
+                  has_address ? json_address(&address) : json_null(), "version",
+                  json_text(h->version), "labels", json_host_labels(h),
+                  "labels_unknown", lacks_labels ? json_true() : NULL,
+                  "free_bytes",
+                  h->has_free_bytes ? json_u64(h->free_bytes) : json_null()),
         json_member_state(m));
 }
 
@@ -236,10 +206,6 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
     err_set(em, "no majority of the voters is connected");
     for (size_t i = 0; i < info.servers_len; i++) {
         const struct consensus_server *s = &info.servers[i];
-        const struct peer *p =
-            n->peers != NULL ? peers_get(n->peers, &s->node) : NULL;
-        const struct cluster_member *m = node_find_member(n, &s->node);
-        const char *name = p != NULL ? p->name : "";
         char id[NODE_ID_SHORT_SIZE];
         size_t len = strlen(em->text);
 
@@ -248,6 +214,6 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
             continue;
         node_id_short(&s->node, id);
         snprintf(em->text + len, sizeof em->text - len, "; missing: %s %s", id,
-                 *name == '\0' && m != NULL ? m->name : name);
+                 hosts_name(daemon->hosts, &s->node));
     }
 }

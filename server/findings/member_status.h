@@ -1,7 +1,7 @@
-/* The state of each member, as every route and metric reports it.
+/* The members as routes and metrics report them: each host of the view (server/hosts/hosts.h), with
+ * its drain and its part in Raft.
  *
- * A member is online if a path of links leads to it (node_is_online()). No member is queried. A
- * cluster without a member list consists of this node and the linked nodes that know the secret.
+ * A cluster without a member list consists of this node and the linked nodes that know the secret.
  *
  * Thread: the loop, unless a function is marked [any]. */
 #pragma once
@@ -12,7 +12,7 @@
 
 #include "base/err.h"
 #include "crypto/id.h"
-#include "server/node/presence.h"
+#include "server/hosts/hosts.h"
 
 struct daemon;
 
@@ -32,16 +32,10 @@ enum member_role {
 };
 
 struct member_report {
-    struct node_id id;
-    bool is_self, is_linked, is_consumer;
-    bool is_unknown;   /* it appears offline only for lack of the fleet view */
-    bool lacks_labels; /* for the same reason */
-    bool is_stalled;   /* its disk is not responding */
-    enum member_state state;
+    struct host host;
+    bool is_linked;
+    enum member_state state; /* MEMBER_OFFLINE also for HOST_UNKNOWN */
     enum member_role role;
-    struct presence_entry known;
-    /* One "KEY=VALUE\n" line per label; valid until control returns to the loop. */
-    const char *labels;
 };
 
 /* Describe this node or another member. */
@@ -55,8 +49,10 @@ member_describe_all(struct daemon *d, struct member_report **out, size_t *len);
 /* [any] The fields `state`, `last_seen`, `role`, `consumer` and `storage_problem`.
  * NULL: out of memory. */
 json_t *json_member_state(const struct member_report *m);
+/* The labels as an object. NULL: out of memory. */
+json_t *json_host_labels(const struct host *h);
 /* An item of GET /nodes. NULL: out of memory. */
-json_t *json_member_report(const struct node *n, const struct member_report *m);
+json_t *json_member_report(struct daemon *d, const struct member_report *m);
 
 /* The number of members in each state. All are 0 if this node is not in a cluster. */
 struct member_counts {

@@ -5,7 +5,9 @@
 
 #include "base/clock.h"
 #include "base/feature_level.h"
+#include "discovery/stun.h"
 #include "quic/forbidden.h"
+#include "quic/segmentation.h"
 #include "server/daemon.h"
 #include "server/findings/findings.h"
 #include "server/node/level.h"
@@ -101,6 +103,22 @@ void check_discovery(struct findings *f)
         check_source(f, (enum discovery_kind)k);
 }
 
+/* Relayed peers observe no address, and the other peers may be behind the same router. The node's
+ * addresses also include the result of STUN. Neither case rules out a NAT. */
+static const char *describe_unobserved_nat(const struct node *n)
+{
+    const struct peer *p;
+
+    for (size_t it = 0; (p = peers_next(n->peers, &it)) != NULL;)
+        if (p->state == PEER_CONNECTED &&
+            quic_detour_kind(&p->remote) != QUIC_NO_DETOUR)
+            return "not determined, because relayed peers cannot see this "
+                   "node's address";
+    return n->p2p.stun != NULL ? "peers see this node at a local address or at "
+                                 "the address from STUN"
+                               : "peers see this node at its own addresses";
+}
+
 /* An observed address that the node does not have belongs to a router. If each peer sees another
  * port, a direct path to nodes behind similar routers is impossible. */
 static void check_nat(struct findings *f, const struct node *n,
@@ -124,7 +142,7 @@ static void check_nat(struct findings *f, const struct node *n,
     }
     if (ports == 0) {
         if (len > 0)
-            findings_pass(f, "nat", "peers see this node at its own addresses");
+            findings_pass(f, "nat", "%s", describe_unobserved_nat(n));
         return;
     }
     addr_format(&first, at);
@@ -134,6 +152,11 @@ static void check_nat(struct findings *f, const struct node *n,
                      "port (symmetric NAT), at %s and %zu more; many other "
                      "nodes behind routers can be reached only through a relay",
                      at, ports - 1);
+    else if (f->stats.home_relay.state == IROH_CONNECTED)
+        findings_pass(f, "nat",
+                      "behind a router (NAT), at %s; other nodes first connect "
+                      "through the iroh relay",
+                      at);
     else if (strcmp(node_cluster_state(n), "member") == 0)
         findings_pass(
             f, "nat",
@@ -147,6 +170,32 @@ static void check_nat(struct findings *f, const struct node *n,
             "one of its own addresses. This node can connect to nodes beyond "
             "the router, but they cannot connect to it",
             at);
+}
+
+static void check_stun(struct findings *f, const struct stun_status *s)
+{
+    char at[ADDR_TEXT_SIZE];
+
+    if (*s->error.text != '\0') {
+        findings_add(f, FINDING_STUN_FAILED, NULL, "%s", s->error.text);
+    } else if (addr_port(&s->public) == 0) {
+        findings_pass(f, "stun", "waiting for a response");
+    } else {
+        addr_format(&s->public, at);
+        findings_pass(f, "stun", "%s sees this node at %s", s->server, at);
+    }
+}
+
+static void check_pkarr(struct findings *f, const struct node *n)
+{
+    if (*n->p2p.pkarr_error.text != '\0')
+        findings_add(f, FINDING_PKARR_FAILED, NULL, "%s",
+                     n->p2p.pkarr_error.text);
+    else
+        findings_pass(f, "pkarr", "%s at %s",
+                      n->p2p.is_pkarr_published ? "published"
+                                                : "not yet published",
+                      n->config->discovery_pkarr_url);
 }
 
 static bool has_known_address(const struct node *n, const struct node_addr *own,
@@ -236,10 +285,53 @@ static void check_network_paths(struct findings *f, const struct node *n)
                      used.names.text);
 }
 
+static void check_home_relay(struct findings *f)
+{
+    const struct iroh_status *s = &f->stats.home_relay;
+
+    if (!s->is_home)
+        return;
+    if (s->is_duplicate)
+        finding_set_clone_remedy(
+            f, findings_add(f, FINDING_IROH_RELAY_FAILED, NULL,
+                            "%s reports another node with this node's key",
+                            s->url));
+    else if (s->state != IROH_CONNECTED && *s->error != '\0')
+        findings_add(f, FINDING_IROH_RELAY_FAILED, NULL,
+                     "this node is not reachable through %s: %s", s->url,
+                     s->error);
+    else if (s->is_throttled)
+        findings_add(f, FINDING_IROH_RELAY_THROTTLED, NULL,
+                     "%s throttles this node", s->url);
+    else if (s->state == IROH_CONNECTED)
+        findings_pass(f, "relay", "reachable through the iroh relay %s",
+                      s->url);
+}
+
+static void check_segmentation(struct findings *f, const struct node *n)
+{
+    struct name_list affected = {0};
+    const struct peer *p;
+
+    for (size_t it = 0; (p = peers_next(n->peers, &it)) != NULL;) {
+        char id[NODE_ID_SHORT_SIZE];
+
+        if (!segmentation_is_faulty(n->quic, &p->id))
+            continue;
+        node_id_short(&p->id, id);
+        name_list_add(&affected, *p->name != '\0' ? p->name : id);
+    }
+    if (*name_list_end(&affected) != '\0')
+        findings_add(f, FINDING_SEGMENTED_SENDS_LOST, affected.names.text,
+                     "segmented UDP sends to %s are lost, so this node sends "
+                     "single packets, which takes more CPU time",
+                     affected.names.text);
+}
+
 void check_addresses(struct findings *f)
 {
     struct node *n = f->stats.job.node;
-    bool is_reachable = false;
+    bool is_reachable = f->stats.home_relay.state == IROH_CONNECTED;
     struct node_addr own;
     struct errmsg text;
 
@@ -254,7 +346,13 @@ void check_addresses(struct findings *f)
         findings_add(f, FINDING_NO_ADDRESS, NULL,
                      "no other machine can reach this node: %s",
                      own.len > 0 ? text.text : "it has no address");
+    check_home_relay(f);
     check_nat(f, n, &own);
+    check_segmentation(f, n);
+    if (n->p2p.stun != NULL)
+        check_stun(f, stun_get_status(n->p2p.stun));
+    if (*n->config->discovery_pkarr_url != '\0')
+        check_pkarr(f, n);
     if (n->p2p.networks.len == 0)
         return;
     check_network_rules(f, n, &own);
@@ -322,10 +420,30 @@ static void check_exchange(struct findings *f, const struct node *n)
                       seen[1] > 0 ? ", announces this node" : "");
 }
 
+static void check_indirect_paths(struct findings *f, const struct peers *peers)
+{
+    static const char *const through[RECORD_PATHS] = {
+        [RECORD_PATH_RELAY] = "other nodes",
+        [RECORD_PATH_HTTPS] = "an HTTPS tunnel",
+        [RECORD_PATH_IROH] = "an iroh relay"};
+    size_t counts[RECORD_PATHS] = {0};
+    struct errmsg text = {0};
+    const struct peer *p;
+
+    for (size_t it = 0; (p = peers_next(peers, &it)) != NULL;)
+        counts[record_path_of(&p->remote)] += p->state == PEER_CONNECTED;
+    for (size_t i = 0; i < RECORD_PATHS; i++)
+        if (through[i] != NULL && counts[i] > 0)
+            err_append(&text, "%sthe path to %zu of the peers leads through %s",
+                       *text.text != '\0' ? "; " : "", counts[i], through[i]);
+    if (*text.text != '\0')
+        findings_add(f, FINDING_PEERS_RELAYED, NULL, "%s", text.text);
+}
+
 void check_peers(struct findings *f)
 {
     struct node *n = f->stats.job.node;
-    size_t known = 0, connected = 0, relayed = 0;
+    size_t known = 0, connected = 0;
     char id[NODE_ID_SHORT_SIZE], at[2][ADDR_TEXT_SIZE];
     struct name_list missed = {0};
     char missed_id[NODE_ID_HEX_SIZE];
@@ -340,8 +458,6 @@ void check_peers(struct findings *f)
 
         node_id_short(&p->id, id);
         connected += p->state == PEER_CONNECTED;
-        relayed +=
-            p->state == PEER_CONNECTED && quic_detour_id(&p->remote) != NULL;
         if (p->is_pinned && !p->is_banned && p->state != PEER_CONNECTED &&
             *p->last_error != '\0' && !node_is_member(n, &p->id)) {
             name_list_add(&missed, name);
@@ -372,10 +488,7 @@ void check_peers(struct findings *f)
     else
         findings_pass(f, "peers", "%zu of %zu known peers are connected",
                       connected, known);
-    if (relayed > 0)
-        findings_add(f, FINDING_PEERS_RELAYED, NULL,
-                     "the path to %zu of the peers leads through other nodes",
-                     relayed);
+    check_indirect_paths(f, n->peers);
     check_failed_peers(f, n->peers);
     if (*name_list_end(&missed) != '\0')
         item = findings_add(f, FINDING_PINNED_PEERS_OFFLINE, missed.names.text,
@@ -436,26 +549,26 @@ void check_members(struct findings *f)
     if (member_describe_all(f->stats.job.daemon, &all, &len) != ERR_OK)
         return;
     for (const struct member_report *m = all; m < all + len; m++) {
+        const struct host *h = &m->host;
         enum level_obstacle level =
-            has_list ? node_level_obstacle(n, &m->id) : LEVEL_NO_OBSTACLE;
+            has_list ? node_level_obstacle(n, &h->id) : LEVEL_NO_OBSTACLE;
         char id[NODE_ID_SHORT_SIZE];
-        const char *name = *m->known.name != '\0' ? m->known.name : id;
-        bool is_full = m->known.has_free_bytes && m->known.free_bytes == 0;
+        const char *name = *h->name != '\0' ? h->name : id;
+        bool is_full = h->storage == HOST_STORAGE_FULL;
 
-        node_id_short(&m->id, id);
-        if (m->state == MEMBER_OFFLINE && !m->is_unknown && has_list) {
+        node_id_short(&h->id, id);
+        if (h->presence == HOST_OFFLINE && has_list) {
             name_list_add(&offline, name);
-            node_id_hex(&m->id, offline_id);
-            misses_permanent |= m->role != MEMBER_ROLE_EPHEMERAL;
+            node_id_hex(&h->id, offline_id);
+            misses_permanent |= !h->is_ephemeral;
         }
         if (level == LEVEL_OLDER_VERSION || level == LEVEL_UNSUPPORTED)
             name_list_add(&outdated, name);
-        if (m->state != MEMBER_OFFLINE && is_full && !m->is_self &&
-            m->is_stalled)
+        if (h->storage == HOST_STORAGE_STALLED && !h->is_self)
             findings_add(f, FINDING_MEMBER_STALLED, name,
                          "the disk of %s is not responding", name);
         else if (m->state == MEMBER_ONLINE &&
-                 (is_full || m->known.is_almost_full))
+                 (is_full || h->storage == HOST_STORAGE_LOW))
             findings_add(f, FINDING_MEMBER_FULL, name, "%s has %s", name,
                          is_full ? "no free space, so it takes no new replicas"
                                  : "less than 5% free space");

@@ -10,7 +10,9 @@
 #include "base/units.h"
 #include "server/daemon.h"
 #include "server/findings/findings.h"
+#include "server/hosts/hosts.h"
 #include "server/http/server.h"
+#include "server/kv/kv.h"
 #include "server/kv/settings.h"
 #include "server/logs/own_log.h"
 
@@ -26,16 +28,49 @@ static void check_keys(struct findings *f)
     bool lacks_majority =
         k->write != ERR_OK && !(k->write == ERR_NO_SPACE && k->has_leader) &&
         k->state != CONSENSUS_WAITING && k->state != CONSENSUS_FAILED;
+    const char *recover = finding_codes[FINDING_NO_MAJORITY].command;
+    const char *remedy =
+        "Start all members and hosts, and then recover on one full member.";
+    json_t *item;
 
     if ((k->write == ERR_OK && *why == '\0') || k->state == CONSENSUS_NONE)
         return;
-    findings_add(
+    item = findings_add(
         f,
         f->is_starting && k->write == ERR_UNREACHABLE ? FINDING_KEYS_STARTING
         : lacks_majority                              ? FINDING_NO_MAJORITY
                          : FINDING_KEYS_UNAVAILABLE,
         NULL, "%s",
         *why != '\0' ? why : "waiting for the other members to respond");
+    /* The usual remedy would contradict a reason that asks for a recovery. */
+    if (!lacks_majority && strstr(why, recover) != NULL) {
+        finding_set(item, "remedy", "%s", remedy);
+        finding_set(item, "cli_remedy", "%s", remedy);
+        finding_set(item, "command", "%s", recover);
+    }
+}
+
+static void check_agreement(struct findings *f, enum keys_agreement agreement,
+                            enum finding code, const char *predicate)
+{
+    struct daemon *d = f->stats.job.daemon;
+    struct consensus_claim claim;
+    struct name_list nodes = {0};
+
+    for (size_t it = 0;
+         consensus_next_claim(node_kv_consensus(d->kv), &it, &claim);) {
+        char id[NODE_ID_SHORT_SIZE];
+        const char *name;
+
+        if (claim.agreement != agreement)
+            continue;
+        name = hosts_name(d->hosts, &claim.node);
+        node_id_short(&claim.node, id);
+        name_list_add(&nodes, *name != '\0' ? name : id);
+    }
+    if (nodes.len > 0)
+        findings_add(f, code, NULL, "the keys of %s %s", name_list_end(&nodes),
+                     predicate);
 }
 
 /* A node whose settings name a cluster is not ready until it is a member. */
@@ -79,6 +114,12 @@ void check_components(struct findings *f)
         findings_add(f, FINDING_DATABASE_DAMAGED, NULL,
                      "firn.db is damaged; see the log");
     check_membership(f);
+    check_agreement(f, KEYS_AHEAD, FINDING_KEYS_AHEAD,
+                    "have changes that the leader has lost");
+    check_agreement(f, KEYS_DIFFER, FINDING_KEYS_DIFFER,
+                    "differ from those of the leader");
+    check_agreement(f, KEYS_REPLACED, FINDING_KEYS_REPLACED,
+                    "differed from those of the leader, and were replaced");
     check_keys(f);
     for (size_t i = 0; (why = api_not_bound(s->job.daemon->api, i)) != NULL;
          i++)

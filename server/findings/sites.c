@@ -1,14 +1,13 @@
-/* This file computes the cost of losing each site. The labels come from the
- * catalogue, so offline members count too. */
+/* This file computes the cost of losing each site. Offline members count too. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "images/copies.h"
-#include "images/labels.h"
 #include "raft/consensus.h"
 #include "server/configurations/configs.h"
 #include "server/daemon.h"
 #include "server/findings/findings.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/kv/kv.h"
 
@@ -22,7 +21,7 @@ struct site_content {
 };
 
 struct site_loss {
-    struct slice name; /* borrowed from the roster */
+    struct slice name; /* borrowed from the view of hosts */
     size_t members, voters;
     struct site_content images, configs;
 };
@@ -34,16 +33,17 @@ struct site_census {
     size_t *site_of; /* for each node of the roster: an index, or NO_SITE */
 };
 
-static void group_members(struct site_census *c)
+static void group_members(struct site_census *c, struct hosts *hosts)
 {
     const struct roster *r = &c->survey->roster;
 
     for (size_t node = 0; node < r->len; node++) {
+        struct host h = hosts_get(hosts, &r->nodes[node].id);
         struct slice name = {0};
         size_t i = 0;
 
-        name.ptr = (const uint8_t *)labels_find(r->nodes[node].labels,
-                                                PLACEMENT_SITE, &name.len);
+        name.ptr =
+            (const uint8_t *)host_find_label(&h, PLACEMENT_SITE, &name.len);
         c->site_of[node] = NO_SITE;
         if (name.ptr == NULL || name.len == 0)
             continue;
@@ -161,7 +161,7 @@ static bool take_census(struct site_census *c, struct daemon *d)
     if (c->sites == NULL || c->site_of == NULL)
         return false;
     holders = c->site_of + c->survey->roster.len + 1;
-    group_members(c);
+    group_members(c, d->hosts);
     c->voters = count_voters(c, node_kv_consensus(d->kv));
     if (c->len > 0) {
         count_images(c);
@@ -214,10 +214,11 @@ void check_sites(struct findings *f)
                 "the loss of the site %s would cost the majority of the voters",
                 name.text);
         else if (loses_majority(s, c.voters))
-            findings_pass(f, "sites",
-                          "the loss of the site %s would cost the majority of "
-                          "the voters; a third site would prevent that",
-                          name.text);
+            findings_pass(
+                f, "sites",
+                "%s has the deciding voters, as is normal with two sites; a "
+                "third site would let the majority survive its loss",
+                name.text);
         if (*content.text != '\0')
             findings_add(
                 f, FINDING_SITE_HAS_ONLY_REPLICAS, name.text,

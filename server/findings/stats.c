@@ -42,6 +42,15 @@ static enum err find_top(const struct node *n, struct stats_job *stats)
     return ERR_OK;
 }
 
+static void add_iroh(const struct node *n, struct stats_job *stats)
+{
+    struct iroh_status servers[IROH_SERVERS_MAX];
+
+    iroh_get_stats(n->relays.relay, &stats->iroh);
+    if (iroh_list(n->relays.relay, servers) > 0 && servers[0].is_home)
+        stats->home_relay = servers[0];
+}
+
 static enum err add_peers(const struct node *n, struct stats_job *stats)
 {
     stats->has_peers = n->peers != NULL;
@@ -49,6 +58,7 @@ static enum err add_peers(const struct node *n, struct stats_job *stats)
         return ERR_OK;
     peers_get_stats(n->peers, &stats->peers);
     relay_get_stats(n->relays.relay, &stats->relay);
+    add_iroh(n, stats);
     stats->has_clone = peers_clone(n->peers, &stats->clone);
     for (int k = 0; k < DISCOVERY_KINDS; k++)
         node_discovery_status(n, (enum discovery_kind)k, &stats->discovery[k]);

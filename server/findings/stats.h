@@ -7,6 +7,7 @@
 #include "limits/limits.h"
 #include "quic/endpoint.h"
 #include "raft/consensus.h"
+#include "relay/iroh.h"
 #include "relay/relay.h"
 #include "server/findings/member_status.h"
 #include "server/findings/tasks.h"
@@ -35,6 +36,8 @@ struct stats_job {
     struct blobs_stats blobs;
     struct limits_stats limits;
     struct relay_stats relay;
+    struct iroh_stats iroh;
+    struct iroh_status home_relay; /* zeroed without relay.iroh */
     struct docs_stats docs;
     struct copies_stats copies;
     struct image_use *uses; /* of images on this node */

@@ -172,14 +172,10 @@ static void count_outcome(struct forward *f, enum service_outcome outcome)
 /* The name of the node that is called, for messages. */
 static const char *callee_name(const struct forward *f)
 {
-    const struct node *n = f->home->node;
-    const struct node_id *id = f->matches;
-    const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+    const char *name =
+        f->matches_len == 1 ? node_name_of(f->home->node, f->matches) : "";
 
-    if (f->matches_len == 1 && node_id_equal(id, &n->key.id))
-        return n->name;
-    return f->matches_len == 1 && p != NULL && *p->name != '\0' ? p->name
-                                                                : f->to;
+    return *name != '\0' ? name : f->to;
 }
 
 static bool try_next_node(struct forward *f);

@@ -76,7 +76,7 @@ static void find_matches(const struct node *n, const char *to,
     for (it = 0; has_only_consumers(n, m) && n->peers != NULL &&
                  (listed = node_next_member(n, &it)) != NULL;)
         if (peers_get(n->peers, &listed->id) == NULL &&
-            matches_node(to, &listed->id, listed->name) &&
+            matches_node(to, &listed->id, node_name_of(n, &listed->id)) &&
             node_is_fellow_member(n, &listed->id))
             add_match(m, &listed->id);
 }
@@ -131,7 +131,7 @@ size_t forward_find_unproven(const struct node *n, const char *to,
     while (n->quic != NULL && len < FORWARD_MATCHES_MAX &&
            (p = peers_next(n->peers, &it)) != NULL)
         if (core_is_unproven(peers_core(n->peers), &p->id) &&
-            matches_node(to, &p->id, p->name))
+            matches_node(to, &p->id, node_name_of(n, &p->id)))
             out[len++] = p->id;
     return len;
 }

@@ -10,7 +10,9 @@
 #define STATUS_MAX 599
 #define CUSTOM_NUMBER 28 /* may be repeated; the value is "NAME:VALUE" */
 
-_Static_assert(FORWARD_FIELD_END <= CUSTOM_NUMBER, "the number is in use");
+#define ASSERT_NOT_CUSTOM(number, name, text)                                  \
+    _Static_assert((number) != CUSTOM_NUMBER, "the number is in use");
+FORWARD_FIELD_LIST(ASSERT_NOT_CUSTOM)
 
 /* ---- validation ---------------------------------------------------------
  *

@@ -18,8 +18,8 @@
 #include "base/text.h"
 #include "documents/documents.h"
 #include "images/drain.h"
-#include "peers/stall.h"
 #include "server/holds/holds_int.h"
+#include "server/hosts/hosts.h"
 #include "server/node/node.h"
 #include "server/node/site.h"
 
@@ -443,7 +443,9 @@ static void end_page(struct handover_round *r)
 static void rename_tag(const struct handover_round *r, struct handover_item *c)
 {
     const struct node *n = r->holds->cfg.node;
-    const char *node = node_name_of(n, &n->key.id);
+    const struct cluster_member *self = node_find_member(n, &n->key.id);
+    /* Unlike the current name, the name at admission cannot change between two rounds. */
+    const char *node = self != NULL ? self->name : "";
     char id[NODE_ID_SHORT_SIZE], hash[HASH_SHORT_SIZE];
     char suffix[sizeof ".from-." + NODE_NAME_MAX + HASH_SHORT_SIZE];
     char *name = c->reason.name;
@@ -565,7 +567,8 @@ static enum err list_members(struct handover_round *r)
 
         if (!s->cluster.get_member(&rank.id, &m, s->cluster.arg) ||
             m.is_ephemeral || survey_is_draining(s, &rank.id) ||
-            peers_is_stalled(n->peers, &rank.id))
+            hosts_get(r->holds->cfg.hosts, &rank.id).storage ==
+                HOST_STORAGE_STALLED)
             continue;
         if (node_site_of(&rank.id, n) == PEER_SITE_SAME)
             at = near++;

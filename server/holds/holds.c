@@ -9,6 +9,7 @@
 #include "server/holds/holds_int.h"
 #include "server/node/node.h"
 #include "server/rollout/histories.h"
+#include "store/eviction.h"
 
 #define ITEMS_MAX 1000
 
@@ -183,6 +184,23 @@ static bool blocks_eviction(const struct hash *hash, void *arg)
            BLOCKS_EVICTION;
 }
 
+static bool blocks_prune(const struct hash *hash, void *arg)
+{
+    return holds_query(arg, &(struct hold_query){.hash = hash}) & BLOCKS_PRUNE;
+}
+
+/* A share is no hold, but it shows that a user wants the cached file. */
+static bool is_copy_needed(const struct hash *hash, void *arg)
+{
+    const struct node *n = ((struct holds *)arg)->cfg.node;
+
+    for (size_t i = 0; i < n->access.tickets_len; i++)
+        if (hash_equal(&n->access.tickets[i].id, hash))
+            return true;
+    return holds_query(arg, &(struct hold_query){.hash = hash}) !=
+           BLOCKS_NOTHING;
+}
+
 static void serve_request(struct exchange *x, const struct node_id *peer,
                           struct slice request, void *arg)
 {
@@ -212,11 +230,16 @@ enum err holds_new(const struct holds_config *cfg, struct holds **out)
         return ERR_NOMEM;
     }
     h->cfg = *cfg;
+    h->leftovers = (struct leftovers){.catalogue = cfg->survey->catalogue,
+                                      .store = cfg->node->store,
+                                      .is_needed = is_copy_needed,
+                                      .arg = h};
     h->listener = (struct docs_listener){.fn = handover_note_entry, .arg = h};
     docs_listen(cfg->node->docs, &h->listener);
     list_init(&h->askers);
     list_init(&h->reports);
     store_protect(cfg->node->store, blocks_eviction, h);
+    store_spare(cfg->node->store, blocks_prune, h);
     *out = h;
     return takeover_open(h);
 }
@@ -227,6 +250,13 @@ void holds_tick(struct holds *h)
     handover_tick(h);
     takeover_tick(h);
     loss_tick(h);
+    leftovers_tick(&h->leftovers);
+}
+
+void holds_note_deletion(struct holds *h)
+{
+    if (h != NULL)
+        leftovers_note_deletion(&h->leftovers);
 }
 
 void holds_stop(struct holds *h)
@@ -245,6 +275,7 @@ void holds_close(struct holds *h)
     h->is_closed = true;
     docs_unlisten(&h->listener);
     holds_stop(h);
+    leftovers_close(&h->leftovers);
     takeover_close(h);
     exchanges_close(h->exchanges);
 }

@@ -27,6 +27,7 @@ struct survey;
 /* All pointers are borrowed. */
 struct holds_config {
     struct node *node;
+    struct hosts *hosts;
     struct survey *survey;
     struct leases *leases;
     struct overlays *overlays;
@@ -41,6 +42,8 @@ ERR_RESULT enum err holds_new(const struct holds_config *cfg,
                               struct holds **out);
 /* Call this on every tick. */
 void holds_tick(struct holds *h);
+/* A version has left the catalogue. `h` may be NULL. */
+void holds_note_deletion(struct holds *h);
 /* The node begins to stop: loss reports no longer wait. The next two functions end all calls with
  * ERR_CLOSED. All three accept NULL. */
 void holds_stop(struct holds *h);

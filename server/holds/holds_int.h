@@ -8,6 +8,7 @@
 
 #include "base/list.h"
 #include "documents/documents.h"
+#include "images/lifecycle/leftovers.h"
 #include "server/holds/drain_wire.h"
 #include "server/holds/holds.h"
 #include "server/node/exchange.h"
@@ -22,6 +23,7 @@ struct holds {
     struct holds_config cfg;
     struct exchanges *exchanges;
     bool is_stopping, is_closed;
+    struct leftovers leftovers;
 
     /* handover.c */
     struct handover_round *round;      /* NULL: none is running */

@@ -8,6 +8,7 @@
 #include "raft/consensus.h"
 #include "server/configurations/replicas.h"
 #include "server/holds/holds_int.h"
+#include "server/hosts/hosts.h"
 #include "server/kv/walk.h"
 #include "server/node/node.h"
 
@@ -362,7 +363,6 @@ static void on_losses(enum err e, const struct node_id *peer,
                       struct slice response, void *arg)
 {
     struct loss_inquiry *q = arg;
-    struct node *n = q->holds->cfg.node;
 
     if (e == ERR_OK && (e = drain_read_losses(response, &q->own)) != ERR_OK)
         loss_list_clear(&q->own);
@@ -370,10 +370,10 @@ static void on_losses(enum err e, const struct node_id *peer,
         continue_inquiry(q, e == ERR_OK ? INVENTORY_COMPLETE
                                         : INVENTORY_UNSUPPORTED);
     else
-        continue_inquiry(q,
-                         !q->holds->is_closed && config_node_is_online(n, peer)
-                             ? INVENTORY_PENDING
-                             : INVENTORY_OFFLINE);
+        continue_inquiry(q, !q->holds->is_closed &&
+                                    hosts_is_online(q->holds->cfg.hosts, peer)
+                                ? INVENTORY_PENDING
+                                : INVENTORY_OFFLINE);
 }
 
 void loss_report(struct holds *h, const struct node_id *node,
@@ -403,8 +403,9 @@ void loss_report(struct holds *h, const struct node_id *node,
         return;
     }
     /* A consumer may not ask. */
-    if (node_is_consumer(n, &n->key.id) || !config_node_is_online(n, node)) {
-        continue_inquiry(q, config_node_is_online(n, node)
+    if (node_is_consumer(n, &n->key.id) ||
+        !hosts_is_online(h->cfg.hosts, node)) {
+        continue_inquiry(q, hosts_is_online(h->cfg.hosts, node)
                                 ? INVENTORY_UNSUPPORTED
                                 : INVENTORY_OFFLINE);
         return;

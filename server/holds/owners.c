@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "images/leases.h"
+#include "images/lifecycle/doubts.h"
 #include "images/usage.h"
 #include "server/holds/holds_int.h"
 #include "server/rollout/histories.h"
@@ -58,6 +59,20 @@ static void find_overlays(const struct holds_config *cfg, struct hold_query *q)
              (r->base != BASE_COMPLETE || q->kinds & 1u << HOLD_BASE)))
             report(q, r->path, r->id);
     }
+}
+
+static void find_doubts(const struct holds_config *cfg, struct hold_query *q)
+{
+    const struct doubt_filter f = {.hash = q->hash};
+    const struct doubt *d;
+    char name[2 * IMAGE_NAME_SIZE];
+
+    for (size_t it = 0;
+         (d = doubts_next(cfg->survey->catalogue, &f, &it)) != NULL;)
+        if (doubt_needs_local_copy(cfg->survey, d)) {
+            snprintf(name, sizeof name, "%s:%s", d->name, d->version);
+            report(q, name, d->id);
+        }
 }
 
 /* ---- holds of the cluster on a version ------------------------------------*/
@@ -138,6 +153,7 @@ static const struct {
     {HOLD_USE, find_disks, find_users},
     {HOLD_OVERLAY, find_overlays, find_derived},
     {HOLD_PRELOAD, NULL, find_preloads},
+    {HOLD_DOUBT, find_doubts, NULL},
 };
 
 unsigned holds_query(const struct holds *h, struct hold_query *q)

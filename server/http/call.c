@@ -472,7 +472,7 @@ static void reply_options(struct call *c)
             "Content-Type, Range, Last-Event-ID, If-Match, "
             "If-None-Match, Tus-Resumable, Upload-Length, Upload-Offset, "
             "Upload-Metadata, X-HTTP-Method-Override, Content-Digest, "
-            "Repr-Digest, X-Firn-Node, X-Firn-Timeout");
+            "Repr-Digest, X-Firn-Node, X-Firn-Timeout, X-Firn-Status");
     }
 }
 
@@ -487,7 +487,7 @@ static bool check_query(struct call *c)
         if (c->is_forwarded && strcmp(name, CONDITION_MARK) == 0)
             continue;
         if (!route_takes(c->route, name)) {
-            reply_invalid(c, pointer, "the query parameter is unknown");
+            reply_unknown(c, pointer, "the query parameter is unknown");
             return false;
         }
         for (size_t j = 0; j < i; j++) {
@@ -693,6 +693,8 @@ static void add_common_headers(struct call *c)
     const struct origin_rules rules = rules_of(c);
 
     body_add_headers(c);
+    if (hooks_of(c)->add_headers != NULL)
+        hooks_of(c)->add_headers(c);
     if (call_header(c, "Tus-Resumable") != NULL)
         reply_header(c, "Tus-Resumable", TUS_VERSION);
     /* Vary is needed even without Origin, because a cache may reuse the response for a
@@ -708,7 +710,7 @@ static void add_common_headers(struct call *c)
                  "Tus-Max-Size, Upload-Length, Upload-Offset, Upload-Metadata, "
                  "Upload-Expires, X-Firn-Service-Node, "
                  "X-Firn-Name-State, X-Firn-Name-Age, X-Firn-Name-Replaces, "
-                 "X-Firn-Stale");
+                 "X-Firn-Stale, X-Firn-Status");
 }
 
 static enum MHD_Result queue_response(struct call *c)

@@ -55,16 +55,19 @@ bool caller_may_name(const struct caller *who, enum scope scope,
 static void reply_lacks_scope(struct call *c, enum scope scope)
 {
     const struct rules *rules = &c->caller.rules;
+    json_t *cause = json_pack("{s:s, s:b}", "scope", scope_text(scope),
+                              "has_rules", (int)rules_any(rules));
 
     atomic_fetch_add(&api_stats(c->api)->refused, 1);
     if (!rules_any(rules))
-        reply_problem(c, PROBLEM_SCOPE_MISSING,
-                      "the request needs the scope %s", scope_text(scope));
+        reply_problem_with(c, PROBLEM_SCOPE_MISSING, cause,
+                           "the request needs the scope %s", scope_text(scope));
     else
-        reply_problem(c, PROBLEM_SCOPE_MISSING,
-                      "the request needs the scope %s without a limit, but the "
-                      "login has the rules %s",
-                      scope_text(scope), rules->text);
+        reply_problem_with(
+            c, PROBLEM_SCOPE_MISSING, cause,
+            "the request needs the scope %s without a limit, but the "
+            "login has the rules %s",
+            scope_text(scope), rules->text);
 }
 
 void reply_denied(struct call *c, struct decision d)

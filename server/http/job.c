@@ -7,6 +7,7 @@
 
 #include "base/loop.h"
 #include "documents/light.h"
+#include "peers/flows.h"
 #include "peers/leaves.h"
 
 #define VIEW_POLL_MS 10
@@ -118,6 +119,13 @@ bool client_has_left(int fd)
     return poll(&p, 1, 0) == 1;
 }
 
+bool client_is_disconnected(int fd)
+{
+    struct pollfd p = {.fd = fd}; /* POLLHUP and POLLERR are implied */
+
+    return poll(&p, 1, 0) == 1;
+}
+
 void job_finish(struct http_job *job, enum err e)
 {
     complete_job(job, e);
@@ -152,25 +160,50 @@ static void start_job(struct http_job_queue *q, struct http_job *job)
     job->run(job);
 }
 
+/* Request the state of other nodes that this job needs. */
+static void request_fleet_state(struct http_job *job)
+{
+    struct node *n = job->node;
+
+    if (job->reads_doc != NULL)
+        job->needs_fleet_view |= docs_shows_fleet(n->docs, job->reads_doc);
+    if (job->names_peer != NULL)
+        job->needs_links |= node_is_light(n, job->names_peer);
+    if (job->needs_links)
+        fleet_view_request_links(n);
+    else if (job->needs_fleet_view)
+        fleet_view_request(n);
+    else if (job->needs_leaf_lists && n->peers != NULL)
+        peers_track_leaves(n->peers);
+    if (job->needs_flows && n->peers != NULL)
+        peers_watch_flows(n->peers);
+}
+
 static bool must_wait(const struct http_job *job)
 {
     struct node *n = job->node;
 
+    if (job->needs_flows && n->peers != NULL &&
+        core_awaits_flows(peers_core(n->peers), loop_now_ms(n->loop)))
+        return true;
+    if (job->needs_links)
+        return fleet_view_awaits_links(n);
     if (job->needs_fleet_view)
         return fleet_view_is_loading(n);
-    return n->peers != NULL && core_awaits_leaf_lists(peers_core(n->peers));
+    return job->needs_leaf_lists && n->peers != NULL &&
+           core_awaits_leaf_lists(peers_core(n->peers));
 }
 
 static void start_held_jobs(struct timer *t, void *arg)
 {
     struct http_job_queue *q = arg;
 
-    while (!list_is_empty(&q->held)) {
-        struct http_job *job = LIST_ENTRY(q->held.next, struct http_job, open);
+    LIST_FOREACH (it, tmp, &q->held) {
+        struct http_job *job = LIST_ENTRY(it, struct http_job, open);
 
         if (!job_queue_is_closed(q) && must_wait(job)) {
             timer_start(t, VIEW_POLL_MS);
-            return;
+            continue;
         }
         list_remove(&job->open);
         start_job(q, job);
@@ -185,19 +218,9 @@ static void on_post(struct mail *m, void *arg)
     assert(loop_is_here(q->node->loop));
     job->daemon = q->daemon;
     job->node = q->node;
-    if (job->reads_doc != NULL && !job_queue_is_closed(q))
-        job->needs_fleet_view |=
-            docs_shows_fleet(q->node->docs, job->reads_doc);
-    if ((!job->needs_fleet_view && !job->needs_leaf_lists) ||
-        job_queue_is_closed(q)) {
-        start_job(q, job);
-        return;
-    }
-    if (job->needs_fleet_view)
-        fleet_view_request(q->node);
-    else if (q->node->peers != NULL)
-        peers_track_leaves(q->node->peers);
-    if (!must_wait(job)) {
+    if (!job_queue_is_closed(q))
+        request_fleet_state(job);
+    if (job_queue_is_closed(q) || !must_wait(job)) {
         start_job(q, job);
         return;
     }

@@ -51,13 +51,16 @@ struct http_job {
     job_fn *release;       /* frees what the job holds; may be NULL */
     job_fn *done; /* runs on the loop at completion; set before posting */
     void *owner;  /* for use by `done` */
-    uint64_t timeout_ms;        /* 0: no timeout */
-    bool needs_fleet_view;      /* `run` waits for server/node/fleet_view.h */
-    bool needs_leaf_lists;      /* `run` waits for peers_track_leaves() */
-    const char *reads_doc;      /* id or name, which may imply that; or NULL */
-    int client_fd;              /* for job_watch_client(); -1: none */
-    struct caller caller;       /* for job_may() */
-    struct condition condition; /* of a write, for job_check() */
+    uint64_t timeout_ms;   /* 0: no timeout */
+    bool needs_fleet_view; /* `run` waits for server/node/fleet_view.h */
+    bool needs_leaf_lists; /* `run` waits for peers_track_leaves() */
+    const char *reads_doc; /* id or name, which may imply that; or NULL */
+    bool needs_links;      /* `run` waits for fleet_view_request_links() */
+    const struct node_id *names_peer; /* a consumer implies that; or NULL */
+    bool needs_flows;                 /* `run` waits for peers_watch_flows() */
+    int client_fd;                    /* for job_watch_client(); -1: none */
+    struct caller caller;             /* for job_may() */
+    struct condition condition;       /* of a write, for job_check() */
 
     bool is_checked, has_failed_check; /* set by job_check() */
     char etag[ETAG_MAX]; /* after a failed check; "": the resource is absent */
@@ -105,6 +108,9 @@ const atomic_bool *job_watch_client(struct http_job *job);
 /* [any] Has the client closed this socket? libmicrohttpd does not watch a suspended connection,
  * and keeps its socket open. */
 bool client_has_left(int fd);
+/* [any] Can the client no longer receive? client_has_left() is also true after a half-close; TCP
+ * reveals the difference only after something was sent to the client. */
+bool client_is_disconnected(int fd);
 
 /* [loop] Complete the job, unless it has already completed, and release the loop's
  * reference. The caller must not use the job afterwards. */

@@ -246,14 +246,18 @@ static bool is_response_field(const struct route *route, const char *name)
 
 static void refuse_unknown(struct json_in *in, const char *name)
 {
-    char list[208] = "";
+    char list[208] = "", pointer[128];
     size_t len = 0;
 
+    if (in->failed)
+        return;
+    in->failed = true;
+    write_pointer(name, pointer, sizeof pointer);
     for (size_t i = 0; i < in->known_len && len < sizeof list; i++)
         len += (size_t)snprintf(list + len, sizeof list - len, "%s%s",
                                 i > 0 ? ", " : "", in->known[i]);
-    json_in_refuse(in, name, "the field is unknown; the known fields are %s",
-                   list);
+    reply_unknown(in->call, pointer,
+                  "the field is unknown; the known fields are %s", list);
 }
 
 bool json_in_end(struct json_in *in)

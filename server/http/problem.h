@@ -187,7 +187,7 @@
       "Send the request to a permanent member. GET /api/v1/nodes shows the "   \
       "role of each member.")                                                  \
     X(CLUSTER_CONSUMER, "cluster_consumer", 403, false,                        \
-      "A consumer cannot change the cluster",                                  \
+      "A consumer cannot serve this request",                                  \
       "Send the request to a member that is not a consumer. GET "              \
       "/api/v1/nodes shows which members are consumers.")                      \
     X(CLUSTER_LEVEL, "cluster_level", 409, false,                              \
@@ -375,6 +375,10 @@
       "With a forwarded port (ssh -L), use the node's own port number at "     \
       "both ends. Otherwise add the name, even localhost, to "                 \
       "http.allowed_hosts, and restart the node.")                             \
+    X(WRONG_NODE, "wrong_node", 421, true,                                     \
+      "The request was meant for another node",                                \
+      "Nothing was changed. Repeat the request on a new connection, or "       \
+      "without X-Firn-If-Node.")                                               \
     X(HASH_MISMATCH, "hash_mismatch", 422, false,                              \
       "The content does not match its hash",                                   \
       "Nothing was stored. Send the content that matches the hash, or POST "   \

@@ -171,6 +171,16 @@ void reply_invalid(struct call *c, const char *pointer, const char *fmt, ...)
     va_end(args);
 }
 
+void reply_unknown(struct call *c, const char *pointer, const char *fmt, ...)
+{
+    json_auto_t *more = json_pack("{s:b}", "unknown", 1);
+    va_list args;
+
+    va_start(args, fmt);
+    reply_document(c, PROBLEM_INVALID_REQUEST, pointer, more, fmt, args);
+    va_end(args);
+}
+
 bool refuse_param(struct call *c, const char *name, const char *fmt, ...)
 {
     char pointer[32];

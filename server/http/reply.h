@@ -41,7 +41,10 @@ void reply_problem_with(struct call *c, enum problem p, json_t *more,
 /* A problem with a part of the request: a JSON pointer or "?name". */
 void reply_invalid(struct call *c, const char *pointer, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-/* The same for the query parameter `name`. Returns false, as a parameter's reader then does. */
+/* The same for a field or parameter that this version does not know. */
+void reply_unknown(struct call *c, const char *pointer, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/* reply_invalid() for the query parameter `name`. Returns false, as a parameter's reader then does. */
 bool refuse_param(struct call *c, const char *name, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 

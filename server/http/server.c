@@ -617,6 +617,9 @@ static struct MHD_Daemon *start_pool(struct listener *l, int fd)
     const struct config *c = l->api->config;
     unsigned threads = (unsigned)c->http_threads;
     bool is_tls = api_is_guarded(l->api, &l->addr);
+    /* With epoll, libmicrohttpd busy-waits for the client during a TLS handshake. */
+    unsigned mode = is_tls ? MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_TLS
+                           : MHD_USE_EPOLL_INTERNAL_THREAD;
     static char priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
     struct MHD_OptionItem listening[] = {
         {fd >= 0 ? MHD_OPTION_LISTEN_SOCKET : MHD_OPTION_END, fd, NULL},
@@ -629,9 +632,7 @@ static struct MHD_Daemon *start_pool(struct listener *l, int fd)
         {MHD_OPTION_END, 0, NULL}};
 
     return MHD_start_daemon(
-        MHD_USE_EPOLL_INTERNAL_THREAD | MHD_USE_ERROR_LOG |
-            MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TURBO |
-            (is_tls ? MHD_USE_TLS : 0) |
+        mode | MHD_USE_ERROR_LOG | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TURBO |
             (fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0),
         0, on_accept, l->api, call_on_request, NULL, MHD_OPTION_EXTERNAL_LOGGER,
         on_log, NULL, MHD_OPTION_ARRAY, listening, MHD_OPTION_THREAD_POOL_SIZE,

@@ -14,7 +14,7 @@
 /* Counts and durations of HTTP calls, by route and status.
  *
  * Thread: any. */
-#define HTTP_STATS_ROUTES 224 /* more than all routes, for "no route" */
+#define HTTP_STATS_ROUTES 240 /* more than all routes, for "no route" */
 
 /* Upper bounds in seconds. The last bucket is unbounded. */
 #define HTTP_STATS_BOUNDS {0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60}
@@ -68,6 +68,8 @@ struct api_hooks {
     /* [any] See api_watch_login(). */
     bool (*login_is_valid)(struct api *api, const struct addr *listen,
                            const struct caller *who);
+    /* [http] Add headers to any response. May be NULL. */
+    void (*add_headers)(struct call *c);
     /* [http] Add headers to a response to OPTIONS. May be NULL. */
     void (*add_options)(struct call *c);
     /* Calls of this handler are not written to the debug log. */

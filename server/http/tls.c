@@ -12,7 +12,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/base64.h"
 #include "base/clock.h"
 #include "base/io.h"
 #include "base/log.h"
@@ -153,27 +152,6 @@ static enum err check_pair(const struct tls_identity *t, struct errmsg *em)
     return ERR_INVALID;
 }
 
-static enum err make_pin(const struct tls_identity *t,
-                         char out[static BASE64_SIZE(32)])
-{
-    gnutls_datum_t cert = {(unsigned char *)t->cert, (unsigned)strlen(t->cert)};
-    gnutls_x509_crt_t crt;
-    uint8_t id[32];
-    size_t len = sizeof id;
-    int rc;
-
-    if (gnutls_x509_crt_init(&crt) != 0)
-        return ERR_NOMEM;
-    rc = gnutls_x509_crt_import(crt, &cert, GNUTLS_X509_FMT_PEM);
-    if (rc == 0)
-        rc = gnutls_x509_crt_get_key_id(crt, GNUTLS_KEYID_USE_SHA256, id, &len);
-    gnutls_x509_crt_deinit(crt);
-    if (rc != 0)
-        return ERR_INVALID;
-    base64_format(id, sizeof id, out);
-    return ERR_OK;
-}
-
 static void clear_identity(struct tls_identity *t)
 {
     if (t->key != NULL)
@@ -231,7 +209,7 @@ static enum err use_identity(struct http_tls *t,
     if (k == NULL)
         return ERR_NOMEM;
     rc = import_keys(k, from);
-    if (rc == 0 && make_pin(from, k->pin) != ERR_OK)
+    if (rc == 0 && cert_fingerprint(from->cert, k->pin) != ERR_OK)
         rc = GNUTLS_E_CERTIFICATE_ERROR;
     if (rc != 0) {
         free_keys(k);
@@ -347,7 +325,7 @@ static enum err open_identity(struct http_tls *t, const char *data_dir,
     if (e == ERR_OK)
         e = check_pair(&id, em);
     if (e == ERR_OK)
-        e = make_pin(&id, t->pin);
+        e = cert_fingerprint(id.cert, t->pin);
     if (e == ERR_OK)
         e = use_identity(t, &id, em);
     clear_identity(&id);

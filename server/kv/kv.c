@@ -28,6 +28,9 @@ struct node_kv {
     uint64_t leader_revision;
     bool has_leader_revision, is_querying;
     uint64_t queried_resets;
+    /* For node_kv_is_unknown_revision(): queries of the leader, one at a time. */
+    uint64_t checks_started, checks_ended;
+    uint64_t checked_revision; /* UINT64_MAX: the latest query has failed */
     struct list watchers;
 };
 
@@ -341,6 +344,13 @@ static void on_leader_revision(enum err e, const struct consensus_result *r,
         kv->leader_revision = r->revision;
 }
 
+static void query_leader_revision(struct node_kv *kv, consensus_done_fn *done)
+{
+    consensus_read(kv->consensus, &(struct consensus_query){.is_strong = true},
+                   slice_of_string(KV_OWN_PREFIX), slice_of_string(""),
+                   QUERY_MS, done, kv);
+}
+
 bool node_kv_is_current(struct node_kv *kv)
 {
     struct consensus_info info;
@@ -353,13 +363,37 @@ bool node_kv_is_current(struct node_kv *kv)
     if (!kv->has_leader_revision && !kv->is_querying && info.has_leader) {
         kv->is_querying = true;
         kv->queried_resets = kv->resets;
-        consensus_read(kv->consensus,
-                       &(struct consensus_query){.is_strong = true},
-                       slice_of_string(KV_OWN_PREFIX), slice_of_string(""),
-                       QUERY_MS, on_leader_revision, kv);
+        query_leader_revision(kv, on_leader_revision);
     }
     return kv->has_leader_revision &&
            node_kv_revision(kv) >= kv->leader_revision;
+}
+
+static void on_revision_checked(enum err e, const struct consensus_result *r,
+                                struct slice entries, void *arg)
+{
+    struct node_kv *kv = arg;
+
+    kv->checks_ended++;
+    kv->checked_revision = e == ERR_OK ? r->revision : UINT64_MAX;
+}
+
+bool node_kv_is_unknown_revision(struct node_kv *kv, uint64_t revision,
+                                 uint64_t *check)
+{
+    if (revision <= node_kv_revision(kv)) {
+        *check = 0;
+        return false;
+    }
+    if (*check == 0)
+        *check = kv->checks_started + 1;
+    if (kv->checks_ended >= *check && revision > kv->checked_revision)
+        return true;
+    if (kv->checks_started == kv->checks_ended) {
+        kv->checks_started++;
+        query_leader_revision(kv, on_revision_checked);
+    }
+    return false;
 }
 
 struct loop *node_kv_loop(const struct node_kv *kv)

@@ -34,6 +34,12 @@ bool node_kv_is_leader(const struct node_kv *kv);
  * The result is true without a cluster. */
 bool node_kv_is_current(struct node_kv *kv);
 
+/* Has the cluster never reached `revision`, or undone it in a recovery? A revision beyond the local
+ * one may just come from a faster member, so only a later query of the leader decides. The caller
+ * must therefore poll, and keep `*check` between the calls; its first value is 0. */
+bool node_kv_is_unknown_revision(struct node_kv *kv, uint64_t revision,
+                                 uint64_t *check);
+
 /* ---- watching -------------------------------------------------------------*/
 
 /* Limits on the commands whose changes are retained. The changes of a transaction are retained

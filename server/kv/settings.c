@@ -11,7 +11,9 @@
 #include "images/boot_profiles.h"
 #include "images/copies.h"
 #include "peers/peers.h"
+#include "raft/consensus.h"
 #include "server/kv/follow.h"
+#include "server/kv/kv.h"
 #include "server/kv/shared_settings.h"
 #include "server/node/node.h"
 #include "transfers/transfers.h"
@@ -33,8 +35,10 @@ struct node_settings {
     struct shared_settings read;
     struct shared_settings next;
     struct kv_follow *keys;
+    uint64_t resets;  /* node_kv_resets() for `read`; UINT64_MAX at first */
+    bool is_deferred; /* the keys are read again once they are current */
     struct timer
-        *timer; /* runs during a trial, and until a retry or a report */
+        *timer; /* runs during a trial, and until a retry, report or reread */
     uint64_t trial_end_ms; /* 0: no trial is running */
     uint64_t isolated_ms;  /* time without other members in this trial */
     uint64_t retry_ms;     /* when to retry; 0: no retry is due */
@@ -121,7 +125,7 @@ static bool is_isolated(const struct node *n)
 }
 
 /* The last member has lost no contact, because the others have left or were removed. */
-static bool is_cut_off(const struct node *n)
+static bool has_lost_contact(const struct node *n)
 {
     const struct cluster_member *m;
     size_t it = 0;
@@ -150,11 +154,12 @@ static void log_changes(const struct shared_settings *before,
 {
     for (size_t i = 0; i < config_settings_len; i++) {
         const struct setting *it = &config_settings[i];
-        bool is_set = now->at[i].rank > 0;
+        const char *value =
+            now->at[i].rank > 0 ? now->at[i].value : it->initial;
 
         if (!shared_is_same(&before->at[i], &now->at[i]))
             log_info(LOG_NODE, "shared setting %s is %s%s", it->name,
-                     is_set ? now->at[i].value : it->initial,
+                     *value != '\0' ? value : "empty",
                      setting_is_live(it) ? "" : " after the next restart");
     }
 }
@@ -213,7 +218,7 @@ static void on_tick(struct timer *t, void *arg)
                   s->problem);
     }
     if (s->trial_end_ms != 0) {
-        s->isolated_ms += is_cut_off(s->cfg.node) ? TICK_MS : 0;
+        s->isolated_ms += has_lost_contact(s->cfg.node) ? TICK_MS : 0;
         if (s->isolated_ms >= ISOLATED_MS) {
             roll_back(s);
         } else if (now_ms >= s->trial_end_ms) {
@@ -222,10 +227,13 @@ static void on_tick(struct timer *t, void *arg)
             save_settings(s);
         }
     } else if (s->retry_ms != 0 && now_ms >= s->retry_ms &&
-               !is_cut_off(s->cfg.node)) {
+               !has_lost_contact(s->cfg.node)) {
         begin_trial(s);
     }
-    if (s->trial_end_ms == 0 && s->retry_ms == 0 && s->report_ms == 0)
+    if (s->is_deferred && kv_follow_is_current(s->keys))
+        kv_follow_reread(s->keys);
+    if (s->trial_end_ms == 0 && s->retry_ms == 0 && s->report_ms == 0 &&
+        !s->is_deferred)
         timer_stop(t);
 }
 
@@ -246,11 +254,34 @@ static void take_key(const struct kv_entry *e, void *arg)
                 e->key, e->value);
 }
 
+/* After a start or a restore, the local keys may be old or empty, and must not remove a setting.
+ * A node whose Raft has failed reads the leader's keys instead. */
+static bool has_unconfirmed_removal(const struct node_settings *s)
+{
+    struct consensus_info info;
+
+    consensus_get_info(node_kv_consensus(s->cfg.kv), &info);
+    if (s->resets == node_kv_resets(s->cfg.kv) ||
+        info.state == CONSENSUS_FAILED)
+        return false;
+    for (size_t i = 0; i < config_settings_len; i++)
+        if (s->read.at[i].rank > 0 && s->next.at[i].rank == 0)
+            return !node_kv_is_current(s->cfg.kv);
+    return false;
+}
+
 /* Settings that failed a trial are retried by the timer, and not when an unrelated key changes. */
 static void end_read(void *arg)
 {
     struct node_settings *s = arg;
 
+    s->is_deferred = has_unconfirmed_removal(s);
+    if (s->is_deferred) {
+        if (!timer_is_active(s->timer))
+            timer_start_repeat(s->timer, TICK_MS);
+        return;
+    }
+    s->resets = node_kv_resets(s->cfg.kv);
     if (are_same(&s->next, &s->read))
         return;
     s->read = s->next;
@@ -282,6 +313,7 @@ enum err node_settings_new(const struct node_settings_config *cfg,
         e = shared_update(&s->held, cfg->node->config, &s->now, NULL);
     if (e == ERR_OK) {
         s->cfg = *cfg;
+        s->resets = UINT64_MAX;
         s->start = s->read = s->held;
         backoff_init(&s->retry, RETRY_FIRST_MS, RETRY_MAX_MS);
         e = kv_follow_new(&keys, &s->keys);

@@ -3,12 +3,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/workers.h"
+#include "discovery/pkarr.h"
+#include "discovery/stun.h"
 #include "peers/peers.h"
 #include "server/nat/dns_update.h"
+#include "server/nat/pkarr_put.h"
 #include "server/nat/port_map.h"
+#include "server/node/iroh_consent.h"
 #include "server/node/node.h"
 #include "server/node/p2p.h"
 
@@ -32,13 +37,19 @@ struct nat {
     struct addr own, mapped; /* local and external address; family 0: none */
     struct port_mapping mapping; /* the latest mapping the router granted */
     struct node_addr now;
-    enum err port_result, dns_result;
-    struct errmsg port_em, dns_em;
+    struct dht_item record; /* for the pkarr server */
+    enum err port_result, dns_result, pkarr_result;
+    struct errmsg port_em, dns_em, pkarr_em;
 };
 
 static bool wants_dns(const struct nat *nat)
 {
     return *nat->node->config->discovery_dns_publish != '\0';
+}
+
+static bool wants_pkarr(const struct nat *nat)
+{
+    return *nat->node->config->discovery_pkarr_url != '\0';
 }
 
 /* ---- the worker ---------------------------------------------------------*/
@@ -64,6 +75,9 @@ static void run_update(struct work *w)
     u.len = nat->now.len;
     if (wants_dns(nat))
         nat->dns_result = dns_update_send(&u, &nat->dns_em);
+    if (wants_pkarr(nat))
+        nat->pkarr_result = pkarr_put(c->discovery_pkarr_url, &u.id,
+                                      &nat->record, &nat->pkarr_em);
 }
 
 /* ---- the loop -------------------------------------------------------------------*/
@@ -79,6 +93,31 @@ static void collect_addresses(const struct nat *nat, struct node_addr *out)
     for (size_t i = 0; i < len; i++)
         if (!addr_is_loopback(&at[i]))
             (void)!node_addr_add(out, &at[i]);
+}
+
+/* Returns true if the record's content has changed. */
+static bool update_record(struct nat *nat)
+{
+    struct addr at[PKARR_MAX_ADDRS];
+    size_t len = node_p2p_addresses(nat->node, at, PKARR_MAX_ADDRS), usable = 0;
+    const struct dht_item old = nat->record;
+
+    for (size_t i = 0; i < len; i++)
+        if (txt_may_tell(&at[i]))
+            at[usable++] = at[i];
+    pkarr_write(&nat->node->key.id, at, usable, iroh_consent_home(nat->node),
+                &nat->record);
+    return old.len != nat->record.len ||
+           memcmp(old.value, nat->record.value, old.len) != 0;
+}
+
+/* The server keeps the record with the latest time, even if the clock is set back. */
+static void sign_record(struct nat *nat)
+{
+    int64_t now_us = (int64_t)(clock_wall_ms() * 1000);
+
+    nat->record.seq = now_us > nat->record.seq ? now_us : nat->record.seq + 1;
+    dht_item_sign(&nat->record, &nat->node->key);
 }
 
 static bool has_address(const struct node_addr *n, const struct addr *a)
@@ -124,7 +163,8 @@ static void log_mapping(const struct nat *nat)
 static void on_update_done(struct work *w)
 {
     struct nat *nat = LIST_ENTRY(w, struct nat, work);
-    bool has_failed = nat->port_result != ERR_OK || nat->dns_result != ERR_OK;
+    bool has_failed = nat->port_result != ERR_OK || nat->dns_result != ERR_OK ||
+                      nat->pkarr_result != ERR_OK;
 
     nat->is_busy = false;
     log_mapping(nat);
@@ -133,6 +173,10 @@ static void on_update_done(struct work *w)
               &nat->port_warning);
     warn_once("discovery.dns.publish", nat->dns_result, &nat->dns_em,
               &nat->dns_warning);
+    warn_once("discovery.pkarr.url", nat->pkarr_result, &nat->pkarr_em,
+              &nat->node->p2p.pkarr_error);
+    nat->node->p2p.is_pkarr_published =
+        wants_pkarr(nat) && nat->pkarr_result == ERR_OK;
     if (nat->dns_result == ERR_OK && wants_dns(nat) &&
         !is_same(&nat->published, &nat->now))
         log_info(LOG_NODE, "published %zu addresses of this node in the DNS",
@@ -143,21 +187,37 @@ static void on_update_done(struct work *w)
     nat->renew_ms = nat->done_ms + (has_failed ? RETRY_MS : RENEW_MS);
 }
 
+/* An update before the first STUN result would lack the public address for MIN_INTERVAL_MS. */
+static bool awaits_stun(const struct node *n)
+{
+    const struct stun_status *s =
+        n->p2p.stun != NULL ? stun_get_status(n->p2p.stun) : NULL;
+
+    return s != NULL && addr_port(&s->public) == 0 && *s->error.text == '\0';
+}
+
 static void on_poll(struct timer *t, void *arg)
 {
     struct nat *nat = arg;
     struct node_addr now;
     struct addr bound[QUIC_MAX_SOCKETS];
     uint64_t now_ms = loop_now_ms(nat->node->loop);
+    bool has_new_record;
 
     if (nat->is_busy || node_p2p_bound(nat->node, bound, QUIC_MAX_SOCKETS) == 0)
         return;
-    collect_addresses(nat, &now);
     /* The minimum interval protects against a router that keeps changing ports. */
-    if (now.len == 0 ||
-        (nat->done_ms != 0 && now_ms < nat->done_ms + MIN_INTERVAL_MS) ||
-        (is_same(&now, &nat->now) && now_ms < nat->renew_ms))
+    if (nat->done_ms != 0 ? now_ms < nat->done_ms + MIN_INTERVAL_MS
+                          : awaits_stun(nat->node))
         return;
+    collect_addresses(nat, &now);
+    if (now.len == 0)
+        return;
+    has_new_record = wants_pkarr(nat) && update_record(nat);
+    if (!has_new_record && is_same(&now, &nat->now) && now_ms < nat->renew_ms)
+        return;
+    if (wants_pkarr(nat))
+        sign_record(nat);
     nat->now = now;
     nat->own = bound[0];
     nat->is_busy = true;
@@ -168,10 +228,13 @@ enum err nat_new(struct node *n, struct nat **out, struct errmsg *em)
 {
     const struct config *c = n->config;
     struct nat *nat;
-    enum err e = ERR_OK;
+    enum err e = pkarr_check_url(c->discovery_pkarr_url, em);
 
     *out = NULL;
-    if (*c->discovery_dns_publish == '\0' && !c->p2p_port_mapping)
+    if (e != ERR_OK)
+        return e;
+    if (*c->discovery_dns_publish == '\0' && *c->discovery_pkarr_url == '\0' &&
+        !c->p2p_port_mapping)
         return ERR_OK;
     nat = calloc(1, sizeof *nat);
     if (nat == NULL)

@@ -1,5 +1,5 @@
-/* Makes this node reachable from other networks by port mapping and dynamic
- * DNS. Both are off by default. When enabled, the mapping and the DNS records are renewed
+/* Makes this node reachable from other networks by port mapping, dynamic DNS and
+ * pkarr. All are off by default. When enabled, the mapping and the records are renewed
  * periodically and whenever the node's addresses change.
  *
  * Thread: the loop. */
@@ -10,7 +10,7 @@
 struct node;
 struct nat;
 
-/* Sets `*out` to NULL if both port mapping and dynamic DNS are off. If the DNS key is
+/* Sets `*out` to NULL if all three are off. If the DNS key or the pkarr URL is
  * unusable, returns ERR_INVALID with the reason in `em`. Other errors: ERR_NOMEM, ERR_LIMIT */
 ERR_RESULT enum err nat_new(struct node *n, struct nat **out,
                             struct errmsg *em);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/feature_level.h"
@@ -18,14 +19,18 @@
 #include "documents/documents.h"
 #include "peers/peers.h"
 #include "relay/relay.h"
+#include "relay/relay_direct.h"
 #include "server/node/audit.h"
 #include "server/node/membership.h"
 #include "server/node/node.h"
+#include "server/node/provisional.h"
 #include "store/blob.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 
 #define FILE_MAX (4u << 20)
+#define CURRENT_FILE "access"
+#define LASTING_FILE "access-lasting" /* see provisional.h */
 
 /* For a ticket to a hash sequence, at most this many child hashes are kept in memory (32
  * MiB). */
@@ -59,9 +64,10 @@ static const char *kind_of(const struct access_ticket *t)
     return kinds[t->is_doc ? 2 : t->is_sequence ? 1 : 0];
 }
 
-static void path_of(const struct node *n, char out[static PATH_MAX + 16])
+static void path_of(const struct node *n, const char *file,
+                    char out[static PATH_MAX + 16])
 {
-    snprintf(out, PATH_MAX + 16, "%s/access", n->data_dir);
+    snprintf(out, PATH_MAX + 16, "%s/%s", n->data_dir, file);
 }
 
 static enum err put_nodes(const struct node_access *a, struct buf *out)
@@ -82,14 +88,14 @@ static enum err put_nodes(const struct node_access *a, struct buf *out)
     return e;
 }
 
-static enum err save_access(const struct node *n)
+static enum err save_as(const struct node *n, const char *file,
+                        const struct node_access *a)
 {
-    const struct node_access *a = &n->access;
     char path[PATH_MAX + 16], id[HASH_TEXT_SIZE];
     struct buf text;
     enum err e;
 
-    path_of(n, path);
+    path_of(n, file, path);
     buf_init(&text, FILE_MAX);
     e = statefile_header(&access_file, &text);
     if (e == ERR_OK && !a->is_from_setting)
@@ -107,6 +113,38 @@ static enum err save_access(const struct node *n)
     if (e != ERR_OK)
         log_error(LOG_NODE, "cannot save %s: %s", path, err_text(e));
     return e;
+}
+
+static enum err save_access(const struct node *n)
+{
+    return save_as(n, CURRENT_FILE, &n->access);
+}
+
+/* Returns false if there are no provisional changes. Otherwise the caller calls free_lasting().
+ * An unreadable file counts as empty, so that it preserves no such change. */
+static bool read_lasting(const struct node *n, struct node_access *out)
+{
+    char path[PATH_MAX + 16];
+    struct errmsg em = {0};
+    enum err e;
+
+    *out = (struct node_access){0};
+    path_of(n, LASTING_FILE, path);
+    if (access(path, F_OK) != 0)
+        return false;
+    e = statefile_read(&access_file, path, out, &em);
+    if (e != ERR_OK) {
+        log_error(LOG_NODE, "cannot read %s: %s", path, err_text(e));
+        out->rule = ACCESS_DEFAULT;
+        out->nodes_len = out->tickets_len = 0;
+    }
+    return true;
+}
+
+static void free_lasting(struct node_access *lasting)
+{
+    free(lasting->nodes);
+    free(lasting->tickets);
 }
 
 /* ---- tickets ------------------------------------------------------------*/
@@ -253,10 +291,22 @@ static void read_children(struct node *n, struct access_ticket *t)
     store_get(n->store, &r->id, on_sequence, r);
 }
 
-enum err node_access_add_ticket(struct node *n, const struct access_ticket *t)
+static enum err merge_ticket(struct node_access *a,
+                             const struct access_ticket *t)
+{
+    struct access_ticket *old = find_ticket(a, &t->id);
+
+    if (old == NULL)
+        return put_ticket(a, t);
+    old->is_sequence |= t->is_sequence;
+    if (old->expires_ms < t->expires_ms)
+        old->expires_ms = t->expires_ms;
+    return ERR_OK;
+}
+
+static enum err add_ticket(struct node *n, const struct access_ticket *t)
 {
     struct node_access *a = &n->access;
-    struct access_ticket *old;
     bool is_open = node_access_rule(n) == ACCESS_ANYONE;
     enum err e = ERR_OK;
 
@@ -266,20 +316,30 @@ enum err node_access_add_ticket(struct node *n, const struct access_ticket *t)
     if (is_open && (t->is_doc || *n->config->cluster_secret == '\0'))
         return ERR_OK;
     expire_tickets(n);
-    old = find_ticket(a, &t->id);
-    if (old == NULL) {
-        e = put_ticket(a, t);
-    } else {
-        old->is_sequence |= t->is_sequence;
-        if (old->expires_ms < t->expires_ms)
-            old->expires_ms = t->expires_ms;
-    }
+    e = merge_ticket(a, t);
     if (e == ERR_OK) {
         read_children(n, find_ticket(a, &t->id));
         schedule_expiry(a);
         e = save_access(n);
     }
     return is_open ? ERR_OK : e;
+}
+
+enum err node_access_add_ticket(struct node *n, const struct access_ticket *t)
+{
+    struct node_access lasting;
+    enum err e = add_ticket(n, t);
+
+    if (e != ERR_OK || !read_lasting(n, &lasting))
+        return e;
+    for (size_t i = lasting.tickets_len; i-- > 0;)
+        if (find_ticket(&n->access, &lasting.tickets[i].id) == NULL)
+            lasting.tickets[i] = lasting.tickets[--lasting.tickets_len];
+    e = merge_ticket(&lasting, t);
+    if (e == ERR_OK)
+        e = save_as(n, LASTING_FILE, &lasting);
+    free_lasting(&lasting);
+    return e;
 }
 
 enum err node_access_revoke(struct node *n, const struct hash *id)
@@ -545,12 +605,20 @@ static enum err check_blob(struct node *n, const struct node_id *id,
     return is_allowed(&peer, ACL_READ, blob) ? ERR_OK : ERR_ACCESS;
 }
 
+static void note_grant(struct node *n, const struct node_id *peer)
+{
+    if (n->relays.relay != NULL && !node_is_member(n, peer))
+        relay_allow_direct(n->relays.relay, peer);
+}
+
 enum err node_may_read_blob(const struct node_id *peer, const struct hash *h,
                             bool with_children, void *arg)
 {
     struct node *n = arg;
     enum err e = check_blob(n, peer, h, with_children);
 
+    if (e == ERR_OK)
+        note_grant(n, peer);
     if (e != ERR_ACCESS)
         return e;
     report_refusal(n, peer, h, false);
@@ -598,8 +666,10 @@ bool node_may_access_doc(const struct doc_access *a, void *arg)
             peer.standing = ACL_MEMBER;
         return is_allowed(&peer, ACL_WRITE, doc);
     }
-    if (is_allowed(&peer, ACL_READ, doc))
+    if (is_allowed(&peer, ACL_READ, doc)) {
+        note_grant(n, a->peer);
         return true;
+    }
     report_refusal(n, a->peer, &id, true);
     return false;
 }
@@ -710,10 +780,9 @@ void node_access_check(struct node *n)
     node_access_resume(n);
 }
 
-enum err node_access_set(struct node *n, enum access_rule rule,
+static enum err put_rule(struct node_access *a, enum access_rule rule,
                          const struct node_id *nodes, size_t len)
 {
-    struct node_access *a = &n->access;
     struct node_id *copy;
 
     if (len > ACCESS_MAX_NODES)
@@ -728,8 +797,33 @@ enum err node_access_set(struct node *n, enum access_rule rule,
     a->is_from_setting = false;
     a->nodes = copy;
     a->nodes_len = len;
+    return ERR_OK;
+}
+
+static enum err set_rule(struct node *n, enum access_rule rule,
+                         const struct node_id *nodes, size_t len)
+{
+    enum err e = put_rule(&n->access, rule, nodes, len);
+
+    if (e != ERR_OK)
+        return e;
     node_access_check(n);
     return save_access(n);
+}
+
+enum err node_access_set(struct node *n, enum access_rule rule,
+                         const struct node_id *nodes, size_t len)
+{
+    struct node_access lasting;
+    enum err e = set_rule(n, rule, nodes, len);
+
+    if (e != ERR_OK || !read_lasting(n, &lasting))
+        return e;
+    e = put_rule(&lasting, rule, nodes, len);
+    if (e == ERR_OK)
+        e = save_as(n, LASTING_FILE, &lasting);
+    free_lasting(&lasting);
+    return e;
 }
 
 /* ---- opening ------------------------------------------------------------*/
@@ -815,7 +909,7 @@ enum err node_access_open(struct node *n, struct errmsg *em)
 
     if (e != ERR_OK)
         return e;
-    path_of(n, path);
+    path_of(n, CURRENT_FILE, path);
     e = statefile_read(&access_file, path, &n->access, em);
     if (e != ERR_OK && e != ERR_NOT_FOUND)
         return e;
@@ -843,4 +937,71 @@ void node_access_close(struct node *n)
     free(a->tickets);
     free(a->nodes);
     *a = (struct node_access){0};
+}
+
+/* ---- provisional changes ------------------------------------------------*/
+
+static enum err ensure_lasting(const struct node *n)
+{
+    char path[PATH_MAX + 16];
+
+    path_of(n, LASTING_FILE, path);
+    return access(path, F_OK) == 0 ? ERR_OK
+                                   : save_as(n, LASTING_FILE, &n->access);
+}
+
+enum err node_access_set_provisional(struct node *n, enum access_rule rule,
+                                     const struct node_id *nodes, size_t len)
+{
+    enum err e = ensure_lasting(n);
+
+    return e == ERR_OK ? set_rule(n, rule, nodes, len) : e;
+}
+
+enum err node_access_add_provisional_ticket(struct node *n,
+                                            const struct access_ticket *t)
+{
+    enum err e = ensure_lasting(n);
+
+    return e == ERR_OK ? add_ticket(n, t) : e;
+}
+
+static void limit_tickets(struct node_access *a,
+                          const struct node_access *lasting)
+{
+    for (size_t i = a->tickets_len; i-- > 0;) {
+        struct access_ticket *t = &a->tickets[i];
+        const struct access_ticket *limit = find_ticket(lasting, &t->id);
+
+        if (limit == NULL || strcmp(kind_of(limit), kind_of(t)) != 0)
+            drop_ticket(a, t);
+        else if (limit->expires_ms < t->expires_ms)
+            t->expires_ms = limit->expires_ms;
+    }
+}
+
+enum err node_access_end_provisional(struct node *n)
+{
+    char path[PATH_MAX + 16];
+    struct node_access lasting;
+    struct errmsg em = {0};
+    enum err e;
+
+    if (!read_lasting(n, &lasting))
+        return ERR_OK;
+    limit_tickets(&n->access, &lasting);
+    e = put_rule(&n->access, lasting.rule, lasting.nodes, lasting.nodes_len);
+    if (e == ERR_OK && lasting.rule == ACCESS_DEFAULT)
+        e = read_setting(n, &em);
+    free_lasting(&lasting);
+    node_access_check(n);
+    if (e == ERR_OK)
+        e = save_access(n);
+    if (e != ERR_OK)
+        return e;
+    log_warn(LOG_NODE, "changes to the access rule and the shares were undone: "
+                       "they were made without a login while this node waited "
+                       "to join, and the cluster requires a login");
+    path_of(n, LASTING_FILE, path);
+    return unlink(path) == 0 ? ERR_OK : ERR_IO;
 }

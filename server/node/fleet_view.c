@@ -55,6 +55,27 @@ bool fleet_view_is_loading(struct node *n)
            has_loading_source(&n->view);
 }
 
+void fleet_view_request_links(struct node *n)
+{
+    struct fleet_view *v = &n->view;
+
+    fleet_view_request(n);
+    v->links_requested_ms = v->requested_ms;
+    if (v->has_links || !v->is_open || n->peers == NULL)
+        return;
+    v->has_links = true;
+    v->links_opened_ms = v->requested_ms;
+    peers_set_all_links(n->peers, true);
+}
+
+bool fleet_view_awaits_links(struct node *n)
+{
+    return fleet_view_is_loading(n) ||
+           (n->view.has_links && n->peers != NULL &&
+            loop_now_ms(n->loop) < n->view.links_opened_ms + LOAD_MAX_MS &&
+            core_awaits_all_links(peers_core(n->peers)));
+}
+
 bool fleet_view_is_complete(struct node *n)
 {
     return !node_is_light(n, &n->key.id) ||
@@ -65,6 +86,11 @@ bool fleet_view_is_complete(struct node *n)
 
 void fleet_view_tick(struct node *n)
 {
+    if (n->view.has_links && n->peers != NULL &&
+        loop_now_ms(n->loop) >= n->view.links_requested_ms + FLEET_VIEW_MS) {
+        n->view.has_links = false;
+        peers_set_all_links(n->peers, false);
+    }
     if (n->view.is_open &&
         loop_now_ms(n->loop) >= n->view.requested_ms + FLEET_VIEW_MS)
         set_open(&n->view, false);

@@ -26,6 +26,8 @@ struct fleet_view {
     struct list sources;
     bool is_open;
     uint64_t opened_ms, requested_ms; /* by the loop's clock */
+    bool has_links;                   /* see fleet_view_request_links() */
+    uint64_t links_opened_ms, links_requested_ms;
 };
 
 /* `s` is borrowed until it is removed. If the view is open, `set_open` runs inside the call. */
@@ -37,6 +39,11 @@ void fleet_view_request(struct node *n);
 
 /* Should a client wait for a source? This is true for a few seconds at most. */
 bool fleet_view_is_loading(struct node *n);
+
+/* As the two functions above, for a client that observes or uses the node's links. The node also links
+ * to the other online members, within the limit of peers_set_all_links(). */
+void fleet_view_request_links(struct node *n);
+bool fleet_view_awaits_links(struct node *n);
 
 /* Does this node receive the state of all hosts, because it is not light or its view has loaded? */
 bool fleet_view_is_complete(struct node *n);

@@ -101,9 +101,9 @@ static void resolve_next(struct join_targets *t)
 {
     for (; t->names_done < t->names_len; t->names_done++)
         if ((t->hosts != NULL ||
-             hosts_new(t->node->loop, &t->hosts) == ERR_OK) &&
-            hosts_look_up(t->hosts, t->names[t->names_done].name, on_resolved,
-                          t) == ERR_OK)
+             system_resolver_new(t->node->loop, &t->hosts) == ERR_OK) &&
+            system_resolver_look_up(t->hosts, t->names[t->names_done].name,
+                                    on_resolved, t) == ERR_OK)
             return;
     add_known_nodes(t);
     shuffle_targets(t);
@@ -148,6 +148,6 @@ void join_targets_collect(struct join_targets *t, struct node *n,
 
 void join_targets_clear(struct join_targets *t)
 {
-    hosts_free(t->hosts);
+    system_resolver_free(t->hosts);
     t->hosts = NULL;
 }

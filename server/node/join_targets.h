@@ -13,7 +13,7 @@
 
 #define JOIN_TARGETS_MAX 512
 
-struct hosts;
+struct system_resolver;
 struct node;
 
 /* Start with a zeroed struct. */
@@ -24,7 +24,7 @@ struct join_targets {
     size_t len, invited;
     /* private */
     struct node *node;
-    struct hosts *hosts;
+    struct system_resolver *hosts;
     struct join_host names[JOIN_ADDRS + CONFIG_MAX_TEXTS];
     size_t names_len, names_invited, names_done;
     void (*done)(void *arg);

@@ -45,12 +45,12 @@ bool label_changes_are_valid(struct slice changes)
     return true;
 }
 
-static bool has_key(const char *lines, const char *line)
+bool label_changes_has_key(const char *changes, const char *key)
 {
-    size_t len = key_len(line);
+    size_t len = key_len(key);
 
-    for (; *lines != '\0'; lines += line_len(lines))
-        if (key_len(lines) == len && memcmp(lines, line, len) == 0)
+    for (const char *at = changes; *at != '\0'; at += line_len(at))
+        if (key_len(at) == len && memcmp(at, key, len) == 0)
             return true;
     return false;
 }
@@ -62,7 +62,7 @@ static enum err add_unless_listed(const char *labels, const char *changes,
 
     for (const char *at = labels; e == ERR_OK && *at != '\0';
          at += line_len(at))
-        if (!has_key(changes, at))
+        if (!label_changes_has_key(changes, at))
             e = buf_add(out, at, line_len(at));
     return e;
 }

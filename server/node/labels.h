@@ -37,6 +37,8 @@ const char *node_labels_site(const struct node *n);
 
 /* [any] Is this a list of changes? It may come from any member. */
 bool label_changes_are_valid(struct slice changes);
+/* [any] Do the changes set or remove this label? `key` may also be a line that begins with it. */
+bool label_changes_has_key(const char *changes, const char *key);
 
 /* [any] Append `labels` with the `changes` applied, as a string. If `keeps_removals`, `labels` and
  * the result are lists of changes too. The errors are those of buf_add(). */

@@ -23,6 +23,8 @@
 #include "peers/peers.h"
 #include "server/node/audit.h"
 #include "server/node/deferred_save.h"
+#include "server/node/invitation_addrs.h"
+#include "server/node/iroh_consent.h"
 #include "server/node/join_targets.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
@@ -130,17 +132,12 @@ const struct cluster_member *node_next_member(const struct node *n, size_t *it)
 
 const char *node_name_of(const struct node *n, const struct node_id *id)
 {
-    const struct peer *peer = n->peers != NULL ? peers_get(n->peers, id) : NULL;
-    const struct cluster_member *member = node_find_member(n, id);
+    const struct peer *peer;
 
-    if (peer != NULL && peer->name[0] != '\0')
-        return peer->name;
-    return member != NULL ? member->name : "";
-}
-
-const char *node_display_name(const struct node *n, const struct node_id *id)
-{
-    return node_id_equal(id, &n->key.id) ? n->name : node_name_of(n, id);
+    if (n->hosts.name != NULL)
+        return n->hosts.name(id, n->hosts.arg);
+    peer = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+    return peer != NULL ? peer->name : "";
 }
 
 bool node_is_member(const struct node *n, const struct node_id *id)
@@ -354,12 +351,14 @@ struct join_lookup {
 struct cluster_change {
     struct node *node;
     struct join_cluster *next; /* the new cluster; NULL when leaving */
-    struct node_addr from; /* a member of `next`; len is 0 if there is none */
+    struct node_addr
+        from; /* a member of `next`; without hints if there is none */
     struct join_hints *hints; /* from that member; owned; may be NULL */
     bool keeps_documents;
-    struct join_lookup *lookup; /* owned; may be NULL */
-    struct timer *timer;        /* while this is node_cluster.waiting */
-    uint64_t deadline_ms;       /* of leaving */
+    struct errmsg relay_refusal; /* why the invitation's relay is not used */
+    struct join_lookup *lookup;  /* owned; may be NULL */
+    struct timer *timer;         /* while this is node_cluster.waiting */
+    uint64_t deadline_ms;        /* of leaving */
     cluster_done_fn *done;
     void *arg;
 };
@@ -394,7 +393,7 @@ static void report_sighting(struct node *n, const struct node_addr *at)
 {
     struct sighting s = {.node = *at};
 
-    if (at->len > 0 && n->peers != NULL)
+    if (node_addr_has_hints(at) && n->peers != NULL)
         peers_seen(n->peers, &s, DISCOVERY_STATIC);
 }
 
@@ -630,6 +629,8 @@ static void on_joined(const struct join_result *r, void *arg)
     enum err e = r->err;
 
     if (e == ERR_TIMEOUT || e == ERR_UNREACHABLE) {
+        if (x->relay_refusal.text[0] != '\0')
+            em = &x->relay_refusal;
         err_set(&no_response,
                 "No member responds at the addresses in the invitation. If a "
                 "member has another address, specify it with --address. "
@@ -787,7 +788,7 @@ static void dial_members(struct cluster_change *x, const struct join_code *c,
     else if (!node_id_equal(&c->founder,
                             members_founder(n->cluster.now->members)))
         refuse_second_cluster(x);
-    else if (len == 0)
+    else if (len == 0 && c->relay[0] == '\0')
         on_reconnected(ERR_OK, NULL, x);
     else
         join_start(n->cluster.join, n->quic, c, addrs, len, n->name,
@@ -852,6 +853,8 @@ void cluster_join(struct node *n, const char *code,
     if (x == NULL)
         return;
     e = join_code_parse(code, &c, &em);
+    if (e == ERR_OK)
+        iroh_consent_add_invitation(n, &c, &x->relay_refusal);
     if (e != ERR_OK) {
         end_change(x, e, &em);
     } else if (c.hosts_len > 0 && chosen->len == 0) {
@@ -879,7 +882,7 @@ static enum err remove_member(struct node *n, const struct node_id *id,
 }
 
 /* True if other members exist but none of them is linked to this node. */
-static bool is_cut_off(const struct node *n)
+static bool lacks_member_link(const struct node *n)
 {
     const struct cluster_member *m;
 
@@ -902,12 +905,12 @@ static void leave_when_linked(struct timer *t, void *arg)
     struct errmsg em = {0};
     enum err e;
 
-    if (is_cut_off(n) && loop_now_ms(n->loop) < x->deadline_ms) {
+    if (lacks_member_link(n) && loop_now_ms(n->loop) < x->deadline_ms) {
         timer_start(t, LEAVE_POLL_MS);
         return;
     }
     n->cluster.waiting = NULL;
-    if (is_cut_off(n))
+    if (lacks_member_link(n))
         log_warn(
             LOG_NODE,
             "no member is connected, so the cluster still lists this node; "
@@ -980,48 +983,33 @@ enum err cluster_publish(struct node *n)
     return e;
 }
 
-static void add_addr(struct join_code *c, const struct addr *a)
-{
-    for (size_t i = 0; i < c->addrs_len; i++)
-        if (addr_equal(&c->addrs[i], a))
-            return;
-    if (c->addrs_len < JOIN_ADDRS)
-        c->addrs[c->addrs_len++] = *a;
-}
-
-/* Add the addresses of other members, so that a reusable invitation also works while this
- * node is offline. */
-static void add_others(const struct node *n, struct join_code *c)
-{
-    const struct peer *peer;
-    size_t it = 0;
-
-    while ((peer = peers_next(n->peers, &it)) != NULL)
-        if (peer->is_member && peer->state == PEER_CONNECTED &&
-            !node_is_consumer(n, &peer->id) &&
-            quic_detour_id(&peer->remote) == NULL)
-            add_addr(c, &peer->remote);
-}
-
 static void choose_invite_addrs(const struct node *n, struct join_code *c,
                                 const struct join_addrs *chosen,
                                 bool is_reusable)
 {
-    struct addr own[JOIN_ADDRS], outward[JOIN_ADDRS];
-    size_t len = quic_addresses(n->quic, own, JOIN_ADDRS);
+    struct addr bound;
 
-    if (chosen->len > 0 && quic_bound(n->quic, own, 1) == 1) {
-        use_chosen_addrs(c, chosen, addr_port(&own[0]));
-        return;
+    if (chosen->len > 0 && quic_bound(n->quic, &bound, 1) == 1)
+        use_chosen_addrs(c, chosen, addr_port(&bound));
+    else
+        invitation_add_addrs(n, is_reusable, c);
+}
+
+static enum err name_home_relay(const struct node *n, struct join_code *c,
+                                struct errmsg *em)
+{
+    const char *url = iroh_consent_home(n);
+
+    if (strlen(url) >= sizeof c->relay) {
+        err_set(em,
+                "The URL in relay.iroh is too long for an invitation; the "
+                "limit is %zu characters.",
+                sizeof c->relay - 1);
+        return ERR_ACCESS;
     }
-    if (is_reusable && len > 0) {
-        add_addr(c, &own[0]);
-        if (quic_outward_addresses(n->quic, outward, JOIN_ADDRS) > 1)
-            add_addr(c, &outward[1]);
-        add_others(n, c);
-    }
-    for (size_t i = 0; i < len; i++)
-        add_addr(c, &own[i]);
+    memcpy(c->relay, url, strlen(url) + 1);
+    c->inviter = n->key.id;
+    return ERR_OK;
 }
 
 static enum err refuse_level(const struct members *m, const char *feature,
@@ -1037,15 +1025,17 @@ static enum err announce_code(struct node *n, const struct node_id *code,
                               struct errmsg *em)
 {
     struct members *m = n->cluster.now->members;
+    struct members_code new = {.id = *code,
+                               .made_ms = clock_wall_ms(),
+                               .expires_ms = t->expires_ms,
+                               .is_reusable = t->is_reusable,
+                               .is_ephemeral = t->is_ephemeral,
+                               .is_consumer = t->is_consumer,
+                               .replaces = t->replaces};
     enum err e;
 
-    if (t->is_consumer)
-        e = members_invite_consumer(m, &n->key, code, t->expires_ms,
-                                    t->is_reusable, t->is_ephemeral,
-                                    t->replaces, clock_wall_ms());
-    else
-        e = (t->is_ephemeral ? members_invite_ephemeral : members_invite)(
-            m, &n->key, code, t->expires_ms, t->is_reusable, clock_wall_ms());
+    memcpy(new.created_by, t->created_by, sizeof new.created_by);
+    e = members_announce(m, &n->key, &new);
     if (e != ERR_UNSUPPORTED)
         return e;
     if (t->replaces)
@@ -1068,6 +1058,8 @@ enum err cluster_invite(struct node *n, const struct invitation_terms *terms,
         err_set(em, "Peer-to-peer networking (p2p) is off on this node.");
         e = ERR_CLOSED;
     }
+    if (e == ERR_OK)
+        e = name_home_relay(n, &c, em);
     if (e != ERR_OK)
         return e;
     c.founder = *members_founder(n->cluster.now->members);

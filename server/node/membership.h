@@ -63,7 +63,8 @@ bool node_has_cluster(const struct node *n);
  * this node and for connected peers that have proved they know the secret. */
 bool node_is_member(const struct node *n, const struct node_id *id);
 
-/* True if `id` is connected to this node, directly or through other nodes. */
+/* True if `id` is connected to this node, directly or through other nodes. This is the question of a
+ * protocol that chooses a peer. The state of a host comes from hosts_presence(). */
 bool node_is_online(struct node *n, const struct node_id *id);
 
 /* members_get() and members_next() for the node's member list. Without a list, both return NULL. */
@@ -71,10 +72,9 @@ const struct cluster_member *node_find_member(const struct node *n,
                                               const struct node_id *id);
 const struct cluster_member *node_next_member(const struct node *n, size_t *it);
 
-/* The name of a peer or member, or "" if it is unknown. Valid until the next event of the loop. */
+/* hosts_name() for the layers below server/hosts. libfirn has no such view, and knows only the names
+ * of its peers. "": unknown. Valid until the next event of the loop. */
 const char *node_name_of(const struct node *n, const struct node_id *id);
-/* The same, but this node's own id gives its current name. */
-const char *node_display_name(const struct node *n, const struct node_id *id);
 
 /* Create a cluster with this node as its only member. The entries of the shared documents are
  * copied into the new cluster. On failure `em` explains the cause.
@@ -115,6 +115,7 @@ struct invitation_terms {
     uint64_t expires_ms; /* wall clock */
     bool is_reusable, is_ephemeral, is_consumer;
     bool replaces; /* only with `is_consumer` */
+    char created_by[MEMBERS_CREATOR_MAX + 1];
 };
 
 /* Create an invitation. It contains the `chosen` addresses or, if there are none, this node's

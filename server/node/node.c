@@ -15,6 +15,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
+#include "base/resources.h"
 #include "base/text.h"
 #include "base/workers.h"
 #include "crypto/key.h"
@@ -23,8 +25,10 @@
 #include "server/node/acl.h"
 #include "server/node/audit.h"
 #include "server/node/doc_roles.h"
+#include "server/node/iroh_consent.h"
 #include "server/node/level.h"
 #include "server/node/stop_stage.h"
+#include "store/eviction.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 
@@ -93,9 +97,9 @@ static void choose_name(struct node *n)
 
 static enum err open_key(struct node *n, struct errmsg *em)
 {
-    static const char *const secrets[] = {"http.key",    "tokens",  "users",
-                                          "token-rules", "cluster", "access",
-                                          "settings"};
+    static const char *const secrets[] = {
+        "http.key", "tokens", "users",          "token-rules", "token-creators",
+        "cluster",  "access", "access-lasting", "settings"};
     char path[PATH_MAX + 16];
 
     for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++) {
@@ -111,11 +115,8 @@ static enum err open_loop(struct node *n, struct errmsg *em)
     size_t threads = n->config->workers_threads;
     enum err e = loop_new(&n->loop);
 
-    if (threads == 0) {
-        long cpus = sysconf(_SC_NPROCESSORS_ONLN);
-
-        threads = cpus < 1 ? 1 : cpus > 64 ? 64 : (size_t)cpus;
-    }
+    if (threads == 0)
+        threads = min_u64(cpu_limit(), 64);
     if (e == ERR_OK)
         e = workers_new(n->loop, threads, &n->workers);
     if (e != ERR_OK)
@@ -126,12 +127,17 @@ static enum err open_loop(struct node *n, struct errmsg *em)
 static enum err open_store(struct node *n, struct errmsg *em)
 {
     struct store_config cfg = n->config->store;
+    enum err e;
 
     cfg.dir = n->data_dir;
     cfg.loop = n->loop;
     cfg.workers = n->workers;
     cfg.max_blob_bytes = n->config->blobs_max_size;
-    return store_open(&cfg, &n->store, em);
+    e = store_open(&cfg, &n->store, em);
+    /* node_open() runs the loop before its caller can protect any blob. */
+    if (e == ERR_OK)
+        store_pause_eviction(n->store, true);
+    return e;
 }
 
 static enum err open_blobs(struct node *n, struct errmsg *em)
@@ -181,6 +187,8 @@ enum err node_open(const struct config *config, struct node **out,
     if (e == ERR_OK)
         e = node_cluster_open(n, em);
     if (e == ERR_OK)
+        e = iroh_consent_open(n);
+    if (e == ERR_OK)
         e = open_store(n, em);
     if (e == ERR_OK)
         e = node_trust_open(n, em);
@@ -206,6 +214,8 @@ enum err node_open(const struct config *config, struct node **out,
         e = node_compaction_open(n);
     if (e == ERR_OK)
         e = node_provision_start(n);
+    if (n->store != NULL)
+        store_pause_eviction(n->store, false);
     if (e != ERR_OK) {
         node_close(n);
         return e;
@@ -237,6 +247,7 @@ void node_close(struct node *n)
     stop_stage_set("peers");
     node_relay_close(n);
     node_peers_close(n);
+    iroh_consent_close(n);
     node_provision_close(n);
     node_trust_close(n);
     node_cluster_close(n);
@@ -358,6 +369,7 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
     cfg.self = n->key.id;
     cfg.find = node_peers_find;
     cfg.find_arg = n;
+    cfg.relay = iroh_consent_home(n);
     cfg.keys_dir = keys;
     cfg.cluster_secret = node_cluster_secret(n);
     cfg.may_access = node_may_access_doc;

@@ -135,11 +135,13 @@ uint64_t node_report_interval_ms(uint64_t setting_ms, uint64_t members,
 
 /* ---- ways through other nodes (relay.c) --------------------------------*/
 
+struct iroh_consent;
 struct relay;
 struct topology;
 
 struct node_relays {
     struct relay *relay;
+    struct iroh_consent *consent;
     struct topology *graph; /* of a moment ago */
     uint64_t graph_ms;
 };
@@ -264,6 +266,12 @@ struct node_catalogue {
     void *arg;
 };
 
+/* The view of hosts (server/hosts/hosts.h), which only the daemon has. */
+struct node_hosts {
+    const char *(*name)(const struct node_id *id, void *arg); /* may be NULL */
+    void *arg;
+};
+
 struct node {
     const struct config *config; /* borrowed */
     char data_dir[PATH_MAX];     /* absolute where the setting was */
@@ -298,6 +306,7 @@ struct node {
     struct node_images images;
     struct node_tunnels tunnels;
     struct node_catalogue catalogue;
+    struct node_hosts hosts;
 };
 
 /* The setting, with "~/" as the home of the user who runs the program.

@@ -8,9 +8,12 @@
 #include "base/loop.h"
 #include "base/rng.h"
 #include "discovery/quiet.h"
+#include "discovery/stun.h"
 #include "quic/conn.h"
+#include "quic/reflexive.h"
 #include "quic/steer.h"
 #include "relay/relay.h"
+#include "server/node/iroh_consent.h"
 #include "server/node/node.h"
 #include "server/node/p2p.h"
 #include "server/node/site.h"
@@ -155,6 +158,43 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
     return e;
 }
 
+static enum err send_stun(const struct addr *to, struct slice datagram,
+                          void *arg)
+{
+    return quic_send_stun(((struct node *)arg)->quic, to, datagram);
+}
+
+static void on_stun(const struct addr *from, struct slice datagram, void *arg)
+{
+    stun_receive(arg, from, datagram);
+}
+
+static void on_public_address(const struct addr *public, void *arg)
+{
+    quic_set_reflexive(((struct node *)arg)->quic, public);
+}
+
+static enum err open_stun(struct node *n)
+{
+    const struct config_texts *servers = &n->config->p2p_stun;
+    struct stun_config cfg = {.loop = n->loop,
+                              .servers = servers->at,
+                              .servers_len = servers->len,
+                              .send = send_stun,
+                              .changed = on_public_address,
+                              .arg = n};
+
+    return servers->len > 0 ? stun_new(&cfg, &n->p2p.stun) : ERR_OK;
+}
+
+static void close_stun(struct node *n)
+{
+    if (n->quic != NULL)
+        quic_on_stun(n->quic, NULL, NULL);
+    stun_free(n->p2p.stun);
+    n->p2p.stun = NULL;
+}
+
 static void tell(struct node *n)
 {
     if (n->tunnels.changed != NULL)
@@ -168,9 +208,15 @@ static enum err try_start(struct node *n, struct errmsg *em)
     enum err e = node_discovery_open(n, em);
 
     if (e == ERR_OK)
+        e = open_stun(n);
+    if (e == ERR_OK)
         e = open_endpoint(n, em);
-    if (e != ERR_OK)
+    if (e != ERR_OK) {
+        close_stun(n);
         return e;
+    }
+    if (n->p2p.stun != NULL)
+        quic_on_stun(n->quic, on_stun, n->p2p.stun);
     note_listen(n);
     quic_set_mapped(n->quic, &n->p2p.mapped);
     quic_set_networks(n->quic, &n->p2p.networks, BLOBS_ALPN);
@@ -242,6 +288,8 @@ enum err node_p2p_open(struct node *n, struct errmsg *em)
     n->p2p.networks = n->config->p2p_networks;
     backoff_init(&n->p2p.backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
     if (e == ERR_OK)
+        e = stun_check(n->config->p2p_stun.at, n->config->p2p_stun.len, em);
+    if (e == ERR_OK)
         e = node_relay_open(n);
     if (e == ERR_OK)
         e = timer_new(n->loop, on_retry, n, &n->p2p.retry);
@@ -296,6 +344,7 @@ static void close_endpoint(struct node *n)
     add_stats(&n->p2p.earlier, &last);
     node_peers_detach(n);
     node_docs_detach(n);
+    close_stun(n);
     n->quic = NULL;
     transfers_attach(n->transfers, NULL);
     n->p2p.is_closing = true;
@@ -443,6 +492,8 @@ enum err node_p2p_own(const struct node *n, struct node_addr *out)
     enum err e = ERR_OK;
 
     node_addr_init(out, &n->key.id);
+    if (n->quic != NULL)
+        node_addr_set_relay(out, iroh_consent_home(n));
     for (size_t i = 0; i < len && e == ERR_OK; i++)
         e = node_addr_add(out, &addrs[i]);
     return e;
@@ -471,6 +522,7 @@ void node_peers_find(struct node_addr *node, void *arg)
     struct node *n = arg;
     struct node_addr known;
 
+    iroh_consent_prepare_dial(n, node);
     if (n->peers != NULL && peers_find(n->peers, &node->id, &known))
         for (size_t i = 0; i < known.len; i++)
             if (node_addr_add(node, &known.addrs[i]) != ERR_OK)
@@ -623,6 +675,7 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
     cfg.name = n->name;
     cfg.agent = "firn/" FIRN_VERSION;
     cfg.site = node_labels_site(n);
+    cfg.relay = iroh_consent_home(n);
     node_cluster_configure(n, &cfg);
     cfg.member = node_docs_member;
     cfg.member_arg = n;
@@ -634,6 +687,7 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
     cfg.may = node_may_see;
     cfg.may_see_blob = node_may_see_blob;
     cfg.consumer_refused = on_consumer_refused;
+    cfg.has_relay = iroh_consent_allows_link;
     cfg.may_arg = n;
     e = peers_new(&cfg, &n->peers);
     if (e == ERR_OK)
@@ -740,6 +794,7 @@ enum err node_discovery_open(struct node *n, struct errmsg *em)
         .id = &n->key.id,
         .name = n->name,
         .version = FIRN_VERSION,
+        .relay = iroh_consent_home(n),
         .entries = (const char *const *)c->discovery_static.at,
         .entries_len = c->discovery_static.len,
         .domains = (const char *const *)c->discovery_dns_domains.at,

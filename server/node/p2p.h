@@ -58,8 +58,12 @@ struct node_p2p {
     bool is_closing; /* sockets of an endpoint are still open */
     bool is_ending;  /* the node goes; nothing is started any more */
     struct list wishes;
-    struct addr mapped;        /* of a router, that leads here; port 0: none */
-    struct quic_stats earlier; /* counters of endpoints that are gone */
+    struct addr mapped; /* of a router, that leads here; port 0: none */
+    struct stun *stun;  /* NULL without an endpoint or without p2p.stun */
+    /* The latest publication at discovery.pkarr.url; server/nat sets both. */
+    bool is_pkarr_published;
+    struct errmsg pkarr_error;    /* "": none */
+    struct quic_stats earlier;    /* counters of endpoints that are gone */
     struct subnet_rules networks; /* the current value of p2p.networks */
 };
 

@@ -11,6 +11,7 @@
 #include "base/minmax.h"
 #include "base/rng.h"
 #include "base/secret_file.h"
+#include "server/node/iroh_consent.h"
 #include "server/node/join_targets.h"
 #include "server/node/node.h"
 
@@ -49,6 +50,8 @@ struct provision {
     /* The current round. */
     struct join_targets targets;
     size_t tried;
+    bool is_relay_due;         /* the invitation's relay has yet to be tried */
+    struct errmsg relay_error; /* the outcome of that attempt */
     enum join_refusal refusal; /* the most informative one */
     struct errmsg refusal_text;
     struct node_addr refused_by;
@@ -318,6 +321,11 @@ static const char *explain_round(const struct provision *p,
                 at, p->refusal == JOIN_NO_CLUSTER ? "no" : "another");
         return buffer->text;
     }
+    if (p->relay_error.text[0] != '\0') {
+        err_set(buffer, "No member of the cluster responds: %.400s",
+                p->relay_error.text);
+        return buffer->text;
+    }
     if (p->targets.len == 0)
         return "No address of a member is known. Set discovery.static, and "
                "check that its host names resolve.";
@@ -353,6 +361,8 @@ static void on_response(const struct join_result *r, void *arg)
         cluster_enter(p->node, r, on_entered, p);
         return;
     }
+    if (p->code.relay[0] != '\0' && p->relay_error.text[0] == '\0')
+        p->relay_error = r->em;
     if (r->refusal > p->refusal &&
         !node_id_equal(&r->from->id, &p->node->key.id)) {
         p->refusal = r->refusal;
@@ -371,6 +381,21 @@ static uint64_t dial_timeout_ms(const struct provision *p)
                          DIAL_MAX_MS);
 }
 
+static void dial_targets(struct provision *p, const struct addr *at, size_t len)
+{
+    struct node *n = p->node;
+    struct join_code code = p->code;
+
+    if (p->is_relay_due)
+        iroh_consent_add_invitation(n, &code, &p->relay_error);
+    else
+        code.relay[0] = '\0';
+    p->is_relay_due = false;
+    join_start(n->cluster.join, n->quic, &code, at, len, n->name,
+               dial_timeout_ms(p), on_response, p);
+    explicit_bzero(&code, sizeof code);
+}
+
 /* The addresses of the invitation are dialled before the others, and not together with them. */
 static void dial_next(void *arg)
 {
@@ -383,15 +408,14 @@ static void dial_next(void *arg)
         timer_start(p->timer, POLL_MS);
         return;
     }
-    if (first == t->len ||
+    if ((first == t->len && !p->is_relay_due) ||
         (!p->is_founder && first >= t->invited + ROUND_OTHERS)) {
         p->status.attempts++;
         end_round(p);
         return;
     }
     p->tried = end - first < JOIN_DIAL_ADDRS ? end : first + JOIN_DIAL_ADDRS;
-    join_start(n->cluster.join, n->quic, &p->code, t->at + first,
-               p->tried - first, n->name, dial_timeout_ms(p), on_response, p);
+    dial_targets(p, t->at + first, p->tried - first);
 }
 
 /* Returns true if the node should try to join. */
@@ -448,6 +472,8 @@ static void on_timer(struct timer *t, void *arg)
     }
     timer_stop(t);
     p->tried = 0;
+    p->is_relay_due = p->code.relay[0] != '\0';
+    p->relay_error.text[0] = '\0';
     p->refusal = JOIN_NOT_REFUSED;
     join_targets_collect(&p->targets, n, &p->code, dial_next, p);
 }
@@ -537,4 +563,16 @@ bool node_awaits_cluster(const struct node *n)
 {
     return n->cluster.provision != NULL && !n->cluster.provision->had_list &&
            n->cluster.now == NULL;
+}
+
+bool node_is_outside_its_cluster(const struct node *n)
+{
+    const struct provision *p = n->cluster.provision;
+    const struct join_cluster *c = n->cluster.now;
+
+    if (p == NULL)
+        return false;
+    return c == NULL ||
+           (p->has_code &&
+            !node_id_equal(&p->code.founder, members_founder(c->members)));
 }

@@ -59,3 +59,6 @@ void node_provision_status(const struct node *n, struct provision_status *out);
 /* True if the settings name a cluster and the node has had no member list since it started. Such
  * a node does not trust the local network. */
 bool node_awaits_cluster(const struct node *n);
+/* True if the settings name a cluster of which the node has no member list. Unlike the wait, this
+ * state outlasts `firn cluster new` and `leave`, which a caller without a login may run. */
+bool node_is_outside_its_cluster(const struct node *n);

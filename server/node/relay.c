@@ -10,6 +10,7 @@
 #include "peers/peers.h"
 #include "quic/endpoint.h"
 #include "relay/relay.h"
+#include "server/node/iroh_consent.h"
 #include "server/node/node.h"
 
 #define GRAPH_MS 1000 /* lifetime of the cached graph */
@@ -278,6 +279,7 @@ enum err node_relay_open(struct node *n)
         .serves_others = n->config->relay_serve == RELAY_MEMBERS,
         .has_tunnel = has_tunnel,
         .open_tunnel = open_tunnel,
+        .find_iroh_url = iroh_consent_find_url,
         .arg = n,
         .max_passing = FORWARDED_MAX,
         .max_passing_per_peer = FORWARDED_PER_PEER_MAX,

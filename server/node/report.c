@@ -140,7 +140,6 @@ static void on_written(enum err e, void *arg)
     /* When the node stops, the result is not read. */
     if (e != ERR_CLOSED)
         note_end(&r->node->report, e == ERR_OK ? r->write.err : e);
-    buf_clear(&r->write.below);
     buf_clear(&r->text);
     free(r);
 }

@@ -136,7 +136,7 @@ static struct node_trust *current_refusals(struct node *n)
 /* A node that has just started may not know the name yet. */
 static void name_writer(const struct node *n, struct trust_refusal *r)
 {
-    const char *name = node_display_name(n, &r->writer);
+    const char *name = node_name_of(n, &r->writer);
 
     if (node_id_equal(&r->writer, &(struct node_id){0}))
         return;

@@ -280,6 +280,7 @@ enum err host_rule_check(const struct host_policy *policy,
     bool is_literal = parse_prefix(t->host, &ip), has_ip = is_literal;
     struct host_listing listing;
     const char *kind;
+    char advice[96];
 
     if (t->addr != NULL) {
         ip = ip_of_addr(t->addr);
@@ -300,10 +301,11 @@ enum err host_rule_check(const struct host_policy *policy,
     kind = has_ip && !listing.unlocks ? find_protection(&ip, t) : NULL;
     if (kind == NULL)
         return ERR_OK;
-    err_set(em,
-            "%s %s %s; to import from it, add it to import.allowed_hosts, "
-            "alone or with port %u",
-            t->host, is_literal ? "is" : "resolves to", kind,
-            (unsigned)t->port);
+    snprintf(advice, sizeof advice,
+             "to import from it, add it to import.allowed_hosts, alone or with "
+             "port %u",
+             (unsigned)t->port);
+    err_set(em, "%s %s %s; %s", t->host, is_literal ? "is" : "resolves to",
+            kind, policy->advice != NULL ? policy->advice : advice);
     return ERR_ACCESS;
 }

@@ -23,6 +23,8 @@
 struct host_policy {
     const char *allowed_hosts; /* import.allowed_hosts; NULL: none */
     bool is_listed_only;       /* refuse every host that is not in the list */
+    /* Ends the refusal of a protected address; NULL: refer to import.allowed_hosts. */
+    const char *advice;
 };
 
 /* Validate a list. ERR_PARSE: `em` names the first invalid entry. */

@@ -103,6 +103,7 @@ struct request_hop {
     struct url *next; /* filled by a redirect */
     struct errmsg *em;
     bool is_trusted; /* with the credentials and headers of the request */
+    bool is_stream;  /* it only connects */
     struct request_condition condition;
     CURL *curl;
     const char *proxy; /* the name of its variable; NULL: none */
@@ -121,7 +122,7 @@ static curl_socket_t open_checked_socket(void *arg, curlsocktype purpose,
     struct addr addr;
     enum err e = addr_from_sockaddr(&to->addr, &addr);
 
-    if (e == ERR_OK && h->proxy == NULL)
+    if (e == ERR_OK && h->proxy == NULL && h->request->policy != NULL)
         e = request_check_host(h->request->policy, h->url, &addr, &h->reason);
     if (e != ERR_OK) {
         h->refusal = e;
@@ -430,7 +431,9 @@ static enum err explain_curl(const struct request_hop *h, CURLcode rc)
     curl_easy_getinfo(h->curl, CURLINFO_HTTP_CONNECTCODE, &proxy_status);
     if (rc == CURLE_COULDNT_CONNECT && errnum != 0)
         why = strerror((int)errnum);
-    if (rc == CURLE_SSL_CONNECT_ERROR)
+    if (rc == CURLE_SSL_CONNECT_ERROR && h->is_stream)
+        why = "the TLS handshake failed";
+    else if (rc == CURLE_SSL_CONNECT_ERROR)
         why =
             "the TLS handshake failed; a server without TLS needs http://, or "
             "oci+http:// if it is a registry";
@@ -487,17 +490,28 @@ static enum err finish_hop(struct request_hop *h, CURLcode rc)
     return explain_curl(h, rc);
 }
 
+/* Choose the proxy, and apply the rule as far as that is possible without a socket. */
+static enum err prepare_hop(struct request_hop *h)
+{
+    const struct host_policy *policy = h->request->policy;
+    enum err e;
+
+    h->proxy = choose_proxy(h->url);
+    if (h->is_stream && policy == NULL)
+        return ERR_OK;
+    e = request_check_host(policy, h->url, NULL, h->em);
+    if (e == ERR_OK && h->proxy != NULL)
+        e = check_for_proxy(policy, h->url, h->em);
+    return e;
+}
+
 /* Each exchange has handles of its own, so no connection is reused without a check. */
 static enum err run_hop(struct request_hop *h)
 {
-    const struct host_policy *policy = h->request->policy;
     struct curl_slist *headers = NULL;
-    enum err e = request_check_host(policy, h->url, NULL, h->em);
+    enum err e = prepare_hop(h);
     CURLM *multi;
 
-    h->proxy = choose_proxy(h->url);
-    if (e == ERR_OK && h->proxy != NULL)
-        e = check_for_proxy(policy, h->url, h->em);
     if (e != ERR_OK)
         return e;
     h->curl = curl_easy_init();
@@ -555,4 +569,93 @@ enum err request_run(struct origin_request *r, struct errmsg *em)
     e = targets != NULL ? follow_redirects(r, targets, em) : ERR_NOMEM;
     free(targets);
     return e;
+}
+
+/* ---- bare connections ---------------------------------------------------------*/
+
+struct origin_stream {
+    CURL *curl;
+    CURLM *multi; /* holds the connection of `curl` */
+    curl_socket_t fd;
+};
+
+/* libcurl keeps pointers to `h`, but calls no callback once it has connected. */
+static enum err connect_stream(struct request_hop *h, struct origin_stream *s)
+{
+    CURLcode rc;
+
+    h->curl = s->curl = curl_easy_init();
+    s->multi = curl_multi_init();
+    if (s->curl == NULL || s->multi == NULL)
+        return ERR_NOMEM;
+    set_options(h);
+    curl_easy_setopt(s->curl, CURLOPT_CONNECT_ONLY, 1L);
+    curl_easy_setopt(s->curl, CURLOPT_HTTPPROXYTUNNEL, 1L);
+    /* A cancelled attempt must not wait for an unresponsive DNS server. */
+    curl_easy_setopt(s->curl, CURLOPT_QUICK_EXIT, 1L);
+    if (curl_multi_add_handle(s->multi, s->curl) != CURLM_OK)
+        return ERR_NOMEM;
+    rc = perform_hop(h, s->multi);
+    if (rc != CURLE_OK)
+        return finish_hop(h, rc);
+    s->fd = CURL_SOCKET_BAD;
+    curl_easy_getinfo(s->curl, CURLINFO_ACTIVESOCKET, &s->fd);
+    return s->fd != CURL_SOCKET_BAD ? ERR_OK
+                                    : explain_curl(h, CURLE_GOT_NOTHING);
+}
+
+enum err origin_stream_open(const struct url *url,
+                            const struct host_policy *policy,
+                            const atomic_bool *must_stop,
+                            struct origin_stream **out, struct errmsg *em)
+{
+    struct origin_request r = {url, policy, must_stop};
+    struct request_hop h = {
+        .request = &r, .url = url, .em = em, .is_stream = true};
+    struct origin_stream *s = calloc(1, sizeof *s);
+    enum err e = s != NULL ? prepare_hop(&h) : ERR_NOMEM;
+
+    if (e == ERR_OK)
+        e = connect_stream(&h, s);
+    if (e != ERR_OK) {
+        origin_stream_close(s);
+        return e;
+    }
+    *out = s;
+    return ERR_OK;
+}
+
+void origin_stream_close(struct origin_stream *s)
+{
+    if (s == NULL)
+        return;
+    curl_multi_remove_handle(s->multi, s->curl);
+    curl_easy_cleanup(s->curl);
+    curl_multi_cleanup(s->multi);
+    free(s);
+}
+
+int origin_stream_fd(const struct origin_stream *s)
+{
+    return s->fd;
+}
+
+static enum err err_from_transfer(CURLcode rc, const size_t *len)
+{
+    if (rc == CURLE_AGAIN)
+        return ERR_AGAIN;
+    return rc == CURLE_OK && *len > 0 ? ERR_OK : ERR_CLOSED;
+}
+
+enum err origin_stream_read(struct origin_stream *s, void *out, size_t cap,
+                            size_t *len)
+{
+    return err_from_transfer(curl_easy_recv(s->curl, out, cap, len), len);
+}
+
+enum err origin_stream_write(struct origin_stream *s, const void *bytes,
+                             size_t len, size_t *written)
+{
+    return err_from_transfer(curl_easy_send(s->curl, bytes, len, written),
+                             written);
 }

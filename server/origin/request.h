@@ -1,4 +1,4 @@
-/* One GET or HEAD request with its redirects, under the rule for hosts.
+/* One GET or HEAD request with its redirects, or a bare connection, under the rule for hosts.
  *
  * The rule is applied to each URL, and to each address before a socket is opened for it. If
  * the environment names a proxy, the rule is applied to all addresses that the host has on
@@ -80,3 +80,24 @@ ERR_RESULT enum err request_check_host(const struct host_policy *policy,
                                        const struct url *url,
                                        const struct addr *addr,
                                        struct errmsg *em);
+
+/* A connection to the host of a URL, through the same proxy and with the same verified TLS as a
+ * request. Once it is open, no function blocks, and another thread may take it over. */
+struct origin_stream;
+
+/* `policy` NULL: any host is permitted. The errors are those of request_run(). */
+ERR_RESULT enum err origin_stream_open(const struct url *url,
+                                       const struct host_policy *policy,
+                                       const atomic_bool *must_stop,
+                                       struct origin_stream **out,
+                                       struct errmsg *em);
+void origin_stream_close(struct origin_stream *s);   /* may be NULL */
+int origin_stream_fd(const struct origin_stream *s); /* only for polling */
+
+/* Transfer at least one byte. After ERR_AGAIN, the next write must begin with the same bytes.
+ * ERR_CLOSED: the connection has ended or failed. */
+ERR_RESULT enum err origin_stream_read(struct origin_stream *s, void *out,
+                                       size_t cap, size_t *len);
+ERR_RESULT enum err origin_stream_write(struct origin_stream *s,
+                                        const void *bytes, size_t len,
+                                        size_t *written);

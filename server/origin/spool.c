@@ -9,24 +9,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/boot_id.h"
 #include "base/buf.h"
 #include "base/holes.h"
 #include "base/statefile.h"
 #include "base/units.h"
 
-#define BOOT_ID_LEN 36
 #define STATE_MAX 2048
-
-/* "" if the kernel does not provide it. */
-static void read_boot_id(char out[static BOOT_ID_LEN + 1])
-{
-    int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
-    bool is_read = fd >= 0 && read(fd, out, BOOT_ID_LEN) == BOOT_ID_LEN;
-
-    out[is_read ? BOOT_ID_LEN : 0] = '\0';
-    if (fd >= 0)
-        close(fd);
-}
 
 struct spool_state {
     struct spool *spool;
@@ -39,7 +28,7 @@ static enum err parse_state_line(char *line, void *arg)
 {
     struct spool_state *state = arg;
     struct spool *s = state->spool;
-    char *value = strchr(line, ' '), boot[BOOT_ID_LEN + 1];
+    char *value = strchr(line, ' '), boot[BOOT_ID_SIZE];
 
     if (value == NULL)
         return ERR_CORRUPT;
@@ -59,7 +48,7 @@ static enum err parse_state_line(char *line, void *arg)
     } else if (strcmp(line, "part") == 0) {
         snprintf(s->part, sizeof s->part, "%s", value);
     } else if (strcmp(line, "boot") == 0) {
-        read_boot_id(boot);
+        boot_id_read(boot);
         state->is_same_boot = *boot != '\0' && strcmp(boot, value) == 0;
     }
     return ERR_OK;
@@ -117,13 +106,13 @@ enum err spool_read(const struct spool *s, uint64_t at, void *out, size_t len)
 
 enum err spool_save(const struct spool *s)
 {
-    char path[PATH_MAX], boot[BOOT_ID_LEN + 1];
+    char path[PATH_MAX], boot[BOOT_ID_SIZE];
     struct buf text;
     enum err e;
 
     if (s->len > 0 && fdatasync(s->fd) != 0)
         return err_from_errno(errno);
-    read_boot_id(boot);
+    boot_id_read(boot);
     snprintf(path, sizeof path, "%s.state", s->path);
     buf_init(&text, STATE_MAX);
     e = statefile_header(&state_format, &text);

@@ -33,7 +33,7 @@ struct rollout_target {
     const char *reason; /* a clause, or the error of a follower; "" if DONE */
     char *own_reason;   /* NULL, or memory for `reason`, which a status frees */
     bool has_progress;
-    struct progress_report progress;
+    struct progress_report progress; /* DONE: only `fetched` is set */
 
     /* Only of a follower. */
     const char *path;

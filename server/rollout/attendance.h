@@ -1,5 +1,5 @@
-/* Whether a job still waits for a preload. A rollback merely ends such a preload, because that job has
- * not moved the channel yet. If the job has died or failed, the rollback moves the channel.
+/* Whether a job still waits for the preload of a promotion. A rollback merely ends such a preload,
+ * because that job has not moved the channel yet. If the job has died, the rollback moves the channel.
  *
  * The member that serves a job renews a host report at each poll, so waiting writes no key.
  *

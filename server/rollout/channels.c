@@ -268,7 +268,7 @@ static bool has_other_members(const struct node_channels *ch)
     return ch->survey->roster.len + ch->survey->unreported > 1;
 }
 
-bool node_channels_is_cut_off(const struct node_channels *ch)
+bool node_channels_lacks_majority(const struct node_channels *ch)
 {
     return !node_channels_use_raft(ch) && has_other_members(ch) &&
            !ch->survey->roster.has_majority;
@@ -419,7 +419,7 @@ static void begin_read(struct channel_read *x)
     if (x->out != NULL)
         *x->out = (struct channel_target){0};
     x->err = ERR_OK;
-    x->is_stale = node_channels_is_cut_off(x->owner);
+    x->is_stale = node_channels_lacks_majority(x->owner);
     consensus_get_info(consensus, &info);
     if (info.state == CONSENSUS_NONE || (may_be_stale && !info.has_leader)) {
         finish_read(x, info.state == CONSENSUS_NONE ? ERR_OK : ERR_UNREACHABLE);

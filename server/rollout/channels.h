@@ -47,7 +47,7 @@ void node_channels_reconcile(struct node_channels *ch);
 bool node_channels_use_raft(const struct node_channels *ch);
 /* Does the cluster lack a member list, with at most half of its nodes online? The catalogue's
  * channels may then be outdated. */
-bool node_channels_is_cut_off(const struct node_channels *ch);
+bool node_channels_lacks_majority(const struct node_channels *ch);
 
 /* Read the version, hash and revision of one channel from the leader into `*out`. If the channel has
  * no key, the result is the catalogue's entry. Under a protected name, it is what this node serves.

@@ -179,7 +179,8 @@ static enum err add_follower(struct rollouts *r, const struct configuration *c,
                              const struct config_report *report,
                              struct rollout_status *out)
 {
-    struct rollout_target t = rollouts_make_target(r, m);
+    struct host h = hosts_get(r->cfg.hosts, &m->id);
+    struct rollout_target t = rollouts_make_target(r, &h);
     struct buf labels;
     enum err e;
 
@@ -189,12 +190,12 @@ static enum err add_follower(struct rollouts *r, const struct configuration *c,
         return ERR_OK;
     /* Such a node may not even learn of the revision. */
     if (t.state == TARGET_PENDING && !t.is_stalled && !t.is_on_trial &&
-        host_reports_is_disk_full(r->cfg.reports, &m->id)) {
+        h.cannot_write) {
         t.is_stalled = true;
         t.reason = "its disk is full";
     }
     buf_init(&labels, SIZE_MAX);
-    e = rollouts_node_labels(r, &m->id, &labels);
+    e = host_labels(&h, &labels);
     t.labels = (const char *)labels.ptr;
     if (e == ERR_OK)
         e = identities_add_target(r, out, &t);

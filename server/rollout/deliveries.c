@@ -20,6 +20,7 @@
 #include "server/node/node.h"
 #include "server/rollout/rules.h"
 #include "server/rollout/target_report.h"
+#include "store/named/automatic.h"
 #include "transfers/background.h"
 #include "transfers/hold.h"
 
@@ -45,6 +46,9 @@ struct rollout_copy {
     uint64_t refused_ms; /* since when the goal is refused; 0: it is not */
     bool has_rule;       /* in this pass */
     bool is_background;
+    /* The latest completed download of this slot. */
+    struct hash downloaded;
+    struct fetched_bytes fetched;
 };
 
 struct deliveries {
@@ -100,6 +104,7 @@ static void prepare_fetch(struct hold_attempt *a)
     assert(a->request.keep == TRANSFER_KEEP_CACHE); /* invariant 2 */
     a->request.expected_size = d->bytes;
     a->request.checks_space = a->request.is_transient = true;
+    store_mark_automatic(a->table->store, &a->tag.hash);
     holders_fetch(c, catalogue_content(c, d->of.name, d->version, &a->tag.hash),
                   a);
 }
@@ -128,6 +133,41 @@ static void apply_mode(const struct rollout_copy *d)
                                 d->is_background);
 }
 
+static struct fetched_bytes count_fetched(const struct deliveries *k,
+                                          const struct transfer_info *t)
+{
+    struct fetched_bytes sum = {0};
+
+    for (size_t i = 0; i < t->sources_len; i++) {
+        sum.total += t->sources[i].sent_bytes;
+        if (node_is_consumer(k->cfg.node, &t->sources[i].peer))
+            sum.from_consumers += t->sources[i].sent_bytes;
+    }
+    return sum;
+}
+
+/* If the content was already local, the transfer is that of an earlier version. */
+static void note_download(struct rollout_copy *d)
+{
+    struct transfer_info *t = hold_get_transfer(&d->hold);
+
+    if (t != NULL && t->bytes_fetched > 0) {
+        d->downloaded = t->hash;
+        d->fetched = count_fetched(d->hold.table->owner, t);
+    }
+    free(t);
+}
+
+/* A promotion moves the content to another slot than the one that has downloaded it. */
+static struct fetched_bytes find_fetched(struct rollout_copy *const *slots,
+                                         const struct hash *hash)
+{
+    for (enum hold_slot i = 0; i < HOLD_SLOTS; i++)
+        if (hash_equal(&slots[i]->downloaded, hash))
+            return slots[i]->fetched;
+    return (struct fetched_bytes){0};
+}
+
 static void on_hold_changed(struct hold *h, enum hold_event event, enum err e)
 {
     struct rollout_copy *d = (struct rollout_copy *)h;
@@ -138,6 +178,8 @@ static void on_hold_changed(struct hold *h, enum hold_event event, enum err e)
         apply_mode(d);
     if (event != HOLD_ENDED && event != HOLD_LOST)
         return;
+    if (e == ERR_OK)
+        note_download(d);
     if (e == ERR_OK || event == HOLD_LOST) {
         d->state = PROGRESS_RUNNING;
     } else if (e != ERR_NO_SPACE || !free_space(h->table->owner, d)) {
@@ -184,6 +226,7 @@ static bool get_progress(const struct hold *h, struct progress_report *out)
     *out = progress_of_transfer(t);
     out->remaining_s = has_estimate(t) ? t->remaining_s + 1 : 0;
     out->is_yielding = transfer_is_yielding(h->table->transfers, t->id);
+    out->fetched = count_fetched(h->table->owner, t);
     free(t);
     return true;
 }
@@ -333,6 +376,8 @@ static void follow_rule(struct deliveries *k, const struct rollout_rule *r,
         pursue(slots[goal_slots[kind]], is_allowed ? goal.image : NULL);
         update_state(slots[goal_slots[kind]]);
         report_goal(slots[goal_slots[kind]], &goal, &report.goals[kind]);
+        report.goals[kind].fetched =
+            find_fetched(slots, &report.goals[kind].hash);
         add_legacy_report(r, kind, &report.goals[kind], legacy);
     }
     target_report_put(k->cfg.reports, r->name, r->channel, &report);

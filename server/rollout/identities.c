@@ -76,7 +76,7 @@ enum err identities_add_target(const struct rollouts *r,
 
     if (t->state == TARGET_PENDING &&
         !node_id_equal(&t->node, &r->cfg.node->key.id) &&
-        rollouts_is_cut_off(r))
+        hosts_lacks_requested_state(r->cfg.hosts))
         t->reason =
             "its state is unknown, because this node reaches no full member";
     if (t->is_online && explain_clone(r, t, &reason)) {

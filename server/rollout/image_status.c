@@ -8,10 +8,9 @@
 #include "base/feature_level.h"
 #include "base/minmax.h"
 #include "base/text.h"
-#include "images/labels.h"
+#include "server/kv/kv.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
-#include "server/release/reports.h"
 #include "server/rollout/deliveries.h"
 #include "server/rollout/identities.h"
 #include "server/rollout/progress_queries.h"
@@ -57,14 +56,27 @@ static bool has_content(const struct target_report *report,
     return false;
 }
 
+/* Does the target keep another version, while the channel has not moved since a recovery? Such a
+ * target lists no refusal, because it takes the restored move for a replay of its own log. */
+static bool ignores_recovery(const struct rollouts *r,
+                             const struct rollout_rule *rule,
+                             const struct goal_report *g)
+{
+    uint64_t moved =
+        catalogue_agreed_revision(r->cfg.catalogue, rule->name, rule->channel);
+
+    return *g->version != '\0' && strcmp(g->version, g->refused) != 0 &&
+           moved / KV_REVISIONS_LOST <
+               node_kv_revision(r->cfg.kv) / KV_REVISIONS_LOST;
+}
+
 static void judge_target(const struct rollouts *r,
                          const struct rollout_rule *rule,
                          const struct rollout_goal *goal,
-                         const struct rollout_status *s,
+                         const struct rollout_status *s, const struct host *h,
                          struct rollout_target *t)
 {
     struct target_report report;
-    enum node_release release = rollouts_node_release(r, &t->node);
     enum progress_state state =
         target_report_find(r->cfg.reports, &t->node, rule, &report) ||
                 node_level_is_reached(r->cfg.node, FEATURE_LEVEL_RELEASES)
@@ -78,20 +90,21 @@ static void judge_target(const struct rollouts *r,
                                                             rule->channel))
         state = PROGRESS_RUNNING;
     t->state = TARGET_PENDING;
-    if (state == PROGRESS_COMPLETED && release == NODE_WITH_ROLLOUTS) {
+    if (state == PROGRESS_COMPLETED && h->release == NODE_WITH_ROLLOUTS) {
         t->state = TARGET_DONE;
         t->reason = "";
+        t->progress.fetched = report.goals[goal->kind].fetched;
     } else if (!t->is_online) {
         t->state = TARGET_OFFLINE;
         t->reason = "it is offline";
-    } else if (release == NODE_WITHOUT_ROLLOUTS) {
+    } else if (h->release == NODE_WITHOUT_ROLLOUTS) {
         t->state = TARGET_FAILED;
         t->reason = "it runs an older version of Firn, which ignores rollouts";
-    } else if (release == NODE_UNREPORTED) {
+    } else if (h->release == NODE_UNREPORTED) {
         t->reason = "it has not reported its labels yet";
     } else if (*s->version == '\0') {
         t->reason = "the channel has no version yet";
-    } else if (host_reports_is_disk_full(r->cfg.reports, &t->node)) {
+    } else if (h->cannot_write) {
         /* Such a host may be unable to learn of the version at all. */
         t->is_stalled = goal->image == NULL || has_content(&report, goal);
         t->state = t->is_stalled ? TARGET_PENDING : TARGET_FAILED;
@@ -101,6 +114,11 @@ static void judge_target(const struct rollouts *r,
                strcmp(goal->refused, report.goals[goal->kind].version) == 0) {
         t->is_stalled = true;
         t->reason = "it follows a move of the channel that this node refuses";
+    } else if (state == PROGRESS_REFUSED &&
+               ignores_recovery(r, rule, &report.goals[goal->kind])) {
+        t->state = TARGET_FAILED;
+        t->reason = "it keeps the signed version that it had before the "
+                    "recovery; promote that version again";
     } else if (progress_has_failed(state)) {
         t->state = failures[state].is_final ? TARGET_FAILED : TARGET_PENDING;
         t->is_stalled = !failures[state].is_final;
@@ -111,28 +129,24 @@ static void judge_target(const struct rollouts *r,
     }
 }
 
-/* A member without known labels may have them, so it counts for a while. */
+/* A reachable member whose labels are unknown is only noted in `s`. */
 static enum err is_target(struct rollouts *r, const struct rollout_rule *rule,
-                          const struct cluster_member *m,
+                          const struct cluster_member *m, const struct host *h,
                           struct rollout_status *s, bool *out)
 {
-    struct buf labels;
-    enum err e;
+    enum err e = host_has_labels(h, rule->where, out);
 
-    buf_init(&labels, SIZE_MAX);
-    e = rollouts_node_labels(r, &m->id, &labels);
-    *out = e == ERR_OK && labels_have((const char *)labels.ptr, rule->where);
-    buf_clear(&labels);
-    if (e != ERR_OK || *out ||
-        rollouts_node_release(r, &m->id) != NODE_UNREPORTED)
+    if (e != ERR_OK || *out || h->release != NODE_UNREPORTED)
         return e;
-    *out = m->is_consumer && rollouts_is_cut_off(r);
-    if (*out || !node_is_online(r->cfg.node, &m->id))
+    *out =
+        h->role == HOST_CONSUMER && hosts_lacks_requested_state(r->cfg.hosts);
+    if (*out || !h->is_reachable)
         return ERR_OK;
-    *out = clock_wall_ms() < m->since_ms + LABELS_MS ||
-           catalogue_age_ms(r->cfg.catalogue) < LABELS_MS;
-    if (!*out)
-        s->unlabelled = rollouts_node_name(r, &m->id);
+    if (clock_wall_ms() < m->since_ms + LABELS_MS ||
+        catalogue_age_ms(r->cfg.catalogue) < LABELS_MS)
+        s->joining = hosts_name(r->cfg.hosts, &m->id);
+    else
+        s->unlabelled = hosts_name(r->cfg.hosts, &m->id);
     return ERR_OK;
 }
 
@@ -162,7 +176,7 @@ static void find_obstacle(const struct rollout_rule *rule, const char *wanted,
                  "The rollout no longer delivers %s:%.100s; the channel points "
                  "at %s.",
                  rule->name, wanted, s->version);
-    else if (s->len == 0)
+    else if (s->len == 0 && s->joining == NULL)
         snprintf(s->obstacle, sizeof s->obstacle,
                  "The rollout has no targets, because no node has the labels "
                  "%s.",
@@ -190,13 +204,15 @@ enum err image_status_read(struct rollouts *r, const struct rollout_rule *rule,
     if (goal.image != NULL && hash_equal(&out->hash, &rule->release.hash))
         out->release = rule->release;
     while (e == ERR_OK && (m = node_next_member(n, &it)) != NULL) {
-        struct rollout_target t = rollouts_make_target(r, m);
+        struct host h = hosts_get(r->cfg.hosts, &m->id);
+        struct rollout_target t;
         bool is_selected;
 
-        e = is_target(r, rule, m, out, &is_selected);
+        e = is_target(r, rule, m, &h, out, &is_selected);
         if (!is_selected)
             continue;
-        judge_target(r, rule, &goal, out, &t);
+        t = rollouts_make_target(r, &h);
+        judge_target(r, rule, &goal, out, &h, &t);
         if (release_mark(&out->release, &t))
             e = identities_add_target(r, out, &t);
     }

@@ -109,8 +109,9 @@ static void compare_image(const struct rollout_monitor *m,
 
     memcpy(k->goal, s->version, sizeof k->goal);
     k->summary.state = state;
+    k->summary.is_halted = s->is_halted;
     /* A target that has failed may since have gone offline. */
-    k->summary.is_stuck = rollouts_knows_presence(m->rollouts)
+    k->summary.is_stuck = hosts_knows_presence(m->rollouts->cfg.hosts)
                               ? state != ROLLOUT_IDLE && rollout_is_stuck(s)
                               : s->is_halted;
     if (state == ROLLOUT_IDLE)
@@ -125,7 +126,7 @@ static void compare_image(const struct rollout_monitor *m,
         snprintf(text, sizeof text, "%s %s to %zu target%s.",
                  s->is_preload ? "Preloading" : "Delivering", s->title, s->len,
                  s->len == 1 ? "" : "s");
-        if (!fleet_view_is_complete(m->rollouts->cfg.node) &&
+        if (!hosts_knows_fleet(m->rollouts->cfg.hosts) &&
             !host_reports_are_current(m->rollouts->cfg.reports))
             snprintf(text, sizeof text, "%s %s.",
                      s->is_preload ? "Preloading" : "Delivering", s->title);
@@ -256,7 +257,7 @@ static void compare_stages(const struct rollout_monitor *m,
         report(m, k, "stage", text);
     k->stage = s->stage;
     k->summary.state = state;
-    k->summary.is_stuck = state == ROLLOUT_FAILED;
+    k->summary.is_stuck = k->summary.is_halted = state == ROLLOUT_FAILED;
 }
 
 static void report_end(const struct rollout_monitor *m,

@@ -34,7 +34,7 @@ struct rollout_summary {
     char name[IMAGE_NAME_SIZE];
     char channel[IMAGE_NAME_SIZE]; /* "" for a configuration */
     enum rollout_state state;
-    bool is_stuck;
+    bool is_stuck, is_halted;
 };
 
 /* Start with *it = 0. The result is valid until the next check, and NULL at the end. */

@@ -12,14 +12,13 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "images/catalogue.h"
+#include "server/hosts/hosts.h"
 #include "server/release/reports.h"
 #include "server/rollout/status.h"
 
-struct cluster_member;
 struct config_followers;
 struct configs;
 struct copies;
-struct label_keys;
 struct node;
 struct node_kv;
 
@@ -42,7 +41,7 @@ struct rollouts_config {
     struct copies *copies;
     struct configs *configs;
     struct config_followers *followers;
-    struct label_keys *labels;
+    struct hosts *hosts;
     struct host_reports *reports;
     void (*news)(const struct rollout_news *news, void *arg);
     void *arg;
@@ -67,29 +66,13 @@ void rollouts_free(struct rollouts *r);
 
 /* Call this on every tick. `has_listeners`: a client receives this node's events. */
 void rollouts_tick(struct rollouts *r, bool has_listeners);
-/* As host_reports_refresh(), if the cluster has a rule or a configuration. `r` may be NULL, but
- * `done` may not. */
+/* As host_reports_refresh(), if the cluster has a rule or a configuration. `r` may be NULL. */
 void rollouts_refresh(struct rollouts *r, host_reports_fn *done, void *arg);
 /* The catalogue or the labels of this node have changed. */
 void rollouts_note_images(struct rollouts *r);
 /* A configuration has changed. */
 void rollouts_note_configs(struct rollouts *r);
 
-/* The name of this node or of a member, or "". */
-const char *rollouts_node_name(const struct rollouts *r,
-                               const struct node_id *node);
-/* Does this node know which consumers are online? */
-bool rollouts_knows_presence(const struct rollouts *r);
-/* Has a client asked this consumer for the state of other hosts, which no full member has sent? */
-bool rollouts_is_cut_off(const struct rollouts *r);
-/* The fields of a target that describe the member, except for the labels. */
+/* The fields of a target that describe its host, except for the labels. */
 struct rollout_target rollouts_make_target(const struct rollouts *r,
-                                           const struct cluster_member *m);
-/* As catalogue_node_release(), but a host report counts too. */
-enum node_release rollouts_node_release(const struct rollouts *r,
-                                        const struct node_id *node);
-/* Write the labels of a member as a string, including the changes that it has not applied yet. The
- * errors are those of buf_add(). */
-ERR_RESULT enum err rollouts_node_labels(const struct rollouts *r,
-                                         const struct node_id *node,
-                                         struct buf *out);
+                                           const struct host *h);

@@ -62,6 +62,8 @@ static void parse_preload(const json_t *preload, struct rollout_rule *out)
     out->preload.after =
         (uint64_t)json_integer_value(json_object_get(preload, "after"));
     out->preload.member = (uint32_t)stored_number(preload, "member");
+    out->preload.is_standalone =
+        json_is_true(json_object_get(preload, "standalone"));
     if (hash == NULL || hash_parse(hash, &out->preload.hash) != ERR_OK ||
         out->preload.after > INT64_MAX ||
         !copy_name(json_string_value(json_object_get(preload, "version")),
@@ -117,9 +119,11 @@ enum err rollout_rule_format(const struct rollout_rule *r, struct buf *out)
         r->is_background ? json_true() : NULL, "preload",
         *r->preload.version == '\0'
             ? json_null()
-            : json_pack("{s:s, s:s, s:I, s:I}", "version", r->preload.version,
-                        "hash", hash, "after", (json_int_t)r->preload.after,
-                        "member", (json_int_t)r->preload.member));
+            : json_pack("{s:s, s:s, s:I, s:I, s:o*}", "version",
+                        r->preload.version, "hash", hash, "after",
+                        (json_int_t)r->preload.after, "member",
+                        (json_int_t)r->preload.member, "standalone",
+                        r->preload.is_standalone ? json_true() : NULL));
     text = root != NULL ? json_dumps(root, JSON_COMPACT) : NULL;
     e = text != NULL ? buf_add(out, text, strlen(text)) : ERR_NOMEM;
     free(text);

@@ -117,7 +117,7 @@ static void on_channels(enum err e, void *arg)
         end_step(e, s);
         return;
     }
-    if (node_channels_is_cut_off(s->channels))
+    if (node_channels_lacks_majority(s->channels))
         s->majority_ms = 0;
     else if (s->majority_ms == 0)
         s->majority_ms = loop_now_ms(s->loop);

@@ -55,20 +55,29 @@ static bool is_driver(const struct stage_driver *k)
 
     if (node_kv_is_leader(cfg->kv))
         return true;
+    if (node_is_consumer(cfg->node, &cfg->node->key.id))
+        return false;
     consensus_get_info(node_kv_consensus(cfg->kv), &info);
     if (!info.has_leader || cfg->node->cluster.now == NULL ||
-        catalogue_node_release(cfg->catalogue, &info.leader) !=
-            NODE_WITHOUT_ROLLOUTS)
+        hosts_get(cfg->hosts, &info.leader).release != NODE_WITHOUT_ROLLOUTS)
         return false;
     while ((m = members_next(cfg->node->cluster.now->members, &it)) != NULL)
-        if (!m->is_consumer && config_node_is_online(cfg->node, &m->id) &&
-            catalogue_node_release(cfg->catalogue, &m->id) ==
-                NODE_WITH_ROLLOUTS)
+        if (!m->is_consumer && hosts_is_online(cfg->hosts, &m->id) &&
+            hosts_get(cfg->hosts, &m->id).release == NODE_WITH_ROLLOUTS)
             return node_id_equal(&m->id, &cfg->node->key.id);
     return false;
 }
 
 /* ---- one step -------------------------------------------------------------*/
+
+/* A joining host may become a target, but delays the release no longer than a slow target would. */
+static bool awaits_labels(const struct stage_run *run,
+                          const struct rollout_status *s)
+{
+    return s->joining != NULL &&
+           now_ms(run->driver) <
+               run->timer.since_ms + s->release.plan.timeout_ms;
+}
 
 /* Clears `s`, which was read with the result `e`. ERR_AGAIN: the release stays as it is. */
 static enum err step_release(struct stage_run *run, enum err e,
@@ -79,8 +88,10 @@ static enum err step_release(struct stage_run *run, enum err e,
         run->stamp = stamp;
         run->timer = (struct release_timer){0};
     }
+    if (s->joining != NULL && run->timer.since_ms == 0)
+        run->timer.since_ms = now_ms(run->driver);
     /* The status has no release if a rule asks for other content by now. */
-    if (e == ERR_OK && (s->release.id == 0 ||
+    if (e == ERR_OK && (s->release.id == 0 || awaits_labels(run, s) ||
                         !release_step(release, &run->timer, s->targets, s->len,
                                       s->ignored, now_ms(run->driver))))
         e = ERR_AGAIN;

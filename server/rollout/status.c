@@ -86,6 +86,9 @@ bool rollout_is_stuck(const struct rollout_status *s)
 static enum rollout_outcome find_outcome(const struct rollout_status *s,
                                          struct release_terms terms)
 {
+    bool awaits_labels =
+        s->joining != NULL &&
+        (terms.tolerance.number == 0 || s->release.state != RELEASE_COMPLETED);
     enum rollout_outcome outcome;
 
     if (s->is_unconfirmed)
@@ -96,7 +99,9 @@ static enum rollout_outcome find_outcome(const struct rollout_status *s,
     if (*s->obstacle != '\0')
         return OUTCOME_IMPOSSIBLE;
     outcome = release_judge(&s->release, terms, s->targets, s->len);
-    return outcome == OUTCOME_SUCCESS && s->is_early ? OUTCOME_OPEN : outcome;
+    return outcome == OUTCOME_SUCCESS && (s->is_early || awaits_labels)
+               ? OUTCOME_OPEN
+               : outcome;
 }
 
 static void append(char message[static ROLLOUT_MESSAGE_SIZE], const char *text)
@@ -142,7 +147,7 @@ static void name_targets(const struct rollout_status *s,
 void rollout_summarize(const struct rollout_status *s,
                        char out[static ROLLOUT_MESSAGE_SIZE])
 {
-    if (s->is_cut_off && !s->is_halted) {
+    if (s->is_unknown && !s->is_halted) {
         snprintf(out, ROLLOUT_MESSAGE_SIZE,
                  "The progress of %s is unknown, because this node reaches no "
                  "full member.",
@@ -167,5 +172,10 @@ enum rollout_outcome rollout_judge(const struct rollout_status *s,
     rollout_summarize(s, message);
     if (*s->obstacle == '\0')
         name_targets(s, message);
+    if (*s->obstacle == '\0' && s->joining != NULL) {
+        append(message, " ");
+        append(message, s->joining);
+        append(message, " has not reported its labels yet.");
+    }
     return find_outcome(s, terms);
 }

@@ -44,7 +44,7 @@ struct rollout_status {
     /* The client waits for an earlier release, which has ended in this state. */
     enum release_state earlier;
     bool is_unconfirmed; /* the node cannot reach a majority */
-    bool is_cut_off;     /* see rollouts_is_cut_off() */
+    bool is_unknown;     /* see hosts_lacks_requested_state() */
     bool is_paused, is_halted;
     bool is_early; /* the first targets may still be about to report */
     /* A sentence that says why no wait can succeed, apart from the targets; or "". */
@@ -52,7 +52,10 @@ struct rollout_status {
     uint64_t remaining_s; /* an estimate; 0: unknown */
     const char
         *unlabelled; /* an online member whose labels are unknown, or NULL */
-    size_t ignored;  /* followers that run with --once */
+    /* A member whose labels are about to arrive, or NULL. It is not a target, but may become one, so
+     * the release cannot succeed yet. */
+    const char *joining;
+    size_t ignored; /* followers that run with --once */
 
     struct rollout_target *targets;
     size_t len, cap;

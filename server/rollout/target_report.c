@@ -22,6 +22,13 @@ static enum err write_goal(const struct goal_report *g, struct buf *out)
     return e;
 }
 
+static enum err write_fetched(const struct fetched_bytes *f, struct buf *out)
+{
+    enum err e = buf_add_varint(out, f->total);
+
+    return e == ERR_OK ? buf_add_varint(out, f->from_consumers) : e;
+}
+
 void target_report_put(struct host_reports *k, const char *name,
                        const char *channel, const struct target_report *r)
 {
@@ -35,6 +42,8 @@ void target_report_put(struct host_reports *k, const char *name,
         e = buf_add_varint(&value, r->channel_revision);
     for (size_t i = 0; r != NULL && e == ERR_OK && i < GOAL_KINDS; i++)
         e = write_goal(&r->goals[i], &value);
+    for (size_t i = 0; r != NULL && e == ERR_OK && i < GOAL_KINDS; i++)
+        e = write_fetched(&r->goals[i].fetched, &value);
     host_reports_update(k, key,
                         (struct slice){value.ptr, e == ERR_OK ? value.len : 0});
     buf_clear(&value);
@@ -49,6 +58,15 @@ static bool read_word(struct cursor *c, char out[static IMAGE_NAME_SIZE])
     memcpy(out, word.ptr, word.len);
     out[word.len] = '\0';
     return true;
+}
+
+/* The report of a 0.6.0 node ends before these figures. */
+static void read_fetched(struct cursor *c, struct fetched_bytes *out)
+{
+    if (!cursor_varint(c, &out->total) ||
+        !cursor_varint(c, &out->from_consumers) ||
+        out->total > PROGRESS_FIGURE_MAX || out->from_consumers > out->total)
+        *out = (struct fetched_bytes){0};
 }
 
 bool target_report_parse(struct slice value, struct target_report *out)
@@ -70,6 +88,8 @@ bool target_report_parse(struct slice value, struct target_report *out)
             if (strcmp(state, progress_state_name(s)) == 0)
                 g->state = s;
     }
+    for (size_t i = 0; i < GOAL_KINDS; i++)
+        read_fetched(&c, &out->goals[i].fetched);
     return true;
 }
 

@@ -14,6 +14,7 @@ struct goal_report {
     struct hash hash;              /* zero: the target does not work on it */
     enum progress_state state;     /* of that content */
     char refused[IMAGE_NAME_SIZE]; /* a version, or "" */
+    struct fetched_bytes fetched; /* by the completed download; zero: unknown */
 };
 
 struct target_report {

@@ -10,11 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/boot_id.h"
 #include "base/io.h"
 #include "base/log.h"
 
 #define RECORD_MAX (128u << 10) /* bytes */
-#define BOOT_ID_SIZE 37
 #define ID_LEN (UPLOAD_ID_SIZE - 1)
 
 void upload_spec_clear(struct upload_spec *spec)
@@ -43,15 +43,6 @@ static ssize_t read_small_file(const char *path, char *out, size_t cap)
     return len;
 }
 
-/* The id that the kernel chooses at each boot; "" if it is not available. */
-static void read_boot_id(char out[static BOOT_ID_SIZE])
-{
-    ssize_t len = read_small_file("/proc/sys/kernel/random/boot_id", out,
-                                  BOOT_ID_SIZE - 1);
-
-    out[len > 0 ? len : 0] = '\0';
-}
-
 static enum err make_dir(const char *dir)
 {
     char parent[PATH_MAX];
@@ -71,7 +62,7 @@ enum err upload_record_write(const char *dir, const struct upload_spec *spec,
     enum err e;
 
     if (state->is_same_boot)
-        read_boot_id(boot);
+        boot_id_read(boot);
     hash_format(&state->hash, hash);
     record = json_pack("{s:b, s:I, s:s, s:s, s:s, s:I, s:I, s:s, s:s*, s:s*}",
                        "image", (int)spec->is_image, "length",
@@ -113,7 +104,7 @@ enum err upload_record_parse(const char *text, size_t len,
         json_decref(record);
         return ERR_PARSE;
     }
-    read_boot_id(this_boot);
+    boot_id_read(this_boot);
     *spec = (struct upload_spec){.is_image = is_image,
                                  .length = (uint64_t)length,
                                  .creator = strdup(creator),

@@ -9,7 +9,7 @@ import { writeRandom } from '../node/lib/content.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { startService } from './client.mjs';
 import { startRsync } from './rsync.mjs';
-import { checkEqual, inTurn, median, MB, MiB, spread, table, warmMemory } from './runs.mjs';
+import { buildsOf, checkEqual, comparisonRows, inTurn, MB, MiB, table, warmMemory } from './runs.mjs';
 
 const FILES = 20_000;
 
@@ -52,9 +52,9 @@ function checked(outer, source, copy) {
 
 /** The host takes free memory back after two seconds. Like rsync, each command therefore starts
  * directly after warmMemory(), which is not timed. */
-async function sendAndGet(scope, source, cwd, isTcpOnly) {
-  const sender = await startService(scope, { isTcpOnly });
-  const receiver = await startService(scope, { cwd, isTcpOnly });
+async function sendAndGet(scope, source, cwd, options) {
+  const sender = await startService(scope, options);
+  const receiver = await startService(scope, { ...options, cwd });
   await warmMemory();
   const sent = await sender.firn('send', '--json', source);
   await warmMemory();
@@ -67,18 +67,14 @@ export function compareFiles(o, cases = usualCases(o.size)) {
     const rsync = await startRsync(outer);
     const source = join(o.dir, 'source');
     const rows = [];
-    for (const { name, write, flags, isTcpOnly } of cases.filter((c) => c.name.includes(o.path))) {
+    for (const { name, write, flags, isTcpOnly } of cases.filter((c) => new RegExp(o.path).test(c.name))) {
       write(source);
-      const results = await inTurn(o.pairs, {
-        rsync: () => checked(outer, source, (dir) => rsync(source, dir, flags)),
-        Firn: () => checked(outer, source, (dir, scope) => sendAndGet(scope, source, dir, isTcpOnly)),
-      });
-      const firn = ['seconds', 'get'].map((key) => results.Firn.map((result) => result[key]));
-      rows.push([name, spread(results.rsync), ...firn.map((times) => spread(times)),
-        ...firn.map((times) => (median(results.rsync) / median(times)).toFixed(2))]);
+      const named = Object.fromEntries(buildsOf(o).map(([program, build]) =>
+        [program, () => checked(outer, source, (dir, scope) => sendAndGet(scope, source, dir, { build, isTcpOnly }))]));
+      if (o.with.includes('rsync')) named.rsync = () => checked(outer, source, async (dir) => ({ seconds: await rsync(source, dir, flags) }));
+      rows.push(...comparisonRows(name, await inTurn(o.pairs, named), ['seconds', 'get']));
       rmSync(source, { recursive: true });
     }
-    return table('From file to file, seconds',
-      ['', 'rsync', 'send + get', 'get', 'rsync / (send + get)', 'rsync / get'], rows);
+    return table('From file to file', ['', 'seconds', 'Firn / this', 'get alone, s'], rows);
   });
 }

@@ -2,14 +2,14 @@
 // the cores, so the CPU time and the counters compare sizes better than the seconds do.
 
 import { randomBytes, randomFillSync } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { openBrowser, openPage } from '../node/lib/browser.mjs';
 import { Deployment } from '../node/lib/deployment.mjs';
-import { cpuOf, processesOf, untilEach } from '../node/lib/fleet.mjs';
+import { bytesOf, cpuOf, givePriority, processesOf, untilEach } from '../node/lib/fleet.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { until } from '../node/lib/wait.mjs';
 import { untilIdle } from './fleet.mjs';
@@ -23,7 +23,6 @@ const IDLE_MS = 20_000;
 const STARVED_MS = 60_000;
 const STARVED_CORES = 0.1;
 const SLICE_MS = 10;
-const MEMBER_NICE = -15;
 const THROTTLE_NICE = -20; // or the resumed nodes would use the whole budget in one slice
 const STEPS = ['idle', 'image', 'config', 'ask', 'restart', 'starve'];
 
@@ -53,22 +52,6 @@ async function startFollowers(scope, { consumers }) {
     scope.after(() => child.kill('SIGKILL') && child.done);
   }
   await untilEach(consumers, 'every host follows', (node) => existsSync(join(dir, node.name, 'app.conf')), LIMIT_MS);
-}
-
-/** Linux keeps a priority for each thread, and new threads inherit it. */
-function givePriority(nodes) {
-  for (const pid of nodes.flatMap(processesOf))
-    for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), MEMBER_NICE);
-}
-
-/** The frames that the node's host has sent and the IP packets that it has received, which excludes the ARP
- * requests of other hosts. The kernel counts them, because a scrape makes a consumer fetch other hosts' state. */
-function bytesOf({ pid }) {
-  const rows = (file, label) => readFileSync(`/proc/${pid}/net/${file}`, 'latin1').split('\n')
-    .map((line) => line.trim().split(/[: ]+/)).filter(([first]) => first === label);
-  const [[names, values], [loopback], [link]] = [rows('netstat', 'IpExt'), rows('dev', 'lo'), rows('dev', 'eth0')];
-  const [received, sent] = [1, 9];
-  return Number(values[names.indexOf('InOctets')]) - Number(loopback[received]) + Number(link[sent]);
 }
 
 /** Waits for the first blocks, because a write that begins during the starvation may time out. */

@@ -21,7 +21,9 @@ export async function createLan(scope, count, mbitOf = () => 200) {
   const hosts = await Netns.lan(scope, count);
   for (const [i, host] of hosts.entries()) {
     const ends = [[host, host.links[0].name], [hosts.bridge, `port${i + 1}`]];
-    for (const [ns, device] of mbitOf(i) ? ends : []) await tc(ns, 'qdisc', 'add', 'dev', device, ...limit(mbitOf(i)));
+    /** Limits a link that has no limit yet. */
+    host.limit = (mbit) => Promise.all(ends.map(([ns, device]) => tc(ns, 'qdisc', 'add', 'dev', device, ...limit(mbit))));
+    if (mbitOf(i)) await host.limit(mbitOf(i));
     /** Changes the rate at which the host sends, as in "2mbit". */
     host.setRate = (rate) => tc(host, 'qdisc', 'change', 'dev', host.links[0].name,
       'root', 'tbf', 'rate', rate, 'burst', '16k', 'latency', '50ms');
@@ -44,6 +46,18 @@ export async function queueFairly(host, mbit, peers) {
     await run('qdisc add', `parent ${id} bfifo limit ${mbit * 2500}`);
     await run('filter add', `parent 1: protocol ip u32 match ip dst ${peer.address} flowid ${id}`);
   }
+}
+
+export async function hasCodel(scope) {
+  const ns = await Netns.create(scope, 'codel');
+  return (await ns.run('tc', ['qdisc', 'add', 'dev', 'lo', 'root', 'fq_codel'])).code === 0;
+}
+
+/** Puts fq_codel before the limit on what `host` sends. */
+export async function queueWithCodel(host, mbit) {
+  const add = (rest) => tc(host, ...`qdisc replace dev ${host.links[0].name} ${rest}`.split(' '));
+  await add(`root handle 1: tbf rate ${mbit}mbit burst 8k latency 20ms`);
+  await add('parent 1:1 fq_codel');
 }
 
 /** Runs `copy()`, which returns seconds, and counts the bytes on the link of `host`. */

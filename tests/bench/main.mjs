@@ -12,11 +12,13 @@ import { compareBackground } from './background.mjs';
 import { compareBuffers } from './buffers.mjs';
 import { compareConfigChanges, measureCatalogue } from './catalogue.mjs';
 import { compareCommit } from './commit.mjs';
+import { compareManyCores } from './cores.mjs';
 import { compareDisks } from './disks.mjs';
 import { compareDocs } from './docs.mjs';
 import { measureEngine } from './engine.mjs';
 import { compareFiles } from './files.mjs';
 import { compareFleets } from './fleet.mjs';
+import { measureFleetFlows } from './fleet_flows.mjs';
 import { measureFleetGrowth } from './fleet_growth.mjs';
 import { measureFleetIdle } from './fleet_idle.mjs';
 import { measureFleetRebuild } from './fleet_rebuild.mjs';
@@ -26,6 +28,8 @@ import { compareSmallGets } from './gets.mjs';
 import { compareHashes } from './hash.mjs';
 import { placeImages } from './images.mjs';
 import { compareImports } from './import.mjs';
+import { measureIrohRelay } from './iroh_relay.mjs';
+import { compareJobBytes, compareJobTimes, compareUnrelated, measureJobMemory } from './job.mjs';
 import { checkKeyLimits, compareKeys } from './kv.mjs';
 import { compareLargeDisk } from './large_disk.mjs';
 import { compareFastSwarm, compareHttps, measureMemoryLimit } from './links.mjs';
@@ -53,14 +57,20 @@ const PARTS = {
   'disks-bytes': compareDisks,
   'disks-swarm': compareSwarms,
   fleet: compareFleets,
+  'fleet-flows': measureFleetFlows,
   'fleet-growth': measureFleetGrowth,
   'fleet-idle': measureFleetIdle,
   'fleet-rebuild': measureFleetRebuild,
+  'job-bytes': compareJobBytes,
+  'job-time': compareJobTimes,
+  'job-unrelated': compareUnrelated,
+  'job-memory': measureJobMemory,
   'large-disk': compareLargeDisk,
   'links-https': compareHttps,
   'links-swarm': compareFastSwarm,
   'links-memory': measureMemoryLimit,
   commit: compareCommit,
+  cores: compareManyCores,
   nbd: compareNbd,
   import: compareImports,
   transfer: compareTransfers,
@@ -74,6 +84,7 @@ const PARTS = {
   hash: compareHashes,
   upload: compareUploads,
   paths: comparePaths,
+  'iroh-relay': measureIrohRelay,
   buffers: compareBuffers,
   background: compareBackground,
   images: placeImages,
@@ -90,7 +101,9 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(background|catalogue|commit|configs|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|large-disk|links|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(background|catalogue|commit|configs|cores|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|job|iroh-relay|large-disk|links|nbd)/.test(name));
+
+const PROGRAMS = ['Firn', 'baseline', 'rsync', 'rsync-4k'];
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 
@@ -99,6 +112,7 @@ function options() {
     options: {
       build: { type: 'string', default: process.env.FIRN_BUILD ?? 'build' },
       baseline: { type: 'string' },
+      with: { type: 'string', default: 'Firn,baseline,rsync' },
       flags: { type: 'string', multiple: true, default: [] },
       size: { type: 'string', default: '1000000000' },
       pairs: { type: 'string', default: '5' },
@@ -115,6 +129,7 @@ function options() {
   const o = {
     build: resolve(values.build),
     baseline: values.baseline && resolve(values.baseline),
+    with: values.with.split(','),
     flags: values.flags,
     size: Number(values.size),
     pairs: Number(values.pairs),
@@ -129,6 +144,7 @@ function options() {
   };
   const unknown = o.only.find((name) => !PARTS[name]);
   if (unknown) throw new Error(`--only: there is no "${unknown}"`);
+  if (!o.with.every((name) => PROGRAMS.includes(name))) throw new Error(`--with takes some of ${PROGRAMS.join(', ')}`);
   for (const name of ['size', 'pairs', 'versions']) {
     if (!Number.isInteger(o[name]) || o[name] < 1) {
       throw new Error(`--${name} must be a whole number above zero`);
@@ -153,7 +169,7 @@ async function run() {
       note(`${o.size} random bytes`);
       o.file = writeRandom(join(o.dir, 'content'), o.size);
     }
-    if (o.only.some((name) => /^(commit|import|disks|fleet-rebuild|nbd)/.test(name)) && !existsSync(join(o.images, 'v3.qcow2'))) {
+    if (o.only.some((name) => /^(commit|import|disks|fleet-rebuild|job-bytes|job-time|nbd)/.test(name)) && !existsSync(join(o.images, 'v3.qcow2'))) {
       note(`building three Debian images in ${o.images}`);
       await command(fileURLToPath(new URL('make-images', import.meta.url)), o.images);
     }

@@ -12,6 +12,16 @@ export const MiB = 1024 * 1024;
 
 const WARM = 2000 * MiB;
 
+/**
+ * The options of ./run that comparisons of several programs use, and a temporary folder.
+ * @typedef {{ build: string, baseline?: string, with: string[], path: string, pairs: number, size: number,
+ *   images: string, dir: string }} Options
+ */
+
+/** @type {(o: Options) => [name: string, folder: string][]} */
+export const buildsOf = (o) => Object.entries({ Firn: o.build, baseline: o.baseline })
+  .filter(([name, build]) => build && o.with.includes(name));
+
 export function note(text) {
   process.stderr.write(`bench: ${text}\n`);
 }
@@ -110,6 +120,18 @@ export function program(build, name) {
     throw new Error(`${path} is not there; build it with: ninja ${name}`);
   }
   return path;
+}
+
+/**
+ * A row for each program in the `results` of inTurn(), with a cell for each of `fields`. The first field
+ * is followed by Firn's median, divided by the program's.
+ * @type {(title: string, results: Record<string, object[]>, fields: string[]) => string[][]}
+ */
+export function comparisonRows(title, results, [first, ...others]) {
+  const valuesOf = (runs, field) => runs.map((run) => run[field]);
+  return Object.entries(results).map(([name, runs]) => [`${title}, ${name}`, spread(valuesOf(runs, first)),
+    results.Firn && name !== 'Firn' ? (median(valuesOf(results.Firn, first)) / median(valuesOf(runs, first))).toFixed(2) : '',
+    ...others.map((field) => field in runs[0] ? spread(valuesOf(runs, field)) : '')]);
 }
 
 /** A Markdown table from rows of cells. */

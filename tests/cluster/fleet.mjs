@@ -8,14 +8,19 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { median, MiB, note, table } from '../bench/runs.mjs';
-import { cpuOf, Fleet, mapLimited, watchIdle } from '../node/lib/fleet.mjs';
+import { formCluster, startNode, untilVoters } from '../node/lib/cluster.mjs';
+import { bytesOf, cpuOf, Fleet, givePriority, mapLimited, untilEach, watchIdle } from '../node/lib/fleet.mjs';
+import { Netns } from '../node/lib/netns.mjs';
 import { guard, scoped, tempDir } from '../node/lib/scope.mjs';
+import { callerOf } from '../soak/weeks/model/socket.mjs';
 
 const BATCH = 15;
 const JOIN_LIMIT_S = 90;
 const SETTLE_MS = 90_000; // unused connections are closed after a minute
 // Each document is synced every five minutes. A shorter watch would include that traffic only by chance.
 const WATCH_MS = 300_000;
+const KEYS_LIMIT_MS = 600_000;
+const WAIT_LIMIT_KB = 500;
 
 const rows = [];
 
@@ -165,6 +170,65 @@ const churn = (size = 300) => scoped(async (scope) => {
   report('private MiB after, most', Math.max(...after.privateMemory) / MiB);
 });
 
+/** Starts a node in the namespace `ns`. Clients use its Unix socket, which needs no relay process. */
+async function startHost(scope, ns, env) {
+  const socket = `${tempDir(scope)}/api`;
+  await ns.ip('-6', 'address', 'flush', 'dev', 'eth0'); // bytesOf() counts only IPv4
+  const node = await startNode(scope, { name: ns.label, ns, env, relay: '127.0.0.1:0', discovery: ['lan', 'exchange'],
+    args: [`--http.listen=127.0.0.1:0,unix:${socket}`], cli: { url: `unix:${socket}` } });
+  scope.after(() => node.kill9());
+  return Object.assign(node, { name: ns.label, call: callerOf(socket) });
+}
+
+/** Writes `key`, and calls `onRead(node)` as soon as each of `consumers` has it. */
+async function spreadKey(member, consumers, key, onRead) {
+  const path = `/api/v1/cluster/kv/${key}`;
+  const succeeds = (request) => request.then(({ status }) => status < 300, () => false);
+  await untilEach([member], 'the key is written', () => succeeds(member.call('PUT', path, { body: '1' })), KEYS_LIMIT_MS);
+  await untilEach(consumers, 'every consumer reads the key', async (node) => {
+    const isRead = await succeeds(node.call('GET', `${path}?consistency=local`)) && await succeeds(node.call('GET', path));
+    if (isRead) onRead?.(node);
+    return isRead;
+  }, KEYS_LIMIT_MS);
+}
+
+/** The members' machines are up during the wait, so each datagram to them also causes an ICMP error.
+ * The members have priority, because each would otherwise get only a hundredth of a core. */
+const wait = (size = 250, seconds = 120) => scoped(async (scope) => {
+  const hosts = await Netns.lan(scope, 3 + size);
+  const members = await mapLimited(hosts.slice(0, 3), 3, (ns) => startHost(scope, ns));
+  await formCluster(members);
+  await untilVoters(members, 3);
+  const env = { FIRN_CLUSTER_JOIN: await members[0].quiet('cluster', 'invite', '--consumer', '--reusable') };
+  givePriority(members);
+  const consumers = [];
+  for (let at = members.length; at < hosts.length; at += BATCH) {
+    const batch = await mapLimited(hosts.slice(at, at + BATCH), 4, (ns) => startHost(scope, ns, env));
+    await untilEach(batch, 'the consumers join', async (node) => (await node.api('GET', '/cluster')).state === 'member');
+    note(`${consumers.push(...batch)} consumers have joined`);
+  }
+  await spreadKey(members[0], consumers, 'joined');
+  await sleep(10_000); // for the addresses of the neighbours
+
+  const before = new Map(consumers.map((node) => [node, bytesOf(node)]));
+  const kBOf = (node) => (bytesOf(node) - before.get(node)) / 1000;
+  const boot = (nodes) => mapLimited(nodes, 8, (node) => node.restart({ samePort: true, sameHttp: true }));
+  await Promise.all([...members, ...consumers].map((node) => node.kill9()));
+  await boot(consumers);
+  await sleep(1000 * seconds);
+  report(`kB in and out of each of ${size} consumers in ${seconds} s without members, median`, median(consumers.map(kBOf)));
+  report('CPU time of a consumer until then, s, median', median(consumers.map(cpuOf)));
+
+  const [start, moved] = [performance.now(), []];
+  await boot(members);
+  givePriority(members);
+  await spreadKey(members[0], consumers, 'returned', (node) => moved.push(kBOf(node)));
+  report('all consumers read the keys, s after the members start', (performance.now() - start) / 1000);
+  report('kB until a consumer reads the keys, median', median(moved));
+  report('the same, most', Math.max(...moved), WAIT_LIMIT_KB);
+  await Promise.all(consumers.map((node) => node.kill9()));
+});
+
 if (readFileSync('/proc/net/dev', 'latin1').match(/^ *\S+:/gm).length !== 1) {
   throw new Error('these measurements need a network namespace of their own');
 }
@@ -173,5 +237,5 @@ execFileSync('ip', ['addr', 'add', '10.77.0.1/16', 'dev', 'lo']);
 process.env.FIRN_TMP ??= '/dev/shm';
 
 const [name, ...numbers] = process.argv.slice(2);
-await { join, overload, rollout, idle, churn }[name](...numbers.map((n) => Number(n) || undefined));
+await { join, overload, rollout, idle, churn, wait }[name](...numbers.map((n) => Number(n) || undefined));
 console.log(`${table(name, ['', 'measured', 'limit'], rows)}\n`);

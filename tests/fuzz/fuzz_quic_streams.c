@@ -77,7 +77,7 @@ static const struct fuzzed_protocol {
     {GOSSIP_ALPN_ONE},    {"/firn/raft/1", 1},  {"/firn/raft/2", 2},
     {"/firn/raft/3", 3},  {"/firn/raft/4", 4},  {NODE_DRAIN_ALPN},
     {NODE_PROGRESS_ALPN}, {"/firn/raft/5", 5},  {NODE_REPORTS_ALPN},
-    {NODE_ACCESS_ALPN},
+    {NODE_ACCESS_ALPN},   {"/firn/raft/6", 6},
 };
 
 /* The id of FUZZ_PEER, and the hashes of add_blob() and of two blobs that the corpus delivers. */

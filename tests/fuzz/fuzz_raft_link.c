@@ -1,7 +1,8 @@
 /* links: firn_raft */
 /* The streams of a Raft connection: heads with their messages, and calls. The Raft process
  * gets only complete messages that are addressed to it, under the sender's proven id, and
- * every call gets one outcome. Of a consumer, it gets only acknowledgements, reads and reports.
+ * every call gets one outcome. Of a consumer, it gets only acknowledgements, reads, reports and
+ * positions.
  *
  * Input: the flags below, the size of a piece (0: all), then the bytes. */
 #include "base/feature_level.h"
@@ -100,6 +101,12 @@ MOCK(frames_send);
 enum err __wrap_frames_send(struct frames *f, uint8_t type, struct slice head,
                             struct slice content)
 {
+    if (type == FRAME_COMPARE) {
+        REQUIRE((flags & IS_LEADER) != 0 &&
+                content.len == sizeof(struct lineage_position));
+        calls++;
+        return ERR_OK;
+    }
     if ((flags & IS_CONSUMER) != 0 && type != FRAME_READ) {
         check_consumer_frame(type, content);
         return ERR_OK;

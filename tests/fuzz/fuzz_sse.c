@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/cmd/events.h"
+#include "cli/client/sse.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 

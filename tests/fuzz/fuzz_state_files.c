@@ -11,9 +11,9 @@
 #include "real_node.inc.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
+#include "server/hosts/presence.h"
 #include "server/kv/shared_settings.h"
 #include "server/node/audit.h"
-#include "server/node/presence.h"
 #include "server/release/report_file.h"
 #include "server/services/registry.h"
 
@@ -300,7 +300,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         {"audit", check_audit},        {"key", check_key},
         {"presence", check_presence},  {"services", check_services},
         {"overlays", check_overlays},  {"labels", check_labels},
-        {"reports", check_reports},
+        {"reports", check_reports},    {"token-creators", check_tokens},
     };
     const struct slice in = {data, len};
     char path[PATH_MAX + 16];

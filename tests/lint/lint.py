@@ -5,7 +5,8 @@
 
 Include arrows point down (docs/architecture.md); a foreign library is spoken
 to in its own place only; dangerous calls are not made; what a header declares
-is explained there; nothing names the machine it was written on.
+is explained there; only server/hosts merges the state of hosts; nothing names
+the machine it was written on.
 """
 import os
 import re
@@ -17,7 +18,7 @@ P2P = {*LOW, "formats", "limits", "store", "quic", "discovery", "blobs",
        "gossip", "transfers", "peers/wire", "peers/membership", "peers",
        "documents", "relay", "trust"}
 NODE = {*P2P, "server/config", "server/auth", "server/node"}
-CLI = {*LOW, "formats", "store", "trust", "unpack"}  # these need no node
+CLI = {*LOW, "formats", "store", "trust", "unpack", "delta"}  # need no node
 ARROWS: dict[str, set[str]] = {
     "base": set(),
     "formats": {"base"},
@@ -38,25 +39,27 @@ ARROWS: dict[str, set[str]] = {
     "documents": {*LOW, "store", "quic", "gossip", "blobs", "transfers"},
     "images": {*LOW, "store", "blobs", "transfers", "documents", "trust"},
     "unpack": {"base", "images"},
+    "delta": {*LOW, "store", "blobs"},
     "raft": {*LOW, "quic"},
     "relay": {*LOW, "limits", "quic"},
     "server/config": P2P,
     "server/auth": LOW,
     "server/node": {*P2P, "server/config", "server/auth"},
     "server/origin": {*LOW, "formats", "limits", "store", "unpack"},
-    "server/nat": NODE,
+    "server/nat": {*NODE, "server/origin"},
     "server/logs": NODE,
     "server/kv": {*NODE, "images", "raft"},
     "server/nbd": {*NODE, "images"},
     "server/import": {*NODE, "images", "raft", "server/kv", "server/origin"},
     "server/services": NODE,
     "server/release": {*NODE, "images", "raft", "server/kv"},
+    "server/hosts": {*NODE, "images", "server/kv", "server/release"},
     "server/configurations": {*NODE, "images", "raft", "server/kv",
-                              "server/release"},
-    "server/holds": {*NODE, "images", "raft", "server/kv",
+                              "server/release", "server/hosts"},
+    "server/holds": {*NODE, "images", "raft", "server/kv", "server/hosts",
                      "server/configurations",
                      "server/release", "server/rollout"},
-    "server/rollout": {*NODE, "images", "raft", "server/kv",
+    "server/rollout": {*NODE, "images", "raft", "server/kv", "server/hosts",
                        "server/release", "server/configurations"},
     "server/http": NODE,
     "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
@@ -66,24 +69,25 @@ ARROWS: dict[str, set[str]] = {
     "server/findings": {*NODE, "images", "raft", "server/kv", "server/http",
                         "server/nbd", "server/services", "server/logs",
                         "server/daemon.h", "server/configurations",
-                        "server/holds",
+                        "server/holds", "server/hosts",
                         "server/release", "server/rollout", "server/access"},
     "server/api": {*NODE, "images", "raft", "server/kv", "server/http",
                    "server/import", "server/origin", "unpack", "server/nbd",
                    "server/services", "server/logs", "server/daemon.h",
                    "server/configurations", "server/forward", "server/uploads",
                    "server/holds", "server/release", "server/rollout",
-                   "server/access", "server/findings"},
+                   "server/access", "server/findings", "server/hosts", "delta"},
     "server": {*NODE, "images", "raft", "server/kv", "server/nat", "server/nbd",
                "server/http", "server/daemon.h", "server/api", "server/import",
                "server/services", "server/logs", "server/configurations",
                "server/forward", "server/uploads", "server/holds",
                "server/release", "server/rollout", "server/access",
-               "server/findings"},
+               "server/findings", "server/hosts"},
     "lib": NODE,
     "cli/util": CLI,
     "cli/client": {*CLI, "cli/util"},
-    "cli/cmd": {*CLI, "images", "server/config", "cli/util", "cli/client"},
+    "cli/cmd": {*CLI, "documents", "images", "server/config", "cli/util",
+                "cli/client"},
     "cli": {*CLI, "cli/util", "cli/client", "cli/cmd"},
 }
 # The codec of the node protocol is a module without a folder of its own.
@@ -103,7 +107,7 @@ FOREIGN = [
     ("ngtcp2/", r"p2p/quic/"),
     ("intel-ipsec-mb.h", r"p2p/quic/gcm"),
     ("sqlite3.h", r"p2p/store/"),
-    ("zstd", r"p2p/(blobs|raft|unpack)/"),
+    ("zstd", r"p2p/(blobs|delta|raft|unpack)/"),
     ("zlib.h", r"p2p/unpack/"),
     ("lzma.h", r"p2p/unpack/"),
     ("bzlib.h", r"p2p/unpack/"),
@@ -120,11 +124,26 @@ FOREIGN = [
     ("fuse", r"cli/cmd/mount/"),
     ("ldns/", r"server/nat/"),
     ("miniupnpc/", r"server/nat/"),
+    ("wslay/", r"server/nat/websocket"),
     ("curl/", r"cli/|server/(nat|origin)/"),
 ]
 
-SYSTEM = re.compile(
-    r"(sys|net|netinet|arpa|linux|asm)/[a-z0-9_]+\.h$|"
+# The sources that server/hosts merges: (functions, the other files of server/
+# that may use them). A protocol that chooses a peer asks whether links lead to
+# it, and gets its name from the view through node_name_of().
+HOST_SOURCES = [
+    (r"node_is_online|node_name_of",
+     r"(node|kv|release|logs|services|forward|access)/"),
+    (r"fleet_view_is_complete|core_is_(reachable|out_of_view)", r"node/"),
+    # The choice of voters must not depend on keys, which need voters.
+    (r"record_read_links", r"node/|kv/kv\.c"),
+    (r"label_keys_find", r"kv/labels\."),
+    (r"host_reports_is_disk_full", r"release/reports\."),
+    (r"presence_(get|is_full|find_\w+)|catalogue_node_(labels|release)|"
+     r"core_tracks_leaves|records_has_leaf|record_has_stall", r"hosts/"),
+]
+
+SYSTEM = re.compile(r"(sys|net|netinet|arpa|linux|asm)/[a-z0-9_]+\.h$|"
     r"[a-z0-9]*intrin\.h$|arm_neon\.h$|cpuid\.h$|"
     r"(assert|ctype|dirent|endian|errno|fcntl|fenv|float|fnmatch|ftw|getopt|"
     r"glob|grp|iconv|ifaddrs|inttypes|iso646|libgen|limits|locale|malloc|math|"
@@ -328,6 +347,18 @@ def check_calls(tree):
                 tree.problem(path, line_of(text, match.start()),
                              f"{name}(): a test waits for what happens, not "
                              "for time to pass")
+
+
+def check_host_sources(tree):
+    for path, text in tree.sources("server"):
+        forbidden = "|".join(names for names, where in HOST_SOURCES
+                             if not re.match(f"server/(hosts/|{where})", path))
+        if not forbidden:
+            continue
+        for match in re.finditer(rf"\b({forbidden})\b", without_comments(text)):
+            tree.problem(path, line_of(text, match.start()),
+                         f"{match.group(0)}() is a source of the view of "
+                         "hosts; use server/hosts/hosts.h")
 
 
 def outside_of_braces(text):
@@ -576,7 +607,7 @@ def report_longest(tree):
 
 CHECKS = [check_includes, check_cycles, check_calls, check_prototypes,
           check_headers, check_names, check_readmes, check_security_page,
-          check_page_paths, check_anchors, check_places]
+          check_page_paths, check_anchors, check_places, check_host_sources]
 
 
 def main(argv):

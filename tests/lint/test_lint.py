@@ -79,6 +79,19 @@ class Lint(unittest.TestCase):
     def test_a_good_tree_passes(self):
         self.passes({})
 
+    def test_only_the_view_reads_the_sources_of_hosts(self):
+        for name in ("node_is_online", "presence_get", "label_keys_find",
+                     "catalogue_node_labels", "fleet_view_is_complete",
+                     "record_read_links", "host_reports_is_disk_full"):
+            code = f"/* {name}() */\nint a = {name}(id);\n"
+            self.passes({"server/hosts/a.c": code})
+            self.sees({"server/api/a.c": code}, f"a.c:2: {name}() is a source")
+
+    def test_a_lower_layer_may_ask_for_links_but_not_for_labels(self):
+        self.passes({"server/kv/a.c": "int a = node_is_online(id);\n"})
+        self.sees({"server/kv/a.c": "fn *a = catalogue_node_labels;\n"},
+                  "use server/hosts/hosts.h")
+
     def test_an_arrow_up(self):
         self.sees({"p2p/base/a.c": '#include "quic/quic.h"\n'},
                   "p2p/base/a.c:1: base may not include quic")

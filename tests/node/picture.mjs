@@ -1,64 +1,99 @@
-// Pictures of the topology during a rollout; see `picture`.
+// Pictures of the map; see `picture`.
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
-import { openBrowser, openPage } from './lib/browser.mjs';
+import { quality } from '../../web/src/lib/health.js';
+import { openBrowser, openContext, openPage, overflow } from './lib/browser.mjs';
 import { start } from './lib/cli.mjs';
-import { fakeCluster } from './lib/fake_cluster.mjs';
-import { settle, takePictures } from './lib/pictures.mjs';
+import { settle } from './lib/pictures.mjs';
 import { serveRecording } from './lib/recording.mjs';
-import { IMAGE, startRollout } from './lib/rollout_cluster.mjs';
+import { ROLLOUT, scenes, startCluster } from './lib/scenes.mjs';
 import { scoped } from './lib/scope.mjs';
 
-const REAL_MAX = 100;
-const addresses = { image: '/nodes/image/debian/13', nodes: '/nodes', overview: '/' };
+const WIDE = { width: 1440, height: 900 };
+const VIEWS = [['light', WIDE, 'light'], ['dark', WIDE, 'dark'], ['phone', { width: 390, height: 1300 }, 'light']];
+// The routes that the Nodes page reads, with the most volatile first.
+const PATHS = ['/topology', ROLLOUT, '/nodes', '/rollouts', '/images/web/42', '/images/web/42/placement', '/images', '/configs',
+  '/node', '/peers', '/session', '/transfers', '/findings', '/storage', '/events', '/events?wait=0'];
 
 const { values: options } = parseArgs({
   options: {
     build: { type: 'string', default: process.env.FIRN_BUILD ?? 'build' },
-    nodes: { type: 'string', default: '12' },
-    size: { type: 'string' },
+    nodes: { type: 'string', default: '1,3,6,30,150' },
+    only: { type: 'string', default: Object.keys(scenes).join() },
+    size: { type: 'string', default: '12' },
     out: { type: 'string' },
-    only: { type: 'string', default: Object.keys(addresses).join() },
-    width: { type: 'string', default: '1440,390' },
-    scheme: { type: 'string', default: 'light,dark' },
-    simulate: { type: 'boolean' },
     replay: { type: 'boolean' },
   },
 });
-const count = Number(options.nodes);
-if (!Number.isInteger(count) || count < 3) throw new Error('--nodes must be a number of at least 3');
-const mebibytes = Number(options.size ?? (count > 12 ? Math.ceil(1200 / count) : 192));
-if (!Number.isInteger(mebibytes) || mebibytes < 2) throw new Error('--size must be a number of at least 2');
-if (options.replay && !options.out) throw new Error('--replay needs --out, the folder of the recording');
+const counts = options.nodes.split(',').map(Number);
+const wanted = options.only.split(',');
+const size = Number(options.size) * 2 ** 20;
+if (!counts.every((it) => Number.isInteger(it) && it > 0)) throw new Error('--nodes must be a list of positive numbers');
+if (!wanted.every((it) => it in scenes)) throw new Error(`--only must be some of ${Object.keys(scenes)}`);
+if (!Number.isInteger(size) || size <= 0) throw new Error('--size must be a positive number');
+if (options.replay && !options.out) throw new Error('--replay needs --out, the folder of the recordings');
 process.env.FIRND ??= `${options.build}/firnd`;
 process.env.FIRN ??= `${options.build}/firn`;
-process.env.WAN_LINK ??= `${options.build}/tests/tools/wan_link`;
 
-/** Records the responses that a later version of the page may need, even if this one does not. */
-async function recordBasics(server, members) {
-  const drains = members.filter((it) => it.state === 'draining').map((it) => `/cluster/members/${it.id}/drain`);
-  for (const path of ['/topology', '/nodes', IMAGE, `${IMAGE}/placement`, '/images', '/cluster', '/peers',
-    '/configs', '/configs/nginx', '/configs/nginx/revisions', '/configs/nginx/followers', ...drains])
-    await (await fetch(`${server.url}/api/v1${path}`)).arrayBuffer();
+const scenesFor = (count) => Object.keys(scenes).filter((name) => wanted.includes(name) && count >= scenes[name].least);
+const prefixOf = (count, scene) => join(options.out, `${count}-${scene}`);
+
+const reportFailure = (what) => (error) => {
+  console.error(`${what} failed: ${error.message}`);
+  process.exitCode = 1;
+};
+
+function describeCluster(nodes) {
+  const names = (some) => some.map((it) => it.name).join(' ');
+  return [`Nodes: ${nodes.length}. The page is that of ${nodes[0].name}. Full members: ${names(nodes.filter((it) => !it.isConsumer))}`,
+    ...[...new Set(nodes.flatMap((it) => it.site ?? []))].map((site) => `Site ${site}: ${names(nodes.filter((it) => it.site === site))}`)];
 }
 
-/** Returns the server of the page. */
-async function serveCluster(scope) {
-  if (count > REAL_MAX || options.simulate) return fakeCluster(scope, { nodes: count, sites: count < 30 ? 3 : 5 });
-  const file = join(options.out, `rollout-${count}.json`);
-  if (options.replay) return serveRecording(scope, JSON.parse(readFileSync(file, 'utf8')));
-  const node = await startRollout(scope, count, mebibytes * 2 ** 20);
-  const recorded = { members: (await node.api('GET', '/nodes')).items, responses: {} };
-  scope.after(() => writeFileSync(file, JSON.stringify(recorded)));
-  // All pictures show the same moment, before the load of the browser delays the links.
-  const server = await serveRecording(scope, { ...recorded, node, isFrozen: true });
-  await recordBasics(server, recorded.members);
-  return server;
-}
+/** Writes the first node's responses and the facts of this moment. */
+const record = (nodes, prefix, address, readFacts) => scoped(async (scope) => {
+  const responses = {};
+  const server = await serveRecording(scope, { node: nodes[0], responses });
+  const [facts] = await Promise.all([readFacts(), ...PATHS.map(async (path) =>
+    (await fetch(`${server.url}/api/v1${path}`, { signal: AbortSignal.timeout(60_000) })).body.cancel())]);
+  const poor = JSON.parse(responses['GET /api/v1/topology'].body).links.filter((it) => quality(it) === 'poor');
+  if (poor.length) facts.push(`Not arranged: the nodes measured ${poor.length} links as slow or lossy, as happens on a busy machine.`);
+  writeFileSync(`${prefix}.json`, JSON.stringify({ address, responses }));
+  writeFileSync(`${prefix}.txt`, `${[...describeCluster(nodes), ...facts].join('\n')}\n`);
+});
+
+/** Appends the prefix of each scene that has succeeded to `prefixes`. */
+const recordScenes = (count, prefixes) => scoped(async (scope) => {
+  const nodes = await startCluster(scope, count);
+  for (const name of scenesFor(count)) {
+    const prefix = prefixOf(count, name);
+    console.error(`arranging ${prefix}`);
+    await scenes[name].run(nodes, async (address, readFacts) => {
+      await record(nodes, prefix, address, readFacts);
+      prefixes.push(prefix);
+    }, { size }).catch(reportFailure(prefix));
+  }
+  await Promise.all(nodes.map((node) => node.kill9())); // each orderly exit would cause work on all other nodes
+});
+
+const capture = (context, prefix) => scoped(async (scope) => {
+  const { address, responses } = JSON.parse(readFileSync(`${prefix}.json`, 'utf8'));
+  const page = await openPage(context, `${(await serveRecording(scope, { responses })).url}/#${address}`);
+  scope.after(() => page.close());
+  await page.locator('.map-sentence', { hasText: /\.$/ }).waitFor();
+  if (address !== '/nodes') await page.locator('.map-summary a').waitFor();
+  for (const [name, viewport, colorScheme] of VIEWS) {
+    await page.setViewportSize(viewport);
+    await page.emulateMedia({ colorScheme });
+    await settle(page);
+    if (await overflow(page) > 0) page.complaints.push(`wider than ${viewport.width} px`);
+    await page.screenshot({ path: `${prefix}-${name}.png` });
+  }
+  console.log([`${prefix}-*.png`, ...new Set(page.complaints)].join('\n  '));
+});
 
 /** Writes the picture of the README. */
 async function captureDemo(scope, context) {
@@ -66,24 +101,24 @@ async function captureDemo(scope, context) {
   scope.after(() => demo.kill('SIGINT') && demo.done);
   const [line] = await Promise.race([once(demo.stdout, 'data'), demo.done.then(({ err }) => { throw new Error(err); })]);
   const page = await openPage(context, JSON.parse(line).urls[0]);
-  await page.getByText(/\b7\d\s%/).first().waitFor({ timeout: 120_000 }); // the hosts' progress differs by then
-  await settle(page);
-  await page.screenshot({ path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)), animations: 'disabled' });
+  await page.setViewportSize({ width: 1520, height: 845 });
+  await page.getByRole('link', { name: 'Watch', exact: true }).click({ timeout: 120_000 });
+  await page.locator('.map').getByText(/^[6-8]\d%$/).first().waitFor({ timeout: 120_000 }); // the hosts' progress differs by then
+  await page.screenshot({ path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)) });
 }
 
-if (options.out) mkdirSync(options.out, { recursive: true });
-await scoped(async (scope) => {
-  const browser = await openBrowser(scope);
-  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
-  if (!options.out) {
-    await captureDemo(scope, context);
-    return;
+const withBrowser = (run) => scoped(async (scope) =>
+  run(scope, await openContext(scope, await openBrowser(scope), { viewport: WIDE, reducedMotion: 'reduce' })));
+
+if (options.out) {
+  mkdirSync(options.out, { recursive: true });
+  // The browser starts when the nodes have stopped, so that they do not compete for the cores.
+  const prefixes = [];
+  for (const count of counts) {
+    if (options.replay) prefixes.push(...scenesFor(count).map((name) => prefixOf(count, name)));
+    else await recordScenes(count, prefixes).catch(reportFailure(`the cluster of ${count}`));
   }
-  const server = await serveCluster(scope);
-  for (const name of options.only.split(',')) {
-    const page = await openPage(context, `${server.url}/#${addresses[name] ?? name}`);
-    await takePictures(page, join(options.out, `${name.replace(/\W+/g, '-').replace(/^-/, '')}-${count}`),
-      { widths: options.width.split(','), schemes: options.scheme.split(',') });
-    await page.close();
-  }
-});
+  await withBrowser(async (_, context) => {
+    for (const prefix of prefixes) await capture(context, prefix).catch(reportFailure(prefix));
+  });
+} else await withBrowser(captureDemo);

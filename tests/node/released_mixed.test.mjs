@@ -59,7 +59,7 @@ describe('feature level', { concurrency: true }, () => {
       await untilVoters([atlas, birch, cedar], 3);
       await checkAgreement([atlas, birch, cedar], 'mixed');
       await until('status names both old nodes', async () =>
-        /level 5 is held back by an older version of Firn on (atlas, cedar|cedar, atlas)\n/
+        /level 6 is held back by an older version of Firn on (atlas, cedar|cedar, atlas)\n/
           .test(await status(birch)));
 
       // The old client uses the new node, which takes a replica for an old one.
@@ -82,7 +82,7 @@ describe('feature level', { concurrency: true }, () => {
       cpSync(cedar.dir, backup, { recursive: true });
       cedar = await replace(t, cedar, 'cedar');
       await until('the level rises on every disk',
-        () => [atlas, birch, cedar].every((node) => storedLevel(node) === 5));
+        () => [atlas, birch, cedar].every((node) => storedLevel(node) === 6));
       await checkAgreement([atlas, birch, cedar], 'upgraded');
       assert.doesNotMatch(await status(birch), /feature level/);
 
@@ -135,12 +135,12 @@ describe('feature level', { concurrency: true }, () => {
     await birch.stop();
     atlas = await replace(t, atlas, 'atlas');
     assert.deepEqual(await levelOf(atlas), {
-      current: 1, supported: 5,
+      current: 1, supported: 6,
       held_back_by: [{ id: birch.id, name: 'birch', reason: 'offline' }],
     });
     assert.match(await status(atlas), /held back by offline members: birch\n/);
     await atlas.quiet('cluster', 'remove', 'birch');
-    await until('the level rises', () => storedLevel(atlas) === 5);
+    await until('the level rises', () => storedLevel(atlas) === 6);
   });
 
   test('the client says that an old node cannot drain or check for lost images', { skip }, async (t) => {
@@ -157,6 +157,6 @@ describe('feature level', { concurrency: true }, () => {
     const node = await start(t, 'atlas');
     assert.equal(await levelOf(node), null);
     await node.quiet('cluster', 'new');
-    assert.deepEqual(await levelOf(node), { current: 5, supported: 5, held_back_by: [] });
+    assert.deepEqual(await levelOf(node), { current: 6, supported: 6, held_back_by: [] });
   });
 });

@@ -19,6 +19,7 @@ import { until } from './lib/wait.mjs';
 // `level` is the highest feature level. With level 4 came consumers, and also signatures.
 const v030 = { ...releasedPrograms('0.3.0'), level: 3 };
 const v040 = { ...releasedPrograms('0.4.0'), level: 4 };
+const v060 = { ...releasedPrograms('0.6.0'), level: 5 };
 const current = { firnd: process.env.FIRND, firn: process.env.FIRN };
 
 async function start(scope, name, daemon, client, options) {
@@ -142,4 +143,6 @@ describe('a mixed cluster', { concurrency: true }, () => {
     () => scoped((scope) => mixAndUpgrade(scope, v030, current)));
   test('a leader of 0.4.0 works with current members and consumers, and through an upgrade', { skip: v040.skip },
     () => scoped((scope) => mixAndUpgrade(scope, v040, v040)));
+  test('a leader of 0.6.0 works with current members and consumers, and through an upgrade', { skip: v060.skip },
+    () => scoped((scope) => mixAndUpgrade(scope, v060, v060)));
 });

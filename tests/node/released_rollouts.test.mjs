@@ -1,4 +1,4 @@
-// Releases in a cluster with nodes, followers and clients of 0.5.0, and during its upgrade.
+// Releases in a cluster with nodes, followers and clients of 0.5.0 or 0.6.0, and during its upgrade.
 
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,9 +13,10 @@ import { fileScope, scoped, tempDir } from './lib/scope.mjs';
 import { hasFile } from './lib/stored.mjs';
 import { until } from './lib/wait.mjs';
 
-const old = releasedPrograms('0.5.0');
+// `level` is the highest feature level.
+const v050 = { ...releasedPrograms('0.5.0'), number: '0.5.0', level: 4 };
+const v060 = { ...releasedPrograms('0.6.0'), number: '0.6.0', level: 5 };
 const current = { firnd: process.env.FIRND, firn: process.env.FIRN };
-const { skip } = old;
 const { folderOf } = configHelpers(fileScope());
 const WAIT = ['--wait', '--timeout', '90s'];
 
@@ -99,7 +100,7 @@ async function releaseImages(jobs, hosts) {
 }
 
 /** Each job releases a good revision, and then one that fails on another follower of the first stage. */
-async function releaseConfigurations(scope, jobs, hosts) {
+async function releaseConfigurations(scope, old, jobs, hosts) {
   await jobs[0][0].succeed(publish('app', 'first'));
   const followers = hosts.flatMap((host) => [old, current].map((version) => new Follower(scope, host, 'app', version)));
   const checkAll = (text) => assert.deepEqual(followers.map(({ loaded }) => loaded.at(-1)), followers.map(() => text));
@@ -108,7 +109,8 @@ async function releaseConfigurations(scope, jobs, hosts) {
     const stages = ['--stages', `ring=${ring}`, '--settle', '0', ...WAIT];
     await untilRollout(node, 'configs/app', 'completed', followers.length);
     const { err } = await node.succeed(publish('app', `good${i}`, ...stages), options);
-    if (node.cliOptions.client === current.firn && options.client === current.firn) assert.match(err, /Upgrade .*\bold\b.*0\.5\.0/);
+    if (old !== v050) assert.doesNotMatch(err, /Upgrade/);
+    else if (node.cliOptions.client === current.firn && options.client === current.firn) assert.match(err, /Upgrade .*\bold\b.*0\.5\.0/);
     checkAll(`good${i}`);
 
     followers[i].failWith(`bad${i}`);
@@ -121,8 +123,9 @@ async function releaseConfigurations(scope, jobs, hosts) {
 }
 
 // Two members have one voter, so the leader cannot change.
-async function releaseInMixedCluster(scope, leading, other) {
-  const members = await Promise.all([start(scope, 'atlas', leading, '--cluster.max_feature_level=4'), start(scope, 'birch', other)]);
+async function releaseInMixedCluster(scope, old, leading) {
+  const other = leading === old ? current : old;
+  const members = await Promise.all([start(scope, 'atlas', leading, `--cluster.max_feature_level=${old.level}`), start(scope, 'birch', other)]);
   await formCluster(members);
   const hosts = [await addHost(scope, members[0], 'old', old), await addHost(scope, members[0], 'new', current)];
   for (const member of members) await untilLinked(member, ...hosts);
@@ -131,18 +134,18 @@ async function releaseInMixedCluster(scope, leading, other) {
 
   const jobs = [old, current].flatMap(({ firn }) => members.map((node) => [node, { client: firn }]));
   await releaseImages(jobs, hosts);
-  await releaseConfigurations(scope, jobs, hosts);
+  await releaseConfigurations(scope, old, jobs, hosts);
 
   const [older, newer] = leading === old ? members : [...members].reverse();
   await hosts[0].stop();
   await newer.addImage('web:last');
-  await older.fails(publish('app', 'last', '--tolerate', '1', ...WAIT), code.usage, /too old/, { client: current.firn });
+  if (old === v050) await older.fails(publish('app', 'last', '--tolerate', '1', ...WAIT), code.usage, /too old/, { client: current.firn });
   for (const args of [['images', 'promote', 'web:last', 'stable', '--preload'], publish('app', 'last')])
     assert.match((await newer.succeed([...args, '--tolerate', '1', ...WAIT])).err, /\bold: it is offline/);
 }
 
 /** Begin four staged releases. Returns the followers of each, in the order of `hosts`. */
-async function beginStages(scope, node, hosts) {
+async function beginStages(scope, old, node, hosts) {
   const followers = {};
   for (const name of ['trial', 'running', 'paused', 'halted']) {
     await node.succeed(publish(name, 'one'));
@@ -163,13 +166,13 @@ async function beginStages(scope, node, hosts) {
   return followers;
 }
 
-async function upgradeDuringRollouts(scope) {
+async function upgradeDuringRollouts(scope, old) {
   const members = await Promise.all(['atlas', 'birch', 'cedar'].map((name) => start(scope, name, old)));
   const [atlas, birch, cedar] = members;
   await formCluster(members);
   const hosts = [await addHost(scope, atlas, 'first', old), await addHost(scope, atlas, 'last', old)];
   await untilVoters([...members, ...hosts], 3);
-  const followers = await beginStages(scope, atlas, hosts);
+  const followers = await beginStages(scope, old, atlas, hosts);
   const histories = () => Object.values(followers).map((pair) => pair.map(({ loaded }) => loaded.join()));
   await atlas.addImage('web:1');
   const preloaded = await atlas.addImage('web:2');
@@ -197,7 +200,7 @@ async function upgradeDuringRollouts(scope) {
     await until('the level has risen', async () => (await clusterOf(node)).feature_level.current >= 5);
   await checkUnchanged();
 
-  // The other followers keep running with 0.5.0.
+  // The other followers keep running with the old version.
   for (const follower of [followers.running[1], followers.trial[0]]) {
     await follower.kill();
     follower.start(current);
@@ -216,10 +219,14 @@ async function upgradeDuringRollouts(scope) {
   for (const host of hosts) assert.equal((await host.api('GET', '/images/web/stable')).version, '2');
 }
 
-describe('releases with 0.5.0', { concurrency: true }, () => {
-  test('a mixed cluster releases under a leader of 0.5.0', { skip },
-    () => scoped((scope) => releaseInMixedCluster(scope, old, current)));
-  test('a mixed cluster releases under a current leader', { skip },
-    () => scoped((scope) => releaseInMixedCluster(scope, current, old)));
-  test('stages and a preload of 0.5.0 continue through a rolling upgrade', { skip }, () => scoped(upgradeDuringRollouts));
-});
+for (const old of [v050, v060]) {
+  const { number, skip } = old;
+  describe(`releases with ${number}`, { concurrency: true }, () => {
+    test(`a mixed cluster releases under a leader of ${number}`, { skip },
+      () => scoped((scope) => releaseInMixedCluster(scope, old, old)));
+    test(`a cluster with nodes of ${number} releases under a current leader`, { skip },
+      () => scoped((scope) => releaseInMixedCluster(scope, old, current)));
+    test(`stages and a preload of ${number} continue through a rolling upgrade`, { skip },
+      () => scoped((scope) => upgradeDuringRollouts(scope, old)));
+  });
+}

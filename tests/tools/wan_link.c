@@ -12,7 +12,9 @@
  *
  * Makes a TUN device in each namespace and prints "ready"; the caller gives them
  * addresses. Kernels without netem need this, and it delays every packet by itself,
- * however many the sender handed over at once. Needs root. Ends with SIGTERM. */
+ * however many the sender handed over at once. Needs root. Ends with SIGTERM.
+ *
+ * SIGUSR1 applies --later-delay=MS and --later-jitter=MS, which add to the above. */
 #include <errno.h>
 #include <fcntl.h>
 #include <getopt.h>
@@ -20,6 +22,7 @@
 #include <net/if.h>
 #include <poll.h>
 #include <sched.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -52,6 +55,7 @@ struct queue {
 
 struct settings {
     double delay_ms, jitter_ms, rate_mbit, loss, reorder;
+    double later_delay_ms, later_jitter_ms;
     double buffer;
     uint64_t seed;
 };
@@ -65,6 +69,13 @@ struct direction {
 };
 
 static struct settings set = {.buffer = 1000, .seed = 1};
+static volatile sig_atomic_t is_later;
+
+static void on_signal(int number)
+{
+    (void)number;
+    is_later = 1;
+}
 
 static void fail(const char *what)
 {
@@ -108,6 +119,12 @@ static uint64_t transmit(struct direction *d, size_t len, uint64_t now)
     return d->free_ns;
 }
 
+static double draw_delay_ms(void)
+{
+    return set.delay_ms + is_later * set.later_delay_ms +
+           (set.jitter_ms + is_later * set.later_jitter_ms) * chance();
+}
+
 static void take(struct direction *d, const uint8_t *bytes, size_t len,
                  uint64_t now)
 {
@@ -117,7 +134,7 @@ static void take(struct direction *d, const uint8_t *bytes, size_t len,
 
     if (due == 0 || chance() * 100 < set.loss)
         return;
-    due += (uint64_t)((set.delay_ms + set.jitter_ms * chance()) * NS_PER_MS);
+    due += (uint64_t)(draw_delay_ms() * NS_PER_MS);
     if (due < d->last_ns)
         due = d->last_ns;
     d->last_ns = due;
@@ -231,16 +248,19 @@ static int open_end(const char *where)
 static void read_options(int argc, char **argv)
 {
     static const struct option options[] = {
-        {"delay", 1, NULL, 'd'}, {"jitter", 1, NULL, 'j'},
-        {"rate", 1, NULL, 'r'},  {"buffer", 1, NULL, 'b'},
-        {"loss", 1, NULL, 'l'},  {"reorder", 1, NULL, 'o'},
-        {"seed", 1, NULL, 's'},  {0}};
+        {"delay", 1, NULL, 'd'},        {"jitter", 1, NULL, 'j'},
+        {"rate", 1, NULL, 'r'},         {"buffer", 1, NULL, 'b'},
+        {"loss", 1, NULL, 'l'},         {"reorder", 1, NULL, 'o'},
+        {"seed", 1, NULL, 's'},         {"later-delay", 1, NULL, 'D'},
+        {"later-jitter", 1, NULL, 'J'}, {0}};
     int c;
 
     while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {
-        double *const to[] = {['d'] = &set.delay_ms,  ['j'] = &set.jitter_ms,
-                              ['r'] = &set.rate_mbit, ['b'] = &set.buffer,
-                              ['l'] = &set.loss,      ['o'] = &set.reorder};
+        double *const to[] = {
+            ['d'] = &set.delay_ms,       ['j'] = &set.jitter_ms,
+            ['r'] = &set.rate_mbit,      ['b'] = &set.buffer,
+            ['l'] = &set.loss,           ['o'] = &set.reorder,
+            ['D'] = &set.later_delay_ms, ['J'] = &set.later_jitter_ms};
 
         if (c == '?')
             exit(2);
@@ -270,6 +290,7 @@ int main(int argc, char **argv)
     /* The delay is to be that of the link and not that of a busy machine. */
     (void)!setpriority(PRIO_PROCESS, 0, -10);
     prctl(PR_SET_TIMERSLACK, 1UL, 0UL, 0UL, 0UL);
+    signal(SIGUSR1, on_signal);
     puts("ready");
     fflush(stdout);
     run(d);

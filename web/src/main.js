@@ -3,6 +3,7 @@ import './styles/base.css';
 import './styles/controls.css';
 import './styles/layout.css';
 import './styles/network.css';
+import './styles/map.css';
 import './styles/nodes.css';
 import './styles/transfers.css';
 import './styles/docs.css';

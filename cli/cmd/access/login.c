@@ -8,6 +8,7 @@
 #include "base/shell.h"
 #include "cli/client/logins.h"
 #include "cli/cmd/access/cluster_logins.h"
+#include "cli/cmd/access/credentials.h"
 #include "cli/cmd/access/login.h"
 #include "cli/util/secret.h"
 #include "cli/util/table.h"
@@ -401,8 +402,7 @@ static enum err cmd_user_ls(struct cli *c, const struct opts *o,
     return e;
 }
 
-static enum err remove_user(struct cli *c, const struct opts *o,
-                            const char *name, struct errmsg *em)
+static enum err remove_user(struct cli *c, const char *name, struct errmsg *em)
 {
     struct thing t = {
         .method = "DELETE", .prefix = USERS_PATH "/", .name = name};
@@ -413,10 +413,48 @@ static enum err remove_user(struct cli *c, const struct opts *o,
     return e;
 }
 
+/* The list comes first, because the removal may end the caller's own login. */
+static enum err remove_and_warn(struct cli *c, const struct opts *o,
+                                const char *name, struct errmsg *em)
+{
+    json_auto_t *list = NULL;
+    enum err listed = credentials_get(c, &list, NULL);
+    enum err e = remove_user(c, name, em);
+
+    if (e != ERR_OK)
+        return e;
+    if (listed != ERR_OK)
+        cli_warn("The tokens and invitations that %s created stay valid, and "
+                 "could not be listed.",
+                 name);
+    credentials_warn_created(list, name);
+    credentials_warn_unattributed(list);
+    return ERR_OK;
+}
+
+/* The revocation follows the removal, after which the user can create nothing. An earlier run may have
+ * removed the user. */
+static enum err remove_and_revoke(struct cli *c, const struct opts *o,
+                                  const char *name, struct errmsg *em)
+{
+    json_auto_t *list = NULL;
+    enum err revoked, e = credentials_get(c, &list, em);
+
+    if (e == ERR_OK)
+        e = remove_user(c, name, em);
+    if (e != ERR_OK && e != ERR_NOT_FOUND)
+        return e;
+    revoked = credentials_revoke_created(c, name, em);
+    credentials_warn_unattributed(list);
+    return revoked == ERR_NOT_FOUND ? e : revoked;
+}
+
 static enum err cmd_user_rm(struct cli *c, const struct opts *o,
                             struct errmsg *em)
 {
-    return cli_each(c, o, 0, "user rm", remove_user);
+    return cli_each(c, o, 0, "user rm",
+                    opts_has(o, "revoke") ? remove_and_revoke
+                                          : remove_and_warn);
 }
 
 /* ---- options and help ---- */
@@ -439,6 +477,12 @@ static const struct opt passwd_options[] = {
     {0},
 };
 
+static const struct opt user_rm_options[] = {
+    {"revoke", 0, NULL, OPT_NOTHING,
+     "also revoke the user's tokens and invitations"},
+    {0},
+};
+
 static const struct cmd user_subcommands[] = {
     {.name = "user ls",
      .synopsis = "",
@@ -451,7 +495,12 @@ static const struct cmd user_subcommands[] = {
      .help =
          "Remove users and end their logins immediately. When no user is\n"
          "left, local access no longer requires a login, unless the cluster\n"
-         "has had a user.",
+         "has had a user.\n"
+         "\n"
+         "The command names the tokens and invitations that the user has\n"
+         "created on any member. They stay valid unless you give --revoke,\n"
+         "which also works after the user was removed.",
+     .options = user_rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,
      .exec = cmd_user_rm},

@@ -138,7 +138,7 @@ static void set_health(struct follow_core *f, enum follow_health health)
     f->health = health;
     decide_blame(f, health == FOLLOW_UP ? FOLLOW_PROVEN : FOLLOW_UNPROVEN);
     if (health == FOLLOW_UP) {
-        f->is_resumed = false;
+        f->is_resumed = f->is_passive = false;
         f->grace_end_ms = 1;
         f->back = (struct follow_retry){0};
     } else {
@@ -149,6 +149,7 @@ static void set_health(struct follow_core *f, enum follow_health health)
 /* The publisher has asked for another try with the content that the path has. */
 static void retry_service(struct follow_core *f, uint64_t now_ms)
 {
+    f->is_passive = false;
     if (f->health != FOLLOW_DOWN || must_return(f))
         return;
     f->content.needs_exec = true;
@@ -237,6 +238,8 @@ void follow_init(struct follow_core *f, struct follow_options options,
     *f = (struct follow_core){.options = options,
                               .content = *stored,
                               .is_resumed = true,
+                              .is_passive =
+                                  !stored->needs_exec && !stored->is_on_trial,
                               .has_passed = true,
                               .needs_report = true,
                               .probe_ended_ms = now_ms};
@@ -492,6 +495,7 @@ void follow_on_compare(struct follow_core *f, bool is_same, uint64_t now_ms)
     if (next.is_on_trial)
         next.fallback = f->content.fallback;
     f->content = next;
+    f->is_passive = false;
     f->needs_save = true;
     f->healthy_ms = 0;
     if (f->health == FOLLOW_DOWN) {
@@ -535,7 +539,7 @@ void follow_on_install(struct follow_core *f, enum follow_result result,
     }
     f->files = FILES_NONE;
     f->content = f->next;
-    f->needs_save = f->is_resumed = f->has_drift = false;
+    f->needs_save = f->is_resumed = f->is_passive = f->has_drift = false;
     begin_grace(f, may_be_down ? recovery_grace(f) : f->options.grace_ms,
                 now_ms);
     if (!f->is_return) {
@@ -741,7 +745,8 @@ static bool awaits_probe(const struct follow_core *f)
 static bool is_exec_due(struct follow_core *f, uint64_t now_ms)
 {
     if (f->health == FOLLOW_DOWN)
-        return !f->options.is_once && is_due(f, f->exec.due_ms, now_ms);
+        return !f->options.is_once && !f->is_passive &&
+               is_due(f, f->exec.due_ms, now_ms);
     return f->content.needs_exec && is_due(f, f->exec.due_ms, now_ms);
 }
 
@@ -796,6 +801,8 @@ enum follow_action follow_next(struct follow_core *f, uint64_t now_ms)
 
     assert(f->content.is_on_trial || f->content.fallback.number == 0);
     assert(f->health != FOLLOW_UP || !f->content.needs_exec);
+    assert(!f->is_passive ||
+           !(f->content.needs_exec || f->content.is_on_trial));
     f->wake_ms = UINT64_MAX;
     /* The first response can end the follower, so a pending --exec precedes it. */
     if (!f->is_reading && (f->has_offer || !awaits_first_exec(f)) &&

@@ -12,6 +12,9 @@
  * DOWN, the follower blames the revision and returns to the fallback. Without a fallback, it keeps
  * the content and repeats --exec with backoff.
  *
+ * A follower that starts without a change to finish is passive: the service may have been stopped on
+ * purpose, so DOWN is only reported. A change, a request to retry or a passed probe ends that.
+ *
  * Times are milliseconds of a monotonic clock.
  *
  * Thread: any; no I/O and no clock. */
@@ -175,6 +178,7 @@ struct follow_core {
     /* The service. */
     enum follow_health health;
     bool is_resumed; /* not UP since the start, so the host may be booting */
+    bool is_passive;
     bool
         has_skipped_exec; /* for a new number; it runs if the next probe fails */
     bool has_passed;      /* the latest probe */

@@ -265,6 +265,10 @@ static void run_probe(struct follower *f)
     follow_on_probe(&f->core, classify(m.error), clock_mono_ms());
     if (!was_down && f->core.health == FOLLOW_DOWN) {
         announce_failure(f, FOLLOW_CAUSE_SERVICE, revision, &m);
+        if (f->core.is_passive)
+            cli_note(f->c,
+                     "The service has been down since the follower started. "
+                     "Without a change to apply, --exec does not run.");
     } else if (was_down && f->core.health == FOLLOW_UP) {
         f->printed[FOLLOW_CAUSE_SERVICE] = (struct errmsg){0};
         cli_note(f->c,

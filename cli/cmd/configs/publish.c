@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "base/shell.h"
+#include "cli/client/delta_body.h"
+#include "cli/client/upload.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/configs/publish_sign.h"
 #include "cli/cmd/configs/publish_status.h"
@@ -149,9 +151,10 @@ static enum err make_revision(struct cli *c, const struct opts *o,
     return e;
 }
 
-static enum err upload_tree(struct cli *c, const struct opts *o,
-                            const struct signer *signer, struct tar_source *tar,
-                            struct published *out, struct errmsg *em)
+static enum err put_tree(struct cli *c, const struct opts *o,
+                         const struct signer *signer,
+                         const struct tar_source *tar, struct http_request body,
+                         struct published *out, struct errmsg *em)
 {
     path_auto_t p = {0};
     enum err e = ERR_OK;
@@ -163,17 +166,9 @@ static enum err upload_tree(struct cli *c, const struct opts *o,
     path_query(&p, "message", opts_value(o, "message"));
     if (signer != NULL)
         e = publish_sign_tree(c, signer, opts_arg(o, 0), tar->list, &p, em);
-    if (e == ERR_OK)
-        e = make_revision(c, o, &p,
-                          (struct http_request){.method = "PUT",
-                                                .read = tar_source_read,
-                                                .rewind = tar_source_rewind,
-                                                .arg = tar,
-                                                .size = HTTP_SIZE_UNKNOWN,
-                                                .type = "application/x-tar",
-                                                .awaits_consent = true},
-                          out, em);
-    return e;
+    body.method = "PUT";
+    body.awaits_consent = true;
+    return e == ERR_OK ? make_revision(c, o, &p, body, out, em) : e;
 }
 
 /* The current revision may be another publisher's, the node may lack its content, or the node may
@@ -188,6 +183,53 @@ static bool is_reuse_refused(const struct cli *c)
         if (strcmp(c->problem, codes[i]) == 0)
             return true;
     return false;
+}
+
+/* Returns ERR_AGAIN if the archive must be sent as it is. */
+static enum err put_tree_delta(struct cli *c, const struct opts *o,
+                               const struct signer *signer,
+                               struct tar_source *tar, struct published *out,
+                               struct errmsg *em)
+{
+    const struct delta_source source = {
+        .read = tar_source_read, .rewind = tar_source_rewind, .arg = tar};
+    uint64_t bytes = tar_source_bytes(tar);
+    struct delta_body delta;
+    path_auto_t base = {0};
+    enum err e = ERR_AGAIN;
+
+    if (bytes < DELTA_MIN || upload_is_local(c) ||
+        delta_body_open(&delta, &source, NULL, bytes) != ERR_OK)
+        return e;
+    start_path(&base, o, "/upload-base");
+    if (delta_body_find_base(c, &delta, &base))
+        e = put_tree(c, o, signer, tar,
+                     delta_body_request(&delta, 0, UINT64_MAX), out, em);
+    /* If files were reused, the caller first tries a delta of all files. */
+    if (e != ERR_OK &&
+        (strcmp(c->problem, "unsupported_media_type") == 0 ||
+         (delta.base != NULL && !tar->reuses && is_reuse_refused(c)))) {
+        *em = (struct errmsg){0};
+        c->problem[0] = '\0';
+        tar_source_rewind(tar);
+        e = ERR_AGAIN;
+    }
+    delta_body_close(&delta, e == ERR_OK);
+    return e;
+}
+
+static enum err upload_tree(struct cli *c, const struct opts *o,
+                            const struct signer *signer, struct tar_source *tar,
+                            struct published *out, struct errmsg *em)
+{
+    const struct http_request plain = {.read = tar_source_read,
+                                       .rewind = tar_source_rewind,
+                                       .arg = tar,
+                                       .size = HTTP_SIZE_UNKNOWN,
+                                       .type = "application/x-tar"};
+    enum err e = put_tree_delta(c, o, signer, tar, out, em);
+
+    return e == ERR_AGAIN ? put_tree(c, o, signer, tar, plain, out, em) : e;
 }
 
 /* Send only the files that have changed since this name was last published, or else all files. A

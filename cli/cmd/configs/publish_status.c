@@ -3,10 +3,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "cli/client/signer.h"
+#include "cli/client/watch.h"
 #include "cli/cmd/configs/follow_drift.h"
 #include "cli/cmd/rollouts.h"
 #include "cli/util/human.h"
@@ -490,23 +490,28 @@ static enum err poll_followers(struct cli *c, const struct opts *o,
                                unsigned timeout_s, struct lenient_wait *w,
                                struct errmsg *em)
 {
-    uint64_t end_ms = clock_mono_ms() + (uint64_t)timeout_s * 1000;
+    struct watch watch = {.c = c,
+                          .limit = WATCH_DEADLINE,
+                          .deadline_ms =
+                              clock_mono_ms() + (uint64_t)timeout_s * 1000,
+                          .warns_if_stale = true};
+    enum err e;
 
-    for (long ms = POLL_FIRST_MS;; ms += ms < POLL_MAX_MS ? POLL_FIRST_MS : 0) {
-        enum err e = read_followers(c, o, w, em);
-        bool is_open =
-            e != ERR_OK
-                ? w->own->revision != 0 && rollout_may_retry(c, e)
-                : !is_replaced(w) &&
-                      (count_state(w->list, "pending") > 0 || is_unproven(w));
-
-        if (!is_open || clock_mono_ms() >= end_ms)
-            return e;
-        *em = (struct errmsg){0};
-        nanosleep(&(struct timespec){.tv_nsec = ms * 1000000}, NULL);
-        if (interrupt_seen())
-            return ERR_CANCELLED;
+    /* With --status, no earlier request has shown that the node exists. */
+    if (w->own->revision == 0) {
+        watch.limit = WATCH_FIRST_ERROR;
+        watch.needs_first_response = true;
     }
+    do {
+        e = read_followers(c, o, w, em);
+        if (e == ERR_OK &&
+            (is_replaced(w) ||
+             (count_state(w->list, "pending") == 0 && !is_unproven(w))))
+            break;
+        if (watch.interval_ms < POLL_MAX_MS)
+            watch.interval_ms += POLL_FIRST_MS;
+    } while (watch_next(&watch, &e, em));
+    return e;
 }
 
 /* The latest earlier revision that a failed follower still has, if the history has it too and no
@@ -675,19 +680,56 @@ void publish_warn(const struct cli *c, const struct opts *o)
     rollout_print_warnings(rollout);
 }
 
+/* A follower outside the started stages has applied the current revision, but not the staged one. */
+static void mark_waiting(json_t *list, uint64_t staged)
+{
+    json_t *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        if (strcmp(api_str(item, "state"), "applied") == 0 &&
+            api_u64(item, "revision", 0) < staged)
+            json_object_set_new(item, "state", json_string("waiting"));
+    }
+}
+
+static void note_lost_revisions(const struct cli *c, const json_t *list,
+                                uint64_t newest)
+{
+    const json_t *item;
+    size_t i, count = 0;
+
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        count += strcmp(api_str(item, "state"), "pending") == 0 &&
+                 api_u64(item, "revision", 0) > newest;
+    }
+    if (count > 0)
+        cli_note(c,
+                 "%zu %s a revision that the cluster no longer has. After a "
+                 "recovery, publish those files again.",
+                 count, count == 1 ? "follower runs" : "followers run");
+}
+
 enum err publish_status(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    json_auto_t *list = NULL, *rollout = find_rollout(c, o);
+    json_auto_t *list = NULL;
+    /* The list comes first, because find_rollout() would wait out an outage and hide its error. */
+    enum err e = opts_has(o, "wait")
+                     ? ERR_OK
+                     : get_list(c, opts_arg(o, 0), "/followers", &list, em);
+    json_auto_t *rollout = e == ERR_OK ? find_rollout(c, o) : NULL;
     struct published own = published_read(rollout);
     bool is_staged = api_flag(rollout, "staged");
-    enum err e;
 
     if (opts_has(o, "wait"))
         return is_staged ? wait_strictly(c, o, &own, em)
                          : publish_wait(c, o, &own, em);
-    e = get_list(c, opts_arg(o, 0), "/followers", &list, em);
     if (e == ERR_OK && api_flag(rollout, "cut_off"))
         cli_warn("The rows of other hosts may be missing or out of date.");
+    if (e == ERR_OK && is_staged && !c->json && term_is_tty(stdout))
+        mark_waiting(list, own.revision);
     if (e == ERR_OK)
         e = print_followers(c, list);
     if (e == ERR_OK && (is_staged || api_flag(rollout, "cut_off") ||
@@ -695,6 +737,8 @@ enum err publish_status(struct cli *c, const struct opts *o, struct errmsg *em)
         rollout_note_summary(c, rollout);
     else if (e == ERR_OK)
         note_summary(c, opts_arg(o, 0), list);
+    if (e == ERR_OK && api_flag(rollout, "confirmed"))
+        note_lost_revisions(c, list, own.revision);
     return e;
 }
 

@@ -213,6 +213,17 @@ void tar_source_clear(struct tar_source *s)
     buf_clear(&s->pending);
 }
 
+uint64_t tar_source_bytes(const struct tar_source *s)
+{
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i < s->list->len; i++)
+        if (s->list->entries[i].kind == MANIFEST_FILE &&
+            !(s->reuses && stat_cache_get(s->cache, i, &(struct hash){0})))
+            bytes += s->list->entries[i].size;
+    return bytes;
+}
+
 void tar_source_rewind(void *arg)
 {
     struct tar_source *s = arg;

@@ -44,6 +44,8 @@ void tar_source_init(struct tar_source *s, const struct tree_list *list,
                      struct stat_cache *cache, bool may_reuse,
                      struct errmsg *em);
 void tar_source_clear(struct tar_source *s);
+/* The bytes of the files that the stream contains. */
+uint64_t tar_source_bytes(const struct tar_source *s);
 /* Start the stream of the struct tar_source `arg` again. */
 void tar_source_rewind(void *arg);
 

@@ -35,11 +35,12 @@ static enum err print_start(struct demo *d, const struct cli *c,
     fflush(stdout);
     if (e == ERR_OK)
         cli_note(c,
-                 "\nThis is the dashboard of atlas, one of five nodes at two "
+                 "\nThis is the dashboard of atlas, one of nine nodes at two "
                  "sites.\nIt shows a release of webserver in progress. In "
                  "another shell, try:\n\n"
                  "  export FIRN_URL=%s FIRN_DATA_DIR=%s\n"
                  "  firn nodes\n"
+                 "  firn topology\n"
                  "  firn images rollout webserver:stable\n"
                  "  firn publish --status nginx\n"
                  "  firn services call hello /\n"
@@ -80,12 +81,16 @@ const struct cmd demo_commands[] = {
      .synopsis = "",
      .summary = "try Firn with a temporary cluster",
      .help =
-         "Start a cluster of five nodes at two sites on this machine, with\n"
-         "images, files, keys, a configuration with followers, a service and\n"
-         "a running rollout, and print the URL of its dashboard.\n"
+         "Start a cluster of three full members and six consumers at two "
+         "sites\n"
+         "on this machine, and print the URL of its dashboard. The cluster "
+         "has\n"
+         "images, files, keys, a configuration with followers and a service.\n"
+         "It releases one version of an image after another, slowly enough to\n"
+         "watch the hosts send it to each other.\n"
          "\n"
          "Users of this machine need no login. Ctrl-C stops the nodes and\n"
-         "deletes their data (about 600 MB in $TMPDIR or /tmp). A node that\n"
+         "deletes their data (up to 1 GB in $TMPDIR or /tmp). A node that\n"
          "is already running on this machine is not affected.",
      .is_local = true,
      .exec = cmd_demo},

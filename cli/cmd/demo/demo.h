@@ -10,7 +10,19 @@
 
 #define DEMO_CHILDREN_MAX 8
 
-enum demo_name { ATLAS, BIRCH, CEDAR, ELM, GROVE, DEMO_NODES };
+enum demo_name {
+    ATLAS,
+    BIRCH,
+    CEDAR,
+    ELM,
+    GROVE,
+    HAZEL,
+    LARCH,
+    MAPLE,
+    OAK,
+    DEMO_NODES
+};
+#define DEMO_FULL_MEMBERS 3 /* the other nodes are consumers */
 
 struct demo_node {
     pid_t pid; /* 0: not started */

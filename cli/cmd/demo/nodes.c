@@ -23,10 +23,14 @@ static const struct {
     const char *name, *labels;
 } plan[DEMO_NODES] = {
     [ATLAS] = {"atlas", "site=berlin,rack=a"},
-    [BIRCH] = {"birch", "site=berlin,rack=a"},
-    [CEDAR] = {"cedar", "site=berlin,rack=b"},
+    [BIRCH] = {"birch", "site=berlin,rack=b"},
+    [CEDAR] = {"cedar", "site=lisbon,rack=a"},
     [ELM] = {"elm", "site=lisbon,rack=a"},
     [GROVE] = {"grove", "site=lisbon,rack=b"},
+    [HAZEL] = {"hazel", "site=lisbon,rack=b"},
+    [LARCH] = {"larch", "site=berlin,rack=a"},
+    [MAPLE] = {"maple", "site=berlin,rack=a"},
+    [OAK] = {"oak", "site=berlin,rack=b"},
 };
 
 bool demo_sleep(unsigned ms)
@@ -228,9 +232,11 @@ static enum err start_node(struct demo *d, int n, struct errmsg *em)
 
 static enum err join_cluster(struct demo *d, int n, struct errmsg *em)
 {
+    json_auto_t *terms = json_pack("{s:b}", "consumer", n >= DEMO_FULL_MEMBERS);
     json_auto_t *invitation = NULL, *body = NULL;
-    enum err e = api_call(&d->nodes[ATLAS].cli, "POST",
-                          "/api/v1/cluster/invitations", NULL, &invitation, em);
+    enum err e =
+        api_call(&d->nodes[ATLAS].cli, "POST", "/api/v1/cluster/invitations",
+                 terms, &invitation, em);
 
     body = json_pack("{s:s}", "code", api_str(invitation, "code"));
     if (e == ERR_OK)

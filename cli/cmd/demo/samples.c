@@ -173,7 +173,7 @@ static const struct demo_step content[] = {
     {ATLAS, {"add", "disk.img"}},
     {BIRCH, {"add", "backup.bin"}},
     {BIRCH, {"add", "disk.img"}},
-    {ELM, {"add", "photos"}},
+    {CEDAR, {"add", "photos"}},
     {ATLAS, {"kv", "set", "app/maintenance", "off"}},
     {ATLAS, {"kv", "set", "app/workers", "8"}},
     {ATLAS, {"kv", "set", "db/primary", "cedar"}},
@@ -191,17 +191,21 @@ static const struct demo_step content[] = {
  * downloads are not limited. */
 static const struct demo_step limits[] = {
     {ATLAS, {"limits", "--priority=low", "--download=100kB/s"}},
-    {CEDAR, {"limits", "--priority=low", "--download=150kB/s"}},
+    {CEDAR, {"limits", "--priority=low", "--download=100kB/s"}},
     {ELM, {"limits", "--priority=low", "--download=120kB/s"}},
-    {GROVE, {"limits", "--priority=low", "--download=80kB/s"}},
+    {GROVE, {"limits", "--priority=low", "--download=100kB/s"}},
+    {HAZEL, {"limits", "--priority=low", "--download=140kB/s"}},
+    {LARCH, {"limits", "--priority=low", "--download=150kB/s"}},
+    {MAPLE, {"limits", "--priority=low", "--download=130kB/s"}},
+    {OAK, {"limits", "--priority=low", "--download=110kB/s"}},
     {0},
 };
 
 /* These commands run until the demo ends. */
 static const struct demo_step background[] = {
     {CEDAR, {"kv", "lock", "nightly-backup", "--", "sleep", "1000000"}},
-    {BIRCH, {"follow", "nginx", "birch-conf.d"}},
-    {CEDAR, {"follow", "nginx", "cedar-conf.d"}},
+    {LARCH, {"follow", "nginx", "larch-conf.d"}},
+    {MAPLE, {"follow", "nginx", "maple-conf.d"}},
     {ELM, {"follow", "nginx", "elm-conf.d"}},
     {0},
 };
@@ -229,7 +233,8 @@ static enum err add_service(struct demo *d, struct errmsg *em)
     snprintf(address, sizeof address, "http://127.0.0.1:%u", port);
     if (e == ERR_OK)
         e = RUN(ATLAS, "services", "register", "hello", address);
-    return e == ERR_OK ? RUN(ELM, "services", "register", "hello", address) : e;
+    return e == ERR_OK ? RUN(CEDAR, "services", "register", "hello", address)
+                       : e;
 }
 
 enum err demo_add_samples(struct demo *d, struct errmsg *em)

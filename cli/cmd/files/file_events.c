@@ -26,13 +26,12 @@ static bool is_type(const json_t *event, const char *type)
 }
 
 static void remember_name(struct file_events *f, const json_t *file,
-                          const char *key)
+                          const char *name)
 {
     if (json_object_size(f->names) == NAMES_MAX)
         json_object_clear(f->names);
-    if (*api_str(file, key) != '\0')
-        json_object_set(f->names, api_str(file, "hash"),
-                        json_object_get(file, key));
+    if (*name != '\0')
+        json_object_set_new(f->names, api_str(file, "hash"), json_string(name));
 }
 
 /* The files of GET `p` by hash, or NULL if the node does not report them. */
@@ -46,7 +45,7 @@ static json_t *query_files(struct file_events *f, struct path *p)
     json_array_foreach(json_object_get(page, "items"), i, file)
     {
         json_object_set(files, api_str(file, "hash"), file);
-        remember_name(f, file, "name");
+        remember_name(f, file, file_shown_name(file));
     }
     json_decref(page);
     path_clear(p);
@@ -106,6 +105,7 @@ static void print_event(struct file_events *f, const json_t *event,
     const char *name = api_str(f->names, hash);
     bool is_arrival =
         is_type(event, "blob_added") || is_type(event, "blob_state");
+    char hold[FILE_HOLD_SIZE];
 
     if (file != NULL && is_arrival) {
         /* Damage is reported for every blob. */
@@ -120,6 +120,10 @@ static void print_event(struct file_events *f, const json_t *event,
     } else if (is_arrival && files != NULL) {
         /* An unnamed blob that is already deleted was usually a part of a folder. */
         return;
+    } else if (is_type(event, "tag") &&
+               file_describe_hold(api_str(data, "name"), hold)) {
+        events_begin_line(type);
+        printf("%s  %s\n", hold, *hash != '\0' ? "kept" : "no longer kept");
     } else if (is_type(event, "tag") && *name != '\0') {
         events_begin_line(type);
         term_put(stdout, name);
@@ -165,7 +169,7 @@ static enum err on_event(struct cli *c, const struct sse_event *ev,
     json_t *event = json_pack("{s:s, s:O?, s:I}", "type", ev->type, "data",
                               data, "ms", (json_int_t)clock_mono_ms());
 
-    remember_name(f, data, "file_name");
+    remember_name(f, data, api_str(data, "file_name"));
     if (json_array_append_new(f->queue, event) != 0)
         return events_print(c, ev, data, NULL);
     if (json_array_size(f->queue) >= QUEUE_MAX)

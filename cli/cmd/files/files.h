@@ -19,6 +19,15 @@ cmd_fn cmd_ls;
 /* Did the latest call fail because the node is too old for its route? If so, `em` is cleared. */
 bool files_node_is_older(const struct cli *c, struct errmsg *em);
 
+/* Write what a tag of the node stands for, such as "rollout of web:stable". Returns false, and writes
+ * nothing, for the tag of a user. */
+#define FILE_HOLD_SIZE 320
+bool file_describe_hold(const char *tag, char out[static FILE_HOLD_SIZE]);
+
+/* The name of a file or transfer for a terminal, without the prefix that the node gives to a pin or to
+ * the revision of a configuration. The result is borrowed from `item`. */
+const char *file_shown_name(const json_t *item);
+
 /* Write "photos (41 files)" or "disk.qcow2". The result is not cleaned. */
 #define FILE_LABEL_SIZE 800
 void file_label(const json_t *file, char out[static FILE_LABEL_SIZE]);

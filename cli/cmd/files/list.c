@@ -10,6 +10,7 @@
 #include "cli/cmd/files/files.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
+#include "images/lifecycle/hold_kinds.h"
 
 #define HOLDERS_SHOWN 3
 #define HOLDERS_BATCH 100 /* hashes in one request */
@@ -46,9 +47,54 @@ static bool is_folder(const json_t *file)
     return strcmp(api_str(file, "kind"), "folder") == 0;
 }
 
+bool file_describe_hold(const char *tag, char out[static FILE_HOLD_SIZE])
+{
+    static const char *const slots[HOLD_SLOTS] = {[SLOT_CURRENT] = "rollout",
+                                                  [SLOT_PREVIOUS] =
+                                                      "previous version",
+                                                  [SLOT_PRELOAD] = "preload"};
+    struct hold_subject s;
+    const char *role;
+
+    switch (hold_parse_tag(tag, &s)) {
+    case HOLD_BASE:
+        snprintf(out, FILE_HOLD_SIZE, "image in use");
+        return true;
+    case HOLD_CONFIGURATION:
+        role = "revision";
+        break;
+    case HOLD_IMAGE:
+        role = "replica";
+        break;
+    case HOLD_PIN:
+        role = "pin";
+        break;
+    case HOLD_ROLLOUT:
+        role = slots[s.slot];
+        break;
+    default:
+        return false;
+    }
+    snprintf(out, FILE_HOLD_SIZE, "%s of %s%s%s", role, s.name,
+             *s.version != '\0' ? ":" : "", s.version);
+    return true;
+}
+
+const char *file_shown_name(const json_t *item)
+{
+    const char *name = api_str(item, "name");
+    const char *config = hold_kinds[HOLD_CONFIGURATION].prefix;
+    bool is_revision = strcmp(api_str(item, "format"), "hash_seq") == 0 &&
+                       strncmp(name, config, strlen(config)) == 0;
+
+    return is_revision || hold_parse_tag(name, NULL) == HOLD_PIN
+               ? name + strcspn(name, ":") + 1
+               : name;
+}
+
 void file_label(const json_t *file, char out[static FILE_LABEL_SIZE])
 {
-    const char *name = api_str(file, "name");
+    const char *name = file_shown_name(file);
     uint64_t files = api_u64(file, "files", UINT64_MAX);
 
     if (is_folder(file) && files != UINT64_MAX)
@@ -162,6 +208,25 @@ static enum err print_item(const json_t *item, void *arg)
 
 /* ---- on a terminal ---- */
 
+/* Print the tags of the node in words, and then those of users. */
+static void print_holds_and_tags(FILE *out, const json_t *tags)
+{
+    json_auto_t *of_users = json_array();
+    char hold[FILE_HOLD_SIZE];
+    json_t *tag;
+    size_t i;
+
+    json_array_foreach(tags, i, tag)
+    {
+        if (json_is_string(tag) &&
+            file_describe_hold(json_string_value(tag), hold))
+            fprintf(out, "%s(%s)", ftell(out) > 0 ? "  " : "", hold);
+        else
+            json_array_append(of_users, tag);
+    }
+    print_tags(out, of_users, "  tagged ");
+}
+
 /* NULL: out of memory. */
 static char *format_rest(const json_t *file)
 {
@@ -175,7 +240,7 @@ static char *format_rest(const json_t *file)
         return NULL;
     file_label(file, label);
     term_put(out, label);
-    print_tags(out, json_object_get(file, "tags"), "  tagged ");
+    print_holds_and_tags(out, json_object_get(file, "tags"));
     human_size(allocated, size);
     if (human_is_sparse(held, allocated))
         fprintf(out, "  (%s on disk)", size);
@@ -190,7 +255,7 @@ static enum err add_row(struct file_listing *l, const json_t *file)
     uint64_t held = api_u64(file, "held_bytes", 0);
     struct file_row row = {
         .percent = human_percent(held, api_u64(file, "size", UINT64_MAX)),
-        .name = strdup(api_str(file, "name")),
+        .name = strdup(file_shown_name(file)),
         .rest = format_rest(file)};
 
     snprintf(row.hash, sizeof row.hash, "%s", api_str(file, "hash"));

@@ -32,6 +32,7 @@
 #include "cli/cmd/labels.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
+#include "images/image_compression.h"
 #include "images/image_name.h"
 
 #define SIZE_UNKNOWN UINT64_MAX
@@ -329,7 +330,7 @@ static enum err send_file(struct cli *c, const struct opts *o,
     struct image_signed made = {0};
     reply_auto_t reply = {0};
     struct infile f;
-    path_auto_t p = {0};
+    path_auto_t p = {0}, base = {0};
     enum err e = infile_open(&f, w->file, em);
 
     if (e == ERR_OK && device_is_block(w->file))
@@ -349,7 +350,8 @@ static enum err send_file(struct cli *c, const struct opts *o,
         path_query(&p, metadata[i], opts_value(o, metadata[i]));
     path_query(&p, "labels", w->labels[0] != '\0' ? w->labels : NULL);
     signature_add_query(&p, made.signature);
-    e = upload_blob(c, &f, path_text(&p), &reply, em);
+    image_path(&base, w->ref.name, w->ref.version, "/upload-base");
+    e = upload_blob(c, &f, path_text(&p), &base, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     if (e == ERR_OK)
@@ -360,6 +362,12 @@ static enum err send_file(struct cli *c, const struct opts *o,
                     "invalid; remove the version, and add it again");
         e = ERR_MISMATCH;
     }
+    if (e == ERR_OK && strcmp(api_str(*out, "format"), "qcow2") == 0 &&
+        image_has_compressed_clusters(infile_read_at, &f, f.size))
+        cli_note(c,
+                 "This qcow2 file is compressed, so each version is "
+                 "transferred almost completely. To transfer only the changes, "
+                 "build it without compression, or add it with --convert raw.");
     infile_close(&f);
     return e;
 }

@@ -50,6 +50,8 @@ static const struct opt ls_options[] = {
      "list only raw, qcow2, vmdk, vhdx or iso"},
     {"in-use", 0, NULL, OPT_NOTHING, "list only images that VMs use"},
     {"overlays", 0, NULL, OPT_NOTHING, "list the registered overlays instead"},
+    {"doubtful", 0, NULL, OPT_NOTHING,
+     "list removed versions that moved overlays may need"},
     {"refused", 0, NULL, OPT_NOTHING,
      "list versions without a trusted signature instead"},
     {0},
@@ -126,6 +128,8 @@ static const struct opt overlay_options[] = {
      "token for the VM, if HTTP requires a login"},
     {"token-file", 0, "FILE", OPT_FILES,
      "read the token from FILE; \"-\" is standard input"},
+    {"temporary", 0, NULL, OPT_NOTHING,
+     "promise that FILE will be deleted, and never moved"},
     {"register", 0, NULL, OPT_NOTHING, "register FILE, which already exists"},
     {"unregister", 0, NULL, OPT_NOTHING,
      "end the registration of each FILE or ID"},
@@ -231,6 +235,7 @@ static const struct cmd images_subcommands[] = {
          "state, time, hash, and \"conflict\" or nothing. --in-use adds the\n"
          "nodes that use the version, joined by commas. --overlays prints\n"
          "id, image, node, host, whether the node sees the file, and path.\n"
+         "--doubtful prints id, image, size in bytes, and holder.\n"
          "--refused prints NAME:VERSION, hash and reason.",
      .options = ls_options,
      .max_args = 2,
@@ -307,6 +312,11 @@ static const struct cmd images_subcommands[] = {
          "deletion;\n"
          "give --unregister the file, or an id from `firn images ls "
          "--overlays`.\n"
+         "\n"
+         "A move to another file system looks like a deletion. Unless FILE\n"
+         "is --temporary, one full member therefore keeps the image while it\n"
+         "has space. To release it, give --unregister an id from\n"
+         "`firn images ls --doubtful`.\n"
          "\n"
          "  firn images overlay debian:12.4 vm.qcow2",
      .options = overlay_options,
@@ -398,8 +408,9 @@ static const struct cmd images_subcommands[] = {
          "A rollback is itself a move, so a second rollback undoes the\n"
          "first. To go further back, use `firn images promote`.\n"
          "\n"
-         "While a job waits for a preload, the command ends that preload\n"
-         "instead, unless --from is given.\n"
+         "Name the current version with --from, so that the command is safe\n"
+         "to repeat. Without --from, it may only end a preload; see\n"
+         "docs/rollouts.md.\n"
          "\n"
          "  firn images rollback debian:stable --from 12.5",
      .options = promote_options,

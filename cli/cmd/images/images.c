@@ -281,6 +281,31 @@ enum err image_find(struct cli *c, struct image_ref *ref, json_t **out,
     return e;
 }
 
+enum err image_find_for_vm(struct cli *c, struct image_ref *ref, json_t **out,
+                           struct errmsg *em)
+{
+    path_auto_t p = {0};
+    enum err e;
+
+    if (*ref->version == '\0')
+        return image_find(c, ref, out, em);
+    image_path(&p, ref->name, ref->version, "");
+    path_query(&p, "fallback", "true");
+    e = api_call(c, "GET", path_text(&p), NULL, out, em);
+    /* image_find() explains a missing image, and 0.6.0 refuses the parameter. */
+    if (e == ERR_NOT_FOUND ||
+        (e != ERR_OK && strcmp(c->problem, "invalid_request") == 0)) {
+        *em = (struct errmsg){0};
+        return image_find(c, ref, out, em);
+    }
+    if (e == ERR_OK && *api_str(*out, "fallback_for") != '\0')
+        cli_warn("%s:%s points to the version %s, but the node's disk is full. "
+                 "The VM gets the version %s instead.",
+                 ref->name, ref->version, api_str(*out, "fallback_for"),
+                 api_str(*out, "version"));
+    return e;
+}
+
 enum err image_from_arg(struct cli *c, const struct opts *o,
                         struct image_ref *ref, json_t **out, struct errmsg *em)
 {

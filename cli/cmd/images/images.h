@@ -186,13 +186,19 @@ void image_nbd_url(struct path *p, const struct image_nbd *nbd);
 ERR_RESULT enum err image_nbd_check(const struct image_nbd *nbd,
                                     struct errmsg *em);
 
+/* Like image_find(), for the start of a VM. If the node has no space for the version of a channel,
+ * the result can be an earlier version, and a warning is printed. */
+ERR_RESULT enum err image_find_for_vm(struct cli *c, struct image_ref *ref,
+                                      json_t **out, struct errmsg *em);
+
 /* Register `file` as an overlay of exactly this version. `hash` is the hash in the overlay's backing
  * address, or NULL. The caller releases *out. Errors are those of api_call() and of the file, and:
  *   ERR_UNSUPPORTED  the node is too old */
 ERR_RESULT enum err image_register_overlay(struct cli *c,
                                            const struct image_ref *base,
                                            const char *hash, const char *file,
-                                           json_t **out, struct errmsg *em);
+                                           bool is_temporary, json_t **out,
+                                           struct errmsg *em);
 /* Find the registration of `file`, whose header has the backing file name `backing`. `is_raw`:
  * the header gives that file a raw format. The caller releases *out. Errors are those of api_call(), and:
  *   ERR_NOT_FOUND  the file is not registered, or `backing` is not its registered base
@@ -204,17 +210,17 @@ ERR_RESULT enum err image_find_registration(struct cli *c, const char *file,
 void image_note_if_hidden(const struct cli *c, const json_t *overlay);
 /* The name of an overlay's node, or else its id. */
 const char *image_overlay_node(const json_t *overlay);
-/* `overlay --register`, `overlay --unregister` and `ls --overlays`. */
+/* `overlay --register`, `overlay --unregister`, `ls --overlays` and `ls --doubtful`. */
 ERR_RESULT enum err image_register_existing(struct cli *c,
                                             const struct image_ref *base,
-                                            const char *file,
+                                            const char *file, bool is_temporary,
                                             struct errmsg *em);
 ERR_RESULT enum err image_unregister_overlay(struct cli *c,
                                              const char *file_or_id,
                                              struct errmsg *em);
 ERR_RESULT enum err image_print_overlays(struct cli *c,
                                          const struct image_ref *base,
-                                         struct errmsg *em);
+                                         bool is_doubtful, struct errmsg *em);
 
 /* The item of `signed_channels` for this channel, or NULL. `image` may be NULL. */
 const json_t *image_signed_channel(const json_t *image, const char *channel);

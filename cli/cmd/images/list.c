@@ -255,7 +255,9 @@ static enum err list_overlays(struct cli *c, const struct opts *o,
                      ? image_ref_read(opts_arg(o, 0), opts_arg(o, 1), &base, em)
                      : ERR_OK;
 
-    return e == ERR_OK ? image_print_overlays(c, &base, em) : e;
+    return e == ERR_OK
+               ? image_print_overlays(c, &base, opts_has(o, "doubtful"), em)
+               : e;
 }
 
 static enum err put_refused(const json_t *image, void *arg)
@@ -310,7 +312,7 @@ enum err cmd_images_ls(struct cli *c, const struct opts *o, struct errmsg *em)
         .c = c, .is_in_use_only = opts_has(o, "in-use"), .em = em};
     enum err e = ERR_INVALID;
 
-    if (opts_has(o, "overlays"))
+    if (opts_has(o, "overlays") || opts_has(o, "doubtful"))
         return cli_result(list_overlays(c, o, em), em, "images ls");
     if (opts_has(o, "refused"))
         return cli_result(list_refused(&l, o, em), em, "images ls");

@@ -53,6 +53,7 @@ struct overlay {
     struct path url;  /* without the token */
     bool is_loopback; /* the address is on this host */
     struct addr here; /* that address, if `is_loopback` */
+    bool is_temporary;
     bool has_nbd;
     bool has_old_qemu;   /* if `has_nbd`: the overlay lacks open-timeout */
     struct path nbd_url; /* if `has_nbd` */
@@ -422,7 +423,7 @@ static void register_overlay(struct cli *c, struct overlay *v,
     snprintf(base.version, sizeof base.version, "%s",
              api_str(image, "version"));
     e = image_register_overlay(c, &base, api_str(image, "hash"), v->file,
-                               &v->registration, &why);
+                               v->is_temporary, &v->registration, &why);
     if (e == ERR_OK)
         return;
     cli_warn("`firn images keep` can delete %s:%s until you register the "
@@ -490,7 +491,7 @@ static enum err create_overlay(struct cli *c, const struct opts *o,
                                struct image_ref *ref, const char *file,
                                struct errmsg *em)
 {
-    struct overlay v = {.file = file};
+    struct overlay v = {.file = file, .is_temporary = opts_has(o, "temporary")};
     char token[SECRET_SIZE] = "";
     json_auto_t *image = NULL;
     enum err e = ERR_OK;
@@ -510,7 +511,7 @@ static enum err create_overlay(struct cli *c, const struct opts *o,
     }
     http_skip_fleet_view(c->http, true);
     if (e == ERR_OK)
-        e = image_find(c, ref, &image, em);
+        e = image_find_for_vm(c, ref, &image, em);
     if (e == ERR_OK)
         e = read_disk(c, &v, image, em);
     if (e == ERR_OK)
@@ -553,7 +554,9 @@ enum err cmd_images_overlay(struct cli *c, const struct opts *o,
         e = image_ref_read(opts_arg(o, 0), last > 1 ? opts_arg(o, 1) : NULL,
                            &ref, em);
     if (e == ERR_OK)
-        e = opts_has(o, "register") ? image_register_existing(c, &ref, file, em)
-                                    : create_overlay(c, o, &ref, file, em);
+        e = opts_has(o, "register")
+                ? image_register_existing(c, &ref, file,
+                                          opts_has(o, "temporary"), em)
+                : create_overlay(c, o, &ref, file, em);
     return cli_result(e, em, "images overlay %s", opts_arg(o, 0));
 }

@@ -208,7 +208,8 @@ static enum err set_channel(struct cli *c, const struct opts *o,
 
 /* ---- --wait and --preload ---- */
 
-/* Start or join the release of the version that `path` names. `preload` is that version, or NULL. */
+/* Start or join the release of the version that `path` names. `preload` is that version, or NULL.
+ * The parameters `version` and `stage_timeout` declare the preload part of a promotion. */
 static enum err join_release(struct cli *c, const struct path *path,
                              const struct rollout_wait *w, const char *preload,
                              struct errmsg *em)
@@ -238,11 +239,12 @@ static enum err end_preload(struct cli *c, const struct path *rule,
                         : ERR_NOMEM;
 }
 
-/* Does a job poll the preload within `wait_ms` from now? An earlier poll may have been its last. If the
- * node cannot know, the result is `if_unknown`. `version` receives the preloaded version, or "". */
-static bool has_waiting_job(const struct cli *c, struct path *rule,
-                            uint64_t wait_ms, bool if_unknown,
-                            char version[static VERSION_SIZE])
+/* A preload is wanted if it is not part of a promotion, or if a job polls it within `wait_ms` from now.
+ * An earlier poll may have been the job's last. If the node cannot know, the result is `if_unknown`.
+ * `version` receives the preloaded version, or "". */
+static bool is_preload_wanted(const struct cli *c, struct path *rule,
+                              uint64_t wait_ms, bool if_unknown,
+                              char version[static VERSION_SIZE])
 {
     for (uint64_t began_ms = clock_mono_ms(), waited_ms = 0;;
          waited_ms = clock_mono_ms() - began_ms) {
@@ -252,8 +254,11 @@ static bool has_waiting_job(const struct cli *c, struct path *rule,
         (void)!rollout_call(&quiet, "GET", rule, NULL, &v, &(struct errmsg){0});
         snprintf(version, VERSION_SIZE, "%s",
                  api_flag(v, "preloading") ? api_str(v, "version") : "");
-        if (*version == '\0' || waited_ms >= wait_ms ||
-            json_is_false(json_object_get(v, "attended")))
+        if (*version == '\0' || waited_ms >= wait_ms)
+            return false;
+        if (json_is_false(json_object_get(v, "promotion")))
+            return true;
+        if (json_is_false(json_object_get(v, "attended")))
             return false;
         if (!json_is_integer(json_object_get(v, "polled_ms")))
             return if_unknown;
@@ -271,7 +276,7 @@ static void leave_preload(const struct cli *c, struct path *rule,
     struct cli quiet = *c;
 
     interrupt_clear();
-    if (!has_waiting_job(c, rule, has_moved ? 0 : TWIN_MS, false, version) &&
+    if (!is_preload_wanted(c, rule, has_moved ? 0 : TWIN_MS, false, version) &&
         strcmp(version, own) == 0)
         (void)!end_preload(&quiet, rule, own, &(struct errmsg){0});
 }
@@ -442,8 +447,11 @@ static enum err query_previous(struct cli *c, const struct image_ref *target,
         *em = (struct errmsg){0};
         err_set(em,
                 "The previous version %s:%s was deleted, or this node refuses "
-                "it. Promote another version.",
-                target->name, target->version);
+                "it. Promote another version.\nIf `firn publisher refusals` "
+                "lists it with a retired key, you can instead run `firn images "
+                "sign %s:%s --hash HASH` with the hash of your own file, and "
+                "repeat the rollback.",
+                target->name, target->version, target->name, target->version);
         return ERR_NOT_FOUND;
     }
     if (e == ERR_OK &&
@@ -509,7 +517,7 @@ static enum err roll_back(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* The job has not moved the channel yet, so a move back would undo the release before it. */
+/* The channel has not moved yet, so a move back would undo the release before it. */
 static enum err cancel_preload(struct cli *c, const struct path *rule,
                                const struct image_ref *ref, const char *version,
                                const char *current, struct errmsg *em)
@@ -521,9 +529,9 @@ static enum err cancel_preload(struct cli *c, const struct path *rule,
         e = check_channel(c, ref->name, ref->version, current, etag, em);
     if (e == ERR_OK)
         fprintf(stderr,
-                "Ended the preload of %s:%s. %s:%s still points at %s:%s; a "
-                "second rollback moves it.\n",
-                ref->name, version, ref->name, ref->version, ref->name,
+                "Ended the preload of %s:%s. %s:%s still points at %s:%s; the "
+                "channel has not moved. To move it back, add --from %s.\n",
+                ref->name, version, ref->name, ref->version, ref->name, current,
                 current);
     return e;
 }
@@ -534,7 +542,7 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
     const char *from = opts_value(o, "from");
     struct signer *signer = NULL;
     char preloaded[VERSION_SIZE] = "";
-    bool has_job = false;
+    bool is_wanted = false;
     path_auto_t rule = {0};
     json_auto_t *current = NULL;
     struct image_ref ref;
@@ -549,11 +557,11 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
         e = open_signer(c, o, ref.name, ref.version, &signer, em);
     if (e == ERR_OK && from == NULL) {
         image_path(&rule, ref.name, ref.version, "/rollout");
-        has_job = has_waiting_job(c, &rule, UINT64_MAX, true, preloaded);
+        is_wanted = is_preload_wanted(c, &rule, UINT64_MAX, true, preloaded);
     }
     if (e == ERR_OK)
         e = image_find(c, &ref, &current, em);
-    if (e == ERR_OK && has_job &&
+    if (e == ERR_OK && is_wanted &&
         strcmp(preloaded, api_str(current, "version")) != 0)
         e = cancel_preload(c, &rule, &ref, preloaded,
                            api_str(current, "version"), em);

@@ -4,6 +4,7 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <linux/magic.h>
 #include <stdio.h>
@@ -17,6 +18,7 @@
 #include "base/text.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/images/images.h"
+#include "cli/util/human.h"
 #include "cli/util/table.h"
 #include "images/image_name.h"
 
@@ -96,7 +98,8 @@ static enum err read_file_id(const char *file, char *out, size_t size,
 
 enum err image_register_overlay(struct cli *c, const struct image_ref *base,
                                 const char *hash, const char *file,
-                                json_t **out, struct errmsg *em)
+                                bool is_temporary, json_t **out,
+                                struct errmsg *em)
 {
     struct overlay_place place;
     char file_id[64];
@@ -106,11 +109,18 @@ enum err image_register_overlay(struct cli *c, const struct image_ref *base,
     if (e != ERR_OK)
         return e;
     find_place(file, &place);
-    body = json_pack("{s:s, s:s, s:s*, s:s, s:s, s:s}", "name", base->name,
-                     "version", base->version, "hash", hash, "host", place.host,
-                     "path", place.path, "file_id", file_id);
+    body = json_pack("{s:s, s:s, s:s*, s:s, s:s, s:s, s:o*}", "name",
+                     base->name, "version", base->version, "hash", hash, "host",
+                     place.host, "path", place.path, "file_id", file_id,
+                     "temporary", is_temporary ? json_true() : NULL);
     e = body != NULL ? api_call(c, "POST", OVERLAYS_PATH, body, out, em)
                      : ERR_NOMEM;
+    /* Version 0.6.0 refuses the field, and keeps no doubtful bases. */
+    if (e != ERR_OK && strcmp(c->problem, "invalid_request") == 0 &&
+        json_object_del(body, "temporary") == 0) {
+        *em = (struct errmsg){0};
+        e = api_call(c, "POST", OVERLAYS_PATH, body, out, em);
+    }
     return explain_old_node(c, e, em);
 }
 
@@ -284,7 +294,8 @@ static enum err check_backing_path(struct cli *c, const struct image_ref *base,
 }
 
 enum err image_register_existing(struct cli *c, const struct image_ref *base,
-                                 const char *file, struct errmsg *em)
+                                 const char *file, bool is_temporary,
+                                 struct errmsg *em)
 {
     char hash[HASH_TEXT_SIZE], backing[BACKING_SIZE];
     bool has_hash;
@@ -301,8 +312,8 @@ enum err image_register_existing(struct cli *c, const struct image_ref *base,
     if (!has_hash && (e = check_backing_path(c, base, file, backing,
                                              &(bool){false}, em)) != ERR_OK)
         return e;
-    e = image_register_overlay(c, base, has_hash ? hash : NULL, file, &overlay,
-                               em);
+    e = image_register_overlay(c, base, has_hash ? hash : NULL, file,
+                               is_temporary, &overlay, em);
     if (e != ERR_OK && has_hash && strcmp(c->problem, "image_not_found") == 0) {
         e = refuse_base(base, file, em);
         err_append(em,
@@ -326,6 +337,7 @@ struct overlay_search {
     const char *id;
     struct overlay_place place;
     json_t *found;
+    char hash[HASH_TEXT_SIZE]; /* for collect_moved() */
 };
 
 /* Several hosts often have the same path. */
@@ -342,15 +354,32 @@ static enum err collect_match(const json_t *overlay, void *arg)
                : ERR_NOMEM;
 }
 
+/* A node that refuses the parameter has no doubtful bases. */
+static enum err walk_doubts(struct cli *c, struct path *p,
+                            enum err (*fn)(const json_t *item, void *arg),
+                            void *arg, struct errmsg *em)
+{
+    enum err e;
+
+    path_query(p, "doubtful", "true");
+    e = pages_walk(c, p, fn, arg, em);
+    return e != ERR_OK && strcmp(c->problem, "invalid_request") == 0 ? ERR_OK
+                                                                     : e;
+}
+
 enum err image_unregister_overlay(struct cli *c, const char *file_or_id,
                                   struct errmsg *em)
 {
     struct overlay_search s = {.id = file_or_id, .found = json_array()};
+    path_auto_t p = {0};
     enum err e;
 
     find_place(file_or_id, &s.place);
     e = explain_old_node(
         c, pages_walk_all(c, OVERLAYS_PATH, collect_match, &s, em), em);
+    path_start(&p, OVERLAYS_PATH);
+    if (e == ERR_OK && json_array_size(s.found) == 0)
+        e = walk_doubts(c, &p, collect_match, &s, em);
     if (e == ERR_OK && json_array_size(s.found) == 0) {
         err_set(em, "No overlay on this host has this path, and none has this "
                     "id. See `firn images ls --overlays`.");
@@ -364,7 +393,10 @@ enum err image_unregister_overlay(struct cli *c, const char *file_or_id,
                                        .prefix = OVERLAYS_PATH "/",
                                        .name = api_str(overlay, "id")},
                        NULL, NULL, em);
-        if (e == ERR_OK)
+        if (e == ERR_OK && json_object_get(overlay, "holder") != NULL)
+            cli_note(c, "Released the doubtful base %s:%s.",
+                     api_str(overlay, "name"), api_str(overlay, "version"));
+        else if (e == ERR_OK)
             cli_note(c, "%s on %s no longer keeps %s:%s.",
                      api_str(overlay, "path"), image_overlay_node(overlay),
                      api_str(overlay, "name"), api_str(overlay, "version"));
@@ -404,6 +436,22 @@ static enum err search_place(struct cli *c, const char *file,
     find_place(file, &s->place);
     return explain_old_node(
         c, pages_walk_all(c, OVERLAYS_PATH, collect_match, s, em), em);
+}
+
+/* A node does not follow a file into another directory. The hash in the file's header identifies the
+ * base, so any registration of that base that has lost its file will do. */
+static enum err collect_moved(const json_t *overlay, void *arg)
+{
+    struct overlay_search *s = arg;
+
+    if (strcmp(api_str(overlay, "hash"), s->hash) != 0 ||
+        strcmp(api_str(overlay, "host"), s->place.host) != 0 ||
+        (strcmp(api_str(overlay, "path"), s->place.path) != 0 &&
+         access(api_str(overlay, "path"), F_OK) == 0))
+        return ERR_OK;
+    return json_array_append_new(s->found, json_deep_copy(overlay)) == 0
+               ? ERR_OK
+               : ERR_NOMEM;
 }
 
 /* qemu takes a name with a colon before its first slash for the address of a protocol. */
@@ -469,6 +517,9 @@ enum err image_find_registration(struct cli *c, const char *file,
     size_t i;
     enum err e = search_place(c, file, &s, em);
 
+    if (e == ERR_OK && json_array_size(s.found) == 0 &&
+        find_hash(backing, s.hash))
+        e = pages_walk_all(c, OVERLAYS_PATH, collect_moved, &s, em);
     /* Registering a snapshot would not help. */
     if (e == ERR_OK && json_array_size(s.found) == 0 && !is_raw)
         e = check_not_snapshot(c, file, backing, NULL, false, em);
@@ -522,6 +573,7 @@ static enum err put_overlay(const json_t *overlay, void *arg)
 {
     struct overlay_listing *l = arg;
     struct table *t = &l->table;
+    const json_t *holder = json_object_get(overlay, "holder");
 
     if (l->c->json)
         return cli_print_json(overlay);
@@ -535,6 +587,18 @@ static enum err put_overlay(const json_t *overlay, void *arg)
     else
         table_cellf(t, "%s:%s", api_str(overlay, "name"),
                     api_str(overlay, "version"));
+    if (holder != NULL) {
+        uint64_t bytes = api_u64(overlay, "size", 0);
+        char size[HUMAN_SIZE];
+
+        human_size(bytes, size);
+        if (t->is_tty)
+            table_cell(t, size);
+        else
+            table_cellf(t, "%" PRIu64, bytes);
+        table_cell(t, json_is_null(holder) ? "-" : image_overlay_node(holder));
+        return ERR_OK;
+    }
     table_cell(t, image_overlay_node(overlay));
     table_cell(t, api_str(overlay, "host"));
     table_cell(t, api_flag(overlay, "visible") ? "yes" : "no");
@@ -543,8 +607,10 @@ static enum err put_overlay(const json_t *overlay, void *arg)
 }
 
 enum err image_print_overlays(struct cli *c, const struct image_ref *base,
-                              struct errmsg *em)
+                              bool is_doubtful, struct errmsg *em)
 {
+    static const struct table_column doubt_columns[] = {
+        {"ID"}, {"IMAGE"}, {"SIZE", true}, {"HOLDER"}};
     static const struct table_column columns[] = {
         {"ID"}, {"IMAGE"}, {"NODE"}, {"HOST", false, 1}, {"VISIBLE"}, {"PATH"}};
     struct overlay_listing l = {.c = c};
@@ -554,9 +620,17 @@ enum err image_print_overlays(struct cli *c, const struct image_ref *base,
     path_start(&p, OVERLAYS_PATH);
     path_query(&p, "name", *base->name != '\0' ? base->name : NULL);
     path_query(&p, "version", *base->version != '\0' ? base->version : NULL);
-    table_init(&l.table, columns, sizeof columns / sizeof *columns,
-               term_is_tty(stdout), stdout);
-    e = explain_old_node(c, pages_walk(c, &p, put_overlay, &l, em), em);
+    if (is_doubtful) {
+        table_init(&l.table, doubt_columns,
+                   sizeof doubt_columns / sizeof *doubt_columns,
+                   term_is_tty(stdout), stdout);
+        e = walk_doubts(c, &p, put_overlay, &l, em);
+    } else {
+        table_init(&l.table, columns, sizeof columns / sizeof *columns,
+                   term_is_tty(stdout), stdout);
+        e = pages_walk(c, &p, put_overlay, &l, em);
+    }
+    e = explain_old_node(c, e, em);
     if (e == ERR_OK)
         e = table_print(&l.table);
     table_clear(&l.table);

@@ -51,6 +51,21 @@ static enum err find_overlays(struct cli *c, const struct image_ref *ref,
     return e;
 }
 
+static bool is_doubtful(const struct cli *c, const struct image_ref *ref)
+{
+    struct cli quiet = *c;
+    json_auto_t *list = NULL;
+    path_auto_t p = {0};
+
+    path_start(&p, "/api/v1/overlays");
+    path_query(&p, "doubtful", "true");
+    path_query(&p, "name", ref->name);
+    path_query(&p, "version", ref->version);
+    return api_call(&quiet, "GET", path_text(&p), NULL, &list, NULL) ==
+               ERR_OK &&
+           json_array_size(json_object_get(list, "items")) > 0;
+}
+
 static void warn_about_overlays(const struct cli *c,
                                 const struct image_ref *ref,
                                 const json_t *overlays, bool is_forced)
@@ -197,7 +212,7 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
 
     if (e == ERR_OK)
         e = image_find(c, ref, &image, em);
-    if (e == ERR_NOT_FOUND && is_channel(c, ref))
+    if ((e == ERR_NOT_FOUND || e == ERR_NO_SPACE) && is_channel(c, ref))
         e = ERR_OK;
     /* The version may exist although the node refuses it. */
     if (e == ERR_NOT_FOUND && *ref->version != '\0') {
@@ -205,11 +220,11 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
         e = e == ERR_CONFLICT ? ERR_OK : e;
         is_refused = e == ERR_OK;
     }
-    /* A second, forced removal ends the overlays that the first one kept. */
+    /* A second, forced removal ends the overlays and doubts that the first one kept. */
     if (e == ERR_NOT_FOUND && is_forced && digits == NULL &&
         *ref->version != '\0' &&
         find_overlays(c, ref, NULL, &use, NULL) == ERR_OK &&
-        json_array_size(use.overlays) > 0)
+        (json_array_size(use.overlays) > 0 || is_doubtful(c, ref)))
         e = ERR_OK;
     if (e == ERR_OK && *ref->version == '\0') {
         err_set(

@@ -2,17 +2,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/clock.h"
 #include "cli/client/infile_unpack.h"
 #include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
-#include "crypto/tree.h"
 #include "images/image_format.h"
-
-#define PIECE_SIZE ((size_t)1 << 20)
 
 static struct statement begin_statement(const struct image_ref *ref)
 {
@@ -25,36 +20,6 @@ static struct statement begin_statement(const struct image_ref *ref)
 
 /* ---- a local file ---- */
 
-static enum err read_at(void *arg, uint64_t at, void *out, size_t len)
-{
-    const struct infile *f = arg;
-
-    return pread(f->fd, out, len, (off_t)at) == (ssize_t)len ? ERR_OK : ERR_IO;
-}
-
-static enum err hash_file(const struct cli *c, struct infile *f,
-                          struct hash *out)
-{
-    uint8_t *piece = malloc(PIECE_SIZE);
-    enum err e = piece != NULL ? ERR_OK : ERR_NOMEM;
-    struct hasher hasher;
-    size_t len;
-
-    hasher_init(&hasher, NULL, NULL);
-    progress_start(&f->bar, cli_shows_progress(c), "Signing", 0, f->size,
-                   clock_mono_ms());
-    while (e == ERR_OK && f->done < f->size) {
-        e = interrupt_seen() ? ERR_CANCELLED
-                             : infile_read(f, piece, PIECE_SIZE, &len);
-        if (e == ERR_OK)
-            e = hasher_feed(&hasher, piece, len);
-    }
-    progress_end(&f->bar);
-    free(piece);
-    infile_seek(f, 0);
-    return e == ERR_OK ? hasher_finish(&hasher, out) : e;
-}
-
 enum err image_sign_file(const struct cli *c, const struct signer *signer,
                          const struct image_ref *ref, struct infile *f,
                          struct image_signed *out, struct errmsg *em)
@@ -65,9 +30,11 @@ enum err image_sign_file(const struct cli *c, const struct signer *signer,
 
     f->em = em;
     if (e == ERR_OK)
-        e = image_format_read(read_at, f, f->size, &info, em);
+        e = image_format_read(infile_read_at, f, f->size, &info, em);
     if (e == ERR_OK)
-        e = hash_file(c, f, &s.hash);
+        e = infile_hash(c, f, "Signing", em);
+    if (e == ERR_OK)
+        e = hash_parse(f->hash, &s.hash);
     if (e != ERR_OK)
         return e == ERR_INVALID ? ERR_PARSE : e; /* the command line is valid */
     s.size = f->size;

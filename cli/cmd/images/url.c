@@ -165,7 +165,7 @@ enum err cmd_images_url(struct cli *c, const struct opts *o, struct errmsg *em)
 
     http_skip_fleet_view(c->http, true);
     if (e == ERR_OK)
-        e = image_find(c, &ref, &image, em);
+        e = image_find_for_vm(c, &ref, &image, em);
     if (e == ERR_OK)
         e = opts_has(o, "nbd") ? print_nbd_url(c, image, em)
                                : print_http_url(c, image, em);

@@ -21,6 +21,7 @@ enum hold_block {
     BLOCKS_EVICTION = 1, /* and `firn prune` */
     BLOCKS_RM = 2,       /* without --force */
     BLOCKS_KEEP = 4,     /* the deletion of the version by `firn images keep` */
+    BLOCKS_PRUNE = 8,    /* and eviction while other cached files remain */
     BLOCKS_DELETION = BLOCKS_EVICTION | BLOCKS_RM,
     BLOCKS_CLEANUP = BLOCKS_EVICTION | BLOCKS_KEEP,
     BLOCKS_NOTHING = 0
@@ -58,7 +59,9 @@ enum hold_block {
     X(CHANNEL, "channel", KEEP, "channel", NULL, false, NEVER, IMAGES, NULL)   \
     X(PREVIOUS, "previous", KEEP, "previous", NULL, false, NEVER, IMAGES,      \
       NULL)                                                                    \
-    X(PRELOAD, "preload", KEEP, "preload", NULL, false, NEVER, IMAGES, NULL)
+    X(PRELOAD, "preload", KEEP, "preload", NULL, false, NEVER, IMAGES, NULL)   \
+    X(DOUBT, "doubt", PRUNE, NULL, NULL, false, NEVER, IMAGES,                 \
+      "firn images overlay --unregister")
 
 enum hold_kind {
 #define HOLD_KIND_ENUM(name, ...) HOLD_##name,

@@ -3,12 +3,13 @@
  * The key of a channel in Raft has only a version, because released nodes accept no other value. The
  * hash comes from the move in the channel's history that has the same revision. This also binds the
  * moves that version 0.4.0 makes or has made. */
-#include "images/catalogue_int.h"
+#include "images/lifecycle/promoted.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "images/channel_history.h"
+#include "images/catalogue_int.h"
 
 /* The part of a history in Raft that names content. */
 struct promotions {
@@ -55,6 +56,42 @@ const struct image *catalogue_resolve(struct catalogue *c, const char *name,
     if (is_known(promoted)) /* invariant 12 */
         return hash_equal(&im->hash, promoted) ? im : NULL;
     return im->is_conflict ? NULL : im;
+}
+
+static const struct catalogue_record *
+find_verified(const struct catalogue *c, const char *name, const char *channel)
+{
+    char key[CATALOGUE_KEY_MAX + 1];
+    struct hash id;
+
+    snprintf(key, sizeof key, CHANNEL_KEY "%s/%s/", name, channel);
+    hash_bytes(key, strlen(key), &id);
+    return map_get(&c->verified, &id);
+}
+
+size_t promoted_list_earlier(const struct catalogue *c, const char *name,
+                             const char *channel,
+                             struct hash out[static PROMOTED_EARLIER_MAX])
+{
+    const struct promotions *p;
+    struct channel_history h;
+    struct hash id;
+    size_t len;
+
+    if (catalogue_protects(c, name)) {
+        const struct catalogue_record *v = find_verified(c, name, channel);
+
+        out[0] = v != NULL ? v->image.hash : (struct hash){0};
+        return is_known(&out[0]);
+    }
+    catalogue_version_id(name, channel, &id);
+    p = map_get(&c->promotions, &id);
+    channel_history_read(
+        slice_of_string(catalogue_channel_history(c, name, channel)), &h);
+    len = p != NULL ? p->len : h.len;
+    for (size_t i = 0; i < len; i++)
+        out[i] = p != NULL ? p->moves[i].hash : h.moves[i].hash;
+    return len;
 }
 
 /* ---- conflicts ------------------------------------------------------------*/

@@ -31,6 +31,7 @@ void copies_note_record(const struct catalogue_record *r, void *arg)
     case ENTRY_OTHER:
     case ENTRY_PROGRESS:
     case ENTRY_OVERLAY:
+    case ENTRY_DOUBT:
     case ENTRY_BOOT:
         break;
     }

@@ -535,6 +535,11 @@ struct join_search {
     struct addr addrs[JOIN_DIAL_ADDRS]; /* those that have not refused */
     size_t addrs_len;
     char name[NODE_NAME_MAX + 1];
+    /* A relay forwards by id, so the first attempt names the inviter. The later ones accept any
+     * member. */
+    bool dials_inviter;
+    struct errmsg inviter_error; /* the failure of that attempt */
+    uint64_t timeout_ms;
     struct join_result refused; /* the most informative refusal so far */
     struct node_addr refused_by;
     join_done_fn *done;
@@ -558,6 +563,8 @@ static void get_responder(const struct join_attempt *a, struct node_addr *out)
     struct addr remote;
 
     node_addr_init(out, conn_peer(a->conn));
+    if (a->search.dials_inviter)
+        node_addr_set_relay(out, a->search.code.relay);
     conn_remote(a->conn, &remote);
     if (quic_detour_id(&remote) == NULL)
         (void)!node_addr_add(out, &remote); /* cannot fail: the list is empty */
@@ -582,6 +589,7 @@ static bool dial_other_addresses(struct join_attempt *a)
     if (len == 0 || len == s->addrs_len)
         return false;
     s->addrs_len = len;
+    s->dials_inviter = false;
     start_attempt(s, OTHER_ADDRESSES_MS);
     return true;
 }
@@ -612,6 +620,15 @@ static void finish_attempt(struct join_attempt *a, struct join_result *r)
         if (dial_other_addresses(a))
             return;
     }
+    if (a->conn == NULL && s->dials_inviter && s->addrs_len > 0 &&
+        r->err != ERR_CLOSED) {
+        s->dials_inviter = false;
+        s->inviter_error = r->em;
+        start_attempt(s, s->timeout_ms);
+        return;
+    }
+    if (a->conn == NULL && s->inviter_error.text[0] != '\0')
+        r->em = s->inviter_error;
     s->refused.from = &s->refused_by;
     s->done(s->refused.refusal != JOIN_NOT_REFUSED ? &s->refused : r, s->arg);
 }
@@ -826,8 +843,9 @@ static void start_attempt(const struct join_search *s, uint64_t timeout_ms)
     if (e == ERR_OK) {
         a->search = *s;
         buf_init(&a->response, RESPONSE_MAX);
-        e = quic_dial_fresh(s->quic, NULL, s->addrs, s->addrs_len, JOIN_ALPN,
-                            timeout_ms, on_dialled, a, NULL);
+        e = quic_dial_fresh(s->quic, s->dials_inviter ? &s->code.inviter : NULL,
+                            s->addrs, s->addrs_len, JOIN_ALPN, timeout_ms,
+                            on_dialled, a, NULL);
     }
     if (e == ERR_OK) {
         timer_start(a->timer, timeout_ms + RESPONSE_MS);
@@ -846,6 +864,8 @@ void join_start(struct join *j, struct quic *q, const struct join_code *code,
                             .quic = q,
                             .code = *code,
                             .addrs_len = len,
+                            .dials_inviter = code->relay[0] != '\0',
+                            .timeout_ms = timeout_ms,
                             .done = done,
                             .arg = arg};
 

@@ -114,7 +114,9 @@ struct join_result {
 
 /* Request admission from the nodes at `addrs`; the code's own addresses are not used. All
  * addresses are dialled at once. After a refusal, the remaining ones are dialled again. `len` is
- * at most JOIN_DIAL_ADDRS. `done` is called once, possibly before this function returns. */
+ * at most JOIN_DIAL_ADDRS. `done` is called once, possibly before this function returns.
+ *
+ * If the code has a relay, the inviter is dialled first, with a timeout of its own. */
 #define JOIN_DIAL_ADDRS 8
 typedef void join_done_fn(const struct join_result *r, void *arg);
 void join_start(struct join *j, struct quic *q, const struct join_code *code,

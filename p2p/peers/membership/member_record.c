@@ -5,6 +5,7 @@
 #include "base/byte_order.h"
 #include "base/feature_level.h"
 #include "base/text.h"
+#include "peers/membership/members.h"
 #include "peers/peers_limits.h"
 
 static const char domain[] = "firn member 1";
@@ -74,12 +75,9 @@ static bool read_u32(struct cursor *c, uint32_t max, uint32_t *out)
     return true;
 }
 
-static bool read_flags(struct cursor *c, bool *first, struct member_record *r)
+static bool parse_flags(uint8_t v, bool *first, struct member_record *r)
 {
-    uint8_t v;
-
-    if (!cursor_u8(c, &v) ||
-        v > (1 | MEMBER_IS_EPHEMERAL | MEMBER_IS_CONSUMER | MEMBER_REPLACES))
+    if (v > (1 | MEMBER_IS_EPHEMERAL | MEMBER_IS_CONSUMER | MEMBER_REPLACES))
         return false;
     *first = (v & 1) != 0;
     r->is_ephemeral = (v & MEMBER_IS_EPHEMERAL) != 0;
@@ -91,13 +89,27 @@ static bool read_flags(struct cursor *c, bool *first, struct member_record *r)
 static bool read_add(struct cursor *c, struct member_record *r)
 {
     uint64_t len;
+    uint8_t flags;
 
     return read_u32(c, EPOCH_MAX, &r->epoch) && r->epoch > 0 &&
-           read_flags(c, &r->has_code, r) &&
+           cursor_u8(c, &flags) && parse_flags(flags, &r->has_code, r) &&
            (!r->has_code || read_id(c, &r->code)) &&
            field_number(c, NODE_NAME_MAX, &len) &&
            cursor_slice(c, len, &r->name) &&
            utf8_is_text(r->name.ptr, r->name.len);
+}
+
+static bool read_invite(struct cursor *c, struct member_record *r)
+{
+    uint8_t flags;
+
+    if (!field_number(c, MEMBER_TIME_MAX, &r->expires_ms) ||
+        !cursor_u8(c, &flags) ||
+        !parse_flags(flags & (uint8_t)~MEMBER_HAS_CREATOR, &r->is_reusable, r))
+        return false;
+    return (flags & MEMBER_HAS_CREATOR) == 0 ||
+           (cursor_sized(c, MEMBERS_CREATOR_MAX, &r->name) &&
+            utf8_is_text(r->name.ptr, r->name.len));
 }
 
 static bool read_items(struct cursor *c, uint64_t max, size_t size,
@@ -173,8 +185,7 @@ static bool read_body(struct cursor *c, struct member_record *r)
         return read_u32(c, EPOCH_MAX, &r->epoch) && r->epoch > 0 &&
                read_items(c, MEMBERS_MAX, HASH_SIZE, r);
     case MEMBER_INVITE:
-        return field_number(c, MEMBER_TIME_MAX, &r->expires_ms) &&
-               read_flags(c, &r->is_reusable, r);
+        return read_invite(c, r);
     case MEMBER_WITHDRAW:
         return true;
     case MEMBER_LEVEL:

@@ -50,6 +50,7 @@ struct member_ended {
 #define MEMBER_IS_EPHEMERAL 2 /* requires FEATURE_LEVEL_FLEET */
 #define MEMBER_IS_CONSUMER 4  /* requires FEATURE_LEVEL_CONSUMERS */
 #define MEMBER_REPLACES 8 /* of consumers; requires FEATURE_LEVEL_RELEASES */
+#define MEMBER_HAS_CREATOR 16 /* INVITE; requires FEATURE_LEVEL_DIGESTS */
 
 /* If only some kinds of record use a field, the field's comment names those kinds. */
 struct member_record {
@@ -65,7 +66,8 @@ struct member_record {
     uint32_t epoch;
     bool has_code;       /* ADD */
     struct node_id code; /* ADD */
-    struct slice name;   /* ADD; points into `bytes` */
+    /* Points into `bytes`. ADD: of the node. INVITE: of its creator. */
+    struct slice name;
     /* Points into `bytes`. REMOVE: ids of nodes that stay admitted. CHECKPOINT: entries.
      * ENDORSE: hashes of checkpoints. DEMOTE: hashes of the ADDs that stay valid. */
     const uint8_t *items;

@@ -663,6 +663,19 @@ static void drop_marked(struct members *m)
     apply_rules(m);
 }
 
+/* True if the signer of this INVITE has announced it again, with a later expiry. */
+static bool is_renewed(const struct members *m, const struct member_record *r)
+{
+    struct member_scan s = member_scan_all(m, MEMBER_INVITE, &r->subject);
+    const struct member_record *other;
+
+    while ((other = member_scan_next(&s)) != NULL)
+        if (node_id_equal(&other->by, &r->by) &&
+            other->by_epoch == r->by_epoch && other->expires_ms > r->expires_ms)
+            return true;
+    return false;
+}
+
 /* Of the endorsements of one membership, the longest replaces the others. */
 static bool is_superseded(const struct members *m,
                           const struct member_record *r)
@@ -670,6 +683,8 @@ static bool is_superseded(const struct members *m,
     const struct member_record *other;
     struct member_scan s;
 
+    if (r->kind == MEMBER_INVITE)
+        return is_renewed(m, r);
     if (r->kind != MEMBER_ENDORSE)
         return false;
     s = member_scan_epoch(m, MEMBER_ENDORSE, &r->by, r->by_epoch);
@@ -1027,7 +1042,11 @@ static void find_use(const struct members *m, struct members_code *out)
         const struct member_record *r = &m->at[i];
 
         if (r->kind != MEMBER_ADD || !r->was_admitted || !r->has_code ||
-            r->at_ms >= first || !node_id_equal(&r->code, &out->id))
+            !node_id_equal(&r->code, &out->id))
+            continue;
+        if (r->at_ms > out->used_ms)
+            out->used_ms = r->at_ms;
+        if (r->at_ms >= first)
             continue;
         first = r->at_ms;
         out->is_used = true;
@@ -1051,6 +1070,8 @@ static bool read_code(const struct members *m, const struct member_record *r,
                                  .is_ephemeral = r->is_ephemeral,
                                  .is_consumer = r->is_consumer,
                                  .replaces = r->replaces};
+    if (r->name.len > 0)
+        memcpy(out->created_by, r->name.ptr, r->name.len);
     find_use(m, out);
     return true;
 }
@@ -1259,32 +1280,67 @@ enum err members_expire(struct members *m, const struct key *key,
     return members_end_record(m, key, &b, &w);
 }
 
-static enum err invite(struct members *m, const struct key *key,
-                       const struct node_id *code, uint64_t expires_ms,
-                       uint8_t flags, uint64_t now_ms)
+static uint32_t level_of_terms(const struct members_code *code)
+{
+    return code->replaces       ? FEATURE_LEVEL_RELEASES
+           : code->is_consumer  ? FEATURE_LEVEL_CONSUMERS
+           : code->is_ephemeral ? FEATURE_LEVEL_FLEET
+                                : FEATURE_LEVEL_BASE;
+}
+
+enum err members_announce(struct members *m, const struct key *key,
+                          const struct members_code *code)
 {
     const struct cluster_member *by = members_get_signer(m, &key->id);
+    bool has_creator =
+        *code->created_by != '\0' && m->level >= FEATURE_LEVEL_DIGESTS;
     struct field_writer w;
     struct buf b;
 
+    if (m->level < level_of_terms(code))
+        return ERR_UNSUPPORTED;
     if (by == NULL)
         return ERR_ACCESS;
     if (is_full(m))
         return ERR_LIMIT;
-    w = member_record_begin(&b, MEMBER_INVITE, code, &by->id, by->epoch,
-                            now_ms);
-    field_put_varint(&w, expires_ms < MEMBER_TIME_MAX ? expires_ms
-                                                      : MEMBER_TIME_MAX);
-    field_put_u8(&w, flags);
+    w = member_record_begin(&b, MEMBER_INVITE, &code->id, &by->id, by->epoch,
+                            code->made_ms);
+    field_put_varint(&w, code->expires_ms < MEMBER_TIME_MAX ? code->expires_ms
+                                                            : MEMBER_TIME_MAX);
+    field_put_u8(&w, (code->is_reusable ? MEMBER_IS_REUSABLE : 0) |
+                         (code->is_ephemeral ? MEMBER_IS_EPHEMERAL : 0) |
+                         (code->is_consumer ? MEMBER_IS_CONSUMER : 0) |
+                         (code->replaces ? MEMBER_REPLACES : 0) |
+                         (has_creator ? MEMBER_HAS_CREATOR : 0));
+    if (has_creator)
+        field_put_text(&w, code->created_by, strlen(code->created_by));
     return members_end_record(m, key, &b, &w);
+}
+
+enum err members_renew(struct members *m, const struct key *key,
+                       const struct node_id *code, uint64_t expires_ms)
+{
+    struct members_code known;
+
+    if (!members_code(m, code, &known))
+        return ERR_NOT_FOUND;
+    if (m->level < FEATURE_LEVEL_DIGESTS)
+        return ERR_UNSUPPORTED;
+    if (!node_id_equal(&known.by, &key->id))
+        return ERR_ACCESS;
+    known.expires_ms = expires_ms;
+    return members_announce(m, key, &known);
 }
 
 enum err members_invite(struct members *m, const struct key *key,
                         const struct node_id *code, uint64_t expires_ms,
                         bool is_reusable, uint64_t now_ms)
 {
-    return invite(m, key, code, expires_ms,
-                  is_reusable ? MEMBER_IS_REUSABLE : 0, now_ms);
+    return members_announce(m, key,
+                            &(struct members_code){.id = *code,
+                                                   .made_ms = now_ms,
+                                                   .expires_ms = expires_ms,
+                                                   .is_reusable = is_reusable});
 }
 
 enum err members_invite_ephemeral(struct members *m, const struct key *key,
@@ -1292,11 +1348,12 @@ enum err members_invite_ephemeral(struct members *m, const struct key *key,
                                   uint64_t expires_ms, bool is_reusable,
                                   uint64_t now_ms)
 {
-    if (m->level < FEATURE_LEVEL_FLEET)
-        return ERR_UNSUPPORTED;
-    return invite(m, key, code, expires_ms,
-                  MEMBER_IS_EPHEMERAL | (is_reusable ? MEMBER_IS_REUSABLE : 0),
-                  now_ms);
+    return members_announce(m, key,
+                            &(struct members_code){.id = *code,
+                                                   .made_ms = now_ms,
+                                                   .expires_ms = expires_ms,
+                                                   .is_reusable = is_reusable,
+                                                   .is_ephemeral = true});
 }
 
 enum err members_invite_consumer(struct members *m, const struct key *key,
@@ -1305,14 +1362,14 @@ enum err members_invite_consumer(struct members *m, const struct key *key,
                                  bool is_ephemeral, bool replaces,
                                  uint64_t now_ms)
 {
-    if (m->level <
-        (replaces ? FEATURE_LEVEL_RELEASES : FEATURE_LEVEL_CONSUMERS))
-        return ERR_UNSUPPORTED;
-    return invite(m, key, code, expires_ms,
-                  MEMBER_IS_CONSUMER | (replaces ? MEMBER_REPLACES : 0) |
-                      (is_ephemeral ? MEMBER_IS_EPHEMERAL : 0) |
-                      (is_reusable ? MEMBER_IS_REUSABLE : 0),
-                  now_ms);
+    return members_announce(m, key,
+                            &(struct members_code){.id = *code,
+                                                   .made_ms = now_ms,
+                                                   .expires_ms = expires_ms,
+                                                   .is_reusable = is_reusable,
+                                                   .is_ephemeral = is_ephemeral,
+                                                   .is_consumer = true,
+                                                   .replaces = replaces});
 }
 
 enum err members_revoke(struct members *m, const struct key *key,

@@ -5,7 +5,7 @@
  *     REMOVE   ends one membership of a node, and all its earlier memberships
  *     EXPIRE   a REMOVE of an ephemeral member that does not expel it
  *     DEMOTE   makes a member a consumer for the rest of its membership
- *     INVITE   announces an invitation ("code") by its public key
+ *     INVITE   announces an invitation ("code") by its public key, or renews it
  *     WITHDRAW revokes an invitation
  *     LEVEL    raises the feature level (base/feature_level.h)
  *
@@ -62,6 +62,8 @@ struct cluster_member {
     char name[NODE_NAME_MAX + 1]; /* name at admission; "" if unknown */
 };
 
+#define MEMBERS_CREATOR_MAX 32 /* bytes */
+
 struct members_code {
     struct node_id id; /* public half of the code's key */
     struct node_id by;
@@ -72,6 +74,8 @@ struct members_code {
     bool replaces;     /* they may replace offline consumers of their name */
     bool is_used;
     struct node_id used_by; /* the first node that used it */
+    uint64_t used_ms; /* of the latest admission that the list still has */
+    char created_by[MEMBERS_CREATOR_MAX + 1]; /* a user of `by`; "": unknown */
 };
 
 /* Create an empty member list. The list accepts only records that were signed for the cluster whose
@@ -172,6 +176,19 @@ ERR_RESULT enum err members_demote(struct members *m, const struct key *key,
  *   ERR_INVALID    `id` is not ephemeral */
 ERR_RESULT enum err members_expire(struct members *m, const struct key *key,
                                    const struct node_id *id, uint64_t now_ms);
+/* Announce an invitation. `code->by` and the fields on its use are ignored, and so is `created_by`
+ * below FEATURE_LEVEL_DIGESTS. Returns ERR_UNSUPPORTED if the level does not allow its terms. */
+ERR_RESULT enum err members_announce(struct members *m, const struct key *key,
+                                     const struct members_code *code);
+/* Postpone the expiry of an invitation. It keeps its time of creation, so that it still refuses the
+ * nodes that were removed since then.
+ *   ERR_NOT_FOUND    members_code() does not find it
+ *   ERR_UNSUPPORTED  the cluster is below FEATURE_LEVEL_DIGESTS
+ *   ERR_ACCESS       another member has announced it, with whose removal it must end */
+ERR_RESULT enum err members_renew(struct members *m, const struct key *key,
+                                  const struct node_id *code,
+                                  uint64_t expires_ms);
+/* members_announce() for full, permanent members, without a creator. */
 ERR_RESULT enum err members_invite(struct members *m, const struct key *key,
                                    const struct node_id *code,
                                    uint64_t expires_ms, bool is_reusable,

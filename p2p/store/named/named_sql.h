@@ -11,18 +11,28 @@
     "(f.hash IS NOT NULL OR " NAMED_HAS_CHILDREN " OR "                        \
     "EXISTS (SELECT 1 FROM tags WHERE hash = b.hash AND sequence))"
 
+/* The name from store_note_request(), which may be empty, or NULL. It follows "seen:/HASH:". */
+#define NAMED_REQUEST                                                          \
+    "(SELECT substr(max(name), 72) FROM meta "                                 \
+    "WHERE name >= 'seen:/' || lower(hex(b.hash)) || ':' "                     \
+    "AND name < 'seen:/' || lower(hex(b.hash)) || ';')"
+
+#define NAMED_REQUESTED_NAME                                                   \
+    "iif(b.owner = 3, nullif(" NAMED_REQUEST ", ''), NULL)"
+
 #define NAMED_NAME                                                             \
     "coalesce((SELECT name FROM names WHERE hash = b.hash "                    \
-    "ORDER BY added_ms DESC, name LIMIT 1), f.name)"
+    "ORDER BY added_ms DESC, name LIMIT 1), f.name, " NAMED_REQUESTED_NAME ")"
 
 #define NAMED_SIZE "iif(f.hash IS NULL, b.size, f.bytes)"
 
-/* An unnamed cached blob is usually a file whose folder is still being uploaded. */
+/* An unnamed cached blob that no client has requested is usually a file whose folder is still being
+ * uploaded. */
 #define NAMED_IS_LISTED                                                        \
     "(b.owner <> 1 AND (b.owner <> 3 OR "                                      \
     "EXISTS (SELECT 1 FROM names WHERE hash = b.hash) OR "                     \
     "EXISTS (SELECT 1 FROM tags WHERE hash = b.hash) OR " NAMED_HAS_CHILDREN   \
-    "))"
+    " OR " NAMED_REQUEST " IS NOT NULL))"
 
 /* A summary does not change when a file is damaged later. The table children is scanned at most once
  * for each statement, and only if a partial blob exists. */

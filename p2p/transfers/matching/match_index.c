@@ -140,6 +140,16 @@ static bool has_hash(struct match_index *ix, uint64_t block, uint64_t hash)
     return false;
 }
 
+/* Like has_hash(), for the block that would continue a run. If the table names the same block for the
+ * hash, the base need not be read again. */
+static bool continues_run(struct match_index *ix, uint64_t block, uint64_t hash)
+{
+    const struct index_slot *s = find_slot(ix, hash);
+
+    return (s != NULL && s->block != 0 && s->block - 1 == block) ||
+           has_hash(ix, block, hash);
+}
+
 /* Entry `i` begins a run at `shift`. The blocks before it may be missing from the index. */
 static void extend_backwards(struct match_index *ix,
                              const struct block_list *list, size_t i,
@@ -162,7 +172,7 @@ void match_index_find(struct match_index *ix, const struct block_list *list,
     for (size_t i = 0; i < list->len; i++) {
         const struct block_hash *h = &list->at[i];
 
-        if (misses >= MISSES || !has_hash(ix, h->block + shift, h->hash)) {
+        if (misses >= MISSES || !continues_run(ix, h->block + shift, h->hash)) {
             const struct index_slot *s = find_slot(ix, h->hash);
 
             if (s == NULL || s->block == 0 ||

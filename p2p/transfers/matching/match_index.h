@@ -36,6 +36,7 @@ uint64_t match_index_left(const struct match_index *ix);
 void match_index_step(struct match_index *ix);
 
 /* Set `from[i]` to the byte offset of a block of the base with the hash of `list->at[i]`, or to
- * MATCH_NONE. Each result was read and hashed during the call. */
+ * MATCH_NONE. A result is wrong with a probability of 2^-32, or if the base has changed since it was
+ * indexed. */
 void match_index_find(struct match_index *ix, const struct block_list *list,
                       uint64_t *from);

@@ -14,6 +14,7 @@
 #include "server/api/auth/login.h"
 #include "server/daemon.h"
 #include "server/findings/findings.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -39,14 +40,6 @@ static bool refuse_job(struct logins_job *j, enum problem p, const char *text)
     return false;
 }
 
-static const char *member_name(const struct node *n,
-                               const struct cluster_member *m)
-{
-    return node_id_equal(&m->id, &n->key.id) ? n->name
-           : m->is_consumer                  ? m->name
-                                             : node_name_of(n, &m->id);
-}
-
 static bool refuse_level(struct logins_job *j)
 {
     const struct node *n = j->job.node;
@@ -57,9 +50,9 @@ static bool refuse_level(struct logins_job *j)
     for (size_t it = 0;
          (m = members_next(n->cluster.now->members, &it)) != NULL;)
         if (node_level_is_below(n, &m->id, FEATURE_LEVEL_RELEASES))
-            name_list_add(&old, member_name(n, m));
+            name_list_add(&old, hosts_name(j->job.daemon->hosts, &m->id));
         else if (node_level_obstacle(n, &m->id) != LEVEL_NO_OBSTACLE)
-            name_list_add(&other, member_name(n, m));
+            name_list_add(&other, hosts_name(j->job.daemon->hosts, &m->id));
     err_set(&text, "Logins for the cluster need feature level %d.",
             FEATURE_LEVEL_RELEASES);
     if (old.len > 0)
@@ -115,7 +108,7 @@ static json_t *describe_member(struct daemon *d, const struct cluster_member *m)
         addr_format(&r.remote, at);
     return json_pack(
         "{s:o, s:s, s:b, s:b, s:o, s:o, s:o}", "id", json_node_id(&m->id),
-        "name", member_name(d->node, m), "has_logins", member_can_sign(m),
+        "name", hosts_name(d->hosts, &m->id), "has_logins", member_can_sign(m),
         "current", cluster_access_is_current(d->access, &m->id), "open",
         is_known ? json_boolean(!r.requires_login || r.trusts_local)
                  : json_null(),
@@ -210,9 +203,13 @@ static enum err change_set(struct logins_job *j, bool has_majority)
 {
     struct cluster_access *k = j->job.daemon->access;
     struct credentials *s = cluster_access_set(k);
-    const struct credential *value = &j->change.value;
+    struct credential *value = &j->change.value;
     enum err e = ERR_OK;
 
+    if (value->kind == CREDENTIAL_TOKEN &&
+        !node_level_is_reached(j->job.node, FEATURE_LEVEL_DIGESTS))
+        value->token.token.created_by[0] =
+            '\0'; /* older members would refuse the set */
     if (!j->change.is_by_password &&
         !caller_is_valid(j->job.daemon->api, &j->listen, &j->job.caller)) {
         refuse_job(j, PROBLEM_CLUSTER_ACCESS, "Your login was revoked.");

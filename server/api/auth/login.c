@@ -153,6 +153,25 @@ bool call_find_forwarder(struct call *c)
     return c->caller.kind != CALLER_NOBODY;
 }
 
+void call_get_creator(const struct call *c,
+                      char out[static ACCESS_CREATOR_SIZE])
+{
+    const struct caller *who = &c->caller;
+    struct access_token token;
+    const char *name = "";
+
+    if (who->kind == CALLER_HERE)
+        name = ACCESS_ANONYMOUS;
+    else if (who->kind == CALLER_OWNER)
+        name = USERS_OWNER;
+    else if (who->kind == CALLER_SESSION)
+        name = who->name;
+    else if (who->kind == CALLER_TOKEN &&
+             access_find(api_access(c->api), &who->token, &token))
+        name = token.created_by;
+    snprintf(out, ACCESS_CREATOR_SIZE, "%.*s", ACCESS_CREATOR_SIZE - 1, name);
+}
+
 bool call_check_owner(struct call *c, const char *what)
 {
     if (caller_is_owner(&c->caller))
@@ -359,9 +378,27 @@ bool call_check_consumer(struct call *c)
     return false;
 }
 
+/* A client behind a load balancer names the member that has served its earlier requests. Closing
+ * the connection makes the balancer choose again. */
+static bool check_addressee(struct call *c)
+{
+    const char *wanted = call_header(c, "X-Firn-If-Node");
+    struct node_id id;
+
+    if (wanted == NULL || (node_id_parse(wanted, &id, NULL) == ERR_OK &&
+                           node_id_equal(&id, &c->daemon->node->key.id)))
+        return true;
+    reply_problem(c, PROBLEM_WRONG_NODE,
+                  "X-Firn-If-Node is not the id of this node");
+    reply_header(c, "Connection", "close");
+    return false;
+}
+
 bool call_is_allowed(struct call *c)
 {
     c->caller = (struct caller){.kind = CALLER_NOBODY};
+    if (!check_addressee(c))
+        return false;
     /* A service may be a proxy for this API, where a member must not count as a local client. */
     if (!c->is_forwarded && call_header(c, FORWARD_CALLER_NODE) != NULL) {
         reply_problem(c, PROBLEM_ONLY_HERE,

@@ -47,6 +47,10 @@ void call_find_caller(struct call *c);
  * it has none: local access without a login does not extend to other nodes. */
 bool call_find_forwarder(struct call *c);
 
+/* Get the creator of a token or invitation that this call creates; see ACCESS_CREATOR_SIZE. */
+void call_get_creator(const struct call *c,
+                      char out[static ACCESS_CREATOR_SIZE]);
+
 /* Is the caller the node's owner? If not, replies that only the owner may do `what`. */
 bool call_check_owner(struct call *c, const char *what);
 
@@ -72,6 +76,9 @@ void reply_consumer(struct call *c, const char *action);
 
 /* Convert a bit mask of enum scope to a JSON array of scope names. */
 json_t *json_scopes(unsigned scopes);
+
+/* The schema Token. */
+json_t *json_token(const struct access_token *t);
 
 /* The session id in the request's cookie, or NULL. */
 const char *session_cookie(const struct call *c);

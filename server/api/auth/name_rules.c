@@ -73,6 +73,7 @@ static const char *scopes_for_rule(enum scope scope)
 void reply_outside_rules(struct call *c, enum scope scope, const char *name)
 {
     const struct rules *rules = &c->caller.rules;
+    json_t *cause;
 
     if (!rules_any(rules)) {
         reply_denied(
@@ -80,16 +81,19 @@ void reply_outside_rules(struct call *c, enum scope scope, const char *name)
         return;
     }
     atomic_fetch_add(&api_stats(c->api)->refused, 1);
+    cause = json_pack("{s:s, s:b}", "scope", scope_text(scope), "has_rules", 1);
     if (is_for_keys(scope) && kv_is_own(slice_of_string(name)))
-        reply_problem(c, PROBLEM_SCOPE_MISSING,
-                      OWN_KEYS_HAVE_NO_RULE ", such as \"%s\"; the login has "
-                                            "the rules %s",
-                      name, rules->text);
+        reply_problem_with(c, PROBLEM_SCOPE_MISSING, cause,
+                           OWN_KEYS_HAVE_NO_RULE
+                           ", such as \"%s\"; the login has "
+                           "the rules %s",
+                           name, rules->text);
     else
-        reply_problem(c, PROBLEM_SCOPE_MISSING,
-                      "the request needs a rule for \"%s\" with %s, but the "
-                      "login has the rules %s",
-                      name, scopes_for_rule(scope), rules->text);
+        reply_problem_with(
+            c, PROBLEM_SCOPE_MISSING, cause,
+            "the request needs a rule for \"%s\" with %s, but the "
+            "login has the rules %s",
+            name, scopes_for_rule(scope), rules->text);
 }
 
 void call_refuse_name(struct call *c, enum scope scope, struct slice name)

@@ -27,7 +27,7 @@ json_t *json_scopes(unsigned scopes)
     return list;
 }
 
-static json_t *json_token(const struct access_token *t)
+json_t *json_token(const struct access_token *t)
 {
     return json_pack(
         "{s:s, s:o, s:o, s:o, s:o, s:o, s:b, s:o}", "name", t->name, "scopes",
@@ -116,6 +116,13 @@ static void add_token(struct call *c, const struct access_token *t)
         reply_failure(c, e, t);
         return;
     }
+    /* A revocation that has ended the caller's access during this call has missed the new token. */
+    if (!caller_is_valid(c->api, c->listen, &c->caller)) {
+        (void)!access_remove(api_access(c->api), t->name);
+        explicit_bzero(secret, sizeof secret);
+        reply_problem(c, PROBLEM_CLUSTER_ACCESS, "Your access was revoked.");
+        return;
+    }
     call_name_object(c, t->name);
     log_info(LOG_HTTP, "token \"%s\" was created", t->name);
     snprintf(text, sizeof text, "%s%s%s", secret, *pin != '\0' ? "." : "", pin);
@@ -168,6 +175,15 @@ static void add_cluster_token(struct call *c, const struct access_token *t,
     }
 }
 
+static bool is_caller_provisional(const struct call *c)
+{
+    struct access_token own;
+
+    return c->caller.kind == CALLER_TOKEN &&
+           access_find(api_access(c->api), &c->caller.token, &own) &&
+           own.is_provisional;
+}
+
 void handle_token_add(struct call *c)
 {
     struct access_token t = {.creator = c->caller.kind == CALLER_HERE
@@ -196,6 +212,8 @@ void handle_token_add(struct call *c)
                        "this applies only to a token of the cluster");
     if (!json_in_end(&in))
         return;
+    call_get_creator(c, t.created_by);
+    t.is_provisional = !t.is_cluster && is_caller_provisional(c);
     if (t.is_cluster)
         add_cluster_token(c, &t, may_exist);
     else

@@ -308,8 +308,9 @@ static json_t *json_token_proof(struct call *c)
     if (api_is_guarded(c->api, c->listen))
         http_tls_current_pin(api_tls(c->api), pin);
     return access_prove(api_access(c->api), &id, pin, &proof)
-               ? json_pack("{s:o, s:s}", "proof", json_hash(&proof),
-                           "fingerprint", pin)
+               ? json_pack("{s:o, s:s, s:o}", "proof", json_hash(&proof),
+                           "fingerprint", pin, "node",
+                           json_node_id(&c->daemon->node->key.id))
                : NULL;
 }
 

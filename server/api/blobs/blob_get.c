@@ -16,6 +16,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "store/store.h"
+#include "store/versions.h"
 
 #define DISPOSITION_MAX 2048
 
@@ -382,6 +383,14 @@ static bool reply_open_blob(struct call *c, const struct hash *h,
     return true;
 }
 
+/* On the loop. A reader of ranges, such as a mount, may touch every file of a folder. */
+static void note_download(struct blob_open_job *get, enum err e)
+{
+    if (e == ERR_OK && get->is_pulled && get->wants_peers && !get->is_head &&
+        get->range == NULL)
+        store_note_request(get->job.node->store, &get->hash, "");
+}
+
 void blob_get(struct call *c, const struct hash *h, const char *name)
 {
     bool is_named = wants_name(c);
@@ -396,6 +405,7 @@ void blob_get(struct call *c, const struct hash *h, const char *name)
     if (get == NULL || !blob_get_prepare(c, get, false))
         return;
     get->hash = *h;
+    get->on_result = note_download;
     if (is_named && name != NULL) {
         get->wants_name = false;
         snprintf(get->name, sizeof get->name, "%s", name);

@@ -475,7 +475,7 @@ static void ticket_row(enum err e, const struct store_item *items, size_t len,
     if (e == ERR_OK)
         e = node_p2p_own(t->job.node, &t->ticket.node);
     if (e == ERR_OK)
-        e = share_resolve(t->job.node,
+        e = share_resolve(&t->job,
                           &(struct access_ticket){
                               .id = t->ticket.hash,
                               .is_sequence = t->ticket.is_hashseq,

@@ -17,6 +17,7 @@
 #include "store/store.h"
 
 struct blob_open_job;
+struct delta_base;
 struct reading;
 
 /* ---- list items (blobs.c) -------------------------------------------------*/
@@ -114,8 +115,9 @@ struct upload_job {
             reserved; /* the part of the reserved space that is still unused */
         int channel, fd; /* for the client's descriptor; -1: none */
     } sparse;
-    struct blob *base; /* see upload_use_base(); NULL: none */
-    uint64_t copy_end; /* of the latest COPY record */
+    struct blob *base;           /* see upload_use_base(); NULL: none */
+    uint64_t copy_end;           /* of the latest COPY record */
+    struct delta_decoder *delta; /* NULL: the body is not a delta */
     struct upload_target target;
     bool is_part; /* see upload_begin_part() */
     /* Inspects the first piece of the content, and may refuse the upload by replying.
@@ -147,13 +149,17 @@ void upload_use_base(struct call *c, struct blob *base);
 /* Reply with the hash and size of the blob, or with the error; for `answered`. */
 call_fn upload_reply_added;
 
-/* Accept the body, plain or sparse, as the bytes from `offset` of content of `size` bytes, and
+/* Accept the body, plain, sparse or a delta, as the bytes from `offset` of content of `size` bytes, and
  * reserve space in `add` for the rest of the content. The job does not keep `add`: the caller sets
  * the member `add` for the duration of each c->take. If `add` is NULL, the bytes are only counted.
- * `ended` runs after the body instead of the job. NULL: replied. */
+ * `ended` runs after the body instead of the job. A delta takes over the blobs of `base`, which may
+ * be NULL. NULL: replied. */
 struct upload_job *upload_begin_part(struct call *c, struct store_add *add,
                                      uint64_t offset, uint64_t size,
-                                     call_fn *ended);
+                                     struct delta_base *base, call_fn *ended);
+
+/* Reply with an error of delta_decode(). */
+void upload_reply_bad_delta(struct call *c, enum err e);
 
 /* Store the file name from the query, if there is one. Replies with an error if the
  * name is invalid. */

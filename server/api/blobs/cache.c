@@ -58,7 +58,7 @@ static json_t *json_stats(const struct cache_stats *s)
 /* The last figures of an offline member are left out, because its counters restart with it. */
 static bool is_reporting(const struct member_report *m)
 {
-    return m->state != MEMBER_OFFLINE && m->known.has_cache;
+    return m->state != MEMBER_OFFLINE && m->host.has_cache;
 }
 
 static json_t *json_member_cache(const struct member_report *m)
@@ -66,11 +66,11 @@ static json_t *json_member_cache(const struct member_report *m)
     bool reports = is_reporting(m);
 
     return json_pack("{s:o, s:s, s:b, s:s, s:o, s:o}", "id",
-                     json_node_id(&m->id), "name", m->known.name, "self",
-                     (int)m->is_self, "state", member_state_name(m->state),
-                     "reported_at", json_time(reports ? m->known.cache_ms : 0),
+                     json_node_id(&m->host.id), "name", m->host.name, "self",
+                     (int)m->host.is_self, "state", member_state_name(m->state),
+                     "reported_at", json_time(reports ? m->host.cache_ms : 0),
                      "cache",
-                     reports ? json_stats(&m->known.cache) : json_null());
+                     reports ? json_stats(&m->host.cache) : json_null());
 }
 
 /* A member can claim any number, so the sum saturates. */
@@ -85,7 +85,7 @@ static json_t *json_cluster_cache(const struct cache_job *get)
     uint64_t reporting = 0;
 
     for (size_t i = 0; i < get->len; i++) {
-        const struct cache_stats *s = &get->members[i].known.cache;
+        const struct cache_stats *s = &get->members[i].host.cache;
 
         if (!is_reporting(&get->members[i]))
             continue;
@@ -111,7 +111,7 @@ static void reply_cache(struct call *c)
     json_t *nodes = json_list(get->members, get->len, json_member_cache);
 
     reply_json(c, 200,
-               json_merge(json_stats(&get->members[0].known.cache),
+               json_merge(json_stats(&get->members[0].host.cache),
                           json_pack("{s:s, s:o, s:o}", "policy",
                                     policies[get->policy], "cluster",
                                     json_cluster_cache(get), "nodes", nodes)));

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/boot_id.h"
 #include "formats/sparse_stream.h"
 #include "server/api/blobs/blob_reader.h"
 #include "server/api/blobs/blobs.h"
@@ -54,6 +55,18 @@ dev_t upload_device(const struct call *c)
     return stat(c->daemon->node->data_dir, &st) == 0 ? st.st_dev : 0;
 }
 
+/* NULL for a client that cannot be on this machine. */
+static json_t *json_listener(const struct call *c)
+{
+    char boot[BOOT_ID_SIZE];
+
+    if (c->is_forwarded || !addr_is_loopback(c->listen))
+        return NULL;
+    boot_id_read(boot);
+    return json_pack("{s:s, s:i}", "boot_id", boot, "port",
+                     c->is_by_socket ? 0 : addr_port(c->listen));
+}
+
 void handle_upload_options(struct call *c)
 {
     bool wants_channel = false;
@@ -71,10 +84,11 @@ void handle_upload_options(struct call *c)
         call_attach(c, channel);
     }
     reply_json(c, 200,
-               json_pack("{s:[s], s:o, s:o, s:s*}", "encodings", SPARSE_CODING,
-                         "socket",
+               json_pack("{s:[s], s:o, s:o, s:s*, s:o*}", "encodings",
+                         SPARSE_CODING, "socket",
                          is_local ? json_text(api_socket(c->api)) : json_null(),
                          "device",
                          is_local ? json_u64(upload_device(c)) : json_null(),
-                         "channel", *id_text != '\0' ? id_text : NULL));
+                         "channel", *id_text != '\0' ? id_text : NULL,
+                         "listener", json_listener(c)));
 }

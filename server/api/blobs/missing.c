@@ -1,10 +1,11 @@
 #include "server/api/blobs/missing.h"
 
 #include "peers/peers.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/node/membership.h"
 
-json_t *json_missing(const struct node *n, const struct lookup_missing *at,
+json_t *json_missing(struct hosts *hosts, const struct lookup_missing *at,
                      size_t len)
 {
     json_t *list = json_array();
@@ -12,7 +13,7 @@ json_t *json_missing(const struct node *n, const struct lookup_missing *at,
     for (size_t i = 0; i < len; i++)
         list = json_push(list, json_pack("{s:o, s:s, s:s}", "id",
                                          json_node_id(&at[i].id), "name",
-                                         node_name_of(n, &at[i].id), "reason",
+                                         hosts_name(hosts, &at[i].id), "reason",
                                          lookup_reason_name(at[i].reason)));
     return list;
 }

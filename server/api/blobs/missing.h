@@ -5,10 +5,11 @@
 #include <stddef.h>
 
 #include "peers/lookup.h"
-#include "server/node/node.h"
+
+struct hosts;
 
 /* [loop] A new array; NULL if memory runs out. */
-json_t *json_missing(const struct node *n, const struct lookup_missing *at,
+json_t *json_missing(struct hosts *hosts, const struct lookup_missing *at,
                      size_t len);
 
 /* Add the field to `body`, unless `missing` is NULL or empty. Takes `body`; borrows `missing`. */

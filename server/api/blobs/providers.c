@@ -9,6 +9,7 @@
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/missing.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -119,7 +120,7 @@ static void providers_missed(const struct lookup_missing *at, size_t len,
     struct blob_providers_job *p = arg;
 
     if (job_is_open(&p->job))
-        p->missing = json_missing(p->job.node, at, len);
+        p->missing = json_missing(p->job.daemon->hosts, at, len);
 }
 
 static void providers_run(void *arg)
@@ -180,7 +181,7 @@ static void holders_missed(const struct lookup_missing *at, size_t len,
     struct holders_job *h = arg;
 
     if (job_is_open(&h->job))
-        h->missing = json_missing(h->job.node, at, len);
+        h->missing = json_missing(h->job.daemon->hosts, at, len);
 }
 
 static void holders_run(void *arg)
@@ -312,6 +313,7 @@ void handle_providers(struct call *c)
         !read_seconds(c, "timeout", PROVIDERS_TIMEOUT_MIN_S,
                       PROVIDERS_TIMEOUT_MAX_S, &h->timeout_ms))
         return;
+    h->job.needs_links = true; /* this query goes only to the links */
     h->job.timeout_ms = h->timeout_ms + SLACK_MS;
     call_run(c, SUBJECT_PEER, holders_answered);
 }

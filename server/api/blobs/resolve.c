@@ -10,6 +10,8 @@
 #include "server/api/blobs/missing.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/node/name_search.h"
@@ -79,7 +81,7 @@ static void peers_missed(const struct lookup_missing *at, size_t len, void *arg)
     if (!job_is_open(&r->job))
         return;
     json_decref(r->missing);
-    r->missing = json_missing(r->job.node, at, len);
+    r->missing = json_missing(r->job.daemon->hosts, at, len);
 }
 
 static void ask_peers(struct resolve_job *r)
@@ -127,33 +129,33 @@ static void resolved(enum err e, enum store_level level,
         job_finish(&r->job, e);
 }
 
-static json_t *json_member(const struct node *n, const struct node_id *id)
+static json_t *json_member(const struct daemon *d, const struct node_id *id)
 {
     return json_pack("{s:o, s:s}", "id", json_node_id(id), "name",
-                     node_display_name(n, id));
+                     hosts_name(d->hosts, id));
 }
 
-static json_t *json_newest(const struct node *n, const struct newest_name *v)
+static json_t *json_newest(const struct daemon *d, const struct newest_name *v)
 {
     uint64_t age_s = sub_or_zero(clock_wall_ms(), v->added_ms) / 1000;
     json_t *others = json_array();
 
     for (size_t i = 0; i < v->rivals_len; i++)
-        others = json_push(others, json_member(n, &v->rivals[i]));
+        others = json_push(others, json_member(d, &v->rivals[i]));
     return json_pack(
         "{s:s, s:o, s:o, s:o, s:o, s:o*, s:o*}", "state",
         name_state_text(v->state), "owner",
-        v->has_owner ? json_member(n, &v->owner) : json_null(), "added",
+        v->has_owner ? json_member(d, &v->owner) : json_null(), "added",
         json_time(v->added_ms), "age_s",
         v->added_ms != 0 ? json_u64(age_s) : json_null(), "others", others,
         "replaces",
         v->replaces_own
-            ? json_pack("{s:o, s:o}", "owner", json_member(n, &n->key.id),
+            ? json_pack("{s:o, s:o}", "owner", json_member(d, &d->node->key.id),
                         "hash", json_hash(&v->own_hash))
             : NULL,
         "newer",
         v->has_newer
-            ? json_pack("{s:o, s:o}", "owner", json_member(n, &v->newer_owner),
+            ? json_pack("{s:o, s:o}", "owner", json_member(d, &v->newer_owner),
                         "hash", json_hash(&v->newer_hash))
             : NULL);
 }
@@ -167,13 +169,13 @@ static void on_searched(enum err e, const struct name_result *result, void *arg)
 
     if (job_finish_early(&r->job, e))
         return;
-    r->missing =
-        json_missing(r->job.node, result->missing, result->missing_len);
+    r->missing = json_missing(r->job.daemon->hosts, result->missing,
+                              result->missing_len);
     r->asks_peers = !result->has_asked && result->newest == NULL;
     if (result->newest != NULL) {
         hash_format(&result->newest->match.hash, hash);
         what = hash;
-        r->newest = json_newest(r->job.node, result->newest);
+        r->newest = json_newest(r->job.daemon, result->newest);
         e = r->newest != NULL ? keep_found(r, &result->newest->match, 1)
                               : ERR_NOMEM;
     } else if (!r->has_owner) {

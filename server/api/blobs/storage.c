@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "documents/documents.h"
+#include "images/catalogue.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
@@ -76,12 +77,15 @@ static void pruned(enum err e, const struct store_pruned *p, void *arg)
     job_finish(&prune->job, e);
 }
 
-static void prune_run(void *arg)
+/* An error of the catalogue, as on a full disk, must not prevent a prune. */
+static void start_prune(enum err e, void *arg)
 {
     static const char *const system[STORE_SYSTEM_DOCS] = {NODE_DOC_STATE,
                                                           NODE_DOC_IMAGES};
     struct prune_job *prune = arg;
 
+    if (job_finish_early(&prune->job, e == ERR_CLOSED ? e : ERR_OK))
+        return;
     for (size_t i = 0; i < STORE_SYSTEM_DOCS; i++) {
         const struct doc *doc = docs_shared(prune->job.node->docs, system[i]);
         struct doc_info info = {0};
@@ -91,6 +95,14 @@ static void prune_run(void *arg)
         prune->how.system_docs[i] = info.id;
     }
     store_prune(prune->job.node->store, &prune->how, pruned, prune);
+}
+
+/* The holds of bases are unknown until the catalogue is read. */
+static void prune_run(void *arg)
+{
+    struct prune_job *prune = arg;
+
+    catalogue_sync(prune->job.daemon->images, start_prune, prune);
 }
 
 static void prune_release(void *arg)

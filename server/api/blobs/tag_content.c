@@ -20,11 +20,14 @@
 #include "server/api/long_poll.h"
 #include "server/api/redirect.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/node/membership.h"
 #include "server/node/name_search.h"
 #include "store/named/named.h"
+#include "store/versions.h"
 #include "transfers/transfer.h"
 
 #define FETCH_WAIT_MAX_S 3600
@@ -38,6 +41,7 @@ struct tag_content_job {
     bool has_fetched; /* the second job, which takes over `newest` */
     struct long_poll poll;
     /* ---- */
+    bool lacks_cluster; /* so the search has queried no peer */
     bool has_newest;
     struct newest_name newest;
     struct store_file collection;
@@ -146,7 +150,7 @@ static void describe_missing(struct tag_content_job *get,
     err_set(&job->em,
             "%s was not found, but these members did not respond:", get->name);
     for (size_t i = 0; i < r->missing_len && i < MISSING_NAMED; i++) {
-        const char *name = node_name_of(job->node, &r->missing[i].id);
+        const char *name = hosts_name(job->daemon->hosts, &r->missing[i].id);
         char id[NODE_ID_HEX_SIZE];
 
         node_id_hex(&r->missing[i].id, id);
@@ -163,6 +167,8 @@ static void on_searched(enum err e, const struct name_result *r, void *arg)
 
     if (e == ERR_OK && r->newest == NULL) {
         e = r->is_ambiguous ? ERR_CONFLICT : ERR_NOT_FOUND;
+        get->lacks_cluster = job_is_open(&get->redirect.job) &&
+                             !node_has_cluster(get->redirect.job.node);
         if (r->missing_len > 0 && job_is_open(&get->redirect.job))
             describe_missing(get, r);
     }
@@ -172,10 +178,14 @@ static void on_searched(enum err e, const struct name_result *r, void *arg)
     }
     get->has_newest = true;
     get->newest = *r->newest;
-    if (get->newest.match.is_sequence)
+    if (get->newest.match.is_sequence) {
         describe_collection(get);
-    else
-        finish_with(get, &get->newest.match.hash, false);
+        return;
+    }
+    if (get->newest.match.peers_len > 0)
+        store_note_request(get->redirect.job.node->store,
+                           &get->newest.match.hash, get->name);
+    finish_with(get, &get->newest.match.hash, false);
 }
 
 static void on_tag(enum err e, const struct store_tag *tags, size_t len,
@@ -296,6 +306,17 @@ static void reply_content(struct call *c)
                       "Nodes of an older version have different content named "
                       "%s. Download it by its hash.",
                       get->name);
+        return;
+    }
+    if (get->redirect.job.err == ERR_NOT_FOUND && get->lacks_cluster) {
+        reply_problem_with(
+            c, PROBLEM_TAG_NOT_FOUND,
+            json_pack(
+                "{s:s}", "hint",
+                "Without a cluster, this path finds only local names. "
+                "Find the hash with GET /api/v1/resolve?what=NAME&peers=true, "
+                "then GET /api/v1/blobs/{hash}?fetch=peers."),
+            "%s: not found", get->name);
         return;
     }
     if (get->redirect.job.err != ERR_OK) {

@@ -10,7 +10,7 @@
  *
  * After any failure, also when the client goes away, the add is aborted and leaves
  * nothing on disk. The body of a resumable upload is a part, whose add belongs to
- * server/uploads/. */
+ * server/uploads/. A part may also be a delta (p2p/delta). */
 #include "server/api/blobs/blobs.h"
 
 #include <endian.h>
@@ -25,7 +25,9 @@
 #include "base/holes.h"
 #include "base/minmax.h"
 #include "crypto/tree.h"
+#include "delta/decoder.h"
 #include "server/api/routes.h"
+#include "server/api/uploads/bases.h"
 #include "server/http/body.h"
 #include "server/http/descriptors.h"
 #include "server/http/json.h"
@@ -122,6 +124,7 @@ void upload_release(void *arg)
 
     store_add_abort(u->add);
     blob_unref(u->base);
+    delta_decoder_free(u->delta);
     if (u->sparse.channel >= 0)
         close(u->sparse.channel);
     if (u->sparse.fd >= 0)
@@ -402,6 +405,15 @@ static uint64_t copy_from_base(struct call *c)
     return stored + len / 64 + 2 * TREE_GROUP;
 }
 
+/* Let the thread serve its other connections. */
+static void yield_thread(struct call *c)
+{
+    if (client_has_left(call_socket(c)))
+        upload_reply_failed(c, ERR_CANCELLED);
+    else
+        wait_for_room(c, 0);
+}
+
 /* Complete the latest COPY record. `*cost` is the work since the last wait. False: the
  * connection waits, or was answered. */
 static bool finish_copy(struct call *c, uint64_t *cost)
@@ -413,10 +425,8 @@ static bool finish_copy(struct call *c, uint64_t *cost)
             return true;
         if (*cost < READ_STEP)
             *cost += copy_from_base(c);
-        else if (client_has_left(call_socket(c)))
-            upload_reply_failed(c, ERR_CANCELLED);
         else
-            wait_for_room(c, 0);
+            yield_thread(c);
     }
     return false;
 }
@@ -449,6 +459,80 @@ void upload_use_base(struct call *c, struct blob *base)
     c->take = take_patch;
     c->end = end_patch;
     (void)upload_fits_sparse(c, u->sparse.size);
+}
+
+/* ---- http: a delta ----------------------------------------------------------*/
+
+void upload_reply_bad_delta(struct call *c, enum err e)
+{
+    if (e == ERR_PROTO)
+        reply_problem(c, PROBLEM_BAD_REQUEST,
+                      "the delta is malformed or incomplete");
+    else if (e == ERR_MISMATCH)
+        reply_problem(
+            c, PROBLEM_HASH_MISMATCH,
+            "the content does not have the hash at the end of the delta");
+    else if (e == ERR_CORRUPT || e == ERR_IO)
+        reply_problem(c, PROBLEM_BLOB_PARTIAL,
+                      "the base of the delta is damaged on this node; send the "
+                      "content without it");
+    else
+        upload_reply_failed(c, e);
+}
+
+/* Add the next piece, and return the cost of that in bytes. */
+static uint64_t add_piece(struct call *c, struct slice *in)
+{
+    const struct upload_job *u = c->job;
+    struct delta_piece piece;
+    enum err e = delta_decode(u->delta, in, &piece);
+
+    if (e != ERR_OK)
+        upload_reply_bad_delta(c, e);
+    else if (piece.bytes == NULL)
+        add_zeros(c, piece.len);
+    else if (piece.len > 0)
+        add_bytes(c, piece.bytes, (size_t)piece.len);
+    return HOLES_BLOCK + min_u64(piece.len, DELTA_PIECE_MAX);
+}
+
+static size_t take_delta(struct call *c, const char *bytes, size_t len)
+{
+    const struct upload_job *u = c->job;
+    struct slice in = {(const uint8_t *)bytes, len};
+    uint64_t cost = 0;
+
+    while (in.len > 0 && c->response == NULL && !c->is_waiting) {
+        uint64_t left = u->sparse.size - u->size;
+
+        if (cost >= READ_STEP)
+            yield_thread(c);
+        else if (!waits_for_room(c, (size_t)min_u64(left, DELTA_PIECE_MAX)))
+            cost += add_piece(c, &in);
+    }
+    return c->is_waiting ? len - in.len : len;
+}
+
+static void end_delta(struct call *c)
+{
+    if (delta_decoder_has_ended(((const struct upload_job *)c->job)->delta))
+        end(c);
+    else
+        upload_reply_bad_delta(c, ERR_PROTO);
+}
+
+/* False: replied. */
+static bool prepare_delta(struct call *c, struct upload_job *u,
+                          struct delta_base *base)
+{
+    c->decodes_sparse = true;
+    c->take = take_delta;
+    c->end = end_delta;
+    (void)media_type_number(call_header(c, "Content-Type"), "allocated",
+                            &u->sparse.reserved);
+    if (delta_decoder_new(base, false, &u->delta) != ERR_OK)
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    return u->delta != NULL;
 }
 
 /* ---- http: the client's descriptor ------------------------------------------*/
@@ -696,7 +780,7 @@ void *upload_begin(struct call *c, size_t size, call_fn *answered)
 
 struct upload_job *upload_begin_part(struct call *c, struct store_add *add,
                                      uint64_t offset, uint64_t size,
-                                     call_fn *ended)
+                                     struct delta_base *base, call_fn *ended)
 {
     struct upload_job *u = new_upload(c, sizeof *u, ended);
     enum err e = ERR_OK;
@@ -706,7 +790,8 @@ struct upload_job *upload_begin_part(struct call *c, struct store_add *add,
     u->is_part = true;
     u->size = offset;
     u->sparse.reserved = size - offset;
-    if (c->is_sparse && !prepare_sparse(c, u))
+    if (bases_is_delta(c) ? !prepare_delta(c, u, base)
+                          : c->is_sparse && !prepare_sparse(c, u))
         return NULL;
     u->sparse.has_size = true;
     u->sparse.size = size;

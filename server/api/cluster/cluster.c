@@ -8,9 +8,12 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "documents/documents.h"
+#include "peers/leaves.h"
 #include "server/api/auth/login.h"
 #include "server/api/cluster/drain.h"
+#include "server/api/network/relay_error.h"
 #include "server/api/routes.h"
+#include "server/api/share.h"
 #include "server/api/status/node.h"
 #include "server/findings/member_status.h"
 #include "server/holds/loss.h"
@@ -18,10 +21,12 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/kv.h"
+#include "server/node/invitation_addrs.h"
+#include "server/node/provisional.h"
 
 #define DAY_S UINT64_C(86400)
 #define CODE_DEFAULT_S 3600
-#define JOIN_TIMEOUT_MS 30000
+#define JOIN_TIMEOUT_MS 40000
 
 /* ---- on the loop: changes -----------------------------------------------*/
 
@@ -44,6 +49,8 @@ struct cluster_job {
     bool
         is_undrained; /* refused, because `loss` is not empty or not confirmed */
     bool needs_permanent; /* refused, because this node is ephemeral */
+    bool
+        needs_this_node; /* the long-lived invitation leads to no other member */
     char member_name[NODE_NAME_MAX + 1];
     size_t revoked;
     struct members_code *ended; /* the invitations that the change has ended */
@@ -227,11 +234,17 @@ static bool require_permanent(struct cluster_job *job, const char *action)
 static void invite_run(void *arg)
 {
     struct cluster_job *job = arg;
+    struct node *n = job->job.node;
+    enum err e;
 
-    if (require_permanent(job, "create invitations"))
-        job_finish(&job->job,
-                   cluster_invite(job->job.node, &job->terms, &job->addrs,
-                                  job->code, &job->job.em));
+    if (!require_permanent(job, "create invitations"))
+        return;
+    e = cluster_invite(n, &job->terms, &job->addrs, job->code, &job->job.em);
+    job->needs_this_node =
+        e == ERR_OK && job->terms.is_reusable && job->addrs.len == 0 &&
+        job->terms.expires_ms > clock_wall_ms() + DAY_S * 1000 &&
+        !invitation_has_other_member(n);
+    job_finish(&job->job, e);
 }
 
 static void withdraw_run(void *arg)
@@ -300,7 +313,7 @@ static void remove_run(void *arg)
     struct cluster_job *job = arg;
 
     snprintf(job->member_name, sizeof job->member_name, "%s",
-             node_name_of(job->job.node, &job->id));
+             hosts_name(job->job.daemon->hosts, &job->id));
     if (node_id_equal(&job->id, &job->job.node->key.id) ||
         require_permanent(job, "remove other members"))
         report_loss(job, begin_removal);
@@ -334,7 +347,7 @@ static void demote_run(void *arg)
     enum err e;
 
     snprintf(job->member_name, sizeof job->member_name, "%s",
-             node_name_of(n, &job->id));
+             hosts_name(job->job.daemon->hosts, &job->id));
     if (!require_permanent(job, "demote members"))
         return;
     e = cluster_check_demotion(n, &job->id, &job->job.em);
@@ -359,6 +372,7 @@ static void cluster_release(void *arg)
 struct member_view {
     struct cluster_member member;
     struct member_report report;
+    bool is_connected; /* a link exists, or would be opened on demand */
 };
 
 struct cluster_view_job {
@@ -424,7 +438,6 @@ static enum err view_connected(const struct node *n,
         if (!p->is_member)
             continue;
         m->member.id = p->id;
-        memcpy(m->member.name, p->name, sizeof m->member.name);
         view->members_len++;
     }
     return ERR_OK;
@@ -445,6 +458,16 @@ static enum err view_keys(struct cluster_view_job *view)
     return ERR_OK;
 }
 
+static void view_member(struct daemon *d, struct member_view *v)
+{
+    const struct peers *peers = d->node->peers;
+
+    member_describe(d, &v->member.id, &v->report);
+    v->is_connected = v->report.is_linked ||
+                      (v->report.state != MEMBER_OFFLINE && peers != NULL &&
+                       core_links_on_demand(peers_core(peers), &v->member.id));
+}
+
 static void view_run(void *arg)
 {
     struct cluster_view_job *view = arg;
@@ -458,8 +481,7 @@ static void view_run(void *arg)
         e = n->cluster.now != NULL ? view_list(n, view)
                                    : view_connected(n, view);
     for (size_t i = 0; i < view->members_len; i++)
-        member_describe(view->job.daemon, &view->members[i].member.id,
-                        &view->members[i].report);
+        view_member(view->job.daemon, &view->members[i]);
     job_finish(&view->job, e);
 }
 
@@ -530,7 +552,10 @@ static void access_set_run(void *arg)
 
     if (e == ERR_OK && !job_check(&job->job, job->etag))
         e = ERR_MISMATCH;
-    if (e == ERR_OK)
+    if (e == ERR_OK && share_is_provisional(&job->job))
+        e = node_access_set_provisional(job->job.node, job->rule, job->nodes,
+                                        job->nodes_len);
+    else if (e == ERR_OK)
         e = node_access_set(job->job.node, job->rule, job->nodes,
                             job->nodes_len);
     job_finish(&job->job, e == ERR_OK ? access_etag(job) : e);
@@ -558,12 +583,13 @@ static json_t *json_member(const struct member_view *v)
     const struct cluster_member *m = &v->member;
 
     return json_merge(
-        json_pack("{s:o, s:o, s:o, s:o, s:b, s:b, s:b}", "id",
-                  json_node_id(&m->id), "name", json_text(m->name), "since",
-                  json_time(m->since_ms), "added_by",
+        json_pack("{s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:b}", "id",
+                  json_node_id(&m->id), "name", json_text(v->report.host.name),
+                  "since", json_time(m->since_ms), "added_by",
                   m->epoch > 0 ? json_node_id(&m->by) : json_null(),
-                  "connected", (int)v->report.is_linked, "self",
-                  (int)v->report.is_self, "replace", (int)m->replaces),
+                  "connected", (int)v->is_connected, "linked",
+                  (int)v->report.is_linked, "self", (int)v->report.host.is_self,
+                  "replace", (int)m->replaces),
         json_member_state(&v->report));
 }
 
@@ -645,7 +671,7 @@ static void reply_cluster_err(struct call *c)
         }
         /* fall through */
     default:
-        reply_err(c, job->err, SUBJECT_PEER, &job->em);
+        reply_dial_err(c, job->err, &job->em);
     }
 }
 
@@ -765,13 +791,14 @@ void handle_cluster_leave(struct call *c)
 static json_t *json_code(const struct members_code *code)
 {
     return json_pack(
-        "{s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:b, s:o}", "id",
+        "{s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:b, s:o, s:o, s:o}", "id",
         json_node_id(&code->id), "made_by", json_node_id(&code->by), "created",
         json_time(code->made_ms), "expires", json_time(code->expires_ms),
         "reusable", (int)code->is_reusable, "ephemeral",
         (int)code->is_ephemeral, "consumer", (int)code->is_consumer, "replace",
         (int)code->replaces, "used_by",
-        code->is_used ? json_node_id(&code->used_by) : json_null());
+        code->is_used ? json_node_id(&code->used_by) : json_null(), "used",
+        json_time(code->used_ms), "created_by", json_text(code->created_by));
 }
 
 static void codes_answered(struct call *c)
@@ -804,13 +831,14 @@ static void invite_answered(struct call *c)
     }
     join_code_key(&code, &key);
     reply_json(c, 201,
-               json_pack("{s:o, s:s, s:o, s:b, s:b, s:b, s:b}", "id",
+               json_pack("{s:o, s:s, s:o, s:b, s:b, s:b, s:b, s:o*}", "id",
                          json_node_id(&key.id), "code", job->code, "expires",
                          json_time(job->terms.expires_ms), "reusable",
                          (int)job->terms.is_reusable, "ephemeral",
                          (int)job->terms.is_ephemeral, "consumer",
                          (int)job->terms.is_consumer, "replace",
-                         (int)job->terms.replaces));
+                         (int)job->terms.replaces, "single_member",
+                         job->needs_this_node ? json_true() : NULL));
     key_wipe(&key);
     explicit_bzero(&code, sizeof code);
 }
@@ -832,6 +860,7 @@ void handle_invitation_add(struct call *c)
         json_in_refuse(&in, "replace",
                        "only an invitation for consumers can replace hosts");
     read_addresses(&in, &job->addrs);
+    call_get_creator(c, job->terms.created_by);
     job->terms.expires_ms = clock_wall_ms() + seconds * 1000;
     if (json_in_end(&in))
         call_run_any(c, invite_answered);

@@ -8,7 +8,9 @@
 #include "server/api/auth/login.h"
 #include "server/api/files/holds.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
 #include "server/holds/loss.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -30,6 +32,10 @@ struct drain_job {
 
 static json_t *json_reason(const struct drain_item *item)
 {
+    if (item->is_doubtful)
+        return json_string(
+            "a moved overlay may need this removed version, so another online "
+            "member must fetch it (see `firn images ls --doubtful`)");
     if (item->is_removed_base)
         return json_sprintf("this removed version is the base of an overlay, "
                             "whose node %s (see `firn images ls --overlays`)",
@@ -218,7 +224,7 @@ static void run_drain(void *arg)
     struct drain_job *d = arg;
 
     snprintf(d->name, sizeof d->name, "%s",
-             node_name_of(d->job.node, &d->node));
+             hosts_name(d->job.daemon->hosts, &d->node));
     if (d->is_change)
         catalogue_take_turn(d->job.daemon->images, on_synced, d);
     else

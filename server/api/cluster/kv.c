@@ -1,5 +1,4 @@
-/* The consistent keys of the cluster: reads, writes, the feed of changes, and recovery
- * after the majority is lost. */
+/* The consistent keys of the cluster: reads, writes, and the feed of changes. */
 #include "server/api/cluster/kv.h"
 
 #include <inttypes.h>
@@ -68,7 +67,7 @@ static bool is_shown(const struct caller *who, struct slice key)
 
 #define NAMED_MEMBERS_MAX 4
 
-void kv_describe_level(const struct node *n, const char *subject,
+void kv_describe_level(const struct daemon *d, const char *subject,
                        struct errmsg *em)
 {
     static const char *const reasons[] = {
@@ -76,15 +75,14 @@ void kv_describe_level(const struct node *n, const char *subject,
         [LEVEL_SETTING] = "sets cluster.max_feature_level",
         [LEVEL_OLDER_VERSION] = "needs an upgrade",
         [LEVEL_UNSUPPORTED] = "needs an upgrade"};
+    const struct node *n = d->node;
     const struct cluster_member *m;
     size_t it = 0, count = 0;
 
     err_append(em, "%s feature level %d", subject, FEATURE_LEVEL_FLEET);
     while ((m = node_next_member(n, &it)) != NULL) {
         enum level_obstacle why = node_level_obstacle(n, &m->id);
-        const struct peer *p =
-            n->peers != NULL ? peers_get(n->peers, &m->id) : NULL;
-        const char *name = p != NULL && *p->name != '\0' ? p->name : m->name;
+        const char *name = hosts_name(d->hosts, &m->id);
         char id[NODE_ID_SHORT_SIZE];
 
         node_id_short(&m->id, id);
@@ -127,7 +125,7 @@ static void describe_full(struct http_job *job, bool is_own)
                              "which rises as other keys are deleted");
     else if (is_own)
         kv_describe_level(
-            job->node, "; the reserve for channels and shared settings needs",
+            job->daemon, "; the reserve for channels and shared settings needs",
             &job->em);
 }
 
@@ -561,112 +559,7 @@ void handle_kv_list(struct call *c)
     list_keys(c, (struct slice){0});
 }
 
-/* ---- recovery -----------------------------------------------------------*/
-
-struct recover_job {
-    struct http_job job;
-    bool is_forced;
-};
-
-static const char *name_keys(const struct http_job *job,
-                             const struct consensus_keys *keys,
-                             char id[static NODE_ID_SHORT_SIZE])
-{
-    const char *name = node_name_of(job->node, &keys->node);
-
-    if (node_id_equal(&keys->node, &job->node->key.id))
-        return "this node";
-    node_id_short(&keys->node, id);
-    return *name != '\0' ? name : id;
-}
-
-static void describe_newer_keys(struct http_job *job,
-                                const struct consensus_recovery *r)
-{
-    char id[NODE_ID_SHORT_SIZE];
-
-    err_set(&job->em, "%s", "");
-    if (consensus_keys_are_newer(&r->ephemeral, &r->usable) &&
-        consensus_keys_are_newer(&r->ephemeral, &r->permanent))
-        err_append(&job->em,
-                   "%s has revision %" PRIu64
-                   ", but is ephemeral and cannot lead a recovery. ",
-                   name_keys(job, &r->ephemeral, id), r->ephemeral.revision);
-    if (consensus_keys_are_newer(&r->permanent, &r->usable))
-        err_append(&job->em,
-                   "%s has revision %" PRIu64
-                   "; to keep it, run `firn cluster recover` there. ",
-                   name_keys(job, &r->permanent, id), r->permanent.revision);
-    err_append(&job->em,
-               "`firn cluster recover --force` continues with revision %" PRIu64
-               " of %s.",
-               r->usable.revision, name_keys(job, &r->usable, id));
-}
-
-static void on_recovered(enum err e, const struct consensus_recovery *r,
-                         void *arg)
-{
-    struct http_job *job = arg;
-    char id[NODE_ID_SHORT_SIZE];
-
-    if (job_is_open(job) && e == ERR_CONFLICT)
-        describe_newer_keys(job, r);
-    else if (job_is_open(job) && e == ERR_TIMEOUT)
-        err_set(&job->em,
-                "%s has the newest keys and may have started the recovery, but "
-                "has not confirmed it.",
-                name_keys(job, &r->usable, id));
-    else if (job_is_open(job) && e == ERR_REFUSED)
-        err_set(
-            &job->em,
-            "%s has the newest keys, but refused the recovery; it may still "
-            "have a leader. Check `firn cluster ls` there, and try again.",
-            name_keys(job, &r->usable, id));
-    else if (job_is_open(job))
-        job->em = r->em;
-    job_finish(job, e);
-}
-
-static void recover_run(void *arg)
-{
-    struct recover_job *r = arg;
-    enum err e =
-        cluster_check_permanent(r->job.node, "recover the keys", &r->job.em);
-
-    if (e == ERR_OK)
-        consensus_recover(node_kv_consensus(r->job.daemon->kv), r->is_forced,
-                          on_recovered, &r->job);
-    else
-        job_finish(&r->job, e);
-}
-
-static void reply_recovery(struct call *c)
-{
-    const struct http_job *job = c->job;
-
-    if (job->err == ERR_EXISTS)
-        reply_problem(c, PROBLEM_KV_HAS_MAJORITY, "%s", job->em.text);
-    else if (job->err == ERR_CONFLICT || job->err == ERR_REFUSED)
-        reply_problem(c, PROBLEM_KV_NEWER_KEYS, "%s", job->em.text);
-    else if (job->err == ERR_TIMEOUT)
-        reply_problem(c, PROBLEM_KV_RECOVERY_UNKNOWN, "%s", job->em.text);
-    else if (job->err == ERR_ACCESS)
-        reply_problem(c, PROBLEM_CLUSTER_EPHEMERAL, "%s", job->em.text);
-    else if (job->err != ERR_OK)
-        reply_kv_err(c, job);
-    else
-        reply_no_content(c);
-}
-
-void handle_kv_recover(struct call *c)
-{
-    struct recover_job *r = call_job(c, sizeof *r, recover_run, NULL);
-
-    if (r == NULL || !read_flag(c, "force", &r->is_forced))
-        return;
-    r->job.timeout_ms = 2 * KV_WRITE_MS;
-    call_run_any(c, reply_recovery);
-}
+/* ---- changes ------------------------------------------------------------*/
 
 #define CHANGES_BYTES (4u << 20) /* of one response */
 #define CHANGE_BYTES 256 /* counted for each change, to bound their number */
@@ -712,6 +605,7 @@ struct kv_changes_job {
     size_t limit;
     struct long_poll poll;
     struct kv_watcher watcher; /* private */
+    uint64_t check;            /* for node_kv_is_unknown_revision() */
     /* ---- */
     json_t *items;
     uint64_t next;
@@ -756,6 +650,17 @@ static void on_change(struct kv_watcher *w)
         long_poll_end(&job->poll, ERR_OK);
 }
 
+static bool has_lost_position(struct long_poll *p)
+{
+    struct kv_changes_job *job = LIST_ENTRY(p, struct kv_changes_job, poll);
+    struct node_kv *kv = job->job.daemon->kv;
+
+    job->is_lost = node_kv_is_unknown_revision(kv, job->next, &job->check);
+    if (job->is_lost)
+        job->next = node_kv_revision(kv);
+    return job->is_lost;
+}
+
 static void changes_run(void *arg)
 {
     struct kv_changes_job *job = arg;
@@ -768,6 +673,7 @@ static void changes_run(void *arg)
     job->next = job->since;
     job->watcher.fn = on_change;
     job->poll.detach = unwatch_changes;
+    job->poll.is_ready = has_lost_position;
     if (gather_changes(job))
         job_finish(&job->job, ERR_OK);
     else if (long_poll_start(&job->poll, &job->job))
@@ -788,6 +694,8 @@ static void changes_release(void *arg)
 #define STREAM_PORTION 512
 #define STREAM_PAUSE_MS 10
 #define STREAM_PAUSES_MAX 1000 /* without progress; then the stream ends */
+#define STREAM_AHEAD_MS                                                        \
+    500 /* between checks of a position ahead of this node */
 
 struct key_stream {
     struct daemon *daemon;
@@ -797,44 +705,38 @@ struct key_stream {
     struct timer *timer; /* continues a paused stream */
     unsigned pauses;
     uint64_t since; /* the revision that was examined last */
+    uint64_t check; /* for node_kv_is_unknown_revision() */
     char prefix[KV_KEY_MAX + 1];
 };
 
 /* False: the stream has ended, and `s` may have been freed. */
-static bool send_frame(struct key_stream *s, uint64_t revision,
-                       const char *type, json_t *data)
+static bool send_change(struct key_stream *s, const struct kv_change *c)
 {
-    char *text = data != NULL ? json_dumps(data, JSON_COMPACT) : NULL, *frame;
-    struct events *ev = s->daemon->events;
-    int len = text != NULL
-                  ? asprintf(&frame, "id: %" PRIu64 "\nevent: %s\ndata: %s\n\n",
-                             revision, type, text)
-                  : -1;
+    json_auto_t *data = json_change(c);
 
-    json_decref(data);
-    free(text);
-    s->since = revision;
-    if (len < 0) {
-        events_end(ev, s->sink);
-        return false;
-    }
-    events_push(ev, s->sink, frame, (size_t)len);
-    free(frame);
+    s->since = c->revision;
+    events_send(s->daemon->events, s->sink, c->revision, "key", data);
     return list_is_linked(&s->watcher.node);
 }
 
 static void send_changes(struct kv_watcher *w)
 {
     struct key_stream *s = LIST_ENTRY(w, struct key_stream, watcher);
-    const struct node_kv *kv = s->daemon->kv;
+    struct node_kv *kv = s->daemon->kv;
     size_t sent = 0;
     bool is_lost;
     const struct kv_change *c = node_kv_after(kv, s->since, &is_lost);
 
-    if (is_lost)
-        (void)send_frame(s, node_kv_revision(kv), "reset",
-                         json_pack("{s:s}", "reason",
-                                   "changes were lost; read the keys again"));
+    if (is_lost || node_kv_is_unknown_revision(kv, s->since, &s->check)) {
+        s->since = node_kv_revision(kv);
+        s->check = 0;
+        events_send_reset(s->daemon->events, s->sink, s->since);
+        return;
+    }
+    if (s->since > node_kv_revision(kv)) {
+        s->pauses = 0;
+        timer_start(s->timer, STREAM_AHEAD_MS);
+    }
     for (; c != NULL; c = node_kv_next(kv, c)) {
         if (!is_selected(c, s->prefix, &s->caller)) {
             s->since = c->revision;
@@ -844,7 +746,7 @@ static void send_changes(struct kv_watcher *w)
             return;
         } else {
             s->pauses = 0;
-            if (!send_frame(s, c->revision, "key", json_change(c)))
+            if (!send_change(s, c))
                 return;
         }
     }
@@ -901,7 +803,13 @@ static uint64_t newest_revision(const struct event_sink *sink)
 }
 
 static const struct event_source keys_source = {
-    check_keys, reply_kv_err, join_keys, leave_keys, free, newest_revision};
+    check_keys,
+    reply_kv_err,
+    join_keys,
+    leave_keys,
+    free,
+    newest_revision,
+    "changes were lost; read the keys again"};
 
 /* ---- http ---------------------------------------------------------------*/
 
@@ -943,9 +851,8 @@ static void poll_changes(struct call *c, const char *prefix)
     if (job == NULL || !read_line_number(c, "since", &job->since) ||
         !read_line_number(c, "cursor", &job->since) ||
         !read_optional_limit(c, &job->limit) ||
-        !long_poll_read_wait(c, &job->poll.wait_ms))
+        !long_poll_prepare(&job->poll, c))
         return;
-    job->job.timeout_ms = 0;
     snprintf(job->prefix, sizeof job->prefix, "%s", prefix);
     call_run_any(c, reply_changes);
 }

@@ -29,7 +29,7 @@ bool read_key_text(struct call *c, const char *name, const char *text,
 
 /* [loop] Append "SUBJECT feature level N, ..." to `em`, with the members that hold the level
  * back. `subject` includes the verb. */
-void kv_describe_level(const struct node *n, const char *subject,
+void kv_describe_level(const struct daemon *d, const char *subject,
                        struct errmsg *em);
 
 /* [loop] If the job is open, explain the result `e` of consensus.h in its `em`. `is_own` is true

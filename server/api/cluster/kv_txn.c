@@ -67,7 +67,7 @@ static void txn_run(void *arg)
         job_finish(&job->job, ERR_UNSUPPORTED);
     } else if (!info.has_reserve) {
         job->lacks_level = true;
-        kv_describe_level(job->job.node,
+        kv_describe_level(job->job.daemon,
                           "transactions and deletion by prefix need",
                           &job->job.em);
         job_finish(&job->job, ERR_UNSUPPORTED);

@@ -4,12 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "images/catalogue.h"
 #include "images/labels.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
-#include "server/findings/member_status.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/edit.h"
@@ -49,17 +48,22 @@ static enum err merge_changes(struct kv_edit *x, struct slice old,
 }
 
 /* After a reset, only the member knows its labels. */
-static json_t *json_labels(const struct labels_job *j, const char *published)
+static json_t *json_labels(const struct labels_job *j, const struct host *h)
 {
     json_t *result = NULL;
-    struct buf labels;
+    struct buf known, labels;
 
     if (j->resets)
         return json_null();
+    buf_init(&known, SIZE_MAX);
     buf_init(&labels, SIZE_MAX);
-    if (label_changes_apply(published, (const char *)j->changes.ptr, false,
+    /* The local copy of the key may not have this change yet. */
+    if (host_labels(h, &known) == ERR_OK &&
+        label_changes_apply((const char *)known.ptr,
+                            (const char *)j->changes.ptr, false,
                             &labels) == ERR_OK)
         result = labels_to_json((const char *)labels.ptr);
+    buf_clear(&known);
     buf_clear(&labels);
     return result;
 }
@@ -67,14 +71,14 @@ static json_t *json_labels(const struct labels_job *j, const char *published)
 static void on_changed(struct kv_edit *x, enum err e)
 {
     struct labels_job *j = LIST_ENTRY(x, struct labels_job, edit);
-    struct member_report m;
 
     if (e == ERR_OK && job_is_open(&j->job)) {
-        member_describe(j->job.daemon, &j->id, &m);
+        struct host h = hosts_get(j->job.daemon->hosts, &j->id);
+
         j->result =
             json_pack("{s:o, s:s, s:b, s:o}", "node", json_node_id(&j->id),
-                      "name", m.known.name, "online", (int)m.known.is_online,
-                      "labels", json_labels(j, m.labels));
+                      "name", h.name, "online", h.presence == HOST_ONLINE,
+                      "labels", json_labels(j, &h));
     }
     kv_describe_err(&j->job, e, true);
     job_finish(&j->job, e);
@@ -91,7 +95,7 @@ static void labels_run(void *arg)
         job_finish(&j->job, ERR_UNSUPPORTED);
     else if (!node_is_member(d->node, &j->id))
         job_finish(&j->job, ERR_NOT_FOUND);
-    else if (catalogue_node_release(d->images, &j->id) == NODE_WITHOUT_ROLLOUTS)
+    else if (hosts_get(d->hosts, &j->id).release == NODE_WITHOUT_ROLLOUTS)
         job_finish(&j->job, ERR_REFUSED);
     else
         kv_edit_start(&j->edit, node_kv_consensus(d->kv));

@@ -17,8 +17,8 @@ static void list_run(void *arg)
 
     list->json = json_array();
     for (size_t i = 0; i < len; i++)
-        list->json =
-            json_push(list->json, json_member_report(list->job.node, &all[i]));
+        list->json = json_push(list->json,
+                               json_member_report(list->job.daemon, &all[i]));
     free(all);
     job_finish(&list->job, e);
 }

@@ -6,7 +6,9 @@
 
 #include "peers/peers.h"
 #include "server/api/cluster/nodes.h"
+#include "server/daemon.h"
 #include "server/forward/forward_target.h"
+#include "server/hosts/hosts.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
 
@@ -33,9 +35,11 @@ struct node_names_job {
 
 /* ---- on the loop --------------------------------------------------------*/
 
-static enum match_rank rank_node(const struct node *n, const struct node_id *id,
+static enum match_rank rank_node(const struct daemon *d,
+                                 const struct node_id *id,
                                  enum name_scope scope, const char *text)
 {
+    const struct node *n = d->node;
     bool is_self = node_id_equal(id, &n->key.id);
     bool is_member = is_self || (node_has_cluster(n) && node_is_member(n, id));
     char hex[NODE_ID_HEX_SIZE];
@@ -45,7 +49,7 @@ static enum match_rank rank_node(const struct node *n, const struct node_id *id,
     node_id_hex(id, hex);
     if (strlen(text) >= PREFIX_MIN && strncmp(hex, text, strlen(text)) == 0)
         return ID_PREFIX;
-    if (strcmp(text, is_self ? n->name : node_name_of(n, id)) != 0)
+    if (strcmp(text, hosts_name(d->hosts, id)) != 0)
         return NO_MATCH;
     return is_member ? MEMBER_NAME : PEER_NAME;
 }
@@ -53,7 +57,8 @@ static enum match_rank rank_node(const struct node *n, const struct node_id *id,
 static void match_node(struct node_names_job *j, const struct node_id *id)
 {
     struct node_matches *m = &j->matches;
-    enum match_rank rank = rank_node(j->job.node, id, j->param->scope, m->text);
+    enum match_rank rank =
+        rank_node(j->job.daemon, id, j->param->scope, m->text);
 
     if (rank == NO_MATCH || rank < m->rank)
         return;

@@ -377,7 +377,8 @@ static void add_fields(struct call *c, const struct forward_reply *r)
     static const enum forward_field plain[] = {
         FORWARD_ACCEPT_RANGES, FORWARD_ALLOW,         FORWARD_CONTENT_RANGE,
         FORWARD_ETAG,          FORWARD_LAST_MODIFIED, FORWARD_RETRY_AFTER,
-        FORWARD_FIRN_STATE,    FORWARD_FIRN_AUTHOR,   FORWARD_FIRN_HELD_BYTES};
+        FORWARD_FIRN_STATE,    FORWARD_FIRN_AUTHOR,   FORWARD_FIRN_HELD_BYTES,
+        FORWARD_FIRN_STATUS};
     struct slice link = r->fields.at[FORWARD_LINK];
 
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
@@ -776,7 +777,8 @@ void forward_client_request(struct call *c, const struct forward_to *to)
 
     r.target = slice_of_string(inner_target(c));
     for (unsigned i = 1; i < FORWARD_FIELD_END; i++) {
-        const char *value = call_header(c, forward_field_name(i));
+        const char *name = forward_field_name(i);
+        const char *value = name != NULL ? call_header(c, name) : NULL;
 
         if (value != NULL)
             r.fields.at[i] = slice_of_string(value);

@@ -13,6 +13,7 @@
 #include "server/api/trust.h"
 #include "server/configurations/replicas.h"
 #include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -248,7 +249,7 @@ static json_t *put_signature(json_t *object, const struct node *n,
                                         "cluster", json_hash(&cluster)));
 }
 
-static json_t *json_revision(const struct node *n,
+static json_t *json_revision(const struct daemon *d,
                              const struct config_revision *r)
 {
     char mode[8];
@@ -262,13 +263,14 @@ static json_t *json_revision(const struct node *n,
         json_u64(r->files), "bytes", json_u64(r->bytes), "published",
         json_time(r->published_ms), "by", json_text(r->by), "node",
         json_node_id(&r->node), "node_name",
-        json_text(node_display_name(n, &r->node)), "message",
+        json_text(hosts_name(d->hosts, &r->node)), "message",
         json_text(r->message), "rollback_of",
         json_revision_number(r->rollback_of));
-    return put_signature(object, n, &r->signature);
+    return put_signature(object, d->node, &r->signature);
 }
 
-static json_t *json_holders(struct node *n, const struct configuration *c,
+static json_t *json_holders(const struct daemon *d,
+                            const struct configuration *c,
                             const struct hash *hash)
 {
     json_t *list = json_array();
@@ -276,12 +278,13 @@ static json_t *json_holders(struct node *n, const struct configuration *c,
     for (size_t i = 0; i < c->holders_len; i++) {
         const struct config_holder *h = &c->holders[i];
 
-        if (node_is_member(n, &h->node) && !node_is_consumer(n, &h->node) &&
+        if (node_is_member(d->node, &h->node) &&
+            !node_is_consumer(d->node, &h->node) &&
             config_holding_has(&h->holding, hash))
             list = json_push(
                 list,
                 json_pack("{s:o, s:b}", "node", json_node_id(&h->node),
-                          "online", (int)config_node_is_online(n, &h->node)));
+                          "online", (int)hosts_is_online(d->hosts, &h->node)));
     }
     return list;
 }
@@ -296,20 +299,21 @@ static json_t *json_fallbacks(const struct config_record *record)
     return list;
 }
 
-static json_t *json_staged(const struct node *n, const struct configuration *c)
+static json_t *json_staged(const struct daemon *d,
+                           const struct configuration *c)
 {
     const struct config_revision *r = configuration_staged(c);
     const struct release *s = &c->stored.release;
 
     if (r == NULL)
         return json_null();
-    return json_merge(json_revision(n, r),
+    return json_merge(json_revision(d, r),
                       json_pack("{s:s, s:s, s:o, s:o, s:b}", "stages",
                                 s->plan.stages, "state",
                                 release_state_name(s->state), "cause",
                                 json_text(s->cause), "settle_s",
                                 json_u64(s->plan.settle_ms / 1000), "offered",
-                                (int)release_is_offered(s, &n->key.id)));
+                                (int)release_is_offered(s, &d->node->key.id)));
 }
 
 json_t *json_configuration(struct daemon *d, const struct configuration *c)
@@ -323,16 +327,15 @@ json_t *json_configuration_at(struct daemon *d, const struct configuration *c,
     struct config_replica_count count =
         config_replicas_count(d->config_replicas, c, &r->hash);
 
-    return json_merge(json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
-                                "name", c->name, "release",
-                                json_release(&c->stored.release), "staged",
-                                json_staged(d->node, c), "refused",
-                                json_config_refusal(&c->refusal), "attempt",
-                                json_u64(c->record.attempt), "replicas",
-                                json_u64(count.online), "replicas_wanted",
-                                json_u64(count.wanted), "holders",
-                                json_holders(d->node, c, &r->hash)),
-                      json_revision(d->node, r));
+    return json_merge(
+        json_pack(
+            "{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "name", c->name,
+            "release", json_release(&c->stored.release), "staged",
+            json_staged(d, c), "refused", json_config_refusal(&c->refusal),
+            "attempt", json_u64(c->record.attempt), "replicas",
+            json_u64(count.online), "replicas_wanted", json_u64(count.wanted),
+            "holders", json_holders(d, c, &r->hash)),
+        json_revision(d, r));
 }
 
 /* ---- GET /configs/{name} --------------------------------------------------*/
@@ -540,7 +543,7 @@ static void list_revisions(enum err e, void *arg)
         }
         j->result = json_push(
             j->result,
-            json_merge(json_revision(j->job.node, &r),
+            json_merge(json_revision(j->job.daemon, &r),
                        json_pack("{s:b, s:s?, s:o, s:o}", "rolled_back",
                                  (int)config_record_is_undone(record, r.number),
                                  "outcome",

@@ -10,6 +10,7 @@
 #include "server/api/routes.h"
 #include "server/configurations/replicas.h"
 #include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -30,6 +31,7 @@ struct followers_job {
     bool allows_stale;           /* the list of configurations */
     /* ---- */
     uint64_t current;
+    uint64_t latest;             /* the highest revision; only for a report */
     struct config_change change; /* DELETE, as is the next */
     struct release_hosts forgotten;
     size_t count; /* of the keys that the walk has matched */
@@ -77,8 +79,7 @@ static void add_follower(const struct config_key *key,
                          const struct config_report *r, void *arg)
 {
     struct configuration_job *j = arg;
-    struct node *n = j->job.node;
-    bool online = config_node_is_online(n, &key->node);
+    bool online = hosts_is_online(j->job.daemon->hosts, &key->node);
     const struct configuration *c;
 
     if (!job_is_open(&j->job))
@@ -90,9 +91,9 @@ static void add_follower(const struct config_key *key,
             json_pack(
                 "{s:o, s:o, s:b, s:s, s:b, s:s, s:o, s:o, s:o, s:o, s:b}",
                 "node", json_node_id(&key->node), "node_name",
-                json_text(node_display_name(n, &key->node)), "online",
-                (int)online, "path", r->path, "once", (int)r->is_once, "state",
-                state_of(r, configuration_goal(c, &key->node), online),
+                json_text(hosts_name(j->job.daemon->hosts, &key->node)),
+                "online", (int)online, "path", r->path, "once", (int)r->is_once,
+                "state", state_of(r, configuration_goal(c, &key->node), online),
                 "revision", json_revision_number(r->applied), "failed_revision",
                 json_revision_number(r->failed), "error", json_text(r->error),
                 "reported", json_time(r->reported_ms), "forgotten",
@@ -166,7 +167,7 @@ static void count_follower(const struct config_key *key,
     counts =
         json_object_get(json_object_get(j->result, key->name), "followers");
     state = state_of(r, configuration_goal(c, &key->node),
-                     config_node_is_online(j->job.node, &key->node));
+                     hosts_is_online(j->job.daemon->hosts, &key->node));
     increment(counts, state);
     if (r->is_once && strcmp(state, "pending") == 0)
         increment(counts, "pending_once");
@@ -299,8 +300,11 @@ static bool compare_report(struct kv_walk *w, const struct kv_entry *entry)
         j->is_known = true;
         j->is_repeated = !config_followers_must_store(
             j->config.job.daemon->config_followers, &j->report, &old);
+        /* A newer revision clears the previous failure before the follower applies anything. */
         j->report.is_quiet =
             j->report.is_stopped ||
+            (old.failed != 0 && old.failed < j->latest &&
+             j->report.failed == 0 && j->report.applied == old.applied) ||
             ((config_report_is_live(&j->report) || old.is_legacy) &&
              config_report_repeats(&j->report, &old));
     }
@@ -362,6 +366,7 @@ static void check_report(struct configuration_job *job,
     uint64_t last = max_u64(max_u64(current->number, c->record.last),
                             job->refusal.revision);
 
+    j->latest = last;
     if (j->report.applied > last)
         j->report.applied = 0;
     if (j->report.failed > last) {

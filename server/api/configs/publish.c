@@ -1,6 +1,6 @@
 /* The routes that change a configuration: PUT, rollback and DELETE.
  *
- *     loop  PUT with `reuse` only: find the current revision, which the http thread opens
+ *     loop  PUT with `reuse` or a base: find the current revision, which the http thread opens
  *     http  PUT only: store the tar stream or the plain file as a cached collection
  *     loop  PUT only: keep the collection
  *           -> count the followers of the newest revision, for its outcome
@@ -26,9 +26,11 @@
 #include "server/api/rollouts/view.h"
 #include "server/api/routes.h"
 #include "server/api/trust.h"
+#include "server/api/uploads/bases.h"
 #include "server/configurations/replicas.h"
 #include "server/configurations/verify.h"
 #include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/rollout/config_status.h"
@@ -296,7 +298,7 @@ static bool has_older_member(const struct daemon *d)
 
     while ((m = node_next_member(d->node, &it)) != NULL)
         if (!m->is_consumer &&
-            catalogue_node_release(d->images, &m->id) == NODE_WITHOUT_ROLLOUTS)
+            hosts_get(d->hosts, &m->id).release == NODE_WITHOUT_ROLLOUTS)
             return true;
     return false;
 }
@@ -700,7 +702,8 @@ static void publish_collection(struct call *c, const struct tar_list *l,
     json_decref(collection);
 }
 
-static void begin_upload(struct call *c, const struct collection_view *base)
+static void begin_upload(struct call *c, const struct collection_view *base,
+                         struct delta_base *blocks)
 {
     /* Followers remove these bits too. Machines that differ only in their umask thus publish the
      * same content. */
@@ -710,12 +713,13 @@ static void begin_upload(struct call *c, const struct collection_view *base)
     struct config_revision params = {0};
 
     if (read_put_params(c, &params))
-        tar_upload_begin(c, &consumer, params.is_file ? c->args[0] : NULL,
-                         base);
+        tar_upload_begin(c, &consumer, params.is_file ? c->args[0] : NULL, base,
+                         blocks);
 }
 
 struct base_job {
     struct configuration_job config;
+    call_fn *opened;
     struct hash hash;
 };
 
@@ -733,22 +737,44 @@ static void find_base(void *arg)
     job_finish(&j->config.job, r != NULL ? ERR_OK : ERR_NOT_FOUND);
 }
 
-static void base_opened(struct call *c)
+static void base_found(struct call *c)
 {
-    struct collection_view *base =
-        collection_view_ref(((struct open_collection *)c->state)->view);
+    const struct base_job *j = c->job;
+
+    if (config_job_succeeded(c))
+        collection_open_hash(c, &j->hash, j->opened);
+}
+
+static void open_base(struct call *c, call_fn *opened)
+{
+    struct base_job *j = config_job_new(c, sizeof *j, find_base);
+
+    if (j == NULL)
+        return;
+    j->opened = opened;
+    call_run_any(c, base_found);
+}
+
+static struct collection_view *view_of(const struct call *c)
+{
+    return ((struct open_collection *)c->state)->view;
+}
+
+static void begin_with_base(struct call *c, struct delta_base *blocks)
+{
+    struct collection_view *base = collection_view_ref(view_of(c));
 
     collection_close(c);
-    begin_upload(c, base);
+    begin_upload(c, base, blocks);
     collection_view_unref(base);
 }
 
-static void base_found(struct call *c)
+static void base_opened(struct call *c)
 {
-    struct hash hash = ((const struct base_job *)c->job)->hash;
-
-    if (config_job_succeeded(c))
-        collection_open_hash(c, &hash, base_opened);
+    if (bases_is_named(c))
+        bases_open_files(c, view_of(c), begin_with_base);
+    else
+        begin_with_base(c, NULL);
 }
 
 void handle_config_put(struct call *c)
@@ -757,10 +783,20 @@ void handle_config_put(struct call *c)
 
     if (!read_flag(c, "reuse", &reuses))
         return;
-    if (!reuses)
-        begin_upload(c, NULL);
-    else if (config_job_new(c, sizeof(struct base_job), find_base) != NULL)
-        call_run_any(c, base_found);
+    if (reuses || bases_is_named(c))
+        open_base(c, base_opened);
+    else
+        begin_upload(c, NULL, NULL);
+}
+
+static void list_base(struct call *c)
+{
+    bases_open_files(c, view_of(c), bases_reply_listing);
+}
+
+void handle_config_base(struct call *c)
+{
+    open_base(c, list_base);
 }
 
 void handle_config_rollback(struct call *c)

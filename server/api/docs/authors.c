@@ -150,8 +150,9 @@ void handle_author_get(struct call *c)
     if (get->has_secret &&
         caller_decide(&c->caller, ACL_GET_KEY, ACL_AUTHOR).verdict !=
             ACL_ALLOWED) {
-        reply_problem(
+        reply_problem_with(
             c, PROBLEM_SCOPE_MISSING,
+            json_pack("{s:s, s:b}", "scope", "admin", "has_rules", 0),
             "reading an author's secret key requires the scope admin");
         return;
     }

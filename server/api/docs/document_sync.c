@@ -221,6 +221,7 @@ void handle_doc_sync_start(struct call *c)
     if (s == NULL || !read_start(c, s))
         return;
     s->begins = true;
+    s->job.names_peer = s->has_peer ? &s->peer.id : NULL;
     s->job.timeout_ms = 0; /* syncs have their own timeouts */
     call_run_any(c, sync_answered);
 }

@@ -17,12 +17,13 @@
 #include "server/api/status/event_feed.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/node/iroh_consent.h"
 
 /* A document as the API shows it. */
 struct doc_view {
     struct doc_info info; /* its name is copied below */
     char name[DOC_NAME_MAX + 1];
-    struct doc_sum sum;
+    struct doc_totals totals;
 };
 
 /* In each job, the parameters are above the line and the results below it. */
@@ -186,12 +187,12 @@ static void count_result(struct doc_list_job *list, enum err e)
         job_finish(&list->job, list->failed);
 }
 
-static void list_summed(enum err e, const struct doc_sum *sum, void *arg)
+static void list_summed(enum err e, const struct doc_totals *t, void *arg)
 {
     struct doc_wait *w = arg;
 
     if (e == ERR_OK && job_is_open(&w->list->job))
-        w->view->sum = *sum;
+        w->view->totals = *t;
     count_result(w->list, e);
 }
 
@@ -244,12 +245,12 @@ static void list_release(void *arg)
 
 /* ---- on the loop: one document ------------------------------------------*/
 
-static void get_summed(enum err e, const struct doc_sum *sum, void *arg)
+static void get_summed(enum err e, const struct doc_totals *t, void *arg)
 {
     struct doc_job *get = arg;
 
     if (e == ERR_OK && job_is_open(&get->job))
-        get->view.sum = *sum;
+        get->view.totals = *t;
     job_finish(&get->job, e);
 }
 
@@ -285,12 +286,12 @@ static void delete_run(void *arg)
     docs_delete(del->job.node->docs, doc, job_done, del);
 }
 
-static void make_summed(enum err e, const struct doc_sum *sum, void *arg)
+static void make_summed(enum err e, const struct doc_totals *t, void *arg)
 {
     struct doc_make_job *make = arg;
 
     if (e == ERR_OK && job_is_open(&make->job))
-        make->view.sum = *sum;
+        make->view.totals = *t;
     job_finish(&make->job, e);
 }
 
@@ -317,10 +318,12 @@ static void make_run(void *arg)
     struct doc_make_job *make = arg;
     struct docs *docs = make->job.node->docs;
 
-    if (make->ticket != NULL)
-        docs_join(docs, make->ticket, make->name, made, make);
-    else
+    if (make->ticket == NULL) {
         docs_create(docs, make->name, made, make);
+        return;
+    }
+    iroh_consent_add_doc_ticket(make->job.node, make->ticket);
+    docs_join(docs, make->ticket, make->name, made, make);
 }
 
 static void make_release(void *arg)
@@ -340,7 +343,7 @@ static enum err open_doc(struct doc_share_job *share, const struct doc *doc)
     t.expires_ms =
         t.made_ms + (seconds > 0 ? seconds * 1000 : ACCESS_TICKET_MS);
     share->id = t.id;
-    return share_resolve(share->job.node, &t, true, &share->result);
+    return share_resolve(&share->job, &t, true, &share->result);
 }
 
 static void share_run(void *arg)
@@ -543,18 +546,21 @@ json_t *json_doc_news(const struct doc_event *e, const char *name)
 static json_t *json_doc(const struct doc_view *v)
 {
     const struct doc_info *i = &v->info;
+    const struct doc_totals *t = &v->totals;
     char id[NODE_ID_HEX_SIZE];
 
     node_id_hex(&i->id, id);
     return json_pack(
-        "{s:s, s:s?, s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "id", id,
-        "name", v->name[0] != '\0' ? v->name : NULL, "capability",
+        "{s:s, s:s?, s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
+        "id", id, "name", v->name[0] != '\0' ? v->name : NULL, "capability",
         i->may_write ? "write" : "read", "shared", (int)i->is_shared, "entries",
-        json_u64(v->sum.entries - v->sum.tombstones), "bytes",
-        json_u64(v->sum.bytes), "missing", json_u64(i->contents_missing),
+        json_u64(t->sum.entries - t->sum.tombstones), "bytes",
+        json_u64(t->sum.bytes), "missing", json_u64(i->contents_missing),
         "peers", json_u64(i->neighbors), "syncing", json_u64(i->syncing),
         "created", json_time(i->created_ms), "last_sync",
-        json_time(i->synced_ms));
+        json_time(i->synced_ms), "keys",
+        t->is_counted ? json_u64(t->keys) : json_null(), "value_bytes",
+        t->is_counted ? json_u64(t->value_bytes) : json_null());
 }
 
 /* ---- http: list ---------------------------------------------------------*/

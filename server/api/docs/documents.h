@@ -97,7 +97,7 @@ void reply_doc_err(struct call *c, const struct doc_ref *ref, enum subject s);
 struct doc_write_job {
     struct http_job job;
     struct doc_ref ref;
-    bool has_author; /* false: the default author is filled in */
+    bool has_author; /* false: the default author */
     struct node_id author;
     struct store_add *add;    /* owned; the value of the only write, or NULL */
     struct doc_write *writes; /* owned; with len 0, only check access */

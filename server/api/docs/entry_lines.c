@@ -414,16 +414,7 @@ void line_report_fail(struct line_report *r, uint64_t line, enum problem p,
 static void report_failed_write(struct line_report *r, uint64_t line,
                                 const struct doc_write *w)
 {
-    char detail[120];
-
     switch (w->err) {
-    case ERR_CONFLICT:
-        snprintf(detail, sizeof detail,
-                 "the key is a prefix of other keys (%zu%s); add "
-                 "\"prefix\":true to remove those keys",
-                 w->below_len, w->below_len == DOC_BELOW_MAX ? " or more" : "");
-        line_report_fail(r, line, PROBLEM_DOC_REMOVES_KEYS, detail);
-        break;
     case ERR_NOT_FOUND:
         line_report_fail(r, line, PROBLEM_DOC_KEY_NOT_FOUND,
                          "the key does not exist");

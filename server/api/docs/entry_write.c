@@ -73,8 +73,6 @@ static void write_all(struct doc_write_job *w)
     struct doc *doc = doc_ref_find(&w->job, &w->ref, ACL_WRITE);
     enum err e = may_write(w, doc);
 
-    if (!w->has_author)
-        docs_default_author(n->docs, &w->author);
     if (e == ERR_OK && w->len > 0) {
         /* Only the routes for a single value take a condition. */
         w->writes[0].test_arg = job_take_condition(&w->job);
@@ -123,8 +121,6 @@ void doc_write_release(void *arg)
 {
     struct doc_write_job *w = arg;
 
-    for (size_t i = 0; i < w->len; i++)
-        buf_clear(&w->writes[i].below);
     store_add_abort(w->add);
     free(w->writes);
     free(w->bytes);
@@ -243,20 +239,6 @@ void reply_doc_err(struct call *c, const struct doc_ref *ref, enum subject s)
         reply_err(c, job->err, is_inside ? s : SUBJECT_DOC, &job->em);
 }
 
-static json_t *keys_below(const struct doc_write *w)
-{
-    json_t *keys = json_array();
-    struct cursor at;
-    struct slice key;
-    uint64_t len;
-
-    cursor_init(&at, w->below.ptr, w->below.len);
-    while (cursor_left(&at) > 0 && cursor_varint(&at, &len) &&
-           cursor_slice(&at, len, &key))
-        keys = json_push(keys, json_doc_key(key));
-    return keys;
-}
-
 static void reply_mismatch(struct call *c, const struct doc_write *w)
 {
     char etag[ENTRY_ETAG_SIZE];
@@ -280,13 +262,6 @@ static void reply_clock(struct call *c, const struct doc_write *w)
 static void reply_refused(struct call *c, const struct doc_write *w)
 {
     switch (w->err) {
-    case ERR_CONFLICT:
-        reply_problem_with(c, PROBLEM_DOC_REMOVES_KEYS,
-                           json_pack("{s:o}", "keys", keys_below(w)),
-                           "the key is a prefix of other keys (%zu%s)",
-                           w->below_len,
-                           w->below_len == DOC_BELOW_MAX ? " or more" : "");
-        break;
     case ERR_MISMATCH:
         reply_mismatch(c, w);
         break;
@@ -319,7 +294,7 @@ static void reply_written(struct call *c, const struct doc_write_job *job)
     buf_init(&text, ANSWER_MAX);
     e = doc_json_item(&text, &(struct doc_item){
                                  .key = w->key,
-                                 .author = job->author,
+                                 .author = w->signer,
                                  .hash = w->written.hash,
                                  .size = w->written_size,
                                  .timestamp = w->written.timestamp,

@@ -16,6 +16,8 @@
 #include "server/api/blobs/missing.h"
 #include "server/api/files/summarize.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -100,7 +102,7 @@ static void on_holders(const struct holder *at, size_t len, void *arg)
         key.which = last[key.which];
         if (bsearch(&key, whole, count, sizeof key, by_peer) != NULL)
             add_holder(f, whole[i].which, &key.peer,
-                       node_name_of(f->job.node, &key.peer));
+                       hosts_name(f->job.daemon->hosts, &key.peer));
     }
     free(whole);
     job_finish(&f->job, ERR_OK);
@@ -111,7 +113,7 @@ static void on_missing(const struct lookup_missing *at, size_t len, void *arg)
     struct files_job *f = arg;
 
     if (job_is_open(&f->job))
-        f->missing = json_missing(f->job.node, at, len);
+        f->missing = json_missing(f->job.daemon->hosts, at, len);
 }
 
 static void ask_holders(struct files_job *f)
@@ -383,6 +385,7 @@ static struct files_job *new_job(struct call *c)
 
     if (f == NULL || !read_flag(c, "holders", &f->wants_holders))
         return NULL;
+    f->job.needs_links = f->wants_holders;
     if (f->wants_holders && f->job.timeout_ms != 0)
         f->job.timeout_ms += HOLDERS_MS;
     return f;

@@ -1,4 +1,4 @@
-/* Adds the names of files, folders and images to a page of transfers. Clients poll this list while the
+/* Adds the names of files, folders, images and configurations to a page of transfers. Clients poll this list while the
  * disk is busy, so a collection is opened only if its download has completed and its size is unknown. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +7,9 @@
 #include "base/disk_monitor.h"
 #include "images/catalogue.h"
 #include "server/api/files/files.h"
+#include "server/api/files/holds.h"
 #include "server/api/files/summarize.h"
+#include "server/configurations/configs.h"
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -18,6 +20,7 @@ struct names_job {
     char next[64];                       /* "": this is the last page */
     struct store_file *files;            /* for each item */
     char (*images)[2 * IMAGE_NAME_SIZE]; /* likewise: "NAME:VERSION", or "" */
+    char (*configs)[IMAGE_NAME_SIZE];    /* likewise: a name, or "" */
     bool *is_finished_folder;            /* likewise */
     struct hash *unsized;                /* at most one for each item */
     size_t len;
@@ -54,6 +57,19 @@ static void on_described(enum err e, void *arg)
         job_finish(&n->job, e);
 }
 
+/* The name of a configuration that has a revision with this hash, or "". */
+static const char *find_configuration(const struct configs *k,
+                                      const struct hash *hash)
+{
+    const struct configuration *c;
+
+    for (size_t it = 0; k != NULL && (c = configs_next(k, &it)) != NULL;)
+        for (size_t i = 0; i < c->record.len; i++)
+            if (hash_equal(&c->record.at[i].hash, hash))
+                return c->name;
+    return "";
+}
+
 static void names_run(void *arg)
 {
     struct names_job *n = arg;
@@ -65,6 +81,9 @@ static void names_run(void *arg)
         if (im != NULL)
             snprintf(n->images[i], sizeof n->images[i], "%s:%s", im->name,
                      im->version);
+        snprintf(n->configs[i], sizeof n->configs[i], "%s",
+                 find_configuration(n->job.daemon->configs,
+                                    &n->files[i].summary.hash));
     }
     /* `firn status` needs this list, so the names must not wait for the disk. */
     if (disk_wait_s() >= DISK_SLOW_S) {
@@ -80,6 +99,7 @@ static void names_release(void *arg)
 
     files_free(n->files, n->len);
     free(n->images);
+    free(n->configs);
     free(n->is_finished_folder);
     free(n->unsized);
     json_decref(n->items);
@@ -142,6 +162,10 @@ static void names_answered(struct call *c)
             json_object_set_new(item, "name", json_name_of_file(&n->files[i]));
         if (n->job.err == ERR_OK && json_is_null(json_object_get(item, "name")))
             json_object_set_new(item, "name", json_text(n->images[i]));
+        if (n->job.err == ERR_OK && *n->configs[i] != '\0' &&
+            caller_may_see_hold(&c->caller, HOLD_CONFIGURATION, n->configs[i]))
+            json_object_set_new(item, "configuration",
+                                json_text(n->configs[i]));
         if (is_known && n->is_finished_folder[i] && n->files[i].is_sequence &&
             n->files[i].summary.is_sized)
             json_object_set_new(item, "folder_size",
@@ -172,9 +196,10 @@ void reply_transfer_page(struct call *c, json_t *items, const char *next)
     n->len = json_array_size(items);
     n->files = calloc(n->len, sizeof *n->files);
     n->images = calloc(n->len, sizeof *n->images);
+    n->configs = calloc(n->len, sizeof *n->configs);
     n->is_finished_folder = calloc(n->len, sizeof *n->is_finished_folder);
     n->unsized = calloc(n->len, sizeof *n->unsized);
-    if (n->files == NULL || n->images == NULL ||
+    if (n->files == NULL || n->images == NULL || n->configs == NULL ||
         n->is_finished_folder == NULL || n->unsized == NULL) {
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
         return;

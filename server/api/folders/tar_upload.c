@@ -18,12 +18,15 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
+#include "delta/decoder.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_add.h"
 #include "server/api/blobs/collection_open.h"
 #include "server/api/folders/tar_files.h"
 #include "server/api/folders/tar_reader.h"
 #include "server/api/routes.h"
+#include "server/api/uploads/bases.h"
 #include "server/daemon.h"
 #include "server/http/body.h"
 #include "server/http/json.h"
@@ -55,10 +58,13 @@ struct tar_upload {
     bool is_last;      /* no input follows */
     bool is_cancelled; /* the call has ended */
 
+    struct delta_decoder *delta; /* of `input`, or NULL */
+    struct delta_piece decoded;  /* the reader has not taken it yet */
+
     bool has_ended; /* the reader has left these results: */
     enum err err;
     struct errmsg em;
-    bool is_store_error;
+    bool is_store_error, is_delta_error;
     uint64_t file_size; /* of the latest file */
     struct tar_list list;
     struct collection_body body;
@@ -77,16 +83,22 @@ static void wait_on(sem_t *s)
         continue;
 }
 
-static enum err read_input(void *arg, void *out, size_t max, size_t *got)
+/* Returns false if the call has ended. */
+static bool await_input(struct tar_upload *u)
 {
-    struct tar_upload *u = arg;
-
     if (u->input_at == u->input.len && !u->is_last) {
         u->input_at = u->input.len = 0;
         resume_call(u);
         wait_on(&u->turn);
     }
-    if (u->is_cancelled)
+    return !u->is_cancelled;
+}
+
+static enum err read_input(void *arg, void *out, size_t max, size_t *got)
+{
+    struct tar_upload *u = arg;
+
+    if (!await_input(u))
         return ERR_CANCELLED;
     *got = u->input.len - u->input_at < max ? u->input.len - u->input_at : max;
     memcpy(out, u->input.ptr + u->input_at, *got);
@@ -114,6 +126,42 @@ static enum err note_result(struct tar_upload *u, enum err e)
         e = ERR_CANCELLED;
     u->is_store_error = e != ERR_OK;
     return e;
+}
+
+/* `decoded` stays empty at the end of the body. */
+static enum err decode_input(struct tar_upload *u)
+{
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK && u->decoded.len == 0) {
+        struct slice in;
+
+        if (!await_input(u))
+            return ERR_CANCELLED;
+        in = (struct slice){u->input.ptr + u->input_at,
+                            u->input.len - u->input_at};
+        if (in.len == 0)
+            return delta_decoder_has_ended(u->delta) ? ERR_OK : ERR_PROTO;
+        e = delta_decode(u->delta, &in, &u->decoded);
+        u->input_at = u->input.len - in.len;
+    }
+    return e;
+}
+
+/* tar_read() reads to the end of its input, so it fails unless the hash of the delta matches. */
+static enum err read_delta(void *arg, void *out, size_t max, size_t *got)
+{
+    struct tar_upload *u = arg;
+    enum err e = decode_input(u);
+
+    u->is_delta_error = e != ERR_OK;
+    if (e != ERR_OK)
+        return e;
+    *got = (size_t)min_u64(u->decoded.len, max);
+    memcpy(out, u->decoded.bytes, *got);
+    u->decoded.bytes += *got;
+    u->decoded.len -= *got;
+    return note_result(u, ERR_OK);
 }
 
 static bool is_too_large(const struct tar_upload *u)
@@ -150,7 +198,7 @@ static enum err end_file(void *arg, struct hash *out)
 /* An empty stream is more often a failed command in a pipe than an empty file. */
 static bool is_plain_file(const struct tar_upload *u)
 {
-    return u->plain_name != NULL &&
+    return u->plain_name != NULL && u->delta == NULL &&
            (u->input.len > 0 || !u->call->is_chunked) &&
            tar_is_other_content((struct slice){u->input.ptr, u->input.len});
 }
@@ -208,7 +256,9 @@ static void pass_turn(struct call *c, struct tar_upload *u)
 
 static void reply_failure(struct call *c, const struct tar_upload *u)
 {
-    if (u->is_store_error || u->err == ERR_NOMEM) {
+    if (u->is_delta_error) {
+        upload_reply_bad_delta(c, u->err);
+    } else if (u->is_store_error || u->err == ERR_NOMEM) {
         if (upload_fits(c, u->file_size) && upload_fits_sparse(c, u->file_size))
             upload_reply_failed(c, u->err);
     } else if (u->err == ERR_TOO_LARGE) {
@@ -311,6 +361,7 @@ static void tar_upload_free(void *state)
     tar_list_clear(&u->list);
     free(u->body.children);
     free(u->reusable);
+    delta_decoder_free(u->delta);
     buf_clear(&u->input);
     sem_destroy(&u->turn);
     free(u);
@@ -320,7 +371,7 @@ static void start_reader(struct call *c, struct tar_upload *u)
 {
     uint64_t max = c->config->http_max_upload_bytes;
 
-    u->config.read = read_input;
+    u->config.read = u->delta != NULL ? read_delta : read_input;
     u->config.begin = begin_file;
     u->config.write = write_file;
     u->config.end = end_file;
@@ -360,9 +411,21 @@ static bool allow_reuse(struct call *c, struct tar_upload *u,
     return true;
 }
 
+/* False: replied. */
+static bool allow_delta(struct call *c, struct tar_upload *u,
+                        struct delta_base *blocks)
+{
+    c->decodes_sparse = u->consumer != NULL && bases_is_delta(c);
+    if (c->decodes_sparse &&
+        delta_decoder_new(blocks, true, &u->delta) != ERR_OK)
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    return c->response == NULL;
+}
+
 void tar_upload_begin(struct call *c, const struct tar_consumer *consumer,
                       const char *plain_name,
-                      const struct collection_view *base)
+                      const struct collection_view *base,
+                      struct delta_base *blocks)
 {
     struct tar_upload *u = call_state(c, sizeof *u, tar_upload_free);
 
@@ -381,11 +444,11 @@ void tar_upload_begin(struct call *c, const struct tar_consumer *consumer,
                       UPLOADS_MAX);
     else if (upload_is_welcome(c) && upload_read_target(c, NULL, &u->target) &&
              read_flag(c, "times", &u->config.keeps_times) &&
-             allow_reuse(c, u, base))
+             allow_reuse(c, u, base) && allow_delta(c, u, blocks))
         start_reader(c, u);
 }
 
 void handle_tar_upload(struct call *c)
 {
-    tar_upload_begin(c, NULL, NULL, NULL);
+    tar_upload_begin(c, NULL, NULL, NULL, NULL);
 }

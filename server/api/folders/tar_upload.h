@@ -10,6 +10,7 @@
 #include "server/http/call.h"
 
 struct collection_view;
+struct delta_base;
 
 struct tar_consumer {
     unsigned umask; /* as in struct tar_config */
@@ -25,7 +26,9 @@ struct tar_consumer {
  * the only file, with that name. Both pointers must outlive the call.
  *
  * The archive may name the files of `base` by their hashes; see tar_config.reusable. `base` may be
- * NULL, and is not kept. */
+ * NULL, and is not kept. If the body is a delta, it takes over the blobs of `blocks`, which may be
+ * NULL. */
 void tar_upload_begin(struct call *c, const struct tar_consumer *consumer,
                       const char *plain_name,
-                      const struct collection_view *base);
+                      const struct collection_view *base,
+                      struct delta_base *blocks);

@@ -12,6 +12,8 @@
 #include "server/api/images/images.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/rollout/progress_queries.h"
@@ -202,7 +204,7 @@ static json_t *json_place(const struct placement_job *job,
 {
     static const char *const demands[] = {
         [DEMAND_NONE] = "", [DEMAND_NEXT] = "next", [DEMAND_USED] = "used"};
-    const struct node *n = job->image.job.node;
+    struct hosts *hosts = job->image.job.daemon->hosts;
     bool is_untrusted = p->has_progress && p->is_online &&
                         p->progress.state == PROGRESS_REFUSED;
     const char *reason = is_untrusted
@@ -217,7 +219,7 @@ static json_t *json_place(const struct placement_job *job,
         reason = reason_of(p, job->has_policy, has_source);
     return json_pack(
         "{s:o, s:o, s:o, s:s, s:b, s:b, s:b, s:o, s:s, s:o, s:b}", "node",
-        json_node_id(&p->node), "name", json_text(image_node_name(n, &p->node)),
+        json_node_id(&p->node), "name", json_text(hosts_name(hosts, &p->node)),
         "labels", labels_to_json(p->labels), "state", states[p->state],
         "connected", (int)p->is_online, "full", (int)p->is_full, "pinned",
         (int)p->is_pinned, "usage", json_text(demands[p->demand]), "reason",
@@ -263,22 +265,26 @@ static json_t *json_left_out(struct daemon *d,
     const struct cluster_member *m;
     size_t it = 0;
 
-    while ((m = node_next_member(n, &it)) != NULL)
-        if (m->is_consumer &&
-            labels_have(catalogue_node_labels(d->images, &m->id),
-                        policy->where))
+    while ((m = node_next_member(n, &it)) != NULL) {
+        struct host h = hosts_get(d->hosts, &m->id);
+        bool is_selected;
+
+        if (h.role == HOST_CONSUMER &&
+            host_has_labels(&h, policy->where, &is_selected) == ERR_OK &&
+            is_selected)
             list = json_push(list, json_pack("{s:o, s:o, s:s}", "node",
-                                             json_node_id(&m->id), "name",
-                                             json_text(m->name), "reason",
+                                             json_node_id(&h.id), "name",
+                                             json_text(h.name), "reason",
                                              "consumer"));
+    }
     for (const struct copies_place *p = places; p < places + len; p++)
         if (policy->replicas == PLACEMENT_ALL && !p->is_online &&
             !p->is_excluded && !is_holder(p))
-            list = json_push(list,
-                             json_pack("{s:o, s:o, s:s}", "node",
-                                       json_node_id(&p->node), "name",
-                                       json_text(image_node_name(n, &p->node)),
-                                       "reason", "offline"));
+            list = json_push(
+                list,
+                json_pack("{s:o, s:o, s:s}", "node", json_node_id(&p->node),
+                          "name", json_text(hosts_name(d->hosts, &p->node)),
+                          "reason", "offline"));
     return list;
 }
 

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/shell.h"
 #include "images/copies.h"
+#include "images/leases.h"
 #include "images/lifecycle/removals.h"
 #include "images/overlays.h"
 #include "images/usage.h"
@@ -33,6 +34,7 @@ struct image_deletion_job {
     char channel[IMAGE_NAME_SIZE]; /* the one that is being deleted */
     char version[IMAGE_NAME_SIZE]; /* of that channel */
     bool is_channel_signed;
+    bool had_doubt;
     bool is_unconfirmed; /* the current channels are unknown */
     bool has_content, is_content_signed, has_other_content;
     struct hash content;
@@ -229,7 +231,8 @@ static void on_overlays_ended(enum err e, void *arg)
 /* A forced deletion also applies to a version that only its overlays still keep. */
 static void end_overlays(enum err e, void *arg)
 {
-    struct image_job *job = arg;
+    struct image_deletion_job *del = arg;
+    struct image_job *job = &del->image;
 
     if (!job_is_open(&job->job) || (e != ERR_OK && e != ERR_NOT_FOUND)) {
         job_finish(&job->job, e);
@@ -240,7 +243,7 @@ static void end_overlays(enum err e, void *arg)
         &(struct overlay_filter){.name = job->name,
                                  .version = job->word,
                                  .hash = job->has_hash ? &job->hash : NULL},
-        e == ERR_OK ? on_overlays_ended : job_done, job);
+        e == ERR_OK || del->had_doubt ? on_overlays_ended : job_done, job);
 }
 
 /* The revision of each channel whose move to the version this node refuses. */
@@ -309,6 +312,10 @@ static void delete_version(struct image_deletion_job *del)
     }
     if (del->has_content && !del->has_other_content && !del->is_unconfirmed)
         node_channels_note_deletion(d->channels, job->name, job->word);
+    /* After the deletion, a member would claim the base, and thereby restore the doubt. */
+    del->had_doubt = del->is_forced &&
+                     leases_release_doubts(d->leases, job->name, job->word,
+                                           job->has_hash ? &job->hash : NULL);
     catalogue_delete(d->images, job->name, job->word,
                      job->has_hash ? &job->hash : NULL,
                      del->is_forced ? end_overlays : job_done, job);
@@ -347,7 +354,7 @@ static void on_channels(enum err e, void *arg)
         job_finish(job, ERR_CLOSED);
     } else {
         del->is_unconfirmed =
-            e != ERR_OK || node_channels_is_cut_off(job->daemon->channels);
+            e != ERR_OK || node_channels_lacks_majority(job->daemon->channels);
         catalogue_take_turn(job->daemon->images, on_turn, del);
     }
 }

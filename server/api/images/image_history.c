@@ -12,10 +12,13 @@
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/api/trust.h"
+#include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/kv.h"
 #include "server/rollout/histories.h"
+#include "trust/retired.h"
 
 /* In the job, the parameters are above the dashed line and the results below it. */
 
@@ -46,7 +49,7 @@ const struct channel_mover *image_get_mover(struct image_job *job)
 
     if (job->job.caller.kind == CALLER_MEMBER &&
         node_id_parse(job->job.caller.node, &by->node, NULL) == ERR_OK)
-        name = node_name_of(n, &by->node);
+        name = hosts_name(job->job.daemon->hosts, &by->node);
     else
         by->node = n->key.id;
     utf8_copy_text(by->node_name, sizeof by->node_name, name, strlen(name));
@@ -116,7 +119,8 @@ static json_t *json_previous(const struct image_history_job *get,
     node_trust_cluster(get->job.node, &s.cluster);
     if (publishers_verify(&get->job.node->trust.publishers, &s, t->signature,
                           &signer, &(struct errmsg){0}) != ERR_OK)
-        signer = NULL;
+        signer = retired_find_signer(&get->job.node->trust.publishers, &s,
+                                     t->signature);
     return json_merge(previous,
                       json_pack("{s:[o], s:o, s:o}", "signatures",
                                 json_signature(t->signature, signer), "counter",

@@ -8,6 +8,7 @@
  * readable. */
 #include <stdio.h>
 
+#include "base/log.h"
 #include "images/copies.h"
 #include "images/lifecycle/retention.h"
 #include "images/overlays.h"
@@ -99,9 +100,9 @@ static json_t *push_overlay_consumers(json_t *all, const struct daemon *d,
 
     while ((id = usage_next_overlay_consumer(copies_survey(d->copies), im,
                                              &at)) != NULL)
-        all = json_push(all, json_pack("{s:o, s:o}", "node", json_node_id(id),
-                                       "name",
-                                       json_text(node_name_of(d->node, id))));
+        all = json_push(all,
+                        json_pack("{s:o, s:o}", "node", json_node_id(id),
+                                  "name", json_text(hosts_name(d->hosts, id))));
     return all;
 }
 
@@ -133,7 +134,7 @@ static bool knows_enough(struct keep_job *k)
 {
     const struct daemon *d = k->job.daemon;
 
-    if (node_channels_is_cut_off(d->channels))
+    if (node_channels_lacks_majority(d->channels))
         err_set(&k->job.em, "at most half of the nodes are online");
     else if (catalogue_lacks_channel(d->images, k->name))
         err_set(&k->job.em,
@@ -143,12 +144,12 @@ static bool knows_enough(struct keep_job *k)
     return false;
 }
 
-static json_t *push_unreported(json_t *list, const struct node *n,
+static json_t *push_unreported(json_t *list, const struct daemon *d,
                                const struct node_id *id, const char *reason)
 {
     return json_push(
         list, json_pack("{s:o, s:o, s:s}", "node", json_node_id(id), "name",
-                        json_text(node_name_of(n, id)), "reason", reason));
+                        json_text(hosts_name(d->hosts, id)), "reason", reason));
 }
 
 /* The nodes whose use of images may be unknown. A consumer reports its use, but is never in the
@@ -163,17 +164,34 @@ static json_t *list_unreported(const struct daemon *d)
     survey_nodes(copies_survey(d->copies));
     for (size_t i = 0; i < r->len; i++)
         if (!r->status[i].is_online || r->nodes[i].ignores_auto)
-            list = push_unreported(list, n, &r->nodes[i].id,
+            list = push_unreported(list, d, &r->nodes[i].id,
                                    r->status[i].is_online ? "old_version"
                                                           : "offline");
-    for (size_t it = 0; (m = node_next_member(n, &it)) != NULL;)
-        if (roster_find(r, &m->id) == ROSTER_NONE &&
-            !node_id_equal(&m->id, &n->key.id) &&
-            !(m->is_consumer && node_is_online(n, &m->id)))
-            list = push_unreported(list, n, &m->id,
-                                   node_is_online(n, &m->id) ? "no_report"
+    for (size_t it = 0; (m = node_next_member(n, &it)) != NULL;) {
+        struct host h = hosts_get(d->hosts, &m->id);
+
+        if (roster_find(r, &h.id) == ROSTER_NONE && !h.is_self &&
+            !(h.role == HOST_CONSUMER && h.is_reachable))
+            list = push_unreported(list, d, &h.id,
+                                   h.presence == HOST_ONLINE ? "no_report"
                                                              : "offline");
+    }
     return list;
+}
+
+/* An undo needs the hash, which the catalogue no longer has after the deletion. */
+static void log_deletion(const struct keep_job *k)
+{
+    const struct catalogue *c = k->job.daemon->images;
+    const struct image *im;
+    char hash[HASH_TEXT_SIZE];
+
+    for (size_t it = 0; (im = catalogue_next_content(
+                             c, k->name, k->verdict.version, &it)) != NULL;) {
+        hash_format(&im->hash, hash);
+        log_info(LOG_IMAGES, "deleting %s:%s, whose hash is %s", im->name,
+                 im->version, hash);
+    }
 }
 
 /* ERR_NOT_FOUND means that another client has deleted the version. */
@@ -195,6 +213,7 @@ static void continue_job(enum err e, void *arg)
             return;
         }
         if (json_array_size(k->reasons) == 0 && !k->is_dry_run) {
+            log_deletion(k);
             catalogue_delete(k->job.daemon->images, k->name, k->verdict.version,
                              NULL, continue_job, k);
             return;

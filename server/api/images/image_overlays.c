@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "images/copies.h"
 #include "images/leases.h"
+#include "images/lifecycle/doubts.h"
 #include "images/overlay_file.h"
 #include "images/overlays.h"
 #include "server/api/auth/login.h"
@@ -11,6 +13,8 @@
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -24,23 +28,26 @@ struct overlay_job {
     /* ---- */
     json_t *items;
     bool is_stale;
+    bool needs_full_member;
 };
 
 /* ---- on the loop --------------------------------------------------------*/
 
-static json_t *json_overlay(const struct node *n,
+static json_t *json_overlay(struct hosts *hosts,
                             const struct registered_overlay *r)
 {
-    const char *name = node_display_name(n, &r->node);
+    const char *name = hosts_name(hosts, &r->node);
 
     return json_pack(
-        "{s:s, s:s, s:s, s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:b, s:b, s:o}",
+        "{s:s, s:s, s:s, s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:b, s:b, s:o, "
+        "s:o*}",
         "id", r->id, "name", r->name, "version", r->version, "hash",
         json_hash(&r->hash), "size", json_u64(r->size), "by_name",
         (int)r->is_by_name, "node", json_node_id(&r->node), "node_name",
         json_text(name), "host", json_text(r->host), "path", json_text(r->path),
         "visible", (int)r->is_visible, "detached", (int)r->is_detached,
-        "registered", json_time(r->registered_ms));
+        "registered", json_time(r->registered_ms), "temporary",
+        r->is_temporary ? json_true() : NULL);
 }
 
 /* Without rules, the route has decided: even a caller that may only write sees its image. */
@@ -59,7 +66,7 @@ static json_t *list_overlays(const struct http_job *job,
     for (size_t it = 0;
          (r = overlays_next(job->daemon->overlays, f, &it)) != NULL;)
         if (may_see(&job->caller, r->name))
-            items = json_push(items, json_overlay(job->node, r));
+            items = json_push(items, json_overlay(job->daemon->hosts, r));
     return items;
 }
 
@@ -89,6 +96,41 @@ static void finish_with_items(struct overlay_job *j)
     job_finish(&j->job, j->items != NULL ? ERR_OK : ERR_NOMEM);
 }
 
+/* One item stands for all deleted overlays of the base. */
+static json_t *json_doubt(const struct daemon *daemon, const struct doubt *d)
+{
+    struct registered_overlay r = {
+        .node = d->node, .hash = d->hash, .size = d->size};
+    json_t *item, *holder = json_null();
+
+    memcpy(r.id, d->id, sizeof r.id);
+    memcpy(r.name, d->name, sizeof r.name);
+    memcpy(r.version, d->version, sizeof r.version);
+    item = json_overlay(daemon->hosts, &r);
+    if (doubt_has_holder(copies_survey(daemon->copies), d))
+        holder = json_pack("{s:o, s:o}", "node", json_node_id(&d->holder),
+                           "node_name",
+                           json_text(hosts_name(daemon->hosts, &d->holder)));
+    if (json_object_set_new(item, "holder", holder) == 0)
+        return item;
+    json_decref(item);
+    return NULL;
+}
+
+static void finish_with_doubts(struct overlay_job *j)
+{
+    const struct doubt_filter f = {.name = or_any(j->r.name),
+                                   .version = or_any(j->r.version)};
+    const struct doubt *d;
+
+    j->items = json_array();
+    for (size_t it = 0;
+         (d = doubts_next(j->job.daemon->images, &f, &it)) != NULL;)
+        if (*j->r.path == '\0' && may_see(&j->job.caller, d->name))
+            j->items = json_push(j->items, json_doubt(j->job.daemon, d));
+    job_finish(&j->job, j->items != NULL ? ERR_OK : ERR_NOMEM);
+}
+
 static void on_registered(enum err e, void *arg)
 {
     struct overlay_job *j = arg;
@@ -99,8 +141,8 @@ static void on_registered(enum err e, void *arg)
     finish_with_items(j);
 }
 
-/* A removed version can be the base only while another overlay keeps it. A client therefore cannot
- * make an arbitrary blob readable as an image. */
+/* A removed version can be the base only while another overlay or a doubt keeps it. A client
+ * therefore cannot make an arbitrary blob readable as an image. */
 static bool find_base(const struct daemon *d, struct registered_overlay *r)
 {
     const struct image *im =
@@ -114,6 +156,11 @@ static bool find_base(const struct daemon *d, struct registered_overlay *r)
                                  .hash = r->is_by_name ? NULL : &r->hash,
                                  .is_trusted = true},
         &(size_t){0});
+    const struct doubt *doubt = doubts_find(
+        d->images,
+        &(struct doubt_filter){.name = r->name,
+                               .version = r->version,
+                               .hash = r->is_by_name ? NULL : &r->hash});
 
     if (other != NULL && !leases_allow_overlay(d->leases, other->name,
                                                other->version, &other->hash))
@@ -125,8 +172,15 @@ static bool find_base(const struct daemon *d, struct registered_overlay *r)
     } else if (other != NULL) {
         r->hash = other->hash;
         r->size = other->size;
+    } else if (doubt != NULL &&
+               leases_allow_overlay(d->leases, r->name, r->version,
+                                    &doubt->hash)) {
+        r->hash = doubt->hash;
+        r->size = doubt->size;
+    } else {
+        return false;
     }
-    return im != NULL || other != NULL;
+    return true;
 }
 
 /* A caller who may only read images must not end the registration of another base. */
@@ -143,20 +197,32 @@ static void register_overlay(struct overlay_job *j)
         job_finish(&j->job, ERR_NOT_FOUND);
 }
 
+static bool may_release(struct overlay_job *j, const char *name)
+{
+    return caller_may_name(&j->job.caller, SCOPE_IMAGES_WRITE, name) ||
+           job_may(&j->job, ACL_WRITE, ACL_IMAGE);
+}
+
 static void unregister_overlay(struct overlay_job *j)
 {
+    const struct daemon *d = j->job.daemon;
     const struct overlay_filter f = {.id = j->r.id, .includes_detached = true};
+    const struct doubt *doubt =
+        doubts_find(d->images, &(struct doubt_filter){.id = j->r.id});
+    bool is_allowed = doubt == NULL || may_release(j, doubt->name);
     const struct registered_overlay *r;
 
     for (size_t it = 0;
-         (r = overlays_next(j->job.daemon->overlays, &f, &it)) != NULL;) {
-        if (!caller_may_name(&j->job.caller, SCOPE_IMAGES_WRITE, r->name) &&
-            !job_may(&j->job, ACL_WRITE, ACL_IMAGE)) {
-            job_finish(&j->job, ERR_ACCESS);
-            return;
-        }
-    }
-    overlays_unregister(j->job.daemon->overlays, &f, job_done, j);
+         is_allowed && (r = overlays_next(d->overlays, &f, &it)) != NULL;)
+        is_allowed = may_release(j, r->name);
+    j->needs_full_member =
+        doubt != NULL && node_is_consumer(d->node, &d->node->key.id);
+    if (!is_allowed || j->needs_full_member)
+        job_finish(&j->job, ERR_ACCESS);
+    else if (doubt != NULL)
+        doubt_release(d->images, doubt, job_done, j);
+    else
+        overlays_unregister(d->overlays, &f, job_done, j);
 }
 
 static void on_synced(enum err e, void *arg)
@@ -204,8 +270,12 @@ static void reply_list(struct call *c)
 
 void handle_overlay_list(struct call *c)
 {
-    struct overlay_job *j = new_job(c, finish_with_items);
+    bool is_doubtful = false;
+    struct overlay_job *j;
 
+    if (!read_flag(c, "doubtful", &is_doubtful))
+        return;
+    j = new_job(c, is_doubtful ? finish_with_doubts : finish_with_items);
     if (j != NULL && read_text_param(c, "name", j->r.name, sizeof j->r.name) &&
         read_text_param(c, "version", j->r.version, sizeof j->r.version) &&
         read_text_param(c, "path", j->r.path, sizeof j->r.path))
@@ -263,6 +333,7 @@ void handle_overlay_register(struct call *c)
     read_string(&in, "host", j->r.host, sizeof j->r.host);
     read_string(&in, "path", j->r.path, sizeof j->r.path);
     read_string(&in, "file_id", j->file_id, sizeof j->file_id);
+    j->r.is_temporary = json_in_is_true(&in, "temporary");
     if (!overlay_path_is_valid(j->r.path))
         json_in_refuse(&in, "path", "must be an absolute path");
     j->r.is_by_name = *hash == '\0';
@@ -283,6 +354,8 @@ static void reply_unregistered(struct call *c)
         reply_no_content(c);
     else if (j->job.err == ERR_NOT_FOUND)
         reply_problem(c, PROBLEM_OVERLAY_NOT_FOUND, "no overlay has this id");
+    else if (j->needs_full_member)
+        reply_consumer(c, "release a doubtful base");
     else
         reply_err(c, j->job.err, SUBJECT_NODE, &j->job.em);
 }

@@ -17,6 +17,8 @@
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/api/trust.h"
+#include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/rollout/channels.h"
@@ -56,20 +58,11 @@ struct image_list_job {
 
 /* ---- on the loop: an image as JSON ----------------------------------------*/
 
-const char *image_node_name(const struct node *n, const struct node_id *id)
-{
-    const struct peer *peer = n->peers != NULL ? peers_get(n->peers, id) : NULL;
-
-    if (node_id_equal(id, &n->key.id))
-        return n->name;
-    return peer != NULL ? peer->name : "";
-}
-
-static json_t *json_user(const struct node *n, const struct node_id *id,
+static json_t *json_user(struct hosts *hosts, const struct node_id *id,
                          const struct use_report *use)
 {
     return json_pack("{s:o, s:o, s:b, s:o}", "node", json_node_id(id), "name",
-                     json_text(image_node_name(n, id)), "open",
+                     json_text(hosts_name(hosts, id)), "open",
                      use->kind == USE_OPEN, "used", json_time(use->used_ms));
 }
 
@@ -84,10 +77,11 @@ json_t *image_push_users(json_t *users, const struct http_job *job,
     memcpy(a.version, im->version, sizeof a.version);
     own = leases_get_use(job->daemon->leases, &a);
     if (own.kind != USE_NONE)
-        users =
-            json_push(users, json_user(job->node, &job->node->key.id, &own));
+        users = json_push(
+            users, json_user(job->daemon->hosts, &job->node->key.id, &own));
     while (usage_next_user(copies_survey(job->daemon->copies), im, &user))
-        users = json_push(users, json_user(job->node, &user.node, &user.use));
+        users = json_push(users,
+                          json_user(job->daemon->hosts, &user.node, &user.use));
     return users;
 }
 
@@ -135,11 +129,11 @@ static enum err add_image(struct buf *out, const struct http_job *job,
     return e;
 }
 
-static json_t *json_reader(const struct node *n, const struct lease_reader *r)
+static json_t *json_reader(struct hosts *hosts, const struct lease_reader *r)
 {
     return json_pack("{s:o, s:o, s:o, s:o, s:o*}", "node",
                      json_node_id(&r->node), "name",
-                     json_text(image_node_name(n, &r->node)), "hash",
+                     json_text(hosts_name(hosts, &r->node)), "hash",
                      json_hash(&r->hash), "read", json_time(r->read_ms),
                      "overlay", r->has_overlay ? json_true() : NULL);
 }
@@ -160,7 +154,7 @@ static enum err add_readers(struct buf *out, const struct http_job *job,
 
     while (
         leases_next_reader(job->daemon->leases, im->name, im->version, &it, &r))
-        readers = json_push(readers, json_reader(job->node, &r));
+        readers = json_push(readers, json_reader(job->daemon->hosts, &r));
     return add_member(out, "readers", readers);
 }
 
@@ -320,6 +314,29 @@ bool image_may_be_channel(const struct http_job *job, const char *name,
            ERR_CONFLICT;
 }
 
+/* The version that a channel names, even if this node lacks its entry; or "". */
+static const char *version_of_channel(const struct http_job *job,
+                                      const char *name, const char *word)
+{
+    const struct image_channel *ch =
+        catalogue_get_channel(job->daemon->images, name, word);
+
+    return ch != NULL ? ch->target.version : "";
+}
+
+/* Has a full disk kept this node from storing the entry of the channel's version? */
+static bool has_missed_version(const struct http_job *job, const char *name,
+                               const char *word)
+{
+    const char *version = version_of_channel(job, name, word);
+
+    return *version != '\0' &&
+           catalogue_next_content(job->daemon->images, name, version,
+                                  &(size_t){0}) == NULL &&
+           (image_catalogue_is_stale(job) ||
+            store_is_disk_full(job->node->store));
+}
+
 enum err image_resolve(struct http_job *job, const char *name, const char *word,
                        const struct channel_target *channel,
                        const struct image **out)
@@ -334,6 +351,8 @@ enum err image_resolve(struct http_job *job, const char *name, const char *word,
                : catalogue_find(c, name, word, &is_fixed);
     if (*out != NULL)
         return ERR_OK;
+    if (has_missed_version(job, name, word))
+        return ERR_NO_SPACE;
     if (*version == '\0' && channel->revision == 0 && local != NULL)
         version = local->target.version;
     if (catalogue_protects(c, name) ||
@@ -347,27 +366,27 @@ enum err image_resolve(struct http_job *job, const char *name, const char *word,
     return ERR_MISMATCH;
 }
 
-static void describe_image(enum err e, void *arg)
+/* `local` is the result of image_find_fallback(), or NULL. */
+static void describe_image(struct image_job *get, const struct image *local)
 {
-    struct image_job *get = arg;
     const struct image *im = NULL;
+    enum err e =
+        image_resolve(&get->job, get->name, get->word, &get->channel, &im);
+    bool is_fallback =
+        local != NULL &&
+        (im != NULL ? !hash_equal(&im->hash, &local->hash) : e == ERR_NO_SPACE);
 
-    if (e == ERR_CLOSED || !job_is_open(&get->job)) {
-        job_finish(&get->job, ERR_CLOSED);
-        return;
-    }
-    /* The version may have arrived while the channel was read. */
-    get->is_channel &= image_may_be_channel(&get->job, get->name, get->word);
-    if (e == ERR_OK)
-        e = image_resolve(&get->job, get->name, get->word, &get->channel, &im);
-    get->is_stale = (im == NULL || strcmp(im->version, get->word) != 0) &&
-                    image_catalogue_is_stale(&get->job);
+    if (is_fallback)
+        im = local;
+    get->is_stale =
+        is_fallback || ((im == NULL || strcmp(im->version, get->word) != 0) &&
+                        image_catalogue_is_stale(&get->job));
     if (im == NULL) {
         job_finish(&get->job, e);
         return;
     }
     get->image = *im;
-    if (get->is_channel)
+    if (get->is_channel && !is_fallback)
         image_channel_etag(&get->channel, get->etag);
     else
         image_version_etag(im, get->etag);
@@ -379,6 +398,10 @@ static void describe_image(enum err e, void *arg)
         e = add_member(&get->text, "signatures", image_json_signatures(im));
     if (e == ERR_OK && get->is_channel)
         e = add_channel_refusal(get);
+    if (e == ERR_OK && is_fallback)
+        e = add_member(
+            &get->text, "fallback_for",
+            json_string(version_of_channel(&get->job, get->name, get->word)));
     if (e == ERR_OK && *get->moved != '\0')
         e = add_warnings(get, im);
     if (e == ERR_OK)
@@ -386,6 +409,24 @@ static void describe_image(enum err e, void *arg)
                       job_done, get);
     else
         job_finish(&get->job, e);
+}
+
+static void choose_image(enum err e, void *arg)
+{
+    struct image_job *get = arg;
+    const struct image *im = NULL;
+
+    if (job_finish_early(&get->job, e))
+        return;
+    /* The version may have arrived while the channel was read. */
+    get->is_channel &= image_may_be_channel(&get->job, get->name, get->word);
+    if (get->allows_fallback && get->is_channel)
+        e = image_resolve(&get->job, get->name, get->word, &get->channel, &im);
+    if (e == ERR_NO_SPACE ||
+        (im != NULL && store_is_disk_full(get->job.node->store)))
+        image_find_fallback(get, im, describe_image);
+    else
+        describe_image(get, NULL);
 }
 
 /* A channel is read from the leader, so that its ETag is current on every member. After a
@@ -399,10 +440,10 @@ static void get_synced(enum err e, void *arg)
         image_may_be_channel(&get->job, get->name, get->word)) {
         get->is_channel = true;
         node_channels_get(d->channels, get->name, get->word,
-                          &get->is_unconfirmed, &get->channel, describe_image,
+                          &get->is_unconfirmed, &get->channel, choose_image,
                           get);
     } else {
-        describe_image(e, get);
+        choose_image(e, get);
     }
 }
 
@@ -658,6 +699,8 @@ void image_reply_unresolved(struct call *c, const struct http_job *job)
 {
     if (job->err == ERR_MISMATCH)
         reply_problem(c, PROBLEM_CHANNEL_UNRESOLVED, "%s", job->em.text);
+    else if (job->err == ERR_NO_SPACE)
+        image_refuse_stale(c, "the version of this channel is unavailable");
     else
         image_reply_err(c, job);
 }
@@ -696,7 +739,7 @@ static void show_image(struct call *c, const struct image_job *change)
     struct image_job *get = image_job_new(c, get_run);
     const char *moved = uri_param(&c->uri, "channel");
 
-    if (get == NULL ||
+    if (get == NULL || !read_flag(c, "fallback", &get->allows_fallback) ||
         (moved != NULL && !image_check_name(c, "?channel", moved)))
         return;
     if (change != NULL) {

@@ -31,6 +31,7 @@ struct image_job {
     char *json;                    /* put, patch */
     char moved[IMAGE_NAME_SIZE];   /* get: the channel of `warnings`, or "" */
     bool has_moved;                /* get: a PUT has moved that channel */
+    bool allows_fallback;          /* get: see image_find_fallback() */
     /* put, patch: the signature of a version, or "" */
     char signature[MINISIGN_SIGNATURE_SIZE];
     /* ---- */
@@ -72,8 +73,6 @@ void image_identify_caller(const struct call *c, struct channel_mover *out);
 /* [loop] Complete job->mover with the node at which the caller has logged in, and return it. */
 const struct channel_mover *image_get_mover(struct image_job *job);
 
-/* [loop] The name of a node, or "" if it is unknown. */
-const char *image_node_name(const struct node *n, const struct node_id *id);
 /* [loop] Append the nodes on which VMs use the image to the array `users`, as json_push() does. The
  * caller must first call survey_nodes(). For `is_cautious`, see struct image_user. */
 json_t *image_push_users(json_t *users, const struct http_job *job,
@@ -174,3 +173,10 @@ json_t *image_signed_metadata_of_body(struct json_in *in);
 /* [http] Read the field `replicas` of a placement. Returns true if it is "auto"; `*out` is then
  * unchanged. */
 bool image_read_replicas(struct json_in *in, size_t *out);
+
+/* [loop] Find the latest version of the job's channel of which this node has a complete copy. `current`
+ * is the channel's version, or NULL if the node lacks its entry. `done` gets NULL if there is none.
+ * After an error, the job is finished instead. */
+typedef void image_fallback_fn(struct image_job *get, const struct image *im);
+void image_find_fallback(struct image_job *get, const struct image *current,
+                         image_fallback_fn *done);

@@ -140,6 +140,7 @@ void handle_connect_test(struct call *c)
     if (peer == NULL || node_id_parse(peer, &test->id, NULL) != ERR_OK)
         json_in_refuse(&in, "peer", "the name or id of a node is required");
     test->api = c->api;
+    test->job.names_peer = &test->id;
     test->job.timeout_ms = 0; /* each step has its own timeout */
     if (json_in_end(&in))
         call_run_any(c, test_answered);

@@ -1,5 +1,4 @@
-/* The network around this node: the results of each discovery source, and the
- * topology. */
+/* The network around this node: the results of each discovery source. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,8 @@
 #include "discovery/discovery.h"
 #include "peers/peers.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -44,13 +45,6 @@ struct discovery_job {
     struct source_copy sources[SOURCES];
 };
 
-struct topology_job {
-    struct http_job job;
-    /* ---- */
-    struct topology *graph;
-    uint64_t wall_ms;
-};
-
 /* ---- on the loop --------------------------------------------------------*/
 
 /* Simultaneous readings of the loop's clock and the wall clock. */
@@ -73,6 +67,7 @@ static uint64_t wall_of(const struct now *now, uint64_t loop_ms)
 
 struct network_gathering {
     const struct node *node;
+    struct hosts *hosts;
     struct source_copy *source;
     struct now now;
     size_t max;
@@ -121,12 +116,12 @@ static void drop_outdated(const struct node *n, struct node_addr *seen)
 /* An item of the DHT contains only addresses. */
 static void add_seen_in_dht(const struct sighting *found, void *arg)
 {
-    const struct node *n = ((struct network_gathering *)arg)->node;
-    const char *name = node_name_of(n, &found->node.id);
+    const struct network_gathering *g = arg;
+    const char *name = hosts_name(g->hosts, &found->node.id);
     struct sighting s = *found;
 
     utf8_copy_text(s.name, sizeof s.name, name, strlen(name));
-    drop_outdated(n, &s.node);
+    drop_outdated(g->node, &s.node);
     if (s.node.len > 0)
         add_seen(&s, arg);
 }
@@ -137,10 +132,12 @@ static void add_fault(struct source_copy *c, const char *name, uint64_t count)
     c->faults[c->faults_len++].count = count;
 }
 
-static enum err copy_source(const struct node *n, enum discovery_kind k,
+static enum err copy_source(const struct daemon *d, enum discovery_kind k,
                             struct source_copy *c)
 {
-    struct network_gathering g = {.node = n, .source = c, .now = now_of(n)};
+    const struct node *n = d->node;
+    struct network_gathering g = {
+        .node = n, .hosts = d->hosts, .source = c, .now = now_of(n)};
     struct discovery_status s;
 
     node_discovery_status(n, k, &s);
@@ -227,7 +224,7 @@ static void discovery_run(void *arg)
     enum err e = ERR_OK;
 
     for (int k = 0; k < DISCOVERY_KINDS && e == ERR_OK; k++)
-        e = copy_source(n, (enum discovery_kind)k, &d->sources[k]);
+        e = copy_source(d->job.daemon, (enum discovery_kind)k, &d->sources[k]);
     if (e == ERR_OK)
         e = copy_exchange(n, &d->sources[DISCOVERY_KINDS]);
     job_finish(&d->job, e);
@@ -239,19 +236,6 @@ static void discovery_release(void *arg)
 
     for (size_t i = 0; i < SOURCES; i++)
         free(d->sources[i].seen);
-}
-
-static void topology_run(void *arg)
-{
-    struct topology_job *t = arg;
-
-    t->wall_ms = clock_wall_ms();
-    job_finish(&t->job, peers_topology(t->job.node->peers, &t->graph));
-}
-
-static void topology_release(void *arg)
-{
-    topology_free(((struct topology_job *)arg)->graph);
 }
 
 /* ---- http: discovery ----------------------------------------------------*/
@@ -295,58 +279,4 @@ void handle_discovery(struct call *c)
     if (check_p2p(c) && call_job(c, sizeof(struct discovery_job), discovery_run,
                                  discovery_release))
         call_run(c, SUBJECT_NODE, discovery_answered);
-}
-
-/* ---- http: topology -----------------------------------------------------*/
-
-static json_t *topology_node(const struct topology_node *n)
-{
-    return json_pack("{s:o, s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
-                     "id", json_node_id(&n->id), "name", json_text(n->name),
-                     "kind", n->is_firn ? "firn" : "iroh", "state",
-                     topology_node_state_name(n->state), "version",
-                     json_text(n->version), "uptime_s",
-                     n->is_firn ? json_u64(n->uptime_s) : json_null(), "blobs",
-                     n->is_firn ? json_u64(n->blobs) : json_null(), "bytes",
-                     n->is_firn ? json_u64(n->bytes) : json_null(), "free",
-                     n->has_room ? json_u64(n->room) : json_null(), "used",
-                     n->has_used ? json_u64(n->used) : json_null(), "site",
-                     json_text(n->site));
-}
-
-static json_t *topology_link(const struct topology_link *l, uint64_t wall_ms)
-{
-    uint64_t age = l->age_ms < wall_ms ? l->age_ms : 0;
-    uint32_t loss = l->loss_ppm < 1000000 ? l->loss_ppm : 1000000;
-
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:o}", "from",
-                     json_node_id(&l->from), "to", json_node_id(&l->to),
-                     "rtt_ms", json_ms(l->rtt_us), "loss",
-                     json_real((double)loss / 1e6), "rx_bps",
-                     json_u64(l->rx_bps), "tx_bps", json_u64(l->tx_bps), "path",
-                     record_path_name((enum record_path)l->path), "since",
-                     json_time(wall_ms - age));
-}
-
-static void topology_answered(struct call *c)
-{
-    const struct topology_job *t = c->job;
-    const struct topology *graph = t->graph;
-    json_t *links = json_array();
-
-    for (size_t i = 0; i < graph->links_len; i++)
-        links = json_push(links, topology_link(&graph->links[i], t->wall_ms));
-    reply_json(
-        c, 200,
-        json_pack("{s:o, s:o, s:o}", "nodes",
-                  json_list(graph->nodes, graph->nodes_len, topology_node),
-                  "links", links, "generated_at", json_time(t->wall_ms)));
-    reply_header(c, "Cache-Control", "private, max-age=1");
-}
-
-void handle_topology(struct call *c)
-{
-    if (check_p2p(c) && call_job(c, sizeof(struct topology_job), topology_run,
-                                 topology_release))
-        call_run(c, SUBJECT_NODE, topology_answered);
 }

@@ -11,9 +11,14 @@
 #include "crypto/ticket.h"
 #include "peers/peer_wire.h"
 #include "peers/peers.h"
+#include "relay/iroh.h"
+#include "server/api/network/relay_error.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/node/iroh_consent.h"
 
 /* The module of peers keeps the time itself; the limit of the job is the safety
  * net. */
@@ -47,6 +52,7 @@ struct peer_get_job {
     size_t samples_len;
     struct node_hop hops[NODE_HOPS_MAX];
     size_t hops_len;
+    char path_relay[NODE_ADDR_RELAY_SIZE]; /* "": the path has no iroh relay */
 };
 
 /* Errors as of peers_add(), with `em`. */
@@ -58,6 +64,7 @@ struct peer_add_job {
     /* ---- */
     bool is_off;
     bool was_connected;
+    bool has_clone; /* another node uses the key of this one */
     struct peer peer;
 };
 
@@ -71,6 +78,7 @@ struct peer_ping_job {
     /* ---- */
     bool is_off;
     struct node_id id;
+    struct errmsg offline;    /* a sentence, if the peer is an offline member */
     struct peers_pings pings; /* also with ERR_TIMEOUT */
 };
 
@@ -123,6 +131,10 @@ static void get_run(void *arg)
     if (e == ERR_OK)
         peer = peers_get(n->peers, &id);
     if (peer != NULL) {
+        const char *url = iroh_url_of(n->relays.relay, &peer->remote);
+
+        if (url != NULL && peer->state == PEER_CONNECTED)
+            snprintf(get->path_relay, sizeof get->path_relay, "%s", url);
         get->peer = *peer;
         get->now_ms = loop_now_ms(n->loop);
         get->hops_len = node_hops(n, peer, get->hops);
@@ -139,7 +151,9 @@ static void add_done(enum err e, const struct errmsg *em, void *arg)
     if (job_is_open(&add->job)) {
         const struct peer *peer =
             peers_get(add->job.node->peers, &add->node.id);
+        struct addr at;
 
+        add->has_clone = peers_clone(add->job.node->peers, &at);
         add->is_off = is_off(&add->job);
         if (em != NULL)
             add->job.em = *em;
@@ -163,6 +177,7 @@ static void add_run(void *arg)
         return;
     }
     add->was_connected = peer != NULL && peer->state == PEER_CONNECTED;
+    iroh_consent_add_ticket(add->job.node, &add->node);
     peers_add(peers, &add->node, add->source, add->timeout_ms, add_done, add);
 }
 
@@ -187,6 +202,12 @@ static void ping_run(void *arg)
     ping->is_off = is_off(&ping->job);
     if (e == ERR_OK && ping->is_off)
         e = ERR_CLOSED;
+    if (e == ERR_OK) {
+        struct host h = hosts_get(ping->job.daemon->hosts, &ping->id);
+
+        if (h.role != HOST_UNLISTED && h.presence == HOST_OFFLINE)
+            err_set(&ping->offline, "The member %s is offline.", h.name);
+    }
     if (e != ERR_OK)
         job_finish(&ping->job, e);
     else
@@ -444,8 +465,10 @@ static void get_answered(struct call *c)
         json_merge(
             json_peer(p),
             json_pack(
-                "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
-                "direction", direction(p), "hops",
+                "{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, "
+                "s:o}",
+                "direction", direction(p), "path_relay",
+                json_text(get->path_relay), "hops",
                 json_list(get->hops, get->hops_len, json_hop), "relay",
                 json_text(p->relay), "first_seen", json_time(p->first_seen_ms),
                 "last_seen", json_time(p->last_seen_ms), "last_connected",
@@ -459,12 +482,15 @@ static void get_answered(struct call *c)
 /* The peer that the path names. False: replied. */
 static bool read_ref(struct call *c, struct peer_ref *out)
 {
+    struct http_job *job = c->job;
     const char *text = c->args[0];
     size_t len = strlen(text);
     struct errmsg em = {0};
 
-    if (node_id_parse(text, &out->id, &em) == ERR_OK)
+    if (node_id_parse(text, &out->id, &em) == ERR_OK) {
+        job->names_peer = &out->id;
         return true;
+    }
     if (len >= PREFIX_MIN && len < NODE_ID_HEX_SIZE - 1 &&
         strspn(text, "0123456789abcdef") == len) {
         memcpy(out->prefix, text, len + 1);
@@ -496,7 +522,7 @@ static void reply_fault(struct call *c, const struct http_job *job, bool off)
     if (off && job->err == ERR_CLOSED)
         reply_problem(c, PROBLEM_P2P_STOPPED, "p2p is off");
     else
-        reply_err(c, job->err, SUBJECT_PEER, &job->em);
+        reply_dial_err(c, job->err, &job->em);
 }
 
 static void add_answered(struct call *c)
@@ -504,6 +530,12 @@ static void add_answered(struct call *c)
     const struct peer_add_job *add = c->job;
     char location[32 + NODE_ID_HEX_SIZE], id[NODE_ID_HEX_SIZE];
 
+    if (add->job.err == ERR_INVALID && add->has_clone) {
+        reply_problem_with(c, PROBLEM_PEER_IS_SELF,
+                           json_pack("{s:b}", "clone", 1), "%s",
+                           add->job.em.text);
+        return;
+    }
     if (add->job.err != ERR_OK) {
         reply_fault(c, &add->job, add->is_off);
         return;
@@ -579,6 +611,7 @@ void handle_peer_add(struct call *c)
     if (add == NULL || !json_in_open(&in, c))
         return;
     read_add(&in, add);
+    add->job.names_peer = &add->node.id;
     if (json_in_end(&in))
         call_run_any(c, add_answered);
 }
@@ -611,9 +644,11 @@ static void ping_answered(struct call *c)
 
     if (e == ERR_OK || (has_answers && (e == ERR_TIMEOUT || e == ERR_CLOSED)))
         reply_json(c, 200, json_ping(ping));
+    else if (e == ERR_UNREACHABLE && *ping->offline.text != '\0')
+        reply_problem(c, PROBLEM_PEER_NOT_CONNECTED, "%s", ping->offline.text);
     else if (e == ERR_UNREACHABLE)
         reply_problem(c, PROBLEM_PEER_NOT_CONNECTED,
-                      "this node has no connection to the peer");
+                      "The peer is not connected.");
     else if (e == ERR_CLOSED && !ping->is_off && ping->pings.sent > 0)
         reply_problem(c, PROBLEM_PEER_NOT_CONNECTED,
                       "the connection was lost during the ping");
@@ -669,6 +704,8 @@ static void change_peer(struct call *c,
     if (job == NULL || !read_ref(c, &job->ref))
         return;
     job->change = change;
+    if (change == ban)
+        job->job.names_peer = NULL; /* a ban must not wait for a link */
     call_run(c, SUBJECT_PEER, reply_no_content);
 }
 
@@ -1018,8 +1055,10 @@ void handle_peer_list(struct call *c)
     if (!check_p2p(c))
         return;
     list = call_job(c, sizeof *list, list_run, list_release);
-    if (list != NULL && read_limit(c, &list->limit) &&
-        read_states(c, &list->states) && read_kind(c, list) &&
-        read_sort(c, &list->sort) && read_cursor(c, list))
+    if (list == NULL)
+        return;
+    list->job.needs_links = list->job.needs_fleet_view;
+    if (read_limit(c, &list->limit) && read_states(c, &list->states) &&
+        read_kind(c, list) && read_sort(c, &list->sort) && read_cursor(c, list))
         call_run(c, SUBJECT_PEER, list_answered);
 }

@@ -20,13 +20,16 @@
 #include "server/api/blobs/hits.h"
 #include "server/api/files/files.h"
 #include "server/api/long_poll.h"
+#include "server/api/network/relay_error.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/history.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/node/iroh_consent.h"
 #include "server/node/name_search.h"
 #include "server/origin/origin.h"
+#include "store/named/automatic.h"
 #include "store/named/predecessors.h"
 #include "store/store.h"
 #include "transfers/transfer_import.h"
@@ -179,6 +182,8 @@ static void start_now(struct transfer_start_job *start)
     /* It stays even if the documents that name it are deleted. */
     if (start->request.keep != TRANSFER_KEEP_CACHE)
         store_keep(n->store, &start->request.hash);
+    else
+        store_unmark_automatic(n->store, &start->request.hash);
     if (needs_name_search(n, &start->request))
         name_search_start(n, start->request.name, NULL, NULL, NULL);
     e = transfer_start(n->transfers, &start->request, start_ready, start, &id);
@@ -269,6 +274,8 @@ static void start_run(void *arg)
     struct transfer_start_job *start = arg;
     struct node *n = start->job.node;
 
+    for (size_t i = 0; i < start->request.sources_len; i++)
+        iroh_consent_add_ticket(n, &start->sources[i]);
     if (n->quic == NULL)
         store_stat(n->store, &start->request.hash, start_local, start);
     else
@@ -459,8 +466,12 @@ static void stats_release(void *arg)
 
 static json_t *failure(enum err e, const char *detail)
 {
-    return json_pack("{s:s, s:s}", "code", err_name(e), "detail",
-                     detail[0] != '\0' ? detail : err_text(e));
+    json_t *relay_error = json_relay_error(detail);
+
+    return json_pack("{s:s, s:s, s:o*, s:o*}", "code", err_name(e), "detail",
+                     detail[0] != '\0' ? detail : err_text(e), "relay_only",
+                     relay_error != NULL ? json_true() : NULL, "relay_error",
+                     relay_error);
 }
 
 static json_t *json_transfer_source(const struct transfer_source *s)

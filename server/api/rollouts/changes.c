@@ -237,7 +237,7 @@ static enum err edit_stages(struct config_change *x,
     if (j->view.has_tolerance)
         record->release.plan.tolerance = j->view.terms.tolerance;
     if (!j->view.rule.is_paused)
-        configs_resume_stages(j->job.node, record);
+        configs_resume_stages(j->job.node, j->job.daemon->hosts, record);
     else if (record->release.state == RELEASE_RUNNING)
         record->release.state = RELEASE_PAUSED;
     return ERR_OK;
@@ -341,7 +341,12 @@ static void read_where(struct json_in *in, struct rollout_change_job *j)
 static void read_preload(struct json_in *in, struct rollout_change_job *j)
 {
     const char *version = json_in_text(in, "preload");
+    /* `firn images promote` sends these parameters instead of the field, which 0.6.0 would reject. */
+    bool is_promotion = *j->view.version != '\0' &&
+                        uri_param(&in->call->uri, "stage_timeout") != NULL;
 
+    json_in_flag(in, "promotion", &is_promotion);
+    j->view.rule.preload.is_standalone = !is_promotion;
     j->has_preload = json_in_any(in, "preload") != NULL;
     if (version == NULL)
         return;

@@ -4,8 +4,6 @@
  * a change that its client has just made on another member. */
 #include "server/api/rollouts/progress.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -273,25 +271,14 @@ static bool send_status(struct rollout_stream *s)
                        : is_late                         ? "timeout"
                                                          : "progress";
     bool is_last = r.outcome != OUTCOME_OPEN || is_late;
-    char *text, *frame = NULL;
-    int len;
+    json_auto_t *before = NULL;
 
     if (e != ERR_OK)
         return e != ERR_AGAIN;
-    text = is_last || !json_equal(r.json, s->sent)
-               ? json_dumps(r.json, JSON_COMPACT)
-               : NULL;
-    json_decref(s->sent);
+    before = s->sent;
     s->sent = r.json;
-    len = text != NULL
-              ? asprintf(&frame, "id: %" PRIu64 "\nevent: %s\ndata: %s\n\n",
-                         ++s->number, type, text)
-              : -1;
-    free(text);
-    if (len >= 0) {
-        events_push(s->daemon->events, s->sink, frame, (size_t)len);
-        free(frame);
-    }
+    if (is_last || !json_equal(r.json, before))
+        events_send(s->daemon->events, s->sink, ++s->number, type, r.json);
     return is_last;
 }
 
@@ -350,9 +337,9 @@ static uint64_t count_events(const struct event_sink *sink)
 
 static void start_stream(struct call *c)
 {
-    static const struct event_source source = {check_stream, reply_kv_err,
-                                               join_stream,  leave_stream,
-                                               free,         count_events};
+    static const struct event_source source = {
+        check_stream, reply_kv_err, join_stream, leave_stream,
+        free,         count_events, NULL};
     const struct status_job *j = c->job;
     struct rollout_stream *s;
 

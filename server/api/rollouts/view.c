@@ -123,8 +123,8 @@ static json_t *json_summary(const struct rollout_rule *rule,
         rollout_state_name(rollout_status_state(s)), "paused",
         (int)s->is_paused, "stuck", (int)rollout_is_stuck(s), "outcome",
         outcomes[*outcome], "summary", summary, "message", message, "counts",
-        counts, "remaining_s", json_count(s->is_cut_off ? 0 : s->remaining_s));
-    if (s->is_cut_off)
+        counts, "remaining_s", json_count(s->is_unknown ? 0 : s->remaining_s));
+    if (s->is_unknown)
         out = json_put(out, "cut_off", json_true());
     out = json_merge(
         out, json_pack("{s:o, s:o, s:o, s:o}", "hash",
@@ -159,14 +159,16 @@ static json_t *json_attendance(const struct rollouts *r,
         !node_level_is_reached(r->cfg.node, FEATURE_LEVEL_RELEASES) &&
         s->counts[TARGET_FAILED] == 0 && s->counts[TARGET_DONE] < s->len;
 
-    return json_pack("{s:b, s:o}", "attended",
+    return json_pack("{s:b, s:b, s:o}", "promotion",
+                     s->is_preload && !rule->preload.is_standalone, "attended",
                      age_ms < ATTENDANCE_MS || may_wait, "polled_ms",
                      age_ms != UINT64_MAX ? json_u64(age_ms) : json_null());
 }
 
 json_t *json_rollout_rule(struct daemon *d, const struct rollout_rule *rule)
 {
-    struct rollout_status s = {.is_cut_off = rollouts_is_cut_off(d->rollouts)};
+    struct rollout_status s = {.is_unknown =
+                                   hosts_lacks_requested_state(d->hosts)};
     json_t *out = image_status_read(d->rollouts, rule, "", &s) == ERR_OK
                       ? json_summary(rule, &s, (struct release_terms){0},
                                      &(enum rollout_outcome){0})
@@ -258,6 +260,18 @@ static enum err read_image(struct rollout_view *v, struct rollout_status *out)
     return e;
 }
 
+static json_t *json_fetched(const struct rollout_status *s)
+{
+    struct fetched_bytes sum = {0};
+
+    for (size_t i = 0; i < s->len; i++) {
+        sum.total += s->targets[i].progress.fetched.total;
+        sum.from_consumers += s->targets[i].progress.fetched.from_consumers;
+    }
+    return json_pack("{s:o, s:o}", "bytes_fetched", json_u64(sum.total),
+                     "bytes_from_consumers", json_u64(sum.from_consumers));
+}
+
 static enum err read_config(struct rollout_view *v, struct rollout_status *out)
 {
     const struct configuration *c =
@@ -291,7 +305,7 @@ enum err view_read(struct rollout_view *v, struct rollout_reading *out)
     confirm_view(v);
     e = is_image(&v->rule) ? read_image(v, &s) : read_config(v, &s);
     s.is_unconfirmed = !v->is_confirmed;
-    s.is_cut_off = rollouts_is_cut_off(v->daemon->rollouts);
+    s.is_unknown = hosts_lacks_requested_state(v->daemon->hosts);
     if (!v->has_tolerance && !is_image(&v->rule))
         v->terms.tolerance = s.release.plan.tolerance;
     out->json = NULL;
@@ -304,13 +318,14 @@ enum err view_read(struct rollout_view *v, struct rollout_reading *out)
                                  "confirmed", (int)v->is_confirmed, "warnings",
                                  json_rollout_warnings(v->daemon->rollouts, &s,
                                                        v->rule.is_background)));
-    if (is_image(&v->rule))
+    if (is_image(&v->rule)) {
         out->json = json_merge(
             out->json, json_attendance(v->daemon->rollouts, &v->rule, &s));
-    if (is_image(&v->rule))
+        out->json = json_merge(out->json, json_fetched(&s));
         rule_etag(&v->rule, out->etag);
-    else
+    } else {
         revision_etag(s.revision, out->etag);
+    }
     json_decref(targets);
     rollout_status_clear(&s);
     return e == ERR_OK && out->json == NULL ? ERR_NOMEM : e;

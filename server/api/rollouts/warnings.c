@@ -39,10 +39,10 @@ static bool name_older_members(const struct rollouts *r,
 
     *out = (struct errmsg){0};
     while ((m = node_next_member(n, &it)) != NULL) {
-        const char *name = rollouts_node_name(r, &m->id);
+        const char *name = hosts_name(r->cfg.hosts, &m->id);
         char shown[NAME_SIZE];
 
-        if (catalogue_node_release(r->cfg.catalogue, &m->id) != release ||
+        if (hosts_get(r->cfg.hosts, &m->id).release != release ||
             (release == NODE_WITH_ROLLOUTS &&
              !node_level_is_below(n, &m->id, FEATURE_LEVEL_RELEASES)) ||
             ++count > NAMED_MAX)

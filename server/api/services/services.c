@@ -13,6 +13,7 @@
 #include "server/api/auth/login.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -48,7 +49,6 @@ struct service_list_job {
 static void list_run(void *arg)
 {
     struct service_list_job *list = arg;
-    const struct node *n = list->job.node;
     enum err e = directory_list(list->job.daemon->directory,
                                 *list->name != '\0' ? list->name : NULL,
                                 &list->offers, &list->len);
@@ -58,7 +58,7 @@ static void list_run(void *arg)
         e = ERR_NOMEM;
     for (size_t i = 0; e == ERR_OK && i < list->len; i++) {
         const struct service_offer *o = &list->offers[i];
-        const char *name = o->is_self ? n->name : node_name_of(n, &o->node);
+        const char *name = hosts_name(list->job.daemon->hosts, &o->node);
 
         utf8_copy_text(list->node_names[i], sizeof *list->node_names, name,
                        strlen(name));

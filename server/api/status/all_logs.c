@@ -161,7 +161,7 @@ static void poll_search(struct all_logs *a, struct log_member *m)
 
 static void start_search(struct all_logs *a, struct log_member *m)
 {
-    m->search = search_shipped(a->daemon, &m->report.id);
+    m->search = search_shipped(a->daemon, &m->report.host.id);
     if (m->search != NULL)
         a->searches++;
     else
@@ -200,7 +200,7 @@ static void start_query(struct all_logs *a, struct log_member *m)
         m->step = STEP_DONE;
         return;
     }
-    node_id_hex(&m->report.id, id);
+    node_id_hex(&m->report.host.id, id);
     buf_init(&target, URI_MAX);
     a->error = write_target(a, &m->query, &target);
     r.target = (struct slice){target.ptr, target.len};
@@ -290,9 +290,10 @@ static void advance_member(struct all_logs *a, struct log_member *m)
 
 static json_t *json_missing(const struct log_member *m)
 {
-    return json_pack("{s:o, s:s, s:s, s:s}", "id", json_node_id(&m->report.id),
-                     "name", m->report.known.name, "code",
-                     problem_code(m->problem), "detail", m->detail);
+    return json_pack("{s:o, s:s, s:s, s:s}", "id",
+                     json_node_id(&m->report.host.id), "name",
+                     m->report.host.name, "code", problem_code(m->problem),
+                     "detail", m->detail);
 }
 
 static void reply_merged(struct all_logs *a)
@@ -387,13 +388,13 @@ static int compare_reports(const void *a, const void *b)
 {
     const struct member_report *x = a, *y = b;
 
-    return node_id_compare(&x->id, &y->id);
+    return node_id_compare(&x->host.id, &y->host.id);
 }
 
 static void start_member(struct all_logs *a, struct log_member *m,
                          bool is_on_consumer)
 {
-    if (m->report.is_self) {
+    if (m->report.host.is_self) {
         read_lines(a, m, NULL);
     } else if (!a->has_login) {
         fail_member(m, PROBLEM_LOGIN_ENDS_HERE,
@@ -413,7 +414,7 @@ static void start_members(struct call *c)
 {
     struct log_members_job *j = c->job;
     struct all_logs *a = c->state;
-    bool is_on_consumer = j->reports[0].is_consumer;
+    bool is_on_consumer = j->reports[0].host.role == HOST_CONSUMER;
 
     a->members = calloc(j->len, sizeof *a->members);
     a->merge.sources = calloc(j->len, sizeof *a->merge.sources);
@@ -428,8 +429,8 @@ static void start_members(struct call *c)
 
         m->report = j->reports[i];
         m->source = &a->merge.sources[i];
-        m->source->id = m->report.id;
-        m->source->name = m->report.known.name;
+        m->source->id = m->report.host.id;
+        m->source->name = m->report.host.name;
     }
     a->error = log_merge_init(&a->merge);
     for (size_t i = 0; i < a->merge.sources_len && a->error == ERR_OK; i++)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "images/catalogue.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/network/peers.h"
 #include "server/api/network/transfers.h"
@@ -319,6 +320,16 @@ static void on_store_change(enum store_change change, const struct hash *h,
 
 /* ---- the other modules --------------------------------------------------*/
 
+/* A client has tried to read a hash that no node knows, which is not a fault of this node. The
+ * downloads of holds also fill the cache, but have a lower priority or a deadline. */
+static bool is_miss(const struct daemon *d, const struct transfer_info *t)
+{
+    return t->err == ERR_NOT_FOUND && t->keep == TRANSFER_KEEP_CACHE &&
+           t->priority == PRIORITY_HIGH && t->deadline_ms == 0 &&
+           t->import == NULL && !t->size_known && d->images != NULL &&
+           catalogue_find_hash(d->images, &t->hash) == NULL;
+}
+
 static void on_transfer(const struct transfer_info *info, void *arg)
 {
     struct event_feed *f = arg;
@@ -330,7 +341,7 @@ static void on_transfer(const struct transfer_info *info, void *arg)
                                       });
     if (info->state >= TRANSFER_COMPLETED)
         long_polls_notify(f->daemon, LONG_POLL_TRANSFERS);
-    if (info->state == TRANSFER_FAILED)
+    if (info->state == TRANSFER_FAILED && !is_miss(f->daemon, info))
         diag_told(f->daemon->diag, DIAG_TRANSFERS,
                   info->error[0] != '\0' ? info->error : err_text(info->err));
 }

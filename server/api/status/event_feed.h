@@ -29,6 +29,7 @@ struct sinks {
     size_t len;
     struct mailbox *leaving;
     struct timer *heartbeat;
+    enum watch_status status; /* as last reported */
 };
 
 /* End the sink's stream. Does nothing if the stream has already ended. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/map.h"
 #include "base/units.h"
 #include "documents/light.h"
@@ -16,6 +17,7 @@
 #include "server/findings/tasks.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/rollout/rollouts.h"
 
 #define RETRY_MS 2000 /* client's reconnection delay */
 
@@ -25,6 +27,7 @@ struct event {
     enum acl_kind about;       /* object kind that it reveals */
     uint64_t transfer;         /* TRANSFER: its id */
     enum transfer_state state; /* TRANSFER */
+    uint64_t wall_ms;
     char *json;
 };
 
@@ -79,6 +82,21 @@ static void push(struct sinks *s, struct event_sink *sink, const char *frame,
         sinks_end(s, sink);
 }
 
+/* The status is a comment by default, because a script may take any `data` line for a change. It has
+ * no id, so it does not move the client's position. */
+static void send_status(struct sinks *s, struct event_sink *sink)
+{
+    char frame[80];
+    int len = snprintf(frame, sizeof frame,
+                       sink->wants_status_events
+                           ? "event: status\ndata: {\"code\":\"%s\"}\n\n"
+                           : ": status %s\n\n",
+                       watch_status_code(s->status));
+
+    if (sink->push != NULL && list_is_linked(&sink->node))
+        push(s, sink, frame, (size_t)len);
+}
+
 /* The number after which a stream begins if the client names none. The stream of a transfer
  * begins with its current state, which is newer than 0. */
 static uint64_t start_number(const struct sinks *s,
@@ -107,14 +125,18 @@ static void sinks_add(struct sinks *s, struct event_sink *sink,
     s->len++;
     if (sink->push != NULL)
         push(s, sink, hello, (size_t)len);
+    if (sink->wants_status_events || s->status != WATCH_CURRENT)
+        send_status(s, sink);
 }
 
 static void send_frame(struct sinks *s, struct event_sink *sink,
                        const struct event_view *e)
 {
+    const char *boot = sink->source != NULL ? "" : s->daemon->boot;
     char *frame;
-    int len = asprintf(&frame, "id: %s-%" PRIu64 "\nevent: %s\ndata: %s\n\n",
-                       s->daemon->boot, e->number, e->type, e->json);
+    int len =
+        asprintf(&frame, "id: %s%s%" PRIu64 "\nevent: %s\ndata: %s\n\n", boot,
+                 *boot != '\0' ? "-" : "", e->number, e->type, e->json);
 
     /* End the stream rather than skip an event. */
     if (len < 0) {
@@ -137,17 +159,18 @@ void sinks_send(struct sinks *s, struct event_sink *sink,
 static void send_reset(struct sinks *s, struct event_sink *sink,
                        uint64_t number)
 {
-    char frame[256];
-    int len =
-        snprintf(frame, sizeof frame,
-                 "id: %s-%" PRIu64 "\nevent: reset\ndata: {\"reason\":\"events "
-                 "were lost; read the lists again\"}\n\n",
-                 s->daemon->boot, number);
+    char json[128];
 
+    snprintf(json, sizeof json,
+             "{\"reason\":\"%s\",\"code\":\"position_lost\"}",
+             sink->source != NULL ? sink->source->reset_reason
+                                  : "events were lost; read the lists again");
     if (sink->lost != NULL)
         sink->lost(sink);
     else
-        push(s, sink, frame, (size_t)len);
+        send_frame(s, sink,
+                   &(struct event_view){
+                       .number = number, .type = "reset", .json = json});
 }
 
 bool sinks_can_resume(struct sinks *s, struct event_sink *sink,
@@ -173,6 +196,22 @@ static void on_heartbeat(struct timer *t, void *arg)
 
         if (sink->push != NULL)
             push(s, sink, beat, strlen(beat));
+    }
+}
+
+void events_check(struct events *ev)
+{
+    struct sinks *s = &ev->sinks;
+    enum watch_status before = s->status;
+
+    s->status = watch_status_get(ev->daemon);
+    LIST_FOREACH (it, tmp, &s->all) {
+        struct event_sink *sink = LIST_ENTRY(it, struct event_sink, node);
+
+        if (sink->is_abandoned != NULL && sink->is_abandoned(sink))
+            sinks_end(s, sink);
+        else if (s->status != before)
+            send_status(s, sink);
     }
 }
 
@@ -235,7 +274,8 @@ static void send_event(struct events *ev, struct event_sink *sink,
     sinks_send(&ev->sinks, sink,
                &(struct event_view){.number = e->head.number,
                                     .type = name_for(sink, e),
-                                    .json = e->json});
+                                    .json = e->json,
+                                    .wall_ms = e->wall_ms});
     if (sink->one_transfer && is_final(e->state))
         sinks_end(&ev->sinks, sink);
 }
@@ -307,6 +347,7 @@ static struct event *event_new(struct events *ev,
         return NULL;
     }
     e->type = facts->type;
+    e->wall_ms = clock_wall_ms();
     e->about = kind_of(facts);
     if (facts->type == EVENT_TRANSFER) {
         e->transfer = facts->transfer->id;
@@ -433,15 +474,27 @@ static enum err subscribe_doc(struct events *ev, struct event_sink *sink,
     return ERR_OK;
 }
 
+/* Does the sink receive the node's events of one of these types? */
+static bool listens_to(const struct event_sink *sink, unsigned types)
+{
+    return !sink->one_doc && !sink->one_transfer && sink->source == NULL &&
+           (sink->types == 0 || (sink->types & types) != 0);
+}
+
 static void request_view(struct events *ev, const struct event_sink *sink)
 {
-    const unsigned types = 1u << EVENT_MEMBER | 1u << EVENT_SERVICE |
-                           1u << EVENT_CONFIG | 1u << EVENT_ROLLOUT;
+    const unsigned of_reports = 1u << EVENT_CONFIG | 1u << EVENT_ROLLOUT;
+    const unsigned of_view = of_reports | 1u << EVENT_MEMBER |
+                             1u << EVENT_SERVICE | 1u << EVENT_REPLICAS;
+    struct daemon *d = ev->daemon;
 
-    if (sink->one_doc ? docs_shows_fleet(ev->daemon->node->docs, sink->doc.text)
-                      : !sink->one_transfer && sink->source == NULL &&
-                            (sink->types == 0 || (sink->types & types) != 0))
-        fleet_view_request(ev->daemon->node);
+    if (listens_to(sink, of_view) ||
+        (sink->one_doc && docs_shows_fleet(d->node->docs, sink->doc.text)))
+        fleet_view_request(d->node);
+    if (listens_to(sink, 1u << EVENT_PEER))
+        fleet_view_request_links(d->node);
+    if (listens_to(sink, of_reports))
+        rollouts_refresh(d->rollouts, NULL, NULL);
 }
 
 void events_request_view(struct events *ev)
@@ -483,10 +536,25 @@ static enum err subscribe_caller(struct http_job *job, struct event_sink *sink,
     return events_subscribe(job->daemon->events, sink, since);
 }
 
-void events_push(struct events *ev, struct event_sink *sink, const char *frame,
-                 size_t len)
+void events_send(struct events *ev, struct event_sink *sink, uint64_t number,
+                 const char *type, const json_t *data)
 {
-    push(&ev->sinks, sink, frame, len);
+    char *json = data != NULL ? json_dumps(data, JSON_COMPACT) : NULL;
+
+    if (json == NULL)
+        sinks_end(&ev->sinks, sink);
+    else
+        sinks_send(
+            &ev->sinks, sink,
+            &(struct event_view){.number = number, .type = type, .json = json});
+    free(json);
+}
+
+void events_send_reset(struct events *ev, struct event_sink *sink,
+                       uint64_t number)
+{
+    assert(sink->source->reset_reason != NULL);
+    send_reset(&ev->sinks, sink, number);
 }
 
 void events_end(struct events *ev, struct event_sink *sink)
@@ -541,6 +609,7 @@ void events_close(struct events *ev)
         return;
     ev->closing = true;
     event_feed_stop(&ev->feed);
+    events_check(ev); /* reports that the node stops */
     while (!list_is_empty(&ev->sinks.all))
         sinks_end(&ev->sinks,
                   LIST_ENTRY(ev->sinks.all.next, struct event_sink, node));
@@ -584,12 +653,18 @@ static bool on_take(struct event_sink *sink, const struct event_view *e)
 {
     struct event_poll_job *p = poll_of(sink);
     size_t before = p->events.len;
+    char time[CLOCK_RFC3339_SIZE], field[sizeof time + 16] = "";
 
+    if (e->wall_ms != 0) {
+        clock_rfc3339(e->wall_ms, time);
+        snprintf(field, sizeof field, ",\"time\":\"%s\"", time);
+    }
     long_poll_end_soon(&p->poll);
     if (buf_printf(&p->events,
-                   "%s{\"id\":\"%s-%" PRIu64 "\",\"type\":\"%s\",\"data\":%s}",
+                   "%s{\"id\":\"%s-%" PRIu64
+                   "\",\"type\":\"%s\",\"data\":%s%s}",
                    before > 0 ? "," : "", p->job.daemon->boot, e->number,
-                   e->type, e->json) != ERR_OK) {
+                   e->type, e->json, field) != ERR_OK) {
         p->events.len = before;
         p->is_full = true;
         return false;
@@ -781,6 +856,8 @@ void call_listen(struct call *c, const struct event_sink *what)
     if (listen == NULL || !read_since(c, what->source != NULL, &listen->since))
         return;
     listen->sink = sse_sink(s);
+    if (!read_flag(c, "status", &listen->sink->wants_status_events))
+        return;
     listen->job.timeout_ms = 0;
     call_run_any(c, listen_answered);
 }

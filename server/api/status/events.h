@@ -30,6 +30,7 @@
 #include "peers/core.h"
 #include "server/api/docs/documents.h"
 #include "server/api/long_poll.h"
+#include "server/api/watch_status.h"
 #include "server/daemon.h"
 #include "server/http/job.h"
 
@@ -72,6 +73,7 @@ struct event_view {
     uint64_t number;
     const char *type;
     const char *json; /* its data */
+    uint64_t wall_ms; /* when it occurred; 0: unknown */
 };
 
 struct call;
@@ -89,6 +91,7 @@ struct event_source {
     void (*leave)(struct event_sink *sink); /* once, also if it did not join */
     void (*free_arg)(void *arg);            /* [any thread] */
     uint64_t (*newest)(const struct event_sink *sink); /* the latest number */
+    const char *reset_reason; /* for events_send_reset() */
 };
 
 struct event_sink {
@@ -104,6 +107,7 @@ struct event_sink {
     struct list of_doc;
     const struct event_source *source; /* NULL: the node */
     void *source_arg;                  /* for it; owned */
+    bool wants_status_events;          /* instead of comments */
 
     /* A frame to send. False: the client is too slow; it will be ended. NULL
      * when the next two are given. */
@@ -112,6 +116,8 @@ struct event_sink {
     bool (*take)(struct event_sink *sink, const struct event_view *e);
     /* Instead of a `reset`. */
     void (*lost)(struct event_sink *sink);
+    /* Has the client disconnected? events_check() calls this. May be NULL. */
+    bool (*is_abandoned)(struct event_sink *sink);
     /* No more frames; called once, unless subscribing failed. */
     void (*end)(struct event_sink *sink);
     /* After events_leave(): the sink is forgotten here. */
@@ -140,9 +146,14 @@ void events_leave(struct events *ev, struct event_sink *sink);
 /* The number of the newest event, for such a sink or (NULL) in all. */
 uint64_t events_number(const struct events *ev, const struct event_sink *sink);
 
-/* For an event_source: send a frame. The sink may end, and leave, inside of this. */
-void events_push(struct events *ev, struct event_sink *sink, const char *frame,
-                 size_t len);
+/* For an event_source: send an event, or end the sink if `data` is NULL. The sink may end, and
+ * leave, inside of this. */
+void events_send(struct events *ev, struct event_sink *sink, uint64_t number,
+                 const char *type, const json_t *data);
+
+/* Like events_send(): report a gap, after which the stream continues from `number`. */
+void events_send_reset(struct events *ev, struct event_sink *sink,
+                       uint64_t number);
 
 /* For an event_source: the client has to come back. */
 void events_end(struct events *ev, struct event_sink *sink);
@@ -153,8 +164,12 @@ void events_publish(struct events *ev, const struct event_facts *facts);
 /* Record and send an event of the types from IMAGE on. Takes over `data`, which may be NULL. */
 void events_publish_json(struct events *ev, enum event_type type, json_t *data);
 
-/* Keep the fleet view open if a client listens for events about other hosts. */
+/* On a consumer, request the state of other hosts from which the clients' events are derived. */
 void events_request_view(struct events *ev);
+
+/* End the abandoned streams, and report a new status to the others. The daemon calls this
+ * periodically. */
+void events_check(struct events *ev);
 
 /* How many clients listen now. */
 size_t events_sinks(const struct events *ev);

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "server/api/routes.h"
+#include "server/findings/order.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -25,7 +26,7 @@ static void reply_findings(struct call *c)
     else
         reply_items_object(c,
                            json_pack("{s:o, s:o, s:b}", "items",
-                                     json_deep_copy(f->items), "omitted",
+                                     findings_rank(f->items), "omitted",
                                      json_u64(f->omitted), "complete",
                                      !job->has_expired),
                            ITEMS_BY_POSITION);

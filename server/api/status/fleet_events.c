@@ -8,6 +8,8 @@
 #include "server/api/configs/configs.h"
 #include "server/api/status/events.h"
 #include "server/configurations/replicas.h"
+#include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/rollout/rollouts.h"
 
@@ -112,8 +114,7 @@ void fleet_events_note_service(const struct node_id *node, const char *name,
                                bool is_offered, void *arg)
 {
     struct fleet_events *f = arg;
-    const struct node *n = f->daemon->node;
-    const char *node_name = node_display_name(n, node);
+    const char *node_name = hosts_name(f->daemon->hosts, node);
 
     if (admit(f, EVENT_SERVICE))
         events_publish_json(f->daemon->events, EVENT_SERVICE,
@@ -134,16 +135,18 @@ void fleet_events_note_config(struct fleet_events *f, enum config_news news,
                                         [CONFIG_APPLIED] = "applied",
                                         [CONFIG_FAILED] = "failed"};
 
+    /* A consumer polls the reports, and those on this revision will replace the previous ones. */
+    if (news == CONFIG_PUBLISHED)
+        events_request_view(f->daemon->events);
     if (admit(f, EVENT_CONFIG))
         events_publish_json(
             f->daemon->events, EVENT_CONFIG,
-            json_pack("{s:s, s:s, s:o, s:o, s:o}", "news", words[news], "name",
-                      name, "revision", json_u64(revision), "node",
-                      node != NULL ? json_node_id(node) : json_null(),
-                      "node_name",
-                      json_text(node != NULL
-                                    ? node_display_name(f->daemon->node, node)
-                                    : "")));
+            json_pack(
+                "{s:s, s:s, s:o, s:o, s:o}", "news", words[news], "name", name,
+                "revision", json_u64(revision), "node",
+                node != NULL ? json_node_id(node) : json_null(), "node_name",
+                json_text(node != NULL ? hosts_name(f->daemon->hosts, node)
+                                       : "")));
 }
 
 void fleet_events_note_rollout(struct fleet_events *f,
@@ -198,7 +201,7 @@ static void check_member(struct fleet_events *f, const struct node_id *id,
     struct node *n = f->daemon->node;
     struct known_member *known = map_get(&f->members, id);
     bool is_new = known == NULL;
-    const char *name = node_name_of(n, id);
+    const char *name = hosts_name(f->daemon->hosts, id);
 
     if (is_new) {
         known = calloc(1, sizeof *known);
@@ -212,11 +215,11 @@ static void check_member(struct fleet_events *f, const struct node_id *id,
     if (is_new && has_joined)
         publish_member(f, "joined", id, known->name);
     /* Such a consumer is presumed online. If it is not, the event follows when the view opens. */
-    if (node_is_light(n, id) && !fleet_view_is_complete(n)) {
+    if (node_is_light(n, id) && !hosts_knows_fleet(f->daemon->hosts)) {
         known->is_online |= is_new && !n->view.is_open;
         return;
     }
-    if (known->is_online == node_is_online(n, id))
+    if (known->is_online == hosts_is_online(f->daemon->hosts, id))
         return;
     known->is_online = !known->is_online;
     publish_member(f, known->is_online ? "online" : "offline", id, known->name);
@@ -310,7 +313,7 @@ void fleet_events_tick(struct fleet_events *f)
     for (int type = 0; type < EVENT_TYPE_COUNT; type++)
         end_second(f, (enum event_type)type);
     events_request_view(f->daemon->events);
-    if (f->is_member && !fleet_view_is_complete(f->daemon->node))
+    if (f->is_member && !hosts_knows_fleet(f->daemon->hosts))
         check_full_members(f);
     else
         check_members(f, false);

@@ -758,7 +758,7 @@ static void add_paths(struct metrics *m, const struct peers_stats *s)
 {
     metrics_family(
         m, "firn_path_selected_total", "counter",
-        "Connections established to peers, by type of network path.");
+        "Outgoing connections to peers, by type of their first network path.");
     for (int i = 0; i < RECORD_PATHS; i++)
         metrics_add(m, "{path=\"%s\"} %" PRIu64,
                     record_path_name((enum record_path)i), s->path_selected[i]);
@@ -774,6 +774,30 @@ static void add_paths(struct metrics *m, const struct peers_stats *s)
     metrics_add(m,
                 "{from=\"direct\",to=\"https\",reason=\"no_answer\"} %" PRIu64,
                 s->path_selected[RECORD_PATH_HTTPS]);
+    metrics_add(m,
+                "{from=\"direct\",to=\"iroh\",reason=\"no_answer\"} %" PRIu64,
+                s->path_selected[RECORD_PATH_IROH]);
+}
+
+static void add_iroh(struct metrics *m, const struct iroh_stats *s,
+                     const struct iroh_status *home)
+{
+    metrics_gauge(m, "firn_iroh_relay_connected",
+                  "1 if the node is logged in at the relay in relay.iroh.",
+                  home->state == IROH_CONNECTED);
+    metrics_counter(m, "firn_iroh_relay_sent_bytes_total",
+                    "Bytes that this node has sent through iroh relays.",
+                    s->bytes_sent);
+    metrics_counter(m, "firn_iroh_relay_received_bytes_total",
+                    "Bytes that this node has received through iroh relays.",
+                    s->bytes_received);
+    metrics_counter(m, "firn_iroh_relay_failures_total",
+                    "Connections to iroh relays that failed or were lost.",
+                    s->failures);
+    metrics_counter(
+        m, "firn_iroh_relay_dropped_total",
+        "Datagrams from iroh relays that were unsolicited or over a limit.",
+        s->dropped);
 }
 
 static void add_relay(struct metrics *m, const struct relay_stats *s)
@@ -1038,6 +1062,7 @@ static void metrics_peers(struct metrics *m, const struct stats_job *s)
     add_table(m, &s->peers.core);
     add_paths(m, &s->peers);
     add_relay(m, &s->relay);
+    add_iroh(m, &s->iroh, &s->home_relay);
     add_messages(m, &s->peers.core);
     add_discovery(m, s);
     add_top(m, s, "firn_peer_rtt_seconds", "Round-trip time to a peer.", rtt);
@@ -1131,8 +1156,7 @@ static enum err list_offline(struct metrics_job *job)
         member_describe_all(job->findings.stats.job.daemon, &all, &len);
 
     for (size_t i = 0; i < len && job->offline_len < OFFLINE_MAX; i++)
-        if (all[i].state == MEMBER_OFFLINE && !all[i].is_unknown &&
-            all[i].role != MEMBER_ROLE_EPHEMERAL)
+        if (all[i].host.presence == HOST_OFFLINE && !all[i].host.is_ephemeral)
             prometheus_instance(&all[i], all, len,
                                 job->offline[job->offline_len++]);
     free(all);
@@ -1141,18 +1165,18 @@ static enum err list_offline(struct metrics_job *job)
 
 static enum err count_services(struct metrics_job *job)
 {
-    struct node *n = job->findings.stats.job.node;
+    struct hosts *hosts = job->findings.stats.job.daemon->hosts;
     struct service_offer *all = NULL;
     size_t len = 0;
     enum err e = directory_list(job->findings.stats.job.daemon->directory, NULL,
                                 &all, &len);
 
     for (size_t i = 0; i < len; i++) {
+        enum host_presence presence = hosts_presence(hosts, &all[i].node);
+
         job->own_services += all[i].is_self;
-        job->online_services += all[i].is_online;
-        job->offline_services +=
-            !all[i].is_online &&
-            (!node_is_light(n, &all[i].node) || fleet_view_is_complete(n));
+        job->online_services += presence == HOST_ONLINE;
+        job->offline_services += presence == HOST_OFFLINE;
     }
     free(all);
     return e;

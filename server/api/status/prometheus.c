@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "images/labels.h"
 #include "server/api/cluster/nodes.h"
 #include "server/api/routes.h"
 #include "server/http/caller.h"
@@ -34,13 +33,13 @@ void prometheus_instance(const struct member_report *m,
                          const struct member_report *all, size_t len,
                          char out[static PROMETHEUS_INSTANCE_SIZE])
 {
-    const char *name = m->known.name;
+    const char *name = m->host.name;
     char id[NODE_ID_SHORT_SIZE];
     size_t uses = 0;
 
     for (size_t i = 0; i < len; i++)
-        uses += strcmp(all[i].known.name, name) == 0;
-    node_id_short(&m->id, id);
+        uses += strcmp(all[i].host.name, name) == 0;
+    node_id_short(&m->host.id, id);
     if (*name == '\0' || uses == 1)
         snprintf(out, PROMETHEUS_INSTANCE_SIZE, "%s",
                  *name != '\0' ? name : id);
@@ -50,9 +49,9 @@ void prometheus_instance(const struct member_report *m,
 
 /* Prometheus refuses all targets if one label name contains other characters than letters,
  * digits and underscores. */
-static json_t *add_node_labels(json_t *out, const char *text)
+static json_t *add_node_labels(json_t *out, const struct host *h)
 {
-    json_t *labels = labels_to_json(text), *value;
+    json_t *labels = json_host_labels(h), *value;
     const char *key;
 
     json_object_foreach(labels, key, value)
@@ -76,13 +75,13 @@ static json_t *json_group(const struct targets_job *job,
     char id[NODE_ID_HEX_SIZE];
     json_t *labels;
 
-    node_id_hex(&m->id, id);
+    node_id_hex(&m->host.id, id);
     labels =
         json_pack("{s:s+, s:s, s:s, s:s}", "__metrics_path__", METRICS_PATH, id,
                   "instance", instance, "__meta_firn_id", id, "ephemeral",
                   m->role == MEMBER_ROLE_EPHEMERAL ? "true" : "false");
     if (job->shows_labels)
-        labels = add_node_labels(labels, m->labels);
+        labels = add_node_labels(labels, &m->host);
     return json_pack("{s:[s], s:o}", "targets", job->host, "labels", labels);
 }
 

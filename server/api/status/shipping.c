@@ -7,6 +7,8 @@
 #include "server/api/auth/login.h"
 #include "server/api/cluster/nodes.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
+#include "server/hosts/hosts.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/logs/own_log.h"
@@ -15,10 +17,10 @@
 /* Each search may buffer several MiB. */
 #define SEARCHES_MAX 16
 
-static json_t *json_holder(const struct node *n, const struct node_id *id)
+static json_t *json_holder(struct hosts *hosts, const struct node_id *id)
 {
     return json_pack("{s:o, s:s}", "id", json_node_id(id), "name",
-                     node_display_name(n, id));
+                     hosts_name(hosts, id));
 }
 
 /* ---- the lines of another node ------------------------------------------*/
@@ -48,12 +50,12 @@ static void collect_release(void *arg)
 
 static void describe_lines(struct collect_job *j, const struct shipped_lines *l)
 {
-    const struct node *n = j->job.node;
+    struct hosts *hosts = j->job.daemon->hosts;
     json_t *holders = json_array();
 
     for (size_t i = 0; i < l->holders_len; i++)
-        holders = json_push(holders, json_holder(n, &l->holders[i]));
-    j->about = json_put(json_holder(n, &l->id), "holders", holders);
+        holders = json_push(holders, json_holder(hosts, &l->holders[i]));
+    j->about = json_put(json_holder(hosts, &l->id), "holders", holders);
     if (json_string_length(json_object_get(j->about, "name")) == 0)
         j->about = json_put(j->about, "name", json_string(l->name));
     j->end = FORWARD_RUNNING;
@@ -245,9 +247,10 @@ static void shipping_run(void *arg)
 
     shipper_get_status(d->shipper, &s);
     for (size_t i = 0; i < s.holders_len; i++)
-        holders = json_push(
-            holders, json_put(json_holder(d->node, &s.holders[i].id), "current",
-                              json_boolean(s.holders[i].is_current)));
+        holders =
+            json_push(holders, json_put(json_holder(d->hosts, &s.holders[i].id),
+                                        "current",
+                                        json_boolean(s.holders[i].is_current)));
     j->json = json_pack(
         "{s:s, s:o, s:o, s:o, s:o, s:o}", "ship_level",
         s.level == LOG_OFF ? "off" : log_level_name(s.level), "holders",

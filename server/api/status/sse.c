@@ -13,11 +13,14 @@
 
 #define BLOCK_BYTES 2048 /* a piece for HTTP/1.0; others get what there is */
 #define SMALL_BYTES 4096 /* less touches no further page */
+#define PROBES_MAX 4     /* a TCP proxy needs more than one to notice a reset */
 
 struct sse {
     struct event_sink sink;
     struct api *api;
     struct MHD_Connection *conn;
+    int client_fd;   /* valid while `sleeps` */
+    unsigned probes; /* sent so far; belongs to the loop */
     pthread_mutex_t lock;
     struct buf backlog;
     size_t sent;      /* of the backlog */
@@ -75,6 +78,24 @@ static bool on_push(struct event_sink *sink, const char *frame, size_t len)
     wake(s);
     pthread_mutex_unlock(&s->lock);
     return fits;
+}
+
+/* libmicrohttpd does not watch a suspended connection. A client that has stopped sending may still
+ * read, so it gets an empty comment, to which a closed socket responds with a reset. */
+static bool is_abandoned(struct event_sink *sink)
+{
+    static const char probe[] = ":\n\n";
+    struct sse *s = sse_of(sink);
+    bool has_left, is_disconnected;
+
+    pthread_mutex_lock(&s->lock);
+    has_left = s->sleeps && client_has_left(s->client_fd);
+    is_disconnected = has_left && client_is_disconnected(s->client_fd);
+    pthread_mutex_unlock(&s->lock);
+    if (!has_left || is_disconnected || s->probes == PROBES_MAX)
+        return is_disconnected;
+    s->probes++;
+    return !on_push(sink, probe, strlen(probe));
 }
 
 bool sse_is_congested(struct event_sink *sink)
@@ -170,8 +191,10 @@ enum err sse_new(const struct call *c, size_t max_backlog,
     }
     s->api = c->api;
     s->conn = c->conn;
+    s->client_fd = call_socket(c);
     s->sink = *what;
     s->sink.push = on_push;
+    s->sink.is_abandoned = is_abandoned;
     s->sink.end = on_end;
     s->sink.left = on_left;
     s->holders = 2;

@@ -2,7 +2,8 @@
  *
  *     POST     check the parameters -> for an image: check the catalogue -> UPLOAD_CREATE
  *     HEAD     find -> UPLOAD_SETTLE
- *     PATCH    find -> UPLOAD_OPEN -> the body, with UPLOAD_SAVE at intervals -> UPLOAD_END
+ *     PATCH    find -> for a delta: open its base -> UPLOAD_OPEN
+ *              -> the body, with UPLOAD_SAVE at intervals -> UPLOAD_END
  *              -> for a complete image: image_put_stored() -> UPLOAD_CONCLUDE
  *     DELETE   find -> UPLOAD_DELETE
  *
@@ -19,10 +20,12 @@
 
 #include "base/clock.h"
 #include "base/rng.h"
+#include "delta/base.h"
 #include "server/api/auth/name_rules.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/api/uploads/bases.h"
 #include "server/api/uploads/tus_metadata.h"
 #include "server/http/body.h"
 #include "server/http/items.h"
@@ -41,6 +44,7 @@ struct tus_call {
     struct resumable *upload;  /* a reference; NULL: not found yet */
     struct upload_state state; /* after the latest job */
     uint64_t writer, offset;
+    struct delta_base base;  /* until the body begins */
     struct upload_job *body; /* while another job is in c->job */
     call_take_fn *take;      /* of upload.c */
     uint64_t save_ms;        /* the time of the next UPLOAD_SAVE */
@@ -299,6 +303,7 @@ static void free_call(void *state)
     if (t->upload != NULL)
         resumable_leave(t->upload, t->writer);
     resumable_unref(t->upload);
+    delta_base_clear(&t->base);
     if (t->body != NULL)
         job_unref(&t->body->job);
     free(t);
@@ -646,7 +651,8 @@ static void begin_body(struct call *c)
         reply_dismissed(c);
         return;
     }
-    body = upload_begin_part(c, add, t->offset, spec->length, end_body);
+    body =
+        upload_begin_part(c, add, t->offset, spec->length, &t->base, end_body);
     resumable_unlock(t->upload);
     if (body == NULL)
         return;
@@ -666,16 +672,31 @@ static bool check_patch_type(struct call *c)
     return false;
 }
 
+static void on_base_opened(struct call *c, struct delta_base *base)
+{
+    ((struct tus_call *)c->state)->base = delta_base_take(base);
+    run_request(c, UPLOAD_OPEN, begin_body);
+}
+
 static void on_found_for_patch(struct call *c)
 {
     struct tus_call *t = c->state;
     struct upload_target target;
 
     t->writer = rng_u64() | 1;
-    if (check_patch_type(c) &&
-        read_bytes_header(c, "Upload-Offset", &t->offset) &&
-        use_query(c, resumable_spec(t->upload)->query, &target))
+    if (!check_patch_type(c) ||
+        !read_bytes_header(c, "Upload-Offset", &t->offset) ||
+        !use_query(c, resumable_spec(t->upload)->query, &target))
+        return;
+    if (!bases_is_named(c))
         run_request(c, UPLOAD_OPEN, begin_body);
+    else if (target.has_expected)
+        bases_open_named(c, is_for_images(c) ? c->args[0] : NULL,
+                         on_base_opened);
+    else
+        reply_problem(c, PROBLEM_BAD_REQUEST,
+                      "a delta can have a base only if the upload was created "
+                      "with `hash`");
 }
 
 void handle_tus_patch(struct call *c)

@@ -13,6 +13,7 @@
 #include "crypto/tree.h"
 #include "store/sparse/add_copy.h"
 #include "store/staging.h"
+#include "store/sweep.h"
 
 static atomic_llong room = INT64_MAX; /* bytes that may still be written */
 static atomic_int fail_write_at;      /* the n-th write; 0: none */
@@ -138,10 +139,18 @@ static bool take_check_date(struct fixture *f)
 }
 
 /* The check of the database after each start writes its date. Its flush would be
- * counted among those of an add. */
+ * counted among those of an add, and on a full disk it would spend the reserve. */
 static void wait_for_check(struct fixture *f)
 {
+    /* The sweep comes first. It needs hundreds of turns of the loop, which must stay cheap. */
+    WAIT_UNTIL(f, sweep_has_passed(f->store, &(struct hash){.b = {0xff}}));
     WAIT_UNTIL(f, take_check_date(f));
+}
+
+static void open_idle(struct fixture *f)
+{
+    fixture_open(f);
+    wait_for_check(f);
 }
 
 static enum err try_add(struct fixture *f, size_t len, uint64_t seed)
@@ -171,7 +180,7 @@ TEST(disk, a_full_disk_refuses_and_recovers_by_itself)
     struct hash h;
 
     heal();
-    fixture_open(&f);
+    open_idle(&f);
     h = add_made(&f, 100000, 1);
     atomic_store(&room, 600000);
     CHECK_ERR(try_add(&f, 1000000, 2), ERR_NO_SPACE);
@@ -200,7 +209,7 @@ TEST(disk, a_row_that_found_no_room_is_written_later)
     struct answer a;
 
     heal();
-    fixture_open(&f);
+    open_idle(&f);
     hash_bytes(bytes, 500, &h);
     b = want_blob(&f, &h);
     atomic_store(&room, 0);
@@ -227,8 +236,7 @@ TEST(disk, a_failed_flush_stops_writing_for_good)
     int n;
 
     heal();
-    fixture_open(&f);
-    wait_for_check(&f);
+    open_idle(&f);
     h = add_made(&f, 100000, 1);
     atomic_store(&flushes, 0);
     other = add_made(&f, 100000, 2);
@@ -264,8 +272,7 @@ TEST(disk, a_failed_flush_during_a_large_add_fails_the_add)
     struct answer a = {0};
 
     heal();
-    fixture_open(&f);
-    wait_for_check(&f);
+    open_idle(&f);
     add_made(&f, 100000, 1);
     CHECK_OK(store_add_begin(f.store, &add));
     atomic_store(&fail_flush_at, 1);
@@ -286,8 +293,7 @@ TEST(disk, no_space_at_a_flush_ends_one_add)
     int n;
 
     heal();
-    fixture_open(&f);
-    wait_for_check(&f);
+    open_idle(&f);
     add_made(&f, 100000, 1);
     atomic_store(&flushes, 0);
     add_made(&f, 100000, 2);
@@ -509,7 +515,7 @@ TEST(disk, a_large_add_fails_whichever_run_finds_the_disk_full)
     struct blob *b;
 
     hash_bytes(bytes, len, &want);
-    fixture_open(&f);
+    open_idle(&f);
     for (size_t left = 3 * mib + mib / 2; left < len; left += mib) {
         atomic_store(&room, (long long)left);
         CHECK_ERR(add_in_pieces(&f, bytes, len, 65536), ERR_NO_SPACE);

@@ -17,8 +17,9 @@ import { until } from '../lib/wait.mjs';
 const released = releasedPrograms('0.5.0');
 const bearer = (token) => ({ headers: token ? { authorization: `Bearer ${token}` } : {} });
 const statusOf = async (node, token, path = '/api/v1/images') => (await node.call('GET', path, bearer(token))).status;
+// A revocation closes the connection of a request that is in progress with that token.
 const untilStatus = (node, token, status, path) =>
-  until(`the node responds with ${status}`, async () => await statusOf(node, token, path) === status);
+  until(`the node responds with ${status}`, async () => await statusOf(node, token, path).catch(() => 0) === status);
 const logIn = (node, password = PASSWORD, more = {}) =>
   node.call('POST', '/api/v1/session', { json: { password, machine: 'laptop', ...more } });
 const passwd = (node, password = PASSWORD, ...more) => node.succeed(['passwd', '--cluster', ...more], { input: `${password}\n` });

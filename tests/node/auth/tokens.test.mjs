@@ -122,21 +122,33 @@ test('an expired and a deleted token are refused at once', { skip }, async (t) =
 });
 
 test('tokens survive a restart, and their file contains no secret', { skip }, async (t) => {
-  const { node, tokens } = await open(t, 'viewer');
+  const { node, tokens } = await open(t, 'viewer', 'admin');
+  await node.api('DELETE', '/tokens/for%20admin'); // saves the file, so that no periodic save is due
   const text = readFileSync(join(node.dir, 'tokens'), 'utf8');
   assert.ok(!text.includes(tokens.viewer.slice(5, 40)));
   assert.ok(!node.log.includes(tokens.viewer.slice(5, 40)));
-  await node.stop();
-  const again = await Firnd.start(t, { dir: node.dir, args: [LISTEN] });
   assert.equal((await call('GET', '/api/v1/node', { token: tokens.viewer })).status, 200);
+  await node.kill9();
+  const again = await Firnd.start(t, { dir: node.dir, args: [LISTEN] });
   const { items: [one] } = await again.api('GET', '/tokens');
-  assert.ok(Date.parse(one.used) >= Date.parse(one.created));
+  assert.ok(Date.parse(one.used) >= Date.parse(one.created), 'the first use survives a crash');
+  assert.equal((await call('GET', '/api/v1/node', { token: tokens.viewer })).status, 200);
 
   // After all tokens are deleted, the node still starts and refuses every remote client.
   await again.api('DELETE', `/tokens/${encodeURIComponent(one.name)}`);
   await again.stop();
   await Firnd.start(t, { dir: node.dir, args: [LISTEN] });
   assert.equal((await call('GET', '/api/v1/node', { token: tokens.viewer })).status, 401);
+});
+
+test('the advice of firn fits a remote address', { skip }, async (t) => {
+  const before = await Firnd.start(t, { dir: tempDir(t) });
+  assert.match((await before.succeed(['token', 'new', 'first'])).err, /THIS-MACHINE:8420 FIRN_TOKEN/);
+  await before.stop();
+  const node = await Firnd.start(t, { dir: before.dir, args: [LISTEN.replace(':8420', ':9002')] });
+  assert.match((await node.succeed(['token', 'new', 'laptop'])).err, /THIS-MACHINE:9002 FIRN_TOKEN/);
+  await node.stop();
+  assert.match((await firn(['ls'], { url: `https://${HOST}:9002` })).err, /no node answers at \S+ check the URL/);
 });
 
 test('firn sends the token and verifies the node by its pin', { skip }, async (t) => {

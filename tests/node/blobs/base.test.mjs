@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { before, test } from 'node:test';
 
 import { firn, succeed } from '../lib/cli.mjs';
-import { sha256, writeRandom } from '../lib/content.mjs';
+import { assertSameFile, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { BULK_MS, Iroh035 } from '../lib/iroh.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
@@ -53,7 +53,7 @@ const received = (node) => node.metric('firn_quic_bytes_total{direction="in"}');
 async function assertHas(node, hash, image) {
   const copy = join(tempDir(scope), 'copy');
   await node.getFile(hash, copy);
-  assert.equal(await sha256(copy), await sha256(image));
+  await assertSameFile(copy, image);
 }
 
 test('5 % of the image changed: at most 7 % of its size is received',
@@ -145,7 +145,7 @@ test('firn get --base copies from the older version', async (t) => {
   const kept = await get('--keep', '--base', older.out.trim(), ticket);
   assert.match(kept.err, /from the older version/);
   await get('-o', 'image', ticket);
-  assert.equal(await sha256(join(cwd, 'image')), await sha256(images[1]));
+  await assertSameFile(join(cwd, 'image'), images[1]);
 
   const larger = join(cwd, 'image-3');
   copyFileSync(images[1], larger);

@@ -7,8 +7,9 @@ import { request } from 'node:http';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 
-import { sha256, writeRandom } from '../lib/content.mjs';
+import { assertSameFile, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { BULK_MS } from '../lib/iroh.mjs';
 import { removeDir, tempDir } from '../lib/scope.mjs';
@@ -22,12 +23,8 @@ const QUICK = ['--transfers.stall_timeout=2s', '--transfers.connect_timeout=2s']
 
 const dir = tempDir({ after() {} });
 const file = join(dir, 'content');
-let sum;
 
-before(async () => {
-  writeRandom(file, SIZE);
-  sum = await sha256(file);
-});
+before(() => writeRandom(file, SIZE));
 process.on('exit', () => removeDir(dir));
 
 async function held(firnd, hash) {
@@ -43,6 +40,7 @@ async function runForAWhile(receiver, ticket) {
   for (;;) {
     const { bytes_done: done, state } = await receiver.transfer(id);
     if (done >= goal || !['queued', 'running'].includes(state)) return done;
+    await sleep(10);
   }
 }
 
@@ -73,7 +71,7 @@ async function assertHeldIsTrue(firnd, hash) {
 }
 
 /** The reported bytes are still there, and only the rest is fetched. */
-async function finish(receiver, provider, hash, reported, t) {
+async function finish(receiver, provider, hash, reported) {
   await assertHeldIsTrue(receiver, hash);
   const kept = await held(receiver, hash);
   assert.ok(kept >= reported, `held ${kept}, but had said ${reported}`);
@@ -81,17 +79,17 @@ async function finish(receiver, provider, hash, reported, t) {
   const transfer = await receiver.fetch({ ticket }, BULK_MS);
   const brought = transfer.sources.reduce((n, s) => n + s.bytes, 0);
   assert.equal(brought, SIZE - kept, 'only what was missing was fetched');
-  await assertWhole(receiver, hash, t);
+  await assertWhole(receiver, hash);
 }
 
-async function assertWhole(receiver, hash, t) {
-  const out = join(tempDir(t), 'out');
+async function assertWhole(receiver, hash) {
+  const out = join(dir, 'out');
   await receiver.getFile(hash, out);
-  assert.equal(await sha256(out), sum);
+  await assertSameFile(out, file);
 }
 
 /** The same without a new request: the transfer continues automatically. */
-async function finishByItself(receiver, hash, reported, t) {
+async function finishByItself(receiver, hash, reported) {
   await untilStored(receiver, hash, BULK_MS);
   await assertHeldIsTrue(receiver, hash);
   const [{ id }] = (await receiver.api('GET', '/transfers')).items;
@@ -101,7 +99,7 @@ async function finishByItself(receiver, hash, reported, t) {
   const [, brought] = /direction="in",kind="verified"\} (\d+)/.exec(metrics);
   assert.ok(Number(brought) <= SIZE - reported,
     `brought ${brought}, but had said to hold ${reported}`);
-  await assertWhole(receiver, hash, t);
+  await assertWhole(receiver, hash);
 }
 
 /** Files below a node's folder. */
@@ -124,7 +122,7 @@ test(`a receiver is killed ${TIMES} times`, { timeout: 300_000 }, async (t) => {
     const receiver = await Firnd.start(t, { args: QUICK });
     const reported = await runForAWhile(receiver, ticket);
     await receiver.killAndRestart();
-    await finishByItself(receiver, hash, reported, t);
+    await finishByItself(receiver, hash, reported);
     assert.equal(await receiver.stop(), 0);
     assert.deepEqual(files(receiver), files(calm));
     if (reported > 0 && reported < SIZE) midway.push(reported);
@@ -148,7 +146,7 @@ test(`a provider is killed ${TIMES} times`, { timeout: 300_000 }, async (t) => {
     await receiver.call('DELETE', `/api/v1/transfers/${id}`);
     const { state } = await receiver.ended(id);
     await provider.restart({ samePort: true });
-    await finish(receiver, provider, hash, reported, t);
+    await finish(receiver, provider, hash, reported);
     assert.equal(await receiver.stop(), 0);
     if (state === 'cancelled') midway.push(reported);
   }

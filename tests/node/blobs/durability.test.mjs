@@ -1,6 +1,7 @@
 // Content that is intact in the page cache, but not on the device.
 
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -11,8 +12,8 @@ import { FailingDisk } from '../lib/failing_disk.mjs';
 import { fileOf, hasFile, sql } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
-const testOnDisk = (name, run) => test(name, async (t) => {
-  const disk = await FailingDisk.create(t);
+const testOnDisk = (name, run, options) => test(name, async (t) => {
+  const disk = await FailingDisk.create(t, options);
   return disk ? run(t, disk) : t.skip('needs root, FUSE and loop devices');
 });
 
@@ -67,6 +68,26 @@ describe('the page cache is not the disk', { concurrency: 2 }, () => {
       assert.deepEqual([found.ok, found.bad_bytes], [false, 16_384]);
     }
   });
+
+  testOnDisk('verification and the scrub find damage under the cached pages of a compressed file on Btrfs', async (t, disk) => {
+    const [host, peer] = await Promise.all([startOn(t, disk), startNode(t, { name: 'peer' })]);
+    await formCluster([host, peer]);
+    const addDamaged = async () => {
+      // zstd stores the random half verbatim, at the start of the extent.
+      const bytes = Buffer.concat([randomBytes(65_536), Buffer.alloc(65_536, 'text')]);
+      const { hash } = await host.addBytes(bytes);
+      await peer.fetch({ hash, peers: [host.peer] });
+      assert.ok(await disk.flipBit(bytes.subarray(100, 132)));
+      return { hash, bytes };
+    };
+    const verify = async ({ hash }) => (await host.api('POST', `/blobs/${hash}/verify`)).ok;
+    const first = await addDamaged();
+    assert.equal(await verify(first), false);
+    await until('the peer has repaired the file', () => verify(first));
+    const second = await addDamaged();
+    await host.succeed(['config', 'set', 'store.scrub_interval=1s']);
+    await host.untilLogged(new RegExp(`${second.hash}: \\d+ bytes are damaged`));
+  }, { type: 'btrfs' });
 
   testOnDisk('the scrub rebuilds a hash tree that is damaged under cached pages', async (t, disk) => {
     const host = await startOn(t, disk, '--store.scrub_interval=1s');

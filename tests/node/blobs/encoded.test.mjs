@@ -6,7 +6,7 @@ import { closeSync, ftruncateSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
-import { sha256 } from '../lib/content.mjs';
+import { assertSameFile } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { BULK_MS } from '../lib/iroh.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -33,7 +33,7 @@ before(() => {
 async function assertHasDisk(node, hash) {
   const copy = join(dir, node.id);
   await node.getFile(hash, copy);
-  assert.equal(await sha256(copy), await sha256(disk));
+  await assertSameFile(copy, disk);
 }
 
 for (const victim of ['sender', 'receiver']) {

@@ -1,6 +1,6 @@
 // Peers that send wrong bytes, wrong sizes, stop, hang, or are not there.
 // The transfer fails, the node keeps running, and the error names the peer and its
-// fault. The peers are iroh 1.1 endpoints with forged answers.
+// fault. The peers are iroh 1.x endpoints with forged answers.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

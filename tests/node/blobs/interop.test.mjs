@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { before, test } from 'node:test';
 
 import {
-  collectionNames, hashSequence, pattern, recorded, sha256, writeRandom,
+  assertSameFile, collectionNames, hashSequence, pattern, recorded, writeRandom,
 } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { BULK_MS, Iroh035, Iroh1 } from '../lib/iroh.mjs';
+import { BULK_MS, Iroh035, Iroh1, VERSIONS_1 } from '../lib/iroh.mjs';
 import { removeDir, tempDir } from '../lib/scope.mjs';
 
 const BIG = 100_000_000;
@@ -44,7 +44,7 @@ async function addCollection(firnd) {
 
 async function assertSameFiles(dirOut) {
   for (const { name, path } of files) {
-    assert.equal(await sha256(join(dirOut, name)), await sha256(path), name);
+    await assertSameFile(join(dirOut, name), path);
   }
 }
 
@@ -70,7 +70,7 @@ test('iroh 0.35 fetches 100 MB from Firn by its ticket', async (t) => {
   assert.equal(await iroh.knows(firnd.id), false);
   await iroh.download(await firnd.ticket(hash));
   await iroh.exportBlob(hash, out);
-  assert.equal(await sha256(out), await sha256(big));
+  await assertSameFile(out, big);
 });
 
 test('iroh 0.35 fetches a collection from Firn', async (t) => {
@@ -99,7 +99,7 @@ test('Firn fetches 100 MB from iroh 0.35 by its ticket', async (t) => {
   assert.deepEqual(transfer.sources.map((s) => [s.peer, s.bytes]),
     [[iroh.id, BIG]]);
   await firnd.getFile(hash, out);
-  assert.equal(await sha256(out), await sha256(big));
+  await assertSameFile(out, big);
 });
 
 test('Firn fetches a collection from iroh 0.35', async (t) => {
@@ -135,60 +135,62 @@ test('Firn passes on to iroh what it got from iroh', async (t) => {
   await assertSameFiles(out);
 });
 
-test('iroh 1.1 gets the recorded bytes from Firn', async (t) => {
-  const [firnd, iroh] = await Promise.all([Firnd.start(t), Iroh1.start(t)]);
-  const names = [
-    'whole_65537', 'range_17_18_of_65537', 'last_chunk_of_65537',
-    'beyond_end_100_200_of_65537', 'whole_0',
-  ];
-  const streams = names.map(recorded);
-  await firnd.addBytes(pattern(65537));
+for (const version of VERSIONS_1) {
+  test(`iroh ${version} gets the recorded bytes from Firn`, async (t) => {
+    const [firnd, iroh] = await Promise.all([Firnd.start(t), Iroh1.start(t, version)]);
+    const names = [
+      'whole_65537', 'range_17_18_of_65537', 'last_chunk_of_65537',
+      'beyond_end_100_200_of_65537', 'whole_0',
+    ];
+    const streams = names.map(recorded);
+    await firnd.addBytes(pattern(65537));
 
-  const { remote, responses } = await iroh.ask(
-    { id: firnd.id, addresses: firnd.p2p }, streams.map((s) => s.request));
-  assert.equal(remote, firnd.id);
-  for (const [i, name] of names.entries()) {
-    assert.ok(Buffer.from(responses[i]).equals(streams[i].response), name);
-  }
-});
+    const { remote, responses } = await iroh.ask(
+      { id: firnd.id, addresses: firnd.p2p }, streams.map((s) => s.request));
+    assert.equal(remote, firnd.id);
+    for (const [i, name] of names.entries()) {
+      assert.ok(Buffer.from(responses[i]).equals(streams[i].response), name);
+    }
+  });
 
-// Firn changes the keys of a connection after its first 256 KiB.
-test('iroh 1.1 gets 4 MiB from Firn, across a key update', async (t) => {
-  const [firnd, iroh] = await Promise.all([Firnd.start(t), Iroh1.start(t)]);
-  const [groups, groupLen, parentLen] = [256, 16384, 64];
-  const content = pattern(groups * groupLen);
-  const { hash } = await firnd.addBytes(content);
+  // Firn changes the keys of a connection after its first 256 KiB.
+  test(`iroh ${version} gets 4 MiB from Firn, across a key update`, async (t) => {
+    const [firnd, iroh] = await Promise.all([Firnd.start(t), Iroh1.start(t, version)]);
+    const [groups, groupLen, parentLen] = [256, 16384, 64];
+    const content = pattern(groups * groupLen);
+    const { hash } = await firnd.addBytes(content);
 
-  const { responses } = await iroh.ask({ id: firnd.id, addresses: firnd.p2p },
-    [Buffer.from(`00${hash}01000100`, 'hex')]);
-  const stream = Buffer.from(responses[0]);
-  assert.equal(stream.length, 8 + content.length + (groups - 1) * parentLen);
-  assert.ok(stream.subarray(-groupLen).equals(content.subarray(-groupLen)));
-});
+    const { responses } = await iroh.ask({ id: firnd.id, addresses: firnd.p2p },
+      [Buffer.from(`00${hash}01000100`, 'hex')]);
+    const stream = Buffer.from(responses[0]);
+    assert.equal(stream.length, 8 + content.length + (groups - 1) * parentLen);
+    assert.ok(stream.subarray(-groupLen).equals(content.subarray(-groupLen)));
+  });
 
-test('iroh 1.1 reaches Firn by an endpoint ticket', async (t) => {
-  const [firnd, iroh] = await Promise.all([Firnd.start(t), Iroh1.start(t)]);
-  const { request, response } = recorded('whole_1025');
-  const { hash } = await firnd.addBytes(pattern(1025));
+  test(`iroh ${version} reaches Firn by an endpoint ticket`, async (t) => {
+    const [firnd, iroh] = await Promise.all([Firnd.start(t), Iroh1.start(t, version)]);
+    const { request, response } = recorded('whole_1025');
+    const { hash } = await firnd.addBytes(pattern(1025));
 
-  const ticket = await firnd.ticket(hash, { format: 'endpoint' });
-  const { responses } = await iroh.ask({ ticket }, [request]);
-  assert.ok(Buffer.from(responses[0]).equals(response));
-});
+    const ticket = await firnd.ticket(hash, { format: 'endpoint' });
+    const { responses } = await iroh.ask({ ticket }, [request]);
+    assert.ok(Buffer.from(responses[0]).equals(response));
+  });
 
-test('iroh 1.1 accepts a connection from Firn and answers it', async (t) => {
-  const [firnd, iroh] = await Promise.all([Firnd.start(t), Iroh1.start(t)]);
-  const whole = recorded('whole_65537');
-  const root = whole.request.subarray(0, 33); // Get, and the hash
-  // The length of the first range that Firn requests grows with the round-trip time, and always
-  // covers this blob.
-  await iroh.answer([
-    recorded('last_chunk_of_65537'), { hash: root.subarray(1), response: whole.response },
-  ]);
+  test(`iroh ${version} accepts a connection from Firn and answers it`, async (t) => {
+    const [firnd, iroh] = await Promise.all([Firnd.start(t), Iroh1.start(t, version)]);
+    const whole = recorded('whole_65537');
+    const root = whole.request.subarray(0, 33); // Get, and the hash
+    // The length of the first range that Firn requests grows with the round-trip time, and always
+    // covers this blob.
+    await iroh.answer([
+      recorded('last_chunk_of_65537'), { hash: root.subarray(1), response: whole.response },
+    ]);
 
-  const hash = root.subarray(1).toString('hex');
-  const peers = [`${iroh.id}@${iroh.addresses[0]}`];
-  const transfer = await firnd.fetch({ hash, peers });
-  assert.equal(transfer.sources[0].peer, iroh.id);
-  assert.ok((await firnd.getBytes(hash)).equals(pattern(65537)));
-});
+    const hash = root.subarray(1).toString('hex');
+    const peers = [`${iroh.id}@${iroh.addresses[0]}`];
+    const transfer = await firnd.fetch({ hash, peers });
+    assert.equal(transfer.sources[0].peer, iroh.id);
+    assert.ok((await firnd.getBytes(hash)).equals(pattern(65537)));
+  });
+}

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { sha256, writeRandom } from '../lib/content.mjs';
+import { assertSameFile, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf } from '../lib/stored.mjs';
@@ -41,5 +41,5 @@ test('a transferred file leaves the page cache, except for what a client has rea
   assert.ok(cachedBytes(receiver, hash) >= 4 * MiB);
 
   await receiver.getFile(hash, `${file}.copy`);
-  assert.equal(await sha256(`${file}.copy`), await sha256(file));
+  await assertSameFile(`${file}.copy`, file);
 });

@@ -9,7 +9,7 @@ import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { sha256, writeRandom } from '../lib/content.mjs';
+import { assertSameFile, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { peakBytes, residentBytes, resetPeak } from '../lib/proc.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -72,7 +72,9 @@ for (const size of SIZES) {
 
 test(`a blob of ${BIG} bytes, in little memory`, { timeout: LONG_MS },
   async (t) => {
-    const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+    // The peak includes the mapped pages of each connection, and a larger host opens several.
+    // status/daemon checks the allocated memory of such a host.
+    const [a, b] = await Promise.all([Firnd.start(t, { cores: 2 }), Firnd.start(t, { cores: 2 })]);
     const dir = tempDir(t);
     const path = writeRandom(join(dir, 'content'), BIG);
     const nodes = [a, b];
@@ -91,5 +93,5 @@ test(`a blob of ${BIG} bytes, in little memory`, { timeout: LONG_MS },
       const grown = peakBytes(nodes[i].pid) - before[i];
       assert.ok(grown < GROWTH, `the ${name} grew by ${grown} bytes`);
     }
-    assert.equal(await sha256(join(dir, 'out')), await sha256(path));
+    await assertSameFile(join(dir, 'out'), path);
   });

@@ -6,8 +6,11 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { recorded, sha256, writeRandom } from '../lib/content.mjs';
-import { Iroh035, Iroh1 } from '../lib/iroh.mjs';
+import { assertSameFile, recorded, writeRandom } from '../lib/content.mjs';
+import { Internet } from '../lib/internet.mjs';
+import { Iroh035, Iroh1, IrohFiles } from '../lib/iroh.mjs';
+import { IrohRelay } from '../lib/iroh_relay.mjs';
+import { netnsMissing } from '../lib/netns.mjs';
 import { measure, residentBytes } from '../lib/proc.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
@@ -30,7 +33,7 @@ test('iroh 0.35 fetches a blob and a collection from iroh 0.35', async (t) => {
   assert.ok(residentBytes(b.pid) > 1e7);
   assert.equal((await b.status(blob)).type, 'Complete');
   await b.exportBlob(blob, join(dir, 'copy'));
-  assert.equal(await sha256(join(dir, 'copy')), await sha256(files[0].path));
+  await assertSameFile(join(dir, 'copy'), files[0].path);
 
   const all = await a.addCollection(files);
   await b.download(await a.ticket(all, { sequence: true }));
@@ -39,7 +42,7 @@ test('iroh 0.35 fetches a blob and a collection from iroh 0.35', async (t) => {
   assert.ok(await b.knows(a.id));
 });
 
-test('iroh 1.1 endpoints exchange a recorded request and answer', async (t) => {
+test('iroh 1.x endpoints exchange a recorded request and answer', async (t) => {
   const [a, b] = await Promise.all([Iroh1.start(t), Iroh1.start(t)]);
   const whole = recorded('whole_65537');
   const last = recorded('last_chunk_of_65537');
@@ -52,3 +55,22 @@ test('iroh 1.1 endpoints exchange a recorded request and answer', async (t) => {
     [whole.response, last.response, Buffer.alloc(0)]);
   assert.equal((await a.seen()).length, 3);
 });
+
+test('iroh 1.x endpoints without UDP exchange a file through the relay of the tests',
+  { skip: netnsMissing({ nft: true }) }, async (t) => {
+    const internet = await Internet.create(t);
+    const relay = await IrohRelay.start(t, internet.servers);
+    const start = async (name, options) =>
+      IrohFiles.start(t, { ns: await internet.host(name, options), relay: relay.url });
+    const [a, b] = [await start('a', { nat: 'symmetric' }), await start('b', { udp: false })];
+    await relay.stop();
+    await relay.resume();
+    await relay.untilLoggedIn(a, b);
+    const dir = tempDir(t);
+    const file = writeRandom(`${dir}/file`, 100_000);
+    assert.deepEqual(await b.get(await a.share([file]), `${dir}/out`), { isRelayed: true });
+    await assertSameFile(`${dir}/out/file`, file);
+    const { bytes, violations } = await relay.stats();
+    assert.ok(bytes > 100_000, `${bytes} bytes`);
+    assert.deepEqual(violations, []);
+  });

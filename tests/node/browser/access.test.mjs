@@ -274,6 +274,22 @@ test('the page creates and changes users and tokens of the cluster', { skip: mis
   await dialog.getByLabel('Name').fill('ci');
   await press('Create token', dialog);
   await dialog.getByText(/FIRN_TOKEN=firn_cluster_/).waitFor();
-  await untilRow(/ci\s*cluster/);
+  await untilRow(/ci\s*cluster.*admin.*in (29|30) d/);
+  await page.keyboard.press('Escape');
+  await press('Renew ci');
+  await press('Renew', dialog);
+  await untilRow(/ci\s*cluster.*in 36\d d/);
+
+  await node.succeed(['passwd', 'anna', '--cluster', '--role', 'admin'], { env: { FIRN_DATA_DIR: node.dir }, input: `${PASSWORD}\n` });
+  const login = await node.api('POST', '/session', { json: { user: 'anna', password: PASSWORD, machine: 'pc' } });
+  const token = (await node.succeed(['token', 'new', 'laptop'], { env: { FIRN_TOKEN: login.token } })).out.trim();
+  await page.locator('.tabs').getByRole('link', { name: 'Users' }).click();
+  await press('More for anna');
+  await page.getByRole('menuitem', { name: 'Remove…' }).click();
+  await dialog.getByText('token laptop on').waitFor();
+  await dialog.getByLabel('Revoke them').check();
+  await press('Remove user', dialog);
+  await dialog.waitFor({ state: 'hidden' });
+  assert.equal((await node.call('GET', '/api/v1/node', { headers: { authorization: `Bearer ${token}` } })).status, 401);
   assertCalm(page);
 });

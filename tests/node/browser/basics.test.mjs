@@ -154,9 +154,9 @@ test('the page of a real node', { skip: missing }, async (t) => {
     const failed = page.locator('.transfer[data-state=failed]');
     await failed.waitFor();
     assert.notEqual((await failed.locator('.transfer-error').innerText()).trim(), '');
-    await page.fill('#fetch-what', 'nonsense');
+    await page.fill('#fetch-what', 'non/sense');
     await page.click('button:text-is("Fetch")');
-    assert.match(await page.locator('.form-error').innerText(), /neither a ticket/);
+    assert.match(await page.locator('.form-error').innerText(), /not a file name, a ticket/);
     await page.fill('#fetch-what', '');
     await goTo(page, 'Files');
   });

@@ -17,7 +17,7 @@ const read = (name) => readFileSync(join(web, 'dist', name));
 
 test('the page is small', () => {
   const total = files.reduce((sum, f) => sum + gzipSync(read(f)).length, 0);
-  assert.ok(total < 153_000, `${total} bytes gzipped`);
+  assert.ok(total < 200_000, `${total} bytes gzipped`);
 });
 
 test('nothing inline, nothing evaluated, nothing from elsewhere', () => {

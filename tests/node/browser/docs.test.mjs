@@ -152,7 +152,7 @@ test('a value is written, unless it would cost more than was meant', { skip: mis
     await card(page).locator('pre').getByText('theirs').waitFor();
   });
 
-  await t.test('a new one, that takes others along only when wished for', async () => {
+  await t.test('a new one, for which a node of 0.6.0 removes others only after a confirmation', async () => {
     await press(page, 'New key');
     await page.fill('#new-key', 'a');
     await page.fill('#new-value', 'all');

@@ -124,7 +124,7 @@ test('a cluster of twelve nodes', { skip: missing }, async (t) => {
     await notice('The limits were saved');
     const { hash } = await second.addBytes(noise(12_000_000));
     await press(page, 'Overview');
-    await tabTo(page, 'Ticket or hash');
+    await tabTo(page, 'Name, ticket or hash');
     await page.keyboard.insertText(await second.ticket(hash));
     await page.keyboard.press('Enter');
     await page.locator('.transfer-line').waitFor();

@@ -138,7 +138,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
   });
 
   await t.test('system documents are hidden by default', async () => {
-    await tab('Documents');
+    await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Documents' }).click();
     await page.getByRole('link', { name: 'cluster-config', exact: true }).waitFor();
     assert.equal(await page.getByRole('link', { name: /node-state|catalogue|config-/ }).count(), 0);
     await page.getByLabel('Show system documents').check();
@@ -243,6 +243,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await button('host/100').waitFor();
     await alder.stop();
     await page.getByText('No majority.').waitFor({ timeout: 60_000 });
+    await page.locator('.sidebar .pill').getByText('Stale').waitFor();
     await press('host/100');
     await shows('x');
     await untilDisabled(button('Edit'), /majority/);

@@ -13,12 +13,10 @@ import { foldersAbove, foldersOf, fromBase64, hexLines, indented, isSameKey, key
 import { eventTexts } from '../../../web/src/lib/event_texts.js';
 import { ago, clock, duration, milliseconds, percent, rate, roundRateUp, share, size, visible }
   from '../../../web/src/lib/format.js';
-import { bundlesBetween, bundlesToDraw, isSlowSite, problemOf } from '../../../web/src/lib/bundles.js';
 import { expireGraph, fullness, ghostMs, isLost, newGraph, updateGraph, withMembers }
   from '../../../web/src/lib/graph.js';
-import { layOut } from '../../../web/src/lib/graph_layout.js';
 import { happenings } from '../../../web/src/lib/happened.js';
-import { advice, parseReadyz, quality, thickness } from '../../../web/src/lib/health.js';
+import { advice, parseReadyz, quality } from '../../../web/src/lib/health.js';
 import { connectTo, isPeer, parseParts, parseTime, recognise, splitPeers }
   from '../../../web/src/lib/input.js';
 import { daysText, hoursText, isSetAtRunTime, parseSpeed, settingText, speedText, whatText, whenText }
@@ -29,7 +27,7 @@ import { configStatus, imageStatus } from '../../../web/src/lib/node_status.js';
 import { describeProblem } from '../../../web/src/lib/problems.js';
 import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
 import { findingsOfParts, summaryOf, issuesOf, nodeCounts } from '../../../web/src/lib/verdict.js';
-import { awayPeer, killed, mesh, nodeId, peer, ring, topologyLink, topologyNode }
+import { awayPeer, killed, mesh, nodeId, peer, topologyLink, topologyNode }
   from '../lib/fake_network.mjs';
 
 test('sizes and rates have three digits and round down', () => {
@@ -71,10 +69,10 @@ test('what was pasted is recognised', () => {
     `firn get ${ticket.replace(/.{30}/g, '$&\r\n  ')}`, ticket.replace(/.{30}/g, '$& ')])
     assert.deepEqual(recognise(text), { kind: 'ticket', value: ticket }, text);
   assert.equal(recognise(`firn get ${hex} -o out`).value, hex.toLowerCase());
-  assert.equal(recognise('firn get photos').kind, 'unknown');
+  assert.deepEqual(recognise('firn get photos'), { kind: 'name', value: 'photos' });
   assert.equal(recognise('').kind, 'empty');
-  assert.equal(recognise('blob1').kind, 'unknown');
-  assert.equal(recognise('javascript:alert(1)').kind, 'unknown');
+  assert.equal(recognise('blob1').kind, 'name');
+  assert.equal(recognise('https://example.org/a').kind, 'unknown');
 });
 
 test('peers', () => {
@@ -117,57 +115,6 @@ test('the worse of delay and loss names a link', () => {
   assert.equal(quality({ rtt_ms: 1, loss: 0.05 }), 'poor');
   assert.equal(quality({ rtt_ms: 900, loss: 0 }), 'poor');
   assert.equal(quality({ rtt_ms: null, loss: null }), 'unknown');
-  const widths = [0, 1e3, 1e4, 1e6, 1e9, 1e15].map(thickness);
-  assert.deepEqual(widths, [...widths].sort((a, b) => a - b));
-  assert.ok(widths[0] >= 1 && widths.at(-1) <= 6);
-});
-
-const places = (graph) => new Map(
-  [...layOut([...graph.nodes.values()], 1100).places].map(([id, { x, y }]) => [id, `${x} ${y}`]));
-
-test('nodes keep their place from answer to answer', () => {
-  const graph = newGraph();
-  assert.ok(updateGraph(graph, ring(40), 0));
-  const before = places(graph);
-  assert.equal(new Set(before.values()).size, 40);
-  const slower = ring(40);
-  for (const link of slower.links) link.rtt_ms = 999;
-  assert.equal(updateGraph(graph, slower, 1), false);
-  assert.deepEqual(places(graph), before);
-  assert.equal([...graph.links.values()][0].data.rtt_ms, 999);
-});
-
-test('a new node is placed within its site', () => {
-  const graph = newGraph();
-  for (const length of [4, 5]) {
-    const nodes = Array.from({ length }, (_, n) => topologyNode(n, { site: n % 2 ? 'oslo' : 'berlin' }));
-    updateGraph(graph, { nodes, links: [] }, 0);
-  }
-  const { groups: [berlin, oslo], places: at } = layOut([...graph.nodes.values()], 1100);
-  assert.deepEqual([berlin.name, oslo.name], ['berlin', 'oslo']);
-  assert.ok(at.get(nodeId(4)).x < berlin.x + berlin.width && berlin.x + berlin.width < oslo.x);
-});
-
-test('a link between sites names its worst problem, and hides no poor link of two nodes', () => {
-  const draw = (valuesOf) => {
-    const graph = newGraph();
-    const nodes = Array.from({ length: 15 }, (_, n) => topologyNode(n, { site: `s${n % 5}` }));
-    updateGraph(graph, { nodes, links: nodes.flatMap((_, a) => nodes.slice(0, a).map((__, b) =>
-      topologyLink(a, b, { rtt_ms: 2, loss: 0, rx_bps: 0, ...valuesOf(a, b) }))) }, 0);
-    const { groups, places: at, connect } = layOut([...graph.nodes.values()], 1100);
-    const bundles = bundlesBetween(groups);
-    const { between, single } = bundlesToDraw(groups, bundles, [...graph.links.values()]);
-    return {
-      slow: groups.filter((site) => isSlowSite(site, bundles)).map((site) => site.name),
-      problems: [...connect(between, (it) => [it.from, it.to]),
-        ...connect(single, (it) => [it.from, it.to].map((end) => at.get(end.members[0].id)))].map(problemOf).filter(Boolean),
-    };
-  };
-  assert.deepEqual(draw((a, b) => a === 5 && b === 0 && { loss: 0.3 }), { slow: [], problems: ['lossy'] });
-  assert.deepEqual(draw((a, b) => (a % 5 === 1) !== (b % 5 === 1) && { rtt_ms: 90 }),
-    { slow: ['s1'], problems: Array(4).fill('slow') });
-  assert.deepEqual(draw(() => ({ rtt_ms: 90, loss: 0.3 })).slow, [], 'no site is slower than the others');
-  assert.equal(draw(() => ({ rtt_ms: 90, loss: 0.3 })).problems[0], 'lossy');
 });
 
 test('the map calls only a replica or a pinned copy complete', () => {
@@ -175,8 +122,8 @@ test('the map calls only a replica or a pinned copy complete', () => {
     { node: 'origin', name: 'origin', state: 'none', pinned: true, connected: true, reason: '' },
     ...place ? [{ node: 'n', name: 'n', state: 'wanted', connected: true, reason: '', ...place }] : []] }, String)('n', false).text;
   assert.equal(stateOf({ progress: { state: 'failed', error: 'disk', bytes_done: 10 } }), 'failed, will retry');
-  assert.equal(stateOf({ progress: { state: 'running', bytes_done: 4, sources: ['origin'] } }), '40 % from origin');
-  assert.equal(stateOf({ progress: { state: 'paused', bytes_done: 4 } }), '40 %, paused');
+  assert.equal(stateOf({ progress: { state: 'running', bytes_done: 4, sources: ['origin'] } }), '40 % done, receiving from origin');
+  assert.equal(stateOf({ progress: { state: 'paused', bytes_done: 4 } }), '40 % done, paused');
   assert.equal(stateOf({ state: 'none', pinned: true }), 'complete');
   assert.equal(stateOf(null), 'no replica');
 });
@@ -191,7 +138,7 @@ test('a link is lost as soon as the member list says so, before the link records
   const graph = newGraph();
   const members = [0, 1, 2].map((n) => ({ id: nodeId(n), name: '', self: n === 0, linked: n === 1, state: 'online' }));
   updateGraph(graph, mesh(3), 0);
-  updateGraph(graph, withMembers(mesh(3), members, true), 1);
+  updateGraph(graph, withMembers(mesh(3), members, 'drop'), 1);
   assert.deepEqual([...graph.links.values()].filter(isLost).map(({ data }) => data), [topologyLink(0, 2)]);
 });
 
@@ -215,11 +162,9 @@ test('what is gone is marked, and then vanishes', () => {
 test('a node that comes back in time was never gone', () => {
   const graph = newGraph();
   updateGraph(graph, mesh(5), 0);
-  const before = places(graph);
   updateGraph(graph, mesh(4), 1000);
   assert.ok(updateGraph(graph, mesh(5), 2000));
   assert.equal(expireGraph(graph, 1000 + ghostMs), false);
-  assert.deepEqual(places(graph), before);
   assert.ok(![...graph.links.values()].some(isLost));
 });
 
@@ -382,13 +327,13 @@ test('the first line says that all is well, or the worst first', () => {
   assert.deepEqual(issuesOf(well), []);
   assert.equal(summaryOf(well), '2 nodes, 1 transfer, 90.0 GiB free');
   const failed = { state: 'failed', hash: 'ab'.repeat(32), name: 'x.iso', ended: '2026-12-24T09:30:00Z',
-    error: { code: 'not_found', detail: 'peer 1 says no; peer 2 says no' } };
+    error: { code: 'unreachable', detail: 'peer 1 says no; peer 2 says no' } };
   const conflict = (version) => ({ code: 'image_conflict', severity: 'warning', title: 'A conflict',
     subject: `x:${version}`, page: `images/x/${version}` });
   const shown = (...findings) => issuesOf({ ...well, transfers: [failed], findings }).map(({ text, href }) => [text, href]);
   assert.deepEqual(shown(conflict(1), ...findingsOfParts(parseReadyz('[+]loop ok\n[-]store failed: disk full'))), [
     ['The component store is failing.', '#/logs'], ['A conflict: x:1.', '#/images/x/1'],
-    ['x.iso could not be fetched: no node has the file.', '#/transfers/failed']]);
+    ['x.iso could not be fetched: no node with the file is reachable.', '#/transfers/failed']]);
   assert.deepEqual(shown(conflict(1), conflict(2))[0], ['A conflict: x:1 and x:2.', '#/images']);
   assert.equal(issuesOf({ ...well, transfers: [{ ...failed, ended: '2026-12-24T08:00:00Z' }] }).length, 0);
   const [first, second] = ['2026-12-24T09:00:00Z', '2026-12-24T09:40:00Z'];
@@ -401,7 +346,7 @@ test('the first line says that all is well, or the worst first', () => {
 test('a failed transfer is no problem after its content has arrived', () => {
   const [created, ended, later] = ['10', '20', '30'].map((minute) => `2026-12-24T09:${minute}:00Z`);
   const fetched = { id: 't', state: 'failed', hash: 'ab'.repeat(32), created, ended,
-    error: { code: 'not_found', detail: 'example.org does not have the file (HTTP 404)' } };
+    error: { code: 'timeout', detail: 'example.org did not respond' } };
   const imported = { ...fetched, hash: '0'.repeat(64), import: { image: 'deb:1.1', url: 'http://example.org/typo' } };
   const retry = (image) =>
     ({ ...imported, id: 'u', state: 'completed', created: later, import: { image, url: 'http://example.org/deb' } });
@@ -413,7 +358,28 @@ test('a failed transfer is no problem after its content has arrived', () => {
   assert.equal(problems([fetched], { files: [{ hash: fetched.hash, state: 'complete' }] }), 0);
   assert.equal(problems([fetched], { files: [{ hash: fetched.hash, state: 'partial' }] }), 1);
   assert.equal(happenings({ transfers: [imported], uploads: [], peers: [], blobs: [], nameOf: () => '' }, 9)[0].text,
-    'could not be imported: example.org does not have the file (HTTP 404)');
+    'could not be imported: example.org did not respond');
+});
+
+test('a request for missing content is no problem, but a full disk is', () => {
+  const problems = (code, more) => issuesOf({ ...well,
+    transfers: [{ state: 'failed', hash: 'ab'.repeat(32), ended: '2026-12-24T09:30:00Z', error: { code }, ...more }] }).length;
+  assert.equal(problems('not_found', { import: { url: 'http://example.org/typo' } }), 0);
+  assert.deepEqual(['not_found', 'unreachable', 'no_space'].map((code) => problems(code, { keep: 'cache' })), [0, 0, 1]);
+});
+
+test('the names that a node gives to held content are shown in words', () => {
+  assert.deepEqual([{ name: 'config:nginx', format: 'hash_seq' }, { name: 'config:1', format: 'raw' }, { name: 'pinned:web:2' },
+    { name: 'pinned:1' }, { tags: ['image-rollout:web:stable:previous'] }].map(titleOf),
+  ['nginx', 'config:1', 'web:2', 'pinned:1', 'web:stable (previous)']);
+});
+
+test('a halt is listed once, with or without its event', () => {
+  const rollout = { name: 'nginx', revision: 2 };
+  const lines = (...events) => happenings({ transfers: [], uploads: [], peers: [], blobs: [], halted: [rollout], events }, 9)
+    .map((it) => [it.text, it.at]);
+  assert.deepEqual(lines(), [['rollout of revision 2 halted', 0]]);
+  assert.deepEqual(lines({ at: 5, type: 'rollout', data: { ...rollout, news: 'failed' } }), [['rollout of revision 2 halted', 5]]);
 });
 
 test('an event does not remove the name of a listed transfer', () => {
@@ -469,12 +435,12 @@ test('the map agrees with the member list and the tile', () => {
   const nodes = [0, 1, 2, 3].map((n) => topologyNode(n, { site: `s${n % 2}` }));
   const members = [0, 1].map((n) => ({ id: nodeId(n), name: '', self: n === 0, connected: true, state: 'online' }));
   const graph = newGraph();
-  updateGraph(graph, withMembers({ nodes, links: [] }, members.slice(0, 1), false), 0);
+  updateGraph(graph, withMembers({ nodes, links: [] }, members.slice(0, 1), 'mark'), 0);
   const drawn = [...graph.nodes.values()];
   assert.deepEqual(drawn.map(({ data }) => Boolean(data.isOutsider)), [false, true, true, true]);
   assert.deepEqual(nodeCounts(members.slice(0, 1), drawn), { total: 4, online: 4, sites: 2 });
   nodes[1].state = 'lost';
-  assert.equal(withMembers({ nodes, links: [] }, members, true).nodes[1].state, 'reachable');
+  assert.equal(withMembers({ nodes, links: [] }, members, 'drop').nodes[1].state, 'reachable');
 });
 
 test('disk usage counts unfinished replicas, and is unknown for an older node', () => {
@@ -528,7 +494,7 @@ test('requests of the API as code', () => {
   assert.equal(pathOf(get, { name: 'a/b c', enc: 'a' }), 'api/v1/tags/a/b%20c?enc=a');
   assert.match(pathOf(put, {}), /\{name\}$/);
   const request = { method: 'PUT', url: 'http://x/', body: put.bodyExample };
-  assert.equal(languages.curl(request), `curl -X PUT --json '{\n  "a": "it'\\''s"\n}' 'http://x/'`);
+  assert.equal(languages.curl(request), `curl --fail-with-body -X PUT --json '{\n  "a": "it'\\''s"\n}' 'http://x/'`);
   for (const language of ['Python', 'JavaScript'])
     assert.ok(languages[language](request).includes(JSON.stringify(request.body)));
 });

@@ -115,10 +115,14 @@ test('login, all tabs, logout', { skip }, async (t) => {
   });
 
   await t.test('the login form appears when the session ends', async () => {
+    await second.close(); // it would reload the other tab
+    assert.doesNotMatch(await page.textContent('.login form'), /session has ended/);
     await submit(page, { password: changed });
     await page.waitForSelector('.verdict, .troubles');
     await setPassword(node, 'a new password');
     await page.waitForSelector('.login form');
+    assert.match(await page.textContent('.login form'), /session has ended.*load balancer/s);
+    assert.equal(await page.locator('.login').evaluate((main) => getComputedStyle(main).filter), 'none');
     assert.equal(await page.locator('.verdict, .troubles').count(), 0);
   });
 });

@@ -46,7 +46,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await shows(other.locator('.page-head'), 'Cluster lab: 2 nodes');
     await press(page, 'Close');
     await shows(row(page, birch), /birch\s*Online\s*127\.0\.0\.1:\d+\s*\d+\.\d+.*site=oslo.*free/);
-    await shows(page.locator('.map-site'), 'oslo');
+    await shows(page.locator('.map-labels .site'), 'oslo');
   });
 
   await t.test('loading an address creates no invitation, and the dialog creates one that replaces hosts', async () => {
@@ -148,15 +148,15 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
   await t.test('an offline member stays in the table and on the map, also after a restart', async () => {
     assertCalm(other);
     await birch.stop();
-    await page.locator('.map-link.lost').waitFor({ state: 'attached' });
+    await page.locator('.map-strokes .lost').waitFor({ state: 'attached' });
     assertCalm(page);
     await page.goto('about:blank');
     await atlas.stopAndRestart({ samePort: true });
     await page.goto(atlas.url('/#/nodes'));
     await shows(row(page, birch), /Offline\s*last seen .*127\.0\.0\.1:\d+\s*\d+\.\d+.*site=oslo.*free/);
-    await shows(page.locator('.map .offline'), 'birch');
-    await shows(page.locator('.map-site'), 'oslo');
-    await page.locator('.map-link.lost').waitFor({ state: 'attached' });
+    await shows(page.locator('.map-node[data-kind="offline"]'), 'birch');
+    await shows(page.locator('.map-labels .site'), 'oslo');
+    await page.locator('.map-strokes .lost').waitFor({ state: 'attached' });
   });
 
   await t.test('a member is removed, and the last one leaves with its files closed', async () => {
@@ -168,7 +168,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await shows(dialog(page), /No image or configuration is lost\.\s*birch is offline, so its files/);
     await press(dialog(page), 'Remove');
     await row(page, birch).waitFor({ state: 'detached' });
-    await page.locator('.map .offline').waitFor({ state: 'detached' });
+    await page.locator('.map-node[data-kind="offline"]').waitFor({ state: 'detached' });
     await choose(row(page, atlas), 'Leave cluster…');
     await press(dialog(page), 'Leave');
     await page.getByRole('button', { name: 'Create cluster' }).waitFor();

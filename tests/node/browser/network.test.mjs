@@ -219,7 +219,7 @@ test('the network on the page', { skip: missing }, async (t) => {
     const page = await open(tt, asCluster(await fake(tt), 7), 'Nodes');
     await page.getByRole('figure', { name: /^7 nodes.*1 offline/ }).waitFor();
     await row(page, 6).waitFor();
-    assert.deepEqual(await page.locator('.map-site b').allInnerTexts(), ['berlin', 'lisbon', 'oslo', 'paris']);
+    assert.deepEqual(await page.locator('.map-label.site rect + text').allTextContents(), ['berlin', 'lisbon', 'oslo', 'paris']);
     assert.match(await page.locator('.peers tbody tr').first().innerText(),
       /^worker-2\s+Offline\s+last seen .* ago\s+192\.0\.2\.2:8421\s+0\.1\.0\s+member\s+site=oslo\s+3\.72 GiB/);
     await assertAccessible(page);
@@ -249,10 +249,10 @@ test('the network on the page', { skip: missing }, async (t) => {
     [drain.state, image.state] = ['blocked', 'no_space'];
     await row(page, 1).getByText('Drain blocked').waitFor();
     assert.match(await page.locator('.drain-progress').innerText(), /cannot finish[^]*debian:12.*have no space/);
-    await page.locator('.map').getByText('drain blocked').waitFor();
+    await page.locator('.map-labels').getByText('drain blocked').waitFor();
     drain.state = 'done';
     await row(page, 1).getByText('Drained').waitFor();
-    await page.locator('.map').getByText('drained').waitFor();
+    await page.locator('.map-labels').getByText('drained').waitFor();
     assertCalm(page);
   });
 

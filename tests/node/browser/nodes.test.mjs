@@ -34,6 +34,7 @@ test('the node menu', { skip: missing }, async (t) => {
     await page.keyboard.type('only-');
     const hit = page.getByRole('link', { name: 'only-there File on birch' });
     await hit.click();
+    await page.getByRole('table', { name: 'On other nodes' }).getByRole('link', { name: 'only-there' }).click();
     await page.waitForSelector('.machine-mark >> text=birch');
     await page.locator('.drawer', { hasText: 'only-there' }).waitFor();
     await page.goto(alder.url('/#/files'));
@@ -56,7 +57,7 @@ test('the node menu', { skip: missing }, async (t) => {
     await page.locator('.node-card', { hasText: birch.id }).waitFor();
     await page.locator('.node-card', { hasText: /Seen by peers at.*Relay candidates.*alder/s }).waitFor();
     await goTo(page, 'Nodes');
-    await page.waitForSelector('main >> text=alder');
+    await page.waitForSelector('main >> text=alder >> visible=true');
     assert.match(page.url(), /\?node=birch#\/nodes$/);
   });
 

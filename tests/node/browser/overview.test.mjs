@@ -68,7 +68,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
   });
 
   await t.test('the addresses of released versions lead to their pages', async () => {
-    for (const [address, title] of [['machines', 'Nodes'], ['docs', 'Keys'], ['topology', 'Nodes'],
+    for (const [address, title] of [['machines', 'Nodes'], ['docs', 'Documents'], ['topology', 'Nodes'],
       ['log', 'Logs'], ['node', 'Settings'], ['limits', 'Transfers'], ['%', 'Overview']]) {
       await page.goto(atlas.url(`/#/${address}`));
       await page.locator('.pages [aria-current=page]', { hasText: title }).waitFor();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { currentOf, previousOf } from '../../../web/src/lib/configs.js';
-import { bytesOf, hostsOf, stateOf } from '../../../web/src/lib/rollouts.js';
+import { bytesOf, hostsOf, newsOf, stateOf } from '../../../web/src/lib/rollouts.js';
 import { assertAccessible, assertCalm, missing, openBrowser, openContext, openPage, overflow, poorContrast, press }
   from '../lib/browser.mjs';
 import { fakeCluster } from '../lib/fake_cluster.mjs';
@@ -18,6 +18,13 @@ test('the bar counts the bytes of the targets that are not skipped', () => {
   assert.equal(bytesOf({ size: 1000, hash: 'b', targets: [{ hash: 'a' }, { hash: 'b' }] }).percent, 50);
   assert.deepEqual(bytesOf({ counts: { done: 1, total: 4 } }), { percent: 25, text: '' });
   assert.equal(bytesOf({ size: 1000, targets: [] }).percent, 0);
+});
+
+test('the words of a rollout claim no more than the node knows', () => {
+  assert.equal(bytesOf({ size: 100, targets: [{ state: 'pending', bytes_done: 0 }] }).text, '100 B in total');
+  assert.deepEqual([3, 4].map((done) => newsOf({ news: 'completed', text: `${done} of 4 targets have web:1.` })),
+    ['reached 3 of 4 targets', 'completed']);
+  assert.equal(hostsOf({ targets: [{ node: 'a', state: 'offline', reason: 'it is offline' }] })[0].text, 'offline');
 });
 
 test('a host with several followers has one cell, in the most urgent state', () => {

@@ -32,7 +32,7 @@ test('rollouts', { skip: missing }, async (t) => {
   const open = (address) => page.goto(atlas.url(`/#/${address}`));
   const card = page.getByRole('region', { name: /^Rollout of/ });
   const dialog = page.getByRole('dialog').and(page.locator('dialog'));
-  const tile = ({ id }) => page.locator(`.map [data-id="${id}"]`);
+  const mapShows = ({ id }, hasText) => page.locator(`.map [data-id="${id}"]`, { hasText }).waitFor();
   const confirm = async (name) => {
     await press(dialog, name);
     await dialog.waitFor({ state: 'detached' });
@@ -77,10 +77,10 @@ test('rollouts', { skip: missing }, async (t) => {
 
     await card.getByRole('link', { name: 'Watch' }).click();
     await shows(page.locator('.map-summary'), progress);
-    await shows(tile(fast), /complete/);
-    await shows(tile(slow), /\d+ % from/);
-    await shows(tile(atlas), /not a target, has a copy/);
-    await shows(page.locator('.legend'), /1 complete/);
+    await mapShows(fast, /complete/);
+    await mapShows(slow, /\d+ % done, receiving from/);
+    await mapShows(atlas, /not a target, has a copy/);
+    await shows(page.locator('.legend'), /complete on 1 node/);
     await assertFits('map');
 
     await open('images/web');
@@ -117,14 +117,16 @@ test('rollouts', { skip: missing }, async (t) => {
     assert.equal((await atlas.api('GET', '/images/web/stable')).version, '1');
   });
 
-  await t.test('ending a preload leaves the channel alone', async () => {
-    await atlas.api('PATCH', '/images/web/stable/rollout', { json: { preload: '3' } });
-    await shows(card, /web:3\. The channel has not moved yet/);
-    await choose(card, 'End preload…');
-    await confirm('End preload');
-    await card.waitFor({ state: 'detached' });
-    const { version, preloading } = await atlas.api('GET', '/images/web/stable/rollout');
-    assert.deepEqual([version, preloading], ['1', false]);
+  await t.test('ending a preload, or rolling back one without a promotion, leaves the channel alone', async () => {
+    for (const openDialog of [() => choose(card, 'End preload…'), () => press(card, 'Roll back')]) {
+      await atlas.api('PATCH', '/images/web/stable/rollout', { json: { preload: '3' } });
+      await shows(card, /web:3\. The channel has not moved yet/);
+      await openDialog();
+      await confirm('End preload');
+      await card.waitFor({ state: 'detached' });
+      const { version, preloading } = await atlas.api('GET', '/images/web/stable/rollout');
+      assert.deepEqual([version, preloading], ['1', false]);
+    }
   });
 
   await t.test('a rollback only ends a preload for which a job waits', async () => {
@@ -136,9 +138,9 @@ test('rollouts', { skip: missing }, async (t) => {
     assert.equal((await atlas.api('GET', '/images/web/stable')).version, '1');
   });
 
-  await t.test('a preload without a job does not absorb a rollback, even if the map has shown it', async () => {
+  await t.test('a promotion without a job does not absorb a rollback, even if the map has shown it', async () => {
     await atlas.quiet('images', 'promote', 'web:2', 'stable');
-    await atlas.api('PATCH', '/images/web/stable/rollout', { json: { preload: '3' } });
+    await atlas.api('PATCH', '/images/web/stable/rollout', { json: { preload: '3', promotion: true } });
     await open('nodes/image/web/stable');
     await shows(page.locator('.map-summary'), /web:3/);
     await until('no job waits', async () => !(await atlas.api('GET', '/images/web/stable/rollout')).attended);
@@ -188,17 +190,21 @@ test('rollouts', { skip: missing }, async (t) => {
     await shows(card, /Stage 1 0\/1 \w+ failed Stage 2 0\/1 \w+ waiting/);
     await card.getByRole('button', { name: 'Resume' }).waitFor();
     await shows(page.locator('.page-title'), /Revision 1 is current/);
-    await shows(page.getByRole('table', { name: 'Followers' }), / 1 failed .* 2 pending its stage has not started/);
+    await shows(page.getByRole('table', { name: 'Followers' }), / 1 failed .* 2 waiting its stage has not started/);
     await assertFits('configuration');
 
     await card.getByRole('link', { name: 'Watch' }).click();
-    await shows(page.locator('.map'), /failed, stage 1/);
-    await shows(page.locator('.legend'), /1 in a later stage/);
+    await shows(page.locator('.map-problems'), /failed, stage 1/);
+    await shows(page.locator('.legend'), /in a later stage on 1 node/);
     await assertFits('stages');
 
     await open('');
     await shows(page.locator('.verdict'), /The rollout of nginx awaits a decision/);
-    assert.deepEqual((await page.locator('main').innerText()).match(/halted|stuck|could not apply|revision 2 failed/gi), ['Halted']);
+    await page.reload();
+    await card.waitFor();
+    await shows(page.locator('.happened'), /nginx rollout of revision 2 halted (?!earlier)/);
+    await shows(page.locator('.verdict'), /awaits a decision/);
+    assert.deepEqual((await page.locator('main').innerText()).match(/halted|stuck|could not apply|revision 2 failed/gi), ['Halted', 'halted']);
     await shows(page.locator('.tiles'), /Files 5/);
     assert.doesNotMatch(await page.locator('.happened').innerText(), /was added|read \d+ B/);
     await assertFits('halt');

@@ -66,7 +66,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await report(birch, { revision: 1, failed_revision: 2, error: `check failed\n${evil} ${'x'.repeat(300)}` });
     await row('Configurations', '1 of 2 applied, 1 failed').waitFor();
     await goTo(page, 'Files');
-    await page.getByText('configuration nginx').first().waitFor();
+    await page.locator('.blob', { hasText: /nginx.*configuration/s }).first().waitFor();
     await goTo(page, 'Overview');
     await page.locator('.issue', { hasText: 'Followers could not apply a configuration: nginx.' }).getByRole('link').click();
     await row('Followers', 'birch').getByText(`Revision 2: check failed ${evil}`).waitFor();

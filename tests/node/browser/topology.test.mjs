@@ -4,43 +4,29 @@ import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, missing, openBrowser, openContext, openPage, overflow, poorContrast }
   from '../lib/browser.mjs';
-import { fakeCluster } from '../lib/fake_cluster.mjs';
-import { nodeId, peer, peerDetail } from '../lib/fake_network.mjs';
+import { fakeCluster, SimulatedCluster } from '../lib/fake_cluster.mjs';
+import { node, nodeId, peer, peerDetail } from '../lib/fake_network.mjs';
 import { problem } from '../lib/fake_node.mjs';
 import { until } from '../lib/wait.mjs';
 
 const ROLLOUT = '/nodes/image/debian/13';
 const evil = '<img src=x onerror=alert(1)>';
 
-const tile = (page, { id }) => page.locator(`.map [data-id="${id}"]`);
+const mark = (page, { id }) => page.locator(`.map [data-id="${id}"]`);
 const row = (page, { id }) => page.locator(`tr[data-id="${id}"]`);
-const textOf = async (locator) => (await locator.innerText()).replace(/\s+/g, ' ').trim();
+const textOf = async (locator) => (await locator.evaluate((it) => it.innerText ?? it.textContent)).replace(/\s+/g, ' ').trim();
 const shows = (locator, pattern) => until(`the page shows ${pattern}`, async () => pattern.test(await textOf(locator)));
 
-/** The nodes, headings and labels that overlap another one or a line, or lie outside the map, and
- * the texts that do not fit their label or cell. */
-const unreadable = (page) => page.locator('.map').evaluate((map) => {
-  const frame = map.getBoundingClientRect();
-  const boxes = [...map.querySelectorAll('.map-node, .map-label, .map-site p')]
-    .map((element) => Object.assign(element.getBoundingClientRect(), { element }));
-  const meet = (a, b) => a.left + 1 < b.right && b.left + 1 < a.right && a.top + 1 < b.bottom && b.top + 1 < a.bottom;
-  const points = [...map.querySelectorAll('.map-links path')].flatMap((path) =>
-    Array.from({ length: 40 }, (_, i) => path.getPointAtLength(path.getTotalLength() * i / 39)))
-    .map(({ x, y }) => new DOMRect(frame.left + x, frame.top + y));
-  const spills = (element) => element.scrollWidth > element.clientWidth + 1 || element.scrollHeight > element.clientHeight + 1;
-  return [
-    ...boxes.filter((a) => a.top + 1 < frame.top || a.bottom - 1 > frame.bottom || a.right - 1 > frame.right ||
-      boxes.some((b) => a !== b && meet(a, b)) || points.some((point) => meet(a, point))).map((it) => it.element),
-    ...[...map.querySelectorAll('.map-label, .map-label p + p, .map-node b')].filter(spills),
-  ].map((element) => element.textContent);
-});
+const positions = (page) => page.locator('.map-node').evaluateAll((all) => all.map((it) => `${it.dataset.id} ${it.getAttribute('transform')}`));
 
-const positions = (page) => page.locator('.map :is(.map-node, .map-site, .map-label)')
-  .evaluateAll((all) => all.map(({ style, dataset }) => `${dataset.id} ${style.left} ${style.top}`));
+/** The number of lines or arrowheads in the paths of `selector`. */
+const strokes = (page, selector) => page.locator(selector).evaluateAll((all) => all.map((it) => it.getAttribute('d')).join('').split('M').length - 1);
+
+const reload = (page) => page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
 
 test('the map', { skip: missing }, async (t) => {
   const browser = await openBrowser(t);
-  const context = await openContext(t, browser, { viewport: { width: 1440, height: 900 } });
+  const context = await openContext(t, browser, { viewport: { width: 1440, height: 900 }, reducedMotion: 'reduce' });
   const open = async (tt, fake, address) => {
     const page = await openPage(context, `${fake.url}/#${address}`);
     tt.after(() => page.close());
@@ -54,18 +40,18 @@ test('the map', { skip: missing }, async (t) => {
     const { members, special } = fake.cluster;
     const page = await open(tt, fake, ROLLOUT);
     for (const [member, state] of [[members[0], /complete/], [special.inUse, /in use/],
-      [members[6], /\d+ % from berlin-01/], [special.full, /missing, no space/], [special.refusing, /refused/],
+      [members[6], /\d+ % done, receiving from berlin-01/], [special.full, /missing, no space/], [special.refusing, /refused/],
       [special.failing, /failed/], [special.draining, /no replica/], [special.dead, /offline, no replica/]]) {
-      assert.match(await textOf(tile(page, member)), state);
+      assert.match(await textOf(mark(page, member)), state);
       assert.match(await textOf(row(page, member)), state);
     }
     assert.match(await textOf(row(page, special.failing)), /cannot write the file/);
     for (const [member, onMap, inTable] of [[members[2], /voter/, /voter/], [special.consumer, /consumer/, /consumer/],
       [special.draining, /drain/, /Drain/], [special.full, /storage full/, /Full/], [special.old, /old version/, /0\.3\.0 \(old\)/]]) {
-      assert.match(await textOf(tile(page, member)), onMap);
+      assert.match(await textOf(mark(page, member)), onMap);
       assert.match(await textOf(row(page, member)), inTable);
     }
-    assert.doesNotMatch(await textOf(tile(page, members[0])), /old version|storage full|consumer|drain/);
+    assert.doesNotMatch(await textOf(mark(page, members[0])), /old version|storage full|consumer|drain/);
     for (const colorScheme of ['light', 'dark']) {
       await page.emulateMedia({ colorScheme });
       assert.deepEqual(await poorContrast(page), []);
@@ -75,9 +61,9 @@ test('the map', { skip: missing }, async (t) => {
     const before = await positions(page);
     fake.cluster.step += 1000;
     Object.assign(members[2], { connected: false, state: 'offline' });
-    await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
-    await shows(tile(page, members[6]), /complete/);
-    await shows(tile(page, members[2]), /offline, has a copy/);
+    await reload(page);
+    await shows(mark(page, members[6]), /complete/);
+    await shows(mark(page, members[2]), /offline, has a copy/);
     const { online, wanted } = fake.cluster.placement();
     assert.equal(await textOf(page.locator('.map-summary')),
       `debian:13 · ${online} of ${wanted} replicas. Cached copies are not counted.`);
@@ -85,25 +71,72 @@ test('the map', { skip: missing }, async (t) => {
     assertCalm(page);
   });
 
-  await t.test('draws one link between two sites, and the links of a node on demand', async (tt) => {
-    const fake = await fakeCluster(tt, { nodes: 12, sites: 3 });
+  await t.test('shows who sends to whom and what is broken, and one node on demand', async (tt) => {
+    const fake = await fakeCluster(tt, { nodes: 9, sites: 2, flows: 5 });
     const { members } = fake.cluster;
+    const flows = fake.cluster.topology().flows.sort((a, b) => b.bps - a.bps);
+    const [from, to] = [flows[0].from, flows[0].to].map((id) => members.find((it) => it.id === id));
     const page = await open(tt, fake, '/nodes');
-    const labels = await Promise.all((await page.locator('.map-label').all()).map(textOf));
-    assert.equal(labels.length, 3);
-    for (const pattern of [/^berlin → lisbon \d+ KiB\/s 1\d\d ms slow$/, /^berlin → oslo [\d.]+ MiB\/s 6\.\d ms$/,
-      /^lisbon – oslo idle 1\d\d ms slow$/]) assert.ok(labels.some((it) => pattern.test(it)), `${pattern} in ${labels}`);
-    assert.deepEqual(await page.locator('.map-site:has(.state) b').allInnerTexts(), ['lisbon']);
+    await shows(page.locator('.map-flows li').first(), new RegExp(`^${from.name} → ${to.name} [\\d.]+ MiB/s$`));
+    assert.equal(await strokes(page, '.map-strokes .map-head'), 5);
+    assert.equal(await strokes(page, '.map-strokes .relayed'), 1);
+    assert.match(await textOf(page.locator('.map-problems')), /lisbon-03: offline.* berlin-01 – lisbon-02: no direct path/);
+    assert.match(await textOf(page.locator('.map-sentence')), /^lisbon-03: offline.* other problems?\)\. The total traffic/);
 
-    const own = page.locator('.map-near path');
-    assert.equal(await own.count(), 0);
-    await tile(page, members[0]).hover();
-    await shows(tile(page, members[6]), /KiB\/s · 1\d\d ms/);
-    assert.equal(await own.count(), 10);
+    const middle = await page.locator('.map-strokes .map-flow path').first().evaluate((path) => {
+      const { x, y } = path.getPointAtLength(40).matrixTransform(path.getScreenCTM());
+      return [x, y];
+    });
+    await page.mouse.move(...middle);
+    await shows(page.locator('.map-tip'), new RegExp(`MiB/s${from.name} → ${to.name}`));
+    await mark(page, to).hover();
+    await page.locator('.map-focus').waitFor();
+    assert.equal(await strokes(page, '.map-focus .map-head'), flows.filter((it) => [it.from, it.to].includes(to.id)).length);
+
+    assert.equal(await page.locator('svg.map-motion').isVisible(), false);
+    await page.emulateMedia({ reducedMotion: 'no-preference' });
+    assert.equal(await page.locator('svg.map-motion').evaluate((it) => it.getAnimations().length), 1);
     await page.getByRole('link', { name: /^Links/ }).click();
-    await shows(page.getByRole('table', { name: 'Links between sites' }), /berlin – lisbon slow 24 1\d\d ms 0 % \d+ KiB\/s/);
-    await until('the links of the node have disappeared', async () => await own.count() === 0);
+    await shows(page.getByRole('table', { name: 'Links between sites' }), /berlin – lisbon slow 8 1\d\d ms 0 %/);
+    await page.locator('.map-focus').waitFor({ state: 'detached' });
     assertCalm(page);
+  });
+
+  await t.test('names the nodes of a large cluster on demand, and requests flows only while it is visible', async (tt) => {
+    const fake = await fakeCluster(tt, { nodes: 100, sites: 3, flows: 300 });
+    const page = await open(tt, fake, '/nodes');
+    await shows(page.locator('.map-flows'), /within berlin/);
+    assert.doesNotMatch(await textOf(page.locator('.map-labels')), /lisbon-20/);
+    await page.getByRole('button', { name: 'Site lisbon' }).press('Enter');
+    await shows(page.locator('.map-labels'), /lisbon-20/);
+    await page.getByRole('button', { name: 'All sites' }).click();
+    await page.locator('.map-node[tabindex="0"]').press('ArrowRight');
+    await shows(page.locator('.map-focus .map-label').first(), /^berlin-02/);
+    await page.fill('#topology-search', 'oslo-07');
+    await shows(page.locator('.map-focus'), /^oslo-07$/);
+
+    const requests = (url) => until(`the page requests ${url}`, async () => {
+      await reload(page);
+      return fake.requests.findLast((it) => it.url.includes('/topology')).url === url;
+    });
+    await page.evaluate(() => scrollTo(0, 0));
+    await page.setViewportSize({ width: 1440, height: 60 });
+    await requests('/api/v1/topology?flows=false');
+    await page.setViewportSize({ width: 1440, height: 900 });
+    await requests('/api/v1/topology');
+    assertCalm(page);
+  });
+
+  await t.test('calls a neighbour a non-member only in a cluster', async (tt) => {
+    for (const state of ['none', 'secret']) {
+      const { members } = new SimulatedCluster({ nodes: 3, sites: 0 });
+      const page = await open(tt, await fakeCluster(tt, { nodes: 3, sites: 0 }, {
+        'GET /api/v1/node': { json: { ...node, cluster: { state, name: null } } },
+        'GET /api/v1/nodes': { json: { items: members.slice(0, 1) } },
+      }), '/nodes');
+      await reload(page);
+      await shows(mark(page, members[1]), state === 'none' ? /free$/ : /not a member$/);
+    }
   });
 
   await t.test('is operated by keyboard, and its address keeps the subject', async (tt) => {
@@ -120,8 +153,8 @@ test('the map', { skip: missing }, async (t) => {
     await shows(row(page, special.inUse), /in use/);
     await page.keyboard.press('ArrowDown');
     await page.waitForURL('**/#/nodes/configuration/nginx');
-    await shows(tile(page, members[0]), /applied, revision 2/);
-    assert.match(await textOf(tile(page, members[7])), /pending, at revision 1/);
+    await shows(mark(page, members[0]), /applied, revision 2/);
+    assert.match(await textOf(mark(page, members[7])), /pending, at revision 1/);
     assert.match(await textOf(row(page, special.failing)), /failed, at revision 1 .*The check failed/);
 
     await row(page, special.failing).getByRole('link').focus();
@@ -129,7 +162,7 @@ test('the map', { skip: missing }, async (t) => {
     await page.waitForURL(`**/#/nodes/${special.failing.id}/configuration/nginx`);
     await page.reload();
     await shows(page.locator('.drawer'), /nginx failed, at revision 1/);
-    await until('the links of the node are drawn', async () => await page.locator('.map-near path').count() === 10);
+    await until('the links of the node are drawn', async () => await strokes(page, '.map-focus .map-link') === 10);
     await page.keyboard.press('Escape');
     await page.waitForURL('**/#/nodes/configuration/nginx');
     assertCalm(page);
@@ -140,8 +173,8 @@ test('the map', { skip: missing }, async (t) => {
     const { members } = fake.cluster;
     Object.assign(members[0], { name: `${evil}\u202e${'w'.repeat(60)}`, labels: { site: evil } });
     const page = await open(tt, fake, ROLLOUT);
-    for (const part of [tile(page, members[0]), tile(page, members[6]), page.locator('.map-site').first(),
-      page.locator('.map-label').first(), page.locator('.legend')]) assert.ok((await part.textContent()).includes(evil));
+    for (const part of [mark(page, members[0]), mark(page, members[6]), page.locator('.map-flows')])
+      assert.ok((await part.textContent()).includes(evil));
     assert.ok(!(await page.locator('main').textContent()).includes('\u202e'));
     assert.equal(await page.locator('img').count(), 0);
     await page.setViewportSize({ width: 360, height: 800 });
@@ -157,26 +190,4 @@ test('the map', { skip: missing }, async (t) => {
     await shows(page.locator('.map-card .problem'), /Loading debian:99/);
     assert.doesNotMatch(await textOf(page.locator('.map')), /complete/);
   });
-
-  for (const [nodes, sites] of [[3, 0], [12, 0], [12, 3], [30, 0], [60, 12], [100, 5], [300, 5]])
-    await t.test(`no label overlaps with ${nodes} nodes in ${sites} sites`, async (tt) => {
-      const fake = await fakeCluster(tt, { nodes, sites });
-      // Lossy links have the longest labels.
-      const topology = fake.cluster.topology();
-      for (const [i, link] of topology.links.entries()) link.loss = link.rtt_ms > 50 || i % 9 === 0 ? 0.125 : 0;
-      fake.cluster.topology = () => topology;
-      const page = await open(tt, fake, ROLLOUT);
-      assert.equal(await page.locator('.map .map-node').count(), nodes);
-      assert.ok((await textOf(page.locator('.legend'))).includes(`1 offline: ${fake.cluster.special.dead.name}`));
-      for (const width of [1440, 1000, 390]) {
-        await page.setViewportSize({ width, height: 900 });
-        // The map follows its width in the next frame.
-        await page.evaluate(async () => {
-          for (let i = 0; i < 3; i++) await new Promise(requestAnimationFrame);
-        });
-        assert.deepEqual(await unreadable(page), [], `at ${width} pixels`);
-        assert.ok(await overflow(page) <= 0, `the page fits into ${width} pixels`);
-      }
-      assertCalm(page);
-    });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { missing, openBrowser, openPage } from '../lib/browser.mjs';
-import { sha256, writeRandom } from '../lib/content.mjs';
+import { assertSameFile, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf } from '../lib/stored.mjs';
@@ -50,7 +50,7 @@ test('an interrupted upload continues, also in a new page, and Stop deletes it',
   assert.ok(proxy.sent < 44 * MiB, `${proxy.sent} bytes`);
   const [{ hash, names }] = (await node.blobs()).items;
   assert.deepEqual(names, ['disk.img']);
-  assert.equal(await sha256(fileOf(node, hash)), await sha256(path));
+  await assertSameFile(fileOf(node, hash), path);
 
   proxy.cuts.push({ at: proxy.sent + MiB, before: () => new Promise(() => {}) });
   await page.getByLabel('Add files').setInputFiles(path);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { code, firn, lines } from '../lib/cli.mjs';
-import { pattern, sha256, writeRandom } from '../lib/content.mjs';
+import { assertSameFile, pattern, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { residentBytes } from '../lib/proc.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -98,7 +98,7 @@ test('the client with real nodes', async (t) => {
     const got = await b.succeed(['get', ticket, '-o', join(dir, 'copy')]);
     assert.equal(got.out, hash + '\n');
     assert.match(got.err, /^19\.0 MiB from 1 peer in .* s \(.*\/s\)$/m);
-    assert.equal(await sha256(join(dir, 'copy')), await sha256(path));
+    await assertSameFile(join(dir, 'copy'), path);
     assert.match(await b.output(['transfers']),
       new RegExp(`\tcompleted\t20000000\t20000000\t${hash}\t\tnormal\t`));
     const again = await b.cli(['get', ticket]);

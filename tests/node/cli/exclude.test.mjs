@@ -44,6 +44,20 @@ test('every line of a list protects from get --delete', async (t) => {
   }
 });
 
+test('a rule with a full path protects that path, however the command names the folder', async (t) => {
+  const cwd = writeFiles(tempDir(t), SITE);
+  const input = `${cwd}/site/.env\n- ${cwd}/site/up/\n+ ${cwd}/site/public.key\n${cwd}/site/*.key\n/elsewhere/site/index\n`;
+  let ticket = await a.output(['send', '-q', 'site', `--exclude=${cwd}/site/.env`, `--exclude=${cwd}/site/**/*.key`], { cwd });
+  assert.deepEqual(await received(t, ticket), ['index', 'up', 'up/photo']);
+  for (const [source, from] of [['site', cwd], [`${cwd}/site/`, '/'], ['.', `${cwd}/site`]]) {
+    ticket = await a.output(['send', '-q', source, '--exclude-from', '-'], { cwd: from, input });
+    assert.deepEqual(await received(t, ticket), ['index', 'public.key']);
+  }
+  writeFiles(cwd, { 'site/stale': '' });
+  await a.succeed(['get', '--delete', ticket, '--exclude-from', '-'], { cwd, input });
+  assert.deepEqual(names(cwd), ['.env', 'a.key', 'index', 'public.key', 'up', 'up/photo']);
+});
+
 test('a rule in --exclude works or warns, also with -q', async (t) => {
   const cwd = writeFiles(tempDir(t), SITE);
   const { out, err } = await a.succeed(['send', '-q', 'site', '--exclude=- .env', '--exclude=/site/up', '--exclude=H *.key'], { cwd });

@@ -117,13 +117,13 @@ describe('on one node', () => {
       /author id/);
   });
 
-  test('docs --prefix permits a key that deletes longer ones', async () => {
+  test('docs set and import delete longer keys only with --prefix', async () => {
     await node.succeed(['docs', 'new', 'tree']);
     for (const key of ['a/1', 'b/1', 'c/1']) await node.succeed(['docs', 'set', 'tree', key, 'v']);
     const input = '{"key":"b","value":"v"}\n';
-    await node.fails(['docs', 'set', 'tree', 'a', 'v'], code.failed, /--prefix/);
-    await node.fails(['docs', 'import', 'tree'], code.failed, /line 1/, { input });
-    assert.deepEqual(await rows(node, ['docs', 'ls', 'tree', '-q']), ['a/1', 'b/1', 'c/1']);
+    await node.succeed(['docs', 'set', 'tree', 'a', 'v']);
+    await node.succeed(['docs', 'import', 'tree'], { input });
+    assert.deepEqual(await rows(node, ['docs', 'ls', 'tree', '-q']), ['a', 'a/1', 'b', 'b/1', 'c/1']);
     await node.succeed(['docs', 'set', 'tree', 'a', 'v', '--prefix']);
     await node.succeed(['docs', 'import', 'tree', '--prefix'], { input });
     assert.deepEqual(await rows(node, ['docs', 'ls', 'tree', '-q']), ['a', 'b', 'c/1']);

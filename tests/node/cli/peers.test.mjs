@@ -349,6 +349,15 @@ function readDot(text) {
   };
 }
 
+test('topology: only a terminal and --json show flows', async (t) => {
+  const flows = [{ from: attic, to: iroh, bps: 3 << 20 }];
+  const fake = await fakeNode(t, { 'GET /api/v1/topology': { json: { ...graph(), flows } } });
+  assert.match((await fake.terminal(['topology'], { columns: 120 })).screen,
+    /^LINK +RTT +LOSS +PATH[^]*without a link:\s+SENDER +RECEIVER +RATE\s+attic +0011aabb00 +3\.00 MiB\/s/m);
+  assert.deepEqual(JSON.parse((await fake.cli(['topology', '--json'])).out).flows, flows);
+  assert.match((await fake.cli(['topology'])).out, /^((node|link)\t.*\n)+$/);
+});
+
 test('topology --dot: Graphviz, whatever a node calls itself', async (t) => {
   const names = ['a"]; evil [x="', 'back\\slash', '\\', '\\G&quot;<b>', evil, 'ü 日本'];
   const nodes = names.map((name, i) => ({ ...graph().nodes[0], name,
@@ -428,6 +437,25 @@ test('events: filtered, one per line, resumed after a disconnection', async (t) 
   assert.equal(event.event, 'peer');
   assert.equal(event.id, 'abcdef-31');
   assert.equal(event.data.name, 'attic');
+});
+
+test('events: a terminal shows releases in words', async (t) => {
+  const fake = await fakeNode(t, {
+    'GET /api/v1/events': (request, response) => {
+      // The refusal ends the command.
+      if (request.headers['last-event-id']) {
+        response.writeHead(400).end();
+        return;
+      }
+      const stream = eventStream(response);
+      stream.send('rollout', { news: 'started', name: 'web', channel: 'stable', version: '1', preloading: false,
+        revision: null, text: 'Delivering web:1.' }, 'abcdef-1');
+      stream.send('config', { news: 'applied', name: 'app', revision: 2, node: attic, node_name: 'attic' }, 'abcdef-2');
+      stream.end();
+    },
+  });
+  assert.match((await fake.terminal(['events'])).screen,
+    /rollout +web:stable +started +Delivering web:1\.\r\n.* config +app +revision 2 +applied on attic\r\n/);
 });
 
 test('events: a refusal ends it', async (t) => {

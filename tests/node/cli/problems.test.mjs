@@ -196,6 +196,20 @@ test('errors of passwords and logins name the user, the role and the remedy', as
     /blobs:write.*\n +The role operator has this scope.*\n.*stored login; `firn logout`/, { env });
 });
 
+test('a problem states its cause in fields, which the client prefers to the sentence', async (t) => {
+  const node = await Firnd.start(t);
+  const problemOf = async (method, path, options) => (await node.call(method, `/api/v1${path}`, options)).body;
+  const headers = { authorization: `Bearer ${await node.newToken('reader', 'node:read')}` };
+  for (const [body, exit, message] of [
+    [await problemOf('GET', '/node?novel=1'), code.usage, /too old/],
+    [await problemOf('POST', '/docs', { json: { novel: 1 } }), code.usage, /too old/],
+    [await setPassword(node).then(() => problemOf('DELETE', '/tags/x', { headers })), code.failed, /The role operator has this scope/],
+  ]) {
+    const fake = await fakeNode(t, { 'GET /api/v1/node': { status: body.status, json: { ...body, detail: 'reworded' } } });
+    await fake.fails(['node'], exit, message);
+  }
+});
+
 test('errors of clusters name the node and the next command', async (t) => {
   const [atlas, birch, cedar] =
     await startNodes(t, ['atlas', 'birch', 'cedar']);

@@ -16,9 +16,9 @@ import {
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const RAFT = '/firn/raft/5';
+const RAFT = '/firn/raft/6';
 const CLOSE = { oldEpoch: 2, lostEntries: 3, malformed: 4, raftStream: 6, protocol: 8 };
-const STATUS = { done: 0, busy: 3, forbidden: 6 };
+const STATUS = { done: 0, busy: 3, refused: 5, forbidden: 6 };
 const RESULT = { done: 0, notFound: 2, full: 3 };
 const FAR_AHEAD = 1_000_000;
 const MALFORMED = varints(2 ** 40); // as the length of a message
@@ -147,6 +147,8 @@ const TYPES = {
     JOIN: ALLOWED,
     LEAVE: () => bytes([5], fromHex(follower.id)),
     RECOVER: () => bytes([6], Buffer.alloc(8)),
+    COMPARE: ALLOWED,
+    CLAIM: ALLOWED,
   },
   // The control runs them in this order. Each one changes the key "k".
   commands: {
@@ -193,7 +195,7 @@ function requestRaft(from, request) {
   return until('the leader handles the request', async () => {
     const { received, isComplete } = await from.request(leader, RAFT, request);
     const [status, , , , result] = readVarints(received, 5);
-    return isComplete && [STATUS.done, STATUS.forbidden].includes(status) && { status, result };
+    return isComplete && [STATUS.done, STATUS.refused, STATUS.forbidden].includes(status) && { status, result };
   });
 }
 const write = (from, content) => requestRaft(from, bytes([1], content));
@@ -304,6 +306,24 @@ test('a consumer cannot announce a recovery, or pose as another server', () => a
   for (const [type, make] of forbidden(TYPES.raftRequests))
     assert.equal((await requestRaft(consumer, make())).status, STATUS.forbidden, type);
 }));
+
+test('the false digests and claims of a consumer stop no other node', async () => {
+  const [AHEAD, MAX] = [1, 2n ** 64n - 1n];
+  const claim = async (...fields) => (await requestRaft(consumer, bytes([8], varints(...fields)))).status;
+  await assertNoEffect(async ({ epoch }) => {
+    for (const index of [...Array(16).keys(), FAR_AHEAD, MAX])
+      assert.equal((await requestRaft(consumer, bytes([7], varints(epoch, 1, index, index, 0, MAX, index)))).status, STATUS.done);
+    for (const fields of [[AHEAD, 2 ** 32 - 3, 1], [AHEAD, MAX, 1], [AHEAD, epoch, MAX], [MAX, epoch, 1]])
+      assert.equal(await claim(...fields), STATUS.refused, `${fields}`);
+    assert.equal(await claim(AHEAD, epoch + 1, 2n ** 62n, MAX), STATUS.done);
+  });
+  const { items } = await leader.api('GET', '/findings');
+  assert.deepEqual(items.filter(({ code }) => code.startsWith('keys_')).map(({ text }) => text),
+    ['the keys of consumer have changes that the leader has lost']);
+  assert.equal((await leader.call('GET', '/readyz')).status, 200);
+  const { revision } = await untilLeads();
+  await until('the follower has the write', async () => (await keysOf(follower)).revision >= revision);
+});
 
 async function orderRejoin(from, to, code) {
   const connection = (await from.dial(to, RAFT)).send('bidi', bytes([3])).finish();
@@ -450,14 +470,9 @@ test('the same Raft messages of a full member have an effect', async () => {
     await until(`${type} raises the term`, async () => (await keysOf(leader)).term >= term);
   }
   await untilLeads();
-  for (const [reason, action] of Object.entries({
-    'its Raft log lacks': () => orderRejoin(member, follower, CLOSE.lostEntries),
-    'the cluster was recovered': () => sendRaft(member, follower, [], { epoch: raftMember(follower).epoch + 1 }),
-  })) {
-    await until('the follower has the log', async () => (await keysOf(follower)).state === 'ready');
-    await action();
-    await until('the follower discards its log', () => follower.log.includes(`rejoins Raft: ${reason}`));
-  }
+  await until('the follower has the log', async () => (await keysOf(follower)).state === 'ready');
+  await orderRejoin(member, follower, CLOSE.lostEntries);
+  await until('the follower discards its log', () => follower.log.includes('rejoins Raft: its Raft log lacks'));
   assert.equal((await requestRaft(member, TYPES.raftRequests.LEAVE())).status, STATUS.done);
 });
 
@@ -477,4 +492,11 @@ test('a demotion also applies to the connections that are open', async () => {
   await raft.send('uni', bytes(raftHead(member, leader), sized(message), MALFORMED)).untilClosed();
   await untilLocal(leader, 'k');
   assert.equal((await keysOf(leader)).term, term);
+});
+
+// This test comes last, because no node has the log of the announced epoch.
+test('a full member can announce a recovery', async () => {
+  const announcer = await RawPeer.replace(scope, follower);
+  await sendRaft(announcer, leader, [], { id: 1, epoch: raftMember(leader).epoch + 1 });
+  await until('the leader discards its log', () => leader.log.includes('rejoins Raft: the cluster was recovered'));
 });

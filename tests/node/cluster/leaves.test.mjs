@@ -2,7 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -11,6 +13,54 @@ import { configHelpers, report } from '../lib/configs.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
+
+/** Starts a member and a light consumer, which repeat their dials quickly. */
+async function startPair(t) {
+  const args = ['--peers.connect_timeout=1s', '--peers.retry_max=500ms'];
+  const [member, host] = await startNodes(t, ['member', 'host'], { args });
+  await formCluster([member]);
+  await until('the feature level has risen',
+    async () => (await clusterOf(member)).feature_level.current >= 5);
+  await untilLinked(await admit(member, host, '--consumer'), member);
+  return [member, host];
+}
+
+test('a consumer only pings an offline member, and reads the keys when the member returns', async (t) => {
+  const [member, host] = await startPair(t);
+  await host.stop();
+  await member.stop();
+
+  // Each handshake has its own destination connection id, in a datagram of at least 1,200 bytes.
+  const [socket, handshakes] = [createSocket('udp4').unref(), new Set()];
+  socket.on('message', (bytes) => bytes.length >= 1200 && handshakes.add(bytes.toString('hex', 6, 6 + bytes[5])));
+  await once(socket.bind(Number(member.p2p[0].split(':')[1]), '127.0.0.1'), 'listening');
+  await host.restart();
+  await until('three dials have failed', async () => await host.metric('firn_peer_dials_failed_total') >= 3);
+  await once(socket.close(), 'close');
+  assert.ok(handshakes.size <= 1, `${handshakes.size} handshakes`);
+
+  await member.restart({ samePort: true });
+  await until('the member writes', async () => (await member.cli(['kv', 'set', 'back', '1'])).code === 0);
+  await until('the consumer reads', async () => (await host.call('GET', '/api/v1/cluster/kv/back')).status === 200);
+});
+
+test('a restored member gets its later versions back from a consumer', async (t) => {
+  const [member, host] = await startPair(t);
+  const lists = (node) => until('os:2 is listed',
+    async () => (await node.call('GET', '/api/v1/images/os/2')).status === 200);
+  const backup = join(tempDir(t), 'backup');
+  await member.addImage('os:1');
+  await until('the member has bound its author',
+    async () => (await member.api('GET', '/docs/node-state/entries')).items.some(({ key }) => key.includes('/author/')));
+  await member.quiet('backup', backup);
+  await member.addImage('os:2');
+  await lists(host);
+  await member.stop();
+  rmSync(member.dir, { recursive: true });
+  cpSync(backup, member.dir, { recursive: true });
+  await member.restart({ samePort: true });
+  await lists(member);
+});
 
 test('consumers exchange blobs after a restart while all full members are down', async (t) => {
   const [member, a, b] = await startNodes(t, ['member', 'a', 'b'], { discovery: ['exchange'] });
@@ -23,7 +73,7 @@ test('consumers exchange blobs after a restart while all full members are down',
     async () => JSON.stringify(await b.api('GET', '/discovery')).includes(a.id));
   await until('a consumer shows the other one as online', async () =>
     (await a.topology()).nodes.some(({ id, state }) => id === b.id && state === 'reachable'));
-  assert.equal(await a.isLinkedTo(b.id), false);
+  assert.equal((await a.api('GET', '/nodes')).items.find(({ id }) => id === b.id).linked, false);
 
   await member.addImage('os:1');
   await member.addImage('other:1');

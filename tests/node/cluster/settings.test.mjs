@@ -1,12 +1,13 @@
 // The shared settings of a cluster.
 
 import assert from 'node:assert/strict';
-import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { addMember, admit, formCluster, startCluster, startNode } from '../lib/cluster.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 async function set(node, ...args) {
@@ -121,7 +122,7 @@ test('a conflicting shared setting is reported until it is withdrawn, and blocks
 });
 
 test('shared settings apply after a restart, even while the others are offline', async (t) => {
-  const [a, b, c] = await startCluster(t, 3);
+  const [a, b, c] = await startCluster(t, 3, { options: { cores: 0 } });
   const said = await set(a, '--all', 'workers.threads=3', 'log.level=warn');
   assert.match(said, /workers.threads takes effect when firnd restarts/);
   for (const node of [b, c]) await untilSaved(node, 'workers.threads 3');
@@ -133,6 +134,25 @@ test('shared settings apply after a restart, even while the others are offline',
   await c.stopAndRestart({ samePort: true });
   const threads = await setting(c, 'workers.threads');
   assert.deepEqual([threads.text, threads.source, threads.next], ['3', 'cluster', null]);
+});
+
+test('a restored voter keeps its shared settings until it has the keys again', async (t) => {
+  const [a, b] = await startCluster(t, 2);
+  await set(a, '--all', 'p2p.networks=!192.0.2.0/24');
+  await untilSaved(a, '!192.0.2.0/24');
+  const backup = join(tempDir(t), 'backup');
+  await a.succeed(['backup', backup]);
+  await set(a, '--all', 'images.grace=5m');
+  await untilLogged(b, 'images.grace is 5m');
+  await a.stop();
+  rmSync(a.dir, { recursive: true });
+  renameSync(backup, a.dir);
+  await a.restart({ samePort: true });
+  await until('the keys are recovered', async () => (await b.cli(['cluster', 'recover', '--yes'])).code === 0);
+  await holds([a], 'images.grace', '5m');
+  assert.doesNotMatch(a.log + b.log, /shared setting p2p.networks is [^!]/);
+  await a.succeed(['config', 'rm', '--all', 'p2p.networks']);
+  await untilLogged(a, 'p2p.networks is empty');
 });
 
 test('a node that loses all members after a change rolls it back until they return',

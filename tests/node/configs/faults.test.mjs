@@ -245,9 +245,9 @@ describe('members of which one votes', () => {
     assert.deepEqual((await b.api('GET', '/configs/few/followers')).items.map((it) => it.state), ['pending']);
     await c.succeed(['follow', '--once', 'few', 'once'], { cwd });
     assert.equal(await statesOf('few'), 'applied');
-    assert.equal((await put(b, 'few', { a: 'again' })).revision, 2);
+    assert.equal((await put(b, 'few', { a: 'again' })).revision, 1_000_001);
     await c.api('GET', '/configs/few?after=1&wait=40');
-    assert.equal(await readAt(c, 'few', '&revision=2'), 'again');
+    assert.equal(await readAt(c, 'few', '&revision=1000001'), 'again');
   });
 
   test('a node that leaves releases its replicas', async (t) => {

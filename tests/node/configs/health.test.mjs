@@ -117,6 +117,20 @@ describe('health', { concurrency: 8 }, () => {
     assert.equal(s.loaded, 'one,two');
   });
 
+  test('a follower that starts without a change only reports a stopped service, but restores deleted files', async (t) => {
+    const s = await new Service(t, 'standby').begin();
+    await s.reported({ trial: false });
+    await s.stop();
+    s.set('down');
+    s.follow();
+    await s.reported({ state: 'failed', health: 'down' });
+    await s.untilProbed(2);
+    assert.deepEqual(s.lines('runs'), ['one']);
+    s.clear('etc/conf/a');
+    await until('the restored file is loaded', () => s.lines('runs')[1] === 'one');
+    assert.match((await s.stop()).err, /--exec does not run/);
+  });
+
   test('a rollback stays although its service recovers slowly', async (t) => {
     const s = await new Service(t, 'rollback').begin();
     await s.publish('two', '--wait');
@@ -248,4 +262,20 @@ describe('health', { concurrency: 8 }, () => {
     await s.reported({ state: 'applied', revision: 3 });
     assert.equal(s.loaded, 'one,two,one,three,one,three');
   });
+});
+
+test('the trial after a failed revision does not announce the old revision again', async (t) => {
+  const service = await new Service(t, 'announced').begin();
+  service.set('down-two');
+  await service.publish('two');
+  await service.reported({ state: 'failed' });
+  const { next } = await hub.api('GET', '/events?wait=0');
+  await service.publish('three');
+  const applied = await until('the new revision is announced', async () => {
+    const { events } = await hub.api('GET', `/events?types=config&wait=0&since=${next}`);
+    const revisions = events.filter(({ data }) => data.name === service.name && data.news === 'applied')
+      .map(({ data }) => data.revision);
+    return revisions.includes(3) && revisions;
+  });
+  assert.deepEqual(applied, [3]);
 });

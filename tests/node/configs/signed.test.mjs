@@ -236,6 +236,40 @@ test('a follower verifies for itself, and remembers its keys and its counter', a
   await member.fails(['follow', 'own', join(site.cwd, 'conf'), '--publisher', 'RWx'], code.usage, /public key/);
 });
 
+test('both rollbacks work after a rotation, and the retired key can publish nothing', async (t) => {
+  const dir = tempDir(t);
+  const trusting = (pattern) => ({ dir, args: [`--trust.publishers=${ci.entry(pattern)},${other.entry()}`] });
+  let [node] = await startCluster(t, 1, { options: trusting('*') });
+  const run = (by, ...args) => node.succeed([...args, '--sign', by.file]);
+  const disk = (text) => join(folderOf({ 'disk.raw': text.repeat(4096) }), 'disk.raw');
+  for (const version of '12') {
+    await run(ci, 'images', 'add', `os:${version}`, disk(version));
+    await run(ci, 'images', 'promote', `os:${version}`, 'stable');
+    await publish(node, 'app', version);
+  }
+  await publish(node, 'forgotten', '1');
+  const { hash } = await node.api('GET', '/images/os/1');
+  await run(other, 'images', 'sign', 'os:2');
+  await run(other, 'images', 'promote', 'os:2', 'stable');
+  await publish(node, 'app', '2', other);
+
+  await node.stop();
+  node = await startNode(t, trusting('retired:*'));
+  await until('a refusal names the retirement', async () => /os:1.*is retired/.test((await node.cli(['publisher', 'refusals'])).out));
+  await node.fails(['images', 'rollback', 'os:stable', '--sign', other.file], code.notFound, /images sign os:1 --hash/);
+  await run(other, 'images', 'sign', 'os:1', '--hash', hash);
+  await until('the node refuses what only the old key has signed', async () => `${await refusals(node)}` === 'config forgotten');
+  for (const args of [['images', 'add', 'os:3', disk('3')], ['images', 'rollback', 'os:stable'], ['publish', '--rollback', 'app']])
+    await node.fails([...args, '--sign', ci.file], code.failed, new RegExp(`key ${ci.id}`));
+  await run(other, 'images', 'rollback', 'os:stable', '--from', '2');
+  assert.equal((await node.api('GET', '/images/os/stable')).version, '1');
+  await run(other, 'publish', '--rollback', 'app', '1');
+  const site = newSite(t, 'app');
+  site.trust(ci.entry('retired:*'), other.entry());
+  await site.applies(node);
+  assert.equal(site.read(), '1');
+});
+
 test('a follower learns, rotates and revokes the keys of the settings file', async (t) => {
   const site = newSite(t, 'learnt');
   await publish(member, 'learnt', '1');

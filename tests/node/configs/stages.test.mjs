@@ -62,6 +62,9 @@ describe('stages', { concurrency: 3 }, () => {
     assert.equal((await hub.call('GET', '/api/v1/configs/app/rollout?wait=40')).status, 424);
     await hub.untilLogged(/rollout app: failed/);
     assert.equal(await hub.metric('firn_rollout_stuck{rollout="app"}'), 1);
+    assert.ok((await hub.api('GET', '/findings')).items.some(({ text }) => text === 'the rollout of app has halted'));
+    assert.match((await hub.terminal(['publish', '--status', 'app'])).screen, /^h1 +waiting +1 /m);
+    assert.match(await hub.output(['publish', '--status', 'app']), /^h1\tapplied\t1\t/m);
 
     // The canary passes at the second attempt, and the next host halts the rollout again.
     mkdirSync(join(canary.cwd, 'tolerant'));

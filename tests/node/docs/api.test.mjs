@@ -76,7 +76,8 @@ test('the empty key is there for those who name it', async () => {
   assert.equal(await text(node, path), 'x');
   await node.api('PUT', '/docs/empty/entries/a', { body: 'y' });
   // Every key begins like the empty one.
-  assert.equal((await node.call('DELETE', path)).status, 409);
+  assert.equal((await node.call('DELETE', path)).status, 204);
+  assert.equal(await text(node, `${doc}/entries/a`), 'y');
   assert.equal((await node.call('DELETE', `${path}&prefix=true`)).status, 204);
   assert.deepEqual((await node.api('GET', '/docs/empty/entries')).items, []);
 });

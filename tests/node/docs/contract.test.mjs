@@ -128,11 +128,10 @@ test('entries: put, get, delete', async () => {
     { body: 'x', headers: { 'if-none-match': '*' } });
   await refused(412, 'precondition_failed', 'deleteDocValue', path,
     { headers: { 'if-match': etag } });
-  const problem = await refused(409, 'doc_removes_keys', 'putDocValue',
-    `${DOC}/entries/node`, { body: 'x' });
-  assert.deepEqual(problem.keys, [{ key: 'node/name' }]);
-  await refused(409, 'doc_removes_keys', 'deleteDocValue',
-    `${DOC}/entries/node`);
+  await expect(201, 'putDocValue', `${DOC}/entries/node`, { body: 'x' });
+  await expect(204, 'deleteDocValue', `${DOC}/entries/node`);
+  await refused(404, 'doc_key_not_found', 'deleteDocValue', `${DOC}/entries/node`);
+  await expect(200, 'getDocValue', path);
   await expect(204, 'deleteDocValue', `${DOC}/entries/node?prefix=true`);
   for (const id of ['getDocValue', 'deleteDocValue']) {
     const missing = await refused(404, 'doc_key_not_found', id, path);
@@ -191,10 +190,9 @@ test('entries: list, and write many', async () => {
     `${DOC}/entries`, { body: '{"key":"m/3","value":"a"}\n\nx\n' +
       '{"key":"m","value":"a"}\n{"key":"none","delete":true}\n' +
       '{"key":"m/4","value":""}\n{"key":"m","value":"a","prefix":true}' });
-  assert.deepEqual([some.lines, some.written, some.failed], [7, 2, 4]);
+  assert.deepEqual([some.lines, some.written, some.failed], [7, 3, 3]);
   assert.deepEqual(some.errors.map((e) => [e.line, e.code]),
-    [[3, 'invalid_request'], [4, 'doc_removes_keys'],
-      [5, 'doc_key_not_found'], [6, 'doc_value_empty']]);
+    [[3, 'invalid_request'], [5, 'doc_key_not_found'], [6, 'doc_value_empty']]);
   await refused(404, 'doc_not_found', 'writeDocEntries',
     `${API}/docs/none/entries`, { body: '' });
   await refused(404, 'doc_not_found', 'listDocEntries',

@@ -1,4 +1,4 @@
-// Topics that Firn and stock iroh share: 0.35 with its own gossip, 1.1 with one
+// Topics that Firn and stock iroh share: 0.35 with its own gossip, 1.x with one
 // written by hand, since its package has none.
 
 import assert from 'node:assert/strict';
@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 import { Chatter } from '../lib/chatter.mjs';
-import { Gossip1, Iroh035 } from '../lib/iroh.mjs';
+import { Gossip1, Iroh035, VERSIONS_1 } from '../lib/iroh.mjs';
 import { until } from '../lib/wait.mjs';
 
 const TOPIC = '77'.repeat(32);
@@ -106,45 +106,47 @@ const NEIGHBOR = '0004';
 const GOSSIP = '0100';
 const HIGH = '00040000'; // Neighbor, high priority, no address
 
-test('Firn finds out that a peer speaks only /iroh-gossip/1', async (t) => {
-  const [firn, peer] = await Promise.all([
-    Chatter.start(t, { seed: 5, topic: TOPIC }),
-    Gossip1.start(t),
-  ]);
-  firn.addPeer(peer);
-  await peer.sees(TOPIC, JOIN);
-  await peer.send(TOPIC, HIGH);
-  await firn.has(peer.id);
-  await peer.sees(TOPIC, NEIGHBOR);
+for (const version of VERSIONS_1) {
+  test(`Firn finds out that a peer speaks only /iroh-gossip/1 (iroh ${version})`, async (t) => {
+    const [firn, peer] = await Promise.all([
+      Chatter.start(t, { seed: 5, topic: TOPIC }),
+      Gossip1.start(t, version),
+    ]);
+    firn.addPeer(peer);
+    await peer.sees(TOPIC, JOIN);
+    await peer.send(TOPIC, HIGH);
+    await firn.has(peer.id);
+    await peer.sees(TOPIC, NEIGHBOR);
 
-  await peer.send(TOPIC, recorded('Gossip', 'hello from raw'));
-  await firn.hears('hello from raw');
-  firn.say('and back');
-  const { message } = await peer.sees(TOPIC, GOSSIP);
-  assert.ok(message.endsWith(`08${Buffer.from('and back').toString('hex')}0000`));
+    await peer.send(TOPIC, recorded('Gossip', 'hello from raw'));
+    await firn.hears('hello from raw');
+    firn.say('and back');
+    const { message } = await peer.sees(TOPIC, GOSSIP);
+    assert.ok(message.endsWith(`08${Buffer.from('and back').toString('hex')}0000`));
 
-  assert.equal(await firn.leave(), 0);
-  await peer.sees(TOPIC, '00050000'); // Disconnect: it will not come back
-  await peer.sees(TOPIC, null);
-});
+    assert.equal(await firn.leave(), 0);
+    await peer.sees(TOPIC, '00050000'); // Disconnect: it will not come back
+    await peer.sees(TOPIC, null);
+  });
 
-test('a peer of /iroh-gossip/1 joins Firn and leaves', async (t) => {
-  const [firn, peer] = await Promise.all([
-    Chatter.start(t, { seed: 6, topic: TOPIC }),
-    Gossip1.start(t),
-  ]);
-  await peer.dial(firn);
-  await peer.send(TOPIC, '000000'); // Join
-  await peer.sees(TOPIC, NEIGHBOR);
-  await peer.send(TOPIC, HIGH);
-  await firn.has(peer.id);
-  firn.say('welcome');
-  await peer.sees(TOPIC, GOSSIP);
-  await peer.send(TOPIC, recorded('Gossip', 'hello from raw'));
-  await firn.hears('hello from raw');
+  test(`a peer of /iroh-gossip/1 joins Firn and leaves (iroh ${version})`, async (t) => {
+    const [firn, peer] = await Promise.all([
+      Chatter.start(t, { seed: 6, topic: TOPIC }),
+      Gossip1.start(t, version),
+    ]);
+    await peer.dial(firn);
+    await peer.send(TOPIC, '000000'); // Join
+    await peer.sees(TOPIC, NEIGHBOR);
+    await peer.send(TOPIC, HIGH);
+    await firn.has(peer.id);
+    firn.say('welcome');
+    await peer.sees(TOPIC, GOSSIP);
+    await peer.send(TOPIC, recorded('Gossip', 'hello from raw'));
+    await firn.hears('hello from raw');
 
-  await peer.send(TOPIC, '00050000');
-  await peer.finish(TOPIC);
-  await until('it has gone', () => firn.neighbors.size === 0);
-  await peer.sees(TOPIC, null);
-});
+    await peer.send(TOPIC, '00050000');
+    await peer.finish(TOPIC);
+    await until('it has gone', () => firn.neighbors.size === 0);
+    await peer.sees(TOPIC, null);
+  });
+}

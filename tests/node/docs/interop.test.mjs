@@ -7,7 +7,7 @@ import { before, test } from 'node:test';
 import { pattern } from '../lib/content.mjs';
 import { arrives, FirnDoc, IrohDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { Iroh035 } from '../lib/iroh.mjs';
+import { Iroh035, IrohFiles } from '../lib/iroh.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { record } from '../lib/speed.mjs';
 import { until } from '../lib/wait.mjs';
@@ -103,6 +103,10 @@ function allWrite(docs, round) {
       `${round} by ${i}: ${n}`]))));
 }
 
+/** A node finds nothing to delete if the tombstones of another one arrive first. */
+const allDelete = (docs, prefix) =>
+  Promise.all(docs.map((doc) => doc.delete(prefix).catch((e) => assert.equal(e.status, 404))));
+
 test('two of Firn and one of iroh write at once, also while one is cut off',
   async (t) => {
     const first = await FirnDoc.create(a, 'three');
@@ -118,7 +122,7 @@ test('two of Firn and one of iroh write at once, also while one is cut off',
     await b.api('POST', '/p2p/start');
     await untilSame(docs);
     await allWrite(docs, 'together');
-    await Promise.all(docs.map((doc) => doc.delete('own/without b/')));
+    await allDelete(docs, 'own/without b/');
     await untilSame(docs);
 
     // iroh 0.35 loses its documents when one is left in the middle of a sync.
@@ -126,8 +130,12 @@ test('two of Firn and one of iroh write at once, also while one is cut off',
       [first, second].map((doc) => doc.info()))).every((i) => i.syncing === 0));
     await third.leave();
     await allWrite(docs, 'without iroh');
-    await Promise.all(docs.map((doc) => doc.delete('same/1')));
+    await allDelete(docs, 'same/1');
     await untilSame([first, second]);
+    // iroh does not request a value again if it has missed the announcement.
+    for (const key of ['same/0.', 'same/99.']) {
+      for (const doc of [first, second]) await until(`${key} has its value`, () => doc.get(key));
+    }
     await third.startSync([{ id: a.id, addresses: a.p2p }]);
     const count = await untilSame(docs);
     t.diagnostic(`${count} entries everywhere`);
@@ -153,15 +161,19 @@ test('deletions by prefix agree, whoever deletes', async () => {
 
   await doc.delete('a/');
   await theirs.delete('b');
-  assert.equal(await untilSame([doc, theirs]), 2 * keys.length - 4);
-  // What the other author wrote is there for both.
+  // Firn deletes the keys of all authors, and iroh only its own entries.
   for (const side of [doc, theirs]) {
-    await arrives(side, 'a/b', `a/b ${theirs.author}`);
+    for (const key of ['a/b', 'a/b/c']) await until(`${key} is deleted`, async () => !await side.get(key));
+    for (const key of ['a', 'ab']) await arrives(side, key, `${key} ${theirs.author}`);
     await arrives(side, 'b/a', `b/a ${doc.author}`);
   }
-  await doc.delete('');
+  // This also removes iroh's tombstone for b.
   await theirs.delete('');
-  assert.equal(await untilSame([doc, theirs]), 0);
+  await arrives(doc, 'b', `b ${doc.author}`);
+  await doc.delete('');
+  for (const side of [doc, theirs]) {
+    for (const key of keys) await until(`${key} is deleted`, async () => !await side.get(key));
+  }
   await untilEqualSums(doc, iroh);
 });
 
@@ -198,4 +210,13 @@ test('who has a ticket for reading cannot write', async () => {
   await assert.rejects(doc.delete('k'), { status: 403 });
   await assert.rejects(doc.share('write'), { status: 403 });
   assert.equal(String(await theirs.get('k')), 'v');
+});
+
+test('iroh 1.x reads a document by a ticket in its format', async (t) => {
+  const [node, reader] = await Promise.all([Firnd.start(t), IrohFiles.start(t)]);
+  const doc = await FirnDoc.create(node, 'notes');
+  await doc.put('greeting', 'hello');
+  const keys = await reader.documentKeys(await doc.share('read', 'iroh-0.94'));
+  assert.deepEqual(keys, ['greeting']);
+  await assert.rejects(reader.documentKeys(await doc.share('read')));
 });

@@ -73,6 +73,8 @@ test('health, version, metrics', async () => {
   assert.match(String(less.body), /\[\+\]p2p excluded/);
   await refused(400, 'invalid_request', 'getLivez', '/livez?verbose=maybe');
   await refused(400, 'invalid_request', 'getReadyz', '/readyz?verbos');
+  await expect(200, 'getApiIndex', API);
+  await refused(400, 'invalid_request', 'getApiIndex', `${API}?x`);
   await expect(200, 'getVersion', '/version');
   await refused(400, 'invalid_request', 'getVersion', '/version?x');
   await expect(200, 'getMetrics', '/metrics');
@@ -720,6 +722,18 @@ test('events of a transfer', async () => {
   await expect(204, 'getTransferEvents', path,
     { headers: { 'last-event-id': last.id } });
   await expect(204, 'getTransferEvents', `${path}?since=${last.id}`);
+});
+
+test('credentials', async () => {
+  const path = `${API}/credentials`;
+  await node.api('POST', '/tokens', { json: { name: 'brief', scopes: ['viewer'], expires_s: 3600 } });
+  const { id } = (await expect(200, 'listCredentials', path)).body.items.find(({ name }) => name === 'brief');
+  await refused(400, 'invalid_request', 'listCredentials', `${path}?x`);
+  await expect(200, 'renewCredential', `${path}/renew`, { json: { id } });
+  for (const json of [{}, { id: 'x' }, { created_by: '' }, { created_by: '(owner)' }, { id, created_by: 'anna' }])
+    await refused(400, 'invalid_request', 'revokeCredentials', `${path}/revoke`, { json });
+  await expect(200, 'revokeCredentials', `${path}/revoke`, { json: { id } });
+  await refused(404, 'token_not_found', 'renewCredential', `${path}/renew`, { json: { id } });
 });
 
 test('tokens', async () => {

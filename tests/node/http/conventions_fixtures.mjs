@@ -401,6 +401,13 @@ export const requests = {
   testBandwidth: ({ peers }) => ({ json: { peer: peers[0].id, seconds: 1 }, observe: null }),
   putBandwidthBytes: () => ({ body: bytes(), observe: null }),
 
+  listCredentials: listOf(addToken),
+  revokeCredentials: () => ({ json: { created_by: 'nobody' } }),
+  renewCredential: async (world) => {
+    const { name } = (await addToken(world)).params;
+    const { id } = (await world.node.api('GET', '/credentials')).items.find((it) => it.name === name);
+    return { json: { id, expires_s: 3600 } };
+  },
   listTokens: listOf(addToken),
   addToken: () => ({ json: { name: unique(), scopes: ['viewer'], expires_s: 3600 } }),
   getAudit: async (world) => ({ ...await listOf(addToken)(world), query: { action: 'addToken' } }),

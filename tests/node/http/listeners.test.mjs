@@ -48,7 +48,8 @@ async function tcpOnly(t, node) {
 
 describe('listeners', { concurrency: true }, () => {
   test('a tunnel without a key is evicted first and times out; one with a key stays', async (t) => {
-    const [node, peer] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
+    // The tunnel starts only after UDP has failed, and passes through this busy process.
+    const [node, peer] = await Promise.all([Firnd.start(t), Firnd.start(t, { args: ['--peers.connect_timeout=40s'] })]);
     const port = await tcpOnly(t, node);
     await peer.connect(port.peer);
     const [proven] = port.sockets;

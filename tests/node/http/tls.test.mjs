@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { copyFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -44,6 +46,20 @@ function nameSeen(agent = new Agent()) {
     r.once('error', reject).end();
   });
 }
+
+test('the HTTP threads sleep while a client delays its handshake', { skip }, async (t) => {
+  const { node } = await open(t, 'viewer', ['--http.idle_timeout=1h']);
+  const silent = connect(8420, HOST).on('error', () => {});
+  t.after(() => silent.destroy());
+  await once(silent, 'connect');
+  await nameSeen(); // the node accepts connections in order
+
+  await until('the HTTP threads sleep', () => {
+    const threads = execFileSync('ps', ['-L', '-o', 'state=,comm=', '-p', node.pid], { encoding: 'utf8' });
+    return /^S MHD-/m.test(threads) && !/^[^S] MHD-/m.test(threads);
+  });
+  assert.equal(silent.readyState, 'open');
+});
 
 test('a new certificate is used without a restart, and an invalid one is reported', { skip }, async (t) => {
   const dir = tempDir(t);

@@ -15,10 +15,11 @@ import { until } from '../lib/wait.mjs';
 // At the lowest rate, this takes longer than any wait of the test.
 const SIZE = 6 << 20;
 // The flows circulate a fixed amount of data, so they keep a queue without starving an ordinary download.
+// The queue lasts 70 ms, so it remains while their processes wait for a CPU.
 const ECHO = `const server = net.createServer({ noDelay: true }, (s) => s.pipe(s)).listen(0, () => console.log(String(server.address().port)));`;
 const FLOWS = `for (let i = 0; i < 8; i++) {
   const s = net.connect(process.argv[1], process.argv[2]).setNoDelay();
-  s.pipe(s).write(Buffer.alloc(32 << 10));
+  s.pipe(s).write(Buffer.alloc(64 << 10));
 }`;
 
 test('a background rollout yields to other traffic, unless something waits for it', { skip: netnsMissing() }, async (t) => {

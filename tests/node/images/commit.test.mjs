@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, statSync, truncateSync, utimesSync,
-  writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync, statSync, truncateSync,
+  utimesSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -84,6 +84,13 @@ async function startProxy(t, node, stalls) {
 }
 
 describe('images commit', { concurrency: 3, skip: noQemu }, () => {
+  test('an overlay that was moved to another directory needs no new registration', async (t) => {
+    const { node, dir } = await startLab(t);
+    const moved = join(tempDir(t), 'moved.qcow2');
+    renameSync(await newOverlay(node, dir, 'vm.qcow2'), moved);
+    await commit(node, moved, 'web:1');
+  });
+
   test('a version equals its overlay, and only the changes are uploaded', async (t) => {
     const { node, dir } = await startLab(t);
     const file = await newOverlay(node, dir, 'vm.qcow2');

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -13,7 +13,7 @@ import { until } from '../lib/wait.mjs';
 
 const table = readFileSync(new URL('../../../p2p/images/lifecycle/hold_kinds.h', import.meta.url), 'utf8');
 const KINDS = [...table.matchAll(/X\(\w+, "(\w+)"/g)].map(([, kind]) => kind);
-const ALLOW_RM = ['file', 'overlay', 'use', 'cache'];
+const ALLOW_RM = ['file', 'overlay', 'use', 'cache', 'doubt'];
 
 test('keep, rm and prune agree with the listed holds of every kind', async (t) => {
   const [a, b] = await Promise.all([1, 2].map(() => startWithNbd(t, { cluster: '', discovery: ['exchange'] })));
@@ -43,12 +43,19 @@ test('keep, rm and prune agree with the listed holds of every kind', async (t) =
     previous: (image) => create.channel(image).then(() => images('promote', 'previous:2', 'stable')),
     preload: () => images('rollout', 'preload:stable', '--where', 'role=none')
       .then(() => b.api('PATCH', '/images/preload/stable/rollout', { json: { preload: '1' } })),
+    doubt: async ({ ref }) => {
+      const file = join(folderOf({ bytes: 'overlay' }), 'disk');
+      await images('overlay', '--register', ref, file);
+      rmSync(file);
+      await until('the registration ends', async () => (await b.api('GET', '/overlays?name=doubt')).items.length === 0);
+      await images('rm', ref);
+    },
   };
   const reasons = { overlay: 'overlay', use: 'in_use', channel: 'channel', previous: 'previous', preload: 'preload' };
   assert.deepEqual(Object.keys(create), KINDS);
 
   for (const kind of KINDS) {
-    const image = await a.addImage(`${kind}:1`);
+    const image = await (kind === 'doubt' ? b : a).addImage(`${kind}:1`); // any member with a copy can become the holder
     const isStored = async () => (await b.call('GET', `/api/v1/blobs/${image.hash}/status`)).body.state === 'complete';
     await a.addImage(`${kind}:2`, 10);
     for (const version of [1, 2])
@@ -59,12 +66,12 @@ test('keep, rm and prune agree with the listed holds of every kind', async (t) =
     const [onCopy, onVersion] = await until(`the hold ${kind} is listed`, async () => {
       const why = JSON.parse(await b.output(['ls', '--json', '--why', image.hash]));
       const lists = [why.holds, why.version_holds].map((holds) => holds.map((hold) => hold.kind));
-      return lists.flat().includes(kind) && lists;
+      return lists.flat().includes(kind) && (kind !== 'doubt' || lists[0].length === 1) && lists;
     });
 
     const { items } = JSON.parse((await images('keep', kind, '--last', '1', '--dry-run', '--json')).out);
     if (kind in reasons) assert.deepEqual(onVersion, [kind]);
-    if (kind !== 'base') {
+    if (kind !== 'base' && kind !== 'doubt') {
       assert.deepEqual(items[0].reasons, onVersion.map((it) => reasons[it]), kind);
       assert.equal(items[0].deleted, onVersion.length === 0, kind);
     }

@@ -140,8 +140,42 @@ describe('host reports', { concurrency: 2 }, () => {
     await until('another consumer has the finding', async () =>
       (await other.api('GET', '/findings')).items.some((it) => it.code === 'image_rollout_stuck'));
     await assertServes('os:1');
+    const startVm = async () => (await full.succeed(['images', 'overlay', 'os:stable', join(tempDir(t), 'vm.qcow2')])).err;
+    const assertFallsBack = async () => {
+      await until('the host warns', async () => /points to the version 2, [^]*an overlay of os:1/.test(await startVm()));
+      await full.fails(['images', 'get', 'os:stable', '-o', join(tempDir(t), 'copy')], code.failed, /space/);
+    };
+    await assertFallsBack();
+    await full.stop();
+    disk.fill();
+    await full.restart({ samePort: true });
+    await assertFallsBack();
     disk.clear();
     await untilListed(hub, '2 completed 2/2');
+    assert.match(await startVm(), /an overlay of os:2/);
+  });
+
+  test('without a rollout, a host with a full disk starts VMs from an earlier version of the channel', async (t) => {
+    const disk = SmallDisk.create(t, 128 << 20);
+    if (!disk) {
+      t.skip('nothing can be mounted here');
+      return;
+    }
+    const [hub] = await startCluster(t, 1);
+    const full = await addHost(t, hub, 'full', { dir: join(disk.dir, 'firn') });
+    const resolve = async () => (await full.call('GET', '/api/v1/images/os/stable?fallback=true')).body;
+    for (const ref of ['os:1', 'os:2']) await hub.addImage(ref);
+    await hub.succeed(['images', 'promote', 'os:1', 'stable']);
+    await until('the host has the version', async () => (await full.cli(['images', 'pin', 'os:1'])).code === 0);
+    await hub.succeed(['images', 'promote', 'os:2', 'stable']);
+    await until('a host with space follows the channel', async () => (await resolve()).version === '2');
+    await until('the host falls back', async () => {
+      disk.fill();
+      return (await resolve()).fallback_for === '2';
+    });
+    assert.match(await full.output(['images', 'url', 'os:stable']), /\/os\/1\/disk/);
+    await hub.succeed(['images', 'rm', 'os:stable']);
+    await until('a deleted channel has no fallback', async () => (await resolve()).status === 404);
   });
 
   test('after a recovery from older keys, the status shows what the hosts have', async (t) => {

@@ -300,6 +300,8 @@ describe('registered overlays', { concurrency: 4 }, () => {
     assert.ok((await register(file, String(execFileSync('stat', ['--printf=%i:%.9W', file])))).visible);
     assert.equal((await node.call('DELETE', `/api/v1/overlays/${id}`, { headers })).status, 403);
     assert.deepEqual(await versions(), ['1', '2']);
+    await node.api('POST', '/overlays', { headers, json: { name: 'base', version: '2', host, path: file, temporary: true } });
+    assert.deepEqual(await versions(), ['1', '2', '2'], 'a temporary registration would weaken the protection');
 
     assert.match((await node.cli(['images', 'overlay', '--register', 'base:2', file], owner)).err, /is not base:2/);
     await node.succeed(['images', 'overlay', '--register', 'base:1', file], owner);

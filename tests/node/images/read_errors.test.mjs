@@ -23,7 +23,7 @@ const evict = (file) => execFileSync('dd', [`if=${file}`, 'iflag=nocache', 'coun
 for (const type of ['ext4', 'xfs']) test(`reads from a failing disk with ${type}`, async (t) => {
   const disk = await FailingDisk.create(t, { type });
   if (!disk) {
-    t.skip('FUSE or loop devices are not available');
+    t.skip(`needs FUSE, loop devices and mkfs.${type}`);
     return;
   }
   const cluster = randomUUID();

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { addMember, admit, startCluster, startNode } from '../lib/cluster.mjs';
+import { addMember, admit, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -43,8 +43,7 @@ const downloads = async (host) => (await host.api('GET', '/transfers')).items
 const tagsOf = async (host) => Object.fromEntries((await host.api('GET', '/tags')).items
   .filter(({ name }) => name.startsWith('image-rollout:')).map(({ name, hash }) => [name.split(':')[3], hash]));
 
-// One test at a time, because a host that joins is a target of every rollout until its labels arrive.
-describe('rollouts', () => {
+describe('rollouts', { concurrency: 3 }, () => {
   test('the routes keep their contract', async (t) => {
     const [node] = await startCluster(t, 1);
     const { expect, refused } = new Contract().calls(() => node);
@@ -122,7 +121,7 @@ describe('rollouts', () => {
     await job('rollout', 'web:stable', '--resume');
     await job('rollback', 'web:stable', '--wait');
     await job('rollback', 'web:stable', '--wait');
-    await until('the list has the result', async () => /^web:stable\t1\tcompleted\t2\/2\trole=web$/m.test((await job('rollout')).out));
+    assert.match((await job('rollout')).out, /^web:stable\t1\tcompleted\t2\/2\trole=web$/m);
     await hub.untilLogged(/rollout web:stable: started: Delivering web:2 to 2 targets/);
 
     // The hosts have the version, but not the right to use it.
@@ -227,6 +226,23 @@ describe('rollouts', () => {
     assert.deepEqual((await status('vm')).where, { role: 'vm' });
   });
 
+  test('a rollback cancels a preload that is not part of a promotion, although no job waits', async () => {
+    for (const version of [1, 2, 3]) await hub.addImage(`lab:${version}`);
+    await images('rollout', 'lab:stable', '--where', 'role=lab');
+    for (const version of [1, 2]) await images('promote', `lab:${version}`, 'stable');
+    for (const [fields, args, version, message] of [
+      [{}, [], '2', /Ended the preload of lab:3.* has not moved.* --from 2/],
+      [{}, ['--from', '2'], '1', /now points at lab:1/],
+      [{ promotion: true }, [], '2', /now points at lab:2/],
+    ]) {
+      await hub.api('PATCH', '/images/lab/stable/rollout', { json: { preload: '3', ...fields } });
+      const { promotion, attended } = await hub.api('PATCH', '/images/lab/stable/rollout', { json: { paused: true } });
+      assert.deepEqual({ promotion, attended }, { promotion: false, attended: false, ...fields });
+      assert.match((await images('rollback', 'lab:stable', ...args)).err, message);
+      assert.deepEqual([await channelOf('lab'), (await status('lab')).preloading], [version, false]);
+    }
+  });
+
   test('--tolerate finishes without hosts that are full or slow, and names them', async (t) => {
     const [slow] = await Promise.all([addHost(t, 'lame', 'ci'), addHost(t, 'fit', 'ci'), addHost(t, 'tiny', 'ci', '--store.quota=1MiB')]);
     await slow.succeed(['limits', '--download', '10kB/s']);
@@ -285,6 +301,25 @@ describe('rollouts', () => {
     assert.doesNotMatch((await images('copies', 'iso:1', '1')).err, /leaves out/);
     await images('copies', 'iso:1', 'none');
     await hub.api('DELETE', `/cluster/members/${member.id}`);
+  });
+
+  test('a host that is joining counts only for the rollouts that select it', async (t) => {
+    const image = await hub.addImage('new:1');
+    await images('promote', 'new:1', 'stable');
+    await images('rollout', 'new:stable', '--where', 'role=new');
+    await images('rollout', 'other:stable', '--where', 'role=other');
+    const host = await startNode(t, { name: 'new', args: ['--node.labels=role=new'] });
+    const targets = [];
+    let isJoining = true;
+    const watch = async () => { while (isJoining) targets.push(...(await status('other')).targets); };
+    const deliver = async () => {
+      await admit(hub, host, '--consumer');
+      await untilLinked(hub, host);
+      await status('new', '?wait=40');
+    };
+    await Promise.all([watch(), deliver().finally(() => { isJoining = false; })]);
+    assert.deepEqual(targets, []);
+    assert.ok(await has(host, image));
   });
 
   test('changed labels apply without a restart, and survive one', async (t) => {

@@ -151,12 +151,26 @@ describe('replicas', TOGETHER, () => {
     await until('the version is unreadable', async () => await a.metric('firn_images_unreadable') === 1);
     assert.match((await a.succeed(['status'])).out, /^a is degraded: images: x:1 has no replica online/);
     assert.match(/^(warn|fail) .*/m.exec((await a.cli(['doctor'])).out)[0], /images +x:1 has no replica online/);
+    assert.match(await a.output(['status']), /is unreadable unless a node has a cached or rolled-out copy/);
     assert.deepEqual((await a.api('GET', '/images')).items.map((it) => it.replicas.unreadable), [false, true]);
     assert.match(await table(a, image), /^b\toffline\tthis node is offline/m);
     await a.succeed(['images', 'copies', 'x:1', 'all']);
     assert.match(await table(a, image), /^a\tmissing\t.*no online node has a copy/m);
     await b.restart({ samePort: true });
     await until('the version is readable', async () => await a.metric('firn_images_unreadable') === 0);
+  });
+
+  test('a version that a consumer serves is not called unreadable', async (t) => {
+    const [a, b] = await startLab(t, 'ab');
+    const consumer = await admit(a, await startNode(t), '--consumer');
+    const image = await addImage(b, 'x:1');
+    const isReadOn = async (node) => (await node.call('GET', `/api/v1/blobs/${image.hash}?fetch=peers`)).status === 200;
+    await until('the replica is known', async () => (await placement(a, image).catch(() => ({}))).online === 1);
+    await until('the consumer has a copy', () => isReadOn(consumer));
+    await b.stop();
+    await until('no replica is online', async () => await a.metric('firn_images_unreadable') === 1);
+    assert.match(await a.output(['status']), /x:1 has no replica online, and is readable only if a consumer has a copy/);
+    await until('the member reads that copy', () => isReadOn(a));
   });
 
   test('a pinned copy keeps a version readable, and doctor names all unreadable ones', async (t) => {

@@ -62,6 +62,8 @@ async function checkReplay(t, ci, member, host) {
   const rejected = await ask(host, 'PUT', '/images/debian/stable', replay);
   assert.deepEqual([rejected.status, rejected.body.code], [403, 'signature_rejected']);
   await member.api('PUT', '/images/debian/stable', { json: replay });
+  await until('the finding blames the counter', async () =>
+    (await host.api('GET', '/findings')).items.some((it) => it.code === 'signature_refused' && /older than/.test(it.title)));
   // A new signature would make the replayed version current again.
   await member.fails(['images', 'promote', 'debian:stable', 'prod', '--sign', ci.file], code.failed, /name the version/);
   await member.api('PUT', '/images/debian/4', { json: { version: '1' } });

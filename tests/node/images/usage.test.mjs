@@ -225,6 +225,7 @@ describe('images in use', { concurrency: 4 }, () => {
       'base:10\tkept\tthe latest release',
       'base:11-rc1\tkept\tone of the last 2 versions',
       'base:11-rc2\tkept\tone of the last 2 versions']);
+    await until('the log has the hash', () => a.log.includes(`deleting base:1, whose hash is ${images[0].hash}`));
     assert.deepEqual(await listed(),
       ['base:2', 'base:3', 'base:4', 'base:10', 'base:11-rc1', 'base:11-rc2', 'base2:1']);
     for (const args of [['base'], ['base:2', '--last', '1'], ['base', '--last', '0']])

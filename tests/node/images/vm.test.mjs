@@ -96,8 +96,10 @@ test('the next guest boots with the boot profile of the first', { skip }, async 
 });
 
 test('a guest continues when its source comes back online', { skip }, async (t) => {
-  const disk = writeRandom(join(tempDir(t), 'disk'), SIZE);
-  const reads = scatter({ size: SIZE, bytes: BYTES, piece: 128 << 10,
+  // The host fetches the disk while the guest boots, and must not finish before a slow guest reads.
+  const size = 2 * SIZE;
+  const disk = writeRandom(join(tempDir(t), 'disk'), size);
+  const reads = scatter({ size, bytes: BYTES, piece: 128 << 10,
     readers: 4 });
   const { provider, host, hash, boot } = await site(t, disk);
   const guest = boot(reads);

@@ -49,7 +49,11 @@ export async function admit(member, node, ...flags) {
 export async function untilLinked(node, ...others) {
   for (const other of others) {
     await until('the members are linked',
-      async () => await node.isLinkedTo(other.id) && other.isLinkedTo(node.id));
+      async () => await node.isLinkedTo(other.id) && other.isLinkedTo(node.id)).catch(async (error) => {
+      const views = await Promise.allSettled([node.peerNamed(other.id), other.peerNamed(node.id)]);
+      const lines = views.map(({ value }) => JSON.stringify(value, ['name', 'state', 'failures', 'next_dial_in_s', 'last_error']));
+      throw new Error([error.message, ...lines].join('\n'), { cause: error });
+    });
   }
 }
 

@@ -1,10 +1,13 @@
 // Content for tests: patterns, random files, collections, recorded streams.
 
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { createCipheriv, createHash, randomFillSync } from 'node:crypto';
 import { closeSync, createReadStream, mkdirSync, openSync, readFileSync, writeFileSync,
   writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { promisify } from 'node:util';
 
 const VECTORS = new URL('../../vectors/', import.meta.url);
 
@@ -39,6 +42,10 @@ export async function sha256(path) {
   await pipeline(createReadStream(path), hash);
   return hash.digest('hex');
 }
+
+/** Compare two files of any size. This takes a fraction of the time of hashing them. */
+export const assertSameFile = (actual, expected) =>
+  promisify(execFile)('cmp', [actual, expected]).catch((error) => assert.fail(error.message + error.stdout));
 
 /** A recorded exchange of vectors/blobs/streams. */
 export function recorded(name) {

@@ -43,8 +43,8 @@ export class FirnDoc {
   }
 
   /** `mode`: 'read' or 'write'. Gives the ticket. */
-  async share(mode) {
-    return (await this.#ask('POST', '/share', { json: { mode } })).ticket;
+  async share(mode, format) {
+    return (await this.#ask('POST', '/share', { json: { mode, format } })).ticket;
   }
 
   put(key, value) {

@@ -14,6 +14,7 @@ import { removeDir, tempDir } from './scope.mjs';
 const FILE_SYSTEMS = {
   ext4: { mkfs: ['-F', '-b4096', '-m0', '-N8192', '-Jsize=4', '-Enodiscard,lazy_itable_init=0'], mount: 'noatime' },
   xfs: { mkfs: ['-K'], mount: 'noatime,nouuid' },
+  btrfs: { mkfs: ['-K'], mount: 'noatime,nodiscard,compress-force=zstd' },
 };
 
 const run = async (program, ...args) => (await promisify(execFile)(program, args)).stdout.trim();
@@ -30,7 +31,7 @@ export class FailingDisk {
   #device;
   #replies = [];
 
-  /** undefined: this needs root, FUSE, loop devices and mkfs. `type`: ext4 or xfs. Only written
+  /** undefined: this needs root, FUSE, loop devices and mkfs. `type`: ext4, xfs or btrfs. Only written
    * blocks take memory. Create the disk before its node, and end a stall before the node stops. */
   static async create(scope, { type = 'ext4', bytes = 512 << 20 } = {}) {
     const outer = tempDir({ after() {} });

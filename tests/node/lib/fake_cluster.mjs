@@ -28,7 +28,7 @@ function noise(a, b) {
 
 /** The { name, site } of `count` nodes in `sites` sites, each smaller than the one before. With
  * no sites, `site` is null. */
-export function nameNodes(count, sites) {
+function nameNodes(count, sites) {
   const total = sites * (sites + 3) / 2;
   const sizes = Array.from({ length: sites }, (_, i) => Math.max(1, Math.floor(count * (sites + 1 - i) / total)));
   sizes[0] = count - sizes.slice(1).reduce((a, b) => a + b, 0);
@@ -60,8 +60,11 @@ export class SimulatedCluster {
   #sources;
 
   /** `nodes`: at least 3. The second site is `slowSite`. `special` has the members `dead` and
-   * `inUse`, and from 12 nodes on `consumer`, `draining`, `full`, `refusing`, `failing` and `old`. */
-  constructor({ nodes = 300, sites = 5 } = {}) {
+   * `inUse`, and from 12 nodes on `consumer`, `draining`, `full`, `refusing`, `failing` and `old`.
+   * With `flows`, all but three nodes are consumers, the topology has up to so many flows, and `special.relayed`
+   * has a relayed link to the first node. Without it, the topology is that of a node before 0.7.0. */
+  constructor({ nodes = 300, sites = 5, flows = null } = {}) {
+    this.flowCount = flows;
     this.members = nameNodes(nodes, sites).map(({ name, site }, n) => ({
       id: nodeId(n), name, self: n === 0, connected: true, linked: false,
       address: `10.0.${n >> 8}.${n & 255}:8421`, version: VERSION, labels: site ? { site } : {},
@@ -70,7 +73,8 @@ export class SimulatedCluster {
     }));
     this.slowSite = sites > 1 ? SITES[1] : null;
     this.#assignRoles();
-    this.#pairs = meshPairs([...this.members.keys()].filter((n) => this.members[n].connected));
+    const online = [...this.members.keys()].filter((n) => this.members[n].connected);
+    this.#pairs = flows == null ? meshPairs(online) : this.#makeConsumers(online);
     for (const [a, b] of this.#pairs) if (a === 0 || b === 0) this.members[a + b].linked = true;
     this.#sources = this.members.map((_, n) => this.#chooseSources(n));
     const { id, name } = this.special.inUse;
@@ -95,6 +99,26 @@ export class SimulatedCluster {
       consumer: { consumer: true }, draining: { state: 'draining' }, full: { free_bytes: 0 }, old: { version: '0.3.0' },
     };
     for (const [kind, member] of Object.entries(this.special)) Object.assign(member, changes[kind]);
+  }
+
+  /** Leaves three full members, at different sites if possible. Returns the links to them. */
+  #makeConsumers(online) {
+    const full = [...new Set([...online.filter((n) => !n || !this.#isSameSite(n, n - 1)), ...online])].slice(0, 3);
+    for (const [n, member] of this.members.entries())
+      Object.assign(member, { consumer: !full.includes(n), role: full.includes(n) ? 'voter' : 'member' });
+    this.special.relayed = this.members.at(-2);
+    return full.flatMap((a) => online.filter((b) => b > a || !full.includes(b)).map((b) => [a, b]));
+  }
+
+  /** Most flows stay within a site. */
+  #flows() {
+    const all = [...this.members.keys()];
+    const senders = all.filter((n) => this.#share(n) != null);
+    return all.filter((n) => this.#isFetching(n))
+      .flatMap((to) => senders.filter((from) => from !== to)
+        .map((from) => ({ from, to, rank: noise(from, to) * (this.#isSameSite(from, to) ? 1 : 25) })))
+      .sort((a, b) => a.rank - b.rank).slice(0, this.flowCount)
+      .map(({ from, to }) => ({ from: nodeId(from), to: nodeId(to), bps: Math.round(1e5 + 2e7 * noise(to, from + this.step) ** 3) }));
   }
 
   #isSlow(n) {
@@ -138,7 +162,8 @@ export class SimulatedCluster {
     const rtt = this.#isSameSite(a, b) ? 0.3 : this.#isSlow(a) || this.#isSlow(b) ? 120 : 6;
     return {
       from: nodeId(a), to: nodeId(b), rtt_ms: Number((rtt * (1 + 0.1 * noise(a + b, this.step))).toFixed(2)),
-      loss: 0, rx_bps: this.#rate(b, a), tx_bps: this.#rate(a, b), path: 'ipv4', since: TIME,
+      loss: 0, rx_bps: this.#rate(b, a), tx_bps: this.#rate(a, b), since: TIME,
+      path: pair.includes(0) && this.members[a + b] === this.special.relayed ? 'relay' : 'ipv4',
     };
   }
 
@@ -151,7 +176,8 @@ export class SimulatedCluster {
         uptime_s: 86_400 + 61 * n + this.step, blobs: 20 + (n % 30), bytes, used: bytes, free: it.free_bytes,
       };
     });
-    return { nodes, links: this.#pairs.map((pair) => this.#link(pair)), generated_at: new Date().toISOString() };
+    return { nodes, links: this.#pairs.map((pair) => this.#link(pair)), generated_at: new Date().toISOString(),
+      ...this.flowCount != null && { flows: this.#flows() } };
   }
 
   #place(member, n) {
@@ -181,20 +207,20 @@ export class SimulatedCluster {
   #replicas() {
     const count = (check) => [...this.members.keys()].filter(check).length;
     return {
-      wanted: count((n) => this.members[n].state !== 'draining' && !this.members[n].consumer),
+      wanted: count((n) => this.members[n].state !== 'draining' && this.members[n] !== this.special.consumer),
       online: count((n) => this.#share(n) === 1), fetching: count((n) => this.#isFetching(n)),
       short: true, unreadable: false,
     };
   }
 
-  /** A consumer is not eligible for a replica, so the placement omits it. */
+  /** A consumer is not eligible for a replica, so the placement omits it. The consumers in `flows` stay, in place of a rollout's targets. */
   placement() {
     this.step += 1;
     const { wanted, online } = this.#replicas();
     return {
       replicas: 'all', auto: null, later: null, where: {}, spread: null, wanted, online, satisfiable: false,
       warning: `debian:13 has ${online} of ${wanted} replicas`,
-      items: this.members.flatMap((it, n) => (it.consumer ? [] : this.#place(it, n))),
+      items: this.members.flatMap((it, n) => (it === this.special.consumer ? [] : this.#place(it, n))),
     };
   }
 
@@ -247,7 +273,7 @@ export class SimulatedCluster {
     const list = (items) => ({ items, next: null });
     const { draining } = this.special;
     return {
-      '/node': () => ({ ...node, name: this.members[0].name, version: VERSION, cluster: this.#cluster(),
+      '/node': () => ({ ...node, name: this.members[0].name, version: this.flowCount == null ? VERSION : '0.7.0', cluster: this.#cluster(),
         peers: { connected: this.#peers().length, known: this.members.length - 1 } }),
       '/nodes': () => list(this.members),
       '/cluster': () => this.#cluster(),

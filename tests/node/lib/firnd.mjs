@@ -6,7 +6,6 @@ import { once } from 'node:events';
 import { createReadStream, createWriteStream, existsSync, readFileSync, statSync } from 'node:fs';
 import { Agent, get, request } from 'node:http';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
 import { Client } from './cli.mjs';
@@ -27,6 +26,10 @@ function withoutSettings(env) {
   return Object.fromEntries(
     Object.entries(env).filter(([name]) => !name.startsWith('FIRN_')));
 }
+
+// The settings that equal the defaults of a host with that many cores.
+const settingsOfCores = (cores) =>
+  cores && { FIRN_P2P_THREADS: String(Math.min(Math.ceil(cores / 2), 8)), FIRN_WORKERS_THREADS: String(cores) };
 
 // With TRANSPORT_THREADS=N, every transfer runs on transport threads from its first packet.
 const threadSettings = process.env.TRANSPORT_THREADS
@@ -73,6 +76,7 @@ export class Firnd extends Client {
   #process;
   #args;
   #env;
+  #cores;
   #ns;
   #shell;
   #program;
@@ -91,10 +95,13 @@ export class Firnd extends Client {
    * `shell`: a line for sh that becomes the node by `exec "$0" "$@"`.
    * `program`: instead of $FIRND. `listen`: the address for peers. `cli`: the
    * default options of cli() and the other methods of Client. `relay`: the result
-   * of an earlier ns.reach(). */
+   * of an earlier ns.reach(). `cores`: the node has the threads of such a host;
+   * the default is $CORES, and 0 means this machine. */
   static async start(scope, { dir, args = [], env = {}, discovery = [],
-    cluster = randomUUID(), ns, http, shell, program, listen, cli, relay } = {}) {
+    cluster = randomUUID(), ns, http, shell, program, listen, cli, relay,
+    cores = Number(process.env.CORES ?? 0) } = {}) {
     const node = new Firnd(undefined, cli);
+    node.#cores = cores;
     node.#ns = ns;
     node.#shell = shell;
     node.#program = program ?? process.env.FIRND;
@@ -139,7 +146,8 @@ export class Firnd extends Client {
         : [this.#program, args];
     this.#process = guard(spawn(...command, {
       env: {
-        ...withoutSettings(process.env), ...(this.#program === process.env.FIRND && threadSettings),
+        ...withoutSettings(process.env),
+        ...(this.#program === process.env.FIRND && { ...settingsOfCores(this.#cores), ...threadSettings }),
         ...this.#ns?.env, ...this.#env,
       },
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -400,12 +408,12 @@ export class Firnd extends Client {
 
   /** A blob into a file. */
   async getFile(hash, path) {
-    const answer = await fetch(this.url(`${API}/blobs/${hash}`));
-    if (answer.status !== 200) {
-      const body = Buffer.from(await answer.arrayBuffer());
-      throw new HttpError(`GET ${hash}`, { status: answer.status, body });
+    const [answer] = await once(get(this.url(`${API}/blobs/${hash}`), { agent }), 'response');
+    if (answer.statusCode !== 200) {
+      const body = Buffer.concat(await answer.toArray());
+      throw new HttpError(`GET ${hash}`, { status: answer.statusCode, body });
     }
-    await pipeline(Readable.fromWeb(answer.body), createWriteStream(path));
+    await pipeline(answer, createWriteStream(path, { highWaterMark: 1 << 20 }));
   }
 
   blobs(filter = {}) {

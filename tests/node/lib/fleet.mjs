@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { setPriority } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -46,6 +47,14 @@ export async function untilEach(nodes, what, check, ms = STEP_MS) {
 /** The daemon and its Raft process. */
 export const processesOf = (node) => [node.pid, ...children(node.pid)];
 
+const MEMBER_NICE = -15;
+
+/** Linux keeps a priority for each thread, and new threads inherit it. */
+export function givePriority(nodes) {
+  for (const pid of nodes.flatMap(processesOf))
+    for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), MEMBER_NICE);
+}
+
 /** CPU time of the running threads in seconds, with the scheduler's resolution. */
 export const cpuOf = (node) => sum(processesOf(node).flatMap((pid) =>
   readdirSync(`/proc/${pid}/task`).map((thread) =>
@@ -53,6 +62,16 @@ export const cpuOf = (node) => sum(processesOf(node).flatMap((pid) =>
 
 /** Resident memory in bytes. Libraries that both processes map are counted twice. */
 export const memoryOf = (node) => sum(processesOf(node).map(residentBytes));
+
+/** The frames that the node's host has sent and the IP packets that it has received, which excludes the ARP
+ * requests of other hosts. The kernel counts them, because a scrape makes a consumer fetch other hosts' state. */
+export function bytesOf({ pid }) {
+  const rows = (file, label) => readFileSync(`/proc/${pid}/net/${file}`, 'latin1').split('\n')
+    .map((line) => line.trim().split(/[: ]+/)).filter(([first]) => first === label);
+  const [[names, values], [loopback], [link]] = [rows('netstat', 'IpExt'), rows('dev', 'lo'), rows('dev', 'eth0')];
+  const [received, sent] = [1, 9];
+  return Number(values[names.indexOf('InOctets')]) - Number(loopback[received]) + Number(link[sent]);
+}
 
 const sent = (node, unit) => node.metric(`firn_quic_${unit}_total{direction="out"}`);
 

@@ -7,6 +7,11 @@ import { until } from './wait.mjs';
 /** Time for a hundred megabytes, also on a busy machine. */
 export const BULK_MS = 120_000;
 
+/** The tested versions of iroh 1.x, and the packages that contain them. The newest is the default. */
+const PACKAGES = { '1.0': 'iroh1', '1.4': 'iroh14' };
+export const VERSIONS_1 = Object.keys(PACKAGES);
+const NEWEST = VERSIONS_1.at(-1);
+
 /** An endpoint of stock iroh in a child process. */
 class Endpoint {
   child;
@@ -112,12 +117,12 @@ export class Iroh035 extends Endpoint {
   }
 }
 
-/** An endpoint of iroh 1.1 that speaks `/iroh-gossip/1` by hand: messages are
+/** An endpoint of iroh 1.x that speaks `/iroh-gossip/1` by hand: messages are
  * hex, without topic and length. */
 export class Gossip1 extends Endpoint {
-  static async start(scope) {
+  static async start(scope, version = NEWEST) {
     const peer = new Gossip1();
-    peer.child = await Child.start(scope, 'iroh1_gossip.child.mjs');
+    peer.child = await Child.start(scope, 'iroh1_gossip.child.mjs', { name: PACKAGES[version] });
     return peer;
   }
 
@@ -141,11 +146,11 @@ export class Gossip1 extends Endpoint {
   }
 }
 
-/** An endpoint of iroh 1.1: connections only. */
+/** An endpoint of iroh 1.x: connections only. */
 export class Iroh1 extends Endpoint {
-  static async start(scope) {
+  static async start(scope, version = NEWEST) {
     const node = new Iroh1();
-    node.child = await Child.start(scope, 'iroh1.child.mjs');
+    node.child = await Child.start(scope, 'iroh1.child.mjs', { name: PACKAGES[version] });
     return node;
   }
 
@@ -168,5 +173,31 @@ export class Iroh1 extends Endpoint {
 
   seen() {
     return this.child.ask('seen');
+  }
+}
+
+/** An endpoint of the newest iroh 1.x that shares and downloads files as sendme does. It hashes in
+ * JavaScript, so keep files below a megabyte. `override` replaces a ticket's `relay` or `addresses`. */
+export class IrohFiles extends Endpoint {
+  /** `relay`: an http: URL, because stock iroh trusts no private authority. */
+  static async start(scope, { ns, relay, token } = {}) {
+    const node = new IrohFiles();
+    node.child = await Child.start(scope, 'iroh_files.child.mjs', { relay, token }, ns);
+    return node;
+  }
+
+  /** Returns the ticket of a collection of these paths. */
+  share(files, override) {
+    return this.child.ask('share', { files, override });
+  }
+
+  /** Download a collection into the folder `out`, or a blob into that file. Returns { isRelayed }. */
+  get(ticket, out, override) {
+    return this.child.ask('get', { ticket, out, override }, BULK_MS);
+  }
+
+  /** The keys of a document, by a read-only ticket. */
+  documentKeys(ticket) {
+    return this.child.ask('documentKeys', { ticket });
   }
 }

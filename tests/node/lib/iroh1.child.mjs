@@ -1,15 +1,12 @@
-// A stock iroh 1.1 endpoint in a process of its own. It has no blobs, only
+// A stock iroh 1.x endpoint in a process of its own. It has no blobs, only
 // connections, so requests and answers are made by hand. See iroh.mjs.
 
-import iroh from 'iroh1/index.js';
-
 import { serve } from './child.mjs';
-
-const { Endpoint, EndpointAddr, EndpointId, EndpointTicket, RelayMode } = iroh;
 
 const ALPN = [...Buffer.from('/iroh-bytes/4')];
 const MAX = 64 * 1024 * 1024;
 
+let iroh;
 let endpoint;
 let answers = []; // [{ request, response }]
 const seen = []; // requests that came
@@ -59,25 +56,26 @@ async function ask(conn, request) {
 }
 
 serve({
-  async start() {
-    const builder = Endpoint.builder();
+  async start({ name }) {
+    iroh = (await import(`${name}/index.js`)).default;
+    const builder = iroh.Endpoint.builder();
     builder.applyMinimal();
-    builder.relayMode(RelayMode.disabled());
+    builder.relayMode(iroh.RelayMode.disabled());
     builder.bindAddr('127.0.0.1:0');
     builder.alpns([ALPN]);
     endpoint = await builder.bind();
     accept().catch(() => {});
     const addresses = endpoint.boundSockets()
       .filter((a) => a.startsWith('127.'));
-    const ticket = EndpointTicket.fromAddr(endpoint.addr()).toString();
+    const ticket = iroh.EndpointTicket.fromAddr(endpoint.addr()).toString();
     return { id: endpoint.id().toString(), addresses, ticket };
   },
 
   /** Open one connection and send each request on a stream of its own. */
   async ask({ id, addresses, ticket, requests, alpn }) {
     const addr = ticket
-      ? EndpointTicket.fromString(ticket).endpointAddr()
-      : new EndpointAddr(EndpointId.fromString(id), undefined, addresses);
+      ? iroh.EndpointTicket.fromString(ticket).endpointAddr()
+      : new iroh.EndpointAddr(iroh.EndpointId.fromString(id), undefined, addresses);
     const conn = await endpoint.connect(addr, alpn ? [...Buffer.from(alpn)] : ALPN);
     const responses = [];
     for (const r of requests) responses.push(await ask(conn, Buffer.from(r)));

@@ -1,14 +1,11 @@
-// A peer that speaks `/iroh-gossip/1` by hand over a stock iroh 1.1 endpoint.
+// A peer that speaks `/iroh-gossip/1` by hand over a stock iroh 1.x endpoint.
 // Messages are hex, without topic and length. See iroh.mjs.
-
-import iroh from 'iroh1/index.js';
 
 import { serve } from './child.mjs';
 
-const { Endpoint, EndpointAddr, EndpointId, RelayMode } = iroh;
-
 const ALPN = [...Buffer.from('/iroh-gossip/1')];
 
+let iroh;
 let endpoint;
 let conn; // the latest
 const sending = new Map(); // topic to its stream
@@ -57,10 +54,11 @@ async function write(stream, bytes) {
 }
 
 serve({
-  async start() {
-    const builder = Endpoint.builder();
+  async start({ name }) {
+    iroh = (await import(`${name}/index.js`)).default;
+    const builder = iroh.Endpoint.builder();
     builder.applyMinimal();
-    builder.relayMode(RelayMode.disabled());
+    builder.relayMode(iroh.RelayMode.disabled());
     builder.bindAddr('127.0.0.1:0');
     builder.alpns([ALPN]);
     endpoint = await builder.bind();
@@ -72,7 +70,7 @@ serve({
 
   async dial({ id, addresses }) {
     meet(await endpoint.connect(
-      new EndpointAddr(EndpointId.fromString(id), undefined, addresses), ALPN));
+      new iroh.EndpointAddr(iroh.EndpointId.fromString(id), undefined, addresses), ALPN));
   },
 
   async send({ topic, message }) {

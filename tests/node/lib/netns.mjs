@@ -22,7 +22,7 @@
 //     Netns.cable(a, b, options)  one more cable between two
 //     Netns.wan(a, b, options)    the same with delay, loss, a rate: the options
 //                                 of tests/tools/wan_link.c, whose path is in
-//                                 $WAN_LINK, and `mtu`
+//                                 $WAN_LINK, and `mtu`; returns that process
 //
 //   Namespaces and what runs in them go when the scope `t` ends, at the latest
 //   when this process does. Names carry the process id and a number, so tests
@@ -70,11 +70,11 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 
 import { guard, tempDir } from './scope.mjs';
-import { within } from './wait.mjs';
+import { STEP_MS, within } from './wait.mjs';
 
 const execFileAsync = promisify(execFile);
 
-const START_MS = 15_000;
+const START_MS = STEP_MS / 3;
 const LOG_KEPT = 64 * 1024;
 const NETWORK = '10.77'; // each cable of a test is one /24 of it
 
@@ -256,15 +256,15 @@ export class Netns {
   }
 
   /** One more cable: eth0, eth1, ... at each end. `subnet` 0 to 255 is that
-   * of the addresses 10.77.<subnet>.1 and .2. */
-  static async cable(a, b, { subnet = 0 } = {}) {
+   * of the addresses <network>.<subnet>.1 and .2. */
+  static async cable(a, b, { network = NETWORK, subnet = 0 } = {}) {
     const [atA, atB] = [a, b].map((ns) => `eth${ns.links.length}`);
     await a.#plug(b, atA, atB);
-    await a.#attach(atA, `${NETWORK}.${subnet}.1/24`);
-    await b.#attach(atB, `${NETWORK}.${subnet}.2/24`);
+    await a.#attach(atA, `${network}.${subnet}.1/24`);
+    await b.#attach(atB, `${network}.${subnet}.2/24`);
   }
 
-  static async wan(a, b, { subnet = 0, mtu = 1500, ...link } = {}) {
+  static async wan(a, b, { network = NETWORK, subnet = 0, mtu = 1500, ...link } = {}) {
     if (!process.env.WAN_LINK) throw new Error('WAN_LINK must name the tool');
     const ends = [a, b].map((ns) => `eth${ns.links.length}`);
     const child = guard(spawn(process.env.WAN_LINK,
@@ -276,8 +276,9 @@ export class Netns {
     for (const [i, ns] of [a, b].entries()) {
       // The queue of the device must not lose what the link would carry.
       await ns.ip('link', 'set', ends[i], 'mtu', mtu, 'txqueuelen', 10000);
-      await ns.#attach(ends[i], `${NETWORK}.${subnet}.${i + 1}/24`);
+      await ns.#attach(ends[i], `${network}.${subnet}.${i + 1}/24`);
     }
+    return child;
   }
 
   async #plug(other, mine, theirs) {

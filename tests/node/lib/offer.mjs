@@ -57,6 +57,9 @@ function fieldsOf(value, at = '') {
   }));
 }
 
+// A peer has this path only between the first measurement of a connection for blobs and its end.
+const withoutDataPath = (object) => object.data_path ? { ...object, data_path: null } : object;
+
 /** Run each kind of command on `node`, which is new and can reach `other`.
  * Gives { 'ls': { code, columns, fields } }: fields of --json, and the columns
  * that are printed into a pipe. */
@@ -69,7 +72,7 @@ export async function outputs(node, other, dir) {
     const text = plain ? await firn(args, { url }) : json;
     const first = plain ? text.out.split('\n')[0] : '';
     const fields = json.code === 0 && json.out.startsWith('{')
-      ? Object.assign({}, ...lines(json.out).map((line) => fieldsOf(line))) : {};
+      ? Object.assign({}, ...lines(json.out).map((line) => fieldsOf(withoutDataPath(line)))) : {};
     found[name] = { code: json.code, columns: first.split('\t').length, fields };
     return json.code === 0 && json.out.startsWith('{') ? lines(json.out)[0] : {};
   };

@@ -44,10 +44,10 @@ export const inOrder = (...handlers) => (req, res) =>
   (handlers.length > 1 ? handlers.shift() : handlers[0])(req, res);
 
 /** Writes a self-signed certificate to the file `name`, and returns options for startOrigin(). */
-export function certificate(dir, name) {
+export function certificate(dir, name, names = 'IP:127.0.0.1') {
   const [key, cert] = [join(dir, `${name}.key`), join(dir, name)];
   execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
-    '-subj', `/CN=${name}`, '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', cert],
+    '-subj', `/CN=${name}`, '-addext', `subjectAltName=${names}`, '-keyout', key, '-out', cert],
   { stdio: 'pipe' });
   return { tls: { key: readFileSync(key), cert: readFileSync(cert) } };
 }

@@ -1,5 +1,6 @@
 // CPU time, memory and sockets of a process, from /proc.
 
+import { execFileSync } from 'node:child_process';
 import {
   readdirSync, readFileSync, readlinkSync, writeFileSync,
 } from 'node:fs';
@@ -19,6 +20,10 @@ export function children(pid) {
   return readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1')
     .split(' ').filter(Boolean).map(Number);
 }
+
+/** Whether SIGSTOP has reached every thread. */
+export const isStopped = (pid) =>
+  /^(T\n)+$/.test(execFileSync('ps', ['-L', '-o', 'state=', '-p', pid], { encoding: 'utf8' }));
 
 function statusBytes(pid, name) {
   const status = readFileSync(`/proc/${pid}/status`, 'latin1');

@@ -100,18 +100,19 @@ function forward(from, url, token, done) {
 
 /**
  * With a `node`, records its responses in `responses`; without one, plays them back. Event streams
- * stay open and silent. With `isFrozen`, the node gets each request only once; copies need that,
+ * stay open and silent. With `copies`, the node gets each request only once,
  * because the activity of the cluster ends after a while. Returns the server, as fakeNode() does.
  */
-export function serveRecording(scope, { node, token, members, responses, copies = [], isFrozen = copies.length > 0 }) {
+export function serveRecording(scope, { node, token, members, responses, copies = [] }) {
   const source = { members, responses, copies };
   return fakeNode(scope, {
     other(from, response, url) {
+      if (url.pathname === '/livez') return null; // the page checks a silent event stream, and fakeNode() responds
       // A request about a copy goes to its original.
       const path = from.url.replace(/(?<=\/(?:nodes|peers|members)\/)[^/?]+/, (name) =>
         copies.find((it) => it.id === name || it.name === name)?.of ?? name);
       const key = `${from.method} ${path}`;
-      if (node && !(isFrozen && responses[key])) {
+      if (node && !(copies.length && responses[key])) {
         forward(from, new URL(node.url(path)), token, (it) => {
           responses[key] = it;
           play(response, it, source);

@@ -10,19 +10,19 @@ import { removeDir, tempDir } from './scope.mjs';
 const run = (...command) =>
   execFileSync(command[0], command.slice(1), { stdio: 'ignore' });
 
-/** A real file system in a file, or one in memory where there are no loop devices.
+/** A real file system in a file, or, for ext4, one in memory where there are no loop devices.
  * false: neither can be mounted. */
-function mount(dir, image, bytes) {
+function mount(dir, image, bytes, type) {
   const ways = [
     () => {
       writeFileSync(image, '');
       truncateSync(image, bytes);
-      run('mkfs.ext4', '-q', '-m', '0', image);
+      run(`mkfs.${type}`, '-q', ...type === 'ext4' ? ['-m', '0'] : [], image);
       run('mount', '-o', 'loop', image, dir);
     },
     () => run('mount', '-t', 'tmpfs', '-o', `size=${bytes}`, 'tmpfs', dir),
   ];
-  return ways.some((way) => {
+  return ways.slice(0, type === 'ext4' ? 2 : 1).some((way) => {
     try {
       way();
       return true;
@@ -36,12 +36,12 @@ export class SmallDisk {
   #ballast;
 
   /** undefined: nothing can be mounted here; root may. */
-  static create(scope, bytes) {
+  static create(scope, bytes, type = 'ext4') {
     const outer = tempDir(scope);
     const disk = new SmallDisk();
     disk.dir = join(outer, 'disk');
     execFileSync('mkdir', [disk.dir]);
-    if (!mount(disk.dir, join(outer, 'image'), bytes)) return undefined;
+    if (!mount(disk.dir, join(outer, 'image'), bytes, type)) return undefined;
     scope.after(() => {
       run('umount', '-l', disk.dir);
       removeDir(outer);
@@ -69,6 +69,10 @@ export class SmallDisk {
         // so it ends: no space is left
       }
     }
+  }
+
+  flush() {
+    run('sync', '-f', this.dir);
   }
 
   /** On a filled disk, adds empty files to a directory until no short name fits.

@@ -25,13 +25,14 @@ export const untilWritten = (node, sent) => until(`${sent} bytes have arrived`, 
     statSync(path, { throwIfNoEntry: false })?.size >= sent - BUFFERED));
 
 /**
- * A TCP proxy to the node, which may restart on another port. `sent` counts the bytes from clients.
+ * A TCP proxy to the node, which may restart on another port. `sent` counts the bytes from clients,
+ * and `received` those to them.
  * `cuts` is a list of { at, before }. When `sent` reaches `at`, the proxy stops forwarding, awaits
  * `before()`, and closes the client's connection. The node's side stays open, as after a failure of
  * the network.
  */
 export async function cuttingProxy(t, node, cuts = []) {
-  const proxy = { sent: 0, cuts, isDown: false };
+  const proxy = { sent: 0, received: 0, cuts, isDown: false };
   const sockets = new Set();
   const server = createServer((client) => {
     if (proxy.isDown) {
@@ -44,7 +45,10 @@ export async function cuttingProxy(t, node, cuts = []) {
       sockets.add(socket);
       socket.on('error', () => {}).on('close', () => isCut || other.end());
     }
-    upstream.on('data', (bytes) => isCut || client.write(bytes));
+    upstream.on('data', (bytes) => {
+      proxy.received += bytes.length;
+      if (!isCut) client.write(bytes);
+    });
     client.on('data', async (bytes) => {
       proxy.sent += bytes.length;
       if (isCut) return;

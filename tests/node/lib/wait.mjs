@@ -1,13 +1,14 @@
 // Waiting: for a condition, with a deadline, never for a fixed time.
 
 /** The default time limit of a single step, long enough for a busy machine. */
-export const STEP_MS = 45_000;
+export const STEP_MS = Number(process.env.STEP_MS ?? 45_000);
+const POLL_MAX_MS = STEP_MS / 450; // faster polling would starve the nodes of an emulated machine
 
 /** Poll `check` until it gives something true, and give that.
  * `what` completes the sentence "waited in vain until ...". */
 export async function until(what, check, ms = STEP_MS) {
   const deadline = performance.now() + ms;
-  for (let pause = 2; ; pause = Math.min(pause * 2, 100)) {
+  for (let pause = 2; ; pause = Math.min(pause * 2, POLL_MAX_MS)) {
     const value = await check();
     if (value) return value;
     if (performance.now() > deadline) {

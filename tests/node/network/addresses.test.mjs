@@ -6,7 +6,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { startNode } from '../lib/cluster.mjs';
+import { admit, startNode, untilLinked } from '../lib/cluster.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { exchange } from '../lib/raw.mjs';
@@ -23,7 +23,9 @@ const startIn = (t, ns, ...args) =>
 
 const invite = async (node, ...args) => await node.output(['cluster', ...args, '-q']);
 
-/** The IPv4 addresses of an invitation, read as docs/protocol.md describes it. */
+const formatIpv6 = (bytes) => new URL(`http://[${Buffer.from(bytes).toString('hex').match(/.{4}/g).join(':')}]`).host;
+
+/** The addresses of an invitation, read as docs/protocol.md describes it. */
 function addressesOf(invitation) {
   const bits = [...invitation.slice('join'.length)].map((c) =>
     'abcdefghijklmnopqrstuvwxyz234567'.indexOf(c).toString(2).padStart(5, '0')).join('');
@@ -32,7 +34,7 @@ function addressesOf(invitation) {
   const [count, ...rest] = bytes.slice(1 + 32 + 16);
   assert.ok(count <= 3, 'released nodes refuse more addresses');
   const all = Array.from({ length: count }, () => {
-    const ip = rest.splice(0, 5).slice(1).join('.');
+    const ip = rest.shift() === 0 ? rest.splice(0, 4).join('.') : formatIpv6(rest.splice(0, 16));
     const port = rest.splice(0, rest.findIndex((byte) => byte < 128) + 1)
       .reduceRight((sum, byte) => sum * 128 + (byte & 127), 0);
     return `${ip}:${port}`;
@@ -104,6 +106,43 @@ test('a VPN is in every invitation, however late it came up', { skip }, async (t
     // The kernel reports the carrier of a new link with a delay.
     await until(`the invitation has ${expected}`, async () =>
       `${addressesOf(await invite(a, 'invite', ...options))}` === `${expected}`);
+  }
+});
+
+test('a long-lived invitation works while its creator is down, or warns', async (t) => {
+  const [first, passing, second, host] = await Promise.all([1, 2, 3, 4].map(() => start(t)));
+  const terms = ['invite', '--consumer', '--reusable', '--replace', '--expires', '365d'];
+  await invite(first, 'new');
+  await untilLinked(first, await admit(first, passing, '--ephemeral'));
+  assert.match((await first.succeed(['cluster', ...terms])).err, /only this node's addresses/);
+  await passing.stop();
+
+  // A member that is rebooting belongs in the invitation too.
+  await untilLinked(first, await admit(first, second));
+  await second.stop();
+  await until('the link has ended', async () => !await first.isConnectedTo(second.id));
+  const invitation = JSON.parse(await first.output(['cluster', ...terms, '--json']));
+  assert.equal(invitation.single_member, undefined);
+  await second.restart({ samePort: true });
+  await until('the member knows the invitation', async () =>
+    (await second.api('GET', '/cluster/invitations')).items.some(({ id }) => id === invitation.id));
+  await first.kill9();
+  await host.succeed(['cluster', 'join', invitation.code]);
+});
+
+test('an invitation has no temporary IPv6 address of any member', { skip }, async (t) => {
+  const [a, b] = await Promise.all((await Netns.pair(t)).map(async (ns, i) => {
+    await ns.run('sh', ['-c', 'cd /proc/sys/net/ipv6/conf/eth0 && echo 0 >disable_ipv6 && echo 0 >accept_dad && echo 2 >use_tempaddr']);
+    await ns.ip('address', 'add', `fd77::${i + 1}/64`, 'dev', 'eth0', 'mngtmpaddr', 'nodad');
+    await until('the host has a temporary address', async () =>
+      /fd77/.test((await ns.run('ip', ['-6', 'address', 'show', 'temporary', '-tentative'])).stdout));
+    return start(t, { ns, args: [`--p2p.listen=[::]:${PORT}`] });
+  }));
+  await b.succeed(['cluster', 'join', await invite(a, 'new')]);
+  const expected = [1, 2].map((i) => `[fd77::${i}]:${PORT}`);
+  for (const node of [a, b]) {
+    await until(`the invitation has ${expected}`, async () =>
+      `${addressesOf(await invite(node, 'invite', '--reusable')).sort()}` === `${expected}`);
   }
 });
 

@@ -93,23 +93,27 @@ function relayTicket(id, relay, format, port) {
     'abcdefghijklmnopqrstuvwxyz234567'[parseInt(five.padEnd(5, '0'), 2)]).join('')}`;
 }
 
+const NO_RELAYS = '--relay.iroh_others=none';
+
 test('a ticket that needs an iroh relay says so', async (t) => {
   const [node, other] = await Promise.all(
-    [Firnd.start(t, { args: ['--transfers.max_attempts=1'] }), Firnd.start(t)]);
+    [Firnd.start(t, { args: ['--transfers.max_attempts=1', NO_RELAYS] }), Firnd.start(t)]);
   const get = (relay, format = 0) => node.cli(
     ['get', relayTicket(other.id, Buffer.from(relay, 'latin1'), format), '-o', '-']);
   const done = await get('https://relay.test./');
   assert.notEqual(done.code, code.ok);
-  assert.match(done.err, /needs the iroh relay https:\/\/relay\.test\.\/, and Firn does not use/);
+  assert.match(done.err, /needs the iroh relay https:\/\/relay\.test\.\/, which is not allowed here/);
+  assert.equal((await node.api('GET', '/transfers')).items[0].error.relay_only, true);
   assert.match((await get('https://relay.test./', 1)).err,
-    /names only an iroh relay.*\n.*needs the iroh relay https:/, 'a collection, as sendme shares it');
+    /names the iroh relay.*\n.*needs the iroh relay https:/, 'a collection, as sendme shares it');
+  assert.match((await get('http://relay.test./')).err, /which lacks HTTPS/);
   assert.match((await get('https://\x1b\xff/')).err, /iroh relay https:\/\/\?\?\//);
 });
 
 test('a time limit does not hide that a sender behind a NAT needs an iroh relay', async (t) => {
-  const [node, other, port] = await Promise.all([Firnd.start(t), Firnd.start(t), silentPort(t)]);
+  const [node, other, port] = await Promise.all([Firnd.start(t, { args: [NO_RELAYS] }), Firnd.start(t), silentPort(t)]);
   for (const [format, limit] of [[0, '--deadline=1'], [1, '--timeout=1']]) {
     const ticket = relayTicket(other.id, Buffer.from('https://relay.test./'), format, port);
-    assert.match((await node.cli(['get', ticket, limit, '-o', '-'])).err, /Firn does not use iroh relays/);
+    assert.match((await node.cli(['get', ticket, limit, '-o', '-'])).err, /names the iroh relay https:/);
   }
 });

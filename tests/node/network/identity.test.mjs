@@ -65,6 +65,7 @@ test('two nodes with one key are noticed and named', async (t) => {
 test('a clone that dials its original names the duplicate key', async (t) => {
   const [original, copy] = await twins(t, '');
   await copy.fails(['connect', original.peer], code.failed, /has the same key.*--new-identity/);
+  assert.equal((await copy.call('POST', '/api/v1/peers', { json: { address: original.peer } })).body.clone, true);
   await original.succeed(['cluster', 'new']);
   await copy.fails(['cluster', 'join', await original.quiet('cluster', 'invite')], code.failed,
     /has the same key.*--new-identity/);

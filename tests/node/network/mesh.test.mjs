@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { noise, sha256, writeRandom } from '../lib/content.mjs';
+import { assertSameFile, noise, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -193,7 +193,7 @@ test('a peer moves to another address in the middle of a transfer',
     });
     const out = join(dir, 'out');
     await b.getFile(hash, out);
-    assert.equal(await sha256(out), await sha256(file));
+    await assertSameFile(out, file);
   });
 
 test('delay and loss on one of two links show, and the score knows',

@@ -51,6 +51,8 @@ test('data takes the best network that works', { skip: netnsMissing() }, async (
   await setNetworks(`!${LAN}.0/24`);
   await dataPathIs(RING);
   await downloadThrough(RING);
+  await until('b lists itself at its allowed address', async () =>
+    (await b.api('GET', '/nodes')).items.find((it) => it.self).address === `${RING}.2:8421`);
 
   const finding = (code, text = /./) => until(`the finding ${code} matches ${text}`, async () =>
     (await b.api('GET', '/findings')).items.some((it) => it.code === code && text.test(it.text)));

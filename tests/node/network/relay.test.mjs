@@ -10,6 +10,7 @@ import { writeRandom } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { blockUdp, Internet } from '../lib/internet.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { isBenchmark, record, timed } from '../lib/speed.mjs';
@@ -142,12 +143,6 @@ test('a relaying node forwards the bytes and never sees the plaintext',
     assert.deepEqual(found, [true, false, true]);
   });
 
-/** Blocks UDP in both directions, as many office firewalls do. */
-const blockUdp = (ns) => ns.run('nft', ['add table inet office; ' +
-  ['input', 'output'].map((hook) => `add chain inet office ${hook} ` +
-    `{ type filter hook ${hook} priority 0; }; ` +
-    `add rule inet office ${hook} meta l4proto udp ${hook === 'input' ? 'iifname' : 'oifname'} != lo drop; `).join('')]);
-
 test('a node without UDP uses an HTTPS tunnel for everything', { skip: netnsMissing({ nft: true }) },
   async (t) => {
     const hosts = {};
@@ -164,6 +159,7 @@ test('a node without UDP uses an HTTPS tunnel for everything', { skip: netnsMiss
     await join(nodes, 'b', [['c', 'b'], ['a', 'b']]);
     await until('a and b are connected', async () => await a.isConnectedTo(b.id));
     assert.equal((await pathOf(a, b)).kind, 'https');
+    assert.match(await a.output(['ping', '-c', '1', b.id]), /^through an HTTPS tunnel: /m);
     const size = isBenchmark ? 40_000_000 : 10_000_000;
     const { hash } = await b.addFile(writeRandom(`${tempDir(t)}/file`, size));
     const began = performance.now();
@@ -219,25 +215,11 @@ test('a dial without any path fails and reports the reason', { skip: netnsMissin
 /** Two nodes, each behind its own NAT router, and a third node that both can reach.
  * `prepare(nodes, world)` runs before the nodes meet; `world` is the network between the routers. */
 async function behindNats(t, kinds, prepare) {
-  const world = await Netns.create(t, 'world');
-  const b = await Netns.create(t, 'b');
-  await forward(world);
-  await Netns.cable(world, b, { subnet: 9 });
-  await b.ip('route', 'add', 'default', 'via', '10.77.9.1');
-  const hosts = { b };
-  for (const [i, [name, kind]] of Object.entries(kinds).entries()) {
-    const router = await Netns.create(t, `nat-${name}`);
-    const host = await Netns.create(t, name);
-    await forward(router);
-    await Netns.cable(world, router, { subnet: 20 + i });
-    await Netns.cable(router, host, { subnet: 30 + i });
-    await router.ip('route', 'add', 'default', 'via', `10.77.${20 + i}.1`);
-    await host.ip('route', 'add', 'default', 'via', `10.77.${30 + i}.1`);
-    const rules = nats[kind](`10.77.${30 + i}.2`, `10.77.${20 + i}.2`);
-    const { code, stderr } = await router.run('nft', [rules]);
-    assert.equal(code, 0, stderr);
-    hosts[name] = host;
-  }
+  const internet = await Internet.create(t);
+  const { world } = internet;
+  const hosts = {};
+  for (const [name, nat] of Object.entries(kinds)) hosts[name] = await internet.host(name, { nat });
+  hosts.b = await internet.host('b');
   const nodes = {};
   for (const name of ['b', ...Object.keys(kinds)]) {
     nodes[name] = await startNode(t,
@@ -249,34 +231,12 @@ async function behindNats(t, kinds, prepare) {
   return { ...nodes, world };
 }
 
-const forward = (ns) => ns.run('sh', ['-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward']);
-
-// Kinds of NAT: the inbound packets allowed after a node has sent one. `inside` is the node's
-// address, and `outside` is that of its router.
-const nat = (out, ...rules) => ['add table ip n',
-  'add chain ip n in { type filter hook input priority 0; }',
-  'add rule ip n in iifname eth0 ct state new drop',
-  'add chain ip n post { type nat hook postrouting priority 100; }',
-  'add chain ip n pre { type nat hook prerouting priority -100; }',
-  ...rules, `add rule ip n post oifname eth0 ${out}`].join('; ');
-const nats = {
-  'full cone': (inside) => nat('masquerade',
-    `add rule ip n pre iifname eth0 udp dport 8421 dnat to ${inside}`),
-  'address-restricted': (inside) => nat('masquerade',
-    'add set ip n seen { type ipv4_addr; flags dynamic,timeout; timeout 60s; }',
-    'add chain ip n out { type filter hook postrouting priority 0; }',
-    'add rule ip n out oifname eth0 update @seen { ip daddr }',
-    `add rule ip n pre iifname eth0 ip saddr @seen udp dport 8421 dnat to ${inside}`),
-  'port-restricted': () => nat('masquerade'),
-  symmetric: () => nat('masquerade fully-random'),
-};
-
 test('a transfer migrates to a direct path and back without refetching',
   { skip: netnsMissing({ nft: true }) }, async (t) => {
     const size = Number(process.env.RELAY_BYTES ?? 100_000_000);
     const cut = (ns) => ns.run('nft', ['add table ip cut; add chain ip cut c ' +
       '{ type filter hook forward priority 0; }; ' +
-      'add rule ip cut c ip saddr 10.77.20.2 ip daddr 10.77.21.2 drop']);
+      'add rule ip cut c ip saddr 198.18.1.2 ip daddr 198.18.2.2 drop']);
     let hash;
     const { a, c, world } = await behindNats(t, { a: 'port-restricted', c: 'port-restricted' },
       async (nodes, between) => {

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 import { formCluster, untilLinked } from '../lib/cluster.mjs';
@@ -61,6 +62,33 @@ test('a large download uses every thread of both nodes, and counts as one source
   await assertKnowsOnePort(a, b);
   await until('the additional connections are closed',
     async () => await b.metric('firn_quic_connections') < THREADS);
+});
+
+test('downloads share the additional connections', async (t) => {
+  const [a, other, b] = await Promise.all([start(t), start(t), start(t)]);
+  const { hash } = await other.addBytes(BYTES.subarray(1));
+  const first = await beginDownload(a, b);
+  await setLimits(other, { upload_bytes_per_s: MIB / 4 });
+  const { id } = await b.startTransfer({ hash, peers: [other.peer] });
+  await until('the second download advances', async () => (await b.transfer(id)).bytes_done > MIB / 4);
+  assert.equal(await other.metric('firn_quic_threads'), 1);
+  await b.api('DELETE', `/transfers/${first.id}`);
+  await until('the second download uses every thread', async () => await other.metric('firn_quic_threads') === THREADS);
+});
+
+test('a host with one core transfers in both directions without a transport thread', async (t) => {
+  const [, core] = readFileSync('/proc/self/status', 'utf8').match(/^Cpus_allowed_list:\s+(\d+)/m);
+  const [a, small, b] = await Promise.all([start(t), Firnd.start(t, {
+    shell: `exec taskset -c ${core} "$0" "$@"`,
+    args: ['--p2p.threads=0', '--p2p.thread_rate=0', '--workers.threads=1'],
+  }), start(t)]);
+  const { hash } = await a.addBytes(BYTES);
+  for (const [from, to] of [[a, small], [small, b]]) {
+    const { id } = await to.startTransfer({ hash, peers: [from.peer] });
+    assert.equal((await to.ended(id)).state, 'completed');
+  }
+  assert.ok((await b.getBytes(hash)).equals(BYTES));
+  assert.equal(await small.metric('firn_quic_threads'), 0);
 });
 
 test('a sender of 0.5.0 records no ephemeral port', { skip: released.skip }, async (t) => {

@@ -8,6 +8,7 @@ import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync,
   utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import { code, fails, lines, succeed } from '../lib/cli.mjs';
 import { startNode } from '../lib/cluster.mjs';
@@ -104,7 +105,7 @@ test('every file of a node that has used every feature is copied, or listed as d
   await node.api('PUT', '/users/admin', { ...owner, json: { password: 'a long enough password', role: 'admin' } });
   await node.api('PUT', '/remote', owner);
   const saved = ['access', 'cluster', 'disk-leases', 'http.crt', 'http.key', 'key', 'keys/author', 'limits', 'overlays',
-    'raft/member', 'raft/state', 'remote', 'services', 'settings', 'token-rules', 'tokens', 'users'];
+    'raft/member', 'raft/state', 'remote', 'services', 'settings', 'token-creators', 'token-rules', 'tokens', 'users'];
   await node.stop();
 
   const copy = async () => lines((await succeed(['backup', dir, '--data-dir', node.dir, '--json'])).out)[0];
@@ -191,18 +192,30 @@ test('values that are replaced and blobs that go meanwhile leave no gap',
     }
     let isBusy = true;
     let writes = 0;
+    let backupStart = Infinity;
     const write = async (key) => {
       for (let i = 0; isBusy; i++, writes++) {
         await node.api('PUT', `/docs/busy/entries/${key}`,
           { body: content(`${key} ${i}`, 30_000) });
         const { hash } = await node.addBytes(content(`brief ${key} ${i}`, 20_000));
         await node.remove(hash);
+        // A backup gives up if each of its passes meets a deletion, so the writers slow down while it runs.
+        await sleep(Math.max(0, performance.now() - backupStart) / 2);
       }
     };
     const writers = ['a', 'b', 'c'].map(write);
     await until('all keys are there', () => writes > 10);
-    for (let i = 0; i < 3; i++) assert.equal((await backup(node, dir)).lost, 0);
-    isBusy = false;
+    try {
+      for (let i = 0; i < 3; i++) {
+        const before = writes;
+        await until('the writers run at full speed', () => writes > before + 5);
+        backupStart = performance.now();
+        assert.equal((await backup(node, dir)).lost, 0);
+        backupStart = Infinity;
+      }
+    } finally {
+      isBusy = false;
+    }
     await Promise.all(writers);
 
     const copy = await restored(t, dir);
@@ -380,3 +393,22 @@ test('a copy made file by file is good, or refused with a way out', async (t) =>
   assert.ok(readFileSync(join(dir, 'firn.db')).equals(early));
   assert.ok(readFileSync(join(dir, 'firn.db-wal')).equals(log));
 });
+
+test('root makes a private backup where it cannot change owners, as on NFS with root_squash',
+  { skip: process.getuid() !== 0 && 'needs root' }, async (t) => {
+    const node = await startNode(t);
+    const dir = join(tempDir(t), 'backup');
+    const bytes = content('squashed', 50_000);
+    const { hash } = await node.addBytes(bytes);
+    await node.stop();
+    execFileSync('chown', ['-R', '12345:12345', node.dir]);
+    execFileSync('setpriv', ['--bounding-set=-chown', '--inh-caps=-chown', process.env.FIRN, 'backup', '--data-dir', node.dir, dir]);
+    for (const name of ['.', 'key', 'firn.db']) {
+      const { uid, mode } = statSync(join(dir, name));
+      assert.deepEqual([uid, mode & 0o077], [0, 0], name);
+    }
+    assert.deepEqual(await (await restored(t, dir)).getBytes(hash), bytes);
+
+    await succeed(['backup', '--data-dir', node.dir, `${dir}2`]);
+    for (const name of ['.', 'key', 'firn.db']) assert.equal(statSync(join(`${dir}2`, name)).uid, 12345, name);
+  });

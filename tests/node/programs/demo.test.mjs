@@ -17,7 +17,7 @@ test('a cluster with sites, images, files, keys and a release, of which nothing 
   const [line] = await Promise.race([once(child.stdout, 'data'),
     child.done.then(({ err }) => assert.fail(err))]);
   const { urls } = JSON.parse(line);
-  assert.equal(urls.length, 5);
+  assert.equal(urls.length, 9);
   const get = async (url, path) => (await fetch(`${url}/api/v1${path}`)).json();
   // Reading keys and channels fails while a loaded machine delays an election.
   const run = async (...args) => (await until(`firn ${args.join(' ')} succeeds`, async () => {
@@ -27,16 +27,18 @@ test('a cluster with sites, images, files, keys and a release, of which nothing 
 
   await until('the next version is on its way to all nodes', async () => {
     const { version, preloading, counts } = await get(urls[0], '/images/webserver/stable/rollout');
-    return version === '1.2' && preloading && counts.total === 5 && counts.pending > 0;
+    return version === '1.2' && preloading && counts.total === 9 && counts.pending > 0;
   });
   assert.equal(lines(await run('images', 'show', 'webserver:stable', '--json'))[0].version, '1.1');
   await until('a node fetches the rollout', async () =>
     (await get(urls[4], '/transfers')).items.some(({ rate_bps: rate }) => rate > 0));
-  await until('all are connected', async () => (await Promise.all(urls.map((url) =>
-    get(url, '/node')))).every(({ peers }) => peers.connected === 4));
-  await until('the nodes are at two sites', async () =>
-    (await get(urls[0], '/nodes')).items.map(({ labels }) => labels.site).sort().join() ===
-    'berlin,berlin,berlin,lisbon,lisbon');
+  await until('three consumers at each site are connected, and one feeds another', async () => {
+    const { nodes, flows } = await get(urls[0], '/topology');
+    const consumers = nodes.filter(({ role, state }) => role === 'consumer' && state === 'connected');
+    const ids = consumers.map(({ id }) => id);
+    return consumers.map(({ site }) => site).sort().join() === 'berlin,berlin,berlin,lisbon,lisbon,lisbon' &&
+      flows.some(({ from, to }) => ids.includes(from) && ids.includes(to));
+  });
   assert.equal((await get(urls[0], '/blobs?q=disk.img')).items.length, 1);
   assert.equal((await get(urls[0], '/blobs?q=photos')).items.length > 0, true);
   await until('settings are shared', async () =>

@@ -2,6 +2,7 @@
 // for longer.
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
 
 import { clusterOf, formCluster, startNode } from '../lib/cluster.mjs';
@@ -48,6 +49,27 @@ test('a disk that stays full is logged once, and so is its recovery', (t) =>
     disk.clear();
     await until('the recovery is logged', () => changes().length > 1);
     assert.deepEqual(changes(), ['store: cannot write:', 'store: writing works again']);
+  }));
+
+// Even a read changes SQLite's mapped index, for which Btrfs needs a new block after each write-back.
+test('a node survives a full Btrfs', (t) =>
+  scoped(async (scope) => {
+    const disk = SmallDisk.create(scope, 128 << 20, 'btrfs');
+    if (!disk) {
+      t.skip('Btrfs cannot be mounted here; root may');
+      return;
+    }
+    const node = await Firnd.start(scope, { dir: `${disk.dir}/data` });
+    const { hash } = await node.addBytes(noise(100));
+    disk.flush();
+    disk.fill();
+    // The listing waits if a background write has already released the reserve to the ballast.
+    const listing = node.blobs();
+    await Promise.race([listing, once(AbortSignal.timeout(2000), 'abort')]);
+    disk.clear();
+    await listing;
+    await until('the node writes again', async () =>
+      (await node.call('PUT', '/api/v1/tags/kept', { json: { hash } })).status < 300);
   }));
 
 test('a drain does not wait for a successor whose disk is full', (t) =>

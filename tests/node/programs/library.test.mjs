@@ -11,7 +11,7 @@ import { before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-import { sha256, writeRandom } from '../lib/content.mjs';
+import { assertSameFile, writeRandom } from '../lib/content.mjs';
 import { IrohDoc } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
@@ -63,7 +63,7 @@ async function downloads(t, program) {
     { cwd: dir, env });
   assert.match(stderr, /\r30 of 30 MB/);
   assert.match(stderr, /\ndone\n$/);
-  assert.equal(await sha256(join(dir, 'out')), await sha256(file));
+  await assertSameFile(join(dir, 'out'), file);
 }
 
 test('get_blob.c, built with pkg-config, downloads from stock iroh', { skip },
@@ -155,7 +155,7 @@ int main(int argc, char **argv)
   const { value: ticket } = await lines.next();
   const [, hash] = await Promise.all([iroh.download(ticket), hashOf(file)]);
   await iroh.exportBlob(hash, join(dir, 'out'));
-  assert.equal(await sha256(join(dir, 'out')), await sha256(file));
+  await assertSameFile(join(dir, 'out'), file);
   program.stdin.end();
   assert.deepEqual(await once(program, 'exit'), [0, null]);
 });

@@ -1,5 +1,5 @@
 // The commands of README.md, docs/ and `firn help` work. Each page runs from top to bottom on
-// three nodes of its own, and README.md on a first node. tests/node/README.md describes the rules for writers.
+// three nodes of its own; tour.test.mjs runs the tours. tests/node/README.md describes the rules for writers.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -26,6 +26,8 @@ const NOT_RUN_IN_HELP = {
   'zsh:   firn completion': 'the same',
   'fish:  firn completion': 'the same',
 };
+
+const TOURS = ['README.md', 'docs/rest.md'];
 
 // The only programs that a command finds, beside firn. None of them installs or manages anything.
 const PROGRAMS = ['b3sum', 'base64', 'basenc', 'bash', 'cat', 'curl', 'date', 'dot', 'env', 'grep', 'gzip', 'head',
@@ -72,14 +74,6 @@ class Reader {
     return reader;
   }
 
-  /** One new node, and a shell in an empty folder. */
-  static async startAlone(t) {
-    const reader = Object.assign(new Reader(), { root: tempDir(t), sent: {} });
-    reader.#makeShell();
-    reader.birch = await Firnd.start(t, { cluster: '', args: ['--node.name=birch'] });
-    return reader;
-  }
-
   #makeShell() {
     const at = (path) => join(this.root, path);
     for (const dir of ['bin', 'backup', 'birch', 'cedar', 'run/firn', 'tmp']) mkdirSync(at(dir), { recursive: true });
@@ -90,7 +84,7 @@ class Reader {
 
   #makeFiles() {
     const at = (path) => join(this.root, path);
-    write(at('.curlrc'), 'fail-with-body\nsilent\nshow-error\n');
+    write(at('.curlrc'), 'silent\nshow-error\n');
     write(at('usr/local/bin/backup'), '#!/bin/sh\n', 0o755);
     for (const name of ['disk.img', 'disk-2.img', 'photos/1.jpg', 'photos/2.jpg'])
       write(at(`birch/${name}`), randomBytes(100_000));
@@ -186,7 +180,7 @@ class Reader {
     const ticket = /\b(blob|doc)[a-z2-7]{60,}/.exec(got.output)?.[0];
     if (ticket) this.sent.TICKET = ticket;
     if (text.includes('firn token new')) this.placeholders.TOKEN = /\bfirn_\S+/.exec(got.output)?.[0];
-    if (isClusterNew({ text }) && this.cedar)
+    if (isClusterNew({ text }))
       await this.completeCluster(/\bjoin[a-z2-7]{20,}/.exec(got.output)[0]);
   }
 }
@@ -210,7 +204,7 @@ const pages = Object.fromEntries(
 const examples = Object.entries(help).flatMap(([name, text]) => commandsOfHelp(text).map((c) =>
   ({ ...c, page: `firn help ${name.split(' ')[0]}`.trim(), place: `firn help ${name}` })));
 const commands = [
-  ...Object.entries(pages).flatMap(([page, text]) =>
+  ...Object.entries(pages).filter(([page]) => !TOURS.includes(page)).flatMap(([page, text]) =>
     commandsOfPage(text).map((c) => ({ ...c, page, place: `${page}:${c.line}` }))),
   ...examples.filter(({ text }) => !Object.keys(NOT_RUN_IN_HELP).some((s) => text.startsWith(s))),
 ];
@@ -219,9 +213,8 @@ describe('the commands of the manual work', { concurrency: 3 }, () => {
   for (const page of new Set(commands.map((c) => c.page))) {
     const own = commands.filter((c) => c.page === page);
     test(page, { skip: obstacle(own) }, async (t) => {
-      const isAlone = page === 'README.md';
-      const reader = await (isAlone ? Reader.startAlone(t) : Reader.start(t));
-      if (!isAlone && !own.some(isClusterNew)) await reader.run('firn cluster new', page);
+      const reader = await Reader.start(t);
+      if (!own.some(isClusterNew)) await reader.run('firn cluster new', page);
       for (const { text, place, shown } of own) await reader.run(text, place, shown);
     });
   }
@@ -242,6 +235,13 @@ test('the commands and options that the text mentions exist', () => {
     }
   }
   assert.deepEqual(wrong, []);
+});
+
+test('each example with curl fails on an HTTP error', () => {
+  const calls = Object.values({ ...pages, ...help }).flatMap((text) => text.match(/^ {2}.*/gm) ?? [])
+    .flatMap((line) => line.match(/(?<!`)\bcurl (?:[-"'$]|http)[^|─]*(?=\||$)/g) ?? []);
+  assert.ok(calls.length > 0);
+  assert.deepEqual(calls.filter((call) => !/ (-[a-zA-Z]*f|--fail)/.test(call)), []);
 });
 
 test('each exception for a help text still has its example', () => {
@@ -274,7 +274,7 @@ test('a page fails at an error, an unknown program or another host',
     const reader = await Reader.start(t);
     for (const [text, message] of [
       ['firn ls --no-such-option | cat', /exit code 2/],
-      ['curl http://127.0.0.1:8420/api/v1/nothing', /exit code 22/],
+      ['curl -f http://127.0.0.1:8420/api/v1/nothing', /exit code 22/],
       ['sudo uname', /uname: command not found/],
       ['echo http://other:8420/', /names another host/],
       ['echo ID@192.0.2.7:8421', /names another host/],

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
-import { pattern, sha256, writeRandom } from '../lib/content.mjs';
+import { assertSameFile, pattern, writeRandom } from '../lib/content.mjs';
 import { Firnd, isSanitized } from '../lib/firnd.mjs';
 import { peakBytes, residentBytes, resetPeak } from '../lib/proc.mjs';
 import { Raw } from '../lib/raw.mjs';
@@ -22,6 +22,7 @@ import { until } from '../lib/wait.mjs';
 
 const BIG = Number(process.env.FIRN_BIG_BYTES ?? 1 << 30);
 const GROWTH = 64 << 20;
+const DOCUMENTED_BYTES = 128 << 20;
 const QUIET = ['--http.listen=127.0.0.1:0', '--p2p.listen=127.0.0.1:0',
   '--discovery.mdns.enabled=false', '--discovery.lan.enabled=false'];
 
@@ -295,7 +296,7 @@ test('stopping in the middle of a transfer keeps what came', async (t) => {
   assert.ok(done.bytes_fetched <= SIZE - held);
   const copy = join(tempDir(t), 'copy');
   await b.getFile(hash, copy);
-  assert.equal(await sha256(copy), await sha256(path));
+  await assertSameFile(copy, path);
 });
 
 test('started and stopped a hundred times', { timeout: 120_000 }, async (t) => {
@@ -388,15 +389,17 @@ test('a large file takes little memory', { timeout: 600_000 }, async (t) => {
   });
   const { hash } = await a.addFile(path);
   await b.fetch({ ticket: await a.ticket(hash) }, 600_000);
-  const copy = join(tempDir(t), 'copy');
-  await b.getFile(hash, copy);
-  assert.equal(statSync(copy).size, BIG);
+  const { stdout } = await promisify(execFile)('curl',
+    ['-fsS', '--noproxy', '*', '-o', '/dev/null', '-w', '%{size_download}', b.url(`/api/v1/blobs/${hash}`)]);
+  assert.equal(Number(stdout), BIG);
   // Mapped files are the kernel's memory, not the node's.
   for (const [i, n] of [a, b].entries()) {
-    assert.ok(n.anonymous() < GROWTH,
+    assert.ok(n.anonymous() < DOCUMENTED_BYTES,
       `${n.anonymous()} bytes of its own (peak ${peakBytes(n.pid)}, ` +
       `before ${before[i]})`);
   }
+  // The daemon returns freed pages every 20 seconds.
+  await until('the nodes are small again', () => [a, b].every((n) => n.anonymous() < GROWTH));
 });
 
 /** A program that runs firnd with its folder on a small file system of its

@@ -3,13 +3,14 @@
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { admit, formCluster, startNode, untilVoters } from '../lib/cluster.mjs';
 import { FailingDisk } from '../lib/failing_disk.mjs';
+import { tempDir } from '../lib/scope.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
 
 const findings = async (node, code) => (await node.api('GET', '/findings')).items.filter((it) => it.code === code);
@@ -41,6 +42,10 @@ test('a voter and a consumer report a stalled disk to their clients and to the m
     discovery: ['exchange'], args: ['--store.min_free=1MiB', '--http.threads=1', '--http.request_timeout=1h'] });
   const [atlas, birch, voter, consumer, paused] = await Promise.all([
     start('atlas'), start('birch'), start('voter', frozen), start('consumer', hung), start('paused')]);
+  const splitDir = tempDir(t);
+  mkdirSync(join(hung.dir, 'blobs'));
+  symlinkSync(join(hung.dir, 'blobs'), join(splitDir, 'blobs'));
+  const split = await startNode(t, { name: 'split', dir: splitDir, args: ['--store.min_free=1MiB'] });
   await formCluster([atlas, birch, voter]);
   await admit(atlas, consumer, '--consumer');
   await untilVoters([atlas, birch, voter], 3);
@@ -61,6 +66,8 @@ test('a voter and a consumer report a stalled disk to their clients and to the m
     await hung.stall();
     upload = voter.cli(['add', '-'], { input: randomBytes(1 << 20) }); // blocks the only HTTP thread
     await within(2 * STEP_MS, 'both nodes report the stall', Promise.all([voter, consumer].map(assertReportsStall)));
+    await split.untilLogged(/the disk of blobs\/ in the data directory has not responded/);
+    assert.match(await split.output(['status']), /is failing: store: the disk has not responded/);
     await until('a member names both nodes', async () => await stalledMembers(atlas) === 'consumer,voter');
     assert.deepEqual(await findings(atlas, 'member_full'), []);
     assert.match(await atlas.output(['status', '--all']), /^voter\tdisk stalled\t/m);
@@ -78,6 +85,7 @@ test('a voter and a consumer report a stalled disk to their clients and to the m
   }
 
   assert.equal((await upload).code, 0);
+  await split.untilLogged(/the disk responds again/);
   await until('the voter saves the member list', () => memberList() !== formerList);
   await until('the reports end', async () => await stalledMembers(atlas) === '');
   for (const node of [voter, consumer]) {

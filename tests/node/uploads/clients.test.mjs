@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { createReadStream, statSync, writeFileSync } from 'node:fs';
+import { createReadStream, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -13,13 +13,15 @@ import { Upload } from 'tus-js-client';
 
 import { code, fails, firn, start, succeed } from '../lib/cli.mjs';
 import { startWithSecret } from '../lib/cluster.mjs';
-import { sha256, writeRandom } from '../lib/content.mjs';
+import { assertSameFile, writeRandom } from '../lib/content.mjs';
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
+import { runNginx } from '../lib/nginx.mjs';
 import { pathProxy } from '../lib/path_proxy.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { freePort } from '../lib/server.mjs';
 import { fileOf } from '../lib/stored.mjs';
 import { BUFFERED, cuttingProxy, PROXIED, untilWritten, uploadFiles } from '../lib/uploads.mjs';
 import { until } from '../lib/wait.mjs';
@@ -46,7 +48,7 @@ const writeDisk = (t) => writeSparse(join(tempDir(t), 'disk'), 40 * MIB,
   [[0, randomBytes(DATA - 100)], [30 * MIB, randomBytes(100)]]);
 
 const assertSame = async (node, hash, path) =>
-  assert.equal(await sha256(fileOf(node, hash)), await sha256(path));
+  await assertSameFile(fileOf(node, hash), path);
 
 test('tus-js-client continues after a silent cut and after kill -9 of the node', async (t) => {
   const node = await Firnd.start(t, { args: [PROXIED] });
@@ -168,7 +170,9 @@ test('firn add resumes in a later run, unless the file has changed or is refused
   }
   async function finish() {
     const before = proxy.sent;
-    await assertSame(node, (await succeed(['add', '-q', path], { url: proxy.url })).out.trim(), path);
+    const hash = (await succeed(['add', '-q', path], { url: proxy.url })).out.trim();
+    await assertSame(node, hash, path);
+    await node.remove(hash); // the next upload would omit its blocks
     assert.deepEqual(uploadFiles(node, '.data'), []);
     return proxy.sent - before;
   }
@@ -186,6 +190,44 @@ test('firn add resumes in a later run, unless the file has changed or is refused
   writeFileSync(path, 'changed', { flag: 'r+' });
   assert.ok(await finish() > DATA);
   proxy.close();
+});
+
+test('firn sends smaller parts after the 413 of a proxy, and starts again on another node', async (t) => {
+  const nodes = await Promise.all([0, 1].map(() => Firnd.start(t, { args: [PROXIED, '--http.max_upload_bytes=41MiB'] })));
+  const [a, b] = nodes;
+  const port = await freePort();
+  await runNginx(t, { home: tempDir(t), host: '127.0.0.1', port }, `
+    access_log off;
+    upstream both { server ${a.http}; server ${b.http}; }
+    server {
+      listen 127.0.0.1:${port};
+      client_max_body_size 300k;
+      proxy_http_version 1.1;
+      proxy_set_header Host $http_host;
+      location /buffered/ { proxy_pass http://${a.http}/; }
+      location /streamed/ { proxy_pass http://${a.http}/; proxy_request_buffering off; }
+      location /in-turn/ { proxy_pass http://both/; client_max_body_size 0; }
+    }`);
+  const through = (name) => ({ url: `http://127.0.0.1:${port}/${name}` });
+  const newFile = (size) => writeSparse(join(tempDir(t), 'disk'), size, [[0, randomBytes(700_000)], [size - 9, randomBytes(9)]]);
+  async function add(size, options, message, holders) {
+    const path = newFile(size);
+    const { out, err } = await succeed(['add', path], options);
+    assert.match(err, message);
+    const [hash] = /[0-9a-f]{64}/.exec(out);
+    const replies = await Promise.all(holders.map((node) => node.call('GET', `/api/v1/blobs/${hash}`)));
+    assert.ok(replies.find(({ status }) => status === 200).body.equals(readFileSync(path)));
+  }
+  for (const [name, size] of [['buffered', 800_000], ['buffered', 32 * MIB], ['streamed', 2 * MIB]])
+    await add(size, through(name), /in smaller parts/, [a]);
+  const refused = await fails(['add', newFile(42 * MIB)], code.failed, /max_upload_bytes/, through('in-turn'));
+  assert.doesNotMatch(refused.err, /smaller parts/);
+  await add(32 * MIB, through('in-turn'), /starting again/, nodes);
+
+  let holder = a;
+  const moving = await cuttingProxy(t, { url: (path) => holder.url(path) }, [{ at: 300_000, before: () => { holder = b; } }]);
+  await add(32 * MIB, moving, /starting again/, [b]);
+  moving.close();
 });
 
 async function startPair(t, otherProgram) {

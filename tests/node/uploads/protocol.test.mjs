@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { appendFileSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
+import { startCluster } from '../lib/cluster.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
@@ -333,6 +334,22 @@ test('a PUT of a stored hash is answered before its body, if the caller may read
   const [writer, operator] = await requireTokens(node, 'blobs:write', 'operator');
   assert.deepEqual(await put(hash, Buffer.from('guess!'), writer), [true, 422]);
   assert.deepEqual(await put(hash, Buffer.from('secret'), operator), [false, 200]);
+});
+
+test('the listings of bases', async (t) => {
+  const [node] = await startCluster(t, 1);
+  const { expect } = contract.calls(() => node);
+  const body = randomBytes(300_000);
+  await node.api('PUT', '/configs/app?kind=file', { body });
+  await node.api('PUT', '/blobs?name=disk', { body });
+  const { hash } = await node.api('PUT', '/images/web/1', { body });
+  for (const [id, path] of [['getUploadBase', 'upload-base?path=disk&'], ['getImageUploadBase', 'images/web/2/upload-base?'],
+    ['getRevisionUploadBase', 'configs/app/upload-base?']]) {
+    assert.equal((await expect(200, id, `${API}/${path.slice(0, -1)}`)).body.toString('hex', 0, 32), hash);
+    await expect(400, id, `${API}/${path}allocated=much`);
+  }
+  await expect(204, 'getUploadBase', `${API}/upload-base?path=other`);
+  await expect(204, 'getImageUploadBase', `${API}/images/web/2/upload-base?allocated=4096`);
 });
 
 test('every operation was called with good and with bad input', () => {

@@ -7,7 +7,7 @@
 #include "discovery/lan_core.h"
 #include "test.h"
 
-#define NODES_MAX 200
+#define NODES_MAX 250
 #define LATENCY_MS 1
 
 struct segment {
@@ -52,16 +52,22 @@ static void step(struct segment *s, size_t i, const struct lan_event *ev)
     s->sent_answers += acts.answer;
 }
 
-static void add(struct segment *s)
+static void add_listener(struct segment *s)
 {
     const struct lan_core_config cfg = {.seed = s->len + 1,
                                         .is_eager = true,
                                         .answer_every_ms = 100,
                                         .max_peers = 1024};
+
+    CHECK_OK(lan_core_new(s->now, &cfg, &s->cores[s->len++]));
+}
+
+static void add(struct segment *s)
+{
     const struct lan_event ev = {.kind = LAN_EVENT_ANNOUNCE, .is_on = true};
 
-    CHECK_OK(lan_core_new(s->now, &cfg, &s->cores[s->len]));
-    step(s, s->len++, &ev);
+    add_listener(s);
+    step(s, s->len - 1, &ev);
 }
 
 static void deliver(struct segment *s, size_t queries, const size_t *answers,
@@ -230,5 +236,31 @@ TEST(lan_segment, two_hundred_see_each_other_and_stay_quiet)
     printf("200 calm: %u queries, %u answers in a minute\n", s->sent_queries,
            s->sent_answers);
     CHECK(s->sent_queries + s->sent_answers <= 200);
+    clear(s);
+}
+
+/* The quiet periods of consumers without a member end in the order in which the hosts have booted. */
+TEST(lan_segment, sparing_nodes_that_appear_in_turn_do_not_greet_each_other)
+{
+    const struct lan_event ev = {
+        .kind = LAN_EVENT_ANNOUNCE, .is_on = true, .is_sparing = true};
+    struct segment *s = fresh(0, 0);
+
+    for (size_t i = 0; i < NODES_MAX; i++)
+        add_listener(s);
+    look(s, true);
+    for (size_t i = 0; i < NODES_MAX; i++) {
+        step(s, i, &ev);
+        pass(s, 120);
+    }
+    settle(s, 1000);
+    pass(s, 70000);
+    printf("250 sparing: %u answers in 100 s\n", s->sent_answers);
+    CHECK(s->sent_answers <= NODES_MAX + 10);
+    CHECK(all_see_all(s));
+    /* A late node has missed those answers. */
+    lan_core_free(s->cores[--s->len]);
+    add(s);
+    CHECK(settle(s, 150000) > 0);
     clear(s);
 }

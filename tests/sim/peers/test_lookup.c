@@ -530,7 +530,7 @@ TEST(lookup, a_member_whose_proof_once_looked_wrong_is_dialled)
 static struct members *fleet_list;
 
 /* The first `full` nodes are full members, and the others are consumers. */
-static struct world *fleet(size_t full, uint32_t level)
+static struct world *fleet_of(size_t len, size_t full, uint32_t level)
 {
     struct world *w = world_new(full);
     const struct key *founder = &w->node[0].key;
@@ -541,7 +541,7 @@ static struct world *fleet(size_t full, uint32_t level)
     w->max_links = 6;
     w->on_action = on_action;
     w->may = may;
-    while (w->len < (is_long() ? MAX_NODES : 24))
+    while (w->len < (is_long() ? MAX_NODES : len))
         (void)world_node(w);
     CHECK_OK(members_new(&(struct hash){{1}}, &founder->id, &fleet_list));
     w->members = fleet_list;
@@ -558,6 +558,11 @@ static struct world *fleet(size_t full, uint32_t level)
     }
     world_run(w, 40000);
     return w;
+}
+
+static struct world *fleet(size_t full, uint32_t level)
+{
+    return fleet_of(24, full, level);
 }
 
 static void free_fleet(struct world *w)
@@ -668,6 +673,24 @@ TEST(lookup, leaves_link_to_neighbours_until_the_members_return)
     }
     world_run(w, is_long() ? 120000 : 50000);
     check_leaves(w, 3);
+    free_fleet(w);
+}
+
+TEST(lookup, many_leaves_return_to_their_member_in_turns)
+{
+    struct world *w = fleet_of(80, 1, FEATURE_LEVEL_RELEASES);
+    size_t linked = 0;
+
+    world_kill(w, 0);
+    world_run(w, 90000);
+    world_start(w, 0);
+    for (size_t i = 1; i < w->len; i++)
+        world_see(w, i, 0);
+    for (int second = 0; linked < w->len - 1; second++) {
+        world_run(w, 1000);
+        CHECK(second < 35 && world_connected(w, 0) <= linked + 40);
+        linked = world_connected(w, 0);
+    }
     free_fleet(w);
 }
 

@@ -252,6 +252,26 @@ static void one_transfer(struct pair *p, uint64_t bytes)
     RUN_UNTIL(p->loop, f.closed && p->b.flows_len == 1 && p->b.flows[0].closed);
 }
 
+TEST(loss, the_window_recovers_after_the_round_trip_has_grown)
+{
+    struct pair *p = unconnected(QUIC_CC_CUBIC);
+    struct relay *r = relay_new(p->loop, 25);
+    struct conn_stats stats;
+
+    r->mtu = 1500;
+    r->delay_ms = 1;
+    r->drop_percent = 10;
+    cross(r, p, 100000);
+    r->delay_ms = 15;
+    one_transfer(p, 30000);
+    r->drop_percent = 0;
+    one_transfer(p, 600000);
+    conn_get_stats(p->a.c, &stats);
+    CHECK(stats.cwnd > 8 * stats.udp_payload);
+    relay_free(r);
+    pair_free(p);
+}
+
 /* The first time it is too early for the user. */
 static bool on_lossy(struct conn *c, void *arg)
 {

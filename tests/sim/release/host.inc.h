@@ -121,6 +121,8 @@ static bool end_requests(struct sim_world *w, struct sim_host *h)
         h->offer.is_confirmed = !f->is_in_step && is_connected(w, h) &&
                                 h->offer.sequence == w->sequence;
         h->seen.sequence = h->polled = h->offer.sequence;
+        h->seen.has_retry |=
+            f->has_offer && f->offer.attempt != h->offer.attempt;
         (void)follow_on_offer(f, &h->offer, h->index % 2 == 0, w->now_ms);
     }
     return has_ended || !f->is_reading;
@@ -166,6 +168,7 @@ static void end_command(struct sim_world *w, struct sim_host *h)
     if (h->command == FOLLOW_INSTALL) {
         follow_on_install(&h->core, install_content(w, h), w->now_ms);
     } else if (h->command == FOLLOW_EXEC) {
+        judge_exec(w, h);
         is_ok = reload_service(w, h);
         TRACE(w, "h%u runs --exec: %d", h->index, is_ok);
         h->disk.needs_exec &= !is_ok;
@@ -193,6 +196,8 @@ static void perform_action(struct sim_world *w, struct sim_host *h,
         follow_on_verify(f, FOLLOW_OK, w->now_ms);
         break;
     case FOLLOW_COMPARE:
+        h->seen.is_idle &= content_at(h) != f->wanted.hash.b[0] ||
+                           h->disk.revision.number == f->wanted.number;
         follow_on_compare(f, content_at(h) == f->wanted.hash.b[0], w->now_ms);
         break;
     case FOLLOW_FETCH:
@@ -219,6 +224,8 @@ static void step_follower(struct sim_world *w, struct sim_host *h)
 
     if (!h->is_following) {
         follow_init(&h->core, h->options, &h->disk, w->now_ms);
+        h->seen.is_idle = !h->disk.needs_exec && !h->disk.is_on_trial;
+        h->seen.has_retry = false;
         h->command = FOLLOW_WAIT;
         h->is_following = is_awake = true;
     }

@@ -1,4 +1,4 @@
-/* The four invariants. They compare decisions with the disks and services of the model, and with the
+/* The five invariants. They compare decisions with the disks and services of the model, and with the
  * commands of the operator. Each states what it allows. */
 #pragma once
 
@@ -184,6 +184,11 @@ static bool has_arrived(const struct sim_world *w, const struct sim_host *h)
          (content_at(h) != 0 &&
           !config_record_is_fallback(&w->record, &current->hash))))
         return true;
+    /* Invariant 5 leaves this service to the operator, who must learn of it. */
+    if (h->seen.is_idle && h->service.has_crashed &&
+        h->report.health == FOLLOWER_DOWN && h->report.failed != 0 &&
+        (content_at(h) == content || (uint64_t)h->seen.left >= current->number))
+        return true;
     /* Nothing watches a service that crashes after its release. */
     return content_at(h) == content && h->service.loaded == content &&
            (runs_well(w, h) ||
@@ -208,6 +213,14 @@ static bool has_converged(struct sim_world *w)
     }
     event_counts[misled > 0 ? EV_MISLED : EV_CONVERGED]++;
     return true;
+}
+
+/* ---- 5. The start of a follower does not start its service ---- */
+
+static void judge_exec(struct sim_world *w, const struct sim_host *h)
+{
+    require(w, !h->seen.is_idle || h->seen.has_retry,
+            "5: --exec ran without a change or a request");
 }
 
 /* ---- observations ---- */
@@ -242,10 +255,12 @@ static void observe_install(struct sim_world *w, struct sim_host *h)
     }
     e->is_rollback = !h->core.is_return && h->core.offer.is_rollback;
     e->passed_ms = e->checked_ms = 0;
+    e->is_idle = false;
 }
 
 static void observe_exec(struct sim_world *w, struct sim_host *h, bool is_ok)
 {
+    h->seen.is_idle &= !is_ok;
     h->seen.returned_ms = min_u64(h->seen.returned_ms, w->now_ms);
     if (h->seen.recovery == RECOVERY_OPEN && (!is_ok || !h->options.has_health))
         h->seen.recovery = is_ok ? RECOVERY_PROMPT : RECOVERY_LATE;
@@ -259,6 +274,7 @@ static void observe_probe(struct sim_world *w, struct sim_host *h, bool is_ok)
         e->checked_ms = 0;
     else if (e->passed_ms != 0 && w->now_ms <= e->passed_ms + DETECTION_MS)
         e->checked_ms += w->now_ms - e->passed_ms;
+    e->is_idle &= !is_ok;
     e->passed_ms = is_ok ? w->now_ms : 0;
     if (e->recovery == RECOVERY_OPEN &&
         (is_ok || sub_or_zero(h->core.probe_began_ms, e->returned_ms) >

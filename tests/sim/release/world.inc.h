@@ -93,6 +93,10 @@ struct sim_evidence {
     uint64_t
         returned_ms; /* the first --exec after that; NEVER: it has not run */
     enum { RECOVERY_OPEN, RECOVERY_PROMPT, RECOVERY_LATE } recovery;
+    /* The follower started without unfinished work, and has since neither changed the revision nor
+     * run a command with success. */
+    bool is_idle;
+    bool has_retry;        /* the attempt has changed since that start */
     uint64_t forgotten_in; /* a release */
 };
 

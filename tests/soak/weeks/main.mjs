@@ -6,6 +6,9 @@ import { parseArgs } from 'node:util';
 
 /** The routine repeats itself, so a run that has both parts spends its time on the model. */
 const ROUTINE_SECONDS = 30;
+/** The options of --snapshots: one round, which ends once it has drawn these steps. */
+const SNAPSHOT_ROUND = { round: 1, steps: 0, rate: Infinity, fileSystems: [], required: ['images add', 'images promote',
+  'publish', 'take snapshots', 'kv set', 'return all members to snapshots', 'return to snapshots'] };
 
 const { values } = parseArgs({
   options: {
@@ -20,6 +23,7 @@ const { values } = parseArgs({
     disks: { type: 'string', default: 'ext4,xfs' },
     rate: { type: 'string' },
     timeout: { type: 'string', default: '120' },
+    snapshots: { type: 'boolean' },
     continue: { type: 'boolean' },
     verbose: { type: 'boolean' },
   },
@@ -27,7 +31,7 @@ const { values } = parseArgs({
 const [seed, seconds, timeout] = [values.seed, values.seconds, values.timeout].map(Number);
 const [round, nodes, rate] = [values.round, values.nodes, values.rate].map((value) => value && Number(value));
 const fileSystems = values.disks === 'none' ? [] : values.disks.split(',');
-const only = round ? 'model' : values.only;
+const only = round || values.snapshots ? 'model' : values.only;
 process.env.FIRND = join(resolve(values.build), 'firnd');
 process.env.FIRN = join(resolve(values.build), 'firn');
 
@@ -52,7 +56,8 @@ async function model() {
   const print = ({ text }) => console.error(`${text}\n`);
   const result = await scoped((scope) => liveThroughRounds(scope, seed, seconds,
     { round, nodes, rate, timeoutMs: 1000 * timeout, isVerbose: values.verbose, required: values.prefer?.split(','),
-      kinds: values.steps?.split(','), fileSystems, onFailure: values.continue ? print : undefined }));
+      kinds: values.steps?.split(','), fileSystems, onFailure: values.continue ? print : undefined,
+      ...values.snapshots && SNAPSHOT_ROUND }));
   if (!result) return 2;
   const { counts, failures } = result;
   if (!values.continue) failures.forEach(print);
@@ -61,7 +66,9 @@ async function model() {
     const rounds = failures.filter(({ symptoms }) => symptoms.includes(symptom)).map((failure) => failure.round);
     console.log(`seed ${seed}, round ${rounds.join(', ')}: ${symptom}`);
   }
-  return failures.length > 0 ? 1 : 0;
+  if (failures.length > 0) return 1;
+  const missing = values.snapshots && SNAPSHOT_ROUND.required.find((name) => !counts[name]);
+  return missing ? fail(`the round has ended before the step "${missing}"`) : 0;
 }
 
 function fail(message) {

@@ -105,18 +105,20 @@ TEST(sse, restart_drops_the_half_event_and_keeps_the_id)
     sse_clear(&s);
 }
 
-TEST(sse, retry_takes_digits_only_and_is_bounded)
+TEST(sse, status_comment_is_bounded_and_ends_with_its_connection)
 {
     struct seen seen = {""};
     struct sse_parser s;
 
     sse_init(&s);
-    CHECK_OK(sse_feed(&s, "retry: 1500\n", 12, note, &seen));
-    CHECK_EQ_U64(s.retry_ms, 1500);
-    CHECK_OK(sse_feed(&s, "retry: 12x\nretry:\n", 18, note, &seen));
-    CHECK_EQ_U64(s.retry_ms, 1500);
-    CHECK_OK(sse_feed(&s, "retry: 99999999999999999999\n", 28, note, &seen));
-    CHECK_EQ_U64(s.retry_ms, 3600 * 1000);
+    CHECK_OK(
+        sse_feed(&s, ": status stale\n\n: still here\n\n", 30, note, &seen));
+    CHECK(strcmp(s.status, "stale") == 0);
+    CHECK_OK(sse_feed(&s, ": status 012345678901234567890123456789\n", 40, note,
+                      &seen));
+    CHECK_EQ_U64(strlen(s.status), sizeof s.status - 1);
+    sse_restart(&s);
+    CHECK_EQ_U64(strlen(s.status), 0);
     sse_clear(&s);
 }
 

@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/holes.h"
+#include "crypto/zeros.h"
 #include "test.h"
 
 struct version {
@@ -388,4 +390,29 @@ TEST(tree_diff, the_end_proves_the_size)
     check_end(64 * TREE_GROUP);
     check_end(64 * TREE_GROUP + 1);
     check_end(77 * TREE_GROUP + 5000);
+}
+
+/* Both versions begin with a step of zeros, and differ in the next group. */
+TEST(tree_diff, no_parent_inside_a_step_of_zeros_is_stored)
+{
+    const size_t zeros = (size_t)ZEROS_STEP_GROUPS * TREE_GROUP;
+    const size_t inner = (size_t)(ZEROS_STEP_GROUPS - 1) * TREE_PARENT;
+    struct version v[2];
+    struct comparison c;
+
+    for (size_t i = 0; i < 2; i++) {
+        v[i] = (struct version){calloc(1, zeros + 1), zeros + 1};
+        CHECK(v[i].data != NULL);
+        v[i].data[zeros] = (uint8_t)(i + 1);
+        hash_version(&v[i]);
+    }
+    memset(v[0].outboard + TREE_PARENT, 0, inner); /* as a store keeps it */
+    begin(&c, &v[1], &v[0]);
+    while (tree_diff_run(c.diff) == ERR_AGAIN)
+        answer(&c, &v[1], SIZE_MAX);
+    CHECK_EQ_U64(ranges_count(&c.diff->same), ZEROS_STEP_GROUPS);
+    CHECK(holes_is_zero(c.outboard + TREE_PARENT, inner));
+    end(&c);
+    free_version(&v[0]);
+    free_version(&v[1]);
 }

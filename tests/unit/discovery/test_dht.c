@@ -102,7 +102,7 @@ static void offer(struct dht_rig *r, int64_t seq, const struct key *signer)
     struct addr a = address((uint16_t)seq);
 
     r->theirs.item.seq = seq;
-    pkarr_write(&r->other.id, &a, 1, &r->theirs.item);
+    pkarr_write(&r->other.id, &a, 1, "", &r->theirs.item);
     dht_item_sign(&r->theirs.item, signer);
 }
 

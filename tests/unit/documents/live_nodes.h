@@ -400,10 +400,10 @@ struct summed {
     struct doc_sum sum;
 };
 
-static UNUSED void on_summed(enum err e, const struct doc_sum *sum, void *arg)
+static UNUSED void on_summed(enum err e, const struct doc_totals *t, void *arg)
 {
     CHECK_OK(e);
-    *(struct summed *)arg = (struct summed){true, *sum};
+    *(struct summed *)arg = (struct summed){true, t->sum};
 }
 
 static UNUSED struct doc_sum live_sum(struct live_node *n, struct doc *doc)

@@ -206,7 +206,6 @@ TEST(authors,
     open_nodes(DOC_ROLE_FULL);
     writer_write_as_node(doc_of(C), &w, on_err, &written);
     RUN_UNTIL(world.loop, written.is_there);
-    buf_clear(&w.below);
     sync_pair(C, A);
     CHECK(has_key(A, "image/x/"));
 

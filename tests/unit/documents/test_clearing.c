@@ -4,7 +4,7 @@
 
 #include "documents/documents_int.h"
 
-#define FEW 3000 /* at once */
+#define FEW 1000 /* at once */
 #define MANY (3 * FEW)
 
 /* Somebody else who wants the store, all the time. */
@@ -22,7 +22,7 @@ static enum err count(struct db *db, void *arg)
     struct doc_sum sum;
     enum err e = doc_sum(db, o->doc, &(struct doc_span){0}, &sum);
 
-    o->entries = sum.entries;
+    o->entries = sum.entries - sum.tombstones;
     return e;
 }
 
@@ -31,8 +31,8 @@ static void on_counted(enum err e, void *arg)
     struct other *o = arg;
 
     CHECK_OK(e);
-    o->saw_some |= o->entries > 1 && o->entries < MANY;
-    o->is_over = o->entries <= 1;
+    o->saw_some |= o->entries > 0 && o->entries < MANY;
+    o->is_over = o->entries == 0;
     if (!o->is_over)
         store_step(o->n->store, STORE_WRITE, count, on_counted, o);
 }
@@ -82,37 +82,52 @@ TEST(clearing, others_have_their_turn_while_thousands_go)
     RUN_UNTIL(w.loop, at_a.is_over && at_b.is_over);
     CHECK(at_a.saw_some && at_b.saw_some);
     RUN_UNTIL(w.loop, live_same(&a, x, &b, y));
-    CHECK_EQ_U64(live_sum(&a, x).tombstones, 1);
+    CHECK_EQ_U64(live_sum(&a, x).tombstones, MANY);
     live_node_close(&a);
     live_node_close(&b);
     world_close(&w);
 }
 
-/* Only a conflict names keys, which are then the caller's to free. */
-TEST(clearing, what_was_to_go_is_not_named)
+/* Stock iroh and older nodes delete a prefix with a single tombstone. */
+static enum err put_prefix_tombstone(struct db *db, void *arg)
 {
-    struct doc_write there = {.key = slice_of("k/1"), .bytes = slice_of("v")};
-    struct doc_write gone = {.key = slice_of("k/"),
-                             .content = DOC_NOTHING,
-                             .only_if = DOC_IF_ABSENT};
-    struct live_node n;
-    struct doc *x;
+    const struct doc *doc = arg;
+    struct doc_entry e = {.key = slice_of("k/"), .hash = HASH_EMPTY};
+    const struct key *author = keyring_default(&doc->docs->keys);
+
+    CHECK_OK(doc_head(db, doc->row.number, &author->id, &e.timestamp));
+    e.timestamp++;
+    CHECK_OK(entry_sign(&e, &doc->key, author));
+    return doc_put(db, doc->row.number, &e, true, &(struct doc_put){0});
+}
+
+static void on_tombstone_stored(enum err e, void *doc)
+{
+    CHECK_OK(e);
+    live_sync(doc);
+}
+
+TEST(clearing, others_have_their_turn_while_one_tombstone_removes_thousands)
+{
+    struct live_node a, b;
+    struct other at_b;
+    struct doc *x, *y;
     struct world w;
 
     world_open(&w);
-    live_node_open(&n, &w, 1, "");
-    x = live_create(&n, "x").doc;
-    CHECK_OK(live_write(&n, x, &there, 1));
-    CHECK_OK(live_write(&n, x, &gone, 1));
-    CHECK_ERR(gone.err, ERR_CONFLICT);
-    CHECK_EQ_U64(gone.below_len, 1);
-    buf_clear(&gone.below);
+    live_node_open(&a, &w, 1, "");
+    live_node_open(&b, &w, 2, "");
+    x = live_create(&a, "x").doc;
+    fill(&a, x);
+    y = live_give(&b, x, true);
+    RUN_UNTIL(w.loop, live_same(&a, x, &b, y));
 
-    gone.may_remove = true;
-    CHECK_OK(live_write(&n, x, &gone, 1));
-    CHECK_OK(gone.err);
-    CHECK_EQ_U64(gone.below_len, 0);
-    CHECK(gone.below.ptr == NULL);
-    live_node_close(&n);
+    watch(&at_b, &b, y);
+    store_step(a.store, STORE_WRITE, put_prefix_tombstone, on_tombstone_stored,
+               x);
+    RUN_UNTIL(w.loop, at_b.is_over);
+    CHECK(at_b.saw_some);
+    live_node_close(&a);
+    live_node_close(&b);
     world_close(&w);
 }

@@ -67,7 +67,6 @@ static enum err put(struct live_node *n, struct doc *doc, const char *key,
     struct doc_write w = {.key = slice_of(key), .bytes = slice_of(value)};
 
     CHECK_OK(live_write(n, doc, &w, 1));
-    buf_clear(&w.below);
     return w.err;
 }
 
@@ -280,7 +279,9 @@ TEST(dates, what_could_be_written_can_be_changed)
     both_have(&p, "log/level", "3");
     both_have(&p, "log/file/size", "2");
     both_have(&p, "log/file", "2");
-    CHECK_ERR(put(&p.a, p.x, "lo", "1"), ERR_CONFLICT);
+    CHECK_OK(put(&p.a, p.x, "lo", "1"));
+    both_have(&p, "lo", "1");
+    both_have(&p, "log", "4");
     close_pair(&p);
 }
 
@@ -302,8 +303,45 @@ TEST(dates, what_was_deleted_stays_deleted_when_a_shorter_key_changes)
     close_pair(&p);
 }
 
-/* More than one step at the store may sign, and writes come behind it. */
-TEST(dates, a_short_key_with_a_thousand_longer_ones_can_be_changed)
+TEST(dates, entries_of_auxiliary_authors_are_renewed_in_order)
+{
+    struct pair p;
+
+    open_pair(&p);
+    p.a.ahead_us = YEAR;
+    CHECK_OK(put(&p.a, p.x, "k", "1"));
+    CHECK_OK(put(&p.a, p.x, "k12", "1"));
+    CHECK_OK(put(&p.a, p.x, "k", "2"));
+    CHECK_OK(put(&p.a, p.x, "k1", "1"));
+    CHECK_OK(put(&p.a, p.x, "k", "3"));
+    p.a.ahead_us = 0;
+    both_have(&p, "k", "3");
+    both_have(&p, "k1", "1");
+    both_have(&p, "k12", "1");
+    close_pair(&p);
+}
+
+TEST(dates, a_prefix_deletion_covers_values_of_a_clock_that_is_ahead)
+{
+    struct doc_write w = {
+        .key = slice_of("k"), .content = DOC_NOTHING, .may_remove = true};
+    struct pair p;
+
+    open_pair(&p);
+    p.b.ahead_us = 2 * MINUTE;
+    CHECK_OK(put(&p.a, p.x, "k12", "1"));
+    CHECK_OK(put(&p.b, p.y, "k1", "1"));
+    both_have(&p, "k1", "1");
+    both_have(&p, "k12", "1");
+    CHECK_OK(live_write(&p.a, p.x, &w, 1));
+    CHECK_OK(w.err);
+    both_have(&p, "k1", NULL);
+    both_have(&p, "k12", NULL);
+    close_pair(&p);
+}
+
+/* The deletion takes several steps at the store. */
+TEST(dates, a_write_waits_for_an_earlier_deletion_of_a_thousand_keys)
 {
     enum { MANY = 1000 };
     static struct doc_write writes[MANY + 1];
@@ -324,6 +362,7 @@ TEST(dates, a_short_key_with_a_thousand_longer_ones_can_be_changed)
     }
     CHECK_OK(live_write(&n, doc, writes, MANY + 1));
     writes[0].bytes = slice_of("2");
+    writes[0].may_remove = true;
     doc_write(doc, NULL, writes, 1, on_err, &first);
     doc_write(doc, NULL, &again, 1, on_err, &second);
     RUN_UNTIL(w.loop, first.is_there && second.is_there);
@@ -331,7 +370,7 @@ TEST(dates, a_short_key_with_a_thousand_longer_ones_can_be_changed)
     CHECK_OK(again.err);
     CHECK(live_has(&n, doc, "n", "2"));
     CHECK(live_has(&n, doc, "n500", "3"));
-    CHECK(live_has(&n, doc, "n999", "1"));
+    CHECK(live_has(&n, doc, "n999", NULL));
     CHECK_EQ_U64(live_sum(&n, doc).entries, MANY + 1);
     check_sound(&n, doc);
     live_node_close(&n);

@@ -15,7 +15,6 @@ static char root[256];
 static struct checked_file checked;
 static char *const path = checked.path;
 static int inotify;
-static uint64_t now_ms = 1;
 
 static void create(const char *name)
 {
@@ -62,7 +61,8 @@ static void clean_up(void)
 
 static enum overlay_presence check(void)
 {
-    overlay_files_check(inotify, &checked, 1, now_ms);
+    checked.saw_deletion = false;
+    overlay_files_check(inotify, &checked, 1);
     return checked.presence;
 }
 
@@ -173,107 +173,14 @@ TEST(overlay_file, a_restored_copy_is_watched_in_place_of_the_file)
     clean_up();
 }
 
-static void open_and_close(int flags)
-{
-    int fd = open(path, flags | O_CLOEXEC);
-
-    CHECK(fd >= 0);
-    close(fd);
-}
-
-TEST(overlay_file, a_deletion_directly_after_a_read_may_be_a_move)
-{
-    for (int checks = 0; checks <= 1; checks++) {
-        prepare();
-        CHECK(check() == OVERLAY_PRESENT);
-        open_and_close(O_RDONLY);
-        CHECK(checks == 0 || check() == OVERLAY_PRESENT);
-        CHECK(unlink(path) == 0);
-        CHECK(check() == OVERLAY_HIDDEN && checked.file.may_be_elsewhere);
-        now_ms += OVERLAY_MOVE_MS;
-        CHECK(check() == OVERLAY_HIDDEN);
-        clean_up();
-    }
-}
-
-TEST(overlay_file, a_new_overlay_counts_as_deleted_after_a_read)
+TEST(overlay_file, a_deletion_is_reported_once_even_if_the_path_is_used_again)
 {
     prepare();
-    checked.is_new = true;
-    CHECK(check() == OVERLAY_PRESENT);
-    open_and_close(O_RDONLY);
+    CHECK(check() == OVERLAY_PRESENT && !checked.saw_deletion);
     CHECK(unlink(path) == 0);
-    CHECK(check() == OVERLAY_DELETED && checked.may_have_moved);
-    checked.is_new = checked.may_have_moved = false;
-    clean_up();
-}
-
-static void delete_after_read(uint64_t unread_ms)
-{
-    prepare();
-    CHECK(check() == OVERLAY_PRESENT);
-    open_and_close(O_RDONLY);
-    CHECK(check() == OVERLAY_PRESENT);
-    now_ms += unread_ms;
-    CHECK(check() == OVERLAY_PRESENT);
-    CHECK(unlink(path) == 0);
-}
-
-TEST(overlay_file, a_deletion_after_a_read_is_proved_if_the_directory_remains)
-{
-    const uint64_t unread_ms[] = {OVERLAY_MOVE_MS, OVERLAY_COPY_MS};
-    const uint64_t wait_ms[] = {OVERLAY_MOVE_MS, OVERLAY_REMOVE_MS};
-
-    for (size_t i = 0; i < 2; i++) {
-        delete_after_read(unread_ms[i]);
-        CHECK(check() == OVERLAY_HIDDEN);
-        now_ms += wait_ms[i];
-        CHECK(check() == OVERLAY_DELETED);
-        clean_up();
-    }
-}
-
-/* `mv` copies for an hour, and then needs a minute to delete the files and their directory. */
-TEST(overlay_file, a_slow_move_of_the_directory_is_no_deletion)
-{
-    delete_after_read(3600000);
-    CHECK(check() == OVERLAY_HIDDEN);
-    now_ms += 60000;
-    CHECK(check() == OVERLAY_HIDDEN);
-    CHECK(rmdir("vms/web") == 0);
-    CHECK(check() == OVERLAY_HIDDEN);
-    CHECK(mkdir("vms/web", 0700) == 0);
-    now_ms += OVERLAY_COPY_MS;
-    CHECK(check() == OVERLAY_HIDDEN && checked.file.may_be_elsewhere);
-    clean_up();
-}
-
-TEST(overlay_file, an_old_read_does_not_delay_the_proof)
-{
-    delete_after_read(OVERLAY_COPY_MS + 1);
-    CHECK(rmdir("vms/web") == 0);
-    CHECK(check() == OVERLAY_DELETED);
-    clean_up();
-}
-
-TEST(overlay_file, a_new_file_ends_the_wait_for_the_directory)
-{
-    delete_after_read(OVERLAY_REMOVE_MS);
-    CHECK(check() == OVERLAY_HIDDEN);
     create(path);
-    CHECK(check() == OVERLAY_PRESENT && !checked.file.may_be_elsewhere);
-    clean_up();
-}
-
-/* qemu reads the header before it opens an overlay for writing. */
-TEST(overlay_file, a_deletion_directly_after_a_write_is_proved)
-{
-    prepare();
-    CHECK(check() == OVERLAY_PRESENT);
-    open_and_close(O_RDONLY);
-    open_and_close(O_RDWR);
-    CHECK(unlink(path) == 0);
-    CHECK(check() == OVERLAY_DELETED);
+    CHECK(check() == OVERLAY_PRESENT && checked.saw_deletion);
+    CHECK(check() == OVERLAY_PRESENT && !checked.saw_deletion);
     clean_up();
 }
 
@@ -302,19 +209,6 @@ TEST(overlay_file, the_directory_reports_the_deletion_of_an_unreadable_file)
     CHECK(check_unprivileged() == OVERLAY_PRESENT);
     CHECK(unlink("vms/web/renamed") == 0);
     CHECK(check_unprivileged() == OVERLAY_DELETED);
-    clean_up();
-}
-
-TEST(overlay_file, the_directory_reports_the_read_before_a_move)
-{
-    prepare();
-    CHECK(chmod(".", 0711) == 0 && chmod("vms", 0711) == 0 &&
-          chmod("vms/web", 0755) == 0 && chmod(path, 0) == 0);
-    CHECK(check_unprivileged() == OVERLAY_PRESENT);
-    CHECK(chmod(path, 0600) == 0);
-    open_and_close(O_RDONLY);
-    CHECK(unlink(path) == 0);
-    CHECK(check_unprivileged() == OVERLAY_HIDDEN);
     clean_up();
 }
 

@@ -54,8 +54,10 @@ TEST(lib_documents, keys_are_written_read_listed_and_deleted)
     CHECK_FIRN(firn_doc_delete(node, id, "app/b", &error));
     CHECK_REFUSED(firn_doc_get(node, id, "app/b", &value, NULL, &error),
                   FIRN_NOT_FOUND);
-    /* It would delete app/a. */
-    CHECK_REFUSED(firn_doc_put(node, id, "app", "x", 1, &error), FIRN_CONFLICT);
+    CHECK_FIRN(firn_doc_put(node, id, "app", "x", 1, &error));
+    check_value(node, id, "app", "x", 1);
+    CHECK_FIRN(firn_doc_delete(node, id, "app", &error));
+    check_value(node, id, "app/a", "1", 1);
     CHECK_FIRN(firn_doc_leave(node, id, &error));
     CHECK_REFUSED(firn_doc_put(node, id, "k", "x", 1, &error), FIRN_NOT_FOUND);
     firn_close(node);

@@ -141,6 +141,24 @@ TEST(core_member, a_refusal_revokes_the_proof)
     CHECK(!is_member_without_link(NODE_CLOSE_REMOVED));
 }
 
+TEST(core_member, a_new_link_clears_the_refusal)
+{
+    struct rig r;
+
+    start(&r, "ours");
+    rig_step(&r,
+             (struct core_event){.kind = CORE_DOWN,
+                                 .conn = CONN,
+                                 .err = ERR_CLOSED,
+                                 .by_peer = true,
+                                 .code = NODE_CLOSE_FOREIGN,
+                                 .text = node_close_text(NODE_CLOSE_FOREIGN)});
+    CHECK(rig_peer(&r, LOWER)->last_error[0] != '\0');
+    greet(&r, LOWER);
+    CHECK_STR(rig_peer(&r, LOWER)->last_error, "");
+    rig_clear(&r);
+}
+
 TEST(core_member, one_with_another_secret_is_a_peer_like_any)
 {
     struct rig r;

@@ -51,3 +51,29 @@ TEST(join, a_truncated_code_is_refused_with_a_reason)
     CHECK_ERR(join_code_parse("", &got, &em), ERR_PARSE);
     CHECK_ERR(join_code_parse("blobabc", &got, &em), ERR_PARSE);
 }
+
+TEST(join, the_longest_relay_fits_beside_three_ipv6_addresses)
+{
+    struct join_code c = a_code(), got;
+    char text[JOIN_CODE_SIZE];
+
+    CHECK_OK(addr_parse("[2001:db8::1]:65535", &c.addrs[0], NULL));
+    c.addrs[2] = c.addrs[1] = c.addrs[0];
+    c.inviter = c.founder;
+    memset(c.relay, 'r', sizeof c.relay - 1);
+    CHECK(join_code_format(&c, text));
+    CHECK_OK(join_code_parse(text, &got, NULL));
+    CHECK_STR(got.relay, c.relay);
+    CHECK(node_id_equal(&got.inviter, &c.inviter));
+}
+
+TEST(join, a_relay_with_a_control_character_is_refused)
+{
+    struct join_code c = a_code(), got;
+    char text[JOIN_CODE_SIZE];
+
+    c.inviter = c.founder;
+    snprintf(c.relay, sizeof c.relay, "https://\x1b/");
+    CHECK(join_code_format(&c, text));
+    CHECK_ERR(join_code_parse(text, &got, NULL), ERR_PARSE);
+}

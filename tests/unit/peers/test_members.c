@@ -283,6 +283,37 @@ TEST(members, an_invitation_is_valid_at_all_members_until_it_is_revoked)
     members_free(b);
 }
 
+TEST(members, a_renewal_replaces_the_invitation_and_undoes_no_revocation)
+{
+    struct members_code code = {.made_ms = 1000,
+                                .expires_ms = 5000,
+                                .is_consumer = true,
+                                .created_by = "anna"};
+    struct members *a = create_cluster(2), *b;
+
+    CHECK_OK(members_invite(a, &key[1], &key[6].id, 5000, true, 1000));
+    CHECK(members_renew(a, &key[1], &key[6].id, 9000) == ERR_UNSUPPORTED);
+    CHECK_OK(members_raise_level(a, &key[0], FEATURE_LEVEL_DIGESTS, 1000));
+    code.id = key[7].id;
+    CHECK_OK(members_announce(a, &key[1], &code));
+    b = copy(a);
+    CHECK(members_renew(a, &key[0], &key[7].id, 9000) == ERR_ACCESS);
+    CHECK_OK(members_renew(a, &key[1], &key[7].id, 9000));
+    send_records(a, b);
+    CHECK_EQ_U64(members_records(a), members_records(b));
+    CHECK(members_code(a, &key[7].id, &code));
+    CHECK(code.expires_ms == 9000 && code.made_ms == 1000 && code.is_consumer);
+    CHECK_STR(code.created_by, "anna");
+
+    CHECK_OK(members_revoke(b, &key[0], &key[7].id, 2000));
+    send_records(b, a);
+    members_forget_codes(b, 6000);
+    send_records(b, a);
+    CHECK(!members_code(b, &key[7].id, &code));
+    members_free(a);
+    members_free(b);
+}
+
 TEST(members, expired_invitations_are_dropped)
 {
     struct members *a = create_cluster(2);

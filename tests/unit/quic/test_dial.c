@@ -1,6 +1,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "quic/dial_probe.h"
 #include "quic_pair.h"
 
 TEST(dial, a_connection_is_used_again)
@@ -81,6 +82,38 @@ TEST(dial, many_dials_of_a_silent_peer_cause_no_flood_of_pings)
         loop_run_once(p->loop, 1);
     /* The handshake is retransmitted a few times. */
     CHECK(drain_socket(fd) < 20);
+    pair_free(p);
+    close(fd);
+}
+
+/* Dial `at`, and wait for the result. */
+static void dial_probing(struct pair *p, const struct addr *at,
+                         uint64_t timeout_ms)
+{
+    struct dial *d;
+
+    p->a.dials_done = 0;
+    CHECK_OK(quic_dial_fresh(p->a.q, &p->b.key.id, at, 1, PAIR_ALPN, timeout_ms,
+                             peer_on_dialled, &p->a, &d));
+    quic_dial_probe_first(d);
+    RUN_UNTIL(p->loop, p->a.dials_done == 1);
+}
+
+TEST(dial, a_probing_dial_starts_a_handshake_only_after_a_pong)
+{
+    struct pair *p = pair_new();
+    struct addr silent;
+    int fd = mute_socket(&silent);
+    uint8_t datagram[1500];
+    ssize_t len;
+
+    dial_probing(p, &silent, 400);
+    CHECK_ERR(p->a.status, ERR_TIMEOUT);
+    CHECK(strstr(p->a.em.text, "no answer") != NULL);
+    while ((len = recv(fd, datagram, sizeof datagram, MSG_DONTWAIT)) >= 0)
+        CHECK(len < 200);
+    dial_probing(p, &p->b.addr, 60000);
+    CHECK_ERR(p->a.status, ERR_OK);
     pair_free(p);
     close(fd);
 }

@@ -234,3 +234,39 @@ TEST(kv, a_new_log_reuses_no_revision)
     CHECK_EQ_U64(put("a", "3").revision, 1003);
     kv_free(kv);
 }
+
+TEST(kv, the_digest_depends_only_on_the_state_and_reveals_damage)
+{
+    struct kv *copy;
+    struct buf saved;
+
+    open_kv();
+    put("a", "1");
+    put("b", "2");
+    put("c", "3");
+    put("a", "4");
+    apply((struct kv_command){.kind = KV_DELETE, .key = text("b")});
+    buf_init(&saved, SIZE_MAX);
+    CHECK_OK(kv_save(kv, &saved));
+    CHECK_OK(kv_new(&copy));
+    CHECK_OK(kv_restore(copy, saved.ptr, saved.len));
+    kv_rehash(kv, 2);
+    CHECK_EQ_U64(kv_digest(kv), kv_digest(copy));
+    *(uint8_t *)(uintptr_t)kv_get(kv, text("a"))->value.ptr ^= 1;
+    kv_rehash(kv, 1);
+    kv_rehash(kv, 1);
+    CHECK(kv_digest(kv) != kv_digest(copy));
+
+    /* The other keys reach a higher revision without the last write of "a". */
+    kv_free(kv);
+    open_kv();
+    put("a", "1");
+    for (int i = 0; i < 10; i++)
+        put("c", "5");
+    CHECK(kv_has_newer(copy, kv));
+    put("a", "6");
+    CHECK(!kv_has_newer(copy, kv));
+    buf_clear(&saved);
+    kv_free(copy);
+    kv_free(kv);
+}

@@ -451,3 +451,63 @@ TEST(process, a_recovery_includes_uncommitted_commands_unless_replaced)
     snprintf(path, sizeof path, "%s/state", test_dir());
     CHECK_EQ_U64(process_read_revision(path), 0);
 }
+
+TEST(process, a_leader_cannot_replace_applied_commands)
+{
+    start_process(FEATURE_LEVEL_MAX);
+    send_lists(2, 2);
+    send_uncommitted(1, 1);
+    send_message(
+        &(struct raft_message){.type = RAFT_APPEND_ENTRIES,
+                               .append_entries = {.term = 1,
+                                                  .prev_log_index = 3,
+                                                  .prev_log_term = 1,
+                                                  .leader_commit = 3}});
+    CHECK_EQ_U64(receive_frame(), FRAME_CHANGE);
+    send_uncommitted(2, 2);
+    CHECK_EQ_U64(receive_frame(), FRAME_AHEAD);
+    (void)end_process();
+}
+
+TEST(process, a_node_rejoins_if_the_lost_entries_changed_no_key)
+{
+    start_process(FEATURE_LEVEL_MAX);
+    send_lists(3, 2);
+    send_uncommitted(2, 2);
+    CHECK_EQ_U64(receive_frame(), FRAME_FAILURE);
+    CHECK_EQ_U64(end_process(), PROCESS_LOST_LOG);
+}
+
+static enum err call_process(enum frame_type type, const void *content,
+                             size_t len)
+{
+    struct consensus_result result;
+    uint64_t number = 1;
+    struct buf b;
+
+    buf_init(&b, SIZE_MAX);
+    CHECK_OK(buf_add(&b, content, len));
+    send_frame(type, &number, sizeof number, &b);
+    buf_clear(&b);
+    CHECK_EQ_U64(receive_frame(), FRAME_RESULT);
+    memcpy(&result, frame, sizeof result);
+    return result.status;
+}
+
+TEST(process, voters_change_only_after_an_entry_of_the_leaders_term)
+{
+    /* libraft refuses the change, because it knows no such server. */
+    const struct server_change promotion = {SERVER_SET_ROLE,
+                                            {.id = 2, .role = CONSENSUS_VOTER}};
+    enum err e;
+
+    open_process(FEATURE_LEVEL_MAX, true);
+    while (!receive_servers().is_leader)
+        continue;
+    e = call_process(FRAME_MEMBER, &promotion, sizeof promotion);
+    CHECK_EQ_U64(e, ERR_BUSY);
+    while (e == ERR_BUSY)
+        e = call_process(FRAME_MEMBER, &promotion, sizeof promotion);
+    CHECK_EQ_U64(e, ERR_REFUSED);
+    (void)end_process();
+}

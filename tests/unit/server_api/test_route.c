@@ -54,7 +54,7 @@ TEST(route, paths_and_methods)
     CHECK_STR(found("get", "/api/v1/blobs"), "no method");
     CHECK_STR(found("GET", "/api/v1/blobs/"), "no path");
     CHECK_STR(found("GET", "/api/v1/blobs/a/b"), "no path");
-    CHECK_STR(found("GET", "/api/v1"), "no path");
+    CHECK_STR(found("GET", "/api/v1"), "getApiIndex");
     CHECK_STR(found("GET", "//api/v1/blobs"), "no path");
     CHECK_STR(found("GET", "/API/v1/blobs"), "no path");
     CHECK_STR(found("GET", "/assets/../x"), "no path");

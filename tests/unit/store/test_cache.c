@@ -600,3 +600,24 @@ TEST(cache, what_is_to_stay_for_a_while_does_so)
     CHECK_ERR(make_room(&f, 7 * MIB), ERR_NO_SPACE);
     fixture_close(&f);
 }
+
+static bool is_hash(const struct hash *h, void *arg)
+{
+    return hash_equal(h, arg);
+}
+
+TEST(cache, a_spared_file_is_evicted_last)
+{
+    struct fixture f;
+    struct hash h[2];
+
+    open_with_quota(&f, QUOTA);
+    for (unsigned i = 0; i < 2; i++)
+        h[i] = add_cached(&f, 4 * MIB, 10 + i);
+    store_spare(f.store, is_hash, &h[0]);
+    CHECK_OK(make_room(&f, 5 * MIB));
+    CHECK(is_held(&f, &h[0]) && !is_held(&f, &h[1]));
+    CHECK_OK(make_room(&f, 7 * MIB));
+    CHECK(!is_held(&f, &h[0]));
+    fixture_close(&f);
+}

@@ -8,6 +8,7 @@
 #include "base/io.h"
 #include "test.h"
 #include "trust/counters.h"
+#include "trust/retired.h"
 
 #define NOW_MS 1000000
 
@@ -54,8 +55,9 @@ static const char *sign(const struct minisign_secret *key,
 
 TEST(publishers, a_malformed_entry_is_an_error)
 {
-    static const char *const patterns[] = {"",   "debian:13", "image:", "a/b",
-                                           "a?", "[ab]",      "* -x",   "a,b"};
+    static const char *const patterns[] = {
+        "",     "debian:13", "image:", "a/b",      "a?",
+        "[ab]", "* -x",      "a,b",    "retired:", "image:retired:a"};
     struct publishers list = {0};
     struct minisign_secret key;
 
@@ -66,6 +68,23 @@ TEST(publishers, a_malformed_entry_is_an_error)
     CHECK_ERR(add(&list, "c/i", &key, "*"), ERR_INVALID);
     CHECK_ERR(publishers_add(&list, "", NULL), ERR_INVALID);
     CHECK(list.len == 0);
+}
+
+TEST(publishers, a_retired_key_vouches_only_for_the_history_of_its_names)
+{
+    struct publishers list = {0};
+    struct minisign_secret images = trust_new_key(&list, "retired:image:deb*");
+    struct minisign_secret configs = trust_new_key(&list, "retired:config:*");
+    struct statement s = channel(1), later = channel(2);
+
+    CHECK(publishers_protect(&list, STATEMENT_IMAGE, "debian"));
+    CHECK(!publishers_protect(&list, STATEMENT_IMAGE, "web"));
+    CHECK_ERR(publishers_verify(&list, &s, sign(&images, &s), NULL, NULL),
+              ERR_ACCESS);
+    CHECK(retired_find_signer(&list, &s, sign(&images, &s)) == &list.at[0]);
+    CHECK(retired_find_signer(&list, &s, sign(&configs, &s)) == NULL);
+    CHECK(retired_find_signer(&list, &later, sign(&images, &s)) == NULL);
+    publishers_clear(&list);
 }
 
 TEST(publishers, a_key_signs_only_the_names_of_its_own_patterns)

@@ -39,7 +39,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(id: string) => Path<never, null>} peerBan
  * @property {(id: string) => Path<never, null>} peerUnban
  * @property {() => Path<{ sources: Rest.DiscoverySource[] }>} discovery
- * @property {() => Path<Rest.Topology>} topology
+ * @property {(filter?: Query) => Path<Rest.Topology>} topology
  * @property {(options?: Query) => Path<Rest.Cluster, null>} ownCluster of the serving node, as the next five
  * @property {() => Path<never, null>} clusterJoin
  * @property {(id: string, options?: Query) =>
@@ -64,7 +64,9 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<{ items: Rest.User[] }>} users
  * @property {(name: string) => Path<never, Rest.ClusterAccessChange | null>} user
  * @property {() => Path<{ items: Rest.Token[] }, { token: string, scopes: string[], urls?: string[] }>} tokens
- * @property {(name: string) => Path<never, Rest.ClusterAccessChange | null>} token
+ * @property {() => Path<Rest.Credentials>} credentials
+ * @property {() => Path<never, Rest.Credentials>} credentialsRevoke
+ * @property {() => Path<never, Rest.Credentials>} credentialsRenew
  * @property {() => Path<{ items: Rest.Invitation[] }, Rest.Invitation & { code: string }>} invitations
  * @property {(id: string) => Path<never, null>} invitation
  * @property {() => Path<Rest.Access, null>} access
@@ -72,6 +74,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(hash: string) => Path<never, Rest.Verified>} blobVerify
  * @property {(node: string) => Path<never, Rest.Transfer>} transfersOf of another node; '': of the serving node
  * @property {(node: string, id: string) => Path<Rest.Transfer>} transferOf the same
+ * @property {(node: string, filter: Query) => Path<Page<Rest.File>>} filesOf '': the serving node
  * @property {(node: string, filter: Query) => Path<Page<Rest.Blob>>} blobsOf '': the serving node
  * @property {() => Path<Rest.Settings>} config
  * @property {() => Path<{ items: Rest.SharedSetting[] }, { at_start: string[] }>} sharedSettings
@@ -113,7 +116,8 @@ import { machinePath } from '../lib/machine.js';
  * @property {(options?: Query) => Path<never, { hash: string }>} collections
  * @property {(hash: string, options?: Query) =>
  *   Path<Page<Rest.CollectionEntry> & { bytes: number | null }>} collection
- * @property {(filter: Query) => Path<{ matches: Rest.Match[] }>} resolve
+ * @property {(filter: Query) => Path<{ matches: Rest.Match[], missing?: Rest.Missing,
+ *   newest?: { state: string } }>} resolve
  * @property {(name: string) => Path<Rest.Tag>} tag
  * @property {(filter?: Query) => Path<Page<Rest.Doc>, Rest.Doc>} docs
  * @property {() => Path<never, Rest.Doc>} docJoin
@@ -195,7 +199,7 @@ export const routes = /** @type {Routes} */ ({
   memberDrain: (id) => `api/v1/cluster/members/${part(id)}/drain`,
   memberLabels: (id) => `api/v1/cluster/members/${part(id)}/labels`,
   memberDemote: (id) => `api/v1/cluster/members/${part(id)}/demote`,
-  topology: () => `${base}/topology`,
+  topology: (filter = {}) => `${base}/topology${query(filter)}`,
   events: (filter = {}) => `${base}/events${query(filter)}`,
   blobs: (filter = {}) => `${base}/blobs${query(filter)}`,
   blobBatch: (options = {}) => `${base}/blob-batch${query(options)}`,
@@ -212,7 +216,9 @@ export const routes = /** @type {Routes} */ ({
   users: () => `${base}/users`,
   user: (name) => `${base}/users/${part(name)}`,
   tokens: () => `${base}/tokens`,
-  token: (name) => `${base}/tokens/${part(name)}`,
+  credentials: () => `${base}/credentials`,
+  credentialsRevoke: () => `${base}/credentials/revoke`,
+  credentialsRenew: () => `${base}/credentials/renew`,
   invitations: () => `${base}/cluster/invitations`,
   invitation: (id) => `${base}/cluster/invitations/${part(id)}`,
   access: () => `${base}/access`,
@@ -220,6 +226,7 @@ export const routes = /** @type {Routes} */ ({
   blobVerify: (hash) => `${base}/blobs/${part(hash)}/verify`,
   transferOf: (node, id) => `${routes.transfersOf(node)}/${part(id)}`,
   transfersOf: (node) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/transfers`,
+  filesOf: (node, filter) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/files${query(filter)}`,
   blobsOf: (node, filter) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/blobs${query(filter)}`,
   config: () => `${base}/config`,
   sharedSettings: () => 'api/v1/cluster/settings', // at the node that serves the page
@@ -298,7 +305,8 @@ export const quote = (text) =>
  * @param {{ body?: unknown, file?: string, output?: string }} [options]
  */
 export function curl(method, path, { body, file, output } = {}) {
-  const words = ['curl'];
+  // The body of an error is worth printing, but must not be saved as the file.
+  const words = ['curl', output ? '-f' : '--fail-with-body'];
   if (method !== 'GET' && !file && !(method === 'POST' && body))
     words.push('-X', method);
   if (body) words.push('--json', quote(JSON.stringify(body)));

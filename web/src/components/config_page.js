@@ -1,6 +1,6 @@
 // The page of one configuration: its followers and its revisions, or the difference between two revisions.
 import { html } from 'htm/preact';
-import { byUrgency, countsOf, currentOf, followerTones, isSame, previousOf, progressOf, withStages } from '../lib/configs.js';
+import { byUrgency, currentOf, followerTones, isSame, previousOf, progressOf, shownState, withStages } from '../lib/configs.js';
 import { count, signersText, size, visible } from '../lib/format.js';
 import { changedElsewhere } from '../lib/problems.js';
 import { pollMs } from '../lib/rollouts.js';
@@ -104,7 +104,7 @@ const forget = (name, follower) => ask({
 
 /** @param {Follower} it */
 const stateOf = (it) => html`
-  <${Badge} tone=${followerTones[it.state]}>${it.state}<//>
+  <${Badge} tone=${shownState(it) === 'waiting' ? '' : followerTones[it.state]}>${shownState(it)}<//>
   ${!it.online && it.state !== 'offline' && html` <${Badge} tone="warn">node offline<//>`}
   ${it.online && (it.stopped || it.outdated) && html` <${Badge} tone="warn">${it.stopped ? 'stopped' : 'outdated'}<//>`}
   ${it.health === 'down' && html` <${Badge} tone="bad">service down<//>`}
@@ -115,13 +115,14 @@ const stateOf = (it) => html`
     it.error.trim().split('\n').map((line) => visible(line.replaceAll('\t', ' '))).join('\n')}</pre>`}`;
 
 /** `view` is a part of the address. If it names a state, only the followers in that state are listed.
- * @param {{ name: string, followers: Follower[], view: string }} props */
-function Followers({ name, followers, view }) {
-  const counts = Object.entries(countsOf(followers));
-  const chosen = counts.some(([state]) => state === view) ? view : '';
-  const { few, toggle } = useFew(followers.filter((it) => !chosen || it.state === chosen).sort(byUrgency), mostFollowers);
-  const tabs = [{ title: 'All', href: hrefOf('configurations', name), count: followers.length }, ...counts.map(([state, number]) =>
-    ({ title: state[0].toUpperCase() + state.slice(1), href: hrefOf('configurations', name, state), count: number }))];
+ * @param {{ name: string, followers: Follower[], view: string, staged?: number }} props */
+function Followers({ name, followers, view, staged }) {
+  const states = ['applied', 'failed', 'pending', ...staged ? ['waiting'] : [], 'offline'];
+  const inState = (/** @type {string} */ state) => followers.filter((it) => !state || shownState(it) === state);
+  const chosen = states.includes(view) ? view : '';
+  const { few, toggle } = useFew(inState(chosen).sort(byUrgency), mostFollowers);
+  const tabs = [{ title: 'All', href: hrefOf('configurations', name), count: followers.length }, ...states.map((state) =>
+    ({ title: state[0].toUpperCase() + state.slice(1), href: hrefOf('configurations', name, state), count: inState(state).length }))];
   /** @type {Columns<Follower>} */
   const columns = [
     { title: 'Node', className: 'cell-roomy', cell: (it) => html`<${NodeLink} ...${it} />` },
@@ -136,6 +137,7 @@ function Followers({ name, followers, view }) {
   return html`
     <${Card} title="Followers" className="followers" actions=${html`
       <a href=${hrefOf('nodes', 'configuration', name)}>Show on the map</a>`}>
+      ${staged && html`<p class="muted">The states refer to the staged revision ${staged}.</p>`}
       <${Tabs} label="Followers by state" current=${hrefOf('configurations', name, chosen)} tabs=${tabs} />
       ${few.length > 0 && html`<${Table} label="Followers" columns=${columns} rows=${few}
         keyOf=${(/** @type {Rest.Follower} */ it) => it.node + it.path} />`}
@@ -200,7 +202,8 @@ export function ConfigPage({ name }) {
         : (!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the configuration" />`}
       ${rollout && !isDiff && html`<${RolloutCard} of=${rollout} onRollBack=${rollBackConfig} why=${!previous && noPrevious} />`}
       ${current && (isDiff ? html`<${ConfigDiff} name=${name} revisions=${revisions} numbers=${numbers} />`
-        : html`<${Followers} name=${name} followers=${withStages(followers, rollout)} view=${view} />
+        : html`<${Followers} name=${name} followers=${withStages(followers, rollout)} view=${view}
+            staged=${rollout?.staged ? rollout.revision : undefined} />
           <${Revisions} name=${name} revisions=${revisions} />`)}
     <//>`;
 }

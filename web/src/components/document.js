@@ -1,7 +1,7 @@
 // One document: actions, numbers, how it is synced, and its policy.
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { keyText } from '../lib/documents.js';
+import { keyText, totalsOf } from '../lib/documents.js';
 import { ago, exact, milliseconds, numberText, shortHash, size, visible } from '../lib/format.js';
 import { shareText } from '../lib/share.js';
 import { changedElsewhere } from '../lib/problems.js';
@@ -112,8 +112,8 @@ const RemovedKeys = ({ entry, list }) => html`
   ${list.length >= mostRemoved && html`<p>More keys may be affected.</p>`}`;
 
 /**
- * Calls `work`. When it would remove other keys, asks first and calls it again with
- * the permission to do so. False when the answer was no.
+ * Calls `work`. If a node of 0.6.0 or older would remove other keys, asks first and calls it again
+ * with the permission to do so. False when the answer was no.
  * @type {(entry: Key, confirm: string, work: (options: WriteOptions) => Promise<void>) =>
  *   Promise<boolean>}
  */
@@ -167,8 +167,8 @@ export async function removeKey(entry) {
 export const DocFacts = ({ d }) => html`
   <section class="card doc-card" aria-label="Document">
     <dl class="facts doc-facts">
-      <${Fact} name="Keys">${numberText(d.entries)}</${Fact}>
-      <${Fact} name="Size"><span title=${exact(d.bytes)}>${size(d.bytes)}</span></${Fact}>
+      <${Fact} name="Keys">${totalsOf(d).keys}</${Fact}>
+      <${Fact} name="Size"><span title=${exact(d.value_bytes ?? d.bytes)}>${totalsOf(d).size}</span></${Fact}>
       <${Fact} name="Missing values">${numberText(d.missing)}</${Fact}>
       <${Fact} name="Live nodes">${numberText(d.peers)}</${Fact}>
       <${Fact} name="Last sync">${d.syncing > 0 ? html`<span class="state busy">Syncing</span>`

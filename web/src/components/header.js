@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { clock, visible } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
-import { connection, lostAt } from '../state/events.js';
+import { connection, isStale, lostAt } from '../state/events.js';
 import { node } from '../state/node.js';
 import {
   curlButtons, dismiss, go, hrefOf, morePages, notices, pages, route, theme, units,
@@ -18,13 +18,14 @@ import { Search } from './search.js';
 const states = {
   waiting: ['idle', 'Connecting'],
   live: ['good', 'Live'],
+  stale: ['warn', 'Stale', 'The node is not receiving the changes of its cluster. The data shown may be out of date.'],
   lost: ['bad', 'No contact'],
 };
 
 function Connection() {
-  const [tone, text] = states[connection.value];
+  const [tone, text, title = text] = states[connection.value === 'live' && isStale.value ? 'stale' : connection.value];
   return html`
-    <span class=${`pill ${tone}`} role="status" title=${text}>
+    <span class=${`pill ${tone}`} role="status" title=${title}>
       <span class="dot"></span><span class="pill-text">${text}</span></span>`;
 }
 
@@ -59,7 +60,7 @@ function GearMenu() {
 }
 
 /** @type {Record<string, string>} the other pages have an icon of their own name */
-const icons = { files: 'folder' };
+const icons = { files: 'folder', docs: 'file' };
 
 function Navigation() {
   const { page } = route.value;

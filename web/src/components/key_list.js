@@ -10,8 +10,7 @@ import { Card, Empty, Page, Pending, Tabs } from './page.js';
 /** @import { Key } from '../lib/documents.js' */
 /** @import { Pager as PagedList } from '../state/loading.js' */
 
-const tabs = [{ title: 'Consistent keys', href: hrefOf('keys') },
-  { title: 'Locks', href: hrefOf('keys', 'locks') }, { title: 'Documents', href: hrefOf('docs') }];
+const tabs = [{ title: 'Consistent keys', href: hrefOf('keys') }, { title: 'Locks', href: hrefOf('keys', 'locks') }];
 
 /**
  * The page Keys. `tab` is the address of the current tab.

@@ -2,17 +2,16 @@
 // the links of one node.
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { bundlesBetween, problemOf } from '../lib/bundles.js';
 import { compare, milliseconds, rateOr, share, visible } from '../lib/format.js';
 import { linkLook, nodeName, otherEnd, seenFrom } from '../lib/graph.js';
-import { bySite, siteName } from '../lib/graph_layout.js';
+import { siteLinks } from '../lib/site_links.js';
 import { units } from '../state/page.js';
-import { links, matches, needle, nodes, picture } from '../state/topology.js';
+import { links, matches, needle, picture } from '../state/topology.js';
 import { SortHead } from './controls.js';
 import { useFew } from './lists.js';
 import { Table } from './page.js';
 
-/** @import { Bundle } from '../lib/bundles.js' */
+/** @import { SiteLink } from '../lib/site_links.js' */
 /** @import { GraphLink, GraphNode, Look } from '../lib/graph.js' */
 /** @import { SortValue } from '../lib/format.js' */
 
@@ -60,13 +59,13 @@ export const NodeLinks = ({ node, at, onSelect }) => html`
   </div>`;
 
 export function SiteLinks() {
-  const { few, toggle } = useFew(bundlesBetween([...bySite(nodes.value)].map(([name, members]) => ({ name, members }))), 10);
-  /** @param {Bundle} it */
-  const endsOf = ({ from, to }) => `${siteName(from.name)} – ${siteName(to.name)}`;
-  /** @type {import('./lists.js').Columns<Bundle>} */
+  const { few, toggle } = useFew(siteLinks(links.value), 10);
+  /** @param {SiteLink} it */
+  const endsOf = (it) => it.sites;
+  /** @type {import('./lists.js').Columns<SiteLink>} */
   const columns = [
     { title: 'Sites', className: 'wrap', cell: endsOf },
-    { title: 'Link', cell: (it) => problemOf(it) || it.look },
+    { title: 'Link', cell: (it) => it.word },
     { title: 'Links', className: 'num', cell: (it) => it.links },
     { title: 'RTT', className: 'num', cell: (it) => milliseconds(it.rtt_ms) },
     { title: 'Loss', className: 'num', cell: (it) => share(it.loss) },

@@ -1,7 +1,7 @@
 // One peer: the actions on its connection, and the measurements of that connection.
 import { html } from 'htm/preact';
 import {
-  ago, duration, milliseconds, rateOr, share, shortHash, size, visible,
+  ago, duration, indirectPaths, milliseconds, rateOr, share, shortHash, size, visible,
 } from '../lib/format.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -149,7 +149,7 @@ export function PeerFacts({ p }) {
       <${Fact} name="Since">${ago(p.since, now.value)}</${Fact}>
       <${Fact} name="Found by">${p.discovered_by}${p.pinned && ', pinned'}</${Fact}>
       ${isOn && html`
-        <${Fact} name="Path"><span title=${p.path?.why}>${p.path?.addr ?? '–'}</span>
+        <${Fact} name="Path"><span title=${p.path?.why}>${p.path?.addr ?? indirectPaths[p.path?.kind ?? ''] ?? '–'}</span>
           ${p.direction && html`<span class="muted"> ${p.direction === 'in' ? 'incoming' : 'outgoing'}</span>`}</${Fact}>
         <${Fact} name="RTT">${milliseconds(p.rtt_ms)}
           <span class="muted"> ± ${milliseconds(p.rtt_var_ms)}</span></${Fact}>

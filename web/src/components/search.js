@@ -5,20 +5,19 @@ import { html } from 'htm/preact';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { shortHash, visible } from '../lib/format.js';
-import { addressOf } from '../lib/machine.js';
-import { titleOf } from '../lib/names.js';
+import { holdsText, titleOf } from '../lib/names.js';
 import { setFilter } from '../state/blobs.js';
-import { whyNotForward } from '../state/login.js';
 import { isOlderNode, node } from '../state/node.js';
+import { findOffers, mayListOthers } from '../state/offers.js';
 import { hrefOf } from '../state/page.js';
 import { elementsOf, withText } from './controls.js';
+import { nodeName } from './lists.js';
 /** @import { Page, Path, Query } from '../api/routes.js' */
 
-/** @typedef {{ href: string, kind: string, text: string }} Hit */
+/** `filter` is for the list of files. @typedef {{ href: string, kind: string, text: string, filter?: string }} Hit */
 
 const mostHits = 5; // of each kind
 const mostKeys = 200; // searched for a part of their name; the others match by their prefix
-const mostMachines = 32; // queried for each search
 const pauseMs = 200; // after the last keystroke
 
 /**
@@ -64,7 +63,7 @@ async function find(text) {
     named(machines, 'nodes', 'Node'),
     [...new Set(images.map((it) => it.name))]
       .map((name) => ({ href: hrefOf('images', name), kind: 'Image', text: name })),
-    files.filter((it) => !it.image).map((it) => ({ href: hrefOf('files', it.hash),
+    files.filter((it) => !holdsText(it)).map((it) => ({ href: hrefOf('files', it.hash),
       kind: it.kind === 'folder' ? 'Folder' : 'File', text: titleOf(it) })),
     [...new Set(keys.flat().map((it) => it.key))].filter((key) => key.toLowerCase().includes(low))
       .map((key) => ({ href: hrefOf('keys', 'key', key), kind: 'Key', text: visible(key) })),
@@ -75,25 +74,16 @@ async function find(text) {
 }
 
 /**
- * Files that exist only on other nodes, as links to the dashboards of those nodes. The request
- * is one that released nodes understand; it also finds replicas, which are left out.
+ * Files that exist only on other nodes. A hit leads to the list of files, which can fetch it.
  * @param {string} text
  * @param {Hit[]} here
  * @returns {Promise<Hit[]>}
  */
 async function findElsewhere(text, here) {
-  if (whyNotForward()) return [];
-  const others = (await items(call('GET', routes.nodes())))
-    .filter((it) => it.connected && it.id !== node.value?.id).slice(0, mostMachines);
-  const lists = await Promise.all(others.map(async ({ id, name, self }) =>
-    (await items(call('GET', routes.blobsOf(self ? '' : id, filesCalled(text))))).map((b) => ({
-      hash: hrefOf('files', b.hash), text: titleOf(b), kind: `File on ${visible(name) || shortHash(id)}`,
-      at: self ? '' : id,
-    }))));
-  const known = new Set(here.map((hit) => hit.href));
-  return lists.flat()
-    .filter(({ hash, text: title }) => !title.startsWith('image:') && !known.has(hash) && known.add(hash))
-    .slice(0, mostHits).map(({ hash, at, ...hit }) => ({ ...hit, href: addressOf(at, hash) }));
+  const offers = await findOffers(text).then((it) => it.offers, () => []);
+  return offers.filter(({ hash }) => !here.some((hit) => hit.href === hrefOf('files', hash))).slice(0, mostHits)
+    .map((it) => ({ href: hrefOf('files'), filter: text, text: titleOf(it),
+      kind: `${it.kind === 'folder' ? 'Folder' : 'File'} on ${nodeName(it.holders[0])}` }));
 }
 
 /** @type {(event: KeyboardEvent) => boolean} */
@@ -126,6 +116,11 @@ export function Search() {
     setText('');
     setHits(null);
   };
+  /** @param {Pick<Hit, 'filter'>} hit */
+  const follow = ({ filter }) => {
+    if (filter) setFilter({ q: filter, state: '' });
+    close();
+  };
   const type = withText((value) => {
     const mine = ++last.current;
     setText(value);
@@ -133,9 +128,9 @@ export function Search() {
     else setTimeout(async () => {
       if (mine !== last.current) return;
       const found = await find(value.trim());
-      if (mine === last.current) setHits(found);
+      if (mine === last.current) setHits(found.length ? found : null);
       const more = await findElsewhere(value.trim(), found);
-      if (mine === last.current && more.length) setHits([...found, ...more]);
+      if (mine === last.current && (more.length || !found.length)) setHits([...found, ...more]);
     }, pauseMs);
   });
   /** Enter opens the first result. @param {Event} event */
@@ -143,14 +138,10 @@ export function Search() {
     event.preventDefault();
     const mine = last.current;
     const [first] = text.trim() ? await find(text.trim()) : [];
-    const hit = first ?? hits?.[0];
+    const hit = first ?? (text.trim() && (await findElsewhere(text.trim(), []))[0]);
     if (!hit || mine !== last.current) return;
-    close();
+    follow(hit);
     location.assign(hit.href);
-  };
-  const listFiles = () => {
-    setFilter({ q: text.trim(), state: '' });
-    close();
   };
   /** @param {KeyboardEvent} event */
   const keys = (event) => {
@@ -181,12 +172,14 @@ export function Search() {
       ${hits && html`
         <ul class="find-list" aria-label="Search results">
           ${hits.map((hit) => html`
-            <li key=${hit.href}><a href=${hit.href} onClick=${close}>
+            <li><a href=${hit.href} onClick=${() => follow(hit)}>
               <span class="find-text">${hit.text}</span>
               <span class="muted">${hit.kind}</span></a></li>`)}
           ${!hits.length && html`<li class="muted">No matches.</li>`}
+          ${!hits.length && !mayListOthers() && html`
+            <li class="muted">To find a file of another node, enter its complete name.</li>`}
           ${hits.filter((hit) => /^F\w+$/.test(hit.kind)).length >= mostHits && html`
-            <li><a href=${hrefOf('files')} onClick=${listFiles}>All matching files…</a></li>`}
+            <li><a href=${hrefOf('files')} onClick=${() => follow({ filter: text.trim() })}>All matching files…</a></li>`}
         </ul>`}
     </form>`;
 }

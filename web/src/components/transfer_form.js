@@ -7,13 +7,14 @@ import {
 import { parseSpeed, speedHint } from '../lib/limits.js';
 import { asProblem, call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
+import { requestForName } from '../state/offers.js';
 import { transferChanged } from '../state/transfers.js';
 import { Button, copy, FormErrorText, SpeedField, withText } from './controls.js';
 import { PrioritySelect } from './transfers.js';
 /** @import { FormError } from './controls.js' */
 
 const advice = {
-  unknown: 'This is neither a ticket (blob…) nor a hash (64 hex digits).',
+  unknown: 'This is not a file name, a ticket (blob…) or a hash (64 hex digits).',
   node: 'This ticket identifies a node, not a file. Paste the ticket of a share, ' +
     'or enter the file’s hash and name the node as a source.',
 };
@@ -58,7 +59,7 @@ function requestOf(form) {
   const found = recognise(form.what);
   const peers = splitPeers(form.peers);
   const wrong = peers.find((p) => !isPeer(p));
-  if (found.kind === 'empty') return { error: 'Paste a ticket or a hash.' };
+  if (found.kind === 'empty') return { error: 'Enter a name, a ticket or a hash.' };
   if (found.kind === 'unknown' || found.kind === 'node')
     return { error: advice[found.kind] };
   if (wrong)
@@ -73,10 +74,11 @@ function requestOf(form) {
 }
 
 /**
- * A hash does not say whether it is that of a collection, but a member that has it does.
+ * Adds what only the other nodes know: the hash of a name, and whether a hash is that of a collection.
  * @type {(body: Rest.TransferStart) => Promise<Rest.TransferStart>}
  */
-async function withFormat(body) {
+async function resolved({ name, ...body }) {
+  if (name) return { ...await requestForName(name), ...body };
   if (!body.hash) return body;
   const { matches } = await call('GET', routes.resolve({ what: body.hash, peers: 'true' }))
     .catch(() => ({ matches: [] })); // the start of the transfer reports what is wrong
@@ -133,7 +135,7 @@ export function TransferForm({ isBare }) {
     if (wrong != null) return setError({ message: wrong });
     setBusy(true);
     try {
-      transferChanged(await call('POST', routes.transfers(), await withFormat(body)));
+      transferChanged(await call('POST', routes.transfers(), await resolved(body)));
       setForm(nothing);
       setError(null);
     } catch (problem) {
@@ -144,15 +146,16 @@ export function TransferForm({ isBare }) {
   const copyCurl = () => {
     const { body, error: wrong } = requestOf(form);
     if (wrong != null) setError({ message: wrong });
-    else copy(curl('POST', routes.transfers(), { body }), 'Curl command');
+    else resolved(body).then((it) => copy(curl('POST', routes.transfers(), { body: it }), 'Curl command'),
+      (problem) => setError(asProblem(problem)));
   };
 
   return html`
     <form class="transfer-form" onSubmit=${start} novalidate>
       <div class="field grow">
-        <label class=${isBare ? 'offscreen' : ''} for="fetch-what">Ticket or hash</label>
+        <label class=${isBare ? 'offscreen' : ''} for="fetch-what">Name, ticket or hash</label>
         <input id="fetch-what" type="text" autocomplete="off" spellcheck=${false}
-          placeholder="Ticket (blob…) or hash" value=${form.what}
+          placeholder="File name, ticket (blob…) or hash" value=${form.what}
           aria-invalid=${String(Boolean(error))}
           aria-describedby=${error ? 'fetch-error' : undefined}
           onInput=${withText(set('what'))} />

@@ -5,7 +5,7 @@ import {
   ago, count, duration, exact, percent, rate, shortHash, size, visible,
 } from '../lib/format.js';
 import { parseSpeed, speedHint, speedText } from '../lib/limits.js';
-import { titleOf } from '../lib/names.js';
+import { holdOf, titleOf } from '../lib/names.js';
 import { reasonOf } from '../lib/verdict.js';
 import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
@@ -63,7 +63,9 @@ const mostPeers = 32; // of a request
 export async function again(t) {
   const { hash, format, tag, keep, priority, max_bps, base } = t;
   const peers = t.sources.slice(0, mostPeers).map((s) => s.peer);
-  const wishes = Object.entries({ tag, keep, base }).filter(([, value]) => value);
+  // Of the tags of holds, a client may set only a pin. The node sets the others when the content arrives.
+  const isReserved = holdOf(tag) && !tag?.startsWith('pinned:');
+  const wishes = Object.entries({ tag: !isReserved && tag, keep, base }).filter(([, value]) => value);
   try {
     transferChanged(await call('POST', routes.transfers(),
       { hash, format, priority, max_bps, peers, ...Object.fromEntries(wishes) }));

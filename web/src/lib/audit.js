@@ -67,6 +67,8 @@ const phrases = Object.fromEntries(Object.entries({
   'change who may read': 'setAccess',
   'create the token $': 'addToken',
   'revoke the token $': 'deleteToken',
+  'revoke $': 'revokeCredentials',
+  'renew $': 'renewCredential',
   'set the password or role of $': 'putUser',
   'remove the user $': 'deleteUser',
   'log in': 'login',
@@ -107,6 +109,7 @@ function phraseOf(line) {
   if (set.has('version')) return `point the channel $ to version ${set.get('version')}`;
   if (set.has('preload')) return `preload version ${set.get('preload')} for $`;
   if (set.has('paused') && /^patch\w+Rollout/.test(action)) return `${set.get('paused') === 'true' ? 'pause' : 'resume'} the rollout of $`;
+  if (set.has('created_by')) return `revoke the tokens and invitations of ${set.get('created_by')}`;
   if (set.has('new')) return `add the user $ as ${set.get('role')}`;
   if (set.has('role')) return `${set.has('password') ? 'set the password of $ and the role' : 'change the role of $'} to ${set.get('role')}`;
   if (set.has('password')) return 'set the password of $';
@@ -161,6 +164,7 @@ function objectOf({ object, target = '', action = '' }, nameOf) {
   const version = /[?&]version=([^&]+)/.exec(target)?.[1];
   if (action === 'createImageUpload' && param && version) return `${param}:${version}`;
   if (/^(add|put)(Blob|Collection)|Upload$/.test(action)) return param ?? 'a file';
+  if (/Credential/.test(action)) return 'a token or invitation';
   if (/Image/.test(action)) return rest.split('/', 2).join(':');
   if (/(Key|Tag|Token)$/.test(action)) return rest;
   return `${key ? `${key} in ` : ''}${/^[0-9a-f]{64}$/.test(id) ? nameOf(id) : id}`;

@@ -39,6 +39,9 @@ export function withStages(followers, rollout) {
   });
 }
 
+/** As in the card of the rollout, a follower is waiting until its stage starts. @param {Follower} it */
+export const shownState = (it) => (it.state === 'pending' && it.stage === null ? 'waiting' : it.state);
+
 /** The most urgent state has the lowest number. @param {string} state */
 const urgencyOf = (state) => states.findIndex((it) => it === state);
 

@@ -1,6 +1,6 @@
 // Keys and values of documents as text for people. Both are any bytes: the REST
 // interface has `key` for a key that is text, and `key_b64` for any other key.
-import { visible } from './format.js';
+import { numberText, size, visible } from './format.js';
 
 /** @typedef {Rest.DocKeyName} Key */
 
@@ -128,4 +128,10 @@ export function hexLines(bytes) {
       row.map(printable).join('')}`);
   }
   return lines.join('\n');
+}
+
+/** If the node has not counted the keys, its entries are an upper bound. @param {Rest.Doc} doc */
+export function totalsOf(doc) {
+  const bound = doc.keys === null ? 'at most ' : '';
+  return { keys: bound + numberText(doc.keys ?? doc.entries), size: bound + size(doc.value_bytes ?? doc.bytes) };
 }

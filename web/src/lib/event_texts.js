@@ -1,6 +1,6 @@
 // The formatters for EVENT_TYPES of p2p/base/event_types.h, and for `reset`.
 import { percent, shortHash, size, visible } from './format.js';
-import { titleOf } from './names.js';
+import { holdOf, taskArea, titleOf } from './names.js';
 import { newsOf, rolloutName } from './rollouts.js';
 import { reasonOf } from './verdict.js';
 
@@ -25,7 +25,11 @@ export const eventTexts = {
   transfer: (d) => `${hashOf(d)} ${d.state}` +
     (d.size ? `, ${percent(d.bytes_done, d.size)} %` : '') +
     (d.error ? `: ${reasonOf(d)}` : ''),
-  tag: (d) => `${d.name} ${d.hash ? `points to ${shortHash(d.hash)}` : 'removed'}`,
+  tag({ name, hash }) {
+    const hold = holdOf(name);
+    return hold ? `${hold.reason} is ${hash ? 'kept' : 'no longer kept'}`
+      : `${name} ${hash ? `points to ${shortHash(hash)}` : 'removed'}`;
+  },
   peer: (d, peerName) => `${peerOf(d, peerName)}: ${d.news === 'state' ? d.state : d.news}`,
   discovery: (d) => `${d.source}: ${d.state}` + (d.error ? `, ${d.error}` : ''),
   p2p: (d) => `p2p: ${d.state}` + (d.error ? `, ${d.error}` : ''),
@@ -34,7 +38,7 @@ export const eventTexts = {
     (d.error ? `: ${d.error}` : ''),
   access: (d, peerName) => `${peerName(d.peer)} may not read ` +
     `the ${d.kind} ${shortHash(d.id)}`,
-  task_error: (d) => `The task ${d.task} failed`,
+  task_error: (d) => `A task for ${taskArea(d.task)} failed`,
   image: (d) => `${d.name}:${d.version} ${d.news}`,
   channel: (d) => `${d.name}:${d.channel} ${d.version ? `points to ${d.version}` : 'deleted'}`,
   replicas: (d) => `${d.name}:${d.version} has ${d.online} of ${d.wanted} replicas`,

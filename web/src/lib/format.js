@@ -73,7 +73,7 @@ export function duration(seconds) {
 export const shortHash = (hash) => `${hash.slice(0, 10)}…${hash.slice(-6)}`;
 
 /** @type {(n: number) => string} */
-export const numberText = (n) => n.toLocaleString('en-US');
+export const numberText = new Intl.NumberFormat('en-US').format;
 
 /** @type {(n: number, one: string, many?: string) => string} */
 export const count = (n, one, many = one + 's') =>
@@ -148,3 +148,6 @@ export function compare(a, b, isDown) {
   const order = a < b ? -1 : Number(a > b);
   return isDown ? -order : order;
 }
+
+/** The words for each kind of path that is not direct. @type {Record<string, string | undefined>} */
+export const indirectPaths = { relay: 'through a relay', https: 'through HTTPS', iroh: 'through an iroh relay' };

@@ -1,5 +1,5 @@
 // The graph of the topology. A node or link that is missing in a response is marked as gone,
-// stays for `ghostMs`, and is then removed. graph_layout.js decides where nodes are drawn.
+// stays for `ghostMs`, and is then removed. map/layout.js decides where nodes are drawn.
 import { shortHash, visible } from './format.js';
 import { quality } from './health.js';
 
@@ -92,17 +92,16 @@ export const otherEnd = (link, node) =>
 
 /**
  * Completes a topology with the members, which the link records omit while they are offline.
- * `onlyMembers` drops all other nodes; otherwise they are marked. The member list decides whether a
- * member is online, because the link records of a new member arrive later.
+ * The member list decides whether a member is online, because the link records of a new member arrive later.
  * @param {Pick<Rest.Topology, 'nodes' | 'links'>} topology
  * @param {(Pick<Rest.ClusterNode, 'id' | 'name'> & Partial<Rest.ClusterNode>)[]} members
- * @param {boolean} onlyMembers
+ * @param {'drop' | 'mark' | 'keep'} others what happens to nodes that are not members
  */
-export function withMembers({ nodes, links }, members, onlyMembers) {
+export function withMembers({ nodes, links }, members, others) {
   const known = new Map(nodes.map((n) => [n.id, n]));
   /** @type {Map<string, NodeData>} */
-  const all = new Map(onlyMembers ? [] : nodes.map((n) =>
-    [n.id, { ...n, isOutsider: members.length > 0 && n.state !== 'self' }]));
+  const all = new Map(others === 'drop' ? [] : nodes.map((n) =>
+    [n.id, { ...n, isOutsider: others === 'mark' && n.state !== 'self' }]));
   for (const { id, name, state, labels, free_bytes: free = null } of members) {
     const n = known.get(id);
     const drawn = !n || (state && n.state === 'lost') ? 'reachable' : n.state;
@@ -185,6 +184,9 @@ export const linkLook = (link) => (isLost(link) ? 'lost' : quality(link.data));
 
 /** @type {(node: GraphNode) => string} */
 export const nodeName = (node) => visible(node.data.name) || shortHash(node.id);
+
+/** @type {(site: string | null) => string} */
+export const siteName = (site) => visible(site) || 'No site';
 
 /**
  * The rates of a link from the perspective of `node`. The API reports them for `from`.

@@ -1,8 +1,8 @@
 // Recent activity: downloads, uploads, publications and connections. It is derived from the node's
-// lists, so it is the same in every tab and after a reload. Channel moves and rollouts are the
-// exception: the node has no local history of them, so they come from the events that this tab has received.
+// lists, so it is the same in every tab and after a reload. Channel moves and rollouts come from the
+// node's events, which it keeps until it restarts.
 import { shortHash, size, visible } from './format.js';
-import { configOf, titleOf } from './names.js';
+import { holdsText, titleOf } from './names.js';
 import { newsOf, rolloutName } from './rollouts.js';
 import { reasonOf } from './verdict.js';
 
@@ -93,6 +93,12 @@ const ofRollout = ({ n, at, data }) => ({
   href: `#/${data.channel ? 'images' : 'configurations'}/${data.name}`,
 });
 
+/**
+ * A halt whose event this node lacks, as after a restart. Its time is unknown.
+ * @type {(it: Rest.Rollout) => Happening}
+ */
+const ofHalt = (it) => ({ ...ofRollout({ n: 0, at: 0, type: 'rollout', data: { ...it, news: 'failed' } }), key: `halt ${rolloutName(it)}` });
+
 /** Smaller reads, such as those of a folder's index, would displace all other activity. */
 const leastReadBytes = 2 ** 20;
 
@@ -119,13 +125,15 @@ function gather(list, it) {
 
 /**
  * Newest first. Of repeated transfers of one file with one node, only the latest is listed.
+ * The rollouts in `halted` are always listed.
  * @param {{ transfers: Rest.Transfer[], uploads: Rest.Upload[], peers: Rest.Peer[],
  *   blobs: (Rest.File | Rest.Blob)[], images?: Rest.Image[], members?: Rest.ClusterNode[],
- *   configs?: Rest.Configuration[], events?: ChannelEvent[], nameOf: (id: string) => string }} lists
+ *   configs?: Rest.Configuration[], events?: ChannelEvent[], halted?: Rest.Rollout[],
+ *   nameOf: (id: string) => string }} lists
  * @param {number} most
  */
 export function happenings(
-  { transfers, uploads, peers, blobs, images = [], members = [], configs = [], events = [], nameOf }, most) {
+  { transfers, uploads, peers, blobs, images = [], members = [], configs = [], events = [], halted = [], nameOf }, most) {
   const byId = new Map(members.map((m) => [m.id, m]));
   const ended = transfers.filter((t) => t.state === 'completed' || t.state === 'failed');
   const listedOtherwise = new Set([...transfers, ...images, ...configs].map((it) => it.hash));
@@ -134,15 +142,17 @@ export function happenings(
     ...uploads.filter((u) => u.state === 'completed' && u.name && u.bytes >= leastReadBytes).map((u) => ofUpload(u, nameOf)),
     ...peers.filter((p) => p.version && (p.state !== 'connecting' || p.last_error))
       .map((p) => ofPeer(p, byId.get(p.id))),
-    ...blobs.filter((b) => b.state === 'complete' && !listedOtherwise.has(b.hash) && !configOf(b)).map(ofBlob),
+    ...blobs.filter((b) => b.state === 'complete' && !listedOtherwise.has(b.hash) && !holdsText(b)).map(ofBlob),
     ...images.map(ofImage),
     ...configs.map(ofConfig),
     ...events.filter((e) => e.type === 'channel' && e.data.channel).map((e) => ofChannel(e, images)),
     ...events.filter((e) => e.type === 'rollout' && e.data.news !== 'stage').map(ofRollout),
   ].filter((it) => it.at > 0).sort((a, b) => b.at - a.at);
   const told = new Set();
-  return all.filter(({ who, text }) => {
+  const latest = all.filter(({ who, text }) => {
     const sentence = `${who} ${text}`;
     return !told.has(sentence) && told.add(sentence);
   }).reduce(gather, []).slice(0, most);
+  const halts = halted.map(ofHalt).map((halt) => all.find((it) => it.who === halt.who && it.text === halt.text) ?? halt);
+  return [...latest, ...halts.filter((it) => !latest.includes(it))];
 }

@@ -71,11 +71,5 @@ export function quality({ rtt_ms: rtt, loss }) {
     (rtt ?? 0) <= limit.rttMs && (loss ?? 0) <= limit.loss)?.word ?? 'poor';
 }
 
-/**
- * The width of a link in pixels: 1 when idle, one more for each tenfold of traffic.
- * @type {(bytesPerSecond: number) => number}
- */
-export function thickness(bytesPerSecond) {
-  if (!(bytesPerSecond > 1000)) return 1;
-  return Math.min(6, 1 + Math.floor(Math.log10(bytesPerSecond / 1000) + 1));
-}
+/** The factor by which a poor link exceeds the limits; 1 for all others. @type {(link: Parameters<typeof quality>[0]) => number} */
+export const excessOf = ({ rtt_ms: rtt, loss }) => Math.max(1, (rtt ?? 0) / qualityLimits[1].rttMs, (loss ?? 0) / qualityLimits[1].loss);

@@ -175,4 +175,4 @@ export const isSignedChannel = (channel, versions, history = []) =>
 
 /** As publishers_protect() in the daemon. @type {(publishers: { patterns: string[] }[], kind: string, name: string) => boolean} */
 export const isProtected = (publishers, kind, name) => publishers.flatMap((it) => it.patterns).some((pattern) =>
-  new RegExp(`^${pattern.replace(`${kind}:`, '').replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`, 'i').test(name));
+  new RegExp(`^${pattern.replace('retired:', '').replace(`${kind}:`, '').replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`, 'i').test(name));

@@ -4,6 +4,9 @@ const hex = /^[0-9a-f]{64}$/i;
 const base32 = /^[a-z2-7]{52}$/i;
 const peerPattern = /^(?:[0-9a-f]{64}|[a-z2-7]{52})(?:@\S+:\d{1,5})?$/i;
 
+/** Nodes can search each other for this file name or tag. @type {(text: string) => boolean} */
+export const isName = (text) => !/^\.{0,2}$|[/\p{Cc}]/u.test(text) && new TextEncoder().encode(text).length <= 255;
+
 /**
  * The ticket or hash in what was pasted: alone, or in a `firn get` line with whatever was
  * copied around it. A mail or a terminal may have wrapped it.
@@ -21,7 +24,8 @@ function argumentOf(text) {
 
 /**
  * What the text for a transfer is. `node`: a ticket that names a node but no blob.
- * @type {(text: string) => { kind: 'hash' | 'ticket', value: string } |
+ * `name`: a file name or tag.
+ * @type {(text: string) => { kind: 'hash' | 'ticket' | 'name', value: string } |
  *   { kind: 'empty' | 'node' | 'unknown', value?: undefined }}
  */
 export function recognise(text) {
@@ -31,7 +35,8 @@ export function recognise(text) {
     return { kind: 'hash', value: value.toLowerCase() };
   if (/^blob[a-z2-7]{20,}$/i.test(value)) return { kind: 'ticket', value };
   if (/^(node|endpoint)[a-z2-7]{20,}$/i.test(value)) return { kind: 'node' };
-  return { kind: 'unknown' };
+  const name = /^\s*firn get ([^\s'"-]\S*)\s*$/.exec(text)?.[1] ?? text.trim();
+  return isName(name) ? { kind: 'name', value: name } : { kind: 'unknown' };
 }
 
 /** @type {(text: string) => string[]} */

@@ -3,7 +3,7 @@ import { shortHash, visible } from './format.js';
 
 /**
  * @typedef {{ hash: string, name?: string | null, names?: string[], tag?: string | null,
- *   tags?: string[], import?: Rest.Transfer['import'],
+ *   tags?: string[], format?: string, import?: Rest.Transfer['import'],
  *   part_of?: { name?: string | null } | null }} Named
  */
 
@@ -12,13 +12,55 @@ import { shortHash, visible } from './format.js';
 export const configOf = ({ tag, tags }) =>
   [tag, ...tags ?? []].map((it) => /^config:([^:]+):[0-9a-f]{64}$/.exec(it ?? '')?.[1]).find(Boolean) ?? '';
 
-/** @type {(it: Named) => string} */
-export const ownName = ({ name, names, tag, tags }) =>
-  name || names?.[0] || configOf({ tag, tags }) || tag || tags?.[0] || '';
+/**
+ * The tags that a node sets for its holds (p2p/images/lifecycle/hold_kinds.h): the pattern, the name
+ * of the content, and the reason to keep it.
+ * @type {[RegExp, string, string][]}
+ */
+const holdTags = [
+  [/^image:([^:]+:[^:]+)$/, '$1', 'replica of $1'],
+  [/^pinned:([^:]+:[^:]+)$/, '$1', 'pin of $1'],
+  [/^image-rollout:([^:]+:[^:]+):current$/, '$1', 'rollout of $1'],
+  [/^image-rollout:([^:]+:[^:]+):previous$/, '$1 (previous)', 'previous version of $1'],
+  [/^image-rollout:([^:]+:[^:]+):preload$/, '$1 (preload)', 'preload of $1'],
+  [/^image-lease:.*/, 'Image in use', 'image in use'],
+  [/^config:([^:]+):[0-9a-f]{64}$/, '$1', 'revision of $1'],
+];
+
+/** A tag of the node in words; undefined for the tag of a user. @param {string | null} [tag] */
+export function holdOf(tag) {
+  const row = tag && holdTags.find(([pattern]) => pattern.test(tag));
+  return row ? { name: tag.replace(row[0], row[1]), reason: tag.replace(row[0], row[2]) } : undefined;
+}
+
+/** @type {(file: { tags: string[] }) => string[]} */
+export const userTags = ({ tags }) => tags.filter((tag) => !holdOf(tag));
+
+/** "rollout of web:stable, pin of web:3", or ''. @type {(file: { tags?: string[] }) => string} */
+export const holdsText = ({ tags = [] }) => visible(tags.flatMap((tag) => holdOf(tag)?.reason ?? []).join(', '));
+
+/** The node names the collection of a revision "config:NAME". @type {(name?: string | null) => string | undefined} */
+const collectionName = (name) => name?.replace(/^config:(?=[^:]+$)/, '');
 
 /** @type {(it: Named) => string} */
-export const titleOf = (it) => visible(it.import?.image || it.tag?.match(/^image:(.+)/)?.[1] ||
-  it.part_of?.name || ownName(it) || it.import?.url || '') || shortHash(it.hash);
+export function ownName({ name, names, tag, tags, format }) {
+  const own = configOf({ tag, tags }) || (format === 'raw' ? name : collectionName(name)) ||
+    names?.[0] || tag || tags?.[0] || '';
+  return holdOf(own)?.name ?? own;
+}
+
+/** @type {(it: Named & { configuration?: string }) => string} */
+export const titleOf = (it) => visible(it.import?.image || it.configuration || it.tag?.match(/^image:(.+)/)?.[1] ||
+  collectionName(it.part_of?.name) || ownName(it) || it.import?.url || '') || shortHash(it.hash);
+
+/** @type {Record<string, string>} by the first part of a task's name */
+const taskAreas = { peers: 'connections', p2p: 'networking', docs: 'documents' };
+
+/** What a background task, such as "peers.dial", is for. @param {string} task */
+export function taskArea(task) {
+  const [area] = task.split('.');
+  return taskAreas[area] ?? area;
+}
 
 /**
  * Applies an event to a listed transfer. Only the list has `part_of` and the name of an image.

@@ -3,9 +3,10 @@
 import { byUrgency } from './configs.js';
 import { byName, percent, visible } from './format.js';
 import { cellsOf, isHolder, someOf } from './images.js';
+import { hostsOf } from './rollouts.js';
 /** @import { Follower } from './configs.js' */
 
-/** The tone of each kind of state, in the order of the legend. */
+/** The tone of each kind of state, the most urgent first. */
 export const statusTones = /** @type {const} */ ({
   failed: 'bad', offline: 'warn', refused: 'warn', missing: 'warn', arriving: 'busy', waiting: '', used: 'good',
   complete: 'good', none: '',
@@ -15,7 +16,7 @@ export const statusTones = /** @type {const} */ ({
  * @typedef {object} Status
  * @property {keyof typeof statusTones} kind
  * @property {string} word names the kind for this subject
- * @property {string} text a few words for the node's tile
+ * @property {string} text a few words for the map and the table
  * @property {string} [reason]
  * @property {number} [done] percent
  */
@@ -25,8 +26,7 @@ const statusOf = (kind, word, more, reason) => ({ kind, word, text: more ? `${wo
 
 /** @type {(done: number, sources: string[], word: string, remark: string) => Status} */
 const arriving = (done, sources, word, remark) => ({
-  kind: 'arriving', word: 'arriving', done, text: `${done} %${sources.length ? ` from ${sources[0]}` : `, ${word}`}`,
-  reason: [sources.length > 1 && `also from ${someOf(sources.slice(1))}`, remark].filter(Boolean).join(', '),
+  kind: 'arriving', word: 'arriving', done, text: `${done} % done, ${sources.length ? `receiving from ${someOf(sources, 2)}` : word}`, reason: remark,
 });
 
 /**
@@ -47,11 +47,14 @@ export function imageStatus(im, placement, nameOf, rollouts = []) {
     const use = users.has(id) ? 'in use' : '';
     if (isOffline) return statusOf('offline', 'offline', hasCopy ? 'has a copy' : 'no replica', reason);
     // Only targets count as complete, so that the legend agrees with the rollout.
-    if (targets.size && !target && (hasCopy || it?.state !== 'wanted')) return statusOf('none', 'not a target', hasCopy ? 'has a copy' : use);
+    if (targets.size && !target && (hasCopy || it?.state !== 'wanted'))
+      return { ...statusOf('none', 'not a target', hasCopy ? 'has a copy' : use), done: hasCopy ? 100 : 0 };
     if (hasCopy) return statusOf(use ? 'used' : 'complete', use ? 'complete, in use' : 'complete', '', reason);
     if (target?.state === 'failed') return statusOf('failed', 'failed', '', reason);
     if (target?.paused) return statusOf('waiting', 'paused');
-    if (target) return arriving(percent(target.bytes_done ?? 0, im.size) ?? 0, target.sources.map(nameOf), 'arriving', reason);
+    // After the names of the sources, "it" would seem to be one of them.
+    if (target) return arriving(percent(target.bytes_done ?? 0, im.size) ?? 0, target.sources.map(nameOf), 'arriving',
+      reason.replace(/^it /, () => `${nameOf(id)} `));
     if (it?.refused) return statusOf('refused', 'refused', 'untrusted image', reason);
     if (it?.words === 'failed') return statusOf('failed', 'failed', 'will retry', reason);
     if (it?.tone === 'bad') return statusOf('missing', 'missing', use || (it.full ? 'no space' : 'no source'), reason);
@@ -82,10 +85,20 @@ export function configStatus(followers) {
   };
 }
 
-/** The letter and tone of each mark, the most urgent first. */
+/** As imageStatus(), for the targets of a rollout alone. @type {(rollout: Rest.Rollout) => (id: string) => Status} */
+export function rolloutStatus(rollout) {
+  /** @type {Record<string, Status['kind']>} */
+  const kinds = { done: 'complete', pending: 'arriving', testing: 'arriving', waiting: 'waiting', failed: 'failed', offline: 'offline' };
+  const hosts = new Map(hostsOf(rollout).map((it) => [it.node, it]));
+  return (id) => {
+    const host = hosts.get(id);
+    return host ? { ...statusOf(kinds[host.state] ?? 'missing', host.state), done: host.done } : statusOf('none', 'not a target');
+  };
+}
+
+/** The tone of each mark, the most urgent first. */
 export const marks = /** @type {const} */ ({
-  'disk stalled': ['S', 'bad'], 'storage full': ['F', 'bad'],
-  draining: ['D', 'warn'], 'old version': ['O', 'warn'], voter: ['V', ''], consumer: ['C', ''],
+  'disk stalled': 'bad', 'storage full': 'bad', draining: 'warn', 'old version': '', voter: '', consumer: '',
 });
 
 /** The version without the program's name and a suffix. @type {(version?: string | null) => string} */

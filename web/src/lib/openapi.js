@@ -68,7 +68,7 @@ const shell = (text) => `'${text.replaceAll("'", "'\\''")}'`;
 
 /** The same request in three languages. @type {Record<string, (r: Request) => string>} */
 export const languages = {
-  curl: ({ method, url, body }) => ['curl', method === 'GET' ? '' : `-X ${method}`,
+  curl: ({ method, url, body }) => ['curl --fail-with-body', method === 'GET' ? '' : `-X ${method}`,
     body && `--json ${shell(body)}`, shell(url)].filter(Boolean).join(' '),
   Python: ({ method, url, body }) => [
     'import json, urllib.request', '',

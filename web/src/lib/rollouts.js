@@ -20,8 +20,15 @@ export const stateOf = ({ state, staged, release, outcome }) =>
 /** @param {Rest.Rollout} it */
 export const isUnderWay = (it) => it.preloading || /running|paused|halted|failed|waiting/.test(stateOf(it));
 
-/** The rollout of a configuration fails only by halting. @param {{ news: string, revision?: number | null }} event */
-export const newsOf = ({ news, revision }) => (news === 'failed' && revision ? 'halted' : news);
+/**
+ * The rollout of a configuration fails only by halting. That of an image completes without its offline targets.
+ * @param {{ news: string, revision?: number | null, text?: string }} event
+ */
+export function newsOf({ news, revision, text = '' }) {
+  const [, done, total] = /^(\d+) of (\d+) targets /.exec(text) ?? [];
+  if (news === 'completed' && done !== total) return `reached ${done} of ${total} targets`;
+  return news === 'failed' && revision ? 'halted' : news;
+}
 
 const backgroundText = (yielding = 0) => (yielding === 0 ? 'Downloads use only spare capacity.'
   : `${yielding} ${yielding === 1 ? 'host is' : 'hosts are'} yielding to other traffic.`);
@@ -49,7 +56,9 @@ export function bytesOf({ targets, counts, hash, size: bytes }) {
     .map((it) => (it.state === 'done' || (hash && it.hash === hash) ? each : it.bytes_done ?? 0));
   const done = parts?.reduce((sum, it) => sum + it, 0) ?? counts.done * each;
   const total = (parts?.length ?? counts.total) * each;
-  return { percent: total && percent(done, total), text: bytes && total ? `${size(done)} of ${size(total)} delivered` : '' };
+  // The node reports zero until the targets have responded to its first query.
+  const text = done ? `${size(done)} of ${size(total)} delivered` : `${size(total)} in total`;
+  return { percent: total && percent(done, total), text: bytes && total ? text : '' };
 }
 
 // ---- hosts ------------------------------------------------------------------
@@ -83,7 +92,7 @@ export function hostsOf(of) {
     const state = targetState(it, of);
     const done = (state === 'pending' && it.bytes_done && percent(it.bytes_done, of.size)) || 0;
     const text = visible([state, done && `${done} %`, it.path, /^(up|down)/.test(it.health ?? '') && it.online && `service ${it.health}`,
-      it.reason?.trim().replace(/\s+/g, ' ')].filter(Boolean).join(' · '));
+      it.reason !== `it is ${state}` && it.reason?.trim().replace(/\s+/g, ' ')].filter(Boolean).join(' · '));
     hosts.set(it.node, {
       node: it.node, name: nodeName(it), stage: it.planned_stage ?? it.stage ?? Infinity, done,
       state: Object.keys(hostStates).find((word) => word === state || word === other?.state) ?? 'pending',

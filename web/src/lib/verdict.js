@@ -1,17 +1,17 @@
 // The node's findings as the overview shows them, and the failed transfers that are not dismissed.
 import { count, size, visible } from './format.js';
 import { isOffline } from './graph.js';
-import { titleOf } from './names.js';
+import { taskArea, titleOf } from './names.js';
 /** @import { Part } from './health.js' */
 
 /**
  * `text` states the problem, `remedy` what to do, and `found` and `details` the node's own words.
  * The link `action` leads to `href`, the page of the remedy. `command` is for a remedy that the dashboard
  * cannot apply. `run` is for one that it can: start p2p, or repeat a transfer. `failures` are the
- * ids of the transfers that Dismiss hides.
+ * ids of the transfers that Dismiss hides. `rank` is that of the finding.
  * @typedef {{ tone: 'bad' | 'warn' | 'note', text: string, remedy: string, details?: string, found?: string[],
  *   action: string, href: string, command?: string, run?: 'startP2p' | Rest.Transfer,
- *   failures?: string[] }} Issue
+ *   failures?: string[], rank?: number }} Issue
  */
 
 /**
@@ -69,7 +69,7 @@ export function reasonOf({ error, import: origin }) {
 }
 
 /** @type {(names: string[]) => string} */
-function listed(names) {
+export function listed(names) {
   const some = names.slice(0, mostNames).map(visible);
   if (names.length > mostNames) some.push(`${names.length - mostNames} more`);
   return some.length < 2 ? some.join('')
@@ -93,13 +93,14 @@ const loopback = /^(localhost$|127\.|\[::1\])/;
 /** One issue for each code. It links to the only subject, or else to their list. @type {(known: Known) => Issue[]} */
 const ofFindings = ({ findings, host }) => [...new Set(findings?.map((it) => it.code))].map((code) => {
   const all = findings?.filter((it) => it.code === code) ?? [];
-  const [{ severity, title, remedy, command, page = 'logs' }] = all;
+  const [{ severity, rank, title, remedy, command, page = 'logs' }] = all;
   const [list, ...path] = page.split('/');
-  const subjects = listed(all.flatMap((it) => it.subject ?? []));
+  const names = all.flatMap((it) => it.subject ?? []);
+  const subjects = listed(code === 'task_failed' ? [...new Set(names.map(taskArea))] : names);
   // Only the browser knows that it uses a private port, as with a container.
   const isNote = severity === 'notice' || (code === 'http_open' && loopback.test(host));
   return {
-    tone: isNote ? 'note' : severity === 'warning' ? 'warn' : 'bad', remedy, command,
+    tone: isNote ? 'note' : severity === 'warning' ? 'warn' : 'bad', remedy, command, rank,
     text: `${title}${subjects && `: ${subjects}`}.`, found: all.slice(0, mostNames).map((it) => visible(it.text)),
     run: code === 'p2p_stopped' ? 'startP2p' : undefined, ...view(list, all[1] ? '' : path.join('/')),
   };
@@ -120,9 +121,17 @@ export const isSuperseded = (t, { transfers, images, files }) => Boolean(
   (t.import?.image ? images?.some((im) => `${im.name}:${im.version}` === t.import?.image && im.added > t.created)
     : files?.some((file) => file.hash === t.hash && file.state === 'complete')));
 
+/**
+ * A request for content that does not exist says nothing about the node's health. Neither does a read
+ * that found no source: its client got the error, and an offline member has its own finding.
+ * @type {(t: Rest.Transfer) => boolean}
+ */
+const isMiss = (t) => t.error?.code === 'not_found' ||
+  (t.keep === 'cache' && !t.tag && !t.import && /^(unreachable|timeout)$/.test(t.error?.code ?? ''));
+
 /** @type {(known: Known) => Issue[]} */
 function ofTransfers(known) {
-  const failed = (known.transfers ?? []).filter((t) => t.state === 'failed' &&
+  const failed = (known.transfers ?? []).filter((t) => t.state === 'failed' && !isMiss(t) &&
     t.ended && known.now - Date.parse(t.ended) < recentMs &&
     !known.dismissed?.includes(t.id) && !isSuperseded(t, known));
   if (!failed.length) return [];
@@ -139,9 +148,15 @@ function ofTransfers(known) {
   }];
 }
 
-/** Errors first. Within a tone, a cause precedes its effects. @type {(known: Known) => Issue[]} */
+/** A node before 0.7.0 reports no ranks. @type {(issue: Issue) => number} */
+const rankOf = ({ rank, tone }) => rank ?? Number.MAX_SAFE_INTEGER - Number(tone === 'bad');
+
+/** Is it an error, or a possible cause of other issues? @type {(issue: Issue) => boolean} */
+export const isUrgent = (issue) => rankOf(issue) < Number.MAX_SAFE_INTEGER;
+
+/** A cause precedes its symptoms. @type {(known: Known) => Issue[]} */
 export const issuesOf = (known) => [...ofFindings(known), ...ofTransfers(known)]
-  .sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
+  .sort((a, b) => rankOf(a) - rankOf(b));
 
 /**
  * Counts the nodes of the map if `drawn` has any, and otherwise the members.

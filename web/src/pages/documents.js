@@ -1,7 +1,8 @@
-// Documents: the list, which is a tab of the page Keys, or one document.
+// Documents: the list, or one document.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { ago, numberText, size } from '../lib/format.js';
+import { totalsOf } from '../lib/documents.js';
+import { ago, numberText } from '../lib/format.js';
 import { formerName } from '../lib/names.js';
 import { curl, routes } from '../api/routes.js';
 import {
@@ -16,7 +17,6 @@ import {
   docActions, DocFacts, docName, DocPolicyCard, DocSyncCard, whyReadOnly,
 } from '../components/document.js';
 import { DocKeys, DocValue } from '../components/document_keys.js';
-import { KeysPage } from '../components/key_list.js';
 import { Card, Empty, Page, Pending, Table } from '../components/page.js';
 
 // ---- the list ---------------------------------------------------------------
@@ -39,8 +39,8 @@ const columns = [
   { title: 'Document', cell: (doc) => html`<a href=${hrefOf('docs', doc.id)}>${docName(doc)}</a>${' '}
     ${kindOf(doc) && html`<${Badge}>${kindOf(doc)}<//> `}
     ${doc.missing > 0 && html`<${Badge} tone="warn">${numberText(doc.missing)} not fetched<//>`}` },
-  { title: 'Keys', className: 'num', cell: (doc) => numberText(doc.entries) },
-  { title: 'Size', className: 'num', cell: (doc) => size(doc.bytes) },
+  { title: 'Keys', className: 'num', cell: (doc) => totalsOf(doc).keys },
+  { title: 'Size', className: 'num', cell: (doc) => totalsOf(doc).size },
   { title: 'Live nodes', className: 'num extra', cell: (doc) => numberText(doc.peers) },
   { title: 'Last sync', className: 'num extra',
     cell: (doc) => (doc.syncing ? html`<${Badge} tone="busy">Syncing<//>` : ago(doc.last_sync, now.value)) },
@@ -67,20 +67,20 @@ function AllDocs() {
   const [showsSystem, setShowsSystem] = useState(false);
   const list = docs.value?.filter((doc) => showsSystem || !isSystem(doc));
   return html`
-    <${KeysPage} tab=${hrefOf('docs')}
+    <${Page} title="Documents"
       about="A document holds replicated keys, which nodes can write even while disconnected."
       actions=${html`
         <${Button} scope="docs:write" onClick=${() => openDocForm(true)}>Join a document<//>
         <${Button} kind="primary" icon="plus" scope="docs:write" onClick=${() => openDocForm(false)}>
           New document<//>`}>
-      <${Card} className="docs" title="Documents" actions=${html`
+      <${Card} className="docs" title="On this node" actions=${html`
         <label class="check"><input type="checkbox" checked=${showsSystem}
           onChange=${() => setShowsSystem(!showsSystem)} />Show system documents</label>
         <${CopyButton} text=${curl('GET', routes.docs())} what="Curl command" label="curl" />`}>
         ${!list ? html`<${Pending} of=${{ problem: docsProblem.value, reload: loadDocs }} what="the documents" />`
           : list.length ? html`<${Table} label="Documents" rows=${list} columns=${columns}
             keyOf=${(/** @type {Rest.Doc} */ doc) => doc.id} />`
-          : html`<${Empty} icon="keys" title="No documents yet."
+          : html`<${Empty} icon="file" title="No documents yet."
             actions=${html`<${Command} text="firn docs new notes" />`}>
             Select “New document”, or run this command.<//>`}
         ${isDocsCut.value && html`<p class="muted">Showing the first ${

@@ -1,9 +1,9 @@
-// The files and folders of this node: the list, bulk actions and totals.
+// The files and folders of this node: the list, bulk actions and totals. Those of other nodes follow.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, exact, percent, size, visible } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
-import { configOf, titleOf } from '../lib/names.js';
+import { configOf, holdsText, titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import {
@@ -22,6 +22,7 @@ import {
 import { ActionButton, actionsOf } from '../components/files/file_actions.js';
 import { FileBrowser } from '../components/files/file_browser.js';
 import { FileDrawer } from '../components/files/file_drawer.js';
+import { FileOffers } from '../components/files/file_offers.js';
 import { UnfinishedUploads } from '../components/files/file_unfinished.js';
 import { FilterField, nodeName, OlderNode, When } from '../components/lists.js';
 import { Card, Empty, Page, Pending } from '../components/page.js';
@@ -65,11 +66,12 @@ function FileRow({ file, hasHolders }) {
     <tr class=${`blob ${route.value.id === hash ? 'selected' : ''}`} data-hash=${hash}>
       <td class="cell-tick"><input type="checkbox" aria-label=${`Select ${name}`}
         checked=${isChosen} onChange=${() => chooseFiles([file], !isChosen)} /></td>
-      <th scope="row"><span class="named"><${Icon} name=${file.image ? 'images' : config ? 'configurations' : kind} />
+      <th scope="row"><span class="named"><${Icon} name=${config ? 'configurations' : file.image || holdsText(file) ? 'images' : kind} />
         <a class="file-link" href=${hrefOf('files', hash, kind === 'folder' ? 'browse' : '')} title=${name}>${name}</a>
         ${kind === 'folder' && html`<span class="muted extra">${file.files == null ? 'folder' : count(file.files, 'file')}</span>`}
-        ${config && html`<span class="muted extra">configuration ${visible(config)}</span>`}
+        ${config && html`<span class="muted extra">configuration</span>`}
         ${file.image && html`<span class="muted extra">${name === visible(file.image) ? 'image' : visible(file.image)}</span>`}
+        ${!config && !file.image && holdsText(file) && html`<span class="muted extra" title=${holdsText(file)}>image</span>`}
         ${file.shared_until && html`<span class="state busy extra">shared</span>`}
         ${file.cached && html`<span class="state extra">cached</span>`}</span></th>
       <td class="num"><${FileSize} file=${file} /></td>
@@ -110,9 +112,9 @@ function Bulk({ shown }) {
 }
 
 const NoFiles = () => (fileFilter.value.q || fileFilter.value.state ? html`
-  <${Empty} icon="search" title="No files match."
+  <${Empty} icon="search" title="No files match on this node."
     actions=${html`<${Button} onClick=${() => setFilter({ state: '', q: '' })}>Show all<//>`} />` : html`
-  <${Empty} icon="folder" title="No files yet." actions=${html`<${Command} text="firn add FILE" />`}>
+  <${Empty} icon="folder" title="No files yet on this node." actions=${html`<${Command} text="firn add FILE" />`}>
     Drop files or folders anywhere on this page, press “Add files”, or run this command.<//>`);
 
 /** @param {{ files: Rest.File[], hasHolders: boolean }} props */
@@ -171,6 +173,7 @@ function FileList() {
           <${Pager} list=${loaded.list} label="Pages of files" />`
         : html`<${Pending} of=${loaded} what="the files" />`}
       <//>
+      <${FileOffers} />
       ${id && html`<${FileDrawer} key=${id} hash=${id} />`}
     <//>`;
 }

@@ -4,10 +4,12 @@ import { html } from 'htm/preact';
 import { asProblem } from '../api/client.js';
 import { FormErrorText, Logo } from '../components/controls.js';
 import { LoginField } from '../components/login.js';
-import { logIn, wantedLogin } from '../state/login.js';
+import { logIn, userName, wantedLogin } from '../state/login.js';
 /** @import { FormError } from '../components/controls.js' */
 
 const PasswordFields = () => html`
+  ${userName && html`<p role="status">Your session has ended, or belongs to another node. If this address is a
+    load balancer, use a member’s own address.</p>`}
   <${LoginField} name="user" label="User name" type="text" autocomplete="username" value="admin" />
   <${LoginField} name="password" label="Password" autocomplete="current-password" isFirst />`;
 

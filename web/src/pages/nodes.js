@@ -20,7 +20,7 @@ import { addNode, chooseInvitation, ClusterStart } from '../components/nodes/nod
 import { MachinesTable, StateFilter } from '../components/nodes/nodes_table.js';
 import { Page, Tabs } from '../components/page.js';
 import { PeerForm } from '../components/peer_form.js';
-import { LiveTopology, MapTools } from '../components/topology_live.js';
+import { LiveTopology, MapTools } from '../components/map/map_live.js';
 
 function Discovery() {
   useEffect(watchDiscovery, []);

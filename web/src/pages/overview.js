@@ -6,8 +6,8 @@ import { routes } from '../api/routes.js';
 import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
 import { isUnderWay, pollMs, rolloutName, stateOf } from '../lib/rollouts.js';
-import { summaryOf, issuesOf } from '../lib/verdict.js';
-import { eventLog, lostAt } from '../state/events.js';
+import { summaryOf, issuesOf, isUrgent } from '../lib/verdict.js';
+import { eventLog, lostAt, readEarlier } from '../state/events.js';
 import { onEvents, useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
 import { expected, machines, watchMachines } from '../state/nodes.js';
@@ -27,7 +27,7 @@ import { useFew } from '../components/lists.js';
 import { Card, Denied, Empty, Page } from '../components/page.js';
 import { rollBackImage, RolloutCard } from '../components/rollouts.js';
 import { Tiles } from '../components/tiles.js';
-import { LiveTopology } from '../components/topology_live.js';
+import { LiveTopology } from '../components/map/map_live.js';
 import { TransferForm } from '../components/transfer_form.js';
 import { again, PauseAll, TransferList } from '../components/transfers.js';
 import { UploadButtons, UploadList } from '../components/uploads.js';
@@ -43,7 +43,7 @@ function Verdict({ known, issues: [worst, ...others] }) {
   if (lostAt.value || nodeProblem.value || (healthProblem.value && !worst))
     return html`<span class="verdict">Status unknown</span>`;
   if (worst)
-    return html`<span class="verdict" data-tone=${worst.tone}><${Icon} name="warn" />
+    return html`<span class="verdict" data-tone=${others.some((it) => it.tone === 'bad') ? 'bad' : worst.tone}><${Icon} name="warn" />
       <strong>Needs attention:</strong> ${others.length ? `${worst.text.slice(0, -1)}, and there ${
         others.length > 1 ? 'are' : 'is'} ${count(others.length, 'more problem')}.` : worst.text}</span>`;
   return known?.findings && known.machines ? html`
@@ -94,13 +94,15 @@ const FirstSteps = ({ hasImages, hasFiles }) => html`
 
 const mostHappenings = 8;
 
-/** @param {{ files: (Rest.File | Rest.Blob)[], images: Rest.Image[], configs: Rest.Configuration[], halted: string[] }} props */
+/** @param {{ files: (Rest.File | Rest.Blob)[], images: Rest.Image[], configs: Rest.Configuration[], halted: Rest.Rollout[] }} props */
 function Happened({ files, images, configs, halted }) {
   useEffect(watchUploadsTo, []);
+  const earlier = useLoad(async () => (isOlderNode() ? [] : readEarlier('channel,rollout')),
+    { everyMs: 60_000, keys: [!node.value] }).data ?? [];
   const list = happenings({
     transfers: transfers.value ?? [], uploads: uploadsTo.value ?? [], peers: peers.value ?? [],
     members: machines.value ?? [], blobs: files, images, configs, nameOf,
-    events: eventLog.value.filter(({ data }) => data.news !== 'failed' || !halted.includes(rolloutName(data))),
+    events: [...eventLog.value, ...earlier], halted,
   }, mostHappenings);
   return html`
     <${Card} title="Recent events" actions=${html`<a href=${hrefOf('events')}>All events</a>`}>
@@ -108,7 +110,7 @@ function Happened({ files, images, configs, halted }) {
         <ol class="happened">${list.map((it) => html`
           <li key=${it.key} class=${it.tone}>
             <span class="happened-text"><a href=${it.href}>${it.who}</a> ${it.text}</span>
-            <span class="muted">${ago(new Date(it.at).toISOString(), now.value)}</span></li>`)}</ol>`
+            <span class="muted">${it.at ? ago(new Date(it.at).toISOString(), now.value) : 'earlier'}</span></li>`)}</ol>`
         : html`<${Empty} icon="logs" title="No events yet.">
           Transfers, new files and node connections appear here.</${Empty}>`}
     </${Card}>`;
@@ -148,7 +150,7 @@ async function readUnderWay(configs) {
 }
 
 const mostOpen = 2; // of more problems, only the first shows its remedy at once
-const mostBeside = 60; // the topology of more nodes needs the full width
+const mostBeside = 4; // the topology of more nodes needs the full width
 
 export function Overview() {
   for (const watch of [watchFindings, watchNode, watchStorage, watchMachines, watchPeers])
@@ -160,8 +162,9 @@ export function Overview() {
   const underWay = useLoad(() => readUnderWay(open),
     { on: rolloutEvents, everyMs: pollMs, keys: [open.map(rolloutName).join()] }).data ?? [];
   const { few, toggle } = useFew(underWay, 3);
-  // The card shows a halt, so neither the problems nor the events repeat it.
-  const halted = few.filter((it) => stateOf(it) === 'halted').map(rolloutName);
+  // The card shows a halt, so the problems do not repeat it.
+  const halts = few.filter((it) => stateOf(it) === 'halted');
+  const halted = halts.map(rolloutName);
   const { data: files } = useLoad(readNewestFiles,
     { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], keys: [!node.value] });
   const failedHashes = isOlderNode() ? ''
@@ -180,8 +183,8 @@ export function Overview() {
   const isAlone = expected.value?.length === 1 && !peers.value?.length;
   return html`
     <${Page} title="Overview" className="overview" actions=${html`<${UploadButtons} />`}
-      about=${html`<${Verdict} known=${known} issues=${[...issues.filter((it) => it.tone === 'bad'),
-        ...halted.map((name) => ({ tone: 'warn', text: `The rollout of ${name} awaits a decision.` })), ...issues.filter((it) => it.tone !== 'bad')]} />`}>
+      about=${html`<${Verdict} known=${known} issues=${[...issues.filter(isUrgent),
+        ...halted.map((name) => ({ tone: 'warn', text: `The rollout of ${name} awaits a decision.` })), ...issues.filter((it) => !isUrgent(it))]} />`}>
       ${!known && nodeProblem.value && html`
         <${ProblemBox} problem=${nodeProblem.value} doing="Loading the node" onRetry=${loadNode} />`}
       ${few.map((it) => html`
@@ -195,8 +198,8 @@ export function Overview() {
       <div class=${`overview-row ${(expected.value?.length ?? 0) > mostBeside ? 'large' : ''}`}>
         ${isAlone ? html`<${FirstSteps} hasImages=${images?.length} hasFiles=${files?.items.length} />`
           : html`<${Card} title="Topology" actions=${html`<a href=${hrefOf('nodes')}>All nodes</a>`}>
-            ${expected.value && html`<${LiveTopology} />`}</${Card}>`}
-        <${Happened} files=${files?.items ?? []} images=${images ?? []} configs=${configs ?? []} halted=${halted} />
+            ${expected.value && html`<${LiveTopology} rollout=${underWay[0]} />`}</${Card}>`}
+        <${Happened} files=${files?.items ?? []} images=${images ?? []} configs=${configs ?? []} halted=${halts} />
         <${Card} title="Active transfers" className="transfers-card"
           actions=${html`<${PauseAll} /><a href=${hrefOf('transfers')}>All transfers</a>`}>
           <${Replications} images=${images ?? []} />

@@ -18,11 +18,14 @@ import { wantedLogin } from './login.js';
 /**
  * Between tabs: an event, a new state of the connection, or the question for it.
  * @typedef {{ type?: string, data?: unknown, id?: string, connection?: Connection,
- *   ask?: boolean }} Message
+ *   isStale?: boolean, ask?: boolean }} Message
  */
 
 /** @type {Signal<Connection>} */
 export const connection = signal('waiting'); // before the first contact
+
+// The node responds, but reports that it may be missing changes of its cluster.
+export const isStale = signal(false);
 
 // When contact was lost, in ms; 0 while there is contact, or was until a moment ago: a
 // restart of the node, or another tab that takes over the stream, needs no alarm.
@@ -59,6 +62,7 @@ function publish(message) {
 
 /** @param {Message} message */
 function receive(message) {
+  if (message.isStale !== undefined) isStale.value = message.isStale;
   if (message.connection) setConnection(message.connection);
   else if (message.type) deliver(message.type, message.data, message.id);
 }
@@ -72,20 +76,27 @@ function listen() {
   let heardAt = 0; // or tried to connect
   /** @type {EventSource | null} */
   let source = null;
-  const open = () => {
+  const open = (wantsStatus = true) => {
     source?.close();
     if (wantedLogin.value) return; // after the login the page is loaded again
     heardAt = Date.now();
-    source = new EventSource(routes.events());
+    source = new EventSource(routes.events(wantsStatus ? { status: 'true' } : {}));
     source.onopen = () => {
       heardAt = Date.now();
-      publish({ connection: 'live' });
+      publish({ connection: 'live', isStale: false });
     };
     source.onerror = () => {
+      // Another member may be older than 0.7.0, and refuse the parameter.
+      if (machine && wantsStatus && source?.readyState === EventSource.CLOSED) {
+        open(false);
+        return;
+      }
       publish({ connection: 'lost' });
       // A browser does not reconnect after an answer that was not a stream.
       if (source?.readyState === EventSource.CLOSED) setTimeout(open, 2000);
     };
+    source.addEventListener('status', ({ data }) =>
+      publish({ isStale: !['current', 'shutting_down'].includes(JSON.parse(data).code) }));
     for (const type of eventTypes)
       source.addEventListener(type, (event) => {
         heardAt = Date.now();
@@ -109,7 +120,7 @@ function listen() {
   }, silentMs);
   // A new tab asks for the state of the connection.
   channel?.addEventListener('message', ({ data }) => {
-    if (data.ask) channel.postMessage({ connection: connection.value });
+    if (data.ask) channel.postMessage({ connection: connection.value, isStale: isStale.value });
   });
 }
 
@@ -131,7 +142,7 @@ export function startEvents(onEvent) {
 // ---- the list ---------------------------------------------------------------
 
 /**
- * `n` numbers the events of this tab; `at` is 0 for events from before it.
+ * `n` numbers the events of this tab; `at` is 0 for the earlier events of a node before 0.7.0.
  * @typedef {{ n: number, at: number, type: string, data: any, id?: string }} LoggedEvent
  */
 
@@ -189,19 +200,31 @@ function idBefore(id, back) {
   return `${run}-${Math.max(0, Number(number) - back)}`;
 }
 
+/**
+ * The events that the node remembers, newest first.
+ * @param {string} [types] separated by commas
+ * @returns {Promise<LoggedEvent[]>}
+ */
+export async function readEarlier(types) {
+  const { next } = await call('GET', routes.events({ types, wait: '0' }));
+  // A node with a shorter history responds with a reset, and no events.
+  for (let back = mostEarlier; back >= 10; back /= 10) {
+    const { events, reset } = await call('GET', routes.events({ types, since: idBefore(next, back), wait: '0' }));
+    if (!reset) return events.reverse().map((e) => ({ n: nextNumber++, at: e.time ? Date.parse(e.time) : 0, ...e }));
+  }
+  return [];
+}
+
 let isLoaded = false;
 
-/** Adds, once, events that the node remembers. They have no time. */
+/** Adds those events to the list, once. */
 export async function loadEarlier() {
   if (isLoaded) return;
   isLoaded = true;
   try {
-    const now = await call('GET', routes.events({ wait: '0' }));
-    const past = await call(
-      'GET', routes.events({ since: idBefore(now.next, mostEarlier), wait: '0' }));
+    const past = await readEarlier();
     const heard = new Set(eventLog.value.map((e) => e.id));
-    const old = past.events.filter((e) => !heard.has(e.id)).reverse()
-      .map((e) => ({ n: nextNumber++, at: 0, ...e }));
+    const old = past.filter((e) => !heard.has(e.id));
     eventLog.value = [...eventLog.value, ...old].slice(0, mostEvents);
   } catch {
     isLoaded = false; // the state of the connection is shown in the header

@@ -50,8 +50,9 @@ async function readDrains() {
   const requests = Promise.allSettled(wanted.map(({ id }) => readDrain(id)));
   reading = requests;
   const results = await requests;
-  if (wanted.length || drains.value.size)
-    drains.value = new Map(results.flatMap((it) => (it.status === 'fulfilled' ? [it.value] : [])));
+  const latest = results.flatMap((it) => (it.status === 'fulfilled' ? [it.value] : []));
+  // Each change renews all rows and the map.
+  if (JSON.stringify(latest) !== JSON.stringify([...drains.value])) drains.value = new Map(latest);
 }
 
 export const drainPoll = poll(readDrains, 1500);
@@ -113,7 +114,8 @@ function newRow(id, member, peer) {
     name: visible(member?.name || peer?.name || own?.name || drawn?.name) || shortHash(id),
     state: stateOf(member, peer, drawn, drain),
     lastSeen: member?.last_seen,
-    address: member?.address ?? peer?.path?.addr ?? peer?.addresses[0]?.addr ?? own?.addresses[0] ?? '',
+    address: peer?.path?.kind === 'iroh' ? 'iroh relay'
+      : member?.address ?? peer?.path?.addr ?? peer?.addresses[0]?.addr ?? own?.addresses[0] ?? '',
     version: visible(member?.version ?? peer?.version ?? own?.version ?? drawn?.version),
     role: (isMember && (member?.consumer ? `${member.role === 'ephemeral' ? 'ephemeral ' : ''}consumer` : member?.role))
       || (peer?.kind === 'iroh' ? 'iroh peer' : own ? '' : 'peer'),

@@ -15,21 +15,21 @@ import { asProblem } from '../api/client.js';
 /** @typedef {{ name: string, title: string, of?: string }} Page */
 
 /** The pages of the sidebar. @type {Page[]} */
-export const pages = ['Overview', 'Nodes', 'Images', 'Files', 'Transfers', 'Keys',
-  'Configurations', 'Services', 'Access', 'Settings', 'Logs'].map((title) => ({ name: title.toLowerCase(), title }));
+export const pages = ['Overview', 'Nodes', 'Images', 'Files', 'Transfers', 'Keys', 'Documents',
+  'Configurations', 'Services', 'Access', 'Settings', 'Logs']
+  .map((title) => ({ name: title === 'Documents' ? 'docs' : title.toLowerCase(), title }));
 
 /** `of` is the page of the sidebar that each belongs to. @type {Page[]} */
 export const morePages = [
   { name: 'node', title: 'This node', of: 'settings' },
   { name: 'limits', title: 'Limits and schedule', of: 'transfers' },
-  { name: 'docs', title: 'Documents', of: 'keys' },
   { name: 'events', title: 'Events', of: 'logs' },
   { name: 'api', title: 'API' },
 ];
 
-/** The names of pages in released versions. */
+/** The names of pages in released versions, and titles that differ from the name. */
 const oldNames = new Map([
-  ['topology', 'nodes'], ['peers', 'nodes'], ['machines', 'nodes'], ['log', 'logs']]);
+  ['topology', 'nodes'], ['peers', 'nodes'], ['machines', 'nodes'], ['log', 'logs'], ['documents', 'docs']]);
 
 /** @param {string} name */
 const currentName = (name) => oldNames.get(name) ?? name;

@@ -13,7 +13,7 @@ import { onEvents, poll } from './loading.js';
 import { rowOf } from './node_rows.js';
 import { hrefOf, route } from './page.js';
 import { readRules, withTargets } from './rollouts.js';
-import { isFrozen } from './topology.js';
+import { graph, isFrozen } from './topology.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 /** @import { Status } from '../lib/node_status.js' */
@@ -64,8 +64,11 @@ async function readImage(name, word) {
   };
 }
 
+const msPerNode = 30; // reading a rollout makes the node query each target
+
 /** The serving node knows the state of an image, but reads followers through the Raft leader. */
-const everyMs = () => pollMs(shown.value.rollouts, subject.value.startsWith('image') ? 4000 : 10_000);
+const everyMs = () => Math.max(msPerNode * graph.nodes.size,
+  pollMs(shown.value.rollouts, subject.value.startsWith('image') ? 4000 : 10_000));
 
 const polled = poll(async () => {
   const path = subject.value;

@@ -1,22 +1,29 @@
 // The graph of all nodes. `graph` is one object that changes in place, so the counter `picture`
 // signals each change.
-import { computed, signal } from '@preact/signals';
+import { batch, computed, signal } from '@preact/signals';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
-import { expireGraph, hasGhosts, newGraph, updateGraph, withMembers } from '../lib/graph.js';
+import { byName } from '../lib/format.js';
+import { expireGraph, hasGhosts, isOffline, newGraph, updateGraph, withMembers } from '../lib/graph.js';
+import { flowsOf, smoothed } from '../lib/map/flows.js';
 import { poll } from './loading.js';
+import { node } from './node.js';
 import { hasMemberList, machines, readMachines } from './nodes.js';
 import { isMissed, peers } from './peers.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
+/** @import { Flow, FlowSource } from '../lib/map/flows.js' */
 
-const everyMs = 4000;
+/** The hosts of a large cluster report less often. */
+const everyMs = () => Math.max(4000, 30 * graph.nodes.size);
 
 export const graph = newGraph();
 export const picture = signal(0);
 /** @type {Signal<Problem | null>} */
 export const topologyProblem = signal(null);
 export const isFrozen = signal(false);
+/** @type {Signal<FlowSource>} */
+export const flowSource = signal('none');
 export const search = signal('');
 
 let sweeper = 0;
@@ -41,9 +48,10 @@ function show(topology) {
   const missing = (onlyMembers ? [] : peers.value ?? [])
     .filter((peer) => isMissed(peer) && !topology.nodes.some((n) => n.id === peer.id))
     .map(({ id, name }) => ({ id, name: name ?? '', state: /** @type {const} */ ('offline') }));
-  updateGraph(graph, withMembers(topology, [...missing, ...members], onlyMembers), Date.now());
+  const others = onlyMembers ? 'drop' : members.length && node.peek()?.cluster?.state === 'secret' ? 'mark' : 'keep';
+  updateGraph(graph, withMembers(topology, [...missing, ...members], others), Date.now());
   // A removed member has not failed, so it disappears at once.
-  for (const node of graph.nodes.values()) if (onlyMembers && node.goneAt) node.goneAt = 1;
+  for (const it of graph.nodes.values()) if (onlyMembers && it.goneAt) it.goneAt = 1;
   expireGraph(graph, Date.now());
   picture.value++;
   sweepGhosts();
@@ -54,10 +62,29 @@ machines.subscribe(() => {
   if (shown && !isFrozen.value) show(shown);
 });
 
+let previous = { flows: /** @type {Flow[]} */ ([]), at: 0 };
+
+/** @param {Flow[]} latest */
+function withPrevious(latest) {
+  const before = Date.now() - previous.at < 2 * everyMs() ? previous.flows : [];
+  previous = { flows: latest, at: Date.now() };
+  return smoothed(before, latest);
+}
+
+let isMapVisible = false;
+let omitsFlows = false; // in the latest request
+
 async function load() {
+  // A request for flows makes all hosts report them. An older node rejects the parameter.
+  omitsFlows = !isMapVisible && byName(node.peek()?.version ?? '', '0.7') > 0;
+  const path = routes.topology(omitsFlows ? { flows: 'false' } : {});
   try {
-    const [topology] = await Promise.all([!isFrozen.value && call('GET', routes.topology()), readMachines()]);
-    if (topology && !isFrozen.value) show(topology);
+    const [topology] = await Promise.all([!isFrozen.value && call('GET', path), readMachines()]);
+    if (topology && !isFrozen.value)
+      batch(() => {
+        flowSource.value = omitsFlows ? 'none' : topology.flows ? 'hosts' : 'links';
+        show({ ...topology, flows: topology.flows && withPrevious(topology.flows) });
+      });
     topologyProblem.value = null;
   } catch (error) {
     topologyProblem.value = asProblem(error);
@@ -69,6 +96,12 @@ export const loadTopology = polled.now;
 export const topologyChanged = polled.changed;
 /** Also keeps `machines` current. */
 export const watchTopology = polled.watch;
+
+/** @param {boolean} value */
+export function setMapVisible(value) {
+  isMapVisible = value;
+  if (value && omitsFlows) topologyChanged();
+}
 
 /** @param {boolean} value */
 export function setFrozen(value) {
@@ -86,13 +119,21 @@ export const links = computed(() => {
   return [...graph.links.values()];
 });
 
+/** The fastest is first. */
+export const flows = computed(() => {
+  const online = new Set(nodes.value.filter((it) => !isOffline(it)).map((it) => it.id));
+  return shown && flowSource.value !== 'none' ? flowsOf(shown, (id) => online.has(id)) : [];
+});
+
+const membersById = computed(() => new Map(machines.value?.map((it) => [it.id, it])));
+
 /**
  * Searches the id, the name, and the address and labels of a member.
  * @type {(node: { id: string, name: string | null }, text: string) => boolean}
  */
 export function matches({ id, name }, text) {
   if (id.startsWith(text)) return true;
-  const member = machines.value?.find((m) => m.id === id);
+  const member = membersById.value.get(id);
   return [name, member?.address, ...Object.entries(member?.labels ?? {}).map((pair) => pair.join('='))]
     .some((it) => it?.toLowerCase().includes(text));
 }

@@ -19,7 +19,9 @@ import { Violation } from './violation.mjs';
 const NAMES = ['alder', 'beech', 'cherry', 'fir', 'hazel', 'larch', 'maple', 'oak', 'pine', 'rowan', 'spruce', 'yew'];
 const SETTINGS = ['--images.grace=3s', '--peers.ping_interval=1s', '--peers.dead_after=3s', '--peers.retry_max=1s',
   '--peers.connect_timeout=2s', '--transfers.connect_timeout=2s', '--cluster.replace_after=8s', '--relay.tcp=false',
-  '--http.threads=1', '--workers.threads=1'];
+  '--http.threads=1',
+  // The defaults of eight cores. The model's images are too small to reach the default rate.
+  '--p2p.threads=4', '--workers.threads=8', '--p2p.thread_rate=128KiB'];
 /** A read may wait for minutes for an offline node or for lost content, so the test interrupts it. */
 const READ_MS = 10_000;
 const READ_IN_OUTAGE_MS = 2500;

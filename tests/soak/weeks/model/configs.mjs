@@ -139,8 +139,8 @@ export class Configs {
     return true;
   }
 
-  forgetConsistentState() {
-    this.#current.forget();
+  forgetConsistentState(since) {
+    this.#current.forget(since);
     this.#history.clear();
   }
 

@@ -470,8 +470,32 @@ export class Images {
     return true;
   }
 
-  forgetConsistentState() {
-    for (const register of this.#channels.values()) register.forget();
+  forgetConsistentState(since) {
+    for (const register of this.#channels.values()) register.forget(since);
+  }
+
+  /** The next check finds out which of the later versions remain, and which deleted ones have returned. */
+  forgetReplicatedState(since) {
+    for (const version of this.versions) {
+      version.signers.clear();
+      if (version.addedAt < since) continue;
+      this.#recordDeletion(version);
+      if (version.contents.length > 1) version.content = undefined;
+    }
+    for (const register of this.#channels.values())
+      if (register.possible.some((content) => content && !content.version.isRequired)) register.write(null, false);
+  }
+
+  /** A node that verifies signatures keeps a move that a recovery has lost, until the next release. */
+  async repeatSignedReleases(draw) {
+    const { cluster } = this;
+    const node = cluster.members.find(({ quota }) => quota === 0);
+    for (const [ref, register] of this.#channelsOf(SIGNED).filter(([, { possible }]) => possible.length > 1)) {
+      const content = await this.addBuilt(node, this.build(draw, SIGNED));
+      register.settle();
+      this.#recordMove(register, [content],
+        await cluster.enforce(node, ['images', 'promote', content.name, ref.split(':')[1], '--json', ...this.signing(SIGNED)]));
+    }
   }
 
   /** No node takes over a version that it refuses, or the losing content of a conflict. */

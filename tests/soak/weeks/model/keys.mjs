@@ -9,7 +9,7 @@ import { Register } from './register.mjs';
 import { Violation } from './violation.mjs';
 
 const KEYS = ['app/a', 'app/b', 'app/c'];
-const ENTRIES = ['motd', 'roster', 'banner'];
+const ENTRIES = ['host', 'host1', 'host10'];
 const DOCUMENT = 'metadata';
 /** Large enough to be a file of its own in the store. */
 const VALUE_SIZE = 20_000;
@@ -74,8 +74,8 @@ export class Keys {
     return true;
   }
 
-  forgetConsistentState() {
-    for (const register of this.#keys.values()) register.forget();
+  forgetConsistentState(since) {
+    for (const register of this.#keys.values()) register.forget(since);
   }
 
   async check() {
@@ -97,6 +97,7 @@ export class Documents {
   commands = {
     'docs set': [5, (draw) => this.#set(draw)],
     'docs rm': [1, (draw) => this.#remove(draw)],
+    'docs rm --prefix': [0.5, (draw) => this.#remove(draw, true)],
     'docs policy': [3, (draw) => this.cluster.run(this.cluster.pick(draw),
       ['docs', 'policy', DOCUMENT, draw.chance(0.8) ? 'nothing' : 'everything'])],
     'prune --superseded': [1, (draw) => this.cluster.run(this.cluster.pick(draw), ['prune', '--superseded'])],
@@ -133,13 +134,17 @@ export class Documents {
   }
 
   /** A node deletes only the values that it knows, so the key may remain. */
-  async #remove(draw) {
+  async #remove(draw, isPrefix = false) {
     const [node, key] = [this.cluster.pick(draw, this.cluster.members), draw.pick(ENTRIES)];
     if (!node) return false;
-    await this.cluster.run(node, ['docs', 'rm', DOCUMENT, key],
-      { mayFail: this.#entries.get(key).since(this.cluster.convergedAt).includes(null) && isNotFound });
-    this.#entries.get(key).write(null, false);
-    for (const value of this.#entries.get(key).possible) if (value) value.mayBeLost = true;
+    const registers = ENTRIES.filter((each) => (isPrefix ? each.startsWith(key) : each === key))
+      .map((each) => this.#entries.get(each));
+    await this.cluster.run(node, ['docs', 'rm', ...isPrefix ? ['--prefix'] : [], DOCUMENT, key],
+      { mayFail: registers.every((each) => each.since(this.cluster.convergedAt).includes(null)) && isNotFound });
+    for (const register of registers) {
+      register.write(null, false);
+      for (const value of register.possible) if (value) value.mayBeLost = true;
+    }
     return true;
   }
 
@@ -155,6 +160,10 @@ export class Documents {
     if (done.isOk && !values.some(({ data }) => digest(data) === this.cluster.digestOf(path)))
       throw new Violation(1, 'a document gives bytes that nobody has written', done.summary);
     return true;
+  }
+
+  forgetReplicatedState(since) {
+    for (const register of this.#entries.values()) register.forget(since);
   }
 
   async check(draw) {

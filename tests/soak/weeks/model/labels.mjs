@@ -50,8 +50,8 @@ export class Labels {
     }
   }
 
-  forgetConsistentState() {
-    for (const register of this.#roles.values()) register.forget();
+  forgetConsistentState(since) {
+    for (const register of this.#roles.values()) register.forget(since);
   }
 
   check() {

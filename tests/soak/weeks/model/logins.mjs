@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 
 import { STEP_MS } from '../../../node/lib/wait.mjs';
 import { isNotFound } from './cluster.mjs';
-import { Register } from './register.mjs';
+import { Register, tick } from './register.mjs';
 
 const USERS = ['anna', 'ben'];
 
@@ -20,6 +20,7 @@ export class Logins {
     'token new --cluster': [3, (draw) => this.#onMember(draw, this.#createToken)],
     'token new --if-needed': [0.5, (draw) => this.#onMember(draw, this.#repeatToken)],
     'token rm': [2, (draw) => this.#onMember(draw, this.#revokeToken)],
+    'token renew': [1, (draw) => this.#onMember(draw, this.#renewToken)],
     'passwd --cluster': [1.5, (draw) => this.#onMember(draw, this.#setPassword)],
     'user rm': [0.7, (draw) => this.#onMember(draw, this.#removeUser)],
   };
@@ -29,7 +30,8 @@ export class Logins {
   #users = new Map(USERS.map((name) => [name, new Register()]));
   /** The changes since the latest check that perhaps only their node knows, as { node, register }. */
   #unshared = [];
-  #requiresLogin = false;
+  /** The time of the first password. */
+  #closedAt;
 
   constructor(cluster) {
     this.cluster = cluster;
@@ -43,11 +45,11 @@ export class Logins {
   async #onMember(draw, action) {
     const { cluster } = this;
     const node = cluster.pick(draw, cluster.members);
-    if (!this.#requiresLogin) {
+    if (!this.#closedAt) {
       if (!cluster.isHealthy) return false;
-      this.#requiresLogin = (await cluster.run(node, ['passwd', '--cluster'], { input: 'the first password\n' })).isOk;
+      if ((await cluster.run(node, ['passwd', '--cluster'], { input: 'the first password\n' })).isOk) this.#closedAt = tick();
     }
-    return node && this.#requiresLogin && action.call(this, draw, node);
+    return node && this.#closedAt && action.call(this, draw, node);
   }
 
   #record(node, register, value, isAcknowledged) {
@@ -62,7 +64,7 @@ export class Logins {
 
   async #createToken(draw, node) {
     const [name, register] = [`job${this.cluster.step}`, new Register()];
-    const done = await this.cluster.run(node, ['token', 'new', name, '--cluster', '--json']);
+    const done = await this.cluster.run(node, ['token', 'new', name, '--cluster', '--days', '7', '--json']);
     if (!done.isOk) return true;
     this.#tokens.push({ name, register, secret: JSON.parse(done.out).token });
     return this.#record(node, register, true, true);
@@ -74,10 +76,18 @@ export class Logins {
     return token && this.cluster.run(node, ['token', 'new', token.name, '--cluster', '--if-needed', '--json']);
   }
 
+  /** A renewal must neither end a valid token nor bring back a revoked one. */
+  #renewToken(draw, node) {
+    const token = draw.pick(this.#tokens);
+    return token && this.cluster.run(node, ['token', 'renew', token.name],
+      { mayFail: this.#mayBeUnknown(token.register) && isNotFound });
+  }
+
   async #revokeToken(draw, node) {
     const { name, register } = draw.pick(this.#tokens.filter((token) => token.register.possible.includes(true))) ?? {};
     if (!name) return false;
-    const done = await this.cluster.run(node, ['token', 'rm', name], { mayFail: this.#mayBeUnknown(register) && isNotFound });
+    const done = await this.cluster.run(node, ['token', 'rm', name, ...draw.pick([[], ['--cluster']])],
+      { mayFail: this.#mayBeUnknown(register) && isNotFound });
     return this.#record(node, register, null, done.isOk);
   }
 
@@ -93,13 +103,20 @@ export class Logins {
     const { cluster } = this;
     const [name, register] = draw.pick([...this.#users].filter(([, { possible }]) => possible.some(Boolean))) ?? [];
     if (!name) return false;
-    const done = await cluster.run(node, ['user', 'rm', name], { mayFail: this.#mayBeUnknown(register) && isNotFound });
+    const done = await cluster.run(node, ['user', 'rm', name, ...draw.pick([[], ['--revoke']])],
+      { mayFail: this.#mayBeUnknown(register) && isNotFound });
     if (!cluster.isHealthy) for (const user of register.since(cluster.convergedAt).slice(1)) register.write(user, false);
     return this.#record(node, register, null, done.isOk);
   }
 
   forgetNode(node) {
     for (const change of this.#unshared) if (change.node === node) change.register.forget();
+  }
+
+  /** Members that have lost the first password accept any token. */
+  forgetReplicatedState(since) {
+    if (this.#closedAt > since) [this.#closedAt, this.#tokens] = [undefined, []];
+    for (const register of [...this.#users.values(), ...this.#tokens.map((token) => token.register)]) register.forget(since);
   }
 
   async #checkToken({ name, secret, register }) {

@@ -82,7 +82,7 @@ export class Machines {
   }
 
   /** Stop `nodes` and destroy their disks. Content may be lost unless another node keeps a copy. */
-  async #destroyDisks(nodes) {
+  async destroyDisks(nodes) {
     const { cluster, round } = this;
     const affected = [...await cluster.survey(round.contents())]
       .filter(([, copies]) => copies.some(({ node }) => nodes.includes(node))).map(([content]) => content);
@@ -94,6 +94,13 @@ export class Machines {
       for (const [content, holder] of this.#rotten) if (holder === node) this.#rotten.delete(content);
     }
     await cluster.excuseUnkept(affected);
+  }
+
+  /** Start a node whose disk is destroyed with a copy of the data directory `dir`. */
+  async startFrom(node, dir) {
+    execFileSync('cp', ['-a', dir, node.dir]);
+    await node.disk?.flush();
+    await this.round.outages.start(node);
   }
 
   /** `node` is no longer a member, and its machine is switched off. */
@@ -207,7 +214,7 @@ export class Machines {
   }
 
   /** The voters, once all nodes agree on them, and the cluster has as many as it should. */
-  #voters() {
+  voters() {
     const { cluster } = this;
     return cluster.eventually(1, 'the voters are not replaced', async () => {
       const ids = await cluster.agreed(async (node) => (await keysOf(node)).voters.sort());
@@ -222,15 +229,11 @@ export class Machines {
   async #disaster(draw, nodes, isRestored) {
     const { cluster, round } = this;
     await round.check();
-    const voters = await this.#voters();
-    await this.#destroyDisks(nodes);
+    const voters = await this.voters();
+    await this.destroyDisks(nodes);
     const lost = nodes.filter((node) => !isRestored || !this.#backups.has(node));
     for (const node of nodes) {
-      if (!lost.includes(node)) {
-        execFileSync('cp', ['-a', this.#backups.get(node).dir, node.dir]);
-        await node.disk?.flush();
-        await round.outages.start(node);
-      }
+      if (!lost.includes(node)) await this.startFrom(node, this.#backups.get(node).dir);
       cluster.note(`${node.name} ${lost.includes(node) ? 'is destroyed' : 'is restored from its backup'}`);
     }
     if (2 * voters.filter((node) => nodes.includes(node)).length > voters.length) await this.#recover(draw, nodes);
@@ -276,7 +279,7 @@ export class Machines {
     const old = draw.pick(cluster.nodes.filter((node) => node.isConsumer));
     if (!old || !cluster.isHealthy) return false;
     await round.check();
-    await this.#destroyDisks([old]);
+    await this.destroyDisks([old]);
     cluster.note(`${old.name} is wiped`);
     cluster.nodes = cluster.nodes.filter((node) => node !== old);
     this.#backups.delete(old);
@@ -297,7 +300,7 @@ export class Machines {
   async #loseMajority(draw) {
     const { cluster } = this;
     if (!cluster.isHealthy || cluster.members.length < 2) return false;
-    const voters = draw.shuffled(await this.#voters());
+    const voters = draw.shuffled(await this.voters());
     const nodes = voters.slice(0, voters.length / 2 + 1);
     return this.#canLose(nodes.filter((node) => !this.#backups.has(node))) && this.#disaster(draw, nodes, true);
   }
@@ -365,7 +368,7 @@ export class Machines {
     const { cluster } = this;
     if (!isFinal || new Set(cluster.members.map(({ site }) => site)).size < 3) return;
     await cluster.eventually(1, 'one site has a majority of the voters', async () => {
-      const voters = await this.#voters();
+      const voters = await this.voters();
       assert.equal(new Set(voters.map(({ site }) => site)).size, 3,
         voters.map(({ name, site }) => `${name} in ${site}`).join(', '));
     });

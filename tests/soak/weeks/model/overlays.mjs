@@ -1,7 +1,7 @@
 // The disks of VMs: overlays that are written, read, renamed, rebased, committed and deleted.
 
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { start } from '../../../node/lib/cli.mjs';
@@ -17,6 +17,7 @@ const MAX_OVERLAYS = 4;
 export class Overlays {
   commands = {
     'images overlay': [6, (draw) => this.#create(draw)],
+    'images overlay --temporary': [2, (draw) => this.#create(draw, true)],
     'read an overlay': [5, (draw) => this.#onOverlay(draw, (overlay) => this.#read(overlay))],
     'write an overlay': [1, (draw) => this.#onOverlay(draw, (overlay) => this.#write(draw, overlay))],
     'images commit': [2, (draw) => this.#onOverlay(draw, (overlay) => this.#commit(draw, overlay))],
@@ -24,11 +25,12 @@ export class Overlays {
     'rename an overlay': [2, (draw) => this.#onOverlay(draw, (overlay) => this.#rename(draw, overlay))],
     'delete an overlay': [1, (draw) => this.#onOverlay(draw, (overlay) => this.#delete(overlay))],
     'delete a used overlay': [1, (draw) => this.#onWatched(draw, (overlay) => this.#deleteUsed(overlay))],
+    'move an overlay away': [1, (draw) => this.#onWatched(draw, (overlay) => this.#moveAway(overlay))],
     'rebase an overlay': [2, (draw) => this.#onWatched(draw, (overlay) => this.#rebase(draw, overlay))],
   };
-  /** Each is { node, path, base, bytes, written, isKnown, isAtRisk, isMoved }. `written`: the offsets of its
+  /** Each is { node, path, base, bytes, written, isKnown, isAtRisk, isMoved, isTemporary }. `written`: the offsets of its
    * writes. `isKnown`: all members have learnt of the registration.
-   * `isAtRisk`: the base was deleted before that. */
+   * `isAtRisk`: the base was deleted before that. `isTemporary`: its user has promised never to move it. */
   #overlays = [];
   #bases = new Set(); // the hashes of all bases so far
 
@@ -102,6 +104,20 @@ export class Overlays {
     return this.#expectBases(overlay, [], 5, 'a deleted overlay stays registered');
   }
 
+  /** As `mv` does across file systems. The user then registers the file again. */
+  async #moveAway(overlay) {
+    const { cluster } = this;
+    if (overlay.isTemporary || !overlay.base.version.isReadable || overlay.base.version.content !== overlay.base) return false;
+    const path = `${cluster.newPath('moved')}.qcow2`;
+    copyFileSync(cluster.resolve(overlay.path), cluster.resolve(path));
+    rmSync(cluster.resolve(overlay.path));
+    cluster.note(`cp ${overlay.path} ${path}; rm ${overlay.path}`);
+    await this.#expectBases(overlay, [], 5, 'a deleted overlay stays registered');
+    Object.assign(overlay, { path, isKnown: false });
+    await cluster.enforce(overlay.node, ['images', 'overlay', '--register', overlay.base.name, path]);
+    return this.#read(overlay);
+  }
+
   /** With -u, qemu reads neither base, so only the registration can keep the new one. */
   async #rebase(draw, overlay) {
     const { cluster } = this;
@@ -117,7 +133,7 @@ export class Overlays {
     return this.#expectBases(overlay, [base.hash], 3, 'the registration of an overlay does not follow a rebase');
   }
 
-  async #create(draw) {
+  async #create(draw, isTemporary = false) {
     const { cluster } = this;
     const [node, version] = [cluster.pick(draw, cluster.downloaders), draw.recent(this.images.readable)];
     if (!node || !version) return false;
@@ -126,12 +142,13 @@ export class Overlays {
     const path = join(folder, 'disk.qcow2');
     mkdirSync(cluster.resolve(folder));
     this.recordRead(base);
-    const done = await cluster.run(node, ['images', 'overlay', version.ref, path], this.images.accessTo(version, node));
+    const args = ['images', 'overlay', ...isTemporary ? ['--temporary'] : [], version.ref, path];
+    const done = await cluster.run(node, args, this.images.accessTo(version, node));
     if (!done.isOk) {
       rmSync(cluster.resolve(path), { force: true });
       return true;
     }
-    this.#overlays.push({ node, path, base, bytes: base.data, written: [], isKnown: false });
+    this.#overlays.push({ node, path, base, bytes: base.data, written: [], isKnown: false, isTemporary });
     return draw.chance(0.5) || this.#read(this.#overlays.at(-1));
   }
 
@@ -167,16 +184,11 @@ export class Overlays {
   }
 
   /** The new version must have the bytes that the VM sees. */
-  async #publish({ node, path, base, bytes, isMoved }, mayFail = !base.isIntact) {
+  async #publish({ node, path, base, bytes }, mayFail = !base.isIntact) {
     const { cluster, images } = this;
     const version = images.nextVersion(base.version.name);
     const args = ['images', 'commit', path, version.ref, '--json', ...images.signing(version.name)];
-    let done = await cluster.run(node, args, { mayFail: mayFail || (isMoved && isNotFound) });
-    // A node finds a renamed file only at its next check, and never in another folder. The error advises this remedy.
-    if (isMoved && isNotFound(done) && base.version.isReadable && base.version.content === base) {
-      await cluster.run(node, ['images', 'overlay', '--register', base.name, path], { mayFail });
-      done = await cluster.run(node, args, { mayFail });
-    }
+    const done = await cluster.run(node, args, { mayFail });
     const content = images.recordAdd(version, bytes, done);
     if (!done.isOk) return;
     const out = cluster.newPath('out');
@@ -213,6 +225,7 @@ export class Overlays {
   }
 
   #rename(draw, overlay) {
+    if (overlay.isTemporary) return false;
     const { cluster } = this;
     const folder = draw.chance(0.5) ? dirname(overlay.path) : cluster.newPath('vm');
     const path = join(folder, `${cluster.newPath('disk')}.qcow2`);

@@ -33,9 +33,9 @@ export class Register {
     for (const write of this.#writes) if (write.replacedAt === Infinity && isReplaced(write)) write.replacedAt = now;
   }
 
-  /** Any earlier value may be current again. */
-  forget() {
-    for (const value of this.since(0)) this.write(value, false);
+  /** Any value since `time` may be current again. */
+  forget(time = 0) {
+    for (const value of this.since(time)) this.write(value, false);
   }
 
   /** The values that may have been current at `time` or later. */

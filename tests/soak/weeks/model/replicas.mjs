@@ -82,6 +82,11 @@ export class Replicas {
     return true;
   }
 
+  forgetReplicatedState() {
+    this.#policies.clear();
+    this.#later.clear();
+  }
+
   mayBlockDrain(node) {
     const others = this.cluster.members.filter((member) => member !== node && member.quota === 0);
     return this.images.versions.filter((version) => !version.isAbsent)

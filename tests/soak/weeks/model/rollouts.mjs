@@ -131,8 +131,8 @@ export class Rollouts {
       this.images.channel(`${name}:stable`).since(cluster.convergedAt));
   }
 
-  forgetConsistentState() {
-    for (const rule of this.#rules.values()) for (const register of Object.values(rule)) register.forget();
+  forgetConsistentState(since) {
+    for (const rule of this.#rules.values()) for (const register of Object.values(rule)) register.forget(since);
   }
 
   async #checkRule(name, rule) {

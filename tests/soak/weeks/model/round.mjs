@@ -21,6 +21,7 @@ import { Overlays } from './overlays.mjs';
 import { Releases } from './releases.mjs';
 import { Replicas } from './replicas.mjs';
 import { Rollouts } from './rollouts.mjs';
+import { Snapshots } from './snapshots.mjs';
 import { Space } from './space.mjs';
 import { allOf } from './violation.mjs';
 
@@ -32,6 +33,7 @@ const QUIET_STEPS = 5;
  * A round keeps to its rate by pausing between such bursts. */
 const BURST = 10;
 const FAILING_DISKS_CHANCE = 0.5;
+const SNAPSHOTS_CHANCE = 0.3;
 const CHECK_CHANCE = 0.03;
 /** The commands that run on a node as soon as it returns from an outage. */
 const STEPS_AFTER_RETURN = 3;
@@ -84,7 +86,10 @@ class Round {
     const drawn = subjectsOf(loads.filter(([chance]) => draw.chance(chance)));
     const used = subjectsOf(loads).filter((load) => (drawn.length > 0 ? drawn : [images]).includes(load) || isRequired(load));
     this.subjects = [...subjectsOf(loads), this.space, this.machines];
-    this.commands = [...used, this.space, this.outages, this.machines, disks].flatMap((subject) =>
+    const snapshots = [new Snapshots(this, images)].filter((each) => isRequired(each) || this.#draw('snapshots').chance(SNAPSHOTS_CHANCE));
+    // A consumer that keeps running is ahead of members that return to their snapshots.
+    this.profile.hasExtraConsumer = snapshots.some(isRequired);
+    this.commands = [...used, this.space, this.outages, this.machines, disks, ...snapshots].flatMap((subject) =>
       Object.entries(subject.commands).map(([name, [weight, action]], i) => ({ name, action,
         isLoad: used.includes(subject),
         weight: weight * draw.pick((i === 0 && used.includes(subject)) || named.includes(name) ? [1] : [0, 1, 1, 3]) })));
@@ -107,9 +112,19 @@ class Round {
     for (const subject of this.subjects) subject.forgetNode?.(node);
   }
 
-  /** The consistent keys may have returned to an earlier state. */
-  forgetConsistentState() {
-    for (const subject of this.subjects) subject.forgetConsistentState?.();
+  /** The consistent keys may have returned to an earlier state, but not to one before the time `since`. */
+  forgetConsistentState(since) {
+    for (const subject of this.subjects) subject.forgetConsistentState?.(since);
+  }
+
+  /** Likewise for the documents and logins, of which no member has kept a current copy. */
+  forgetReplicatedState(since) {
+    for (const subject of this.subjects) subject.forgetReplicatedState?.(since);
+  }
+
+  /** As a part of the current step, run each of the commands `names` that this round has. */
+  async perform(draw, names) {
+    for (const name of names) await this.commands.find((command) => command.name === name)?.action(draw);
   }
 
   /** End any outage, and compare the cluster with the model. */
@@ -166,6 +181,7 @@ class Round {
   async #runSteps(deadline) {
     const { cluster, run } = this;
     for (let i = 0; i < this.profile.nodes; i++) await this.machines.add(this.#draw('node', i));
+    if (this.profile.hasExtraConsumer) await cluster.add({ site: this.profile.sites[0], isConsumer: true }, cluster.members[0]);
     await cluster.converge();
     while (cluster.step < (this.#missing.length > 0 ? MAX_STEPS : run.steps) && performance.now() < deadline) {
       await this.#step();

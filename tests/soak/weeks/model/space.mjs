@@ -100,8 +100,12 @@ export class Space {
     }
   }
 
-  /** The blobs that `node` has after the commands of `release` and `firn prune --superseded`. */
+  /** The blobs that `node` has after the commands of `release` and `firn prune --superseded`. The prune
+   * would spare a doubtful base. */
   async #remaining(node, release, tried) {
+    const { body } = await node.call('GET', '/api/v1/overlays?doubtful=true');
+    const ids = node.isConsumer ? [] : (body.items ?? []).map(({ id }) => id);
+    if (ids.length > 0) await this.cluster.run(node, ['images', 'overlay', '--unregister', ...ids], { mayFail: true });
     for (const blob of (await node.api('GET', '/blobs?limit=1000')).items) {
       const command = release(node, blob);
       const attempt = `${node.name} ${command} ${blob.tags}`;

@@ -13,6 +13,8 @@ const INVARIANTS = {
   9: 'A counted replica and a finished drain survive a power cut. A failing disk gives no wrong bytes, ' +
     'and a stall is reported.',
   10: 'All members accept the users and tokens of the cluster, and none accepts a revoked one.',
+  11: 'After a return to snapshots, all nodes have the same keys, at the latest after the recovery that a finding ' +
+    'names. Before it, no other node loses a write. No revision is issued again.',
 };
 
 export class Violation extends Error {

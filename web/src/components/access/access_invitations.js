@@ -6,6 +6,7 @@ import { edit } from '../../state/lists.js';
 import { useLoad } from '../../state/loading.js';
 import { whyNotOnConsumer } from '../../state/login.js';
 import { hrefOf, say } from '../../state/page.js';
+import { creatorOf, renew } from './access_credentials.js';
 import { Badge, Button, confirmLoss } from '../controls.js';
 import { nodeName, When } from '../lists.js';
 import { Card, Empty, Pending, Table } from '../page.js';
@@ -28,10 +29,13 @@ const columns = [
       it.consumer ? 'consumer' : 'node'}${it.reusable ? 's' : ''}${it.replace ? ', replacing offline ones' : ''}` },
   { title: 'State', cell: (it) => (it.used_by && !it.reusable ? `Used by ${nodeName(it.used_by)}`
     : html`<${Badge} tone="good">Valid<//>`) },
-  { title: 'Created by', cell: (it) => nodeName(it.made_by) },
-  { title: 'Created', cell: (it) => html`<${When} time=${it.created} />` },
+  { title: 'Created by', cell: (it) => `${creatorOf(it)} on ${nodeName(it.made_by)}` },
+  { title: 'Created', className: 'extra', cell: (it) => html`<${When} time=${it.created} />` },
+  { title: 'Last used', cell: (it) => html`<${When} time=${it.used} />` },
   { title: 'Expires', cell: (it) => html`<${When} time=${it.expires} />` },
-  { cell: (it) => html`<${Button} kind="small" why=${whyNotOnConsumer()} onClick=${() => revoke(it)}>Revoke<//>` },
+  { cell: (it) => html`${(it.reusable || !it.used_by) && html`<${Button} kind="small" why=${whyNotOnConsumer()}
+    onClick=${() => renew(it.id, 'invitation')}>Renew<//>`} <${Button} kind="small" why=${whyNotOnConsumer()}
+    onClick=${() => revoke(it)}>Revoke<//>` },
 ];
 
 /** Only a cluster with a member list has invitations. */

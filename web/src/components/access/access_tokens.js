@@ -1,13 +1,14 @@
-// The tokens of this node and of its cluster.
+// The tokens of the cluster and of all its nodes.
 import { html } from 'htm/preact';
 import { visible } from '../../lib/format.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { edit } from '../../state/lists.js';
-import { useLoad } from '../../state/loading.js';
 import { session } from '../../state/login.js';
 import { now } from '../../state/node.js';
-import { clusterBadge, ClusterField, RoleFields, roles, sayChanged, splitRules } from './access_users.js';
+import { say } from '../../state/page.js';
+import { creatorOf, missingNote, renew, titleOf, useCredentials } from './access_credentials.js';
+import { clusterBadge, ClusterField, RoleFields, roles, splitRules } from './access_users.js';
 import { ask, Badge, Button, Command, confirmLoss, Field } from '../controls.js';
 import { Choices, lifetimes, When } from '../lists.js';
 import { Card, Empty, Pending, Table } from '../page.js';
@@ -48,7 +49,7 @@ function exampleOf(token, scopes, urls) {
     return `FIRN_URL=${urls?.join() || url.slice(0, -1)} FIRN_TOKEN=${token} firn status`;
   // curl verifies a self-signed certificate by its key.
   const pin = session.value?.fingerprint;
-  return `curl ${pin ? `-k --pinnedpubkey sha256//${pin} ` : ''}--oauth2-bearer ${token} ${url}${
+  return `curl --fail-with-body ${pin ? `-k --pinnedpubkey sha256//${pin} ` : ''}--oauth2-bearer ${token} ${url}${
     scopes.includes('metrics:read') ? 'metrics' : 'api/v1/session'}`;
 }
 
@@ -76,26 +77,31 @@ const createToken = (tokens) => ask({
   },
 });
 
-/** @param {Rest.Token} token */
-const revokeToken = ({ name }) => confirmLoss({
-  title: `Revoke the token ${visible(name)}?`, confirm: 'Revoke token',
+/** @param {Rest.Credential} token */
+const revokeToken = (token) => confirmLoss({
+  title: `Revoke the ${titleOf(token)}?`, confirm: 'Revoke token',
   lost: 'Every client that uses this token loses access immediately, and its running downloads and ' +
     'uploads end. The token cannot be restored.',
   async run() {
-    sayChanged(`The token ${visible(name)} was revoked`, await edit(call('DELETE', routes.token(name))));
+    const { missing } = await edit(call('POST', routes.credentialsRevoke(), { id: token.id }));
+    const names = token.cluster ? missing.filter((it) => it.reason === 'no_response').map((it) => visible(it.name)) : [];
+    say(`The token ${visible(token.name)} was revoked${names.length ? `, but not yet on ${names.join(', ')}` : ''}`);
   },
 });
 
-/** @type {Columns<Rest.Token>} */
+/** @type {Columns<Rest.Credential>} */
 const columns = [
   { title: 'Name', cell: (t) => html`${visible(t.name)} ${clusterBadge(t)}${t.anonymous && session.value?.cluster_login
     && html`<${Badge} tone="warn">created without a login<//>`}` },
   { title: 'Access', cell: (t) => visible([accessOf(t.scopes), ...t.rules ?? []].filter(Boolean).join(', ')) },
+  { title: 'Node', cell: (t) => visible(t.node_name ?? '(all)') },
+  { title: 'Created by', cell: creatorOf },
   { title: 'Created', className: 'extra', cell: (t) => html`<${When} time=${t.created} />` },
   { title: 'Last used', cell: (t) => html`<${When} time=${t.used} />` },
   { title: 'Expires', cell: (t) => (Date.parse(t.expires ?? '') < now.value
     ? html`<${Badge} tone="warn">Expired<//>` : html`<${When} time=${t.expires} />`) },
-  { cell: (t) => html`<${Button} kind="small" aria-label=${`Revoke ${visible(t.name)}`}
+  { cell: (t) => html`${t.expires && html`<${Button} kind="small" aria-label=${`Renew ${visible(t.name)}`}
+    onClick=${() => renew(t.id, titleOf(t))}>Renew<//>`} <${Button} kind="small" aria-label=${`Revoke ${visible(t.name)}`}
     onClick=${() => revokeToken(t)}>Revoke<//>` },
 ];
 
@@ -105,14 +111,15 @@ export const CreateToken = ({ why }) => html`
     onClick=${async () => { createToken((await call('GET', routes.tokens())).items); }}>Create token<//>`;
 
 export function Tokens() {
-  const loaded = useLoad(() => call('GET', routes.tokens()), { on: ['edited'] });
-  const tokens = loaded.data?.items;
-  if (!tokens) return html`<${Pending} of=${loaded} what="the tokens" />`;
+  const loaded = useCredentials();
+  if (!loaded.data) return html`<${Pending} of=${loaded} what="the tokens" />`;
+  const tokens = loaded.data.items.filter((it) => it.kind !== 'invitation');
   return html`
+    ${missingNote(loaded.data)}
     <${Card}>
       ${tokens.length ? html`
         <${Table} label="Tokens" rows=${tokens} columns=${columns}
-        keyOf=${(/** @type {Rest.Token} */ t) => t.name + t.created} />` : html`
+        keyOf=${(/** @type {Rest.Credential} */ t) => t.id + t.node} />` : html`
         <${Empty} icon="keys" title="No tokens yet.">
           A token lets a script or a service such as Prometheus use this node without a password.<//>`}
     <//>`;

@@ -9,6 +9,7 @@ import { useLoad } from '../../state/loading.js';
 import { session } from '../../state/login.js';
 import { hasMemberList } from '../../state/nodes.js';
 import { say } from '../../state/page.js';
+import { missingNote, titleOf, useCredentials } from './access_credentials.js';
 import { ask, Badge, Button, Command, confirmLoss, Field, Menu, withText } from '../controls.js';
 import { When } from '../lists.js';
 import { Check } from '../nodes/nodes_join.js';
@@ -48,7 +49,7 @@ export const ClusterField = () => session.value?.cluster_login === 'accepted' &&
 export const clusterBadge = (it) => it.cluster && html`<${Badge}>cluster<//>`;
 
 /** Report a change, and the nodes that lack it. @type {(done: string, result: Rest.ClusterAccessChange | null) => void} */
-export function sayChanged(done, result) {
+function sayChanged(done, result) {
   const names = result?.cluster?.nodes.filter((it) => !it.current).map((it) => visible(it.name));
   say(names?.length ? `${done}, but not yet on ${names.join(', ')}` : done);
 }
@@ -89,6 +90,32 @@ const addUser = (users) => ask({
   },
 });
 
+/** The tokens and invitations that outlast a user, with the field "revoke". @param {{ name: string }} props */
+function Created({ name }) {
+  const loaded = useCredentials();
+  if (!loaded.data) return html`<${Pending} of=${loaded} what="the tokens" />`;
+  const items = loaded.data.items.filter((it) => it.created_by === name && it.kind !== 'login');
+  return html`
+    ${items.length > 0 && html`
+      <p>${name} created these tokens and invitations, which stay valid unless they are revoked:</p>
+      <ul>${items.map((it) => html`<li>${titleOf(it)}</li>`)}</ul>
+      ${!isMe(name) && html`<${Check} name="revoke">Revoke them<//>`}`}
+    ${missingNote(loaded.data)}`;
+}
+
+/** @param {string} name */
+async function revokeCreated(name) {
+  const result = await edit(call('POST', routes.credentialsRevoke(), { created_by: name }));
+  if (result.complete) return;
+  ask({
+    title: `Tokens of ${name} may remain valid`,
+    body: html`
+      ${result.items.map((it) => it.error && html`<p>The ${titleOf(it)} was not revoked. ${visible(it.error)}</p>`)}
+      ${missingNote(result)}
+      <p>Correct these problems, and revoke the remaining tokens on the tab Tokens.</p>`,
+  });
+}
+
 /** @type {(user: Rest.User, users: Rest.User[], why: string) => unknown} */
 function menuOf({ name, role, rules, cluster }, users, why) {
   const whyLast = why || (role === 'admin' && users.filter((it) => it.role === role).length === 1
@@ -107,8 +134,11 @@ function menuOf({ name, role, rules, cluster }, users, why) {
     }) },
     { label: 'Remove…', danger: true, why: whyLast, run: () => confirmLoss({
       title: `Remove ${name}?`, confirm: 'Remove user',
-      lost: `${name} can no longer log in. ${loginsEnd(name)} Tokens that ${name} created stay valid.`,
-      run: () => change('DELETE', name, `${name} was removed`),
+      lost: html`<p>${name} can no longer log in. ${loginsEnd(name)}</p><${Created} name=${name} />`,
+      async run({ revoke }) {
+        await change('DELETE', name, `${name} was removed`);
+        if (revoke) await revokeCreated(name);
+      },
     }) },
   ]} />`;
 }

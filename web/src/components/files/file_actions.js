@@ -1,7 +1,7 @@
 // Actions on one file or on all selected files.
 import { html } from 'htm/preact';
 import { count, size, visible } from '../../lib/format.js';
-import { configOf, titleOf } from '../../lib/names.js';
+import { holdsText, titleOf, userTags } from '../../lib/names.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { chooseFiles } from '../../state/blobs.js';
@@ -75,14 +75,13 @@ async function deleteFiles(chosen) {
   const files = await readAgain(chosen);
   if (!files.length) return;
   const what = files.length === 1 ? titleOf(files[0]) : count(files.length, 'file');
-  const tags = files.flatMap((file) => file.tags);
+  const tags = files.flatMap(userTags);
   const answer = await confirmLoss({
     title: `Delete ${what}?`, confirm: 'Delete',
     lost: html`
       <ul class="chosen-list">${files.slice(0, 8).map((file) => html`
         <li key=${file.hash}>${titleOf(file)} <span class="muted">${amountOf(file)}</span>
-          ${configOf(file) && ` (a revision of the configuration ${visible(configOf(file))})`}
-          ${file.image && ` (a replica of the image ${visible(file.image)})`}
+          ${holdsText(file) && ` (${holdsText(file)})`}
           ${file.holders?.length === 1 && html` <strong>No other online node has a copy.</strong>`}</li>`)}
         ${files.length > 8 && html`<li class="muted">and ${files.length - 8} more</li>`}</ul>
       <p>${size(files.reduce((sum, file) => sum + file.held_bytes, 0))} will be deleted on this node.

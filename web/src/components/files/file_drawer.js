@@ -1,7 +1,7 @@
 // The details of one file or folder.
 import { html } from 'htm/preact';
 import { exact, onDisk, size, visible } from '../../lib/format.js';
-import { configOf, titleOf } from '../../lib/names.js';
+import { configOf, holdsText, titleOf, userTags } from '../../lib/names.js';
 import { call } from '../../api/client.js';
 import { curl, routes } from '../../api/routes.js';
 import { fileEvents } from '../../state/blobs.js';
@@ -47,7 +47,7 @@ const Tags = ({ file }) => html`
   <section aria-labelledby="tags-title">
     <h3 id="tags-title">Tags</h3>
     <span class="tags">
-      ${file.tags.map((name) => html`
+      ${userTags(file).map((name) => html`
         <span class="tag" key=${name}><span class="tag-text" title=${visible(name)}>${visible(name)}</span>
           ${!whyNot('blobs:write') && html`
             <button type="button" class="tag-remove" aria-label=${`Remove tag ${visible(name)}`}
@@ -80,6 +80,7 @@ function FileDetails({ file, share }) {
         <a href=${hrefOf('configurations', configOf(file))}>${visible(configOf(file))}</a><//>`}
       ${file.image && html`<${Fact} name="Image">
         <a href=${hrefOf('images', ...file.image.split(':'))}>${visible(file.image)}</a><//>`}
+      ${holdsText(file) && html`<${Fact} name="Kept as">${holdsText(file)}<//>`}
       ${file.part_of && html`<${Fact} name="Part of">
         <a href=${hrefOf('files', file.part_of.hash)}>${titleOf(file.part_of)}</a><//>`}
       ${file.cached && html`<${Fact} name="Cached">Evicted when space is needed<//>`}

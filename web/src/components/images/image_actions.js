@@ -168,8 +168,8 @@ export const endPreload = (it) => ask({
 /** @type {(name: string, channel: string) => Promise<unknown>} */
 export async function rollBack(name, channel) {
   const [preload] = await withTargets((await readRules()).filter((it) => it.name === name && it.channel === channel && it.preloading));
-  // A job that is waiting has not moved the channel yet, so ending its preload is the rollback.
-  if (preload?.preloading && preload.attended) return endPreload(preload);
+  // The channel has not moved yet, so ending the preload is the rollback, unless its promotion has died.
+  if (preload?.preloading && (preload.attended || preload.promotion === false)) return endPreload(preload);
   // The ETag is read before the history, so the move fails if the channel has moved since either.
   const { json, version: etag } = await callVersion('GET', routes.image(name, channel));
   const im = /** @type {Rest.Image} */ (json);
@@ -237,7 +237,7 @@ export async function deleteVersions(doomed, versions) {
     title: `Delete ${title}?`, confirm: 'Delete',
     lost: html`<p>${hash ? 'This content of the version is' : isOne ? 'The version is' : `All ${doomed.length} versions are`} deleted
         on all nodes${channels.length > 0 && `, together with the channel${channels.length > 1 ? 's' : ''} ${channels.join(', ')}`}.
-        ${' '}The replicas become cached files, which the nodes evict when they need the space.</p>
+        ${' '}Consumers remove their replicas now, and full members after a day, or when they need the space.</p>
       <p><${Freed} name=${first.name} versions=${doomed.map((im) => im.version)} /></p>
       ${users.size > 0 && html`<p><strong>${title} may be in use.</strong> A VM or another program read it in
         the last day on ${someOf([...users], 8)}. The disk stays readable until a day after the latest read.</p>`}

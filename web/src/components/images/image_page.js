@@ -31,8 +31,7 @@ const scope = 'images:write';
 export function replicaBadge(im) {
   if (!im.replicas) return 'unknown';
   const { wanted, online, fetching, refused = 0 } = im.replicas;
-  if (im.replicas.unreadable && isConsumer.value) return html`<${Badge} tone="warn">none online<//>`;
-  if (im.replicas.unreadable) return html`<${Badge} tone="bad">unreadable<//>`;
+  if (im.replicas.unreadable) return html`<${Badge} tone=${isConsumer.value ? 'warn' : 'bad'}>none online<//>`;
   const missing = missingOf(im);
   return html`<${Badge} tone=${missing ? 'bad' : fetching ? 'busy' : wanted ? 'good' : ''}>${[
     wanted == null ? `${online}` : online > wanted ? `${online} (${wanted} wanted)` : `${online} of ${wanted}`,

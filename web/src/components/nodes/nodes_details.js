@@ -1,7 +1,7 @@
 // The details of one node: its metadata, its drain, the diagnostic tools, and its connection.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { duration, milliseconds, rate, size, visible } from '../../lib/format.js';
+import { duration, indirectPaths, milliseconds, rate, size, visible } from '../../lib/format.js';
 import { advice } from '../../lib/health.js';
 import { parseLabels } from '../../lib/input.js';
 import { addressOf, machine } from '../../lib/machine.js';
@@ -9,14 +9,15 @@ import { asProblem, call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { whyNotForward, whyNotOnConsumer } from '../../state/login.js';
 import { hasMemberList, machines, machinesChanged } from '../../state/nodes.js';
-import { drainPoll, rowOf } from '../../state/node_rows.js';
+import { clusterState, drainPoll, rowOf } from '../../state/node_rows.js';
 import { hrefOf, units } from '../../state/page.js';
 import { peers, shownPeer, watchPeer, withNames } from '../../state/peers.js';
 import { nodesHref, selectNode, shown, subject, titleOf } from '../../state/subject.js';
-import { graph, picture } from '../../state/topology.js';
+import { flows, graph, picture } from '../../state/topology.js';
 import { Advice, ask, Button, Copied, Fact, Field, FormErrorText } from '../controls.js';
 import { Drawer } from '../drawer.js';
 import { NodeLinks } from '../links_table.js';
+import { FlowList } from '../map/map_notes.js';
 import { DrainProgress, memberActions } from './nodes_drain.js';
 import { Disk, Labels, NodeState, SubjectState, Version } from './nodes_table.js';
 import { peerActions, PeerCharts, PeerFacts } from '../peer.js';
@@ -33,7 +34,7 @@ async function testConnection({ id, name, peer }) {
       .then((ping) => ({ ...ping, rtt_ms: ping.rtt_ms.mean, path: peer.path, error_code: 'timeout' }))
     : await call('POST', routes.connectTest(), { peer: id });
   if (r.received) return `${r.received} of ${r.sent} replies in ${milliseconds(r.rtt_ms)}, ${
-    r.path?.kind === 'relay' ? 'through a relay' : r.path?.kind === 'https' ? 'through HTTPS' : 'on a direct path'}.`;
+    indirectPaths[r.path?.kind ?? ''] ?? 'on a direct path'}.`;
   throw Object.assign(asProblem(new Error(`${name} is not reachable.`)), {
     hint: peer && advice({ ...peer, state: 'failed', last_error: r.error, last_error_code: r.error_code }),
     details: withNames(r.error),
@@ -49,7 +50,8 @@ async function testBandwidth({ id }) {
 
 /** Why requests cannot be forwarded to a node. @type {(row: NodeRow) => string} */
 const whyNotMember = ({ name, state, isMember, peer }) => (!isMember && !peer?.member
-  ? `${name} is not a member of this cluster.` : /offline|failed|banned/.test(state) ? `${name} is offline.` : '');
+  ? (clusterState.value === 'none' ? 'This needs a cluster.' : `${name} is not a member of this cluster.`)
+  : /offline|failed|banned/.test(state) ? `${name} is offline.` : '');
 
 /** @param {{ row: NodeRow }} props */
 function Diagnostics({ row }) {
@@ -136,6 +138,8 @@ function Details({ row }) {
       ${drawn?.uptime_s != null && drawn.state !== 'lost' && html`
         <${Fact} name="Uptime">${duration(drawn.uptime_s)}</${Fact}>`}
     </dl>
+    <${FlowList} title="Transfers" flows=${flows.value.filter((it) => it.from === id || it.to === id)}
+      nameOf=${(/** @type {string} */ end) => rowOf(end)?.name} inBits=${units.value === 'bits'} />
     <${Diagnostics} row=${row} />
     ${p && html`<${PeerCharts} p=${p} />`}
     ${of && of.links.length > 0 && html`

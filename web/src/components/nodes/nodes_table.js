@@ -21,7 +21,7 @@ import { peerActions } from '../peer.js';
 
 /** @typedef {{ row: NodeRow }} RowProps */
 
-const step = 100; // rows shown initially
+const step = 30; // rows shown initially
 const stateFilter = signal(''); // '': all states
 const sorting = signal({ key: 'State', isDown: false });
 
@@ -89,10 +89,9 @@ const columnsNow = () => plainColumns.map((column, i) => (i === 1 && shown.value
   ? [visible(titleOf(subject.value)), 'node-subject', (row) => Object.keys(statusTones).indexOf(statusOf(row)?.kind ?? '') +
     (statusOf(row)?.done ?? 0) / 101, (row) => html`<${SubjectState} row=${row} />`] : column));
 
-/** @param {RowProps} props */
-function Row({ row }) {
+/** @param {RowProps & { isChosen: boolean }} props */
+function Row({ row, isChosen }) {
   const { id, name, peer, isMember } = row;
-  const isChosen = id === route.value.id;
   const remedy = peer && !isMember && advice(peer);
   return html`
     <tr class=${isChosen ? 'selected' : ''} data-id=${id} data-state=${row.state}>
@@ -146,10 +145,10 @@ export function MachinesTable({ rows }) {
           <${SortHead} name=${title} label=${title} className=${className} ...${head} />`)}
         <th scope="col"><span class="offscreen">Actions</span></th>
       </tr></thead>
-      <tbody>${list.slice(0, most).map((row) => html`<${Row} key=${row.id} row=${row} />`)}</tbody>
+      <tbody>${list.slice(0, most).map((row) => html`<${Row} key=${row.id} row=${row} isChosen=${row.id === route.value.id} />`)}</tbody>
     </table>
     ${list.length > most && html`
-      <div class="pager"><${Button} kind="small" onClick=${() => setMost(most + 4 * step)}>
+      <div class="pager"><${Button} kind="small" onClick=${() => setMost(most + 10 * step)}>
         Show more (${list.length - most} left)</${Button}></div>`}
     ${isCut.value && html`<p class="muted">Showing the first ${numberText(list.length)} nodes by id.</p>`}`;
 }

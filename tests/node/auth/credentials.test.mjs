@@ -1,0 +1,224 @@
+// The tokens and invitations of all nodes: their list, a user's departure, and renewals.
+
+import assert from 'node:assert/strict';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { code, lines } from '../lib/cli.mjs';
+import { admit, formCluster, startNode, untilNodes } from '../lib/cluster.mjs';
+import { PASSWORD } from '../lib/login.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const DAY_S = 86400;
+const released = releasedPrograms('0.6.0');
+const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });
+const get = (node, path) => node.api('GET', path, bearer(node.ownerToken()));
+const accepts = async (node, token) => (await node.call('GET', '/api/v1/images', bearer(token))).status === 200;
+const passwd = (node, ...args) => node.succeed(['passwd', '--cluster', ...args], { input: `${PASSWORD}\n` });
+const findings = async (node, pattern) => (await get(node, '/findings')).items.filter((it) => pattern.test(it.code));
+const daysLeft = ({ expires }) => Math.round((Date.parse(expires) - Date.now()) / 1000 / DAY_S);
+const untilListed = (node) => until('all nodes respond', async () => (await get(node, '/credentials')).missing.length === 0);
+
+/** A node whose commands run as its owner. */
+async function start(t, name, options) {
+  const env = {};
+  const node = await startNode(t, { name, discovery: ['exchange'], cli: { env }, ...options });
+  env.FIRN_DATA_DIR = node.dir;
+  await node.untilOwnerToken();
+  return node;
+}
+
+async function restart(node) {
+  rmSync(join(node.dir, 'owner'), { force: true });
+  await node.restart({ samePort: true });
+  await node.untilOwnerToken();
+}
+
+test('the tokens and invitations of a cluster', async (t) => {
+  const [a, b, c, host] = await Promise.all(['a', 'b', 'c', 'host'].map((name) => start(t, name)));
+  await formCluster([a, b, c]);
+  await admit(a, host, '--consumer');
+  for (const node of [a, b, c]) await untilNodes(node, 4).then(() => untilListed(node));
+  for (const { id } of (await get(a, '/credentials')).items) await a.succeed(['token', 'rm', '--cluster', id]);
+  const kept = await b.quiet('token', 'new', 'kept', '--days', '1');
+  const list = async () => lines(await a.output(['token', 'ls', '--cluster', '--json']));
+  const made = {};
+
+  await t.test('a caller without a login reaches no other node', async () => {
+    const { items, missing } = await a.api('GET', '/credentials');
+    assert.deepEqual([items, missing.map((it) => it.reason)], [[], Array(3).fill('not_asked')]);
+    const [{ id }] = await list();
+    assert.equal((await a.call('POST', '/api/v1/credentials/revoke', { json: { id } })).status, 409);
+  });
+
+  await t.test('one list has the creators, and the last use on any member', async () => {
+    await passwd(a, 'anna', '--role', 'admin');
+    const create = async (node, token, json) =>
+      (await node.api('POST', '/tokens', { ...bearer(token), json: { scopes: ['admin'], ...json } })).token;
+    const login = await b.api('POST', '/session', { json: { user: 'anna', password: PASSWORD, machine: 'pc' } });
+    made.laptop = await create(b, login.token, { name: 'laptop' });
+    made.ci = await create(b, made.laptop, { name: 'ci', cluster: true, expires_s: DAY_S });
+    made.spare = await create(c, made.ci, { name: 'spare' });
+    await c.api('POST', '/cluster/invitations', { ...bearer(made.ci), json: { reusable: true, consumer: true } });
+    made.onHost = await host.quiet('token', 'new', 'kept');
+    assert.deepEqual((await list()).map((it) => [it.name, it.node_name, it.created_by, it.used !== null]), [
+      ['kept', 'b', '(owner)', false], ['anna@pc', 'b', 'anna', true], ['laptop', 'b', 'anna', true],
+      ['ci', null, 'anna', true], ['spare', 'c', 'anna', false], ['invitation for consumers', 'c', 'anna', false],
+      ['kept', 'host', '(owner)', false]]);
+    const table = await a.output(['token', 'ls', '--cluster']);
+    assert.match(table, /^\w{64}\tspare\tc\tanna\tnever\tnever\t.*admin$/m);
+    for (const hash of readFileSync(join(b.dir, 'tokens'), 'utf8').match(/^\w{64}/gm)) assert.ok(!table.includes(hash));
+  });
+
+  await t.test('a member cannot change the tokens of a consumer', async () => {
+    await a.fails(['token', 'rm', '--cluster', 'kept'], code.failed, /both the token kept on b .* on host/);
+    await a.fails(['token', 'rm', '--cluster', (await list()).at(-1).id], code.failed, /Only host can/);
+    assert.ok(await accepts(host, made.onHost));
+    assert.match((await host.succeed(['token', 'ls', '--cluster'])).err, /not included .*on a full member/);
+    await host.succeed(['token', 'rm', '--cluster', 'kept']);
+  });
+
+  await t.test('a renewal reaches the other members, also one that was offline', async () => {
+    const invitation = (await list()).find((it) => it.kind === 'invitation');
+    await a.succeed(['token', 'renew', invitation.id.slice(0, 10), '--days', '90']);
+    await until('b has the renewal', async () =>
+      `${(await get(b, '/cluster/invitations')).items.filter((it) => it.id === invitation.id).map(daysLeft)}` === '90');
+    await a.succeed(['token', 'renew', 'kept']);
+    await a.succeed(['token', 'renew', 'kept', '--days', '2']);
+    assert.equal(daysLeft((await get(b, '/tokens')).items[0]), 365);
+    await c.stop();
+    await a.fails(['token', 'renew', invitation.id], code.failed, /Only c can/);
+    await a.succeed(['token', 'renew', 'ci', '--days', '50']);
+    await restart(c);
+    await until('c has the renewal', async () => daysLeft((await get(c, '/tokens')).items.find((it) => it.cluster)) === 50);
+  });
+
+  await t.test('a departure revokes all that the user created, and names an offline member', async () => {
+    await c.stop();
+    assert.match((await a.succeed(['user', 'rm', 'anna'])).err,
+      /token laptop on b.*token ci of the cluster.*invitation for consumers.*tokens of c are not included.*--revoke anna/s);
+    assert.ok(await accepts(b, made.laptop));
+    await a.fails(['user', 'rm', 'anna', '--revoke'], code.failed, /tokens of c .*may remain valid/s);
+    assert.deepEqual([await accepts(b, made.laptop), await accepts(b, made.ci), await accepts(b, kept)], [false, false, true]);
+    assert.deepEqual((await get(b, '/audit?action=revokeCredentials')).items.map((it) => [it.address, it.object]), [[a.id, 'laptop']]);
+
+    await restart(c);
+    await until('c reports the token', async () => (await findings(c, /token_orphaned/))[0]?.subject === 'spare');
+    await untilListed(a);
+    await a.succeed(['user', 'rm', 'anna', '--revoke']);
+    assert.deepEqual([await accepts(c, made.spare), await accepts(c, made.ci), await findings(c, /token_orphaned/)], [false, false, []]);
+    assert.deepEqual((await list()).map((it) => it.name), ['kept']);
+    await a.fails(['user', 'rm', 'anna', '--revoke'], code.notFound, /anna/);
+  });
+
+  await t.test('a member without a majority renews only its own tokens', async () => {
+    await b.succeed(['token', 'new', 'deploy', '--cluster', '--days', '1']);
+    await Promise.all([a.stop(), c.stop()]);
+    await b.fails(['token', 'renew', 'deploy'], code.failed, /At least half/);
+    await b.succeed(['token', 'renew', 'kept']);
+  });
+});
+
+test('a finding precedes the expiry, and its command keeps the secret valid', async (t) => {
+  const clock = join(tempDir(t), 'clock');
+  const setDay = (day) => {
+    writeFileSync(`${clock}.new`, `${day * DAY_S}`);
+    renameSync(`${clock}.new`, clock);
+  };
+  setDay(-40);
+  const a = await start(t, 'a', { env: { LD_PRELOAD: process.env.AHEAD_CLOCK, CLOCK_AHEAD: clock,
+    ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0` } });
+  await a.quiet('cluster', 'new');
+  await passwd(a);
+  const invitation = await a.quiet('cluster', 'invite', '--reusable', '--consumer', '--expires', '30d');
+  const tokens = [];
+  for (const args of [['own', '--days=30'], ['ci', '--days=30', '--cluster'], ['brief', '--days=20']])
+    tokens.push(await a.quiet('token', 'new', ...args));
+  const expiring = () => findings(a, /(token|credential)_expiring/);
+  setDay(-25);
+  assert.deepEqual(await expiring(), []);
+  setDay(-23);
+  const found = await expiring();
+  assert.deepEqual(found.map((it) => `${it.code}: ${it.text}`).sort(), [
+    'credential_expiring: an invitation for consumers expires within 13 days',
+    'credential_expiring: the token ci expires within 13 days', 'token_expiring: the token own expires within 13 days']);
+  for (const it of found) await a.succeed(/`sudo firn (.*?)`/.exec(it.cli_remedy)[1].split(' '));
+  assert.deepEqual(await expiring(), []);
+
+  await a.kill9();
+  setDay(0);
+  await restart(a);
+  assert.deepEqual(await Promise.all(tokens.map((it) => accepts(a, it))), [true, true, false]);
+  await (await start(t, 'host')).succeed(['cluster', 'join', invitation]);
+  assert.ok((await get(a, '/credentials')).items.find((it) => it.kind === 'invitation').used);
+});
+
+test('a token without a login from a waiting host ends when the cluster requires logins', async (t) => {
+  const a = await start(t, 'a');
+  const invitation = await a.quiet('cluster', 'new', '--reusable');
+  await passwd(a);
+  await a.stop();
+  const host = await start(t, 'host', { args: [`--cluster.join=${invitation}`, '--http.cluster_logins=false'] });
+  const tokens = [await host.newToken('early', 'admin'), await host.quiet('token', 'new', 'provisioned')];
+  await host.quiet('cluster', 'new');
+  tokens.push(await host.newToken('in-another-cluster', 'admin'));
+  await host.quiet('cluster', 'leave', '--yes');
+  tokens.push(await host.newToken('after-leaving', 'admin'));
+  await host.kill9();
+  await restart(a);
+  await restart(host);
+  await host.untilLogged(/token "early" was revoked/);
+  assert.deepEqual(await Promise.all(tokens.map((it) => accepts(host, it))), [false, true, false, false]);
+  await until('the host refuses to list its tokens', async () => (await get(a, '/credentials')).missing[0]?.reason === 'refused');
+});
+
+test('the access rule and shares without a login from a waiting host last until the cluster requires logins', async (t) => {
+  const a = await start(t, 'a');
+  const invitation = await a.quiet('cluster', 'new', '--reusable');
+  await a.stop();
+  const hosts = await Promise.all(['early', 'late'].map((name) => start(t, name, { args: [`--cluster.join=${invitation}`] })));
+  const [early, late] = hosts;
+  const share = async (text, options) => {
+    const { hash } = await early.addBytes(Buffer.from(text));
+    await early.api('GET', `/blobs/${hash}/ticket`, options);
+    return hash;
+  };
+  const accessOf = async (node) => {
+    const { peers, tickets } = await get(node, '/access');
+    return [peers, tickets.map((it) => it.id)];
+  };
+  const shares = [await share('anonymous'), await share('owner', bearer(early.ownerToken()))];
+  await early.quiet('access', a.id);
+  for (const host of hosts) await host.api('PUT', '/access', { json: { peers: 'anyone' } });
+  await late.kill9();
+  await restart(a);
+  await early.stop();
+  await restart(early);
+  await until('the host has joined', async () => (await get(early, '/cluster')).members?.length === 2);
+  assert.deepEqual(await accessOf(early), ['anyone', shares]);
+  await passwd(a);
+  await restart(late);
+  for (const host of hosts) await host.untilLogged(/the access rule and the shares were undone/);
+  assert.deepEqual(await accessOf(late), ['members', []]);
+  await early.stop();
+  await restart(early);
+  assert.deepEqual(await accessOf(early), [[a.id], [shares[1]]]);
+});
+
+test('an older member is named, and accepts new tokens and invitations', { skip: released.skip }, async (t) => {
+  const a = await start(t, 'a', { args: ['--cluster.max_feature_level=5'] });
+  const old = await start(t, 'old', { program: released.firnd });
+  await formCluster([a, old]);
+  await until('the old member is named', async () => (await get(a, '/credentials')).missing[0]?.reason === 'too_old');
+  await passwd(a);
+  const token = await a.quiet('token', 'new', 'ci', '--cluster', '--days', '1');
+  await a.fails(['token', 'renew', 'ci'], code.failed, /feature level 6/);
+  assert.ok(await accepts(old, token));
+  await a.succeed(['token', 'rm', '--cluster', 'ci']);
+  assert.ok(!await accepts(old, token));
+  await old.fails(['user', 'rm', 'admin', '--revoke'], code.failed, /too old/);
+  await old.succeed(['user', 'rm', 'admin']);
+});

@@ -1,0 +1,152 @@
+// The geometry and the texts of the map, without a browser.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { newGraph, updateGraph } from '../../../web/src/lib/graph.js';
+import { flowsOf, mainSources, smoothed, totalOf, trafficText } from '../../../web/src/lib/map/flows.js';
+import { along, distance, distanceTo } from '../../../web/src/lib/map/geometry.js';
+import { boxOf, overlap } from '../../../web/src/lib/map/labels.js';
+import { layOut } from '../../../web/src/lib/map/layout.js';
+import { mapLinks, mapNode, problemsOf } from '../../../web/src/lib/map/model.js';
+import { arrowAt, captionsOf, clusterStrokes, nodeStrokes } from '../../../web/src/lib/map/scene.js';
+import { siteLinks } from '../../../web/src/lib/site_links.js';
+import { SimulatedCluster } from '../lib/fake_cluster.mjs';
+
+const pairsOf = (list) => list.flatMap((a, i) => list.slice(0, i).map((b) => [a, b]));
+
+/** The input of the scene for a SimulatedCluster. `change` may edit its topology. */
+function inputOf(options, { width = 860, site, change } = {}) {
+  const cluster = new SimulatedCluster(options);
+  const topology = cluster.topology();
+  change?.(topology);
+  const graph = newGraph();
+  updateGraph(graph, topology, 0);
+  const nodes = new Map(cluster.members.map(({ id, consumer, state }) =>
+    [id, mapNode(graph.nodes.get(id), { marks: consumer ? ['consumer'] : [], state, isMember: true }, undefined, 0)]));
+  return { cluster, graph, nodes, layout: layOut([...nodes.values()], width, site), links: mapLinks([...graph.links.values()], nodes),
+    flows: flowsOf(topology, () => true), inBits: false, measure: (text) => 7 * text.length };
+}
+
+test('full members are inside, each site is a sector, and the order of the response does not matter', () => {
+  const { nodes, layout } = inputOf({ nodes: 30, sites: 3, flows: 0 });
+  for (const { id, role, site } of nodes.values()) {
+    const { scale, turn } = layout.places.get(id);
+    assert.equal(scale < 1, role === 'member');
+    assert.equal(layout.sectors.find(({ start, end }) => start < turn && turn < end).name, site);
+  }
+  assert.deepEqual(layOut([...nodes.values()].reverse(), 860).places, layout.places);
+  const members = [...nodes.values()].map((it) => ({ ...it, role: 'member' }));
+  assert.ok([...layOut(members, 860).places.values()].every((it) => it.scale === 1), 'without consumers, there is one ring');
+});
+
+test('nodes stay apart and on the map, for any mix of roles and sites', () => {
+  for (const width of [304, 860]) for (const length of [1, 2, 3, 4, 6, 9, 16, 17, 40])
+    for (const members of [0, 1, 3, 7, length]) for (const sites of [1, 2, 5]) {
+      const what = JSON.stringify({ width, length, members, sites });
+      const { places, discs, height } = layOut(Array.from({ length }, (_, n) =>
+        ({ id: `${n}`, name: `n${n}`, site: `s${n % sites}`, role: n < members ? 'member' : 'consumer' })), width);
+      assert.equal(places.size, length);
+      assert.ok([...places.values()].every(({ x, y, radius }) => Math.min(x, y, width - x, height - y) >= radius), what);
+      assert.ok(pairsOf(discs).every(([a, b]) => distance(a, b) > a.radius + b.radius), what);
+    }
+});
+
+test('a small map draws every link and flow, and each arrow points at its receiver', () => {
+  const input = inputOf({ nodes: 9, sites: 2, flows: 12 });
+  const { lines, arrows } = clusterStrokes(input);
+  const { places, discs } = input.layout;
+  assert.deepEqual(['direct', 'relayed', 'lost'].map((kind) => lines.filter((it) => it.kind === kind).length), [17, 1, 1]);
+  assert.equal(arrows.length, 12);
+  for (const { from, to, curve } of arrows)
+    assert.ok(distance(curve[0], places.get(from)) < 32 && distance(curve.at(-1), places.get(to)) < 32);
+  for (const { curve } of [...lines, ...arrows]) assert.ok(discs.every((it) => distanceTo(curve, it) > it.radius), 'no line crosses a node');
+  assert.ok(arrows[0].width > 2 * arrows.at(-1).width);
+  assert.equal(arrowAt(arrows, along(arrows[0].curve, 0.5)), arrows[0]);
+  assert.equal(arrowAt(arrows, { x: 0, y: 0 }), undefined);
+});
+
+test('a large map sums the flows between sites, away from the full members', () => {
+  const input = inputOf({ nodes: 150, sites: 3, flows: 700 });
+  const { nodes, flows, layout } = input;
+  const strokes = clusterStrokes(input);
+  const sums = strokes.arrows.filter((it) => it.isSum);
+  assert.equal(sums.length, 6);
+  for (const { from, to, bps, curve } of sums) {
+    assert.equal(bps, totalOf(flows.filter((it) => nodes.get(it.from).site === from && nodes.get(it.to).site === to)));
+    assert.ok(layout.discs.every((it) => distanceTo(curve, it) > it.radius + 10));
+  }
+  assert.deepEqual(captionsOf(input, strokes, []).filter((it) => it.place?.barWidth).map((it) => it.lines), [['oslo-33', 'offline']]);
+  const { to: id } = flows[0];
+  assert.equal(nodeStrokes(input, id).arrows.length, flows.filter((it) => it.from === id || it.to === id).length);
+});
+
+for (const [nodes, sites, flows] of [[3, 0, null], [6, 2, 6], [12, 3, 20], [30, 0, 90], [30, 3, 90], [60, 12, null], [300, 5, 1800]])
+  test(`no label overlaps with ${nodes} nodes in ${sites} sites, and the dead node has one`, () => {
+    for (const width of [860, 660, 334]) {
+      const input = inputOf({ nodes, sites, flows }, { width });
+      const strokes = clusterStrokes(input);
+      const captions = captionsOf(input, strokes, []);
+      const marks = [...input.layout.places.values()].map(boxOf);
+      assert.deepEqual(captions.filter((a) => [...captions, ...marks].some((b) => a !== b && overlap(a, b))).map((it) => it.lines), [], `at ${width}`);
+      assert.ok(captions.some((it) => it.lines[0] === input.cluster.special.dead.name), `at ${width}`);
+      assert.ok(!strokes.arrows.some((it) => /NaN/.test(it.shaft + it.head)));
+    }
+  });
+
+test('the problems name the dead node and each relayed or lossy link', () => {
+  const { nodes, links, graph } = inputOf({ nodes: 9, sites: 2, flows: 0 }, { change(topology) { topology.links[0].loss = 0.3; } });
+  assert.deepEqual(problemsOf(nodes, links).map(({ who, text }) => `${who}: ${text}`),
+    ['lisbon-03: offline', 'berlin-01 – lisbon-02: no direct path, relayed', 'berlin-01 – berlin-02: 30 % loss']);
+  assert.deepEqual(siteLinks([...graph.links.values()]).map((it) => [it.sites, it.word]), [['berlin – lisbon', 'slow']]);
+});
+
+test('many slow links are one problem with their common node, and the worst are drawn', () => {
+  const input = inputOf({ nodes: 30, sites: 3, flows: 0 }, { change({ nodes: [{ id }], links }) {
+    for (const [i, link] of links.filter((it) => [it.from, it.to].includes(id)).slice(0, 5).entries()) link.rtt_ms = 500 + i;
+  } });
+  assert.deepEqual(problemsOf(input.nodes, input.links).at(-1), { tone: 'warn', who: '5 slow links', text: 'all of them end at berlin-01' });
+  assert.deepEqual(clusterStrokes(input).lines.filter((it) => it.kind === 'poor').map((it) => /\d+/.exec(it.text)[0]), ['504', '503', '502']);
+});
+
+test('a node that feeds its site has a name, and a small sum is a thin arrow between the names of sites', () => {
+  const input = inputOf({ nodes: 150, sites: 3, flows: 0 });
+  const [[origin], [feeder, ...fed]] = ['berlin', 'lisbon'].map((site) =>
+    [...input.nodes.values()].filter((it) => it.site === site && it.role === 'consumer' && !it.tone));
+  input.flows = [[origin, feeder], ...fed.map((it) => [feeder, it])].map(([from, to]) => ({ from: from.id, to: to.id, bps: 1000 }));
+  const strokes = clusterStrokes(input);
+  const captions = captionsOf(input, strokes, []);
+  assert.ok(captions.some((it) => it.lines[0] === feeder.name));
+  assert.deepEqual(captions.filter((it) => it.kind === 'sum').flatMap((it) => it.lines), ['berlin', 'lisbon']);
+  assert.ok(strokes.arrows.find((it) => it.isSum).width <= strokes.arrows.at(-1).width);
+});
+
+test('the flows of an older node come from its links, without acknowledgements', () => {
+  const links = [{ from: 'a', to: 'b', rx_bps: 9e6, tx_bps: 1e5 }, { from: 'a', to: 'c', rx_bps: 300, tx_bps: 300 }];
+  assert.deepEqual(flowsOf({ links }, () => true), [{ from: 'b', to: 'a', bps: 9e6 }]);
+  assert.deepEqual(flowsOf({ links }, (id) => id !== 'b'), []);
+  assert.deepEqual(flowsOf({ links, flows: [] }, () => true), []);
+});
+
+test('a flow that pauses for one reading stays, unless all traffic has ended', () => {
+  const [steady, bursty] = [{ from: 'a', to: 'b', bps: 100 }, { from: 'b', to: 'a', bps: 80 }];
+  assert.deepEqual(smoothed([steady, bursty], [steady]), [steady, { ...bursty, bps: 40 }]);
+  assert.deepEqual(smoothed([], [steady]), [steady]);
+  assert.deepEqual(smoothed([steady], []), []);
+});
+
+test('the sentence gives the share that the consumers send each other, and claims nothing that is unknown', () => {
+  const nodes = new Map(['m', 'a', 'b'].map((id) => [id, { id, name: id, role: id === 'm' ? 'member' : 'consumer' }]));
+  const flows = [{ from: 'a', to: 'b', bps: 600 }, { from: 'm', to: 'b', bps: 300 }, { from: 'm', to: 'a', bps: 100 }];
+  const text = (some, source, rollout) => trafficText(some, nodes, { inBits: false, source, rollout }).replace('\u00a0', ' ');
+  assert.equal(text(flows, 'hosts'), 'The total traffic is 1000 B/s. The hosts send each other 60 % of it.');
+  assert.equal(text(flows.slice(2), 'hosts'), 'm is sending 100 B/s to a.');
+  assert.equal(text([], 'hosts', { name: 'web', version: '2', bytes_fetched: 8, bytes_from_consumers: 6 }),
+    'No data is moving. So far, the hosts sent each other 75 % of the data for web:2.');
+  assert.match(text([], 'links'), /does not report/);
+  assert.match(text([], 'none'), /^Measuring/);
+});
+
+test('a crowded map keeps the main source of each node, and the origin', () => {
+  const flows = ['ab', 'bc', 'ca', 'ba', 'ma'].map(([from, to], i) => ({ from, to, bps: 9 - i }));
+  assert.deepEqual(mainSources(flows, 1).map((it) => it.from + it.to), ['ab', 'bc', 'ca', 'ma']);
+});

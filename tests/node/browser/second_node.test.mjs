@@ -1,0 +1,138 @@
+// The dashboard of a node that did not add the content itself.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { assertAccessible, assertCalm, goTo, missing, openBrowser, openContext, openPage, overflow, press }
+  from '../lib/browser.mjs';
+import { admit, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
+import { configHelpers } from '../lib/configs.mjs';
+import { pattern } from '../lib/content.mjs';
+import { until } from '../lib/wait.mjs';
+
+const INTERNAL = /image-rollout:|image-lease:|\b(image|pinned):web|config:nginx/;
+
+test('the second node', { skip: missing }, async (t) => {
+  const [atlas, birch, host] = await startNodes(t, ['atlas', 'birch', 'host']);
+  const { folderOf, put } = configHelpers(t);
+  const dir = folderOf({ 'photos/1.jpg': '1', 'photos/2.jpg': '2', 'motd.txt': 'hello', 'my notes': 'notes', 'lan.txt': 'lan' });
+  for (const name of ['photos', 'motd.txt', 'my notes', 'lan.txt']) await atlas.quiet('add', join(dir, name));
+
+  const context = await openContext(t, await openBrowser(t));
+  const page = await openPage(context, birch.url('/#/api'));
+  const open = async (node, address, token) => {
+    await page.goto('about:blank');
+    await context.setExtraHTTPHeaders(token ? { authorization: `Bearer ${token}` } : {});
+    await page.goto(node.url(`/#/${address}`));
+  };
+  const offers = page.getByRole('region', { name: 'On other nodes' });
+  const shows = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+  const fetchByName = async (name) => {
+    await page.getByLabel('Name, ticket or hash').fill(name);
+    await press(page, 'Fetch');
+  };
+  const capture = (name) => process.env.SCREENSHOTS &&
+    page.screenshot({ path: join(process.env.SCREENSHOTS, `second-${name}.png`), fullPage: true });
+
+  await t.test('without a cluster, a complete name finds the file of a neighbour', async () => {
+    await birch.connect(atlas.peer);
+    await untilLinked(birch, atlas);
+    await goTo(page, 'Files');
+    await page.getByLabel('Filter by name').fill('lan.txt');
+    await shows('.offers', /lan\.txt.*atlas.*any neighbour can offer any content/s);
+    await capture('neighbour');
+    await press(offers, 'Fetch lan.txt');
+    await shows('.blob', 'lan.txt');
+    assert.match((await birch.terminal(['peer', 'atlas'])).screen, /cluster +this node is not in a cluster/);
+  });
+
+  await formCluster([birch, atlas]);
+  await admit(birch, host, '--consumer');
+  await untilLinked(atlas, birch, host);
+  const operator = await birch.newToken('operator', 'operator');
+
+  await t.test('a login lists the files that only other members have', async () => {
+    await open(birch, 'files', operator);
+    await shows('.offers', 'motd.txt');
+    assert.deepEqual(await offers.getByRole('rowheader').allInnerTexts(), ['my notes', 'motd.txt', 'photos']);
+    await capture('list');
+    await assertAccessible(page);
+    await page.setViewportSize({ width: 360, height: 720 });
+    await until('the page fits a phone', async () => await overflow(page) <= 0);
+    await capture('phone');
+    await page.setViewportSize({ width: 1280, height: 720 });
+    await press(offers, 'Fetch photos');
+    await shows('.blob', /photos.*2 files/s);
+    await offers.getByText('photos').waitFor({ state: 'detached' });
+  });
+
+  for (const [who, node] of [['a user without a login', birch], ['a consumer', host]])
+    await t.test(`${who} searches and fetches by name`, async () => {
+      await open(node, 'transfers');
+      await fetchByName('my note');
+      await shows('.form-error', 'No online node offers a file named “my note”');
+      await fetchByName('my notes');
+      await page.fill('#find', 'motd.txt');
+      await page.getByRole('link', { name: 'motd.txt File on atlas' }).click();
+      await shows('.offers tr', 'motd.txt');
+      await page.getByLabel('Filter by name').fill('');
+      await shows('.blob', 'my notes');
+      await shows('.offers', 'Enter a complete name');
+      assert.equal(await offers.getByRole('row').count(), 0);
+    });
+
+  await t.test('a download over HTTP is listed, and a 404 needs no attention', async () => {
+    await atlas.addBytes(pattern(50_000), { tag: 'nightly' });
+    const { hash } = await atlas.addBytes(pattern(60_000));
+    for (const [path, status] of [['tags/nightly/content', 200], [`blobs/${hash}`, 200], [`blobs/${'ab'.repeat(32)}`, 404]]) {
+      const response = await fetch(birch.url(`/api/v1/${path}?fetch=peers`));
+      await response.arrayBuffer();
+      assert.equal(response.status, status);
+    }
+    const listed = (q) => until(`${q} is listed`, async () => (await birch.api('GET', `/files?q=${q}`)).items[0]);
+    assert.equal((await listed('night')).name, 'nightly');
+    assert.equal((await listed(hash)).cached, true);
+    await open(birch, '');
+    await shows('.happened', 'could not be fetched');
+    await shows('.verdict', 'Healthy');
+  });
+
+  await t.test('no page or terminal shows the tag of a hold', async () => {
+    await birch.quiet('cluster', 'label', 'host', 'role=hv');
+    const { hash } = await birch.addImage('web:1');
+    await birch.quiet('images', 'pin', 'web:1');
+    await put(birch, 'nginx', { a: 'a' });
+    await birch.quiet('images', 'promote', 'web:1', 'stable');
+    await birch.quiet('images', 'rollout', 'web:stable', '--where', 'role=hv');
+    await until('the host has the image', async () => (await host.api('GET', '/tags')).items.length > 0);
+    for (const [node, address, text] of [[host, `files/${hash}`, 'rollout of web:stable'], [host, 'events', 'web:stable is kept'],
+      [host, '', /web:\w+ was fetched/], [birch, `files/${hash}`, 'replica of web:1']]) {
+      await open(node, address);
+      await shows('main', text);
+      assert.doesNotMatch(await page.locator('main').innerText(), INTERNAL);
+    }
+    assert.match((await host.terminal(['ls'])).screen, /\(rollout of web:stable\)/);
+    assert.doesNotMatch((await birch.terminal(['ls'])).screen, INTERNAL);
+    assert.match(await host.output(['ls']), /image-rollout:web:stable:current/, 'scripts still get the tag');
+  });
+
+  await t.test('a new tab shows earlier events', async () => {
+    await open(birch, '');
+    await shows('.happened', 'web:stable was moved to 1');
+    assertCalm(page);
+  });
+
+  await t.test('an offline member precedes its symptoms', async () => {
+    await atlas.addImage('lonely:1');
+    await until('birch knows the replica', async () => (await birch.api('GET', '/images?name=lonely')).items[0]?.replicas.online);
+    await atlas.stop();
+    await until('the image is unreadable', async () =>
+      (await birch.api('GET', '/findings')).items.some((it) => it.code === 'images_unreadable'));
+    await open(birch, '', operator);
+    await shows('.verdict', /Members are offline: atlas, and there/);
+    await capture('offline');
+    assert.match((await birch.terminal(['status'])).screen, /birch is degraded: 1 of 3 members is offline: atlas; images/);
+    await goTo(page, 'Files');
+    await shows('.offers', 'The files of atlas could not be listed.');
+  });
+});

@@ -1,0 +1,223 @@
+// A document behaves as a map, although iroh's protocol lets an entry remove longer keys.
+// SEED and ROUNDS select other and longer runs of the comparison with a model.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+
+import { admit, formCluster, startNode, startNodes, untilLinked } from '../lib/cluster.mjs';
+import { random } from '../lib/content.mjs';
+import { arrives, FirnDoc, IrohDoc } from '../lib/docs.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { Iroh035 } from '../lib/iroh.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { until } from '../lib/wait.mjs';
+
+const released = releasedPrograms('0.6.0');
+const SEED = Number(process.env.SEED ?? 1);
+const ROUNDS = Number(process.env.ROUNDS ?? 4);
+const KEYS = ['h', 'h1', 'h10', 'h100', 'h101', 'h11', 'h2', 'h2/', 'h2/a', 'h20', 'i'];
+
+const list = async (doc, query = '') =>
+  (await doc.node.api('GET', `/docs/${doc.name}/entries?values=true${query}`)).items;
+const values = async (doc, query) => Object.fromEntries((await list(doc, query)).map((e) => [e.key, e.value]));
+const postLines = (doc, lines, query = '') =>
+  doc.node.call('POST', `${doc.path}/entries${query}`, { body: JSON.stringify(lines) });
+
+async function untilEqual(read, expected) {
+  await until('the document has the expected values', async () => isDeepStrictEqual(await read(), expected))
+    .catch(async () => assert.deepEqual(await read(), expected));
+}
+
+/** Apply a line of an import to `view`, and its effect to `merged`. Returns the status of that request. */
+function applyLine({ key, value, prefix }, view, merged) {
+  const isNew = !(key in view);
+  const named = Object.keys(view).filter((each) => (prefix ? each.startsWith(key) : each === key));
+  for (const map of [view, merged]) {
+    for (const each of named) delete map[each];
+    if (value) map[key] = value;
+  }
+  if (value) return isNew ? 201 : 200;
+  return named.length > 0 ? 204 : 404;
+}
+
+test(`three writers agree with a map through partitions and restarts (seed ${SEED})`, async (t) => {
+  const next = random(SEED);
+  const pick = (items) => items[Math.floor(next() * items.length)];
+  const nodes = await Promise.all([0, 1, 2].map(() => Firnd.start(t)));
+  const writers = [await FirnDoc.create(nodes[0], 'map')];
+  const ticket = await writers[0].share('write');
+  for (const node of nodes.slice(1)) writers.push(await FirnDoc.join(node, ticket, 'map'));
+  const iroh = await Iroh035.start(t, { docs: true });
+  const stock = await IrohDoc.join(iroh, ticket);
+  const old = !released.skip && await FirnDoc.join(await Firnd.start(t, { program: released.firnd }), ticket, 'map');
+  const merged = {};
+  const timestamps = new Map();
+  let serial = 0;
+
+  const drawLine = () => ({ key: pick(KEYS), prefix: next() < 0.2,
+    ...next() < 0.7 ? { value: `v${serial++}` } : { delete: true } });
+  const sync = (doc, node) => until('the sync succeeds', () => doc.sync(node.peer).then(() => true, () => false));
+
+  async function check(doc, view) {
+    await untilEqual(() => values(doc), view);
+    if (doc !== old) {
+      const { keys, value_bytes: bytes } = await doc.info();
+      assert.deepEqual([keys, bytes], [Object.keys(view).length, Object.values(view).join('').length]);
+    }
+    for (const { key, value, timestamp } of await list(doc)) {
+      assert.equal(timestamp, timestamps.get(value) ?? timestamp, `${key} has a new timestamp`);
+      timestamps.set(value, timestamp);
+    }
+  }
+
+  async function change(doc, view) {
+    const lines = Array.from({ length: pick([1, 1, 5]) }, drawLine);
+    const statuses = lines.map((line) => applyLine(line, view, merged));
+    const [{ key, value, prefix }] = lines;
+    if (lines.length > 1) {
+      const { errors } = (await postLines(doc, lines)).body;
+      assert.deepEqual(errors.map((e) => e.line), statuses.flatMap((status, i) => (status === 404 ? [i + 1] : [])));
+    } else {
+      const path = `${doc.path}/entries/${key}?prefix=${prefix}`;
+      assert.equal((await doc.node.call(value ? 'PUT' : 'DELETE', path, { body: value })).status, statuses[0], path);
+    }
+  }
+
+  for (let round = 0; round < ROUNDS; round++) {
+    const isolated = pick(writers);
+    const linked = writers.filter((doc) => doc !== isolated);
+    const sides = [{ docs: [isolated], view: { ...merged } }, { docs: linked, view: { ...merged } }];
+    await isolated.node.api('POST', '/p2p/stop');
+    for (let step = 0; step < 16; step++) {
+      const { docs, view } = pick(sides);
+      await change(pick(docs), view);
+      if (docs === linked) await sync(linked[0], linked[1].node);
+      for (const doc of docs) await check(doc, view);
+    }
+    if (round % 2 === 0) await isolated.node.killAndRestart({ samePort: true });
+    else await isolated.node.api('POST', '/p2p/start');
+    for (const doc of linked) await sync(isolated, doc.node);
+    for (const doc of writers) await check(doc, merged);
+
+    if (old) {
+      await sync(isolated, old.node);
+      await check(old, merged);
+    }
+    await untilEqual(async () => {
+      await sync(isolated, { peer: `${iroh.id}@${iroh.addresses[0]}` });
+      return Promise.all(KEYS.map(async (key) => (await stock.get(key))?.toString()));
+    }, KEYS.map((key) => merged[key]));
+  }
+});
+
+test('keys that are prefixes of each other, on one node', async (t) => {
+  const node = await Firnd.start(t);
+
+  await t.test('a chain can be written from its longest key, and reuses its authors after a restart', async () => {
+    const doc = await FirnDoc.create(node, 'chain');
+    const keys = Array.from({ length: 40 }, (_, i) => 'k'.repeat(40 - i));
+    const write = async (value) => {
+      await doc.putAll(keys.map((key) => [key, value]));
+      assert.deepEqual(await values(doc), Object.fromEntries(keys.map((key) => [key, value])));
+      return (await list(doc)).map((e) => e.author);
+    };
+    const authors = await write('first');
+    await node.stopAndRestart();
+    assert.deepEqual(await write('second'), authors);
+    assert.equal((await node.api('GET', '/authors')).items.length, 1);
+  });
+
+  await t.test('an explicit author reads its own latest writes', async () => {
+    const doc = await FirnDoc.create(node, 'explicit');
+    const author = `author=${(await node.api('POST', '/authors', { json: {} })).id}`;
+    await postLines(doc, [...['a', 'ab', 'abc'].map((key) => ({ key, value: 'old' })), { key: 'ab', delete: true }],
+      `?${author}`);
+    const written = await node.api('PUT', `/docs/explicit/entries/a?${author}`, { body: 'new' });
+    assert.equal(written.author, (await list(doc))[0].author);
+    await doc.put('a', 'of the default author');
+    assert.deepEqual(await values(doc, `&${author}`), { a: 'new', abc: 'old' });
+    const { next } = await node.api('GET', `/docs/explicit/entries?${author}&limit=1`);
+    assert.deepEqual(await values(doc, `&${author}&cursor=${next}`), { abc: 'old' });
+    assert.equal(String(await node.api('GET', `/docs/explicit/entries/a?${author}`)), 'new');
+    assert.equal((await node.call('GET', `${doc.path}/entries/ab?${author}`)).status, 404);
+  });
+
+  await t.test('a prefix deletion obeys its condition, reports each key, and frees the values', async () => {
+    const doc = await FirnDoc.create(node, 'prefix');
+    await doc.putAll(['a', 'a1', 'a10'].map((key) => [key, key]));
+    const { next } = await node.api('GET', '/docs/prefix/events?wait=0');
+    const refused = await node.call('DELETE', `${doc.path}/entries/a?prefix=true`, { headers: { 'if-match': '"0"' } });
+    assert.equal(refused.status, 412);
+    await postLines(doc, [{ key: 'a2', value: 'x' }, { key: 'a', delete: true, prefix: true }, { key: 'b', value: 'x' }]);
+    const { events } = await node.api('GET', `/docs/prefix/events?wait=0&since=${next}`);
+    assert.deepEqual(events.map(({ data }) => `${data.key}:${data.size}`), ['a2:1', 'a2:0', 'a10:0', 'a1:0', 'a:0', 'b:1']);
+    assert.equal((await doc.info()).entries, 1);
+  });
+
+  await t.test("a terminal counts keys, and a pipe also the entries that another author hides", async () => {
+    const doc = await FirnDoc.create(node, 'counted');
+    await doc.putAll(['a1', 'a2', 'b'].map((key) => [key, 'up']));
+    const { id } = await node.api('POST', '/authors', { json: {} });
+    await postLines(doc, [{ key: 'a', delete: true, prefix: true }], `?author=${id}`);
+    const shown = async () => (await node.terminal(['docs', 'ls'], { columns: 120 })).screen;
+    assert.match(await shown(), / KEYS [^]*^counted .* write +1 +2 B /m);
+    assert.match(await node.output(['docs', 'ls']), /^counted\t\w+\twrite\t3\t6\t/m);
+  });
+
+  await t.test('a prefix may end with the greatest byte', async () => {
+    const doc = await FirnDoc.create(node, 'bytes');
+    await doc.putAll([[0x61], [0x61, 0xff, 0xff], [0x62], [0xff, 0xff, 1]].map((key) => [key, 'x']));
+    for (const prefix of [[0x61, 0xff], [0xff]]) await doc.delete(prefix);
+    assert.deepEqual(await values(doc), { a: 'x', b: 'x' });
+  });
+});
+
+test('a document that 0.6.0 has stored becomes a map', { skip: released.skip }, async (t) => {
+  const node = await Firnd.start(t, { program: released.firnd });
+  const doc = await FirnDoc.create(node, 'old');
+  await doc.putAll(['h1', 'h10', 'h1', 'h20', 'x/1'].map((key) => [key, 'old']));
+  await doc.delete('x/');
+  await node.stopAndRestart({ program: process.env.FIRND });
+  await postLines(doc, [{ key: 'h1', delete: true }, ...['h2', 'x', 'x/2'].map((key) => ({ key, value: 'new' }))]);
+  assert.deepEqual(await values(doc), { h10: 'old', h2: 'new', h20: 'old', x: 'new', 'x/2': 'new' });
+});
+
+test('in a cluster', async (t) => {
+  const [a, b, outsider] = await startNodes(t, ['a', 'b', 'outsider']);
+  await formCluster([a, b]);
+  await untilLinked(a, b);
+
+  await t.test("a member receives the writes to an outsider's document by gossip", async () => {
+    const theirs = await FirnDoc.create(outsider, 'theirs');
+    const ours = await FirnDoc.join(a, await theirs.share('write'), 'theirs');
+    await until('the outsider is a neighbour', async () => (await ours.syncedWith(outsider.id))?.neighbor);
+    await theirs.put('key', 'value');
+    await arrives(ours, 'key', 'value');
+  });
+
+  await t.test("a guest can fetch the value of an explicit author's auxiliary", async () => {
+    const doc = await FirnDoc.create(a, 'explicit');
+    const { id } = await a.api('POST', '/authors', { json: {} });
+    await postLines(doc, [{ key: 'h10', value: 'long' }, { key: 'h1', value: 'short' }], `?author=${id}`);
+    await arrives(await FirnDoc.join(outsider, await doc.share('read'), 'explicit'), 'h1', 'short');
+  });
+
+  await t.test("other nodes treat a member's auxiliary author as that member", async () => {
+    const doc = await FirnDoc.create(a, 'ours');
+    await doc.putAll([['h1', 'first'], ['h10', 'second'], ['h1', 'third']]);
+    const copy = await FirnDoc.join(b, await doc.share('read'), 'ours');
+    const untilAttributed = () => untilEqual(() => values(copy, `&author=${doc.author}`), { h1: 'third', h10: 'second' });
+    await untilAttributed();
+    await b.stopAndRestart({ samePort: true });
+    await untilAttributed();
+
+    const consumer = new FirnDoc(await admit(a, await startNode(t), '--consumer'), 'metadata');
+    await new FirnDoc(a, 'metadata').putAll([['h20', 'up'], ['h2', 'up']]);
+    await untilEqual(() => values(consumer), { h2: 'up', h20: 'up' });
+    await assert.rejects(consumer.delete('h'), { status: 403 });
+
+    await a.stop();
+    await arrives(await FirnDoc.join(outsider, await copy.share('read'), 'ours'), 'h1', 'third');
+  });
+});

@@ -1,0 +1,80 @@
+// A node removes the copies of deleted versions that it has fetched by itself, and no others.
+
+import assert from 'node:assert/strict';
+import { realpathSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { admit, formCluster } from '../lib/cluster.mjs';
+import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { hasFile, hasReplica, sql, untilDeleted } from '../lib/stored.mjs';
+import { until } from '../lib/wait.mjs';
+
+const start = (t, name, env) =>
+  startWithNbd(t, { cluster: '', discovery: ['exchange'], env, args: [`--node.name=${name}`, `--node.labels=role=${name}`] });
+const pathOf = ({ ref }) => `/images/${ref.replace(':', '/')}`;
+const tagsOf = async (node, { hash }) => (await sql(node, 'SELECT name FROM tags WHERE lower(hex(hash)) = ?', hash)).flat();
+
+test('a consumer removes only the unused copies that its rollout has fetched', async (t) => {
+  const [member, host] = await Promise.all([start(t, 'member'), start(t, 'host')]);
+  await formCluster([member]);
+  await admit(member, host, '--consumer');
+  await member.succeed(['images', 'rollout', 'os:stable', '--where', 'role=host']);
+  const fetch = ({ hash }) => host.fetch({ hash, peers: [member.peer], keep: 'cache' });
+  const os = {};
+  for (const version of ['early', 'late', 'added', 'shared', 'twin', 'open', 'base', 'lost', 'first', 'second', 'current']) {
+    os[version] = await member.addImage(`os:${version}`, 20_480);
+    if (version === 'early') await fetch(os.early);
+    await member.succeed(['images', 'promote', `os:${version}`, 'stable']);
+    await until(`the host holds ${version}`, async () => (await tagsOf(host, os[version])).length > 0);
+    if (version === 'added') await host.api('POST', '/blobs?keep=cache', { body: os.added.bytes });
+  }
+  await fetch(os.late);
+  await host.api('GET', `/blobs/${os.shared.hash}/ticket`);
+  await member.api('PUT', '/images/other/1', { body: os.twin.bytes });
+  const overlay = join(realpathSync(tempDir(t)), 'vm');
+  writeFileSync(overlay, 'an overlay');
+  await host.succeed(['images', 'overlay', '--register', 'os:base', overlay]);
+  await (await NbdClient.open(t, host.socket, 'os:open')).read(0, 512);
+
+  // Both catalogues lose one version without a tombstone, as in a restore.
+  await Promise.all([host.stop(), member.stop()]);
+  for (const node of [host, member]) await sql(node, 'DELETE FROM doc_entries WHERE CAST(key AS TEXT) LIKE ?', 'image/os/lost/%');
+  await member.restart({ samePort: true });
+  const { first, second, ...kept } = os;
+  for (const image of [os.early, os.late, os.added, os.shared, os.twin, os.open, os.base, first]) await member.api('DELETE', pathOf(image));
+  await host.restart({ samePort: true });
+  await untilDeleted(host, [first.hash]);
+  // Only a later pass can remove this copy, so the first pass has then ended.
+  await member.api('DELETE', pathOf(second));
+  await untilDeleted(host, [second.hash]);
+  assert.deepEqual(Object.keys(kept).filter((version) => !hasFile(host, kept[version])), []);
+});
+
+test('a full member removes a fetched replica a day after the deletion', async (t) => {
+  const clock = join(tempDir(t), 'clock');
+  const setHours = (hours) => {
+    writeFileSync(`${clock}.new`, String(hours * 3600));
+    renameSync(`${clock}.new`, clock);
+  };
+  const env = { LD_PRELOAD: process.env.AHEAD_CLOCK, CLOCK_AHEAD: clock,
+    ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0` };
+  setHours(0);
+  const [origin, holder] = await Promise.all([start(t, 'origin', env), start(t, 'holder', env)]);
+  await formCluster([origin, holder]);
+  const images = [await origin.addImage('os:1'), await origin.addImage('os:2'), await origin.addImage('os:3')];
+  for (const image of images) await origin.api('PUT', `${pathOf(image)}/placement`, { json: { replicas: 'all' } });
+  for (const image of images) await until('the holder has its replica', () => hasReplica(holder, image));
+  // These keys fill the first page of the search for tombstones.
+  for (let i = 0; i < 130; i++) await origin.addImage(`padding:${i}`, 512);
+  for (const [image, hours] of [[images[0], 0], [images[1], 2], [images[2], 25]]) {
+    setHours(hours);
+    await origin.api('DELETE', pathOf(image));
+    await until('the holder releases its replica', async () => (await tagsOf(holder, image)).length === 0);
+  }
+  await untilDeleted(holder, [images[0].hash]);
+  await holder.succeed(['images', 'add', 'os:2', images[1].hash]);
+  assert.deepEqual(images.map((image) => hasFile(holder, image)), [false, true, true]);
+  assert.ok(hasFile(origin, images[0]), 'the uploaded file stays cached');
+});

@@ -1,0 +1,246 @@
+// The data of clusters of 0.2.0 to 0.4.0 open completely.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { readlinkSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { code } from './lib/cli.mjs';
+import { clusterOf, startNode } from './lib/cluster.mjs';
+import { noise } from './lib/content.mjs';
+import { digest } from './lib/origin.mjs';
+import { asOwner, releasedData, unpackReleased } from './lib/released.mjs';
+import { tempDir } from './lib/scope.mjs';
+import { checkCluster, get, readText, restrict, untilResponses, WEB_PORT } from './lib/stored_cluster.mjs';
+import { uploadFiles } from './lib/uploads.mjs';
+import { until } from './lib/wait.mjs';
+
+const isValid = ({ expires }) => Date.parse(expires) > Date.now();
+
+/** The clusters of 0.2.0 and 0.3.0 have these in common. */
+async function checkBasics({ a, b, c, out }, stored) {
+  for (const node of [a, b, c]) {
+    assert.equal(await node.output(['docs', 'get', 'cluster-config', 'motd']), 'hello');
+    await until('the shared setting applies', async () =>
+      (await get(node, '/limits')).upload_bytes_per_s === 77 << 20);
+  }
+  assert.deepEqual((await a.quiet('kv', 'ls', 'many/')).split('\n'),
+    Array.from({ length: 300 }, (_, i) => `many/${i}`)
+      .filter((key) => !key.match(stored.deleted_keys)).sort());
+  assert.ok(statSync(join(out, 'folder/bin/run')).mode & 0o100);
+  assert.equal(readlinkSync(join(out, 'folder/link')), 'readme.txt');
+  assert.ok(statSync(join(out, 'folder/nothing')).isDirectory());
+  assert.match(await c.output(['images', 'ls', '--os', 'linux', '--label', 'team=web']),
+    /debian/);
+}
+
+/** The token may read `path`, and no files. */
+async function checkLogins(node, { token, path, users, password }) {
+  const status = async (...call) => (await node.call(...call)).status;
+  const headers = { authorization: `Bearer ${token}` };
+  assert.equal(await status('GET', path, { headers }), 200);
+  assert.equal(await status('GET', '/api/v1/blobs', { headers }), 403);
+  assert.equal(await status('GET', '/api/v1/blobs'), 401);
+  for (const user of users) await node.api('POST', '/session', { json: { user, password } });
+}
+
+test('a cluster of 0.2.0 has all its data, before and after its level rises', async (t) => {
+  const top = unpackReleased(tempDir(t), '0.2.0', 'cluster');
+  const stored = releasedData('0.2.0');
+  await checkCluster(t, top, stored, async (start) => {
+    const { b } = start;
+    await checkBasics(start, stored);
+    await checkLogins(b,
+      { token: readText(top, 'scraper'), path: '/metrics', users: ['admin'], password: stored.password });
+    assert.match(await b.output(['audit']), /prometheus/);
+  });
+});
+
+async function checkImages({ a, b, c, out, isRestart }, stored) {
+  const { hash } = await get(a, '/images/debian/1.1');
+  for (const node of [a, b, c])
+    assert.ok((await get(node, `/blobs/${hash}/status`)).allocated_bytes < 3 << 20, 'it is sparse');
+  assert.ok(statSync(join(out, 'latest')).blocks * 512 < 4 << 20, 'the download is sparse');
+  assert.notEqual((await get(c, `/cluster/members/${b.id}/drain`)).state, 'none');
+  // The origin no longer has the image. A node ignores the record of an import from the future.
+  // This comes last, because an import measures allocated_size again, on this file system.
+  const { url, checksum } = stored.together.c['/images/imported/1'].origin;
+  if (isRestart && Date.now() / 1000 > stored.made + 600)
+    await c.succeed(['images', 'add', 'imported:1', url, '--checksum', checksum]);
+}
+
+async function checkConfigurations({ a, b, c, isRestart }, stored, cwd) {
+  for (const [i, text] of stored.revisions.entries()) {
+    const input = await get(b, `/configs/nginx/content?format=tar&revision=${i + 1}`);
+    const extract = (path) => execFileSync('tar', ['-xOf', '-', path], { input });
+    assert.equal(String(extract('gzip.conf')), text);
+    assert.equal(digest(extract('sites/default')), stored.site);
+  }
+  const follow = () => c.succeed(
+    ['follow', 'nginx', 'applied', '--once', '--exec', 'echo $FIRN_FOLLOW_REVISION >>reloads'], { cwd });
+  await follow();
+  assert.equal(readText(cwd, 'reloads'), stored.reloads, 'the follower knows its revision');
+  if (!isRestart) return;
+  // Without its state, the follower would take its own files for local edits.
+  await a.succeed(['publish', '--rollback', 'nginx', '1']);
+  await until('c has the rollback', async () => (await get(c, '/configs/nginx')).revision === 5);
+  await follow();
+  assert.equal(readText(cwd, 'applied/gzip.conf'), stored.revisions[0]);
+}
+
+/** The first start sends another part, and the second the rest. */
+async function checkUpload(node, { path, length, offset, sha256: sum, result }, isRestart) {
+  const rest = noise(length - offset);
+  const [begin, end] = isRestart ? [100_000, rest.length] : [0, 100_000];
+  assert.equal((await get(node, path)).offset, offset + begin);
+  await node.api('PATCH', path, { body: rest.subarray(begin, end), headers: {
+    'tus-resumable': '1.0.0', 'content-type': 'application/offset+octet-stream',
+    'upload-offset': offset + begin,
+  } });
+  if (!isRestart) return;
+  const content = await node.getBytes((await get(node, result)).hash);
+  assert.equal(digest(content.subarray(0, offset)), sum);
+  assert.ok(content.subarray(offset).equals(rest));
+}
+
+/** The share and the invitations must work until they expire, and be refused afterwards. */
+async function checkAdmission({ t, a, b, c, out, isRestart }, stored, secrets) {
+  const { share, unshared, invitations } = stored;
+  const admits = (name) => name !== 'revoked' && isValid(invitations[name]);
+  const lists = async (node, path, item) => restrict((await get(node, path)).items, [item]).length > 0;
+  assert.equal(await lists(c, '/shares', share), isValid(share));
+  for (const [name, invitation] of Object.entries(invitations))
+    assert.equal(await lists(b, '/cluster/invitations', invitation), admits(name), name);
+  const outsider = await startNode(t);
+  const downloads = async (hash) =>
+    (await outsider.cli(['get', hash, '--peer', c.peer, '-o', join(out, hash)])).code === code.ok;
+  assert.deepEqual([await downloads(share.id), await downloads(unshared)], [isValid(share), false]);
+  if (!isRestart) return;
+
+  for (const [name, { ephemeral }] of Object.entries(invitations)) {
+    const node = await startNode(t, { name });
+    const joined = await node.cli(['cluster', 'join', secrets[name]]);
+    assert.equal(joined.code === code.ok, admits(name), `${name}: ${joined.err}`);
+    if (!admits(name)) continue;
+    const { role } = await until('a lists the new member', async () =>
+      (await clusterOf(a)).members.find(({ id }) => id === node.id));
+    assert.equal(role === 'ephemeral', ephemeral);
+  }
+}
+
+test('a cluster of 0.3.0 has all its data', async (t) => {
+  const top = unpackReleased(tempDir(t), '0.3.0', 'cluster');
+  const stored = releasedData('0.3.0');
+  const secrets = JSON.parse(readText(top, 'secrets.json'));
+  // On any date and machine, the uploads expire tomorrow and were written before a reboot.
+  for (const path of ['a', 'b', 'c'].flatMap((name) => uploadFiles({ dir: join(top, name) }, '.json'))) {
+    writeFileSync(path,
+      JSON.stringify({ ...JSON.parse(readText(path)), expires_ms: Date.now() + 86_400_000, boot: '' }));
+  }
+  const web = createServer((req, res) => res.end(`service ${req.url}`)).unref();
+  await once(web.listen(WEB_PORT, '127.0.0.1'), 'listening');
+
+  await checkCluster(t, top, stored, async (start) => {
+    const { b, isRestart } = start;
+    await checkBasics(start, stored);
+    await checkLogins(b,
+      { token: secrets.token, path: '/api/v1/configs', users: ['admin', 'anna'], password: stored.password });
+    await until('b can call the service of c', async () => String(
+      (await b.call('GET', '/api/v1/services/inventory/call/hosts', asOwner(b))).body) === 'service /hosts');
+    await checkImages(start, stored);
+    await checkConfigurations(start, stored, join(top, 'follower'));
+    for (const upload of stored.uploads) await checkUpload(start[upload.member], upload, isRestart);
+    await checkAdmission(start, stored, secrets);
+  });
+});
+
+/** The token and the user anna may use only the names in their rules. */
+async function checkNameRules(node, { token, password }) {
+  const session = await node.call('POST', '/api/v1/session', { json: { user: 'anna', password } });
+  const anna = { cookie: session.headers.get('set-cookie').split(';')[0] };
+  const builds = { authorization: `Bearer ${token}` };
+  for (const [headers, path, status] of [
+    [anna, '/images/plain/1', 200], [anna, '/images/web/1', 403],
+    [builds, '/cluster/kv/ci/released', 200], [builds, '/cluster/kv/written', 403],
+    [builds, '/images/plain/1', 403], [builds, '/configs/ci-conf', 404], [builds, '/configs/nginx', 403],
+  ]) assert.equal((await node.call('GET', `/api/v1${path}`, { headers })).status, status, path);
+}
+
+/** d has joined as a consumer, and e was demoted. The invitation must work until it expires. */
+async function checkConsumers({ t, a, d, e, isRestart }, stored, invitation) {
+  for (const node of [d, e]) {
+    assert.equal(await node.output(['kv', 'get', 'ci/released']), stored.keys['ci/released']);
+    await node.fails(['kv', 'set', 'written', 'no'], code.failed, /consumer/);
+    assert.match(await node.output(['config', 'ls']), /^store\.eviction\tfifo/m);
+  }
+  if (!isRestart) return;
+  const node = await startNode(t);
+  const joined = await node.cli(['cluster', 'join', invitation]);
+  assert.equal(joined.code === code.ok, isValid({ expires: stored.invitation_expires }), joined.err);
+  if (joined.code !== code.ok) return;
+  await until('a lists another consumer', async () =>
+    (await clusterOf(a)).members.find(({ id }) => id === node.id)?.consumer);
+}
+
+/** Overlays, a pin and the history of a channel keep their versions. */
+async function checkRetention({ a, c, isRestart }, { removed_base: base }) {
+  await until('a knows all overlays', async () =>
+    await a.quiet('images', 'keep', 'plain', '--last', '1', '--dry-run') === 'plain:3');
+  // A prune deletes cached files that the second start still expects.
+  if (isRestart) await c.succeed(['prune']);
+  assert.equal(digest(await get(c, `/images/debian/0/disk?hash=${base.hash}`)), base.sha256);
+  assert.equal((await get(c, '/images/debian/1')).state, 'complete');
+}
+
+/** Each follower continues from its state. The command records the revisions for which it has run. */
+async function checkFollowers({ a, b, c, d, isRestart }, cwd) {
+  const follow = async (node, name, ...flags) => [
+    (await node.cli(['follow', name, `applied/${name}`, '--once', ...flags,
+      '--exec', `echo $FIRN_FOLLOW_REVISION >>${name}.reloads`], { cwd })).code,
+    readText(cwd, 'applied', name, 'number'), readText(cwd, `${name}.reloads`)];
+  // Revision 3 of motd repeats the signature of revision 1. Only the stored key and counter reveal that.
+  assert.deepEqual(await follow(a, 'motd'), [code.failed, '2\n', '1\n2\n']);
+  assert.deepEqual(await follow(c, 'retried'), [code.ok, '1\n', '1\n']);
+  assert.deepEqual(await follow(d, 'watched', '--in-place', '--links'), [code.ok, '2\n', '1\n2\n']);
+  if (!isRestart) return;
+
+  const { ino } = statSync(join(cwd, 'applied/watched'));
+  for (const [node, name, ...flags] of [[a, 'motd', '--sign', 'ci.key'], [d, 'watched', '--links']]) {
+    writeFileSync(join(cwd, 'source', name, 'number'), 'next\n');
+    const { revision } = JSON.parse(await b.output(['publish', '--json', name, `source/${name}`, ...flags], { cwd }));
+    await until('the revision has arrived', async () => (await get(node, `/configs/${name}`)).revision === revision);
+  }
+  assert.deepEqual(await follow(a, 'motd'), [code.ok, 'next\n', '1\n2\n4\n']);
+  assert.deepEqual(await follow(d, 'watched', '--in-place', '--links'), [code.ok, 'next\n', '1\n2\n3\n']);
+  assert.equal(statSync(join(cwd, 'applied/watched')).ino, ino);
+}
+
+/** New changes build on the stored counter, history and policy. */
+async function checkChanges({ a, b, c, d }, cwd) {
+  await b.succeed(['images', 'promote', 'debian:1', 'stable', '--sign', 'ci.key'], { cwd });
+  await b.succeed(['images', 'rollback', 'plain:testing']);
+  await a.addImage('plain:6');
+  for (const [node, path, expected] of [
+    [d, 'debian/stable', { version: '1' }], [d, 'plain/testing', { version: '4' }],
+    [b, 'plain/6', { state: 'complete' }], [c, 'plain/6', { state: 'complete' }],
+  ]) await untilResponses(node, { [`/images/${path}`]: expected });
+}
+
+// b, c and d trust ci.key. They must keep refusing the unsigned debian:3 and revision 3 of nginx,
+// and a replayed move of debian:stable; data.json has their responses.
+test('a cluster of 0.4.0 has all its data', async (t) => {
+  const top = unpackReleased(tempDir(t), '0.4.0', 'cluster');
+  const stored = releasedData('0.4.0');
+  const { token, invitation } = JSON.parse(readText(top, 'secrets.json'));
+  const client = join(top, 'client');
+  await checkCluster(t, top, stored, async (start) => {
+    await checkNameRules(start.b, { token, password: stored.password });
+    await checkRetention(start, stored);
+    await checkFollowers(start, client);
+    if (start.isRestart) await checkChanges(start, client);
+    await checkConsumers(start, stored, invitation);
+  });
+});

@@ -1,0 +1,135 @@
+// The nodes and the client of one version. Results have names instead of ids, addresses and times.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+
+import { startNode } from '../lib/cluster.mjs';
+import { digest } from '../lib/origin.mjs';
+import { guard, tempDir } from '../lib/scope.mjs';
+import { sseEvents } from '../lib/sse.mjs';
+import { STEP_MS, within } from '../lib/wait.mjs';
+
+/** @typedef {{firnd: string, firn: string}} Programs */
+/** @typedef {{json?: unknown, body?: string, headers?: Record<string, string>}} RequestOptions */
+/** @typedef {{read(): object, stop(): Promise<unknown>}} Background a process or an event stream */
+
+const HEADERS = ['content-type', 'content-range', 'content-disposition', 'location', 'allow', 'www-authenticate'];
+const TIME = /2\d{3}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g;
+const SERIAL = /\b[0-9a-f]{6}-\d+\b/g; // the id of a transfer or an event
+
+const parseLines = (text) => (text.match(/.*\n|.+/g) ?? [])
+  .map((line) => /^\[?\{".*\}\]?\n?$/.test(line) ? JSON.parse(line) : line.replace('\n', '').split('\t'));
+
+export class Installation {
+  /** @type {Record<string, import('../lib/firnd.mjs').Firnd>} */
+  nodes = {};
+  /** Steps use these values as $NAME, and results show them so. @type {Record<string, string>} */
+  variables = {};
+  #scope;
+  #firnd;
+  #top;
+
+  /** @param {Programs} programs */
+  constructor(scope, { firnd, firn }) {
+    this.#scope = scope;
+    this.#firnd = resolve(firnd);
+    this.#top = this.variables.TOP = tempDir(scope);
+    mkdirSync(join(this.#top, 'bin'));
+    symlinkSync(resolve(firn), join(this.#top, 'bin/firn'));
+  }
+
+  /** The key follows from the name, so that every version sorts nodes and places replicas alike. */
+  async startNode(name, args) {
+    const dir = join(this.#top, `${name}.data`);
+    for (const path of [dir, join(this.#top, name)]) mkdirSync(path, 0o700);
+    writeFileSync(join(dir, 'key'), `${digest(name)}\n`, { mode: 0o600 });
+    const node = await startNode(this.#scope, { name, dir, args, program: this.#firnd, discovery: ['exchange'] });
+    this.nodes[name] = node;
+    Object.assign(this.variables, {
+      [name]: node.id, [`${name}_http`]: node.http, [`${name}_p2p`]: node.p2p[0],
+      [`${name}_author`]: (await node.api('GET', '/authors')).items[0].id,
+      VERSION: (await node.node()).version,
+    });
+  }
+
+  /** Returns a copy of `result` that does not depend on the run. */
+  normalize(result) {
+    let text = JSON.stringify(result);
+    for (const [name, value] of Object.entries(this.variables)) text = text.replaceAll(value, () => `$${name}`);
+    return JSON.parse(text.replace(TIME, '$TIME').replace(SERIAL, '$SERIAL'));
+  }
+
+  #expand(text) {
+    return text.replace(/\$(\w+)/g, (_, name) => this.variables[name]);
+  }
+
+  /** Start a line of bash in the working directory of the node. @returns {Background & {closed: Promise<unknown>}} */
+  spawn(name, line) {
+    const cwd = join(this.#top, name);
+    const { ASAN_OPTIONS, UBSAN_OPTIONS, TSAN_OPTIONS, PATH } = process.env;
+    const child = guard(spawn('bash', ['-o', 'pipefail', '-c', line], {
+      cwd, stdio: ['ignore', 'pipe', 'pipe'],
+      env: {
+        ...this.variables, ASAN_OPTIONS, UBSAN_OPTIONS, TSAN_OPTIONS, HOME: cwd, PATH: `${this.#top}/bin:${PATH}`,
+        FIRN_URL: this.nodes[name].cliUrl, FIRN_DATA_DIR: this.nodes[name].dir,
+      },
+    }));
+    const text = { stdout: '', stderr: '' };
+    for (const pipe in text) child[pipe].setEncoding('utf8').on('data', (data) => { text[pipe] += data; });
+    const closed = once(child, 'close');
+    this.#scope.after(() => child.kill('SIGKILL'));
+    return {
+      closed,
+      read: () => ({
+        exit: child.exitCode ?? child.signalCode, out: parseLines(text.stdout),
+        lacksNewline: /[^\n]$/.test(text.stdout), stderr: text.stderr,
+      }),
+      stop() {
+        child.kill();
+        return within(STEP_MS, `${line} ends`, closed);
+      },
+    };
+  }
+
+  async run(name, line) {
+    const child = this.spawn(name, line);
+    await within(2 * STEP_MS, `${line} ends`, child.closed);
+    return child.read();
+  }
+
+  /** @param {string} line as in "GET /blobs", below /api/v1 @param {RequestOptions} options */
+  async request(name, line, { json, body, headers } = {}) {
+    const [method, path] = this.#expand(line).split(' ');
+    const options = (json ?? body ?? headers) && JSON.parse(this.#expand(JSON.stringify({ json, body, headers })));
+    const response = await this.nodes[name].call(method, `/api/v1${path}`, options);
+    return {
+      status: response.status,
+      headers: Object.fromEntries([...response.headers].filter(([header]) => HEADERS.includes(header))),
+      body: Buffer.isBuffer(response.body) ? String(response.body) : response.body,
+    };
+  }
+
+  /** Open a stream of server-sent events. @returns {Promise<Background>} */
+  async subscribe(name, path) {
+    const controller = new AbortController();
+    this.#scope.after(() => controller.abort());
+    const response = await fetch(this.nodes[name].url(`/api/v1${this.#expand(path)}`), { signal: controller.signal });
+    const result = { status: response.status, events: [], state: 'open' };
+    async function receive() {
+      for await (const { type, data } of sseEvents(response.body)) result.events.push({ event: type, ...data });
+      result.state = 'ended';
+    }
+    const ended = receive().catch((error) => {
+      if (!controller.signal.aborted) result.state = error.message;
+    });
+    return {
+      read: () => result,
+      stop() {
+        controller.abort();
+        return ended;
+      },
+    };
+  }
+}

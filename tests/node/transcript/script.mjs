@@ -1,0 +1,386 @@
+// Ordinary use of a cluster. The script states no results: the previous release defines them.
+// atlas and birch are full members, and atlas is the only voter, so the leader cannot change.
+// hazel and ivy are consumers; only hazel has event streams. oak is outside, until it joins at the end.
+
+import { code } from '../lib/cli.mjs';
+import { Host } from './transcript.mjs';
+
+/** @typedef {Record<'atlas' | 'birch' | 'hazel' | 'ivy' | 'oak', Host>} Hosts */
+
+const LABELS = { atlas: '', birch: '', hazel: 'role=host,ring=first', ivy: 'role=host', oak: '' };
+const LIST_FILES = 'find . -mindepth 1 -printf "%p %y %m %l\\n" -type f -exec cksum {} + | sort';
+
+const FOLLOW = 'firn follow -q app conf --exec "cat conf/text >>loaded; cp conf/text service" --health "grep -qv bad service"';
+const ROLLOUT_TEXTS = ['summary', 'message', 'cause', 'reason'];
+const converges = true;
+
+const all = (items, action) => Promise.all(items.map(action));
+const columns = (...indexes) => indexes.map((index) => `out.*.${index}`);
+
+/** A watching command does not say when it is ready, so `change` repeats until a line has `word`. */
+async function watch(watcher, command, writer, change, word, options) {
+  const child = await watcher.spawn(`${command} >../${word}.log`);
+  await writer.prepare(`until grep -qs ${word} ../${word}.log; do ${change}; sleep 0.1; done`);
+  await child.stop();
+  await watcher.run(`grep -m 1 ${word} ../${word}.log`, options);
+}
+
+/** @param {Hosts} hosts */
+async function cluster({ atlas, birch, hazel, ivy }) {
+  await atlas.run('firn cluster new -q office', { save: 'INVITATION' });
+  await birch.run('firn cluster join $INVITATION');
+  await atlas.run('firn cluster invite -q --consumer --reusable', { save: 'HOST_INVITATION' });
+  for (const host of [hazel, ivy]) await host.run('firn cluster join $HOST_INVITATION');
+  const members = ['atlas', 'birch', 'hazel', 'ivy'].map((name) => ({ name, state: 'online' }));
+  await all([atlas, birch, hazel, ivy], (host) => host.until('/cluster', { members, keys: { state: 'ready' } }));
+  await all([atlas, birch], (host) => host.until('/nodes', ({ items }) => items.every(({ self, linked }) => self || linked)));
+
+  for (const host of [atlas, ivy]) {
+    await host.run('firn cluster ls', { converges });
+    await host.request('GET /cluster', { converges, measured: ['term', 'revision'], ignored: ['added_by'] });
+    await host.run('firn nodes', { converges });
+    await host.request('GET /nodes', { converges });
+    await host.run('firn status --all', { converges, measured: columns(3, 4) });
+  }
+  await atlas.run('firn cluster codes', { unordered: ['out'], ignored: columns(0) });
+  await atlas.run('firn cluster label ivy room=7');
+  await ivy.until('/nodes', { items: [{ name: 'ivy', labels: { room: '7' } }] });
+  await atlas.run('firn config set --all limits.upload=70MiB');
+  await ivy.until('/limits', { upload_bytes_per_s: 70 << 20 });
+  await ivy.run('firn config ls limits.upload');
+  await ivy.run('firn limits');
+}
+
+/** Runs before any transfer, which could connect the consumers. @param {Hosts} hosts */
+async function peers({ atlas, ivy }) {
+  await atlas.run('firn peers', { converges, measured: columns(4, 5, 6, 7, 8) });
+  await atlas.request('GET /peers/$birch', { converges, measured: ['score', 'reputation', 'deeds.*', 'reconnects', 'quality.*', 'quality.*.*'],
+    ignored: ['samples', 'data_path', 'why', 'direction', 'discovered_by', 'source', 'last_ok', 'last_error'] });
+  await atlas.request('GET /topology', { converges, measured: ['used'] });
+  await atlas.run('firn topology', { converges, measured: columns(3, 4, 5, 6) });
+  await atlas.run('firn ping -c 1 --timeout 40 hazel', { measured: ['out.3.0'] });
+  await ivy.request('POST /peers/$atlas/ping', { json: { count: 2, timeout_s: 40 } });
+  await ivy.run('firn ping -c 1 --timeout 40 hazel', { expect: code.failed, measured: ['out.3.0'] });
+  await ivy.run('firn peers -q --state connected', { converges });
+  await atlas.run('firn --node ivy node -q');
+  await ivy.run('firn --node atlas node -q', { expect: code.failed });
+}
+
+/** @param {Hosts} hosts */
+async function files({ atlas, birch, hazel, ivy, oak }) {
+  const events = await atlas.subscribe('/events?types=blob_added,blob_removed,tag');
+  await atlas.prepare('seq 20000 >numbers.txt; echo welcome >motd.txt');
+  await atlas.run('firn add numbers.txt --tag nightly');
+  await atlas.run('firn add -q numbers.txt', { save: 'NUMBERS' });
+  await atlas.run('firn add --json motd.txt');
+  await atlas.request('PUT /blobs?tag=note', { body: 'a note' });
+  await atlas.run('firn ls -l');
+  await atlas.run('firn tags');
+  await atlas.run('firn verify nightly');
+  await atlas.request('GET /files');
+  await atlas.request('GET /blobs/$NUMBERS/status');
+  await atlas.request('GET /blobs/$NUMBERS', { headers: { range: 'bytes=10-19' } });
+  await atlas.request('GET /tags/note/content');
+
+  const transfer = { measured: ['bytes_wire', 'saved_compression'], ignored: ['bottleneck'] };
+  await birch.run('firn providers nightly', { converges });
+  await birch.request('POST /transfers?wait=40', { ...transfer, json: { hash: '$NUMBERS', peers: ['$atlas@$atlas_p2p'], tag: 'copy' } });
+  await birch.run('firn transfers', { measured: columns(7) });
+  await birch.run('firn transfers -q', { save: 'TRANSFER' });
+  const progress = await birch.subscribe('/transfers/$TRANSFER/events');
+  await progress.until({ event: 'completed' });
+  await progress.stop(transfer);
+  await hazel.run('firn get numbers.txt && cksum numbers.txt');
+  await ivy.run('firn get motd.txt -o -');
+  await ivy.run('echo edited >motd.txt; firn get motd.txt', { expect: code.failed });
+  await ivy.run('cat motd.txt');
+  await hazel.run('echo report >report.txt; firn add -q report.txt', { save: 'REPORT' });
+  await ivy.run('firn get $REPORT -o -');
+
+  await atlas.run('firn send -q motd.txt', { save: 'TICKET' });
+  await atlas.run('firn shares');
+  await oak.run('firn get $TICKET && cat motd.txt');
+  await oak.run('firn get $NUMBERS --peer $atlas@$atlas_p2p -o -', { expect: code.notFound });
+  await atlas.run('firn shares --revoke motd.txt');
+  await atlas.request('DELETE /blobs/$NUMBERS', { expect: 409 });
+  await atlas.run('firn untag nightly && firn rm numbers.txt');
+  await atlas.request('GET /blobs/$NUMBERS', { expect: 404 });
+  await events.until({ event: 'blob_removed', hash: '$NUMBERS' });
+  await events.stop();
+  await watch(hazel, 'firn events --json --types tag', hazel, 'firn tag daily $REPORT; firn untag daily', 'null');
+}
+
+/** A follower restarts while its service is stopped, and has nothing to apply. @param {Hosts} hosts */
+async function stoppedService({ birch }) {
+  const follow = 'firn follow standby standby --exec "echo running >state" --health "grep -q running state"';
+  await birch.prepare(`echo one >text && firn publish standby text && ${follow} --once && echo stopped >state`);
+  await birch.spawn(follow);
+}
+
+/** @param {Hosts} hosts */
+async function folders({ atlas, hazel }) {
+  await atlas.prepare(`mkdir -p site/{bin,empty,logs}; cd site; echo home >index.html; echo old >old.html; echo secret >.env
+    echo true >bin/run; chmod 755 bin/run; echo line >logs/today.log; ln -s index.html default.html`);
+  await atlas.run('firn add site --exclude .env --exclude "*.log"');
+  await atlas.run('firn ls site');
+  await hazel.run(`firn get site && cd site && ${LIST_FILES}`);
+  await atlas.run('rm site/old.html; firn add -q site --exclude .env', { save: 'SITE' });
+  await atlas.request('GET /collections/$SITE');
+  await atlas.request('GET /collections/$SITE/site/index.html');
+  await hazel.run('firn get site --delete --dry-run');
+  await hazel.run(`firn get site --delete && cd site && ${LIST_FILES}`);
+  await atlas.run('cp -a site a; firn add $PWD/a --exclude $PWD/a/.env >&2 && firn ls a');
+  await atlas.run('cp -a site b; echo $PWD/b/.env >rules; firn add $PWD/b --exclude-from rules >&2 && firn ls b');
+}
+
+/** @param {Hosts} hosts */
+async function documents({ atlas, birch, hazel, ivy }) {
+  await atlas.run('firn docs new -q notes', { save: 'NOTES' });
+  const events = await atlas.subscribe('/docs/notes/events', ({ event }) => !event.startsWith('insert'));
+  await atlas.run('firn docs set notes greeting hello');
+  await atlas.request('PUT /docs/notes/entries/app/port', { body: '80' });
+  await atlas.request('POST /docs/notes/entries', { body: '{"key":"app/user","value":"www"}\n{"key":"draft","value":[1]}\n' });
+  await atlas.run('firn docs rm notes draft');
+  await atlas.run('firn docs get notes draft', { expect: code.notFound });
+  await atlas.run('firn docs ls notes');
+  await atlas.request('GET /docs/notes/entries?prefix=app/');
+  await atlas.run('firn docs share -q --write notes', { save: 'NOTES_TICKET' });
+  await birch.run('firn docs join -q $NOTES_TICKET notes');
+  await birch.run('firn docs export notes');
+  await birch.run('firn docs set notes app/host birch && firn docs sync notes atlas >&2');
+  await events.until({ event: 'insert_remote', key: 'app/host' });
+  await events.stop();
+  await atlas.run('firn docs get notes app/host');
+  await atlas.run('firn docs rm --prefix notes app/');
+  await atlas.run('firn docs ls -q notes');
+
+  await atlas.prepare('firn docs new hosts && for key in host1 host10 host20; do firn docs set hosts $key up; done');
+  await atlas.run('firn docs set hosts host2 up', { expect: code.failed });
+  await atlas.run('firn docs rm hosts host1', { expect: code.failed });
+  await atlas.run('firn docs ls -q hosts');
+  await atlas.run('firn docs set --prefix hosts host none && firn docs ls -q hosts');
+
+  const shared = await hazel.subscribe('/docs/cluster-config/events', ({ key }) => key !== 'motd');
+  await birch.run('firn docs set cluster-config motd hello');
+  await shared.until({ key: 'motd' });
+  await shared.stop({ ignored: ['peer'] });
+  await ivy.until('/docs/cluster-config/entries/motd');
+  await ivy.run('firn docs get cluster-config motd');
+  await ivy.run('firn docs set cluster-config motd mine', { expect: code.failed });
+  await watch(atlas, 'firn docs watch notes', atlas, 'firn docs set notes colour red', 'colour', { measured: columns(0) });
+}
+
+/** @param {Hosts} hosts */
+async function keys({ atlas, birch, hazel, ivy }) {
+  // The nodes' own writes also advance the revision.
+  const revisions = { measured: ['*revision', 'created'] };
+  const changes = await hazel.subscribe('/cluster/changes?prefix=app/');
+  await atlas.run('firn kv set app/released v1');
+  await birch.request('PUT /cluster/kv/app/owner', { body: 'anna', ...revisions });
+  await ivy.run('firn kv get app/released');
+  await ivy.request('GET /cluster/kv/app/owner');
+  await birch.run('firn kv set --new app/released v2', { expect: code.failed });
+  await birch.request('PUT /cluster/kv/app/owner', { body: 'ben', headers: { 'if-none-match': '*' }, expect: 412 });
+  await birch.request('POST /cluster/txn', { ...revisions,
+    json: { conditions: [{ key: 'app/released', value: 'v1' }], writes: [{ key: 'app/released', value: 'v2' }] } });
+  await ivy.run('firn kv ls app/');
+  await ivy.request('GET /cluster/kv?prefix=app/', revisions);
+  await ivy.run('firn kv set app/released v3', { expect: code.failed });
+  await birch.run('firn kv lock backup -- sh -c "echo locked; exit 42"', { expect: 42 });
+  await atlas.run('firn kv rm --prefix app/');
+  await ivy.run('firn kv get app/released', { expect: code.notFound });
+  await changes.until({ key: 'app/released', deleted: true });
+  await changes.stop(revisions);
+  await watch(hazel, 'firn kv watch job/', atlas, 'firn kv set job/state ready', 'ready');
+}
+
+/** @param {Hosts} hosts */
+async function images({ atlas, birch, hazel, ivy }) {
+  const streams = await all([birch, hazel], (host) => host.subscribe('/events?types=image,channel'));
+  await atlas.prepare('for n in 1 2 3 4 5; do seq $n 9000 >$n.raw; truncate -s 64K $n.raw; done');
+  await atlas.run('firn images add base:1 5.raw --os linux --arch amd64 --label team=web');
+  await atlas.request('PUT /images/base/2', { body: 'a small disk' });
+  await atlas.run('firn images add base:1 2.raw', { expect: code.failed });
+  await atlas.run('firn images promote base:1 stable');
+  await atlas.run('firn images promote base:2 stable --from 3', { expect: code.failed });
+  await all(streams, (stream) => stream.until({ event: 'channel', version: '1' }));
+  await all(streams, (stream) => stream.until({ event: 'image', version: '2' }));
+  await ivy.until('/images', { items: [{ channels: ['stable'] }, { version: '2' }] });
+  await ivy.run('firn images ls');
+  await ivy.request('GET /images/base/stable');
+  await ivy.run('firn images url base:stable');
+  await ivy.run('firn images get base:stable -o disk && cksum disk');
+  await ivy.request('GET /images/base/stable/disk', { expect: 409 });
+  await ivy.run('firn images pin base:1');
+  await ivy.run('firn images promote base:2 stable', { expect: code.failed });
+  const replicas = await hazel.subscribe('/events?types=replicas', ({ wanted, online }) => wanted !== 2 || online !== 2);
+  await atlas.run('firn images copies base:1 2', { ignored: columns(1, 2) });
+  await replicas.until({ online: 2 });
+  await replicas.stop({ ignored: ['news'] }); // "reached" only if the node has seen the shortage
+  for (const host of [atlas, hazel]) await host.request('GET /images/base/1/placement', { converges, ignored: ['progress'] });
+  await atlas.run('firn images show base:1 | grep -v -e ^transferred -e ^saved', { converges });
+  await ivy.request('GET /images/base/1/disk', { headers: { range: 'bytes=0-9' } });
+  await atlas.run('firn images rm base:2');
+  await all(streams, (stream) => stream.until({ event: 'image', news: 'deleted' }));
+  for (const stream of streams) await stream.stop();
+}
+
+/** @param {Hosts} hosts */
+async function rollouts({ atlas, birch, hazel, ivy }) {
+  const streams = await all([birch, hazel], (host) => host.subscribe('/events?types=channel,rollout'));
+  await atlas.prepare('for n in 1 2 3 4; do firn images add web:$n $n.raw; done');
+  await atlas.run('firn images rollout web:stable --where role=host');
+  await atlas.run('firn images promote web:1 stable --wait');
+  await streams[0].until({ news: 'completed' });
+  await streams[1].until({ news: 'started' });
+  for (const stream of streams) await stream.stop();
+  await atlas.run('firn images promote web:2 stable --preload --wait');
+  await ivy.run('firn images ls web', { converges });
+  for (const host of [atlas, ivy]) {
+    await host.until('/images/web/stable/rollout', { version: '2', state: 'completed', preloading: false });
+    await host.run('firn images rollout web:stable --status', { converges });
+    await host.request('GET /images/web/stable/rollout', { converges, ignored: [...ROLLOUT_TEXTS, 'sources'] });
+  }
+  await atlas.run('firn images promote web:3 stable --wait -q');
+  await atlas.run('firn images rollback web:stable --wait');
+  await ivy.run('firn images get web:stable -o - | cksum');
+  await atlas.run('firn images history web', { converges });
+  await atlas.run('firn images keep web --last 1 --dry-run', { converges });
+  await atlas.run('firn images rollout web:stable --pause');
+  await atlas.run('firn images rollout web:stable --resume --wait');
+
+  await atlas.request('PATCH /images/web/stable/rollout?wait=40',
+    { json: { preload: '4' }, ignored: [...ROLLOUT_TEXTS, 'sources', 'release.*', 'attended', 'polled_ms'] });
+  await ivy.run('firn prune >&2 && firn images ls web | grep -e web:2 -e web:4');
+}
+
+/** What has become of stoppedService(), and of the preload of rollouts(), for which no job waits. @param {Hosts} hosts */
+async function afterwards({ atlas, birch }) {
+  await birch.run('cat state', { converges });
+  await atlas.until('/images/web/stable/rollout', ({ attended }) => !attended);
+  await atlas.run('firn images rollback web:stable');
+  await atlas.run('firn images get web:stable -o - | sed -n 1p');
+  await atlas.run('firn images rollout web:stable --remove');
+}
+
+/** @param {Hosts} hosts */
+async function configurations({ atlas, birch, hazel, ivy }) {
+  const streams = await all([birch, hazel], (host) => host.subscribe('/events?types=config', ({ name }) => name !== 'app'));
+  await atlas.run('mkdir app; echo one >app/text; firn publish app app -m first');
+  const followers = await all([hazel, ivy], (host) => host.spawn(FOLLOW));
+  await atlas.until('/configs/app/rollout', { counts: { done: 2 } });
+  for (const name of ['hazel', 'ivy']) await streams[0].until({ news: 'applied', node_name: name });
+  await streams[1].until({ news: 'applied', node_name: 'hazel' });
+  for (const stream of streams) await stream.stop();
+
+  await atlas.run('echo two >app/text; firn publish app app --stages ring=first --settle 0 --wait');
+  await atlas.run('firn publish app app --json', { ignored: ['release.*'], measured: ['attempt'] });
+  for (const host of [atlas, ivy]) {
+    await host.until('/configs/app/rollout', { revision: 2, state: 'completed' });
+    await host.run('firn publish --status app', { converges });
+    await host.request('GET /configs/app/followers', { converges, ignored: ['health'] });
+  }
+  await atlas.run('echo bad >app/text; firn publish app app --if-revision 1', { expect: code.failed });
+  await atlas.run('firn publish app app --stages ring=first --settle 0 --wait', { expect: code.failed });
+  await atlas.request('GET /configs/app/rollout', { converges, ignored: [...ROLLOUT_TEXTS, 'health'] });
+  await atlas.run('firn publish --rollback app --wait');
+  await ivy.run('firn publish --history app', { converges });
+  await ivy.run('firn publish --list | grep ^app', { converges });
+  await all(followers, (follower) => follower.until(['4']));
+  for (const follower of followers) await follower.stop();
+  for (const host of [hazel, ivy]) await host.run('cat loaded');
+
+  await birch.run('firn follow app conf --once --check false', { expect: code.failed });
+  await birch.run('firn follow app conf --once --json && cat conf/text');
+  await birch.run('echo edited >conf/text; firn follow app conf --once; echo $?; cat conf/text');
+  await ivy.run('firn publish app conf', { expect: code.failed });
+  await atlas.run('firn publish --delete app');
+}
+
+/** @param {Hosts} hosts */
+async function services({ birch, hazel, ivy }) {
+  const events = await hazel.subscribe('/events?types=service');
+  await birch.run('firn services register inventory http://$oak_http');
+  await events.until({ news: 'added' });
+  await ivy.until('/services', { items: [{ name: 'inventory' }] });
+  await ivy.run('firn services ls');
+  await birch.run('firn services rm inventory');
+  await events.until({ news: 'removed' });
+  await events.stop();
+}
+
+/** @param {Hosts} hosts */
+async function monitoring({ atlas, ivy }) {
+  // Findings and the values of labels can depend on the load.
+  const series = `sed -E '/^# HELP|firn_findings/d; s/="[^"]*"//g; /^#/!s/ .*//' | sort -u`;
+  const gauges = 'grep -E "^firn_(cluster_members|keys_ready|images|images_underreplicated|cluster_voters|store_healthy)[ {]"';
+  for (const host of [atlas, ivy]) {
+    await host.run('curl -fsS $FIRN_URL/readyz', { converges });
+    await host.run(`curl -fsS $FIRN_URL/metrics | ${series}`, { converges, growing: ['out'] });
+    await host.run(`curl -fsS $FIRN_URL/metrics | ${gauges}`, { converges, growing: ['out'] });
+    await host.run('curl -fsS $FIRN_URL/prometheus/targets', { converges });
+  }
+  await ivy.request('GET /node', { converges, measured: ['peers.*'], ignored: ['*ticket', 'relay_candidates', 'observed_addresses'] });
+  await ivy.run('firn status | sed -n 1p', { converges });
+  await atlas.run('firn audit -n 1', { converges });
+}
+
+/** @param {Hosts} hosts */
+async function errors({ atlas, ivy, oak }) {
+  await atlas.run('firn imagse', { expect: code.usage });
+  await atlas.run('firn add missing.txt', { expect: code.notFound });
+  await atlas.run('firn cluster new', { expect: code.failed });
+  await atlas.run('firn status --url unix:$PWD/missing', { expect: code.noNode });
+  await ivy.run('firn get missing.txt', { expect: code.notFound });
+  await ivy.run('firn images get --json web:missing', { expect: code.notFound });
+  await ivy.run('firn ping missing', { expect: code.notFound });
+  await oak.run('firn kv get app/released', { expect: code.failed });
+  await oak.run('firn cluster join $INVITATION', { expect: code.failed });
+  await atlas.request('GET /blobs/123', { expect: 400 });
+  await atlas.request('DELETE /node', { expect: 405 });
+  await atlas.request('POST /transfers', { json: { tciket: 'x' }, expect: 400 });
+  await ivy.request('PUT /images/web/9', { body: 'a disk', expect: 403 });
+}
+
+/** @param {Hosts} hosts */
+async function departure({ atlas, birch, hazel, ivy, oak }) {
+  const streams = await all([birch, hazel], (host) => host.subscribe('/events?types=member', ({ name }) => name !== 'oak'));
+  async function untilOak(state) {
+    await all([atlas, ivy], (host) => host.until('/cluster', { members: [{ name: 'oak', state }] }));
+    await all(streams, (stream) => stream.until({ name: 'oak', news: state }));
+  }
+  await hazel.run('firn nodes', { converges });
+  await oak.run('firn cluster join $HOST_INVITATION');
+  await untilOak('online');
+  await oak.stop();
+  await untilOak('offline');
+  for (const host of [atlas, ivy]) {
+    await host.run('firn cluster ls | grep oak', { converges });
+    await host.run('firn nodes | grep oak', { converges });
+  }
+  await atlas.run('firn cluster remove --yes oak');
+  await all(streams, (stream) => stream.until({ news: 'removed' }));
+  for (const stream of streams) await stream.stop();
+}
+
+/** Runs last, because the node then requires a login. @param {Hosts} hosts */
+async function tokens({ atlas }) {
+  const headers = { authorization: 'Bearer $TOKEN' };
+  await atlas.run('echo only for this test | firn passwd');
+  await atlas.run('firn token new -q deploy --rule images:read=base', { save: 'TOKEN' });
+  await atlas.run('firn token ls');
+  await atlas.run('FIRN_TOKEN=$TOKEN firn images ls -q');
+  await atlas.run('FIRN_TOKEN=$TOKEN firn images rm web:4', { expect: code.failed });
+  await atlas.request('GET /images/web/1', { headers, expect: 403 });
+  await atlas.request('GET /images', { expect: 401 });
+  await atlas.run('firn token rm deploy');
+  await atlas.request('GET /images/base/1', { headers, expect: 401 });
+}
+
+/** @param {import('./transcript.mjs').Transcript} transcript */
+export async function runScript(transcript) {
+  const hosts = Object.fromEntries(await all(Object.entries(LABELS), async ([name, labels]) =>
+    [name, await Host.start(transcript, name, [`--node.labels=${labels}`])]));
+  for (const part of [cluster, peers, files, stoppedService, folders, documents, keys, images, rollouts,
+    configurations, services, monitoring, errors, departure, afterwards, tokens]) await part(hosts);
+}

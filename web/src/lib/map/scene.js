@@ -1,0 +1,206 @@
+// Selects the lines, arrows and labels of the map: those of the complete cluster, or those of one node.
+import { count, rate } from '../format.js';
+import { siteName } from '../graph.js';
+import { mainSources, sumBy } from './flows.js';
+import { arrowOf, clamp, distance, distanceTo, mix, moved, pathOf } from './geometry.js';
+import { aroundNode, aroundSector, boxOf, labeller, lineHeight, onCurve, shortened } from './labels.js';
+import { arcOf } from './layout.js';
+import { fanRoute, middleOf, nodeRoute, siteRoute, spoke, trunk } from './routes.js';
+/** @import { Flow } from './flows.js' */
+/** @import { Curve, Point } from './geometry.js' */
+/** @import { Label, Measure } from './labels.js' */
+/** @import { Layout, Place } from './layout.js' */
+/** @import { MapLink, MapNode } from './model.js' */
+
+/**
+ * Both ends of each link and flow are in `nodes`, and the fastest flow is first.
+ * @typedef {{ layout: Layout, nodes: Map<string, MapNode>, links: MapLink[], flows: Flow[], inBits: boolean, measure: Measure }} Input
+ */
+/** @typedef {Pick<MapLink, 'kind' | 'text'> & { curve: Curve }} Line */
+/** @typedef {Flow & { curve: Curve, width: number, shaft: string, head: string, isSum: boolean, ends: string, rate: string }} Arrow */
+/** @typedef {{ lines: Line[], arrows: Arrow[] }} Strokes */
+/** @typedef {Label & { kind: string, place?: Place, site?: string }} Caption `kind` has its CSS classes */
+
+const arrowBudget = 36; // with more flows, each node has arrows only from its main sources
+const mostSums = 30;
+const mostMarked = { poor: 3, relayed: 40, lost: 40 }; // links that a large map draws outside the bundles
+const mostNamed = 40;
+const leastFed = 8; // the main source of so many nodes has a name, also among bars
+const mostRated = 6; // arrows that show their rate
+const mostSparse = 7; // up to so many nodes, labels also avoid idle links
+const mostTimed = 4; // up to so many nodes, idle links show their round-trip time
+export const radialLetters = 12;
+
+/** @type {(layout: Layout, id: string) => Place} */
+export const placeOf = (layout, id) => /** @type {Place} */ (layout.places.get(id));
+
+/** The bars of an open site have names that point outwards. @type {(layout: Layout, place: Place) => boolean} */
+export const hasRadialName = (layout, place) =>
+  place.site === layout.openSite && place.scale === 1 && place.barWidth >= 8 && !layout.isNarrow;
+
+/** @type {(layout: Layout, link: MapLink) => Line} */
+const lineOf = (layout, { from, to, kind, text }) => ({ kind, text, curve: nodeRoute(layout, placeOf(layout, from), placeOf(layout, to)) });
+
+/** One of a few full members among consumers. @type {(place: Place) => boolean} */
+const isCentral = (place) => place.scale < 1 && !place.barWidth;
+
+/**
+ * Full members keep their lines to each other, and to the consumers of their site, whose other links are omitted.
+ * Any other node joins the rail of its sector, from which one line leads to each linked rail or full member.
+ * @type {(layout: Layout, links: MapLink[]) => Curve[]}
+ */
+function bundled(layout, links) {
+  const pairs = links.map(({ from, to }) => [placeOf(layout, from), placeOf(layout, to)]);
+  const single = pairs.filter(([a, b]) => (a.site === b.site ? isCentral(a) || isCentral(b) : isCentral(a) && isCentral(b)));
+  const drawn = new Set(single.flat());
+  const onRail = new Set(pairs.flat().filter((it) => !drawn.has(it) && !isCentral(it)));
+  const trunks = new Map(pairs
+    .filter(([a, b]) => a.site !== b.site && (onRail.has(a) ? onRail.has(b) || isCentral(b) : onRail.has(b) && isCentral(a)))
+    .map((pair) => [pair.map((it) => (isCentral(it) ? it.id : it.site)).sort().join('\n'), pair]));
+  /** @param {Place} place */
+  const endOf = (place) => (isCentral(place) ? place : middleOf(layout, place.site, layout.rail));
+  return [
+    ...single.map(([a, b]) => (isCentral(a) && isCentral(b) ? nodeRoute : fanRoute)(layout, a, b)),
+    ...[...trunks.values()].map(([a, b]) => trunk(layout, endOf(a), endOf(b))),
+    ...[...onRail].map((it) => spoke(layout, it)),
+    ...layout.sectors.filter(({ name }) => [...onRail].some((it) => it.site === name)).map((it) => arcOf(layout, it, layout.rail)),
+  ];
+}
+
+/** Widths are relative to the fastest flow. @type {(bps: number, fastest: number, least: number, most: number) => number} */
+const widthOf = (bps, fastest, least, most) => Math.round(4 * mix(least, most, (bps / fastest) ** 0.75)) / 4;
+
+/** An arrow covers its link, unless the link or the opposite arrow must stay visible. @type {(input: Input, flows: Flow[], widest: number) => Arrow[]} */
+function nodeArrows({ layout, links, inBits }, flows, widest) {
+  const occupied = new Set([...flows.map((it) => it.to + it.from),
+    ...links.filter((it) => it.kind !== 'direct').flatMap((it) => [it.from + it.to, it.to + it.from])]);
+  return flows.map(({ from, to, bps }) => {
+    const curve = nodeRoute(layout, placeOf(layout, from), placeOf(layout, to), Number(occupied.has(from + to)));
+    const width = widthOf(bps, flows[0].bps, Math.max(0.6, widest / 5), widest);
+    return { from, to, bps, curve, width, ...arrowOf(curve, width), isSum: false,
+      ends: `${placeOf(layout, from).name} → ${placeOf(layout, to).name}`, rate: rate(bps, inBits) };
+  });
+}
+
+/** Sums run between the names of sites in the centre, so that nobody takes full members for their ends. @type {(input: Input, site: string) => Label} */
+function sumEnd({ layout, measure }, site) {
+  const name = shortened(siteName(site), layout.isNarrow ? 8 : 12);
+  return { ...middleOf(layout, site, layout.rail * (layout.sectors.length > 4 ? 0.85 : 0.68)),
+    lines: [name], width: measure(name, true), height: lineHeight };
+}
+
+/** The widths compare with the traffic within the sites too, so that a small share is a thin arrow. @type {(input: Input) => Arrow[]} */
+function siteArrows(input) {
+  const { layout, flows, inBits } = input;
+  const sums = sumBy(flows, (id) => placeOf(layout, id).site);
+  return sums.filter(({ from, to }) => from !== to).slice(0, mostSums).map(({ from, to, bps }) => {
+    const curve = siteRoute(sumEnd(input, from), sumEnd(input, to));
+    const width = widthOf(bps, sums[0].bps, 0.9, 4);
+    return { from, to, bps, curve, width, ...arrowOf(curve, width), isSum: true,
+      ends: `${siteName(from)} → ${siteName(to)}`, rate: rate(bps, inBits) };
+  });
+}
+
+/** `isThinned`: some flows have no arrow. @type {(input: Input) => Strokes & { isThinned: boolean }} */
+export function clusterStrokes(input) {
+  const { layout, links, flows } = input;
+  const { isLarge, isSummed, openSite } = layout;
+  const single = flows.filter(({ from, to }) => {
+    const { site } = placeOf(layout, to);
+    return isSummed ? site === placeOf(layout, from).site : site === (openSite ?? site);
+  });
+  const main = single.length <= arrowBudget ? single
+    : mainSources(single, Math.max(1, Math.floor(arrowBudget / new Set(single.map((it) => it.to)).size)));
+  const marked = isLarge ? Object.entries(mostMarked).flatMap(([kind, most]) => links.filter((it) => it.kind === kind).slice(0, most)) : links;
+  const bundles = isLarge ? bundled(layout, links.filter((it) => it.kind !== 'lost' && !marked.includes(it))) : [];
+  return {
+    lines: [...bundles.map((curve) => /** @type {Line} */ ({ kind: 'direct', text: '', curve })), ...marked.map((it) => lineOf(layout, it))],
+    arrows: [...isSummed ? siteArrows(input) : [], ...nodeArrows(input, main, clamp(110 / main.length, 1.4, isLarge ? 4 : 5.5) * (layout.isNarrow ? 0.7 : 1))],
+    isThinned: main.length < single.length,
+  };
+}
+
+/** The links and flows of one node. `ids` has the node, and then its partners. @type {(input: Input, id: string) => Strokes & { ids: string[] }} */
+export function nodeStrokes(input, id) {
+  /** @type {(it: { from: string, to: string }) => boolean} */
+  const isOwn = ({ from, to }) => from === id || to === id;
+  const [links, flows] = [input.links.filter(isOwn), input.flows.filter(isOwn)];
+  return {
+    lines: links.map((it) => lineOf(input.layout, it)), arrows: nodeArrows({ ...input, links }, flows, 5),
+    ids: [...new Set([id, ...[...flows, ...links].flatMap((it) => [it.from, it.to])])],
+  };
+}
+
+const reach = 6; // of the pointer
+
+/** @type {(arrows: Arrow[], point: Point) => Arrow | undefined} */
+export const arrowAt = (arrows, point) => arrows.map((arrow) => ({ arrow, gap: distanceTo(arrow.curve, point) - arrow.width / 2 }))
+  .filter(({ gap }) => gap < reach).sort((a, b) => a.gap - b.gap)[0]?.arrow;
+
+/** One path for all lines of a kind keeps the number of elements small. @type {(lines: Line[]) => { kind: string, path: string }[]} */
+export const pathsByKind = (lines) => ['direct', 'poor', 'relayed', 'lost']
+  .map((kind) => ({ kind, path: lines.filter((it) => it.kind === kind).map((it) => pathOf(it.curve)).join('') })).filter((it) => it.path);
+
+/** The nodes at which many arrows start. @type {(arrows: Arrow[]) => string[]} */
+function feedersOf(arrows) {
+  const fed = new Map();
+  return arrows.filter(({ from, isSum }) => !isSum && fed.set(from, (fed.get(from) ?? 0) + 1).get(from) === leastFed).map((it) => it.from);
+}
+
+/**
+ * The labels that fit, in the order of their importance.
+ * @param {Input} input
+ * @param {Strokes} strokes
+ * @param {string[]} ids nodes to name besides the discs, the problems and the main sources
+ * @param {boolean} [isFocus] the strokes are those of one node: only `ids` are named, and all lines have figures
+ */
+export function captionsOf(input, { lines, arrows }, ids, isFocus = false) {
+  const { layout, nodes, measure } = input;
+  const places = isFocus ? ids.map((id) => placeOf(layout, id)) : [...layout.places.values()];
+  const radial = isFocus ? [] : places.filter((it) => hasRadialName(layout, it));
+  const marked = lines.filter((it) => it.kind !== 'direct');
+  const prominent = arrows.slice(0, arrowBudget);
+  const names = radial.map((it) => boxOf({ ...moved(it, it.angle, 48), radius: 34, barWidth: it.barWidth }));
+  const put = labeller(layout, measure, [...places.map(boxOf), ...names],
+    [...prominent, ...nodes.size > mostSparse ? marked : lines].map((it) => it.curve));
+  /** @type {Caption[]} */
+  const captions = [];
+  /** @type {(label: Label | null, more: Omit<Caption, keyof Label>) => unknown} */
+  const add = (label, more) => label && captions.push({ ...label, ...more });
+
+  for (const site of new Set(arrows.flatMap((it) => (it.isSum ? [it.from, it.to] : [])))) {
+    const end = sumEnd(input, site);
+    add(put(end.lines, [end]), { kind: 'sum' });
+  }
+  const all = [...nodes.values()];
+  const named = new Set(isFocus ? ids : [...['bad', 'warn'].flatMap((tone) => all.filter((it) => it.tone === tone).map((it) => it.id)),
+    ...places.filter((it) => !it.barWidth).map((it) => it.id), ...ids, ...feedersOf(arrows)]);
+  for (const [i, id] of [...named].entries()) {
+    const { name, note, tone } = /** @type {MapNode} */ (nodes.get(id));
+    const place = placeOf(layout, id);
+    if (place.barWidth && (i >= mostNamed || (!tone && radial.includes(place)))) continue;
+    const anchors = aroundNode(place);
+    // On a large map, the arrows of one node run too close together to carry their rates.
+    const rates = isFocus && layout.isLarge && i ? arrows.filter((it) => it.from === id || it.to === id) : [];
+    const details = [shortened(note), ...rates.map((it) => `${it.from === id ? 'sends' : 'receives'} ${it.rate}`)].filter(Boolean);
+    add((details.length > 0 && put([shortened(name), ...details], anchors, { owner: place })) ||
+      put([shortened(name)], anchors, { owner: place, isRequired: !layout.isLarge }), { kind: `name ${tone}`, place });
+  }
+  for (const sector of isFocus ? [] : layout.sectors.filter((it) => it.name || layout.sectors.length > 1))
+    add(put([shortened(siteName(sector.name)), layout.isLarge ? count(sector.size, 'node') : 'site'].slice(0, sector.name && !(layout.isNarrow && layout.isLarge) ? 2 : 1),
+      layout.sectors.length > 1 ? aroundSector(layout, sector) : [{ x: 0, y: 0 }], { isRequired: layout.sectors.length < 16, zoom: 1.25 }),
+    { kind: 'site', site: sector.name });
+
+  // A label must leave most of a short line, and its arrowhead, visible.
+  /** @type {(curve: Curve, text: string, kind: string) => unknown} */
+  const addOn = (curve, text, kind) => text && add(put([text], onCurve(curve).filter(({ x, y }) => {
+    const tip = curve[curve.length - 1];
+    return distance(curve[0], tip) > 70 && (Math.abs(tip.x - x) > measure(text, true) / 2 + 22 || Math.abs(tip.y - y) > 28);
+  }), { own: curve }), { kind });
+  for (const kind of ['relayed', 'lost', ...layout.isLarge && !isFocus ? [] : ['poor']])
+    for (const it of marked.filter((line) => line.kind === kind).slice(0, 3)) addOn(it.curve, it.text, kind === 'lost' ? 'bad' : 'warn');
+  for (const it of arrows.slice(0, layout.isLarge ? 0 : isFocus ? 2 * mostRated : mostRated)) addOn(it.curve, it.rate, 'rate');
+  if (!arrows.length && (isFocus ? !layout.isLarge : nodes.size <= mostTimed))
+    for (const it of lines) if (it.kind === 'direct') addOn(it.curve, it.text, 'delay');
+  return captions;
+}
