@@ -22,8 +22,6 @@ const RELEASES = Number(process.env.RELEASES ?? 2);
 const ONLY_CHANGES = /Uploaded [12]\.\d+ MiB for [45]\.\d+ MiB of data/;
 const page = readFileSync(new URL('../../../docs/proxy.md', import.meta.url), 'utf8');
 const [DEFAULTS, PASSING, ENDING] = [...page.matchAll(/```haproxy\n(.*?)```/gs)].map(([, text]) => text);
-// HAProxy limits the handshake of a check to `inter`, and drops a server whose first check fails.
-const SLOW_CHECKS = 'default-server inter 5s fastinter 2s downinter 2s\n';
 
 async function startHost(t, ns, name) {
   const args = ['--http.local_trust=true', `--node.labels=host=${name}`];
@@ -70,7 +68,7 @@ test('one address for the cluster', { skip: netnsMissing() }, async (t) => {
   /** Returns a function that stops HAProxy, and resolves to its log. */
   async function startBalancer(scope, section) {
     const file = join(dir, 'haproxy.cfg');
-    writeFileSync(file, `global\n maxconn 100\n nbthread 1\n${DEFAULTS}${SLOW_CHECKS}${section}`.replaceAll('/etc/haproxy', dir)
+    writeFileSync(file, `global\n maxconn 100\n nbthread 1\n${DEFAULTS}${section}`.replaceAll('/etc/haproxy', dir)
       .replace(/192\.0\.2\.(\d)/g, (_, n) => members[n - 1].ns.address));
     const child = runner.spawn('/usr/sbin/haproxy', ['-db', '-f', file], { stdio: ['ignore', 'pipe', 'inherit'] });
     const ended = Promise.all([child.stdout.toArray(), once(child, 'exit')]);
