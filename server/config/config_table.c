@@ -692,7 +692,7 @@ static const char page_top[] =
     "immediately;\n"
     "`firn config set` lists the ones that require a restart of `firnd`. The "
     "dashboard shows the\n"
-    "settings under \"This node\" in the gear menu.\n"
+    "settings on its page Settings.\n"
     "\n"
     "A setting that conflicts with another one keeps its previous value, and "
     "`firn doctor` names it.\n"
