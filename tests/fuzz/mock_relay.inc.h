@@ -33,6 +33,31 @@ void __wrap_quic_call_me(struct quic *q, const struct node_id *peer,
 {
 }
 
+MOCK(quic_detour_lost);
+void __wrap_quic_detour_lost(struct quic *q, const struct addr *addr,
+                             const char *why)
+{
+}
+
+MOCK(quic_ping);
+void __wrap_quic_ping(struct quic *q, const struct node_id *peer,
+                      const struct addr *remote)
+{
+}
+
+MOCK(quic_has_connection_at);
+bool __wrap_quic_has_connection_at(const struct quic *q,
+                                   const struct addr *remote)
+{
+    return false;
+}
+
+MOCK(quic_is_behind);
+bool __wrap_quic_is_behind(const struct quic *q)
+{
+    return false;
+}
+
 /* No timeout may end a relay circuit while a slow machine runs an input. */
 MOCK(timer_start_repeat);
 void __wrap_timer_start_repeat(struct timer *t, uint64_t every_ms)
@@ -91,7 +116,9 @@ static struct relay *open_relay(void)
                                                 .max_passing_per_peer = 1,
                                                 .limits = limits},
                          &r));
-    relay_attach(r, (struct quic *)&mock);
+    /* The endpoint does not exist. If the relay calls a function without a mock, the invalid
+     * address makes every build fail, with or without a sanitizer. */
+    relay_attach(r, (struct quic *)4096);
     return r;
 }
 
