@@ -29,8 +29,10 @@
 #define QUIET_US (12 * US_PER_S)
 #define SPARSE_US UINT64_C(100000) /* between samples */
 
-/* A shorter path is a LAN. Its route rarely changes, and its flows often keep a constant queue. */
+/* A shorter path is a LAN. Its flows often keep a constant queue, but rarely one as long as a detour
+ * through a VPN or a backup line. */
 #define ROUTED_US 2000
+#define DETOUR_US 15000
 #define SLOWED_PERIOD_US (15 * US_PER_S)
 #define STEADY_US (5 * US_PER_S)
 
@@ -127,13 +129,24 @@ static uint64_t least_plausible_us(const struct delay_pattern *d)
 }
 
 /* A sender's window varies by a larger share of the round trip, and with a trend. CUBIC can keep a
- * queue constant for seconds, but that queue has been shorter earlier in the slowdown. */
+ * queue constant for seconds, but that queue has been shorter earlier in the slowdown. On a LAN,
+ * several flows vary a full queue as jitter would, so only a constant delay is a route there. */
 static bool is_route(const struct path_delay *p, const struct delay_pattern *d)
 {
-    return p->shortest.least >= ROUTED_US &&
+    return (p->shortest.least >= ROUTED_US || d->low_us >= DETOUR_US) &&
            p->slowed.least >= least_plausible_us(d) &&
            d->spread_us <=
                JITTER_MIN_US + min_u64(2 * d->jitter_us, p->shortest.least / 4);
+}
+
+/* A detour from a LAN may still be the constant queue of a flow with a fixed window. That flow loses
+ * in proportion to the tolerated delay, so the base omits the allowance for acknowledgements. */
+static uint64_t route_base_us(const struct path_delay *p,
+                              const struct delay_pattern *d)
+{
+    if (p->shortest.least >= ROUTED_US)
+        return d->low_us;
+    return d->low_us - spare_ack_delay_us(d->low_us) * 8 / 9;
 }
 
 static void update_route(struct path_delay *p, uint64_t now_us,
@@ -144,7 +157,7 @@ static void update_route(struct path_delay *p, uint64_t now_us,
     } else if (p->steady_since_us == 0) {
         p->steady_since_us = now_us;
     } else if (now_us >= p->steady_since_us + STEADY_US) {
-        p->route_us = d->low_us;
+        p->route_us = route_base_us(p, d);
         p->route_least_us = least_plausible_us(d);
         p->steady_since_us = 0;
     }

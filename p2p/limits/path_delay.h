@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/recent_min.h"
 #include "limits/spare.h"
 
 #define PATH_DELAY_WINDOW 16

@@ -146,15 +146,3 @@ bool spare_is_yielding(const struct spare_rate *s, uint64_t now_us)
 {
     return now_us < s->yields_until_us;
 }
-
-void recent_min_add(struct recent_min *m, uint64_t now_us, uint64_t period_us,
-                    uint64_t value)
-{
-    if (now_us >= m->until_us) {
-        m->least = m->until_us != 0 ? m->current : value;
-        m->current = value;
-        m->until_us = now_us + period_us;
-    }
-    m->current = min_u64(m->current, value);
-    m->least = min_u64(m->least, value);
-}

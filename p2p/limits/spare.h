@@ -42,11 +42,3 @@ uint64_t spare_ack_delay_us(uint64_t base_us);
 
 /* Has a queue recently persisted although the rate was falling? Other traffic then causes it. */
 bool spare_is_yielding(const struct spare_rate *s, uint64_t now_us);
-
-/* The least value of the current and the previous period. A zeroed struct has no value. */
-struct recent_min {
-    uint64_t least;
-    uint64_t current, until_us; /* private */
-};
-void recent_min_add(struct recent_min *m, uint64_t now_us, uint64_t period_us,
-                    uint64_t value);

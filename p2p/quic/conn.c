@@ -211,6 +211,7 @@ void conn_get_stats(const struct conn *c, struct conn_stats *out)
     ngtcp2_conn_get_conn_info(c->ng, &info);
     out->rtt_ns = info.smoothed_rtt;
     out->rtt_min_ns = info.min_rtt != UINT64_MAX ? info.min_rtt : 0;
+    out->rtt_recent_min_ns = c->recent_rtt_ns.least;
     out->rtt_latest_ns = info.latest_rtt;
     out->rtt_var_ns = info.rttvar;
     out->cwnd = info.cwnd;
@@ -232,9 +233,9 @@ uint64_t conn_find_path_rtt_ns(const struct conn *c)
             continue;
         conn_remote(other, &other_remote);
         conn_get_stats(other, &st);
-        if (addr_equal(&remote, &other_remote) && st.rtt_min_ns != 0 &&
-            (least == 0 || st.rtt_min_ns < least))
-            least = st.rtt_min_ns;
+        if (addr_equal(&remote, &other_remote) && st.rtt_recent_min_ns != 0 &&
+            (least == 0 || st.rtt_recent_min_ns < least))
+            least = st.rtt_recent_min_ns;
     }
     return least;
 }

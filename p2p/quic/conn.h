@@ -130,6 +130,7 @@ struct conn_stats {
     uint64_t since_ms; /* loop time at which it was established */
     uint64_t rtt_ns;   /* smoothed */
     uint64_t rtt_min_ns;
+    uint64_t rtt_recent_min_ns; /* of the last 10 to 20 minutes */
     uint64_t rtt_latest_ns;
     uint64_t rtt_var_ns;
     uint64_t cwnd; /* bytes */
@@ -144,6 +145,6 @@ struct conn_stats {
 };
 void conn_get_stats(const struct conn *c, struct conn_stats *out);
 
-/* The least round trip of all open connections to the address of `c`; 0: unknown. An older connection
- * may have seen the path without a queue. The function visits every connection. */
+/* The least recent round trip of all open connections to the address of `c`; 0: unknown. An older
+ * connection may have seen the path without a queue. The function visits every connection. */
 uint64_t conn_find_path_rtt_ns(const struct conn *c);

@@ -13,6 +13,7 @@
 #include <ngtcp2/ngtcp2_crypto.h>
 
 #include "base/list.h"
+#include "base/recent_min.h"
 #include "quic/conn.h"
 #include "quic/endpoint_int.h"
 #include "quic/expiry.h"
@@ -76,6 +77,7 @@ struct conn {
     char alpn[QUIC_ALPN_SIZE]; /* "" until agreed on */
     bool is_extended;
     uint64_t window_stalls; /* see struct conn_stats */
+    struct recent_min recent_rtt_ns;
     const struct conn_ops *ops;
     void *arg;
 

@@ -14,6 +14,7 @@
 #define NEAR_RTT_NS (20 * CLOCK_NS_PER_MS)
 #define OUTDATED_RTT_NS (50 * CLOCK_NS_PER_MS)
 #define OUTDATED_RTT_FACTOR 8
+#define RECENT_RTT_PERIOD_US (600 * UINT64_C(1000000))
 
 /* Reading, writing and deadlines.
  *
@@ -43,6 +44,17 @@ uint64_t conn_clock(struct conn *c, uint64_t now_ns)
     return c->seen_ns;
 }
 
+/* The minimum of ngtcp2 never expires, but a connection can outlast its route by months. */
+static void note_round_trip(struct conn *c, uint64_t now_ns)
+{
+    ngtcp2_conn_info info;
+
+    ngtcp2_conn_get_conn_info(c->ng, &info);
+    if (info.latest_rtt != 0)
+        recent_min_add(&c->recent_rtt_ns, now_ns / 1000, RECENT_RTT_PERIOD_US,
+                       info.latest_rtt);
+}
+
 void conn_read(struct conn *c, const ngtcp2_path *path, uint8_t ecn,
                const uint8_t *datagram, size_t len, uint64_t now_ns)
 {
@@ -60,6 +72,8 @@ void conn_read(struct conn *c, const ngtcp2_path *path, uint8_t ecn,
                               conn_clock(c, now_ns));
     if (rc != 0)
         conn_fail(c, rc);
+    else
+        note_round_trip(c, now_ns);
 }
 
 void conn_expire(struct conn *c, uint64_t now_ns)

@@ -252,6 +252,27 @@ static void one_transfer(struct pair *p, uint64_t bytes)
     RUN_UNTIL(p->loop, f.closed && p->b.flows_len == 1 && p->b.flows[0].closed);
 }
 
+TEST(loss, a_connection_forgets_the_round_trip_of_an_earlier_route)
+{
+    struct pair *p = unconnected(QUIC_CC_CUBIC);
+    struct relay *r = relay_new(p->loop, 26);
+    uint64_t before_ns;
+
+    cross(r, p, 1000);
+    before_ns = conn_find_path_rtt_ns(p->a.c);
+    CHECK(before_ns > 0);
+    r->delay_ms = 50;
+    one_transfer(p, 1000);
+    CHECK(conn_find_path_rtt_ns(p->a.c) <= before_ns);
+    for (int period = 0; period < 3; period++) {
+        p->a.c->recent_rtt_ns.until_us = 1;
+        one_transfer(p, 1000);
+    }
+    CHECK(conn_find_path_rtt_ns(p->a.c) >= r->delay_ms * CLOCK_NS_PER_MS);
+    relay_free(r);
+    pair_free(p);
+}
+
 TEST(loss, the_window_recovers_after_the_round_trip_has_grown)
 {
     struct pair *p = unconnected(QUIC_CC_CUBIC);

@@ -1,4 +1,5 @@
 #include "base/minmax.h"
+#include "base/recent_min.h"
 #include "limits/spare.h"
 #include "test.h"
 

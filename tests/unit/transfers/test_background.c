@@ -88,6 +88,23 @@ TEST(background, accepts_a_longer_route)
     CHECK_SHARE(use_after(wan, with_jitter(longer(wan, 40))), 0.9);
 }
 
+TEST(background, accepts_a_detour_from_a_lan)
+{
+    CHECK_SHARE(use_after(lan, longer(lan, 20)), 0.9);
+    CHECK_SHARE(use_after(lan, longer(lan, 40)), 0.9);
+}
+
+TEST(background, a_long_queue_on_a_lan_is_not_a_detour)
+{
+    struct link_settings set = lan;
+
+    set.mbit = 100;
+    CHECK_SHARE(kept_by(MAX_USERS, set), 0.95);
+    set.buffer_ms = 50;
+    set.user_window = 200;
+    CHECK_SHARE(kept_by(1, set), 0.9);
+}
+
 TEST(background, tolerates_a_late_host)
 {
     struct link_settings late = lan;
