@@ -238,7 +238,7 @@ static const struct cmd services_subcommands[] = {
      .help =
          "Register a service on this node, or change its address. ADDRESS is\n"
          "unix:/PATH, or a loopback address such as http://127.0.0.1:9000.\n"
-         "Every member can then call the service.\n"
+         "Every full member can then call the service.\n"
          "\n"
          "Without --ttl, the registration lasts until `firn services rm`. "
          "With\n"
