@@ -469,8 +469,7 @@ static enum err read_code(const struct opts *o, json_t **body,
                     "a member prints a code.");
         return ERR_INVALID;
     }
-    e = file != NULL ? secret_from_file(file, "code", code, em)
-                     : secret_from_arg(arg, "code", code, em);
+    e = secret_read_invitation(file, arg, code, em);
     if (e != ERR_OK)
         return e;
     skip = strncmp(code, command, strlen(command)) == 0 ? strlen(command) : 0;

@@ -12,8 +12,17 @@
 #include "base/text.h"
 #include "cli/util/cli.h"
 
-enum err secret_from_file(const char *path, const char *what,
-                          char out[static SECRET_SIZE], struct errmsg *em)
+static bool clean_secret(const char *text, bool has_comments,
+                         char out[static SECRET_SIZE])
+{
+    if (has_comments && secret_drop_comments(text, out, SECRET_SIZE) != ERR_OK)
+        return false;
+    return pasted_clean(has_comments ? out : text, out, SECRET_SIZE) == ERR_OK;
+}
+
+static enum err load_secret(const char *path, const char *what,
+                            bool has_comments, char out[static SECRET_SIZE],
+                            struct errmsg *em)
 {
     bool is_stdin = strcmp(path, "-") == 0;
     bool is_typed =
@@ -38,22 +47,42 @@ enum err secret_from_file(const char *path, const char *what,
     else if (e != ERR_OK)
         err_set(em, "Cannot read the %s from %s: %s.", what, source,
                 strerror(errno));
-    else if (pasted_clean(out, out, SECRET_SIZE) != ERR_OK || *out == '\0')
+    else if (!clean_secret(out, has_comments, out) || *out == '\0')
         err_set(em, "There is no %s in %s.", what, source);
     else
         return ERR_OK;
     return ERR_INVALID;
 }
 
-enum err secret_from_arg(const char *arg, const char *what,
-                         char out[static SECRET_SIZE], struct errmsg *em)
+static enum err copy_secret(const char *arg, const char *what,
+                            bool has_comments, char out[static SECRET_SIZE],
+                            struct errmsg *em)
 {
     if (strcmp(arg, "-") == 0)
-        return secret_from_file(arg, what, out, em);
-    if (pasted_clean(arg, out, SECRET_SIZE) == ERR_OK)
+        return load_secret(arg, what, has_comments, out, em);
+    if (clean_secret(arg, has_comments, out))
         return ERR_OK;
     err_set(em, "The argument is too long to be a %s.", what);
     return ERR_INVALID;
+}
+
+enum err secret_from_file(const char *path, const char *what,
+                          char out[static SECRET_SIZE], struct errmsg *em)
+{
+    return load_secret(path, what, false, out, em);
+}
+
+enum err secret_from_arg(const char *arg, const char *what,
+                         char out[static SECRET_SIZE], struct errmsg *em)
+{
+    return copy_secret(arg, what, false, out, em);
+}
+
+enum err secret_read_invitation(const char *path, const char *arg,
+                                char out[static SECRET_SIZE], struct errmsg *em)
+{
+    return path != NULL ? load_secret(path, "code", true, out, em)
+                        : copy_secret(arg, "code", true, out, em);
 }
 
 enum err secret_read_line(const char *prompt, char out[static PASSWORD_SIZE],

@@ -23,6 +23,11 @@ ERR_RESULT enum err secret_from_arg(const char *arg, const char *what,
                                     char out[static SECRET_SIZE],
                                     struct errmsg *em);
 
+/* Reads `path` or, if that is NULL, `arg` as above, and also removes comments. */
+ERR_RESULT enum err secret_read_invitation(const char *path, const char *arg,
+                                           char out[static SECRET_SIZE],
+                                           struct errmsg *em);
+
 #define PASSWORD_SIZE                                                          \
     1028 /* 1023 bytes, as in minisign; a byte order mark, CR and NUL */
 

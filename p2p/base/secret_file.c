@@ -63,3 +63,19 @@ enum err secret_file_load(const char *path, int flags, char *out, size_t size,
     close(fd);
     return e;
 }
+
+enum err secret_drop_comments(const char *text, char *out, size_t size)
+{
+    size_t len = 0;
+
+    while (*text != '\0') {
+        if (*text == '#')
+            text += strcspn(text, "\r\n");
+        else if (len + 1 < size)
+            out[len++] = *text++;
+        else
+            return ERR_TOO_LARGE;
+    }
+    out[len] = '\0';
+    return ERR_OK;
+}

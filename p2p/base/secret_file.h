@@ -24,3 +24,9 @@ ERR_RESULT enum err secret_file_read(int fd, bool is_line, char *out,
 /* The same for the complete file `path`, which is opened with the additional `flags` of open(2). */
 ERR_RESULT enum err secret_file_load(const char *path, int flags, char *out,
                                      size_t size, struct errmsg *em);
+
+/* Copy `text` without its comments, each of which runs from a "#" to the end of its line. Use this
+ * only for a secret that cannot contain a "#". `out` may be `text`, and `size` must not be 0.
+ *   ERR_TOO_LARGE  the result and its NUL exceed `size` bytes */
+ERR_RESULT enum err secret_drop_comments(const char *text, char *out,
+                                         size_t size);

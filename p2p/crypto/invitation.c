@@ -8,11 +8,12 @@
 #include "base/base64.h"
 #include "base/buf.h"
 #include "base/rng.h"
+#include "base/secret_file.h"
 #include "base/text.h"
 #include "crypto/cluster.h"
 
 static const char code_prefix[] = "join";
-static const char join_command[] = "firn cluster join ";
+static const char join_command[] = "firnclusterjoin"; /* without white space */
 static const char founder_prefix[] = "founder";
 
 enum { CODE_ADDRS = 1, CODE_HOSTS, CODE_RELAY }; /* the versions of a code */
@@ -167,21 +168,25 @@ static bool read_code(struct cursor *c, struct join_code *out)
 
 /* A pasted string and the bytes that it encodes. */
 struct decoded {
-    char text[FOUNDER_SECRET_SIZE + 2]; /* with quotes */
+    char text[4 * FOUNDER_SECRET_SIZE]; /* with white space and quotes */
     uint8_t bytes[FOUNDER_SECRET_SIZE];
     struct cursor c;
 };
 
-/* Returns the text after `prefix`, or NULL if the prefix is missing. Some files of environment
- * variables pass the quotes around a value to the program. */
+/* Returns the text after `prefix`, or NULL if the prefix is missing. Comments and the command
+ * before an invitation are skipped. So are quotes, which some files of environment variables pass
+ * to the program. */
 static const char *find_body(const char *text, const char *prefix,
                              struct decoded *d)
 {
     char *at = d->text;
     size_t len;
 
-    if (pasted_clean(text, at, sizeof d->text) != ERR_OK)
+    if (secret_drop_comments(text, at, sizeof d->text) != ERR_OK ||
+        pasted_clean(at, at, sizeof d->text) != ERR_OK)
         return NULL;
+    if (strncmp(at, join_command, strlen(join_command)) == 0)
+        at += strlen(join_command);
     len = strlen(at);
     if (len >= 2 && (*at == '"' || *at == '\'') && at[len - 1] == *at) {
         at[len - 1] = '\0';
@@ -229,13 +234,6 @@ bool join_code_format(const struct join_code *c,
     return end_text(&b, ok, code_prefix, out);
 }
 
-static const char *skip_command(const char *text)
-{
-    size_t len = strlen(join_command);
-
-    return strncmp(text, join_command, len) == 0 ? text + len : text;
-}
-
 enum err join_code_parse(const char *text, struct join_code *out,
                          struct errmsg *em)
 {
@@ -243,7 +241,6 @@ enum err join_code_parse(const char *text, struct join_code *out,
     bool ok, is_founder;
 
     *out = (struct join_code){0};
-    text = skip_command(text);
     is_founder = find_body(text, founder_prefix, &d) != NULL;
     ok = decode(text, code_prefix, JOIN_CODE_SIZE, &d) &&
          read_code(&d.c, out) && cursor_left(&d.c) == 0;
@@ -343,7 +340,7 @@ enum err founder_secret_parse(const char *text, struct founder_secret *out,
                               struct errmsg *em)
 {
     struct decoded d;
-    bool ok, is_code = find_body(skip_command(text), code_prefix, &d) != NULL;
+    bool ok, is_code = find_body(text, code_prefix, &d) != NULL;
 
     *out = (struct founder_secret){0};
     ok = decode(text, founder_prefix, FOUNDER_SECRET_SIZE, &d) &&

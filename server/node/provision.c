@@ -28,7 +28,7 @@
 /* A founder creates the cluster after this many rounds. The pauses between the rounds give
  * discovery time to find the members of an existing cluster. */
 #define BOOTSTRAP_ROUNDS 3
-#define FILE_SIZE 2048
+#define FILE_SIZE 8192 /* with comments */
 
 struct provision {
     struct node *node;

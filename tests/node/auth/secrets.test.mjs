@@ -91,7 +91,10 @@ test('codes and tickets are read from standard input and from files', async (t) 
   assert.match(missing.err, /Cannot read the code from .*No such file/);
   assert.match((await firn(['cluster', 'join', '-'], asOwner(c))).err, /no code in standard input/);
   assert.equal((await firn(['cluster', 'join'], asOwner(c))).code, code.usage);
-  writeFileSync(file, (await succeed(['cluster', 'invite', '-q'], asOwner(a))).out);
+  const commented = await firn(['cluster', 'join', '-'], { ...asOwner(c), input: `# ${command}` });
+  assert.match(commented.err, /no code in standard input/);
+  const invitation = (await succeed(['cluster', 'invite', '-q'], asOwner(a))).out;
+  writeFileSync(file, `# used: ${command}${invitation}# the end`);
   await succeed(['cluster', 'join', '--code-file', file], asOwner(c));
   assert.equal((await a.api('GET', '/cluster')).members.length, 3);
 
@@ -99,7 +102,7 @@ test('codes and tickets are read from standard input and from files', async (t) 
   const ticket = (await succeed(['docs', 'share', 'notes', '--write'], asOwner(a))).out;
   assert.match((await succeed(['docs', 'join', '-', 'copy'], { ...asOwner(b), input: ticket })).out, /copy/);
 
-  await a.call('DELETE', `/api/v1/cluster/invitations/${readFileSync(file, 'utf8').trim()}`);
+  await a.call('DELETE', `/api/v1/cluster/invitations/${invitation.trim()}`);
   await a.call('DELETE', `/api/v1/docs/${ticket.trim()}`);
   await until('the audit log has both, masked', async () =>
     /(?=.*\/join\*\*\*)(?=.*\/doc\*\*\*)/.test(JSON.stringify(await a.api('GET', '/audit'))));

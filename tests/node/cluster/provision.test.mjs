@@ -45,7 +45,7 @@ describe('provisioning', { concurrency: 3 }, () => {
     assert.match((await node.cli(['cluster', 'join', '--code-file', file])).err, /UTF-16/);
     writeFileSync(file, printed.slice(0, 60));
     await joinState(node, 'joining', /not a complete invitation/);
-    writeFileSync(file, printed);
+    writeFileSync(file, `\ufeff${'# a long comment\r\n'.repeat(200)}${printed.trim()} # for a year\r\n`);
     await joinState(node, 'joining', /No member of the cluster responds/);
 
     await member.restart({ samePort: true });
