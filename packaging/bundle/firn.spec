@@ -77,6 +77,14 @@ if [ "$1" -eq 0 ] && command -v systemctl >/dev/null; then
     systemctl --quiet --no-reload disable firnd.service firn-mount.service \
         firn-follow@.service || :
 fi
+# A removed node also keeps its member list.
+if [ "$1" -eq 0 ] && [ -e /var/lib/firn/cluster ]; then
+    cat >&2 <<'END'
+This host is still a member of its cluster, unless you have already removed it.
+To remove it, run 'sudo firn cluster remove NAME' on another full member.
+'firn cluster ls' shows the names. A removal revokes the reusable invitations.
+END
+fi
 
 %postun
 if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then

@@ -9,7 +9,8 @@ import { test } from 'node:test';
 import { succeed } from '../lib/cli.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
-const INSTALLER = fs.readFileSync(new URL('../../../packaging/bundle/install', import.meta.url));
+const readPackaging = (path) => fs.readFileSync(new URL(`../../../packaging/${path}`, import.meta.url));
+const INSTALLER = readPackaging('bundle/install');
 const INVITATION = `join${'a'.repeat(100)}\n`;
 const NOBODY = 65534;
 const isRoot = process.getuid() === 0;
@@ -156,6 +157,75 @@ test('one command sets up a host with its followers, and waits for the join', as
     'my files/app.env': 'FOLLOW_PATH=/c\n' });
   assert.match(root.run(command, 1), /has not joined/);
   assert.deepEqual(followers(), ['FOLLOW_PATH=/own\n', 'FOLLOW_PATH=/c\n']);
+});
+
+test('an environment file is refused if systemd would misread its shell syntax', asRoot, (t) => {
+  const root = busyboxRoot(t);
+  const install = (text, status) => {
+    write(root.dir, { 'app.env': text });
+    return root.run('/1/install --follow app.env', status);
+  };
+  for (const [line, message] of [
+    ['export FIRN_TOKEN=hunter2', /"export"/],
+    ['. /etc/defaults', /ignores this line/],
+    ["FOLLOW_CHECK='nginx -t' # syntax", /this comment/],
+    ['FIRN_TOKEN=hunter2 # for CI', /this comment/],
+    ['# C:\\\nFOLLOW_CHECK=true', /continues this comment/],
+    ['PATH=$PATH:/opt/bin', /not expand variables/],
+    ['FIRN_TOKEN="$(cat token)"', /not expand variables/],
+    ['FOLLOW_PATH=~/app', /not expand "~"/],
+    ['FOLLOW_PATH=/srv/"my app"', /keeps the quotes/],
+    ["FOLLOW_EXEC='echo it'\\''s'", /keeps the quotes/],
+    ['FOLLOW_EXEC="/opt/reload" now', /rest of the line/],
+    ["FOLLOW_CHECK=grep 'a\\.b' file", /removes the backslash/],
+    ['FOLLOW_NAME=a FOLLOW_CHECK=true', /rest of the line/],
+    ["FOLLOW_EXEC='true\nFOLLOW_CHECK=true", /closing quote/],
+  ]) {
+    const printed = install(`FOLLOW_PATH=/a\n${line}\n`, 1);
+    assert.match(printed, new RegExp(`app.env, line 2: .*${message.source}`));
+    assert.doesNotMatch(printed, /hunter2/);
+  }
+  assert.match(install(Buffer.from('\ufeffFOLLOW_PATH=/a\n', 'utf16le'), 1), /UTF-16/);
+  root.run('test ! -e /etc/firn');
+
+  const ordinary = ['FOLLOW_PATH=/srv/my app#1', "; it's a comment", '', '\tFOLLOW_NAME = "a" ', 'EMPTY=',
+    'FOLLOW_CHECK=test -s "$FOLLOW_PATH/a" \\\n  && true # for sh', 'FOLLOW_EXEC="kill \\"$(cat pid)\\""',
+    "FOLLOW_HEALTH='\nexport A=b # for sh\n'", "FOLLOW_OPTIONS=--publisher 'a key'", `A='$a'"'\\$b"c`,
+    readPackaging('follow/nginx.env')].join('\n');
+  assert.doesNotMatch(install(`\ufeff${ordinary.replaceAll('\n', '\r\n')}`), /Warning/);
+  assert.equal(root.read('etc/firn/follow/app.env'), ordinary);
+
+  const inUse = 'FOLLOW_PATH=/a\nexport A=b\n';
+  install(inUse, 1);
+  write(root.dir, { 'etc/firn/follow/app.env': inUse });
+  assert.match(install(inUse), /Warning: app.env, line 2/);
+  root.run('rm /state/enabled; /1/install --follow app', 1);
+  write(root.dir, { 'etc/firn/follow/app.env': '\ufeffFOLLOW_CHECK=true\nFOLLOW_PATH=/a\n' });
+  assert.match(root.run('/1/install --follow app', 1), /line 1: .*byte order mark/);
+});
+
+test('an invitation file may have comments, and no mistake prints the invitation', asRoot, (t) => {
+  const root = busyboxRoot(t);
+  const code = INVITATION.trim();
+  for (const [args, status] of [[code, 2], [`--jion=${code}`, 2], [`--prefix --join=${code}`, 2],
+    [`--join ${code.slice(1)}`, 1], [`--join founder${code.slice(4)}`, 1], [`--follow ${code}`, 1]]) {
+    assert.doesNotMatch(root.run(`/1/install ${args}`, status), /a{10}/);
+  }
+  write(root.dir, { revoked: `# ${code}\n`, commented: `\ufeff# web hosts\r\n\r\n${code}\r\n  # for a year` });
+  assert.match(root.run('/1/install --join revoked', 1), /contains no invitation/);
+  assert.doesNotMatch(root.run('/1/install --join commented'), /a{10}/);
+  assert.equal(root.read('etc/firn/join'), INVITATION);
+});
+
+test('uninstalling the bundle or a package from a member explains how to remove the host', asRoot, (t) => {
+  const root = busyboxRoot(t, { systemd: false });
+  const [, preun] = /^%preun$(.*?)^%/ms.exec(`${readPackaging('bundle/firn.spec')}`);
+  write(root.dir, { prerm: readPackaging('debian/firn.prerm'), preun });
+  const removals = ['/1/install && /usr/local/lib/firn/uninstall', '/prerm remove', 'sh /preun 0'];
+  for (const command of removals) assert.doesNotMatch(root.run(command), /member/);
+  write(root.dir, { 'var/lib/firn/cluster': '' });
+  for (const command of removals) assert.match(root.run(command), /still a member.*firn cluster remove NAME/s);
+  assert.equal(root.run('/prerm upgrade && sh /preun 1'), '');
 });
 
 test('labels and publishers are validated, and the settings of the administrator remain',
