@@ -8,7 +8,7 @@ import { peakBytes } from '../node/lib/proc.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { counted, createLan, publish, startCluster } from './lan.mjs';
 import { startRsync } from './rsync.mjs';
-import { allocatedBytes, checkEqual, command, inside, inTurn, median, MB, MiB, spread, table }
+import { allocatedBytes, checkEqual, command, inside, inTurn, median, MB, MiB, reportFigure, spread, table }
   from './runs.mjs';
 
 const BLOCK = 4096;
@@ -70,6 +70,7 @@ async function compareFormat(o, hosts, format) {
   const wire = Object.entries(CASES).map(([version, name]) => {
     const runs = [results.rsync, results.Firn].map((all) => all.map((run) => run[version]));
     const [rsync, firn] = runs.map((all) => all.map(({ bytes }) => bytes / MB));
+    reportFigure(`${format}, ${version}`, [firn, rsync], Number);
     return [`${format}, ${name}`, spread(rsync, 1), spread(firn, 1),
       (median(firn) / median(rsync)).toFixed(2),
       ...runs.map((all) => spread(all.map(({ seconds }) => seconds), 1))];

@@ -18,7 +18,7 @@ import { Iroh035 } from '../node/lib/iroh.mjs';
 import { measure } from '../node/lib/proc.mjs';
 import { scoped } from '../node/lib/scope.mjs';
 import { until } from '../node/lib/wait.mjs';
-import { inTurn, median, MiB, note, spread, table } from './runs.mjs';
+import { inTurn, median, MiB, note, reportFigure, spread, table } from './runs.mjs';
 import { LONG_MS } from './transfer.mjs';
 
 const WRITES = 20_000;
@@ -101,7 +101,7 @@ function singlePuts(clients, count) {
   });
 }
 
-async function compareWrites(pairs) {
+export async function compareWrites(pairs) {
   const r = await inTurn(pairs, {
     'docs: firn, lines': firnWrites(),
     'docs: iroh, 32 at once': irohWrites(AT_ONCE, WRITES),
@@ -110,6 +110,9 @@ async function compareWrites(pairs) {
     'docs: iroh, one at a time': irohWrites(1, SINGLE),
   });
   const runs = Object.values(r);
+  const [firnBatched, irohBatched, firnSingle, , irohSingle] = runs;
+  reportFigure('batched', [firnBatched, irohBatched], (run) => 1e6 * run.seconds / WRITES);
+  reportFigure('single', [firnSingle, irohSingle], (run) => 1e6 * run.seconds / SINGLE);
   const counts = [WRITES, WRITES, SINGLE, SINGLE * 5, SINGLE];
   const rate = runs.map((list, i) =>
     counts[i] / median(list.map((x) => x.seconds)));

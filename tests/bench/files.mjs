@@ -9,7 +9,7 @@ import { writeRandom } from '../node/lib/content.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { startService } from './client.mjs';
 import { startRsync } from './rsync.mjs';
-import { buildsOf, checkEqual, comparisonRows, inTurn, MB, MiB, table, warmMemory } from './runs.mjs';
+import { buildsOf, checkEqual, comparisonRows, inTurn, MB, MiB, reportFields, table, warmMemory } from './runs.mjs';
 
 const FILES = 20_000;
 
@@ -32,10 +32,10 @@ function writeSparse(path) {
 }
 
 const usualCases = (size) => [
-  { name: `one file of ${size / MB} MB`, write: (path) => writeRandom(path, size), flags: [] },
+  { name: `one file of ${size / MB} MB`, figure: 'large', write: (path) => writeRandom(path, size), flags: [] },
   { name: 'the same file over TCP, without a Unix socket', write: (path) => writeRandom(path, size), flags: [],
     isTcpOnly: true },
-  { name: '20,000 files of 300 B to 40 kB', write: writeFolder, flags: [] },
+  { name: '20,000 files of 300 B to 40 kB', figure: 'small', write: writeFolder, flags: [] },
   { name: 'a sparse file of 4 GiB with 400 MiB of data', write: writeSparse, flags: ['--sparse'] },
 ];
 
@@ -67,12 +67,14 @@ export function compareFiles(o, cases = usualCases(o.size)) {
     const rsync = await startRsync(outer);
     const source = join(o.dir, 'source');
     const rows = [];
-    for (const { name, write, flags, isTcpOnly } of cases.filter((c) => new RegExp(o.path).test(c.name))) {
+    for (const { name, figure = name, write, flags, isTcpOnly } of cases.filter((c) => new RegExp(o.path).test(c.name))) {
       write(source);
       const named = Object.fromEntries(buildsOf(o).map(([program, build]) =>
         [program, () => checked(outer, source, (dir, scope) => sendAndGet(scope, source, dir, { build, isTcpOnly }))]));
       if (o.with.includes('rsync')) named.rsync = () => checked(outer, source, async (dir) => ({ seconds: await rsync(source, dir, flags) }));
-      rows.push(...comparisonRows(name, await inTurn(o.pairs, named), ['seconds', 'get']));
+      const results = await inTurn(o.pairs, named);
+      reportFields(figure, [results.Firn, results.rsync], ['seconds']);
+      rows.push(...comparisonRows(name, results, ['seconds', 'get']));
       rmSync(source, { recursive: true });
     }
     return table('From file to file', ['', 'seconds', 'Firn / this', 'get alone, s'], rows);

@@ -13,9 +13,8 @@ import { writeRandom } from '../node/lib/content.mjs';
 import { startWithNbd } from '../node/lib/nbd.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { until } from '../node/lib/wait.mjs';
-import { recordResults } from './fleet_figures.mjs';
 import { createLan } from './lan.mjs';
-import { checkEqual, command, median, MiB, note, spread, table, warmMemory } from './runs.mjs';
+import { checkEqual, command, median, MiB, note, reportFields, spread, table, warmMemory } from './runs.mjs';
 
 const SIZE = 30 * MiB;
 const FILE_SIZE = 128 * 1024; // in the folder
@@ -171,11 +170,7 @@ export async function compareFleets(o) {
     if (ways.length === 0) continue;
     const results = await scoped((scope) => runCase(scope, c, ways, o.pairs));
     const middle = (way, field) => median(results[way].map((result) => result[field]));
-    if (o.record) {
-      const fields = ['seconds', 'cpu', ...c.mbit ? ['origin', 'perHost'] : []];
-      const medians = (way) => Object.fromEntries(fields.map((field) => [field, Number(middle(way, field).toFixed(3))]));
-      recordResults({ [titleOf(c)]: Object.fromEntries(ways.map((way) => [way, medians(way)])) });
-    }
+    reportFields(titleOf(c), [results.rollout, results.libtorrent], ['seconds', ...c.mbit ? ['origin'] : []]);
     const cell = (isKnown, value) => isKnown ? value().toFixed(2) : '';
     rows.push(...ways.map((way) => [`${titleOf(c)}, ${way}`, spread(results[way].map((r) => r.seconds), 1),
       cell(c.mbit, () => middle(way, 'seconds') / copySeconds(c)),

@@ -14,7 +14,7 @@ import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { until } from '../node/lib/wait.mjs';
 import { untilIdle } from './fleet.mjs';
 import { createLan } from './lan.mjs';
-import { median, MiB, note, spread, table } from './runs.mjs';
+import { median, MiB, note, reportFigure, spread, table } from './runs.mjs';
 
 const MEMBERS = 3;
 const SIZE = 8 * MiB;
@@ -172,6 +172,7 @@ export async function measureFleetGrowth(o) {
   const runs = sizes.map(() => []);
   for (let i = 0; i < o.pairs; i++)
     for (const [size, count] of sizes.entries()) runs[size].push(await scoped((scope) => runSteps(scope, count, o)));
+  for (const step of Object.keys(runs[0][0].costs)) reportFigure(step, [runs.at(-1)], (run) => run.costs[step].seconds);
   const queries = Object.keys(runs[0][0].times).map((name) => [name, ...runs.map((all) => spread(all.map((run) => run.times[name])))]);
   return costTable(sizes, runs) +
     (queries.length ? `\n\n${table('Seconds for a query', ['', ...sizes.map((count) => `${count} hosts`)], queries)}` : '');

@@ -10,7 +10,7 @@ import { writeRandom } from '../node/lib/content.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { startService } from './client.mjs';
 import { startRsync } from './rsync.mjs';
-import { checkEqual, command, inTurn, median, MB, spread, table } from './runs.mjs';
+import { checkEqual, command, inTurn, median, MB, reportFigure, spread, table } from './runs.mjs';
 
 const FILES_PER_GB = 14_000;
 const CHANGED = 10;
@@ -91,6 +91,7 @@ export function compareFolderUpdates(o) {
         },
         Firn: copyByFirn,
       });
+      reportFigure(changesLarge ? 'large' : 'small', [results.Firn, results.rsync]);
       rows.push(row(changesLarge ? 'also 1 MB changed in the large file' : '10 small files changed', results));
     }
     return table(`A folder of ${count} small files and one of ${o.size / MB} MB, sent again`,

@@ -7,7 +7,7 @@ import { dirname, basename, join } from 'node:path';
 import { Firnd } from '../node/lib/firnd.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { cpuOf, startNginx } from './nginx.mjs';
-import { command, inTurn, median, MB, spread, table } from './runs.mjs';
+import { command, inTurn, median, MB, reportFigure, spread, table } from './runs.mjs';
 
 const HOST = '192.0.2.9'; // of this namespace: loopback has no TLS
 const TLS = ['-k', '--tlsv1.3', '--tls13-ciphers', 'TLS_AES_256_GCM_SHA384'];
@@ -22,9 +22,10 @@ function get(url, pids, args = []) {
   };
 }
 
-async function compare(title, { size, pairs }, firnd, nginx) {
+async function compare(figure, title, { size, pairs }, firnd, nginx) {
   const r = await inTurn(pairs, { 'GET firnd': firnd, 'GET nginx': nginx });
   const [f, n] = [r['GET firnd'], r['GET nginx']];
+  reportFigure(figure, [f, n]);
   const row = (name, of) => {
     const [a, b] = [f.map(of), n.map(of)];
     return [name, spread(a), spread(b), (median(b) / median(a)).toFixed(2)];
@@ -65,9 +66,9 @@ export async function compareGets({ dir, file, size, pairs }) {
     await get(node.url(blob), pids)();
 
     return [
-      await compare(`GET of ${size} bytes by curl`, { size, pairs },
+      await compare('HTTP', `GET of ${size} bytes by curl`, { size, pairs },
         get(node.url(blob), pids), get(nginx.url(path), nginx.pids)),
-      await compare(`GET of ${size} bytes by curl, TLS_AES_256_GCM_SHA384`, { size, pairs },
+      await compare('TLS', `GET of ${size} bytes by curl, TLS_AES_256_GCM_SHA384`, { size, pairs },
         get(`https://${HOST}:8420${blob}`, pids, [...TLS, '--oauth2-bearer', token]),
         get(`https://${HOST}:${nginx.port}${path}`, nginx.pids, TLS)),
     ].join('\n\n');

@@ -15,7 +15,7 @@ import { untilIdle } from './fleet.mjs';
 import { deleteVersion, deploy } from './job_cluster.mjs';
 import { counted, createLan } from './lan.mjs';
 import { startRsync } from './rsync.mjs';
-import { buildsOf, checkEqual, command, comparisonRows, inTurn, MB, MiB, note, spread, table } from './runs.mjs';
+import { buildsOf, checkEqual, command, comparisonRows, inTurn, MB, MiB, note, reportFields, spread, table } from './runs.mjs';
 
 /** @typedef {import('../node/lib/scope.mjs').Scope} Scope */
 /** @typedef {import('./runs.mjs').Options} Options */
@@ -120,7 +120,9 @@ const runCases = (o, cases, hostCount, fields) => scoped(async (scope) => {
   for (const name of o.with.filter((each) => each in RSYNC_FLAGS)) runs.push([name, await prepareRsync(scope, base, hostCount, RSYNC_FLAGS[name])]);
   for (const c of cases) {
     const named = Object.fromEntries(runs.map(([name, run]) => [name, () => run(c)]));
-    rows.push(...comparisonRows(c.name, await inTurn(o.pairs, named, { writes: hostCount > 0 }), fields));
+    const results = await inTurn(o.pairs, named, { writes: hostCount > 0 });
+    reportFields(c.name, [results.Firn, results.rsync], ['seconds', 'mb']);
+    rows.push(...comparisonRows(c.name, results, fields));
   }
   return rows;
 });

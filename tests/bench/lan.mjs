@@ -67,11 +67,11 @@ export async function counted(host, copy) {
   return { seconds, bytes: await host.carried() - before };
 }
 
-/** Starts one cluster on the hosts, and waits until all nodes are linked. */
-export async function startCluster(scope, hosts) {
+/** Starts one cluster on the hosts, and waits until all nodes are linked. `argsOf()` returns the flags of a node. */
+export async function startCluster(scope, hosts, argsOf = () => []) {
   const services = [];
   for (const ns of hosts) {
-    const service = await startService(scope, { ns, cluster: 'bench' });
+    const service = await startService(scope, { ns, cluster: 'bench', args: argsOf() });
     for (const { node } of services) {
       await service.node.connect(node.peerInNetwork);
       await until('the nodes are linked', () => service.node.isLinkedTo(node.id));

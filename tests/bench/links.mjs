@@ -13,7 +13,7 @@ import { untilIdle, withLibtorrent } from './fleet.mjs';
 import { createLan } from './lan.mjs';
 import { createMemoryGroup } from './memory_group.mjs';
 import { startNginx } from './nginx.mjs';
-import { checkEqual, command, inside, inTurn, median, MiB, spread, table, warmMemory } from './runs.mjs';
+import { checkEqual, command, inside, inTurn, median, MiB, reportFigure, spread, table, warmMemory } from './runs.mjs';
 
 const GB = 1e9;
 const TMPFS = '/dev/shm';
@@ -121,6 +121,7 @@ export async function compareHttps(o) {
     await scoped(async (scope) => {
       const setup = await createSetup(scope, 2, o.size, parent);
       const results = await inTurn(o.pairs, { [peer]: await startHttps(scope, setup.hosts, setup.under), ...rolloutsOf(o, setup) });
+      reportFigure(place, [results.Firn, results[peer]]);
       tables.push(report(`${describeSize(o.size)} to one host, ${place}`, peer, results));
     });
   }
@@ -130,8 +131,9 @@ export async function compareHttps(o) {
 export const compareFastSwarm = (o) => scoped(async (scope) => {
   const setup = await createSetup(scope, SWARM_HOSTS, Math.ceil(o.size / 2), o.dir);
   const libtorrent = () => scoped((run) => withLibtorrent(run, { hosts: SWARM_HOSTS }, setup.hosts, setup.size));
-  return report(`${describeSize(setup.size)} in a swarm of ${SWARM_HOSTS} hosts`, 'libtorrent',
-    await inTurn(o.pairs, { libtorrent, ...rolloutsOf(o, setup) }));
+  const results = await inTurn(o.pairs, { libtorrent, ...rolloutsOf(o, setup) });
+  reportFigure('swarm', [results.Firn, results.libtorrent]);
+  return report(`${describeSize(setup.size)} in a swarm of ${SWARM_HOSTS} hosts`, 'libtorrent', results);
 });
 
 export async function measureMemoryLimit(o) {

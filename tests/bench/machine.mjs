@@ -26,14 +26,17 @@ function irohVersion() {
   return JSON.parse(readFileSync(path)).version;
 }
 
-export function machine({ build, size, pairs }) {
+export function describeMachine() {
   const memory = (totalmem() / 2 ** 30).toFixed(0);
+  const fileSystem = firstLine('findmnt', '-no', 'FSTYPE', '-T', process.env.FIRN_TMP ?? '/tmp');
+  return `${availableParallelism()} cores (${cpus()[0].model.replace(/\((R|TM)\)/g, '')}) with ${memory} GiB of memory, ` +
+    `${distribution()} and ${fileSystem}`;
+}
+
+export function machine({ build, size, pairs }) {
   return [
     `Date: ${new Date().toISOString().slice(0, 10)}`,
-    `Machine: ${availableParallelism()} x ${cpus()[0].model}, ` +
-      `${memory} GiB, ${distribution()}, Linux ${release()}, loopback; ` +
-      `work files on ${firstLine('findmnt', '-no', 'FSTYPE', '-T',
-        process.env.FIRN_TMP ?? '/tmp')}`,
+    `Machine: ${describeMachine()}; Linux ${release()}`,
     `Programs: ${firstLine(join(build, 'firnd'), '--version')}; ` +
       `iroh ${irohVersion()} from npm in Node.js ${process.version}; ` +
       `${firstLine('b3sum', '--version')}; ` +

@@ -1,6 +1,6 @@
 // The benchmark: see ./run for how to call it.
 
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -9,12 +9,13 @@ import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { writeRandom } from '../node/lib/content.mjs';
 import { compareArchives } from './archives.mjs';
 import { compareBackground } from './background.mjs';
+import { compareBoots } from './boot.mjs';
 import { compareBuffers } from './buffers.mjs';
 import { compareConfigChanges, measureCatalogue } from './catalogue.mjs';
 import { compareCommit } from './commit.mjs';
 import { compareManyCores } from './cores.mjs';
 import { compareDisks } from './disks.mjs';
-import { compareDocs } from './docs.mjs';
+import { compareDocs, compareWrites } from './docs.mjs';
 import { measureEngine } from './engine.mjs';
 import { compareFiles } from './files.mjs';
 import { compareFleets } from './fleet.mjs';
@@ -44,7 +45,7 @@ import { compareSwarms } from './swarm.mjs';
 import { measureMillion } from './million.mjs';
 import { measurePage, measureTopology } from './page.mjs';
 import { comparePaths } from './paths.mjs';
-import { command, note } from './runs.mjs';
+import { command, figures, note } from './runs.mjs';
 import { compareTogether } from './together.mjs';
 import { compareTransfers } from './transfer.mjs';
 import { compareUploads } from './upload.mjs';
@@ -69,6 +70,7 @@ const PARTS = {
   'links-https': compareHttps,
   'links-swarm': compareFastSwarm,
   'links-memory': measureMemoryLimit,
+  boot: compareBoots,
   commit: compareCommit,
   cores: compareManyCores,
   nbd: compareNbd,
@@ -79,6 +81,7 @@ const PARTS = {
   sources: compareSources,
   small: compareSmall,
   docs: compareDocs,
+  'docs-writes': (o) => compareWrites(o.pairs),
   million: measureMillion,
   engine: measureEngine,
   hash: compareHashes,
@@ -101,7 +104,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(background|catalogue|commit|configs|cores|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|job|iroh-relay|large-disk|links|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(background|boot|catalogue|commit|configs|cores|docs-writes|paths|buffers|images|sites|sizes|import|files|fleet|archives|disks|job|iroh-relay|large-disk|links|nbd)/.test(name));
 
 const PROGRAMS = ['Firn', 'baseline', 'rsync', 'rsync-4k'];
 
@@ -120,7 +123,7 @@ function options() {
       hosts: { type: 'string', default: '30,60,100,250' },
       steps: { type: 'string' },
       priority: { type: 'boolean', default: false },
-      record: { type: 'boolean', default: false },
+      figures: { type: 'string' },
       only: { type: 'string', default: USUAL.join() },
       path: { type: 'string', default: '' },
       images: { type: 'string', default: fileURLToPath(new URL('../../build/images', import.meta.url)) },
@@ -137,7 +140,7 @@ function options() {
     hosts: values.hosts.split(',').map(Number),
     steps: values.steps?.split(','),
     priority: values.priority,
-    record: values.record,
+    figures: values.figures,
     only: values.only.split(','),
     path: values.path,
     images: resolve(values.images),
@@ -169,13 +172,14 @@ async function run() {
       note(`${o.size} random bytes`);
       o.file = writeRandom(join(o.dir, 'content'), o.size);
     }
-    if (o.only.some((name) => /^(commit|import|disks|fleet-rebuild|job-bytes|job-time|nbd)/.test(name)) && !existsSync(join(o.images, 'v3.qcow2'))) {
+    if (o.only.some((name) => /^(boot|commit|import|disks|fleet-rebuild|job-bytes|job-time|nbd)/.test(name)) && !existsSync(join(o.images, 'v3.qcow2'))) {
       note(`building three Debian images in ${o.images}`);
       await command(fileURLToPath(new URL('make-images', import.meta.url)), o.images);
     }
     for (const name of o.only) tables.push(await PARTS[name](o));
   });
   console.log([machine(o), ...tables].join('\n\n'));
+  if (o.figures) writeFileSync(o.figures, JSON.stringify(figures));
 }
 
 try {

@@ -33,6 +33,20 @@ export function median(values) {
     : (sorted[middle - 1] + sorted[middle]) / 2;
 }
 
+/** @type {Record<string, { firn?: number, peer?: number }>} the medians that --figures writes */
+export const figures = {};
+
+/** Offers a figure to published.mjs. `sides` has the runs of Firn and those of its peer; either can be undefined. */
+export function reportFigure(name, sides, valueOf = (run) => run.seconds) {
+  const [firn, peer] = sides.map((runs) => runs && Number(median(runs.map(valueOf)).toPrecision(4)));
+  figures[name] = { firn, peer };
+}
+
+/** Reports a figure "TITLE: FIELD" for each of `fields`. */
+export function reportFields(title, sides, fields) {
+  for (const field of fields) reportFigure(`${title}: ${field}`, sides, (run) => run[field]);
+}
+
 /** "1.23 (1.20-1.30)": median, least and most. */
 export function spread(values, digits = median(values) < 1 ? 3 : 2) {
   const f = (v) => v.toFixed(digits);

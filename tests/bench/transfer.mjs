@@ -15,7 +15,7 @@ import { Firnd } from '../node/lib/firnd.mjs';
 import { Iroh035 } from '../node/lib/iroh.mjs';
 import { anonymousBytes, measure } from '../node/lib/proc.mjs';
 import { scoped } from '../node/lib/scope.mjs';
-import { MB, MiB, command, inTurn, median, note, spread, table } from './runs.mjs';
+import { MB, MiB, command, inTurn, median, note, reportFigure, spread, table } from './runs.mjs';
 
 export const LONG_MS = 600_000;
 export const ETHERNET = ['--p2p.max_udp_payload=1452'];
@@ -122,6 +122,9 @@ export const compareOneFile = (scope, pairs, name, file) => compareThree(scope, 
 export async function compareTransfers({ file, size, pairs }) {
   return scoped(async (scope) => {
     const three = await compareOneFile(scope, pairs, 'transfer', file);
+    const [, ethernet, iroh] = three;
+    reportFigure('seconds', [ethernet, iroh]);
+    reportFigure('memory', [ethernet, iroh], (run) => mib(run.receiver.peak));
     const rate = (runs) =>
       (size / MB / median(runs.map((x) => x.seconds))).toFixed(0);
     const perGb = (runs) => (median(runs.map((x) =>

@@ -9,14 +9,13 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { startService } from '../bench/client.mjs';
+import { BOOT_MS, extractKernel, MACHINE } from '../bench/guest.mjs';
 import { createLan, publish } from '../bench/lan.mjs';
 import { command, MB } from '../bench/runs.mjs';
 import { MountPoint } from '../node/lib/mount.mjs';
 import { tempDir } from '../node/lib/scope.mjs';
 import { until, within } from '../node/lib/wait.mjs';
 
-const BOOT_MS = 600_000;
-const MACHINE = ['-accel', 'tcg', '-m', '512', '-nodefaults', '-no-reboot', '-display', 'none', '-serial', 'stdio'];
 const fileOf = (version) => join(process.env.IMAGES, `v${version}.raw`);
 
 /** Each function creates the qcow2 file `overlay`, which reads debian:VERSION from `host`. */
@@ -46,20 +45,10 @@ async function startSite(t, count) {
 const limit = (host, rate) => host.node.api('PATCH', '/limits', { json: { download_bytes_per_s: rate } });
 const stateOf = async (host, version) => (await host.node.api('GET', `/images/debian/${version}`)).state;
 
-/** The images have no boot loader, so qemu gets the kernel from the source file. */
-function kernelArguments(t, version) {
-  const [kernel, initrd] = ['vmlinuz', 'initrd.img'].map((name) => join(tempDir(t), name));
-  const debugfs = (request) => String(execFileSync('debugfs', ['-R', request, fileOf(version)], { stdio: 'pipe' }));
-  const [, release] = debugfs('ls /boot').match(/vmlinuz-(\S+)/);
-  debugfs(`dump /boot/vmlinuz-${release} ${kernel}`);
-  debugfs(`dump /boot/initrd.img-${release} ${initrd}`);
-  return ['-kernel', kernel, '-initrd', initrd];
-}
-
 async function startVm(t, way, host, version) {
   const overlay = join(tempDir(t), 'overlay');
   await OVERLAYS[way](t, host, version, overlay);
-  const qemu = host.ns.spawn('qemu-system-x86_64', [...MACHINE, ...kernelArguments(t, version),
+  const qemu = host.ns.spawn('qemu-system-x86_64', [...MACHINE, ...extractKernel(t, fileOf(version)),
     '-append', 'console=ttyS0 root=/dev/vda rw panic=-1',
     '-drive', `file=${overlay},format=qcow2,if=virtio`], { stdio: ['ignore', 'pipe', 'pipe'] });
   t.after(() => qemu.kill('SIGKILL'));
@@ -125,7 +114,7 @@ for (const way of Object.keys(OVERLAYS)) {
 
 /** Boots a descendant of v1, lets systemd run `script` and power off, and returns the console's output. */
 async function runGuest(t, host, overlay, script, ...qemuArguments) {
-  const qemu = host.ns.spawn('qemu-system-x86_64', [...MACHINE, ...kernelArguments(t, 1), '-append',
+  const qemu = host.ns.spawn('qemu-system-x86_64', [...MACHINE, ...extractKernel(t, fileOf(1)), '-append',
     'console=ttyS0 root=/dev/vda rw panic=-1 systemd.default_standard_output=journal+console ' +
     `systemd.run_success_action=poweroff systemd.run_failure_action=poweroff systemd.run="/bin/sh -c '${script}'"`,
     '-drive', `file=${overlay},format=qcow2,if=virtio`, ...qemuArguments], { stdio: ['ignore', 'pipe', 'pipe'] });

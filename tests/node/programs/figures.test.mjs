@@ -1,19 +1,39 @@
-// The manual's plot and table of fleets show the results that the benchmark recorded.
+// The manual's plot and tables show the results that the benchmarks recorded.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { readResults, renderFiles } from '../../bench/fleet_figures.mjs';
+import { readResults, renderFiles, selectFigures } from '../../bench/figures.mjs';
 
-test('the plot and the table agree with the data file', () => {
+const CONDITIONS = { version: '1.2.3', commit: 'abcdef01', machine: 'a laptop', pairs: 3 };
+const FLEET = { ...CONDITIONS, figures: { '32 hosts, 20 Mbit/s: seconds': { firn: 1.5, peer: 6 } } };
+const BOOT = { ...CONDITIONS, figures: { 'login: seconds': { firn: 10, peer: 40 } } };
+
+test('the plot and the tables agree with the data file', () => {
   for (const [file, content] of renderFiles(readResults()))
-    assert.equal(readFileSync(file, 'utf8'), content, `${file} is outdated; run node tests/bench/fleet_figures.mjs`);
+    assert.equal(readFileSync(file, 'utf8'), content, `${file} is outdated; run node tests/bench/figures.mjs`);
 });
 
 test('other results change both, and the bars are proportional to the times', () => {
-  const [[, plot], [, page]] = renderFiles({ '2 hosts': { rollout: { seconds: 1.5, cpu: 0.25 }, libtorrent: { seconds: 6 } } });
-  assert.ok(page.includes('| 2 hosts | Firn, rollout | 1.5 s | 0.25 | – | – |\n| 2 hosts | libtorrent | 6.0 s |'));
-  assert.match(plot, />Firn, rollout<.*>1\.5 s<.*>libtorrent<.*>6\.0 s</s);
+  const [[, plot], [, page]] = renderFiles({ fleet: FLEET });
+  assert.ok(page.includes('| deliver to 32 hosts at 20 Mbit/s | 1.5 s | libtorrent: 6 s | 0.25 | 3 |\n\n'));
+  assert.match(plot, />Firn<.*>1\.5 s<.*>libtorrent<.*>6 s</s);
   const [short, long] = [...plot.matchAll(/<rect x.* width="(\d+)"/g)].map(([, width]) => Number(width));
   assert.equal(long / short, 4);
+});
+
+test('both pages show a task only after it was measured', () => {
+  for (const [, page] of renderFiles({ fleet: FLEET }).slice(1)) assert.doesNotMatch(page, /^\| boot /m);
+  for (const [, page] of renderFiles({ fleet: FLEET, boot: BOOT }).slice(1)) assert.match(page, /^\| boot .* 10 s \| rsync: 40 s/m);
+});
+
+test('the page names a section that comes from another build', () => {
+  const pageWith = (boot) => renderFiles({ fleet: FLEET, boot })[1][1];
+  assert.ok(pageWith(BOOT).includes('the figures come from Firn 1.2.3 (commit `abcdef01`) on a laptop.'));
+  assert.ok(pageWith({ ...BOOT, commit: '12345678' }).includes('those of `boot` come from Firn 1.2.3 (commit `12345678`)'));
+});
+
+test('a section that lacks a published figure is refused', () => {
+  assert.deepEqual(selectFigures('boot', { ...BOOT.figures, unpublished: { firn: 1 } }), BOOT.figures);
+  for (const reported of [{}, { 'login: seconds': { firn: 10 } }]) assert.throws(() => selectFigures('boot', reported), /did not report/);
 });

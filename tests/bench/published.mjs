@@ -1,0 +1,76 @@
+// The published set: the sections that ./series measures, and the rows that show their figures.
+
+const SIZE = 500_000_000;
+
+/**
+ * The options of ./run for each section; the section's name is the value of --only. Long runs and
+ * byte counts are not repeated, so that the series takes about half an hour on 2 cores.
+ * @type {Record<string, { pairs: number, size?: number, hosts?: number, flags?: string[], isInMemory?: boolean }>}
+ */
+export const SECTIONS = {
+  disks: { pairs: 1, flags: ['--path=qcow2'] },
+  boot: { pairs: 1 },
+  'files-again': { pairs: 3, size: SIZE },
+  files: { pairs: 3, size: SIZE, flags: ['--path=^(one file|20,000)'] },
+  fleet: { pairs: 1, isInMemory: true, flags: ['--path=^(32 hosts, 20 Mbit/s|64 consumers, no limit), (rollout|libtorrent)'] },
+  'job-bytes': { pairs: 1, flags: ['--path=first'] },
+  'job-time': { pairs: 1, flags: ['--path=rebuilt'] },
+  'links-https': { pairs: 3, size: SIZE, flags: ['--path=disk'] },
+  'links-swarm': { pairs: 1, size: SIZE, isInMemory: true },
+  transfer: { pairs: 1, size: SIZE },
+  get: { pairs: 3, size: SIZE },
+  'docs-writes': { pairs: 1 },
+  'fleet-growth': { pairs: 1, hosts: 250, isInMemory: true, flags: ['--priority', '--steps=image,config,restart'] },
+};
+
+/**
+ * `figure` is the name that the benchmark gives to reportFigure(). README shows the rows that have a `headline`, and the
+ * plot those that have `bars`. In the texts, {size}, {half} and {hosts} stand for the options of the measurement.
+ * @typedef {{ section: string, figure: string, unit: string, peer?: string, task: string, headline?: string, bars?: string }} Row
+ */
+
+/** @type {(section: string, peer: string | undefined, ...all: [string, string, string, Partial<Row>?][]) => Row[]} */
+const rows = (section, peer, ...all) => all.map(([figure, unit, task, more]) => ({ section, peer, figure, unit, task, ...more }));
+
+/** @type {Record<string, Row[]>} by the name in the page's marker */
+export const TABLES = {
+  fleets: rows('fleet', 'libtorrent',
+    ['32 hosts, 20 Mbit/s: seconds', 's', 'deliver to 32 hosts at 20 Mbit/s', { bars: '32 hosts, 20 Mbit/s' }],
+    ['32 hosts, 20 Mbit/s: origin', 'copies', 'the data that the origin sends to them', { headline: 'supply 32 hosts: the data that the origin sends' }],
+    ['64 consumers, no limit: seconds', 's', 'deliver to 64 hosts without a link limit', { bars: '64 hosts, no link limit' }]),
+  job: [
+    ...rows('job-bytes', 'rsync', ['first: mb', 'MB', 'upload the first version', { headline: 'upload a sparse Debian disk of 4 GiB' }]),
+    ...rows('job-time', 'rsync',
+      ['rebuilt: mb', 'MB', 'upload the rebuilt version', { headline: 'upload its rebuild, which has five more packages' }],
+      ['rebuilt: seconds', 's', 'the whole job for the rebuilt version', { headline: 'release that rebuild from CI to eight hosts' }]),
+  ],
+  updates: rows('disks', 'rsync',
+    ['qcow2, v1', 'MB', 'download the first version'],
+    ['qcow2, v2', 'MB', 'download the rebuilt version', { headline: 'update a host to that rebuild, as qcow2' }],
+    ['qcow2, v3', 'MB', 'download the updated version']),
+  boot: rows('boot', 'rsync',
+    ['login: seconds', 's', 'boot to the login prompt', { headline: 'boot a VM whose disk is on another host, at 20 Mbit/s' }]),
+  files: [
+    ...rows('files', 'rsync',
+      ['large: seconds', 's', 'copy one file of {size}', { headline: 'copy one file of {size}' }],
+      ['small: seconds', 's', 'copy 20,000 files of 300 B to 40 kB', { headline: 'copy 20,000 small files' }]),
+    ...rows('files-again', 'rsync',
+      ['small', 's', 'update a folder in which 10 small files changed', { headline: 'update a folder in which 10 small files changed' }],
+      ['large', 's', 'the same, if 1 MB of its file of {size} also changed']),
+  ],
+  links: [
+    ...rows('links-https', 'curl', ['disk', 's', 'deliver {size} to one host']),
+    ...rows('links-swarm', 'libtorrent', ['swarm', 's', 'deliver {half} in a swarm of eight hosts']),
+  ],
+  stores: [
+    ...rows('transfer', 'iroh', ['seconds', 's', 'transfer a blob of {size}'], ['memory', 'MiB', "the receiver's peak memory for that blob"]),
+    ...rows('get', 'nginx', ['HTTP', 's', 'serve {size} to curl'], ['TLS', 's', 'the same over TLS 1.3']),
+    ...rows('docs-writes', 'iroh', ['batched', 'µs', 'write a document entry as part of a batch'], ['single', 'µs', 'write a single document entry']),
+  ],
+  clusters: rows('fleet-growth', undefined,
+    ['all join', 's', 'form a cluster of {hosts} nodes, with all consumers joining at once'],
+    ['an image of 8 MiB', 's', 'release an image of 8 MiB'],
+    ['an update of 4 KiB', 's', 'release an update of 4 KiB'],
+    ['a revision in stages', 's', 'release a configuration in three stages'],
+    ['all restart', 's', 'recover from a restart of all consumers']),
+};
