@@ -8,7 +8,7 @@ const SIZE = 500_000_000;
  * @type {Record<string, { pairs: number, size?: number, hosts?: number, flags?: string[], isInMemory?: boolean }>}
  */
 export const SECTIONS = {
-  disks: { pairs: 1, flags: ['--path=qcow2'] },
+  'disks-bytes': { pairs: 1, flags: ['--path=qcow2'] },
   boot: { pairs: 1 },
   'files-again': { pairs: 3, size: SIZE },
   files: { pairs: 3, size: SIZE, flags: ['--path=^(one file|20,000)'] },
@@ -44,7 +44,7 @@ export const TABLES = {
       ['rebuilt: mb', 'MB', 'upload the rebuilt version', { headline: 'upload its rebuild, which has five more packages' }],
       ['rebuilt: seconds', 's', 'the whole job for the rebuilt version', { headline: 'release that rebuild from CI to eight hosts' }]),
   ],
-  updates: rows('disks', 'rsync',
+  updates: rows('disks-bytes', 'rsync',
     ['qcow2, v1', 'MB', 'download the first version'],
     ['qcow2, v2', 'MB', 'download the rebuilt version', { headline: 'update a host to that rebuild, as qcow2' }],
     ['qcow2, v3', 'MB', 'download the updated version']),
