@@ -9,6 +9,7 @@
 #include "base/feature_level.h"
 #include "base/loop.h"
 #include "base/minmax.h"
+#include "server/configurations/legacy.h"
 #include "server/hosts/hosts.h"
 #include "server/kv/follow.h"
 #include "server/kv/kv.h"
@@ -214,39 +215,6 @@ bool config_followers_must_store(const struct config_followers *f,
             r->reported_ms - old->reported_ms >= OUTPUT_EVERY_MS);
 }
 
-/* A member of 0.4.0 gives the number of a staged revision to its next publication, and would take a
- * key with that number for a success. Only a member of 0.5.0 needs such a key. */
-static bool hides_staged(const struct config_followers *f)
-{
-    const struct node *n = f->cfg.node;
-    const struct cluster_member *m;
-    bool hides = false;
-    size_t it = 0;
-
-    while ((m = node_next_member(n, &it)) != NULL) {
-        if (m->is_consumer)
-            continue;
-        if (hosts_get(f->cfg.hosts, &m->id).release == NODE_WITHOUT_ROLLOUTS)
-            hides = true;
-        else if (node_level_is_below(n, &m->id, FEATURE_LEVEL_RELEASES))
-            return false;
-    }
-    return hides;
-}
-
-/* Older members compare no hashes, so a key must not have a number that stands for other content. */
-static uint64_t number_for_older_members(const struct config_followers *f,
-                                         const struct config_record *record,
-                                         const struct config_report *r)
-{
-    if (record->current > 0 && hides_staged(f))
-        return min_u64(r->applied, record->at[record->current].number);
-    return r->applied == record->last && config_report_names(&r->hash) &&
-                   !hash_equal(&r->hash, &record->at[0].hash)
-               ? 0
-               : r->applied;
-}
-
 /* Returns whether the follower has a host report now. */
 static bool send_report(struct config_followers *f, const char *name,
                         const struct config_report *r)
@@ -282,7 +250,7 @@ bool config_followers_take(struct config_followers *f, const char *name,
     r->is_on_trial &= r->is_stopped;
     if (c != NULL && config_report_is_live(r) &&
         !node_level_is_reached(f->cfg.node, FEATURE_LEVEL_RELEASES))
-        r->applied = number_for_older_members(f, &c->stored, r);
+        r->applied = legacy_applied_number(&f->cfg, &c->stored, r);
     live.reported_ms = 0;
     live.is_quiet =
         own == NULL || config_followers_must_store(f, r, &own->report);

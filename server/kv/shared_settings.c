@@ -8,6 +8,7 @@
 
 #include "base/statefile.h"
 #include "base/text.h"
+#include "server/kv/legacy.h"
 
 #define FILE_MAX (64u << 10)
 
@@ -44,20 +45,6 @@ enum err shared_check(const char *name, const char *value, struct errmsg *em)
     return e == ERR_OK && strlen(value) >= SHARED_VALUE_SIZE ? ERR_INVALID : e;
 }
 
-/* Does version 0.2.0 read `text` as this size or duration? `text` is valid. */
-static bool is_released_form(const struct setting *s, const char *text)
-{
-    static const char *const sizes[] = {"",    "B",   "kB",  "MB",  "GB", "TB",
-                                        "KiB", "MiB", "GiB", "TiB", NULL};
-    static const char *const durations[] = {"ms", "s", "m", "h", NULL};
-    const char *const *unit = s->type == SETTING_SIZE ? sizes : durations;
-    size_t digits = strspn(text, "0123456789");
-
-    while (*unit != NULL && strcmp(text + digits, *unit) != 0)
-        unit++;
-    return digits > 0 && *unit != NULL;
-}
-
 enum err shared_normalize(const char *name,
                           char value[static SHARED_VALUE_SIZE],
                           struct errmsg *em)
@@ -67,7 +54,7 @@ enum err shared_normalize(const char *name,
     struct config c;
     struct buf text;
 
-    if (e != ERR_OK || is_released_form(&config_settings[at], value))
+    if (e != ERR_OK || legacy_reads_value(&config_settings[at], value))
         return e;
     e = config_init(&c);
     if (e != ERR_OK)

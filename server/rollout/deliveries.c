@@ -18,6 +18,7 @@
 #include "images/lifecycle/hold_kinds.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
+#include "server/rollout/legacy.h"
 #include "server/rollout/rules.h"
 #include "server/rollout/target_report.h"
 #include "store/named/automatic.h"
@@ -279,20 +280,6 @@ static void report_goal(struct rollout_copy *w, const struct rollout_goal *goal,
     }
 }
 
-/* The form that 0.5.0 reads from the catalogue. */
-static void add_legacy_report(const struct rollout_rule *r, enum goal_kind kind,
-                              const struct goal_report *g,
-                              struct rollout_reports *l)
-{
-    assert(l->len < PROGRESS_ROLLOUTS_MAX);
-    if (*g->refused != '\0')
-        l->at[l->len++] = (struct rollout_report){
-            rollout_report_id(r, kind, g->refused, NULL), PROGRESS_REFUSED};
-    else if (g->state >= PROGRESS_COMPLETED)
-        l->at[l->len++] = (struct rollout_report){
-            rollout_report_id(r, kind, g->version, &g->hash), g->state};
-}
-
 /* A node that starts on a full disk or without a majority has no rules, but still has its copies. */
 static void report_tags(struct deliveries *k)
 {
@@ -378,7 +365,7 @@ static void follow_rule(struct deliveries *k, const struct rollout_rule *r,
         report_goal(slots[goal_slots[kind]], &goal, &report.goals[kind]);
         report.goals[kind].fetched =
             find_fetched(slots, &report.goals[kind].hash);
-        add_legacy_report(r, kind, &report.goals[kind], legacy);
+        legacy_add_report(r, kind, &report.goals[kind], legacy);
     }
     target_report_put(k->cfg.reports, r->name, r->channel, &report);
     release_unneeded(k, slots);

@@ -13,6 +13,7 @@
 #include "server/node/node.h"
 #include "server/rollout/deliveries.h"
 #include "server/rollout/identities.h"
+#include "server/rollout/legacy.h"
 #include "server/rollout/progress_queries.h"
 #include "server/rollout/target_report.h"
 
@@ -31,21 +32,6 @@ static const struct {
     [PROGRESS_REFUSED] = {true, "it refuses the version or the move of the "
                                 "channel, which lacks a trusted signature or "
                                 "is older than one that it has accepted"}};
-
-/* A target of 0.5.0 reports in the catalogue. */
-static enum progress_state find_legacy_state(const struct catalogue *c,
-                                             const struct rollout_rule *rule,
-                                             const struct rollout_goal *goal,
-                                             const struct node_id *node)
-{
-    uint64_t id = rollout_report_id(rule, goal->kind, goal->version, NULL);
-
-    if (goal->image != NULL &&
-        progress_find_rollout(c, node, id) != PROGRESS_REFUSED)
-        id = rollout_report_id(rule, goal->kind, goal->version,
-                               &goal->image->hash);
-    return progress_find_rollout(c, node, id);
-}
 
 static bool has_content(const struct target_report *report,
                         const struct rollout_goal *goal)
@@ -81,7 +67,7 @@ static void judge_target(const struct rollouts *r,
         target_report_find(r->cfg.reports, &t->node, rule, &report) ||
                 node_level_is_reached(r->cfg.node, FEATURE_LEVEL_RELEASES)
             ? goal_report_state(&report.goals[goal->kind], goal)
-            : find_legacy_state(r->cfg.catalogue, rule, goal, &t->node);
+            : legacy_find_state(r->cfg.catalogue, rule, goal, &t->node);
 
     /* A new move to the same version may have the signature that was missing. */
     if (state == PROGRESS_REFUSED && report.channel_revision != 0 &&

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/byte_order.h"
 #include "base/json_fields.h"
 #include "base/text.h"
 #include "images/labels.h"
@@ -180,18 +179,4 @@ struct rollout_goal rollout_rule_choose(const struct rollout_rule *r,
                    (*version == '\0' || strcmp(version, preload.version) == 0)
                ? preload
                : rollout_rule_goal(r, c, GOAL_CHANNEL);
-}
-
-uint64_t rollout_report_id(const struct rollout_rule *r, enum goal_kind kind,
-                           const char *version, const struct hash *content)
-{
-    char text[4 * IMAGE_NAME_SIZE + HASH_TEXT_SIZE], hex[HASH_TEXT_SIZE] = "";
-    struct hash h;
-
-    if (content != NULL)
-        hash_format(content, hex);
-    snprintf(text, sizeof text, "%s/%s/%s/%s/%s", r->name, r->channel,
-             kind == GOAL_PRELOAD ? "preload" : "channel", version, hex);
-    hash_bytes(text, strlen(text), &h);
-    return get_be(h.b, 8);
 }

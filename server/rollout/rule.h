@@ -75,7 +75,3 @@ struct rollout_goal rollout_rule_goal(const struct rollout_rule *r,
 struct rollout_goal rollout_rule_choose(const struct rollout_rule *r,
                                         struct catalogue *c,
                                         const char *version);
-
-/* The id under which a target reports on a goal (images/progress.h). A refusal has no `content`. */
-uint64_t rollout_report_id(const struct rollout_rule *r, enum goal_kind kind,
-                           const char *version, const struct hash *content);

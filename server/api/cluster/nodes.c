@@ -17,6 +17,7 @@
 #include <sys/socket.h>
 
 #include "server/api/auth/login.h"
+#include "server/api/cluster/legacy.h"
 #include "server/api/cluster/nodes.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
@@ -693,27 +694,6 @@ static const struct route *find_inner_route(const struct call *c)
     return route;
 }
 
-/* Does the release 0.2.0 evaluate the condition of this write? */
-static bool is_checked_by_release(const struct call *c)
-{
-    static const struct {
-        const char *id;
-        bool takes_none_match; /* only "*" */
-    } checked[] = {{"putKey", true},         {"deleteKey", true},
-                   {"renewKey", true},       {"putDocValue", true},
-                   {"deleteDocValue", true}, {"patchLimits", false},
-                   {"putSchedules", false},  {"putDocPolicy", false}};
-    const char *none = c->condition.none_match;
-    const struct route *route = find_inner_route(c);
-
-    for (size_t i = 0; route != NULL && i < sizeof checked / sizeof *checked;
-         i++)
-        if (strcmp(route->id, checked[i].id) == 0)
-            return none == NULL ||
-                   (checked[i].takes_none_match && *none == '*');
-    return false;
-}
-
 /* Forward the complete condition, so that the member evaluates it or refuses the request.
  * r->target must end with a NUL, and may be replaced by `marked`. */
 #define MARKED_SIZE (URI_MAX + sizeof "&" CONDITION_MARK "=1")
@@ -729,7 +709,7 @@ static void add_condition(struct call *c, struct forward_request *r,
         r->fields.at[FORWARD_IF_NONE_MATCH] = slice_of_string(k->none_match);
     c->is_checked = true;
     if (calls_service(c) || !route_is_write(c->route) || !condition_is_set(k) ||
-        is_checked_by_release(c))
+        legacy_checks_condition(find_inner_route(c), k->none_match))
         return;
     snprintf(marked, MARKED_SIZE, "%s%c" CONDITION_MARK "=1", target,
              strchr(target, '?') != NULL ? '&' : '?');

@@ -21,6 +21,7 @@
 #include "server/api/blobs/collection_open.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/configs/configs.h"
+#include "server/api/configs/legacy.h"
 #include "server/api/folders/tar_upload.h"
 #include "server/api/long_poll.h"
 #include "server/api/rollouts/view.h"
@@ -291,18 +292,6 @@ static enum err clear_revisions(struct config_change *x,
 
 /* ---- waiting for a replica ------------------------------------------------*/
 
-static bool has_older_member(const struct daemon *d)
-{
-    const struct cluster_member *m;
-    size_t it = 0;
-
-    while ((m = node_next_member(d->node, &it)) != NULL)
-        if (!m->is_consumer &&
-            hosts_get(d->hosts, &m->id).release == NODE_WITHOUT_ROLLOUTS)
-            return true;
-    return false;
-}
-
 /* Is there nothing to wait for? Content that has left the record in the meantime needs no replica. */
 static bool is_settled(struct long_poll *p)
 {
@@ -318,7 +307,7 @@ static bool is_settled(struct long_poll *p)
     count = config_replicas_count(d->config_replicas, c,
                                   &j->change.record.at[0].hash);
     return count.is_elsewhere || !count.has_candidate ||
-           (c->stored.current > 0 && has_older_member(d) &&
+           (c->stored.current > 0 && legacy_has_member_without_stages(d) &&
             clock_wall_ms() > j->revision.published_ms + MIXED_WAIT_MS);
 }
 

@@ -1,19 +1,12 @@
 #include "server/api/rollouts/warnings.h"
 
-#include <string.h>
-
 #include "base/feature_level.h"
-#include "base/text.h"
-#include "images/catalogue.h"
+#include "server/api/rollouts/legacy.h"
 #include "server/configurations/report.h"
 #include "server/http/json.h"
 #include "server/node/level.h"
-#include "server/node/node.h"
 
-#define NAMED_MAX 5
-#define NAME_SIZE 40
-
-static json_t *add_warning(json_t *list, const char *code, json_t *text)
+json_t *rollout_add_warning(json_t *list, const char *code, json_t *text)
 {
     return json_push(list, json_pack("{s:s, s:o}", "code", code, "text", text));
 }
@@ -28,87 +21,26 @@ static bool lacks_health_checks(const struct rollout_status *s)
     return s->len > 0;
 }
 
-/* Name the members of 0.5.0 if `release` is NODE_WITH_ROLLOUTS, or else the older ones. Returns whether
- * there are any. */
-static bool name_older_members(const struct rollouts *r,
-                               enum node_release release, struct errmsg *out)
-{
-    const struct node *n = r->cfg.node;
-    const struct cluster_member *m;
-    size_t it = 0, count = 0;
-
-    *out = (struct errmsg){0};
-    while ((m = node_next_member(n, &it)) != NULL) {
-        const char *name = hosts_name(r->cfg.hosts, &m->id);
-        char shown[NAME_SIZE];
-
-        if (hosts_get(r->cfg.hosts, &m->id).release != release ||
-            (release == NODE_WITH_ROLLOUTS &&
-             !node_level_is_below(n, &m->id, FEATURE_LEVEL_RELEASES)) ||
-            ++count > NAMED_MAX)
-            continue;
-        utf8_copy_text(shown, sizeof shown, name, strlen(name));
-        err_set(out, "%s%s%s", out->text, count > 1 ? ", " : "", shown);
-    }
-    if (count > NAMED_MAX)
-        err_set(out, "%s and %zu more", out->text, count - NAMED_MAX);
-    return count > 0;
-}
-
-static bool has_older_target(const struct rollouts *r,
-                             const struct rollout_status *s)
-{
-    for (size_t i = 0; i < s->len; i++)
-        if (node_level_is_below(r->cfg.node, &s->targets[i].node,
-                                FEATURE_LEVEL_RELEASES))
-            return true;
-    return false;
-}
-
 json_t *json_rollout_warnings(const struct rollouts *r,
                               const struct rollout_status *s,
                               bool is_background)
 {
     bool has_stages = *s->release.plan.stages != '\0';
     json_t *list = json_array();
-    struct errmsg names;
 
     if (has_stages && lacks_health_checks(s))
-        list = add_warning(
+        list = rollout_add_warning(
             list, "no_health_check",
             json_string(
                 "No follower has a health check, so the stages cannot notice a "
                 "broken service. Give `firn follow` the option --health."));
     if (s->unlabelled != NULL)
-        list = add_warning(
+        list = rollout_add_warning(
             list, "unknown_labels",
             json_sprintf(
                 "%s has not reported its labels, so it is not a target.",
                 s->unlabelled));
     if (node_level_is_reached(r->cfg.node, FEATURE_LEVEL_RELEASES))
         return list;
-    if (is_background && name_older_members(r, NODE_WITH_ROLLOUTS, &names))
-        list = add_warning(
-            list, "older_nodes",
-            json_sprintf("Upgrade %s: a preload or a change through a node of "
-                         "0.5.0 turns --background off%s.",
-                         names.text,
-                         has_older_target(r, s)
-                             ? ", and such a target downloads at full speed"
-                             : ""));
-    if (has_stages && name_older_members(r, NODE_WITHOUT_ROLLOUTS, &names))
-        list = add_warning(
-            list, "too_old_for_stages",
-            json_sprintf("Upgrade %s: a node before 0.5.0 knows no stages, and "
-                         "a publication through it discards them.",
-                         names.text));
-    if ((has_stages || s->release.plan.tolerance.number > 0) &&
-        name_older_members(r, NODE_WITH_ROLLOUTS, &names))
-        list = add_warning(
-            list, "older_nodes",
-            json_sprintf(
-                "Upgrade %s: with a node of 0.5.0, the release may miss a late "
-                "failure, and may halt despite --tolerate or --forget.",
-                names.text));
-    return list;
+    return legacy_add_warnings(list, r, s, is_background);
 }

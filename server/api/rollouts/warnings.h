@@ -11,3 +11,6 @@
 json_t *json_rollout_warnings(const struct rollouts *r,
                               const struct rollout_status *s,
                               bool is_background);
+
+/* Takes `list` and `text`, and returns the extended list. NULL: out of memory. */
+json_t *rollout_add_warning(json_t *list, const char *code, json_t *text);
