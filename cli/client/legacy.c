@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/client/problems.h"
 #include "cli/util/cli.h"
 
 static const struct {
@@ -33,4 +34,17 @@ const char *legacy_scope(const json_t *problem)
     const char *scope = api_str(problem, "scope");
 
     return *scope != '\0' ? scope : api_str(problem, "detail");
+}
+
+bool legacy_lacks_route(const struct cli *c)
+{
+    return strcmp(c->problem, "route_not_found") == 0;
+}
+
+bool legacy_lacks_parameter(enum err e, struct errmsg *em)
+{
+    if (e != ERR_INVALID || em == NULL || !problem_is_too_old(em))
+        return false;
+    *em = (struct errmsg){0};
+    return true;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/client/legacy.h"
 #include "cli/util/opts.h"
 
 /* ---- a peer from its JSON ---- */
@@ -222,7 +223,7 @@ enum err peer_read_graph(struct cli *c, json_t **out, struct errmsg *em)
         api_call(c, "GET", "/api/v1/topology?flows=false", NULL, out, em);
 
     /* A node older than 0.7.0 refuses the parameter. */
-    return e == ERR_INVALID
+    return legacy_lacks_parameter(e, em)
                ? api_call(c, "GET", "/api/v1/topology", NULL, out, em)
                : e;
 }

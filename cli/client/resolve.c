@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/client/legacy.h"
 #include "cli/client/peer.h"
 #include "cli/client/resolve.h"
 #include "cli/util/human.h"
@@ -478,9 +479,8 @@ static enum err query_matches(struct cli *c, const char *word, bool ask_peers,
     if (owner != NULL)
         return query_resolve(c, word, "owner", owner, out, em);
     e = query_resolve(c, word, ask_peers ? "newest" : NULL, "true", out, em);
-    if (e == ERR_OK || !ask_peers || strcmp(c->problem, "invalid_request") != 0)
+    if (!ask_peers || !legacy_lacks_parameter(e, em))
         return e;
-    err_set(em, "%s", "");
     e = query_resolve(c, word, "peers", "true", out, em);
     if (e == ERR_OK && is_local_name(*out))
         cli_note(c, "This node is too old to ask others for a newer %s.", word);

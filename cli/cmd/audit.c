@@ -4,6 +4,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "cli/client/legacy.h"
 #include "cli/client/watch.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/diag.h"
@@ -167,8 +168,7 @@ static enum err choose_shipped(struct cli *c, struct errmsg *em)
         e = request_newest(c, &page, em);
     if (e == ERR_OK) {
         logs_note_shipped(c, page, "");
-    } else if (strcmp(c->problem, "invalid_request") == 0) {
-        *em = (struct errmsg){0};
+    } else if (legacy_lacks_parameter(e, em)) {
         e = http_choose_node(c->http, c->node);
         c->node = NULL;
     }

@@ -420,8 +420,8 @@ static enum err search_folder(const json_t *folder, void *arg)
     return e == ERR_CONFLICT ? ERR_OK : e; /* skip an incomplete folder */
 }
 
-/* The error says that a file is in use, but not which folder uses it. An older node does not report
- * the folder at all, so its folders are searched. */
+/* The error says that a file is in use, but not which folder uses it. The node reports no folder for
+ * a file that is listed by itself, and 0.2.0 never does. The folders are then searched. */
 static void explain_in_use(struct cli *c, const char *hash, struct errmsg *em)
 {
     struct thing t = {

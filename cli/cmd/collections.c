@@ -14,6 +14,7 @@
 #include "base/base64.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "cli/client/legacy.h"
 #include "cli/client/send_files.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/collections.h"
@@ -373,9 +374,8 @@ static enum err query_ticket(struct cli *c, const char *hash,
     if (is_for_members) {
         enum err e = thing_call(c, &t, NULL, out, em);
 
-        if (e == ERR_OK || strcmp(c->problem, "invalid_request") != 0)
+        if (!legacy_lacks_parameter(e, em))
             return e;
-        err_set(em, "%s", "");
     }
     t.suffix = "/ticket?sequence=true";
     return thing_call(c, &t, NULL, out, em);

@@ -10,16 +10,12 @@
 #include "cli/client/problems.h"
 #include "cli/client/watch.h"
 #include "cli/cmd/cmd.h"
+#include "cli/cmd/legacy.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 
-enum {
-    LINES = 100,
-    LINES_MAX = 1000,
-    MERGE_INTERVAL_MS = 1000,
-    CLOCK_SKEW_MS = 5000
-};
+enum { LINES = 100, MERGE_INTERVAL_MS = 1000, CLOCK_SKEW_MS = 5000 };
 #define UNREACHABLE "the node cannot be reached; "
 
 /* ---- firn logs ----------------------------------------------------------*/
@@ -95,13 +91,9 @@ static void warn_of_gap(const json_t *response)
                  "than they were read");
 }
 
-/* Reads the lines after `*since`, or the latest `lines` lines if `*since` is
- * 0, and advances `*since`. Unless `w` is NULL, the request is a long
- * poll. Unless `lost_node` is NULL, the lines are those that it has shipped; ERR_NOT_FOUND if
- * no member holds anything of that node. */
-static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
-                            const char *lost_node, struct watch *w,
-                            uint64_t *since, json_t **items, struct errmsg *em)
+enum err logs_request(struct cli *c, const struct opts *o, unsigned lines,
+                      const char *lost_node, struct watch *w, uint64_t *since,
+                      json_t **items, struct errmsg *em)
 {
     char limit[16], after[24];
     json_auto_t *doc = NULL;
@@ -135,7 +127,7 @@ static enum err read_log(struct cli *c, const struct opts *o, unsigned lines,
                          struct watch *w, uint64_t *since, struct errmsg *em)
 {
     json_auto_t *items = NULL;
-    enum err e = request_log(c, o, lines, NULL, w, since, &items, em);
+    enum err e = logs_request(c, o, lines, NULL, w, since, &items, em);
 
     if (e == ERR_OK)
         e = print_log(c, items);
@@ -151,13 +143,13 @@ static bool read_shipped(struct cli *c, const struct opts *o, unsigned lines,
     enum err e = http_choose_node(c->http, NULL);
 
     if (e == ERR_OK)
-        e = request_log(c, o, lines, c->node, NULL, since, &items, &ignored);
+        e = logs_request(c, o, lines, c->node, NULL, since, &items, &ignored);
     if (e == ERR_OK)
         e = print_log(c, items);
     return http_choose_node(c->http, c->node) == ERR_OK && e == ERR_OK;
 }
 
-static bool is_node_lost(const struct cli *c)
+bool logs_is_node_lost(const struct cli *c)
 {
     return strcmp(c->problem, "node_unreachable") == 0 ||
            strcmp(c->problem, "node_not_found") == 0 ||
@@ -172,97 +164,9 @@ static enum err follow_log(struct cli *c, const struct opts *o, uint64_t since,
     enum err e;
 
     do
-        e = read_log(c, o, LINES_MAX, &w, &since, em);
+        e = read_log(c, o, LOGS_LINES_MAX, &w, &since, em);
     while (watch_next(&w, &e, em));
     return e;
-}
-
-/* ---- firn logs --all at a node of 0.3.0 or older ---------------------------
- *
- * Such a node cannot merge the logs, so the client queries one member after the other. */
-
-/* Appends the new lines of `node`, an item of GET /nodes. `cursors` maps the id of each node to its
- * position in the log. An unreachable node is reported only once, with its shipped lines. */
-static void add_log(struct cli *c, const struct opts *o, const json_t *node,
-                    unsigned lines, json_t *cursors, json_t *all)
-{
-    const char *id = api_str(node, "id");
-    const json_t *cursor = json_object_get(cursors, id);
-    bool is_self = api_flag(node, "self");
-    uint64_t since = api_u64(cursor, "since", 0);
-    unsigned limit = since > 0 ? LINES_MAX : lines;
-    struct errmsg em = {0};
-    json_t *items = NULL, *line;
-    enum err e = ERR_UNREACHABLE;
-    size_t i;
-
-    if (strcmp(api_str(node, "state"), "offline") == 0)
-        err_set(&em,
-                "the node is offline, and no shipped lines of it were found");
-    else
-        e = http_choose_node(c->http, is_self ? NULL : id);
-    if (e == ERR_OK)
-        e = request_log(c, o, limit, NULL, NULL, &since, &items, &em);
-    (void)!http_choose_node(c->http, NULL);
-    if (e != ERR_OK && !api_flag(cursor, "failed") &&
-        ((e != ERR_UNREACHABLE && !is_node_lost(c)) ||
-         request_log(c, o, limit, id, NULL, &since, &items, NULL) != ERR_OK))
-        cli_note(c, "%s: %s", api_str(node, "name"),
-                 em.text[0] != '\0' ? em.text : err_text(e));
-    json_object_set_new(cursors, id,
-                        json_pack("{s:I, s:b}", "since", (json_int_t)since,
-                                  "failed", (int)(e != ERR_OK)));
-    json_array_foreach(items, i, line)
-    {
-        json_object_set(line, "node", json_object_get(node, "name"));
-        json_array_append(all, line);
-    }
-    json_decref(items);
-}
-
-/* The times are in UTC and have a fixed length, so they sort as strings. */
-static int compare_lines(const void *a, const void *b)
-{
-    json_t *const *x = a, *const *y = b;
-
-    return strcmp(api_str(*x, "time"), api_str(*y, "time"));
-}
-
-/* Returns NULL if memory runs out. */
-static json_t *sort_lines(const json_t *all)
-{
-    size_t len = json_array_size(all);
-    json_t **at = calloc(len + 1, sizeof(json_t *)), *sorted;
-
-    if (at == NULL)
-        return NULL;
-    for (size_t i = 0; i < len; i++)
-        at[i] = json_array_get(all, i);
-    qsort(at, len, sizeof(json_t *), compare_lines);
-    sorted = json_array();
-    for (size_t i = 0; i < len; i++)
-        json_array_append(sorted, at[i]);
-    free(at);
-    return sorted;
-}
-
-/* Replaces `*doc` by a page whose `items` are the lines after `cursors`. */
-static enum err merge_logs(struct cli *c, const struct opts *o, unsigned lines,
-                           json_t *cursors, json_t **doc, struct errmsg *em)
-{
-    json_auto_t *nodes = NULL, *all = NULL;
-    json_t *node;
-    enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &nodes, em);
-    size_t i;
-
-    if (e != ERR_OK)
-        return e;
-    all = json_array();
-    json_array_foreach(json_object_get(nodes, "items"), i, node)
-        add_log(c, o, node, lines, cursors, all);
-    json_decref(*doc);
-    *doc = json_pack("{s:o}", "items", sort_lines(all));
-    return *doc != NULL ? ERR_OK : ERR_NOMEM;
 }
 
 /* ---- firn logs --all ------------------------------------------------------*/
@@ -307,7 +211,7 @@ static enum err request_all(struct cli *c, const struct opts *o, unsigned lines,
     path_auto_t p = {0};
     enum err e;
 
-    snprintf(limit, sizeof limit, "%d", LINES_MAX);
+    snprintf(limit, sizeof limit, "%d", LOGS_LINES_MAX);
     snprintf(tail, sizeof tail, "%u", lines);
     path_start(&p, "/api/v1/logs");
     path_query(&p, "all", "true");
@@ -348,11 +252,12 @@ static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
             cursors = json_object();
         }
         if (cursors != NULL)
-            e = merge_logs(c, o, lines, cursors, &doc, em);
+            e = legacy_merge_logs(c, o, lines, cursors, &doc, em);
         if (e == ERR_OK) {
             const json_t *items = json_object_get(doc, "items");
 
-            has_more = cursors == NULL && json_array_size(items) == LINES_MAX;
+            has_more =
+                cursors == NULL && json_array_size(items) == LOGS_LINES_MAX;
             warn_of_gap(doc);
             note_nodes(c, doc, &noted);
             e = print_log(c, items);
@@ -373,7 +278,7 @@ static enum err cmd_logs(struct cli *c, const struct opts *o, struct errmsg *em)
 
     if (e == ERR_OK)
         e = read_log(c, o, lines, NULL, &since, em);
-    if (e != ERR_OK && c->node != NULL && is_node_lost(c) &&
+    if (e != ERR_OK && c->node != NULL && logs_is_node_lost(c) &&
         read_shipped(c, o, lines, &since)) {
         *em = (struct errmsg){0};
         e = ERR_OK;

@@ -23,8 +23,10 @@
 #include "base/clock.h"
 #include "base/interfaces.h"
 #include "base/redact.h"
+#include "cli/client/legacy.h"
 #include "cli/client/peer.h"
 #include "cli/cmd/doctor.h"
+#include "cli/cmd/legacy.h"
 #include "cli/util/firewall.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
@@ -851,6 +853,7 @@ static void say_finding(struct doctor *d, const json_t *f)
 static void say_findings(struct doctor *d)
 {
     json_auto_t *v = NULL;
+    struct errmsg why = {0};
     bool is_degraded = false;
     const json_t *finding;
     char path[80];
@@ -861,8 +864,14 @@ static void say_findings(struct doctor *d)
                               &(struct errmsg){0});
     snprintf(path, sizeof path, "/api/v1/findings?passed=true&time=%" PRIu64,
              clock_wall_ms());
-    if (api_call(d->c, "GET", path, NULL, &v, NULL) != ERR_OK) {
-        older_run_checks(d);
+    if (api_call(d->c, "GET", path, NULL, &v, &why) != ERR_OK) {
+        if (legacy_lacks_route(d->c))
+            legacy_run_checks(d);
+        else
+            doctor_say(d, DOCTOR_FAIL, "findings",
+                       "Run the command again, or read the node's log.",
+                       "the node has not reported its findings: %.*s",
+                       (int)strcspn(why.text, "\n"), why.text);
         return;
     }
     json_array_foreach(json_object_get(v, "items"), i, finding)

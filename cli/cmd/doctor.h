@@ -1,4 +1,4 @@
-/* What `firn doctor` and `firn status` share with the checks of older nodes.
+/* What `firn doctor` shares with the checks of older nodes in legacy.c.
  *
  * Thread: the main thread. */
 #pragma once
@@ -42,14 +42,3 @@ ERR_RESULT enum err doctor_get(struct doctor *d, const char *path,
 /* A setting of the node as it is written in the file; "" when not known. */
 const char *doctor_setting(const struct doctor *d, const char *name);
 bool doctor_has_p2p(const struct doctor *d);
-
-void older_run_checks(struct doctor *d);
-/* The caller owns `*problems`, as in `firn status --json`. Unless `rollout` is NULL, it receives a
- * shortage of replicas that nodes are fetching. The errors are those of api_call(). */
-ERR_RESULT enum err older_read_problems(struct cli *c, const json_t *node,
-                                        json_t **problems, json_t **rollout,
-                                        struct errmsg *em);
-/* Read a sample of GET /metrics, as in "firn_peers{state=\"connected\"}", or the sum over all labels
- * of a name. The result is false if there is no such number. */
-bool metrics_find(const char *text, const char *sample, double *out);
-bool metrics_sum(const char *text, const char *name, double *out);

@@ -9,17 +9,14 @@
 #include "base/clock.h"
 #include "base/shell.h"
 #include "cli/client/watch.h"
+#include "cli/cmd/legacy.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 
 #define CLUSTER_PATH "/api/v1/cluster"
-#define POLL_MS 500
 /* A drain counts as blocked only after this many polls in a row, because the nodes learn of each
  * other's replicas and free space with a delay. */
 #define BLOCKED_POLLS 5
-/* The longest wait without progress. */
-#define STALLED_POLLS 240
-#define UNCOPIED_CONFIGS "No other member has copied these configurations:"
 
 static enum err call_drain(struct cli *c, const char *method, const char *id,
                            json_t **out, struct errmsg *em)
@@ -180,54 +177,7 @@ static void warn_if_uninspected(const json_t *drain, const char *name)
         term_line(stderr, line);
 }
 
-/* ---- configurations on a node of 0.3.0 -----------------------------------------------------*/
-
-static bool is_only_holder(const json_t *configuration, const char *id)
-{
-    const json_t *holder;
-    bool holds = false;
-    size_t i;
-
-    json_array_foreach(json_object_get(configuration, "holders"), i, holder)
-    {
-        if (strcmp(api_str(holder, "node"), id) == 0)
-            holds = true;
-        else if (api_flag(holder, "online"))
-            return false;
-    }
-    return holds;
-}
-
-/* Count the configurations whose current revision no other online member has, and print their
- * names below `heading`, unless that is NULL. An older node has none. */
-static enum err check_configs(struct cli *c, const char *id,
-                              const char *heading, size_t *count,
-                              struct errmsg *em)
-{
-    const json_t *item;
-    json_auto_t *list = NULL;
-    size_t i;
-    enum err e =
-        api_call(c, "GET", "/api/v1/configs?allow_stale=true", NULL, &list, em);
-
-    *count = 0;
-    if (e != ERR_OK)
-        return strcmp(c->problem, "route_not_found") == 0 ? ERR_OK : e;
-    json_array_foreach(json_object_get(list, "items"), i, item)
-    {
-        if (!is_only_holder(item, id))
-            continue;
-        if ((*count)++ == 0 && heading != NULL)
-            term_line(stderr, heading);
-        if (heading != NULL) {
-            fputs("  ", stderr);
-            term_line(stderr, api_str(item, "name"));
-        }
-    }
-    return ERR_OK;
-}
-
-/* Like check_configs(), but a later node has the names in `drain`, and a failure is only a warning. */
+/* Like legacy_check_configs(), but a later node has the names in `drain`, and a failure is only a warning. */
 static bool has_last_configs(struct cli *c, const json_t *drain, const char *id,
                              const char *heading)
 {
@@ -236,14 +186,14 @@ static bool has_last_configs(struct cli *c, const json_t *drain, const char *id,
     if (json_object_get(drain, "configurations") != NULL)
         return print_configs(heading != NULL ? stderr : NULL, drain, heading) >
                0;
-    if (check_configs(c, id, heading, &count, NULL) != ERR_OK)
+    if (legacy_check_configs(c, id, heading, &count, NULL) != ERR_OK)
         fputs("Warning: could not check whether the cluster loses "
               "configurations.\n",
               stderr);
     return count > 0;
 }
 
-static enum err fail_for_configs(const char *name, struct errmsg *em)
+enum err drain_fail_for_configs(const char *name, struct errmsg *em)
 {
     err_set(em,
             "The drain of %.64s has not finished.\nIt resumes by itself when "
@@ -251,29 +201,6 @@ static enum err fail_for_configs(const char *name, struct errmsg *em)
             "must be online.",
             name);
     return ERR_CONFLICT;
-}
-
-/* In version 0.3.0, the state of a drain covers only images. */
-static enum err wait_for_configs(struct cli *c, const char *name,
-                                 const char *id, struct errmsg *em)
-{
-    size_t count;
-    enum err e;
-
-    for (unsigned i = 0; i < STALLED_POLLS && !interrupt_seen(); i++) {
-        e = check_configs(c, id, NULL, &count, em);
-        if (e != ERR_OK || count == 0)
-            return e;
-        if (i == 0)
-            cli_note(c,
-                     "Draining %s: waiting for the replicas of configurations.",
-                     name);
-        nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
-    }
-    if (interrupt_seen())
-        return ERR_CANCELLED;
-    e = check_configs(c, id, UNCOPIED_CONFIGS, &count, em);
-    return e != ERR_OK || count == 0 ? e : fail_for_configs(name, em);
 }
 
 /* ---- before a removal ---------------------------------------------------*/
@@ -561,7 +488,7 @@ static enum err show_status(struct cli *c, const char *name,
     else
         printf(" is draining, with %s left to copy.\n", remaining);
     print_remaining(stdout, drain);
-    (void)print_configs(stdout, drain, UNCOPIED_CONFIGS);
+    (void)print_configs(stdout, drain, DRAIN_UNCOPIED_CONFIGS);
     (void)print_other_losses(stdout, drain,
                              "No other member has these items:", true);
     return ERR_OK;
@@ -593,12 +520,13 @@ static enum err poll_drain(struct cli *c, const char *name, const char *id,
     char shown[128] = "", remaining[128];
     uint64_t progress_ms = clock_mono_ms();
     struct watch w = {
-        .c = c, .limit = WATCH_FIRST_ERROR, .interval_ms = POLL_MS};
+        .c = c, .limit = WATCH_FIRST_ERROR, .interval_ms = DRAIN_POLL_MS};
     unsigned blocked = 0;
     enum err e = ERR_OK;
 
     while (is_running(*drain) && blocked < BLOCKED_POLLS &&
-           clock_mono_ms() - progress_ms < (uint64_t)STALLED_POLLS * POLL_MS) {
+           clock_mono_ms() - progress_ms <
+               (uint64_t)DRAIN_STALLED_POLLS * DRAIN_POLL_MS) {
         uint64_t progress = sum_progress(*drain);
         json_t *latest = NULL;
 
@@ -639,7 +567,7 @@ static enum err explain_unfinished(const char *name, const json_t *drain,
         err_set(em, "The drain of %.64s was undone.", name);
         return ERR_CANCELLED;
     }
-    (void)print_configs(stderr, drain, UNCOPIED_CONFIGS);
+    (void)print_configs(stderr, drain, DRAIN_UNCOPIED_CONFIGS);
     if (has_images)
         fputs(is_blocked ? "These images cannot be copied:\n"
                          : "These images were not copied:\n",
@@ -648,7 +576,7 @@ static enum err explain_unfinished(const char *name, const json_t *drain,
     has_others = print_other_losses(stderr, drain,
                                     "These items were not copied:", true) > 0;
     if (!has_images && !has_others)
-        return fail_for_configs(name, em);
+        return drain_fail_for_configs(name, em);
     err_set(em,
             "The drain of %.64s %s.\nIt resumes by itself when %s. To end it, "
             "run `firn cluster drain %s --undo`.",
@@ -672,7 +600,7 @@ static enum err wait_for_drain(struct cli *c, const char *name, const char *id,
     if (e != ERR_OK || !has_state(*drain, "done"))
         return e != ERR_OK ? e : explain_unfinished(name, *drain, em);
     return json_object_get(*drain, "configurations") == NULL
-               ? wait_for_configs(c, name, id, em)
+               ? legacy_wait_for_configs(c, name, id, em)
                : ERR_OK;
 }
 

@@ -1,4 +1,4 @@
-/* What cluster.c and drain.c share.
+/* What cluster.c, drain.c and legacy.c share.
  *
  * Thread: main. */
 #pragma once
@@ -20,6 +20,15 @@ ERR_RESULT enum err cluster_find_member(const json_t *members, const char *text,
                                         const char **id, struct errmsg *em);
 
 /* ---- drain.c ---- */
+
+#define DRAIN_POLL_MS 500
+/* The longest wait without progress. */
+#define DRAIN_STALLED_POLLS 240
+#define DRAIN_UNCOPIED_CONFIGS                                                 \
+    "No other member has copied these configurations:"
+
+/* Explain that configurations keep the drain of `name` from finishing. Returns ERR_CONFLICT. */
+ERR_RESULT enum err drain_fail_for_configs(const char *name, struct errmsg *em);
 
 cmd_fn cmd_cluster_drain;
 extern const struct opt drain_options[];

@@ -12,6 +12,7 @@
 #include "base/escape.h"
 #include "base/text.h"
 #include "cli/client/infile.h"
+#include "cli/client/legacy.h"
 #include "cli/client/outfile.h"
 #include "cli/client/text_in.h"
 #include "cli/cmd/cmd.h"
@@ -702,11 +703,8 @@ static enum err dump_all(struct dump *d, const struct opts *o,
     if (e == ERR_OK)
         e = walk_entries(d, &prefix, true, em);
     /* An older node refuses the parameter `values`. */
-    if (e != ERR_OK && d->entry == NULL &&
-        strcmp(d->c->problem, "invalid_request") == 0) {
-        err_set(em, "%s", "");
+    if (d->entry == NULL && legacy_lacks_parameter(e, em))
         e = walk_entries(d, &prefix, false, em);
-    }
     /* An interrupted walk can return ERR_OK, but a partial export must fail. */
     if (e == ERR_OK)
         e = interrupt_seen() ? ERR_CANCELLED : flush(d);

@@ -1,15 +1,14 @@
 /* firn config: the settings of the node, and the settings that the cluster
  * shares. */
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/shell.h"
 #include "base/text.h"
-#include "base/units.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/labels.h"
+#include "cli/cmd/legacy.h"
 #include "cli/util/table.h"
 
 #define SHARED_PATH "/api/v1/cluster/settings"
@@ -145,58 +144,6 @@ static bool add_change(json_t *values, const char *text, bool is_removed)
                                           : json_string(text + len + 1)) == 0;
 }
 
-/* Returns `text` in the form that every released node reads, or NULL if it is not a value
- * of this item of GET /config. */
-static json_t *plain_value(const json_t *setting, const char *text)
-{
-    const char *type = api_str(setting, "type");
-    bool is_speed = strncmp(api_str(setting, "name"), "limits.", 7) == 0, is_on;
-    char plain[UNITS_TEXT_SIZE];
-    uint64_t v;
-
-    if (strcmp(type, "size") == 0 &&
-        (is_speed ? units_parse_rate(text, &v) && v > 0
-                  : units_parse_size(text, &v))) {
-        units_format_size(v, plain);
-    } else if (strcmp(type, "duration") == 0 && units_parse_ms(text, &v)) {
-        units_format_ms(v, plain);
-    } else if (strcmp(type, "bool") == 0 && units_parse_bool(text, &is_on)) {
-        return json_string(is_on ? "true" : "false");
-    } else if (strcmp(type, "choice") == 0 && strlen(text) < sizeof plain) {
-        for (size_t i = 0; i <= strlen(text); i++)
-            plain[i] = (char)tolower((unsigned char)text[i]);
-    } else {
-        return NULL;
-    }
-    return json_string(plain);
-}
-
-/* Rewrite `values` for an older node. Returns true if any has changed. */
-static bool make_plain(struct cli *c, json_t *values)
-{
-    json_t *config = NULL, *setting;
-    bool is_changed = false;
-    struct errmsg em = {0};
-    size_t i;
-
-    if (api_call(c, "GET", "/api/v1/config", NULL, &config, &em) != ERR_OK)
-        return false;
-    json_array_foreach(json_object_get(config, "items"), i, setting)
-    {
-        const char *name = api_str(setting, "name");
-        json_t *typed = json_object_get(values, name);
-        json_t *plain = json_is_string(typed)
-                            ? plain_value(setting, json_string_value(typed))
-                            : NULL;
-
-        if (plain != NULL && !json_equal(plain, typed))
-            is_changed |= json_object_set(values, name, plain) == 0;
-        json_decref(plain);
-    }
-    json_decref(config);
-    return is_changed;
-}
-
 static enum err send_changes(struct cli *c, const char *label, json_t *values,
                              json_t **answer, struct errmsg *em)
 {
@@ -204,7 +151,7 @@ static enum err send_changes(struct cli *c, const char *label, json_t *values,
         json_pack("{s:s?, s:O}", "label", label, "values", values);
     enum err e = api_call(c, "PATCH", SHARED_PATH, body, answer, em);
 
-    if (e == ERR_INVALID && make_plain(c, values))
+    if (e == ERR_INVALID && legacy_make_plain(c, values))
         e = api_call(c, "PATCH", SHARED_PATH, body, answer, em);
     return e;
 }

@@ -6,10 +6,11 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/client/legacy.h"
 #include "cli/client/peer.h"
-#include "cli/cmd/doctor.h"
 #include "cli/cmd/documents.h"
 #include "cli/cmd/files/files.h"
+#include "cli/cmd/legacy.h"
 #include "cli/cmd/nodes.h"
 #include "cli/cmd/transfers.h"
 #include "cli/util/human.h"
@@ -151,11 +152,15 @@ static enum err read_problems(struct cli *c, struct status *s,
     bool is_tty = term_is_tty(stdout) && !c->json;
     json_t *f;
     size_t i;
+    enum err e = api_call(c, "GET", "/api/v1/findings", NULL, &s->findings, em);
 
-    if (api_call(c, "GET", "/api/v1/findings", NULL, &s->findings, NULL) !=
-        ERR_OK)
-        return older_read_problems(c, s->node, &s->problems,
-                                   is_tty ? &s->rollout : NULL, em);
+    if (legacy_lacks_route(c)) {
+        *em = (struct errmsg){0};
+        return legacy_read_problems(c, s->node, &s->problems,
+                                    is_tty ? &s->rollout : NULL, em);
+    }
+    if (e != ERR_OK)
+        return e;
     s->problems = json_array();
     json_array_foreach(json_object_get(s->findings, "items"), i, f)
     {

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "cli/client/legacy.h"
 #include "cli/util/table.h"
 
 #define NAMES_MAX 8 /* in a warning */
@@ -16,7 +17,7 @@ enum err cluster_logins_get(struct cli *c, json_t **out, struct errmsg *em)
     enum err e =
         api_call(c, "GET", "/api/v1/remote?cluster=true", NULL, out, em);
 
-    if (e != ERR_INVALID && e != ERR_NOT_FOUND)
+    if (!legacy_lacks_route(c) && !legacy_lacks_parameter(e, em))
         return e;
     err_set(em, "The node is too old for --cluster. Upgrade all members.");
     return ERR_UNSUPPORTED;

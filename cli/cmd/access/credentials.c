@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/shell.h"
+#include "cli/client/legacy.h"
 #include "cli/cmd/access/login.h"
 #include "cli/util/table.h"
 
@@ -16,7 +17,7 @@ enum err credentials_get(struct cli *c, json_t **out, struct errmsg *em)
 {
     enum err e = api_call(c, "GET", CREDENTIALS_PATH, NULL, out, em);
 
-    if (e != ERR_NOT_FOUND)
+    if (e == ERR_OK || !legacy_lacks_route(c))
         return e;
     err_set(
         em,

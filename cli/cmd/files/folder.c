@@ -7,6 +7,7 @@
 #include "base/shell.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/files/files.h"
+#include "cli/cmd/files/legacy.h"
 #include "cli/util/table.h"
 #include "formats/manifest.h"
 
@@ -87,98 +88,6 @@ static void print_sum(const struct level *l)
                  size);
 }
 
-/* ---- an older node ----
- *
- * An older node lists all paths of a collection, so the client adds up the levels. */
-
-struct older_level {
-    const char *path; /* without a trailing slash; "": the top */
-    json_t *rows;     /* by name */
-    bool exists;
-};
-
-static enum err add_older_entry(const json_t *entry, void *arg)
-{
-    struct older_level *l = arg;
-    const char *name = api_str(entry, "path"), *kind = api_str(entry, "kind");
-    size_t len = strlen(l->path);
-    uint64_t bytes;
-    json_t *row;
-
-    if (*name == '\0' || json_object_get(entry, "fault") != NULL ||
-        strncmp(name, l->path, len) != 0)
-        return ERR_OK;
-    l->exists |= name[len] == '\0' && strcmp(kind, "folder") == 0;
-    if (len > 0 && name[len] != '/')
-        return ERR_OK;
-    l->exists = true;
-    name += len + (len > 0);
-    len = strcspn(name, "/");
-    row = json_object_getn(l->rows, name, len);
-    if (row == NULL) {
-        row = json_pack(
-            "{s:s%, s:s, s:i, s:i, s:b, s:O*, s:O*}", "name", name, len, "kind",
-            name[len] == '/' ? "folder" : kind, "size", 0, "files", 0, "held",
-            1, "hash", name[len] == '/' ? NULL : json_object_get(entry, "hash"),
-            "target",
-            name[len] == '/' ? NULL : json_object_get(entry, "target"));
-        if (json_object_setn_new(l->rows, name, len, row) != 0)
-            return ERR_NOMEM;
-    }
-    if (strcmp(kind, "file") != 0)
-        return ERR_OK;
-    json_integer_set(json_object_get(row, "files"),
-                     (json_int_t)api_u64(row, "files", 0) + 1);
-    bytes = api_u64(row, "size", 0) + api_u64(entry, "size", 0);
-    json_integer_set(json_object_get(row, "size"), (json_int_t)bytes);
-    if (!json_is_integer(json_object_get(entry, "size")))
-        json_object_set_new(row, "size", json_null());
-    if (!api_flag(entry, "held"))
-        json_object_set_new(row, "held", json_false());
-    return ERR_OK;
-}
-
-/* The caller releases `level->rows`. ERR_NOT_FOUND: the path is not a folder. */
-static enum err read_older_level(const struct level *l,
-                                 struct older_level *level, struct errmsg *em)
-{
-    enum err e;
-
-    level->rows = json_object();
-    e = pages_walk_collection(l->c, l->hash, add_older_entry, level, em);
-    return e == ERR_OK && !level->exists && *level->path != '\0' ? ERR_NOT_FOUND
-                                                                 : e;
-}
-
-static enum err list_older(struct level *l, const char *below,
-                           struct errmsg *em)
-{
-    struct older_level top = {.path = ""}, level = {.path = below};
-    enum err e = read_older_level(l, &top, em);
-    json_t *row = json_object_iter_value(json_object_iter(top.rows));
-    const char *name;
-    char *path = NULL;
-
-    if (e == ERR_OK && json_object_size(top.rows) == 1 &&
-        strcmp(api_str(row, "kind"), "folder") == 0) {
-        if (asprintf(&path, "%s%s%s", api_str(row, "name"),
-                     *below != '\0' ? "/" : "", below) < 0)
-            path = NULL;
-        level.path = path;
-    }
-    if (e == ERR_OK)
-        e = level.path != NULL ? read_older_level(l, &level, em) : ERR_NOMEM;
-    json_object_foreach(level.rows, name, row)
-    {
-        if (e == ERR_OK)
-            e = print_entry(row, l);
-    }
-    json_decref(top.rows);
-    json_decref(level.rows);
-    free(path);
-    return e;
-}
-
 /* ---- requests ---- */
 
 /* `below` is relative to the top-level folder `root`. If that is NULL, it is relative to the folder
@@ -209,7 +118,7 @@ static enum err list_level(struct level *l, const char *root, const char *below,
     if (e == ERR_OK)
         e = pages_walk(l->c, &p, print_entry, l, em);
     if (e != ERR_OK && files_node_is_older(l->c, em))
-        e = list_older(l, below, em);
+        e = legacy_walk_level(l->c, l->hash, below, print_entry, l, em);
     return e;
 }
 

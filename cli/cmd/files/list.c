@@ -8,6 +8,7 @@
 
 #include "cli/client/resolve.h"
 #include "cli/cmd/files/files.h"
+#include "cli/cmd/files/legacy.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "images/lifecycle/hold_kinds.h"
@@ -28,8 +29,7 @@ struct file_listing {
     struct cli *c;
     const struct opts *o;
     bool is_table;
-    json_t *collections; /* by hash; loaded only from an older node */
-    struct buf rows;     /* struct file_row */
+    struct buf rows; /* struct file_row */
     uint64_t items, folders;
     uint64_t bytes, allocated;
 };
@@ -387,41 +387,6 @@ static enum err on_file(const json_t *file, void *arg)
     return l->is_table ? add_row(l, file) : print_item(file, l);
 }
 
-static enum err keep_collection(const json_t *v, void *arg)
-{
-    return json_object_set(arg, api_str(v, "hash"), (json_t *)(uintptr_t)v) == 0
-               ? ERR_OK
-               : ERR_NOMEM;
-}
-
-/* Make an item of GET /files from an item of GET /blobs. */
-static enum err on_older_blob(const json_t *blob, void *arg)
-{
-    const struct file_listing *l = arg;
-    const json_t *folder =
-        json_object_get(l->collections, api_str(blob, "hash"));
-    json_t *name = json_array_get(json_object_get(blob, "names"), 0);
-    json_auto_t *file = json_deep_copy(blob);
-    json_t *more = json_pack("{s:O?, s:s, s:I}", "name", name, "kind",
-                             folder != NULL ? "folder" : "file", "files",
-                             (json_int_t)api_u64(folder, "files", 1));
-    enum err e = json_object_update_new(file, more) == 0 ? ERR_OK : ERR_NOMEM;
-
-    if (folder != NULL) {
-        json_t *bytes = json_object_get(folder, "bytes");
-
-        json_object_set(file, "size", bytes);
-        json_object_del(file, "allocated_bytes");
-        if (json_is_integer(bytes))
-            json_object_set(file, "held_bytes", bytes);
-        else
-            json_object_set_new(file, "state", json_string("partial"));
-    }
-    if (e == ERR_OK)
-        e = on_file(file, arg);
-    return e;
-}
-
 static enum err walk_blobs(struct file_listing *l, pages_fn *fn,
                            struct errmsg *em)
 {
@@ -455,12 +420,7 @@ static enum err walk_files(struct file_listing *l, struct errmsg *em)
                    em);
     if (e == ERR_OK || !files_node_is_older(l->c, em))
         return e;
-    l->collections = json_object();
-    (void)!pages_walk_all(l->c, "/api/v1/collections", keep_collection,
-                          l->collections, NULL);
-    e = walk_blobs(l, on_older_blob, em);
-    json_decref(l->collections);
-    return e;
+    return legacy_walk_files(l->c, l->o, on_file, l, em);
 }
 
 enum err cmd_ls(struct cli *c, const struct opts *o, struct errmsg *em)

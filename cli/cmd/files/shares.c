@@ -1,5 +1,4 @@
-/* firn shares. An older node has only the routes below /access, which need an admin and report no
- * names. */
+/* firn shares. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -7,6 +6,7 @@
 #include "base/clock.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/files/files.h"
+#include "cli/cmd/files/legacy.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
@@ -15,42 +15,14 @@
 
 /* ---- listing ---- */
 
-static void name_older_share(struct cli *c, json_t *share)
-{
-    const char *kind = api_str(share, "kind");
-    bool is_doc = strcmp(kind, "document") == 0;
-    struct thing t = {.method = "GET",
-                      .prefix = is_doc ? "/api/v1/docs/" : "/api/v1/blobs/",
-                      .name = api_str(share, "id"),
-                      .suffix = is_doc ? NULL : "/status"};
-    json_auto_t *v = NULL;
-
-    (void)!thing_call(c, &t, NULL, &v, NULL);
-    json_object_update_new(
-        share,
-        json_pack("{s:s, s:O?, s:O?, s:n}", "kind",
-                  is_doc                      ? "document"
-                  : strcmp(kind, "blob") == 0 ? "file"
-                                              : "folder",
-                  "name",
-                  is_doc ? json_object_get(v, "name")
-                         : json_array_get(json_object_get(v, "names"), 0),
-                  "size",
-                  strcmp(kind, "blob") == 0 ? json_object_get(v, "size") : NULL,
-                  "downloads"));
-}
-
 enum err shares_load(struct cli *c, json_t **out, struct errmsg *em)
 {
     json_auto_t *v = NULL;
     enum err e = api_call(c, "GET", "/api/v1/shares", NULL, &v, em);
-    bool is_older = e != ERR_OK && files_node_is_older(c, em);
 
-    if (is_older)
-        e = api_call(c, "GET", "/api/v1/access", NULL, &v, em);
-    *out = json_incref(json_object_get(v, is_older ? "tickets" : "items"));
-    for (size_t i = 0; is_older && i < json_array_size(*out); i++)
-        name_older_share(c, json_array_get(*out, i));
+    if (e != ERR_OK && files_node_is_older(c, em))
+        return legacy_load_shares(c, out, em);
+    *out = json_incref(json_object_get(v, "items"));
     return e;
 }
 
@@ -201,9 +173,8 @@ enum err shares_revoke(struct cli *c, const char *word, struct errmsg *em)
     if (e != ERR_OK)
         return e;
     e = thing_call(c, &t, NULL, NULL, em);
-    t.prefix = "/api/v1/access/tickets/";
     if (e != ERR_OK && files_node_is_older(c, em))
-        e = thing_call(c, &t, NULL, NULL, em);
+        e = legacy_revoke_share(c, t.name, em);
     if (e == ERR_OK && term_is_tty(stderr))
         cli_note(c, "The share is revoked on this node. Other nodes that "
                     "have a copy apply their own access rules.");

@@ -28,6 +28,7 @@
 #include "cli/client/upload.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/images/images.h"
+#include "cli/cmd/images/legacy.h"
 #include "cli/cmd/import.h"
 #include "cli/cmd/labels.h"
 #include "cli/util/human.h"
@@ -609,19 +610,6 @@ static enum err run_import(struct cli *c, const struct opts *o,
     return e == ERR_OK && compares ? mark_unchanged(*out, false) : e;
 }
 
-/* Version 0.3.0 takes an OCI reference for an invalid URL. */
-static enum err explain_old_node(const char *url, enum err e, struct errmsg *em)
-{
-    if (e == ERR_OK || strstr(em->text, "http or https URL") == NULL ||
-        (strncasecmp(url, "oci://", 6) != 0 &&
-         strncasecmp(url, "oci+http://", 11) != 0))
-        return e;
-    *em = (struct errmsg){0};
-    err_set(em, "The node runs an older version of Firn, which cannot import "
-                "from a registry. Upgrade the node.");
-    return ERR_UNSUPPORTED;
-}
-
 static enum err import_url(struct cli *c, const struct opts *o,
                            const struct add_request *w, json_t **out,
                            struct errmsg *em)
@@ -654,7 +642,7 @@ static enum err import_url(struct cli *c, const struct opts *o,
                      "description", opts_value(o, "description"), "labels",
                      labels_json(w->labels), "replicas", w->replicas);
     e = run_import(c, o, w, path_text(&p), body, out, em);
-    return explain_old_node(w->url, e, em);
+    return legacy_explain_import(w->url, e, em);
 }
 
 /* ---- the result of add ---- */

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/client/legacy.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
 
@@ -12,7 +13,7 @@ enum err image_read_history(struct cli *c, const char *name, json_t **out,
         .method = "GET", .prefix = "/api/v1/image-history/", .name = name};
     enum err e = thing_call(c, &t, NULL, out, em);
 
-    if (e != ERR_NOT_FOUND && e != ERR_UNSUPPORTED)
+    if (e == ERR_OK || !legacy_lacks_route(c))
         return e;
     *em = (struct errmsg){0};
     err_set(em, "The node runs an older version of Firn, which keeps no "

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "cli/client/legacy.h"
 
 #define MORE_SIZE 8 /* " +299" */
 
@@ -293,8 +294,7 @@ enum err image_find_for_vm(struct cli *c, struct image_ref *ref, json_t **out,
     path_query(&p, "fallback", "true");
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
     /* image_find() explains a missing image, and 0.6.0 refuses the parameter. */
-    if (e == ERR_NOT_FOUND ||
-        (e != ERR_OK && strcmp(c->problem, "invalid_request") == 0)) {
+    if (e == ERR_NOT_FOUND || legacy_lacks_parameter(e, em)) {
         *em = (struct errmsg){0};
         return image_find(c, ref, out, em);
     }

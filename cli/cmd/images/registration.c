@@ -16,8 +16,10 @@
 
 #include "base/shell.h"
 #include "base/text.h"
+#include "cli/client/legacy.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/images/images.h"
+#include "cli/cmd/images/legacy.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 #include "images/image_name.h"
@@ -52,16 +54,6 @@ static void find_place(const char *file, struct overlay_place *out)
     if (gethostname(head, sizeof head) != 0)
         *head = '\0';
     utf8_copy_text(out->host, sizeof out->host, head, strlen(head));
-}
-
-static enum err explain_old_node(const struct cli *c, enum err e,
-                                 struct errmsg *em)
-{
-    if (e == ERR_OK || strcmp(c->problem, "route_not_found") != 0)
-        return e;
-    err_set(em, "The node runs an older version of Firn, which cannot register "
-                "overlays. Upgrade the node.");
-    return ERR_UNSUPPORTED;
 }
 
 const char *image_overlay_node(const json_t *overlay)
@@ -116,12 +108,11 @@ enum err image_register_overlay(struct cli *c, const struct image_ref *base,
     e = body != NULL ? api_call(c, "POST", OVERLAYS_PATH, body, out, em)
                      : ERR_NOMEM;
     /* Version 0.6.0 refuses the field, and keeps no doubtful bases. */
-    if (e != ERR_OK && strcmp(c->problem, "invalid_request") == 0 &&
-        json_object_del(body, "temporary") == 0) {
-        *em = (struct errmsg){0};
+    if (is_temporary && legacy_lacks_parameter(e, em)) {
+        json_object_del(body, "temporary");
         e = api_call(c, "POST", OVERLAYS_PATH, body, out, em);
     }
-    return explain_old_node(c, e, em);
+    return legacy_explain_overlays(c, e, em);
 }
 
 void image_note_if_hidden(const struct cli *c, const json_t *overlay)
@@ -363,8 +354,7 @@ static enum err walk_doubts(struct cli *c, struct path *p,
 
     path_query(p, "doubtful", "true");
     e = pages_walk(c, p, fn, arg, em);
-    return e != ERR_OK && strcmp(c->problem, "invalid_request") == 0 ? ERR_OK
-                                                                     : e;
+    return legacy_lacks_parameter(e, em) ? ERR_OK : e;
 }
 
 enum err image_unregister_overlay(struct cli *c, const char *file_or_id,
@@ -375,7 +365,7 @@ enum err image_unregister_overlay(struct cli *c, const char *file_or_id,
     enum err e;
 
     find_place(file_or_id, &s.place);
-    e = explain_old_node(
+    e = legacy_explain_overlays(
         c, pages_walk_all(c, OVERLAYS_PATH, collect_match, &s, em), em);
     path_start(&p, OVERLAYS_PATH);
     if (e == ERR_OK && json_array_size(s.found) == 0)
@@ -434,7 +424,7 @@ static enum err search_place(struct cli *c, const char *file,
     /* No id contains a slash, so only the place can match. */
     *s = (struct overlay_search){.id = "/", .found = json_array()};
     find_place(file, &s->place);
-    return explain_old_node(
+    return legacy_explain_overlays(
         c, pages_walk_all(c, OVERLAYS_PATH, collect_match, s, em), em);
 }
 
@@ -630,7 +620,7 @@ enum err image_print_overlays(struct cli *c, const struct image_ref *base,
                    term_is_tty(stdout), stdout);
         e = pages_walk(c, &p, put_overlay, &l, em);
     }
-    e = explain_old_node(c, e, em);
+    e = legacy_explain_overlays(c, e, em);
     if (e == ERR_OK)
         e = table_print(&l.table);
     table_clear(&l.table);

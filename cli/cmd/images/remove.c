@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/client/legacy.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
@@ -129,10 +130,8 @@ static enum err delete_image(struct cli *c, const struct image_ref *ref,
     path_copy(&with_report, &p);
     path_query(&with_report, "report", "true");
     e = api_call(c, "DELETE", path_text(&with_report), NULL, report, em);
-    if (e != ERR_OK && strcmp(c->problem, "invalid_request") == 0) {
-        *em = (struct errmsg){0};
+    if (legacy_lacks_parameter(e, em))
         e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
-    }
     return e;
 }
 

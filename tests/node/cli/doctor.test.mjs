@@ -205,6 +205,26 @@ test('an older node, or one that refuses, gets the checks that are possible', as
   assert.equal(lines(refused.out)[0].text, 'Access is denied.');
 });
 
+test('doctor and status judge a node themselves only if it lacks /findings', async (t) => {
+  for (const [findings, isOlder] of [
+    [problem(404, 'route_not_found', 'there is no such route'), true],
+    [problem(500, 'internal', 'it broke'), false],
+    [problem(404, 'node_not_found', 'attic'), false],
+    [{ text: 'not JSON' }, false],
+  ]) {
+    const fake = await fakeNode(t, {
+      'GET /api/v1/node': { json: healthyNode },
+      'GET /api/v1/findings': findings,
+      'GET /readyz': { type: 'text/plain', text: 'ready\n' },
+    });
+    const [doctor, status] = [await fake.cli(['doctor', '--json']), await fake.cli(['status'])];
+    const verdicts = lines(doctor.out).filter((f) => ['health', 'findings'].includes(f.check));
+    assert.deepEqual(verdicts.map((f) => `${f.verdict} ${f.check}`), [isOlder ? 'ok health' : 'fail findings']);
+    assert.equal(doctor.code, isOlder ? 0 : code.failed);
+    assert.equal(status.code === 0, isOlder, status.err);
+  }
+});
+
 test('doctor says whether the node verifies signatures, and neither state is a problem', async (t) => {
   const signatures = async (trust) => {
     const fake = await fakeNode(t, { 'GET /api/v1/node': { json: healthyNode }, 'GET /api/v1/trust': trust });

@@ -1,4 +1,4 @@
-#include "cli/cmd/doctor.h"
+#include "cli/cmd/legacy.h"
 #include "test.h"
 
 static const char text[] = "# HELP firn_peers Peers by state\n"

@@ -1,14 +1,24 @@
-/* The health of a node without GET /findings, that is, of version 0.4.0 or older. The client must
- * then judge by itself. These rules are frozen: new ones belong in server/findings. */
+/* Needed for nodes up to 0.4.0.
+ *
+ * Most of this file judges the health of a node without GET /findings. These rules are frozen: new
+ * ones belong in server/findings. */
+#include "cli/cmd/legacy.h"
+
+#include <ctype.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/clock.h"
+#include "base/units.h"
+#include "cli/client/legacy.h"
 #include "cli/client/peer.h"
+#include "cli/cmd/diag.h"
 #include "cli/cmd/doctor.h"
+#include "cli/cmd/drain.h"
 #include "cli/cmd/nodes.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
@@ -1214,7 +1224,7 @@ static void check_sites(struct doctor *d)
     }
 }
 
-void older_run_checks(struct doctor *d)
+void legacy_run_checks(struct doctor *d)
 {
     static doctor_check_fn *const checks[] = {
         check_health,
@@ -1307,9 +1317,9 @@ static json_t *take_rollout(struct cli *c, json_t *problems)
     return NULL;
 }
 
-enum err older_read_problems(struct cli *c, const json_t *node,
-                             json_t **problems, json_t **rollout,
-                             struct errmsg *em)
+enum err legacy_read_problems(struct cli *c, const json_t *node,
+                              json_t **problems, json_t **rollout,
+                              struct errmsg *em)
 {
     enum err e = read_health(c, problems, em);
 
@@ -1322,4 +1332,212 @@ enum err older_read_problems(struct cli *c, const json_t *node,
                                         "cluster", "problem",
                                         "this node was removed", "works", 1));
     return e;
+}
+
+/* ---- firn logs --all at a node of 0.3.0 or older ---------------------------
+ *
+ * Such a node cannot merge the logs, so the client queries one member after the other. */
+
+/* Appends the new lines of `node`, an item of GET /nodes. `cursors` maps the id of each node to its
+ * position in the log. An unreachable node is reported only once, with its shipped lines. */
+static void add_log(struct cli *c, const struct opts *o, const json_t *node,
+                    unsigned lines, json_t *cursors, json_t *all)
+{
+    const char *id = api_str(node, "id");
+    const json_t *cursor = json_object_get(cursors, id);
+    bool is_self = api_flag(node, "self");
+    uint64_t since = api_u64(cursor, "since", 0);
+    unsigned limit = since > 0 ? LOGS_LINES_MAX : lines;
+    struct errmsg em = {0};
+    json_t *items = NULL, *line;
+    enum err e = ERR_UNREACHABLE;
+    size_t i;
+
+    if (strcmp(api_str(node, "state"), "offline") == 0)
+        err_set(&em,
+                "the node is offline, and no shipped lines of it were found");
+    else
+        e = http_choose_node(c->http, is_self ? NULL : id);
+    if (e == ERR_OK)
+        e = logs_request(c, o, limit, NULL, NULL, &since, &items, &em);
+    (void)!http_choose_node(c->http, NULL);
+    if (e != ERR_OK && !api_flag(cursor, "failed") &&
+        ((e != ERR_UNREACHABLE && !logs_is_node_lost(c)) ||
+         logs_request(c, o, limit, id, NULL, &since, &items, NULL) != ERR_OK))
+        cli_note(c, "%s: %s", api_str(node, "name"),
+                 em.text[0] != '\0' ? em.text : err_text(e));
+    json_object_set_new(cursors, id,
+                        json_pack("{s:I, s:b}", "since", (json_int_t)since,
+                                  "failed", (int)(e != ERR_OK)));
+    json_array_foreach(items, i, line)
+    {
+        json_object_set(line, "node", json_object_get(node, "name"));
+        json_array_append(all, line);
+    }
+    json_decref(items);
+}
+
+/* The times are in UTC and have a fixed length, so they sort as strings. */
+static int compare_lines(const void *a, const void *b)
+{
+    json_t *const *x = a, *const *y = b;
+
+    return strcmp(api_str(*x, "time"), api_str(*y, "time"));
+}
+
+/* Returns NULL if memory runs out. */
+static json_t *sort_lines(const json_t *all)
+{
+    size_t len = json_array_size(all);
+    json_t **at = calloc(len + 1, sizeof(json_t *)), *sorted;
+
+    if (at == NULL)
+        return NULL;
+    for (size_t i = 0; i < len; i++)
+        at[i] = json_array_get(all, i);
+    qsort(at, len, sizeof(json_t *), compare_lines);
+    sorted = json_array();
+    for (size_t i = 0; i < len; i++)
+        json_array_append(sorted, at[i]);
+    free(at);
+    return sorted;
+}
+
+enum err legacy_merge_logs(struct cli *c, const struct opts *o, unsigned lines,
+                           json_t *cursors, json_t **doc, struct errmsg *em)
+{
+    json_auto_t *nodes = NULL, *all = NULL;
+    json_t *node;
+    enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &nodes, em);
+    size_t i;
+
+    if (e != ERR_OK)
+        return e;
+    all = json_array();
+    json_array_foreach(json_object_get(nodes, "items"), i, node)
+        add_log(c, o, node, lines, cursors, all);
+    json_decref(*doc);
+    *doc = json_pack("{s:o}", "items", sort_lines(all));
+    return *doc != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+/* ---- firn cluster drain at a node of 0.3.0 ---- */
+
+static bool is_only_holder(const json_t *configuration, const char *id)
+{
+    const json_t *holder;
+    bool holds = false;
+    size_t i;
+
+    json_array_foreach(json_object_get(configuration, "holders"), i, holder)
+    {
+        if (strcmp(api_str(holder, "node"), id) == 0)
+            holds = true;
+        else if (api_flag(holder, "online"))
+            return false;
+    }
+    return holds;
+}
+
+enum err legacy_check_configs(struct cli *c, const char *id,
+                              const char *heading, size_t *count,
+                              struct errmsg *em)
+{
+    const json_t *item;
+    json_auto_t *list = NULL;
+    size_t i;
+    enum err e =
+        api_call(c, "GET", "/api/v1/configs?allow_stale=true", NULL, &list, em);
+
+    *count = 0;
+    if (e != ERR_OK)
+        return legacy_lacks_route(c) ? ERR_OK : e;
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        if (!is_only_holder(item, id))
+            continue;
+        if ((*count)++ == 0 && heading != NULL)
+            term_line(stderr, heading);
+        if (heading != NULL) {
+            fputs("  ", stderr);
+            term_line(stderr, api_str(item, "name"));
+        }
+    }
+    return ERR_OK;
+}
+
+enum err legacy_wait_for_configs(struct cli *c, const char *name,
+                                 const char *id, struct errmsg *em)
+{
+    size_t count;
+    enum err e;
+
+    for (unsigned i = 0; i < DRAIN_STALLED_POLLS && !interrupt_seen(); i++) {
+        e = legacy_check_configs(c, id, NULL, &count, em);
+        if (e != ERR_OK || count == 0)
+            return e;
+        if (i == 0)
+            cli_note(c,
+                     "Draining %s: waiting for the replicas of configurations.",
+                     name);
+        nanosleep(&(struct timespec){.tv_nsec = DRAIN_POLL_MS * 1000000L},
+                  NULL);
+    }
+    if (interrupt_seen())
+        return ERR_CANCELLED;
+    e = legacy_check_configs(c, id, DRAIN_UNCOPIED_CONFIGS, &count, em);
+    return e != ERR_OK || count == 0 ? e : drain_fail_for_configs(name, em);
+}
+
+/* ---- firn config set at a node of 0.2.0 ---- */
+
+/* Returns `text` in the form that every released node reads, or NULL if it is not a value
+ * of this item of GET /config. */
+static json_t *plain_value(const json_t *setting, const char *text)
+{
+    const char *type = api_str(setting, "type");
+    bool is_speed = strncmp(api_str(setting, "name"), "limits.", 7) == 0, is_on;
+    char plain[UNITS_TEXT_SIZE];
+    uint64_t v;
+
+    if (strcmp(type, "size") == 0 &&
+        (is_speed ? units_parse_rate(text, &v) && v > 0
+                  : units_parse_size(text, &v))) {
+        units_format_size(v, plain);
+    } else if (strcmp(type, "duration") == 0 && units_parse_ms(text, &v)) {
+        units_format_ms(v, plain);
+    } else if (strcmp(type, "bool") == 0 && units_parse_bool(text, &is_on)) {
+        return json_string(is_on ? "true" : "false");
+    } else if (strcmp(type, "choice") == 0 && strlen(text) < sizeof plain) {
+        for (size_t i = 0; i <= strlen(text); i++)
+            plain[i] = (char)tolower((unsigned char)text[i]);
+    } else {
+        return NULL;
+    }
+    return json_string(plain);
+}
+
+bool legacy_make_plain(struct cli *c, json_t *values)
+{
+    json_t *config = NULL, *setting;
+    bool is_changed = false;
+    struct errmsg em = {0};
+    size_t i;
+
+    if (api_call(c, "GET", "/api/v1/config", NULL, &config, &em) != ERR_OK)
+        return false;
+    json_array_foreach(json_object_get(config, "items"), i, setting)
+    {
+        const char *name = api_str(setting, "name");
+        json_t *typed = json_object_get(values, name);
+        json_t *plain = json_is_string(typed)
+                            ? plain_value(setting, json_string_value(typed))
+                            : NULL;
+
+        if (plain != NULL && !json_equal(plain, typed))
+            is_changed |= json_object_set(values, name, plain) == 0;
+        json_decref(plain);
+    }
+    json_decref(config);
+    return is_changed;
 }
