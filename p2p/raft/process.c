@@ -1463,6 +1463,7 @@ static int start_raft(struct raft_process *proc)
     raft_uv_set_disk_retry(&proc->io, DISK_RETRY_MS);
     process_guard_snapshots(proc);
     process_guard_metadata(proc);
+    process_guard_log(proc);
     process_track_tail(proc);
     proc->start = proc->io.start;
     proc->io.start = on_start;

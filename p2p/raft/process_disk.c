@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <linux/aio_abi.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -115,6 +116,35 @@ void process_guard_metadata(struct raft_process *proc)
     proc->io.set_term = store_term;
     proc->set_vote = proc->io.set_vote;
     proc->io.set_vote = store_vote;
+}
+
+/* ---- the log --------------------------------------------------------------*/
+
+/* Even a write to a preallocated segment can fail, as on a full Btrfs. libraft 0.22 then starts the
+ * wrong timer for its retry, and crashes when that timer fires. Its only report of the failure is a
+ * trace message, on the loop. The entries do not count as stored yet, so an exit loses nothing. */
+static void check_trace(struct raft_tracer *tracer, int type, const void *arg)
+{
+    static const char retry[] = "retry failed write",
+                      failed[] = "write failed: -";
+    const struct raft_tracer_info *info = arg;
+    struct raft_process *proc = tracer->impl;
+    const char *reason = proc->io.errmsg;
+
+    if (type != RAFT_TRACER_DIAGNOSTIC ||
+        strncmp(info->diagnostic.message, retry, strlen(retry)) != 0)
+        return;
+    if (strncmp(reason, failed, strlen(failed)) == 0)
+        reason = strerror((int)strtol(reason + strlen(failed), NULL, 10));
+    process_fail(proc, PROCESS_FAILED, "Raft cannot write its log in %s: %s",
+                 proc->cfg.dir, reason);
+}
+
+void process_guard_log(struct raft_process *proc)
+{
+    proc->tracer =
+        (struct raft_tracer){.impl = proc, .version = 2, .emit = check_trace};
+    raft_uv_set_tracer(&proc->io, &proc->tracer);
 }
 
 /* ---- free space -----------------------------------------------------------*/

@@ -46,6 +46,7 @@ struct raft_process {
     struct raft_io io;
     struct raft_fsm fsm;
     struct raft_uv_transport transport;
+    struct raft_tracer tracer;
     /* The original functions of libraft, which the process wraps. */
     int (*start)(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
                  raft_io_recv_cb receive);
@@ -200,6 +201,8 @@ _Noreturn void process_fail_start(struct raft_process *proc, int rc);
 /* Make the running process exit with an explanation if it cannot store its term or vote. Call
  * this before raft_init(). */
 void process_guard_metadata(struct raft_process *proc);
+/* The same if a write to the log fails. */
+void process_guard_log(struct raft_process *proc);
 /* Record the free log space that a server reports in `m`, an AppendEntries result. */
 void process_note_capacity(struct raft_process *proc,
                            const struct raft_message *m);

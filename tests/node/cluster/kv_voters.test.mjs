@@ -2,6 +2,7 @@
 // log, a full disk, no majority. Also covers the Raft data of a member that leaves.
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -163,6 +164,17 @@ describe('health predicts the outcome of a write', { concurrency: true }, () => 
     await untilReady(b, 1);
     assert.equal((await put(b, 'k', 'new')).status, 200);
   });
+});
+
+test('after a failed write to its log, the Raft process restarts with all keys', async (t) => {
+  const [node] = await startCluster(t, 1);
+  await until('a key is written', async () => (await put(node, 'before', 'kept')).status === 200);
+  // The limit also fails writes to preallocated space, as a full Btrfs does. It ends with the process.
+  execFileSync('prlimit', [`--pid=${raftProcess(node)}`, '--fsize=0']);
+  await until('a write succeeds again', async () => (await put(node, 'after', 'new')).status === 200);
+  assert.deepEqual([await untilLocal(node, 'before'), await untilLocal(node, 'after')], ['kept', 'new']);
+  await node.untilLogged(/Raft cannot write|Raft process ended/);
+  assert.match(node.log, /Raft cannot write its log in .*File too large/);
 });
 
 // Removals in quick succession pass through this state. The offline member makes it last.
