@@ -52,6 +52,41 @@ test('a consumer removes only the unused copies that its rollout has fetched', a
   assert.deepEqual(Object.keys(kept).filter((version) => !hasFile(host, kept[version])), []);
 });
 
+test('a consumer keeps its copy while the cluster may undo the deletion', async (t) => {
+  const [member, host] = await Promise.all([start(t, 'member'), start(t, 'host')]);
+  await formCluster([member]);
+  await admit(member, host, '--consumer');
+  await member.succeed(['images', 'rollout', 'os:stable', '--where', 'role=host']);
+  const os = {};
+  for (const version of ['unconfirmed', 'promoted', 'first', 'second', 'previous', 'current']) {
+    os[version] = await member.addImage(`os:${version}`, 20_480);
+    await member.succeed(['images', 'promote', `os:${version}`, 'stable']);
+    await until(`the host holds ${version}`, async () => (await tagsOf(host, os[version])).length > 0);
+  }
+  const kept = [os.unconfirmed, os.promoted];
+  for (const image of kept) await until('the rollout releases the copy', async () => (await tagsOf(host, image)).length === 0);
+  const entryOf = (kind, { ref, hash }) => `/docs/image-catalogue/entries/${kind}/${ref.replace(':', '/')}/${hash}/`;
+  const untilStatus = (path, status) =>
+    until(`${path} gives ${status}`, async () => (await host.call('GET', `/api/v1${path}`)).status === status);
+
+  // The member does not settle the record of another author.
+  const { id: author } = await member.api('POST', '/authors', { json: {} });
+  const removal = entryOf('removal', os.unconfirmed);
+  await member.api('PUT', `${removal}?author=${author}`, { body: JSON.stringify({ node: member.id }) });
+  await member.api('PUT', '/images/os/testing', { json: { version: 'promoted' } });
+  for (const path of [removal, '/images/os/testing']) await untilStatus(path, 200);
+  // Only the entries are deleted, as by a node that has missed the promotion.
+  for (const image of kept) await member.api('DELETE', entryOf('image', image));
+  for (const image of kept) await untilStatus(pathOf(image), 404);
+
+  // The pass that removes the first copy has ended when another one removes the second.
+  for (const image of [os.first, os.second]) {
+    await member.api('DELETE', pathOf(image));
+    await untilDeleted(host, [image.hash]);
+  }
+  assert.deepEqual(kept.map((image) => hasFile(host, image)), [true, true]);
+});
+
 test('a full member removes a fetched replica a day after the deletion', async (t) => {
   const clock = join(tempDir(t), 'clock');
   const setHours = (hours) => {
