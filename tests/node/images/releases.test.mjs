@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 
@@ -14,6 +14,7 @@ import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { newPublisher } from '../lib/signing.mjs';
 import { sseEvents } from '../lib/sse.mjs';
+import { fileOf } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const scope = fileScope();
@@ -74,6 +75,24 @@ describe('rollouts', { concurrency: 3 }, () => {
     assert.equal((await expect(200, 'getConfiguration', '/api/v1/configs/app')).body.staged.revision, 2);
     await expect(200, 'listRevisions', '/api/v1/configs/app/revisions');
     assert.match(await (await fetch(node.url(`${config}/events?wait=0.1`))).text(), /^event: timeout$/m);
+  });
+
+  test('a target notices a deleted file by itself, and is not ready until it has the file again', async (t) => {
+    const [source] = await startCluster(t, 1);
+    const host = await admit(source, await startNode(t), '--consumer');
+    const { hash } = await source.addImage('os:1', MIB);
+    const rollOut = () => source.succeed(['images', 'rollout', 'os:stable', '--all', '--wait']);
+    await source.succeed(['images', 'promote', 'os:1', 'stable']);
+    await rollOut();
+
+    // The limit keeps the repair from ending before the test has seen the report.
+    await host.api('PATCH', '/limits', { json: { download_bytes_per_s: 1000 } });
+    rmSync(fileOf(host, hash));
+    await until('the host reports the loss', async () =>
+      (await source.api('GET', '/images/os/stable/rollout')).counts.done === 1);
+    await host.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
+    await rollOut();
+    assert.ok(readFileSync(fileOf(host, hash)).equals(readFileSync(fileOf(source, hash))));
   });
 
   test('a rule stays in the background until --foreground', async (t) => {
