@@ -122,7 +122,7 @@ void check_replicas(struct findings *f)
             "%s%s %s no replica online, and %s %s", s->unreadable_names,
             more.text, is_one ? "has" : "have", is_one ? "is" : "are",
             is_light || has_online_consumer(f)
-                ? "readable only if a consumer has a copy"
+                ? "readable only if a node has a cached or rolled-out copy"
                 : "unreadable unless a node has a cached or rolled-out copy");
     if (is_one)
         finding_fill_remedy(item, "NAME:VERSION", s->unreadable_names);

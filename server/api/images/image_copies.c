@@ -92,7 +92,7 @@ static const char *reason_of(const struct copies_place *p, bool has_policy,
         return has_source
                    ? "this node's replica is damaged and is being fetched again"
                    : "this node's replica is damaged, and no online "
-                     "node has a copy";
+                     "node has an intact replica";
     if (!p->is_online)
         return p->state == COPY_WANTED ? "this node is offline, and no online "
                                          "node can take its place"
@@ -100,7 +100,8 @@ static const char *reason_of(const struct copies_place *p, bool has_policy,
     if (p->state == COPY_WANTED)
         return has_source ? "this node was selected and is fetching a replica"
                           : "this node was selected to hold a replica, but no "
-                            "online node has a copy";
+                            "online node has one; it needs a cached or "
+                            "rolled-out copy";
     if (p->is_pinned)
         return "this node has a pinned copy, which keeps the image readable "
                "but is not a replica";

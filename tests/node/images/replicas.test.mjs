@@ -155,7 +155,7 @@ describe('replicas', TOGETHER, () => {
     assert.deepEqual((await a.api('GET', '/images')).items.map((it) => it.replicas.unreadable), [false, true]);
     assert.match(await table(a, image), /^b\toffline\tthis node is offline/m);
     await a.succeed(['images', 'copies', 'x:1', 'all']);
-    assert.match(await table(a, image), /^a\tmissing\t.*no online node has a copy/m);
+    assert.match(await table(a, image), /^a\tmissing\t.*no online node has one; it needs a cached or rolled-out copy/m);
     await b.restart({ samePort: true });
     await until('the version is readable', async () => await a.metric('firn_images_unreadable') === 0);
   });
@@ -169,7 +169,8 @@ describe('replicas', TOGETHER, () => {
     await until('the consumer has a copy', () => isReadOn(consumer));
     await b.stop();
     await until('no replica is online', async () => await a.metric('firn_images_unreadable') === 1);
-    assert.match(await a.output(['status']), /x:1 has no replica online, and is readable only if a consumer has a copy/);
+    assert.match(await a.output(['status']),
+      /x:1 has no replica online, and is readable only if a node has a cached or rolled-out copy/);
     await until('the member reads that copy', () => isReadOn(a));
   });
 

@@ -75,7 +75,7 @@ export function Replicas({ im, of }) {
           onClick=${() => changePlacement(im, { ...of, ...of.later }, true)}>Change<//></p>`}
       ${im.replicas?.unreadable && (isConsumer.value
         ? html`<p class="note warn">No replica is online. This version is readable if this consumer or a neighbour has a copy.</p>`
-        : html`<p class="problem">No replica is online. This version is unreadable, unless an online consumer has a copy.</p>`)}
+        : html`<p class="problem">No replica is online. This version is unreadable, unless a node has a cached or rolled-out copy.</p>`)}
       <${Missing} of=${of} cells=${cells} />
       <ul class=${`image-grid ${shown.length > fewNodes ? 'dense' : ''}`} aria-label="Replica on each node"
         style=${{ '--name': `${nameLength + 2}ch` }}>
