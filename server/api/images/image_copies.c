@@ -92,7 +92,7 @@ static const char *reason_of(const struct copies_place *p, bool has_policy,
         return has_source
                    ? "this node's replica is damaged and is being fetched again"
                    : "this node's replica is damaged, and no online "
-                     "node has an intact replica";
+                     "node has a copy that counts as a replica";
     if (!p->is_online)
         return p->state == COPY_WANTED ? "this node is offline, and no online "
                                          "node can take its place"
@@ -100,8 +100,7 @@ static const char *reason_of(const struct copies_place *p, bool has_policy,
     if (p->state == COPY_WANTED)
         return has_source ? "this node was selected and is fetching a replica"
                           : "this node was selected to hold a replica, but no "
-                            "online node has one; it needs a cached or "
-                            "rolled-out copy";
+                            "online node has a copy that counts as one";
     if (p->is_pinned)
         return "this node has a pinned copy, which keeps the image readable "
                "but is not a replica";

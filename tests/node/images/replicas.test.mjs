@@ -155,7 +155,7 @@ describe('replicas', TOGETHER, () => {
     assert.deepEqual((await a.api('GET', '/images')).items.map((it) => it.replicas.unreadable), [false, true]);
     assert.match(await table(a, image), /^b\toffline\tthis node is offline/m);
     await a.succeed(['images', 'copies', 'x:1', 'all']);
-    assert.match(await table(a, image), /^a\tmissing\t.*no online node has one; it needs a cached or rolled-out copy/m);
+    assert.match(await table(a, image), /^a\tmissing\t.*no online node has a copy that counts as one/m);
     await b.restart({ samePort: true });
     await until('the version is readable', async () => await a.metric('firn_images_unreadable') === 0);
   });
