@@ -46,6 +46,35 @@ static enum err ask_data_dir(struct cli *c, json_t **node, const char **out,
     return ERR_OK;
 }
 
+/* Find a revision that includes every acknowledged write. A follower acknowledges a write before it
+ * applies it, so only the leader can confirm that revision. No failure prevents the backup. */
+static void ask_revision(struct cli *c, const json_t *node, struct backup *b)
+{
+    const json_t *membership = json_object_get(node, "cluster"), *keys;
+    json_auto_t *cluster = NULL, *list = NULL;
+    struct errmsg ignored = {0};
+    const char *state;
+
+    /* A recovery never uses the keys of a consumer. */
+    if (api_flag(membership, "consumer") ||
+        strcmp(api_str(membership, "state"), "member") != 0)
+        return;
+    if (api_call(c, "GET", "/api/v1/cluster", NULL, &cluster, &ignored) !=
+        ERR_OK) {
+        b->may_lack_writes = true;
+        return;
+    }
+    keys = json_object_get(cluster, "keys");
+    state = api_str(keys, "state");
+    if (strcmp(state, "ready") != 0 ||
+        api_call(c, "GET", "/api/v1/cluster/kv?limit=1", NULL, &list,
+                 &ignored) != ERR_OK)
+        b->may_lack_writes = true;
+    /* In the other states, no Raft process saves the keys. */
+    if (strcmp(state, "ready") == 0 || strcmp(state, "no_leader") == 0)
+        b->revision = api_u64(b->may_lack_writes ? keys : list, "revision", 0);
+}
+
 static json_t *json_omissions(const struct backup_omissions *o)
 {
     json_t *names = json_array();
@@ -73,6 +102,15 @@ static void print_warnings(const struct backup *b)
 {
     const struct cli loud = {0};
 
+    if (b->may_lack_writes)
+        cli_note(&loud,
+                 "Warning: the backup may lack the latest writes to the "
+                 "cluster's keys. %s",
+                 b->is_running
+                     ? "Check `firn doctor`, and repeat the backup when the "
+                       "node reaches a majority."
+                     : "The node is running or has crashed. Repeat the backup "
+                       "without --data-dir while the node runs.");
     if (b->kept > 0)
         cli_note(&loud,
                  "Warning: %" PRIu64
@@ -90,7 +128,8 @@ static void print_warnings(const struct backup *b)
         cli_note(
             &loud,
             "Warning: the backup has no complete copy of %s, because the node "
-            "has none. Add or fetch %s again, and repeat the backup.",
+            "has none. Run `firn verify`, add or fetch %s again, and repeat "
+            "the backup.",
             format_names(&b->incomplete).text,
             b->incomplete.count == 1 ? "that file" : "those files");
 }
@@ -135,6 +174,9 @@ static enum err cmd_backup(struct cli *c, const struct opts *o,
 
     if (b.from == NULL)
         e = ask_data_dir(c, &node, &b.from, em);
+    b.is_running = e == ERR_OK && node != NULL;
+    if (b.is_running)
+        ask_revision(c, node, &b);
     if (e == ERR_OK) {
         e = backup_make(&b, em);
         if (e == ERR_ACCESS && geteuid() == 0)

@@ -1092,7 +1092,8 @@ static void handle_comparison(struct raft_process *proc, uint64_t number,
 /* ---- saved state ----------------------------------------------------------
  *
  * The state is the index of the last command, followed by the output of kv_save(). In a snapshot,
- * a hash follows the state (snapshot.h). In the file "state", a hash precedes the state. */
+ * a hash follows the state (snapshot.h). In the file "state", a hash precedes the state.
+ * store/backup.c reads the revision from that file. */
 
 #define STATE_BYTES_MAX (RAFT_MESSAGE_MAX + (1u << 20))
 

@@ -32,6 +32,7 @@
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/device.h"
 #include "base/err.h"
 #include "base/holes.h"
@@ -52,6 +53,10 @@
 #define STEP_PAGES 1024
 #define BUSY_MS 10000
 #define ROUNDS_MAX 20
+#define SAVE_WAIT_MS 30000
+#define SAVE_POLL_US 50000
+/* Holes are hashed too, so a copy is verified only up to this ratio of size to data. */
+#define SPARSE_RATIO_MAX 16
 
 #define PIECE ((size_t)16 * 1024 * 1024)
 
@@ -609,6 +614,21 @@ static enum err check_layout(struct backup_work *w)
     return ERR_NEWER;
 }
 
+/* A node saves its keys when it stops, but not when it crashes. */
+static bool has_open_raft_log(const struct backup_work *w)
+{
+    sqlite3_stmt *st = NULL;
+    bool is_open =
+        faccessat(w->from, "raft/metadata1", F_OK, 0) == 0 &&
+        sqlite3_prepare_v2(
+            w->db, "SELECT 1 FROM meta WHERE name = 'clean' AND value = 0", -1,
+            &st, NULL) == SQLITE_OK &&
+        sqlite3_step(st) == SQLITE_ROW;
+
+    sqlite3_finalize(st);
+    return is_open;
+}
+
 static enum err copy_db(struct backup_work *w)
 {
     static const char *const left[] = {DB_NEW, DB_NEW "-journal", DB_NEW "-wal",
@@ -630,10 +650,48 @@ static enum err copy_db(struct backup_work *w)
         e = copy_pages(w, from);
     if (e == ERR_OK)
         e = check_layout(w);
+    if (e == ERR_OK && !w->b->is_running && has_open_raft_log(w))
+        w->b->may_lack_writes = true;
     if (e == ERR_OK)
         e = finish_db(w);
     sqlite3_close(from);
     return e;
+}
+
+/* ---- the consistent keys ------------------------------------------------*/
+
+/* In raft/state, the revision follows a hash, a log index and a magic number. 0 after an error. */
+static uint64_t read_saved_revision(const struct backup_work *w)
+{
+    int fd = openat(w->from, "raft/state", O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    uint8_t bytes[10];
+    uint64_t revision;
+    struct cursor in;
+    ssize_t n;
+
+    if (fd < 0)
+        return 0;
+    n = pread(fd, bytes, sizeof bytes, HASH_SIZE + 2 * sizeof(uint64_t));
+    close(fd);
+    cursor_init(&in, bytes, n > 0 ? (size_t)n : 0);
+    return cursor_varint(&in, &revision) ? revision : 0;
+}
+
+/* A backup omits the Raft log, and the node saves its keys only every few seconds. */
+static enum err await_saved_keys(struct backup_work *w)
+{
+    uint64_t until_ms = clock_mono_ms() + SAVE_WAIT_MS;
+
+    while (read_saved_revision(w) < w->b->revision) {
+        if (is_stopped(w))
+            return ERR_CANCELLED;
+        if (clock_mono_ms() >= until_ms) {
+            w->b->may_lack_writes = true;
+            break;
+        }
+        usleep(SAVE_POLL_US);
+    }
+    return ERR_OK;
 }
 
 /* ---- small files --------------------------------------------------------*/
@@ -914,11 +972,11 @@ static bool is_linked(struct backup_work *w, const char *name)
            ours.st_dev == theirs.st_dev && ours.st_ino == theirs.st_ino;
 }
 
-/* Does the node's file `name` have this hash? False after an error or an interrupt. */
-static bool has_hash(struct backup_work *w, const char *name,
+/* Does the file `name` in `dir` have this hash? False after an error or an interrupt. */
+static bool has_hash(struct backup_work *w, int dir, const char *name,
                      const struct hash *h)
 {
-    int fd = openat(w->from_blobs, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     uint8_t piece[16 * TREE_GROUP];
     struct hasher hasher;
     struct hash found;
@@ -952,7 +1010,8 @@ static bool has_better_copy(struct backup_work *w, const struct hash *h,
          fstatat(w->from_blobs, name, &theirs, AT_SYMLINK_NOFOLLOW) != 0 ||
          (is_same(&ours, &theirs) && !is_unfinished(&w->cloner, &ours))))
         return false;
-    if (!find_earlier_blob(w, h, out) || (is_whole && has_hash(w, name, h)))
+    if (!find_earlier_blob(w, h, out) ||
+        (is_whole && has_hash(w, w->from_blobs, name, h)))
         return false;
     if (out->location == 0)
         return has_file && ours.st_size == out->size && !is_linked(w, name);
@@ -990,12 +1049,47 @@ static enum err keep_earlier_copy(struct backup_work *w, const struct hash *h,
                : db_failed(w, w->db, "write firn.db");
 }
 
+/* Hash a blob of which `copied` bytes were just written. A damaged copy is recorded as partial, so
+ * that list_incomplete() names it and a restored node uses only its intact groups. */
+static enum err verify_copy(struct backup_work *w, const struct hash *h,
+                            uint64_t copied)
+{
+    static const struct timespec never[2];
+    char name[FILES_NAME_SIZE], hex[HASH_TEXT_SIZE], sql[384];
+    struct stat st;
+
+    files_name(h, FILE_DATA, name);
+    if (fstatat(w->to_blobs, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        return failed(w, "read", name);
+    if ((uint64_t)st.st_size / SPARSE_RATIO_MAX > copied ||
+        is_linked(w, name) || has_hash(w, w->to_blobs, name, h))
+        return ERR_OK;
+    /* With another time, the next backup copies and verifies the file again. */
+    if (utimensat(w->to_blobs, name, never, AT_SYMLINK_NOFOLLOW) != 0)
+        return failed(w, "change the time of", name);
+    if (is_stopped(w))
+        return ERR_CANCELLED;
+    hash_format(h, hex);
+    /* Old layouts lack this column. */
+    snprintf(sql, sizeof sql, "UPDATE blobs SET holes = 0 WHERE hash = x'%s'",
+             hex);
+    (void)sqlite3_exec(w->db, sql, NULL, NULL, NULL);
+    snprintf(sql, sizeof sql,
+             "UPDATE blobs SET state = 0, held = 0 WHERE hash = x'%s';"
+             "REPLACE INTO meta VALUES ('damaged:%s', 1)",
+             hex, hex);
+    return sqlite3_exec(w->db, sql, NULL, NULL, NULL) == SQLITE_OK
+               ? ERR_OK
+               : db_failed(w, w->db, "write firn.db");
+}
+
 static enum err copy_blob(struct backup_work *w, const struct hash *h,
                           bool is_whole)
 {
     enum clone_kind kind = is_whole ? CLONE_IMMUTABLE : CLONE_CHANGING;
     struct earlier_blob earlier;
     bool is_kept = has_better_copy(w, h, is_whole, &earlier);
+    uint64_t before = w->cloner.copied_bytes;
     char name[FILES_NAME_SIZE];
     enum err e = ERR_OK;
 
@@ -1007,6 +1101,8 @@ static enum err copy_blob(struct backup_work *w, const struct hash *h,
         files_name(h, (enum file_kind)which, name);
         e = clone_file(&w->cloner, w->from_blobs, w->to_blobs, name, kind);
     }
+    if (e == ERR_OK && is_whole && w->cloner.copied_bytes > before)
+        return verify_copy(w, h, w->cloner.copied_bytes - before);
     if (e == ERR_NOT_FOUND) {
         if (is_whole) {
             w->missing++;
@@ -1293,6 +1389,8 @@ enum err backup_make(struct backup *b, struct errmsg *em)
     buf_init(&w.deleted, SIZE_MAX / 2);
     if (e == ERR_OK)
         e = open_to(&w);
+    if (e == ERR_OK)
+        e = await_saved_keys(&w);
     if (e == ERR_OK)
         e = preserve_author(&w);
     if (e == ERR_OK)

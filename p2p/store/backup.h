@@ -28,8 +28,12 @@ struct backup {
     const char *from;         /* a data directory */
     const char *to;           /* new, empty, or an earlier backup of it */
     bool (*is_stopped)(void); /* called often; may be NULL */
+    bool is_running;          /* the node has responded to the caller */
+    /* The backup waits until the node has saved this revision of the consistent keys. */
+    uint64_t revision;
 
     /* results */
+    bool may_lack_writes;  /* the Raft log may be ahead of the saved keys */
     uint64_t blobs, bytes; /* without those of documents */
     uint64_t copied_bytes; /* that take up new space; without the database */
     uint64_t lost;         /* blobs whose files are missing in `from` */

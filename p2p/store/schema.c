@@ -300,6 +300,9 @@ static enum err check_version(struct db *db, int *version, struct errmsg *em)
         e = ask_int(db, "PRAGMA user_version", version, em);
     if (e == ERR_OK)
         e = ask_int(db, "SELECT count(*) FROM sqlite_schema", &tables, em);
+    if (e == ERR_CORRUPT && em != NULL)
+        err_append(em, "; restore a backup, or see \"If only the database is "
+                       "lost\" in docs/backup.md");
     if (e != ERR_OK)
         return e;
     if (id != APPLICATION_ID && tables > 0) {

@@ -11,7 +11,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { code, fails, lines, succeed } from '../lib/cli.mjs';
-import { startNode } from '../lib/cluster.mjs';
+import { formCluster, startNode, startNodes, untilVoters } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd, startInVain } from '../lib/firnd.mjs';
@@ -114,6 +114,56 @@ test('every file of a node that has used every feature is copied, or listed as d
     assert.ok(readFileSync(join(dir, name)).equals(readFileSync(join(node.dir, name))), name);
   writeFileSync(join(node.dir, 'novelty'), '');
   assert.deepEqual((await copy()).unlisted, { count: 1, names: ['novelty'] });
+});
+
+test('a backup has the keys that were just written, or warns', async (t) => {
+  const nodes = await startNodes(t, ['voter', 'follower'], { discovery: ['exchange'] });
+  const [voter, node] = nodes;
+  const dir = join(tempDir(t), 'backup');
+  const warning = /may lack the latest writes/;
+  await formCluster(nodes);
+  await untilVoters(nodes, 1);
+  for (const value of ['first', 'acknowledged']) await node.quiet('kv', 'set', 'key', value);
+  await node.succeed(['backup', dir]);
+  assert.ok(readFileSync(join(dir, 'raft/state')).includes('acknowledged'));
+
+  await voter.stop();
+  assert.doesNotMatch((await succeed(['backup', `${dir}.stopped`, '--data-dir', voter.dir])).err, warning);
+  assert.match((await node.succeed(['backup', `${dir}.alone`])).err, warning);
+  await node.kill9();
+  assert.match((await succeed(['backup', `${dir}.crashed`, '--data-dir', node.dir])).err, warning);
+
+  const copy = await restored(t, dir);
+  await copy.succeed(['cluster', 'recover', '--yes']);
+  assert.match((await copy.succeed(['kv', 'get', 'key'])).out, /^acknowledged/);
+});
+
+test('a backup names a damaged file that it copies, until the file is repaired', async (t) => {
+  const node = await startNode(t);
+  const other = ['/dev/shm', '/tmp'].find((it) => existsSync(it) && statSync(it).dev !== statSync(node.dir).dev);
+  if (!other) {
+    t.skip('needs a second file system');
+    return;
+  }
+  const dir = join(tempDir(t, other), 'backup');
+  const bytes = content('damaged', 1_000_000);
+  const { hash } = await node.addBytes(bytes);
+  await node.addBytes(content('intact', 1_000_000));
+  writeFileSync(fileOf(node, hash), noise(8192), { flag: 'r+' });
+  for (const round of [1, 2])
+    assert.deepEqual((await backup(node, dir)).incomplete, { count: 1, names: [hash] }, `backup ${round}`);
+  assert.notEqual(await stateOf(await restored(t, dir), hash), 'complete');
+
+  await node.cli(['verify', hash]);
+  await node.addBytes(bytes);
+  assert.equal((await backup(node, dir)).incomplete.count, 0);
+  assert.ok(readFileSync(fileOf({ dir }, hash)).equals(bytes));
+});
+
+test('a node with a corrupt database names the remedy', async (t) => {
+  const dir = tempDir(t);
+  writeFileSync(join(dir, 'firn.db'), noise(8192));
+  assert.match((await startInVain(dir)).text, /not a database.*docs\/backup\.md/);
 });
 
 test('a later backup drops the membership and the keys that the node no longer has', async (t) => {
