@@ -141,6 +141,26 @@ test('a value is written, unless it would cost more than was meant', { skip: mis
     assert.equal(text('b'), 'neu: ü\n');
   });
 
+  await t.test('unsaved text is discarded only after a confirmation', async () => {
+    const address = page.url();
+    const dialog = page.locator('dialog');
+    const warnsOnUnload = () => page.evaluate(() => !dispatchEvent(new Event('beforeunload', { cancelable: true })));
+    await press(card(page), 'Edit');
+    await page.fill('#new-value', 'draft');
+    for (const leave of [() => key(page, 'a/1').click(), () => press(page, 'New key'), () => press(card(page), 'Close'),
+      () => page.getByRole('link', { name: 'All documents' }).click()]) {
+      await leave();
+      await press(dialog, 'Cancel');
+      await page.waitForURL(address);
+      assert.equal(await page.inputValue('#new-value'), 'draft');
+    }
+    assert.equal(await warnsOnUnload(), true);
+    await key(page, 'b').click();
+    await press(dialog, 'Discard');
+    await card(page).locator('pre').getByText('neu: ü').waitFor();
+    assert.equal(await warnsOnUnload(), false);
+  });
+
   await t.test('not over what somebody else wrote meanwhile', async () => {
     await press(card(page), 'Edit');
     notes.put('b', 'theirs', { timestamp: '2030-01-01T00:00:00Z' });

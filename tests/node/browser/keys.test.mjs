@@ -63,6 +63,10 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await press('shared');
     await press('Edit');
     await page.fill('#new-value', 'mine');
+    await press('app/a b?#%2e');
+    await dialog.getByText('Discard your changes?').waitFor();
+    await press('Cancel', dialog);
+    await page.waitForURL(/shared$/);
     await put('shared', 'theirs');
     await shows('theirs');
     await untilDisabled(button('Save'), /Someone else changed this key/);

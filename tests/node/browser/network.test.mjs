@@ -105,6 +105,16 @@ test('the network on the page', { skip: missing }, async (t) => {
     return page;
   };
 
+  await t.test('overview: an offline node is a problem without a cluster too', async (tt) => {
+    const notice = { code: 'peers_unreachable', severity: 'notice', check: 'peers', subject: 'garage-2',
+      title: 'Peers are unreachable', text: 'timed out', remedy: 'Start them.' };
+    const it = await fake(tt, { 'GET /api/v1/findings': { json: { items: [notice], next: null } } });
+    Object.assign(it, { node: { ...node, cluster: { state: 'none' } }, peers: [peers[0]], topology: killed(mesh(4), 2) });
+    const page = await open(tt, it, 'Overview');
+    await page.locator('.tile', { hasText: '3 of 4' }).waitFor();
+    assert.match(await page.textContent('.verdict'), /Needs attention: Nodes are offline: garage-2\./);
+  });
+
   await t.test('nodes: all of them in a picture, their links also as a table', async (tt) => {
     const page = await open(tt, await fake(tt), 'Nodes');
     await page.getByRole('figure', { name: '5 nodes, 10 links; 0 offline' }).waitFor();

@@ -13,7 +13,7 @@ import {
 } from '../state/documents.js';
 import { whyNot, whyNotOnConsumer } from '../state/login.js';
 import { now } from '../state/node.js';
-import { complain, go, hrefOf, route, say } from '../state/page.js';
+import { complain, confirmDiscard, go, hrefOf, route, say } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
 import { ask, Button, Copied, copy, CopyButton, Fact, ProblemBox, unavailable, withText }
   from './controls.js';
@@ -67,6 +67,7 @@ async function removeDoc(doc) {
         node can join again with a ticket from one of them.</p>`,
   });
   if (!sure) return;
+  confirmDiscard.value = null; // unsaved changes go with the document
   if (route.value.id === doc.id) go('docs'); // its page has nothing left to read
   try {
     await forgetDoc(doc);

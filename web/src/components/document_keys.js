@@ -3,8 +3,8 @@ import { html } from 'htm/preact';
 import { ago, exact, shortHash, size, visible } from '../lib/format.js';
 import { curl, routes } from '../api/routes.js';
 import {
-  authorOf, chooseKey, chosenKey, chosenValue, freshKeys, isEditing, keyPrefix, keys,
-  keyVersions, loadValue, setPrefix, shownAuthor, shownDoc, valueProblem,
+  authorOf, chooseKey, chosenKey, chosenValue, docPeers, freshKeys, isEditing, keyPrefix, keys,
+  keyVersions, loadValue, setPrefix, shownAuthor, shownDoc, switchKey, valueProblem,
 } from '../state/documents.js';
 import { now } from '../state/node.js';
 import { route } from '../state/page.js';
@@ -33,11 +33,14 @@ const columns = [
   { title: 'By', className: 'extra', cell: (entry) => html`<${Author} id=${entry.author} />` },
 ];
 
+const emptyText = () => (docPeers.value.length && !shownDoc.value?.last_sync
+  ? 'This node has no keys of this document, and has not synced it yet.' : 'This document is empty.');
+
 export const DocKeys = () => html`
   <${KeyList} title="Keys" list=${keys} prefix=${keyPrefix.value} onPrefix=${setPrefix}
-    chosen=${chosenKey.value?.hash ? chosenKey.value : null} onChoose=${chooseKey}
+    chosen=${chosenKey.value?.hash ? chosenKey.value : null} onChoose=${switchKey}
     columns=${columns} fresh=${freshKeys.value}
-    empty=${html`<${Empty} icon="keys" title="This document is empty." />`}
+    empty=${html`<${Empty} icon="keys" title=${emptyText()} />`}
     actions=${html`<${CopyButton} what="Curl command" label="curl"
       text=${curl('GET', routes.docEntries(route.value.id, { prefix: keyPrefix.value }))} />`} />`;
 
@@ -101,7 +104,7 @@ export function DocValue() {
   // Without the version of the current value, a write could replace a change unnoticed.
   const whyNoEdit = chosenValue.value ? '' : 'The current value has not been loaded.';
   return html`
-    <${ValueCard} entry=${entry} isEditing=${isEditing.value} onClose=${() => chooseKey(null)}>
+    <${ValueCard} entry=${entry} isEditing=${isEditing.value} onClose=${() => switchKey(null)}>
       ${isEditing.value || !entry ? html`
         <${ValueForm} key=${entry?.hash ?? ''} entry=${entry} value=${chosenValue.value}
           prefix=${keyPrefix.value} onSave=${saveValue} onCancel=${cancel} />` : html`

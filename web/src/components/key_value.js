@@ -4,11 +4,12 @@ import { html } from 'htm/preact';
 import { hexLines, indented, keyBase64, keyText, readable, textOf } from '../lib/documents.js';
 import { exact, size } from '../lib/format.js';
 import { coloured, faultOf, syntaxOf } from '../lib/syntax.js';
-import { asProblem } from '../api/client.js';
+import { Problem, asProblem } from '../api/client.js';
 import { curl } from '../api/routes.js';
 import { shownBytes } from '../state/documents.js';
-import { say } from '../state/page.js';
-import { Button, CopyButton, elementsOf, Field, FormErrorText, withText } from './controls.js';
+import { lostAt } from '../state/events.js';
+import { confirmDiscard, say } from '../state/page.js';
+import { Button, confirmLoss, CopyButton, elementsOf, Field, FormErrorText, withText } from './controls.js';
 
 /** @import { Key } from '../lib/documents.js' */
 /** @import { Value } from '../state/documents.js' */
@@ -155,6 +156,17 @@ function editable(v) {
   return text == null || /[\r\0]/.test(text) ? null : text;
 }
 
+/** Why `editable()` refuses a value. @type {(value: Value | null) => string} */
+function whyNotEditable(v) {
+  if (!v || v.total > v.bytes.length) return 'This value is too long to edit.';
+  return textOf(v.bytes) == null || v.bytes.includes(0) ? 'This value is binary.'
+    : 'This text contains carriage returns (as in CRLF line endings), which the editor would remove.';
+}
+
+const askToDiscard = () => confirmLoss({
+  title: 'Discard your changes?', confirm: 'Discard', lost: 'Your changes to this key have not been saved.',
+});
+
 const overtaken = 'Someone else changed this key while you were editing.';
 
 /**
@@ -165,13 +177,14 @@ const overtaken = 'Someone else changed this key while you were editing.';
 
 /**
  * `entry` is null for a new key. `value` is the key's current value, which may change while the form
- * is open. `children` are more fields.
+ * is open. `children` are more fields, and `hasMoreChanges` says that one of them was changed.
  * @param {{ entry: Key | null, value: Value | null, prefix: string, why?: string, onSave: Save,
- *   onCancel: () => void, children?: unknown }} props
+ *   onCancel: () => void, hasMoreChanges?: boolean, children?: unknown }} props
  */
-export function ValueForm({ entry, value, prefix, why, onSave, onCancel, children }) {
+export function ValueForm({ entry, value, prefix, why, onSave, onCancel, hasMoreChanges, children }) {
   const [start] = useState(value); // the value that is replaced
   const old = entry ? editable(start) : '';
+  const [startName] = useState(prefix);
   const [name, setName] = useState(prefix);
   const [text, setText] = useState(old ?? '');
   const [file, setFile] = useState(/** @type {File | null} */ (null));
@@ -182,6 +195,15 @@ export function ValueForm({ entry, value, prefix, why, onSave, onCancel, childre
   // A binary value is written back unchanged, so that the other fields can be edited.
   const kept = children && start?.total === start?.bytes.length ? start?.bytes : null;
   const body = file ?? (old == null ? kept : new TextEncoder().encode(text));
+  const isChanged = hasMoreChanges || file != null || text !== (old ?? '') || name !== startName;
+  useLayoutEffect(() => {
+    confirmDiscard.value = isChanged ? askToDiscard : null;
+    return () => { confirmDiscard.value = null; };
+  }, [isChanged]);
+  useEffect(() => {
+    if (!lostAt.value && error instanceof Problem && error.status === 0)
+      setError({ message: 'The node did not confirm your change.', hint: 'It is responding now, so you can save again.' });
+  }, [lostAt.value]);
 
   /** @param {{ currentTarget: HTMLInputElement }} event */
   const chooseFile = ({ currentTarget }) => setFile(currentTarget.files?.[0] ?? null);
@@ -218,7 +240,7 @@ export function ValueForm({ entry, value, prefix, why, onSave, onCancel, childre
       ${!entry && html`<${Field} label="Key" id="new-key" placeholder="config/name" value=${name}
         onInput=${typed(setName)} />`}
       ${old == null ? html`
-        <p class="note">This value is binary or too long to edit. You can replace it with a file.</p>`
+        <p class="note">${whyNotEditable(start)} You can replace it with a file.</p>`
         : !file && html`
         <${Field} label="Value" id="new-value" rows="10" value=${text} onInput=${typed(setText)} />
         ${text && fault && html`<p class="muted" role="status">${fault}</p>`}

@@ -1,6 +1,6 @@
 // The node's findings as the overview shows them, and the failed transfers that are not dismissed.
 import { count, size, visible } from './format.js';
-import { isOffline } from './graph.js';
+import { isOffline, nodeName } from './graph.js';
 import { taskArea, titleOf } from './names.js';
 /** @import { Part } from './health.js' */
 
@@ -21,6 +21,7 @@ import { taskArea, titleOf } from './names.js';
  * @property {Rest.Finding[] | null} findings
  * @property {Rest.Storage | null} storage
  * @property {Member[] | null} machines
+ * @property {import('./graph.js').GraphNode[]} [drawn] the nodes of the map
  * @property {Rest.Image[] | null} [images]
  * @property {Rest.Transfer[] | null} transfers
  * @property {(Rest.File | Rest.Blob)[] | null} [files] at least those of the failed transfers
@@ -106,6 +107,20 @@ const ofFindings = ({ findings, host }) => [...new Set(findings?.map((it) => it.
   };
 });
 
+/**
+ * Without a cluster there are no members for a finding to report, but the page counts the nodes of the map.
+ * @type {(known: Known) => Issue[]}
+ */
+function ofOfflineNodes({ node, findings, drawn = [] }) {
+  if (node.cluster?.state !== 'none') return [];
+  const names = drawn.filter(isOffline).map(nodeName)
+    .filter((name) => !findings?.some((it) => it.code === 'pinned_peers_offline' && it.subject === name));
+  return names.length ? [{
+    tone: 'warn', text: `Nodes are offline: ${listed(names)}.`, ...view('nodes'),
+    remedy: 'Check that each node is running and reachable.',
+  }] : [];
+}
+
 /** An import may be repeated from another URL. @type {(a: Rest.Transfer, b: Rest.Transfer) => boolean} */
 const haveSameGoal = (a, b) => (a.import
   ? (a.import.image ? a.import.image === b.import?.image
@@ -155,7 +170,7 @@ const rankOf = ({ rank, tone }) => rank ?? Number.MAX_SAFE_INTEGER - Number(tone
 export const isUrgent = (issue) => rankOf(issue) < Number.MAX_SAFE_INTEGER;
 
 /** A cause precedes its symptoms. @type {(known: Known) => Issue[]} */
-export const issuesOf = (known) => [...ofFindings(known), ...ofTransfers(known)]
+export const issuesOf = (known) => [...ofFindings(known), ...ofOfflineNodes(known), ...ofTransfers(known)]
   .sort((a, b) => rankOf(a) - rankOf(b));
 
 /**

@@ -7,7 +7,7 @@ import { formerName } from '../lib/names.js';
 import { curl, routes } from '../api/routes.js';
 import {
   addDoc, chooseKey, docProblem, docs, docsProblem, isDocsCut, listenToDoc, loadAuthors, loadDoc,
-  loadDocs, shownDoc, watchDoc, watchDocs,
+  loadDocs, shownDoc, switchKey, watchDoc, watchDocs,
 } from '../state/documents.js';
 import { now } from '../state/node.js';
 import { go, hrefOf, route, say } from '../state/page.js';
@@ -104,7 +104,7 @@ function OneDoc() {
     <${Page} title=${doc ? docName(doc) : 'Document'} about=${doc && kindOf(doc)}
       back=${{ href: hrefOf('docs'), title: 'All documents' }}
       actions=${html`<${Button} kind="primary" icon="plus" scope="docs:write" why=${whyReadOnly(doc)}
-        onClick=${() => chooseKey({})}>New key<//>`}>
+        onClick=${() => switchKey({})}>New key<//>`}>
       ${doc && !docProblem.value ? html`<${DocFacts} d=${doc} />`
         : html`<${Pending} of=${{ problem: docProblem.value, reload: loadDoc }} what="the document" />`}
       <div class="key-browser">

@@ -10,7 +10,7 @@ import {
 } from '../state/keys.js';
 import { whyNot, whyNotOnConsumer } from '../state/login.js';
 import { machines, watchMachines } from '../state/nodes.js';
-import { go, hrefOf, route, say } from '../state/page.js';
+import { confirmDiscard, go, hrefOf, route, say } from '../state/page.js';
 import { Button, Command, confirmLoss, Field, Pager, withText } from '../components/controls.js';
 import { KeyList, KeysPage } from '../components/key_list.js';
 import { ValueActions, ValueCard, ValueForm, ValueText } from '../components/key_value.js';
@@ -30,7 +30,13 @@ const mostBytes = 64 * 1024;
  * @param {{ name: string, item?: Rest.Key, why: string, onDone: (name?: string) => unknown }} props
  */
 function KeyForm({ name, item, why, onDone }) {
-  const [ttl, setTtl] = useState(String(item?.ttl_s ?? ''));
+  const [startTtl] = useState(String(item?.ttl_s ?? ''));
+  const [ttl, setTtl] = useState(startTtl);
+  /** @param {string} [key] */
+  const finish = (key) => {
+    confirmDiscard.value = null; // `onDone` may change the address
+    return onDone(key);
+  };
   /** @type {Save} */
   const save = async ({ key = '' }, body, version) => {
     const seconds = ttl.trim();
@@ -40,12 +46,13 @@ function KeyForm({ name, item, why, onDone }) {
     if (seconds && !(Number(seconds) >= 1 && Number(seconds) <= 86_400))
       throw new Error('The time to live must be a number from 1 to 86400.');
     await putKey(key, body, { version, ttl: seconds });
-    await onDone(key);
+    await finish(key);
     return true;
   };
   return html`
     <${ValueForm} entry=${name ? { key: name } : null} value=${item ? valueOf(item) : null}
-      prefix=${prefix.value} why=${why} onSave=${save} onCancel=${() => onDone()}>
+      prefix=${prefix.value} why=${why} onSave=${save} onCancel=${() => finish()}
+      hasMoreChanges=${ttl !== startTtl}>
       <${Field} label="Time to live, in seconds" inputmode="decimal" placeholder="never expires"
         hint="The key is deleted after this time, unless it is saved or renewed again."
         value=${ttl} onInput=${withText(setTtl)} />

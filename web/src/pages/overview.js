@@ -19,7 +19,7 @@ import { hrefOf } from '../state/page.js';
 import { nameOf, peers, watchPeers } from '../state/peers.js';
 import { readRules, rolloutEvents, withTargets } from '../state/rollouts.js';
 import { storage, watchStorage } from '../state/storage.js';
-import { nodes } from '../state/topology.js';
+import { nodes, topologyProblem } from '../state/topology.js';
 import { dismiss, dismissed, inState, transfers, uploadsTo, watchUploadsTo } from '../state/transfers.js';
 import { rollBackConfig } from '../components/config_page.js';
 import { Advice, Badge, Bar, Button, Command, Icon, ProblemBox } from '../components/controls.js';
@@ -46,7 +46,10 @@ function Verdict({ known, issues: [worst, ...others] }) {
     return html`<span class="verdict" data-tone=${others.some((it) => it.tone === 'bad') ? 'bad' : worst.tone}><${Icon} name="warn" />
       <strong>Needs attention:</strong> ${others.length ? `${worst.text.slice(0, -1)}, and there ${
         others.length > 1 ? 'are' : 'is'} ${count(others.length, 'more problem')}.` : worst.text}</span>`;
-  return known?.findings && known.machines ? html`
+  // Without a cluster, only the map shows which nodes are offline.
+  const awaitsMap = known?.node.cluster?.state === 'none' && peers.value?.length !== 0 &&
+    !nodes.value.length && !topologyProblem.value;
+  return known?.findings && known.machines && !awaitsMap ? html`
     <span class="verdict" data-tone="good"><${Icon} name="check" />
       <strong>Healthy:</strong> ${summaryOf(known, nodes.value)}</span>` : 'Loading…';
 }
@@ -174,7 +177,7 @@ export function Overview() {
   const known = node.value && {
     node: node.value, storage: storage.value, machines: expected.value, images,
     transfers: transfers.value, files: failedFiles, dismissed: dismissed.value, now: now.value,
-    host: location.hostname,
+    host: location.hostname, drawn: nodes.value,
     findings: findings.value && findings.value.filter((it) =>
       !(/rollout_stuck|follower_failed/.test(it.code) && halted.includes(it.subject ?? ''))),
   };

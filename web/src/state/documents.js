@@ -5,7 +5,7 @@ import { Problem, asProblem, call, callBytes, callVersion } from '../api/client.
 import { routes } from '../api/routes.js';
 import { isSameKey, keyBase64 } from '../lib/documents.js';
 import { pager, poll } from './loading.js';
-import { idOn, route } from './page.js';
+import { confirmDiscard, idOn, route } from './page.js';
 import { nameOf } from './peers.js';
 import { followStream } from './stream.js';
 /** @import { Signal } from '@preact/signals' */
@@ -275,6 +275,15 @@ export function chooseKey(entry) {
   if (!entry?.hash) return;
   loadValue();
   loadVersions(entry);
+}
+
+/**
+ * Chooses a key, unless the user wants to keep unsaved changes.
+ * @param {Partial<Rest.DocEntry> | null} entry
+ */
+export async function switchKey(entry) {
+  if (entry && !entry.hash && chosenKey.value && !chosenKey.value.hash) return; // "New key" is already open
+  if (!confirmDiscard.value || await confirmDiscard.value()) chooseKey(entry);
 }
 
 /**

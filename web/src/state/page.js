@@ -52,8 +52,28 @@ function readRoute() {
 }
 
 export const route = signal(readRoute());
-addEventListener('hashchange', () => {
+let shownHash = location.hash;
+
+function showRoute() {
+  shownHash = location.hash;
   route.value = readRoute();
+}
+
+/**
+ * Set while an editor has unsaved changes. It asks whether to discard them.
+ * @type {Signal<(() => Promise<unknown>) | null>}
+ */
+export const confirmDiscard = signal(null);
+
+// A browser cannot cancel "hashchange", so a refusal restores the address.
+addEventListener('hashchange', async () => {
+  const wanted = location.hash;
+  if (!confirmDiscard.value || wanted === shownHash || await confirmDiscard.value()) showRoute();
+  else if (location.hash === wanted) history.pushState(null, '', shownHash);
+});
+
+addEventListener('beforeunload', (event) => {
+  if (confirmDiscard.value) event.preventDefault();
 });
 
 /**
@@ -73,7 +93,7 @@ export const hrefOf = (page, ...parts) => `#/${page === 'overview' ? ''
 /** @type {(page: string, ...parts: (string | null | undefined)[]) => void} */
 export function go(page, ...parts) {
   location.hash = hrefOf(page, ...parts);
-  route.value = readRoute(); // "hashchange" comes later, and the caller may delete the old id
+  if (!confirmDiscard.value) showRoute(); // "hashchange" comes later, and the caller may delete the old id
 }
 
 // ---- settings ---------------------------------------------------------------
