@@ -294,15 +294,19 @@ TEST(endpoint, anything_may_be_called_inside_a_callback)
 }
 
 /* Datagrams as a stranger might send them. */
-static void inject(struct peer *p, const uint8_t *bytes, size_t len)
+static void inject_at(struct peer *p, const uint8_t *bytes, size_t len,
+                      uint64_t now_ns)
 {
-    struct quic_datagram d = {.bytes = bytes,
-                              .len = len,
-                              .local = p->addr,
-                              .now_ns = clock_mono_ns()};
+    struct quic_datagram d = {
+        .bytes = bytes, .len = len, .local = p->addr, .now_ns = now_ns};
 
     CHECK_OK(addr_parse("127.0.0.9:999", &d.remote, NULL));
     quic_dispatch(p->q, &d);
+}
+
+static void inject(struct peer *p, const uint8_t *bytes, size_t len)
+{
+    inject_at(p, bytes, len, clock_mono_ns());
 }
 
 static void make_initial(uint8_t *out, size_t len, uint32_t n, uint32_t version)
@@ -344,12 +348,13 @@ TEST(endpoint, a_flood_of_initials_costs_no_lasting_state)
 TEST(endpoint, strangers_are_answered_at_a_limited_rate)
 {
     struct pair *p = pair_new();
+    uint64_t now_ns = clock_mono_ns();
     uint8_t bytes[1200];
 
     memset(bytes, 0x4a, sizeof(bytes));
     for (uint32_t i = 0; i < 5000; i++) {
         memcpy(bytes + 1, &i, sizeof(i));
-        inject(&p->b, bytes, 100);
+        inject_at(&p->b, bytes, 100, now_ns);
     }
     CHECK(stats_of(&p->b).stateless_resets_sent < 500);
     CHECK(stats_of(&p->b).limits_hit > 4000);
@@ -401,6 +406,7 @@ TEST(endpoint, pings_are_answered)
 TEST(endpoint, pings_of_many_strangers_do_not_fill_the_memory)
 {
     struct pair *p = pair_new();
+    uint64_t now_ns = clock_mono_ns();
 
     for (int i = 0; i < 1000; i++) {
         struct disco_msg m = {.type = DISCO_PING};
@@ -412,7 +418,8 @@ TEST(endpoint, pings_of_many_strangers_do_not_fill_the_memory)
         key_from_seed(seed, &k);
         m.sender = k.id;
         CHECK_OK(box_shared(&k, &p->b.key.id, &box));
-        inject(&p->b, bytes, disco_seal(&box, &m, bytes));
+        now_ns += CLOCK_NS_PER_S / 1000;
+        inject_at(&p->b, bytes, disco_seal(&box, &m, bytes), now_ns);
     }
     CHECK(p->b.q->ping.keys.len <= 256);
     CHECK(stats_of(&p->b).disco_rejected > 0);
