@@ -552,6 +552,14 @@ def check_places(tree):
             tree.problem(path, 1, "a lock file records no download addresses")
 
 
+def check_conflict_markers(tree):
+    """A line of equals signs is not reported: it can underline a heading."""
+    for path, text in tree.texts.items():
+        for match in re.finditer(r"^(<{7}|>{7}|\|{7})( |$)", text, re.M):
+            tree.problem(path, line_of(text, match.start()),
+                         "a marker of a merge conflict")
+
+
 def check_names(tree):
     """A struct is found by its name, so no two have the same."""
     places: dict[str, str] = {}
@@ -607,7 +615,8 @@ def report_longest(tree):
 
 CHECKS = [check_includes, check_cycles, check_calls, check_prototypes,
           check_headers, check_names, check_readmes, check_security_page,
-          check_page_paths, check_anchors, check_places, check_host_sources]
+          check_page_paths, check_anchors, check_places, check_host_sources,
+          check_conflict_markers]
 
 
 def main(argv):

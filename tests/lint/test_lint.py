@@ -79,6 +79,12 @@ class Lint(unittest.TestCase):
     def test_a_good_tree_passes(self):
         self.passes({})
 
+    def test_a_marker_of_a_merge_conflict(self):
+        for sign in "<>|":
+            self.sees({"tests/a.cmake": f"set(a\n{sign * 7} HEAD\n)\n"},
+                      "a.cmake:2: a marker of a merge conflict")
+        self.passes({"docs/a.md": "Heading\n=======\n"})
+
     def test_only_the_view_reads_the_sources_of_hosts(self):
         for name in ("node_is_online", "presence_get", "label_keys_find",
                      "catalogue_node_labels", "fleet_view_is_complete",
