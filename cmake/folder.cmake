@@ -18,6 +18,8 @@ function(firn_folder dir)
         AND dir MATCHES "^(server|cli)")
       target_compile_options(${name} PRIVATE
         -Og -w --param=asan-instrumentation-with-call-threshold=0)
+    elseif(FIRN_FAST AND dir MATCHES "^p2p/(base|crypto)$")
+      target_compile_options(${name} PRIVATE -O2) # the tests spend most of their time here
     endif()
   else()
     add_library(${name} INTERFACE)

@@ -37,7 +37,7 @@ function(firn_fuzz file)
     target_link_libraries(${target} PRIVATE standalone_fuzzer)
   endif()
   firn_add_test(fuzz/${name} COMMAND $<TARGET_FILE:${target}> ${corpus} NEEDS ${target}
-    LABELS fuzz ci asan_suffices IN_MEMORY PROPERTIES PROCESSORS 4 SKIP_RETURN_CODE 77
+    LABELS fuzz rest ci asan_suffices IN_MEMORY PROPERTIES PROCESSORS 4
       ENVIRONMENT ASAN_OPTIONS=quarantine_size_mb=32)
 endfunction()
 

@@ -7,10 +7,10 @@ add_test(NAME lint/install-deps COMMAND Python3::Interpreter -B ${lint}/test_ins
 add_test(NAME lint/bundle COMMAND Python3::Interpreter -B ${lint}/test_bundle.py)
 add_test(NAME lint/affected COMMAND Python3::Interpreter -B ${lint}/test_affected.py)
 set_tests_properties(lint/tree lint/lint lint/affected lint/install-deps lint/bundle PROPERTIES
-  LABELS lint TIMEOUT 120 SKIP_RETURN_CODE 77)
+  LABELS "lint;rest" TIMEOUT 120 SKIP_RETURN_CODE 77)
 
 # Release builds have the same flags as RelWithDebInfo.
 if(TARGET firnd AND TARGET firn AND NOT FIRN_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
   firn_add_test(lint/hardening COMMAND Python3::Interpreter -B ${lint}/test_hardening.py
-    $<TARGET_FILE:firnd> $<TARGET_FILE:firn> NEEDS firnd firn LABELS lint)
+    $<TARGET_FILE:firnd> $<TARGET_FILE:firn> NEEDS firnd firn LABELS lint rest)
 endif()

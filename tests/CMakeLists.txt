@@ -23,7 +23,8 @@ function(firn_add_test name)
     list(PREPEND ARG_COMMAND ${PROJECT_SOURCE_DIR}/tests/in-memory)
   endif()
   add_test(NAME ${name} COMMAND ${ARG_COMMAND})
-  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT 300 ${ARG_PROPERTIES})
+  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT 300
+    SKIP_RETURN_CODE 77 ${ARG_PROPERTIES})
   list(JOIN ARG_NEEDS " " targets)
   file(APPEND ${PROJECT_BINARY_DIR}/test-targets "${name} ${targets}\n")
 endfunction()
@@ -56,6 +57,9 @@ set(long_computing sim/peers/many sim/transfers/swarm_many sim/gossip/swarm
 
 # They take long under a sanitizer, and use the same code paths as other tests.
 set(not_in_ci "^(sim/.*many|unit/transfers/(swarm|sequence|smalls|transfer_many))$")
+
+# They use multicast, Avahi or a resolver, and so could contact other machines.
+set(discovering "/discovery/(avahi|dht|discovery|dns|lan|lookups|resolver|static)$")
 
 # Folders whose tests mostly wait: for timers, the loopback network or the disk.
 set(waiting_folders discovery documents gossip lib peers quic relay server_api store transfers)
@@ -123,6 +127,9 @@ function(firn_test kind folder file)
   if(kind STREQUAL "unit")
     list(APPEND labels quick)
   endif()
+  if(NOT kind STREQUAL "unit" OR name IN_LIST long_computing)
+    list(APPEND labels rest)
+  endif()
   if(NOT name MATCHES ${not_in_ci})
     list(APPEND labels ci)
   endif()
@@ -135,8 +142,10 @@ function(firn_test kind folder file)
   set(isolated)
   set(options)
   if(folder STREQUAL "lib")
-    set(isolated ${CMAKE_CURRENT_SOURCE_DIR}/node/isolated)
+    set(isolated ${CMAKE_CURRENT_SOURCE_DIR}/node/isolated --loopback)
     set(options TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/unit/lib/tsan.txt)
+  elseif(name MATCHES ${discovering})
+    set(isolated ${CMAKE_CURRENT_SOURCE_DIR}/node/isolated)
   endif()
   # Only these tests depend on what the file system does.
   set(place IN_MEMORY)
@@ -183,7 +192,7 @@ endforeach()
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME vectors/node COMMAND Python3::Interpreter -B
   ${CMAKE_CURRENT_SOURCE_DIR}/vectors/node/node_wire.py --check)
-set_tests_properties(vectors/node PROPERTIES TIMEOUT 60)
+set_tests_properties(vectors/node PROPERTIES LABELS rest TIMEOUT 60)
 
 include(${PROJECT_SOURCE_DIR}/cmake/fuzz.cmake)
 include(${PROJECT_SOURCE_DIR}/cmake/lint.cmake OPTIONAL)

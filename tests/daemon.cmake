@@ -23,9 +23,9 @@ set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/swarm browser/u
   network/iroh_relay network/relay_hostile network/threads programs/process services/calls status/logs
   uploads/protocol)
 # scripts/test runs these and the quick ones by default, and the others with --rest.
-set(default ${quick} auth/tokens blobs/api blobs/interop browser/tour cli/basics cli/help
-  cluster/kv docs/interop http/contract images/images images/nbd import/imports
-  network/transfers programs/manual programs/tour promises status/daemon)
+set(default ${quick} blobs/interop browser/tour)
+# These are known to use only loopback, so they also run where the system allows no namespaces.
+set(loopback_only ${quick})
 # Tests in which requests, callbacks or buffers pass between threads.
 set(threaded "^(configs|http|import|services|uploads)/|^blobs/(api|collections|durability|folders|packs|\
 pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd|overlays|read_errors)$|\
@@ -58,7 +58,7 @@ set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/source
   cluster/ephemeral cluster/retire status/members programs/weeks images/releases
   configs/stages images/host_reports status/stalled_disk cli/watch http/streams network/flows)
 # These begin first, or they would run alone at the end.
-set(longest blobs/crash images/vm network/mesh network/relay released_cluster
+set(longest blobs/crash browser/tour images/vm network/mesh network/relay released_cluster
   released_early_cluster released_rollouts)
 
 # ---- fixtures ------------------------------------------------------------------
@@ -145,7 +145,8 @@ foreach(name ${names})
   if(name IN_LIST sanitized_in_ci)
     list(APPEND labels ci)
     # Under ASan, files are in memory, and some limits on memory are not checked.
-    if(NOT name IN_LIST default AND NOT name MATCHES ${on_disk} AND NOT text MATCHES isSanitized)
+    if(NOT name IN_LIST asan_with_threads AND NOT name MATCHES ${on_disk}
+        AND NOT text MATCHES isSanitized)
       list(APPEND labels asan_suffices)
     endif()
   endif()
@@ -188,6 +189,8 @@ foreach(name ${names})
   set(isolated ${CMAKE_CURRENT_SOURCE_DIR}/node/isolated)
   if(name STREQUAL browser/dist)
     set(isolated)
+  elseif(name IN_LIST loopback_only)
+    list(APPEND isolated --loopback)
   endif()
   set(place IN_MEMORY)
   if(name MATCHES ${on_disk})

@@ -2,6 +2,7 @@
 # first line says, "/* links: firn_quic */", or else firn_crypto. Not tests:
 # tests/bench/run runs them.
 file(GLOB bench_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/bench/bench_*.c)
+add_custom_target(benchmarks)
 foreach(file ${bench_files})
   get_filename_component(target ${file} NAME_WE)
   set(libs firn_crypto)
@@ -11,4 +12,5 @@ foreach(file ${bench_files})
   endif()
   add_executable(${target} ${file})
   target_link_libraries(${target} PRIVATE ${libs})
+  add_dependencies(benchmarks ${target})
 endforeach()

@@ -20,6 +20,15 @@ async function open(t) {
   return { node, socket };
 }
 
+/** In a container, the user may have no entry in /etc/passwd. */
+function userName() {
+  try {
+    return userInfo().username;
+  } catch {
+    return `uid ${process.getuid()}`;
+  }
+}
+
 test('curl and firn use the socket, and the audit log names the user', async (t) => {
   const { node, socket } = await open(t);
   assert.equal(statSync(socket).mode & 0o777, 0o660);
@@ -29,7 +38,7 @@ test('curl and firn use the socket, and the audit log names the user', async (t)
   assert.equal((await firn(['docs', 'get', 'cluster-config', 'a'], { url: `unix:${socket}` })).out,
     'x');
   const { items: [line] } = await node.api('GET', '/audit');
-  assert.deepEqual([line.by, line.address, line.name], ['local', 'unix', userInfo().username]);
+  assert.deepEqual([line.by, line.address, line.name], ['local', 'unix', userName()]);
   await node.stop();
   assert.ok(!existsSync(socket));
   const { code, err } = await firn(['node'], { url: `unix:${socket}` });
@@ -62,6 +71,9 @@ const SCRIPT = `
   "$FIRN" node --json; kill $!; wait $!
 `;
 
+// Outside a namespace, the default port may belong to an installed node.
+const skip = process.env.NO_NAMESPACE;
+
 /** Runs `firn node` without a URL while the default TCP address refuses every login. */
 async function assertUsesSocket(t, env = {}) {
   const server = createServer((request, answer) => answer.writeHead(401).end());
@@ -78,11 +90,11 @@ async function assertUsesSocket(t, env = {}) {
   else assert.equal(JSON.parse(Buffer.concat(await out)).http_socket, '/run/firn/firn.sock');
 }
 
-test('without a URL, firn uses the socket if the TCP address requires a login', async (t) => {
+test('without a URL, firn uses the socket if the TCP address requires a login', { skip }, async (t) => {
   await assertUsesSocket(t);
 });
 
-test('the owner token of an earlier node does not keep firn from using the socket', async (t) => {
+test('the owner token of an earlier node does not keep firn from using the socket', { skip }, async (t) => {
   const HOME = tempDir(t);
   const dir = join(HOME, '.local/share/firn');
   mkdirSync(dir, { recursive: true });

@@ -10,7 +10,9 @@ const program = process.env.CHROMIUM ??
     .map((name) => `/usr/bin/${name}`).find(existsSync);
 
 /** Why there is no browser to test with, or false. */
-export const missing = program ? false : 'no Chromium here';
+export const missing = process.env.NO_NAMESPACE
+  ? `${process.env.NO_NAMESPACE}, so Chromium could contact other machines`
+  : !program && 'no Chromium here';
 
 export async function openBrowser(t) {
   const browser = await chromium.launch({

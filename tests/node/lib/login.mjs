@@ -13,7 +13,7 @@ export const PASSWORD = 'correct horse';
 export const PAGE = { 'x-firn-page': '1' };
 
 /** Why there is no such address, or false. tests/node/isolated: the namespace is ours. */
-export const noHost = (() => {
+export const noHost = process.env.NO_NAMESPACE ?? (() => {
   try {
     execFileSync('ip', ['address', 'replace', `${HOST}/32`, 'dev', 'lo'], { stdio: 'pipe' });
     return false;
