@@ -183,6 +183,7 @@ test('a value is written, unless it would cost more than was meant', { skip: mis
     assert.equal(text('a/2'), 'two');
     await press(card(page), 'Save');
     await press(dialog, 'Write, and remove them');
+    await card(page).locator('form').waitFor({ state: 'detached' });
     await key(page, 'a/1').waitFor({ state: 'detached' });
     assert.deepEqual([text('a'), text('a/2')], ['all', undefined]);
   });

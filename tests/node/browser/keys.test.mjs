@@ -96,6 +96,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await press('Edit');
     await page.getByLabel('Time to live').fill('3600');
     await press('Save');
+    await card.locator('form').waitFor({ state: 'detached' });
     await card.getByText('Expires 1 h').waitFor();
     const answer = await fetch(alder.url(keyPath('binary')));
     assert.deepEqual(Buffer.from(await answer.arrayBuffer()), bytes);

@@ -154,6 +154,7 @@ async function tour(t, user) {
     await user.type(b.page.locator('#new-value'), 'two');
     await assertAccessible(b.page);
     await b.press('Save');
+    await b.page.locator('.value-card form').waitFor({ state: 'detached' });
     await a.page.locator('.value-card pre').getByText('two').waitFor();
     assert.equal((await callKey(atlas, 'GET', 'release')).value, 'two');
   });
