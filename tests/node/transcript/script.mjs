@@ -254,7 +254,7 @@ async function rollouts({ atlas, birch, hazel, ivy }) {
   await ivy.run('firn prune >&2 && firn images ls web | grep -e web:2 -e web:4');
 }
 
-/** What has become of stoppedService(), and of the preload of rollouts(), for which no job waits. @param {Hosts} hosts */
+/** Records the outcome of stoppedService() and of the unattended preload of rollouts(). @param {Hosts} hosts */
 async function afterwards({ atlas, birch }) {
   await birch.run('cat state', { converges });
   await atlas.until('/images/web/stable/rollout', ({ attended }) => !attended);

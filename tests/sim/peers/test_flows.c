@@ -1,4 +1,4 @@
-/* Who receives the flow records, and what a watch costs the other nodes. */
+/* The recipients of flow records, and the cost of a watch to other nodes. */
 #include "base/feature_level.h"
 #include "peers/flows.h"
 #include "world.inc.h"

@@ -56,7 +56,7 @@ export const titleOf = (it) => visible(it.import?.image || it.configuration || i
 /** @type {Record<string, string>} by the first part of a task's name */
 const taskAreas = { peers: 'connections', p2p: 'networking', docs: 'documents' };
 
-/** What a background task, such as "peers.dial", is for. @param {string} task */
+/** The purpose of a background task such as "peers.dial". @param {string} task */
 export function taskArea(task) {
   const [area] = task.split('.');
   return taskAreas[area] ?? area;

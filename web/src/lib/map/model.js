@@ -1,4 +1,4 @@
-// What the map says about each node and link, apart from any position.
+// The facts about each node and link of the map, without positions.
 import { ago, count, indirectPaths, milliseconds, share, size } from '../format.js';
 import { fullness, isLost, isOffline, nodeName } from '../graph.js';
 import { excessOf, quality } from '../health.js';
