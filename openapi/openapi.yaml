@@ -8967,7 +8967,7 @@ components:
         state:
           type: string
           enum: [self, connected, reachable, lost]
-          description: "`connected`: to this node. `reachable`: only to other nodes. `lost`: it has no links, or no longer publishes them; it is removed after a minute, unless it is on the member list."
+          description: "`connected`: to this node. `reachable`: only to other nodes. `lost`: it has no links, or no longer publishes them; it is removed after a minute."
         version: {type: [string, "null"], description: "Program and version, such as `firn/0.1.0`."}
         uptime_s: {type: [integer, "null"], format: int64, minimum: 0}
         blobs: {type: [integer, "null"], format: int64, minimum: 0}

@@ -15,15 +15,13 @@
 struct shown_node {
     struct topology_node is;
     const char *role; /* NULL: it is not on the member list */
-    bool has_figures; /* uptime, blobs and bytes */
 };
 
 struct topology_job {
     struct http_job job;
     /* ---- */
     struct topology *graph;
-    struct shown_node
-        *nodes; /* those of `graph` and the offline members, by id */
+    struct shown_node *nodes;
     size_t nodes_len, nodes_cap;
     struct flow_list flows;
     uint64_t wall_ms;
@@ -31,7 +29,7 @@ struct topology_job {
 
 /* ---- on the loop --------------------------------------------------------*/
 
-/* Both kinds of node begin with their id. */
+/* A node begins with its id. */
 static int compare_ids(const void *a, const void *b)
 {
     return node_id_compare(a, b);
@@ -44,10 +42,10 @@ static bool is_in_graph(const struct topology *graph, const struct node_id *id)
 }
 
 static enum err add_node(struct topology_job *t,
-                         const struct topology_node *node, bool has_figures)
+                         const struct topology_node *node)
 {
     struct host h = hosts_get(t->job.daemon->hosts, &node->id);
-    struct shown_node shown = {.is = *node, .has_figures = has_figures};
+    struct shown_node shown = {.is = *node};
 
     if (h.role != HOST_UNLISTED) {
         shown.role = h.role == HOST_CONSUMER ? "consumer" : "member";
@@ -62,30 +60,6 @@ static enum err add_node(struct topology_job *t,
     return ERR_OK;
 }
 
-/* The graph forgets a node soon after its last link record, but a dead member remains a problem. */
-static enum err list_nodes(struct topology_job *t)
-{
-    const struct topology *graph = t->graph;
-    struct node *n = t->job.node;
-    const struct cluster_member *m;
-    enum err e = ERR_OK;
-
-    for (size_t i = 0; e == ERR_OK && i < graph->nodes_len; i++)
-        e = add_node(t, &graph->nodes[i], graph->nodes[i].is_firn);
-    for (size_t it = 0;
-         e == ERR_OK && (m = node_next_member(n, &it)) != NULL;) {
-        struct topology_node lost = {
-            .id = m->id, .state = TOPOLOGY_LOST, .is_firn = true};
-
-        if (!is_in_graph(graph, &m->id) &&
-            hosts_presence(t->job.daemon->hosts, &m->id) == HOST_OFFLINE)
-            e = add_node(t, &lost, false);
-    }
-    if (e == ERR_OK)
-        qsort(t->nodes, t->nodes_len, sizeof *t->nodes, compare_ids);
-    return e;
-}
-
 static void topology_run(void *arg)
 {
     struct topology_job *t = arg;
@@ -93,8 +67,8 @@ static void topology_run(void *arg)
     enum err e = peers_topology(peers, &t->graph);
 
     t->wall_ms = clock_wall_ms();
-    if (e == ERR_OK)
-        e = list_nodes(t);
+    for (size_t i = 0; e == ERR_OK && i < t->graph->nodes_len; i++)
+        e = add_node(t, &t->graph->nodes[i]);
     if (e == ERR_OK && t->job.needs_flows)
         e = flows_collect(core_records(peers_core(peers)), &t->flows);
     job_finish(&t->job, e);
@@ -125,9 +99,9 @@ static json_t *topology_node(const struct shown_node *shown)
         json_node_id(&n->id), "name", json_text(n->name), "kind",
         n->is_firn ? "firn" : "iroh", "state",
         topology_node_state_name(n->state), "version", json_text(n->version),
-        "uptime_s", json_figure(shown->has_figures, n->uptime_s), "blobs",
-        json_figure(shown->has_figures, n->blobs), "bytes",
-        json_figure(shown->has_figures, n->bytes), "free",
+        "uptime_s", json_figure(n->is_firn, n->uptime_s), "blobs",
+        json_figure(n->is_firn, n->blobs), "bytes",
+        json_figure(n->is_firn, n->bytes), "free",
         json_figure(n->has_room, n->room), "used",
         json_figure(n->has_used, n->used), "site", json_text(n->site), "role",
         shown->role);

@@ -21,6 +21,8 @@ test('a relabelled offline host has the same labels everywhere', async (t) => {
   for (const site of ['berlin', 'paris']) await hub.api('PUT', `/images/os/${site}/rollout`, { json: { where: { site } } });
   await until('the member has the labels', async () => (await listed(hub, moved)).labels.site === 'berlin');
   await until('the consumer has the labels', async () => (await listed(other, moved))?.labels.site === 'berlin');
+  for (const observer of [hub, other])
+    await until('the topology has the host', async () => find((await observer.topology()).nodes, moved)?.site === 'berlin');
   await moved.stop();
   await until('the host is offline', async () => (await listed(hub, moved)).state === 'offline');
   await hub.succeed(['cluster', 'label', 'moved', 'site=paris']);

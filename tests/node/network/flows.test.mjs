@@ -67,11 +67,10 @@ test('in a cluster', async (t) => {
     assert.ok(rollout.bytes_from_consumers > 0 && rollout.bytes_from_consumers <= rollout.bytes_fetched);
   });
 
-  await t.test('a dead member is shown without its records', async () => {
+  await t.test('a dead member without records is not listed', async () => {
     await Promise.all([a, b, c].map((node) => node.kill9()));
     await member.stopAndRestart();
-    const { name, state, role, uptime_s: uptime } = (await member.topology()).nodes.find(({ id }) => id === a.id);
-    assert.deepEqual([name, state, role, uptime], ['a', 'lost', 'consumer', null]);
+    assert.deepEqual((await member.topology()).nodes.map(({ name }) => name), ['member']);
   });
 });
 
