@@ -10,7 +10,7 @@ import { writeRandom } from '../node/lib/content.mjs';
 import { Netns } from '../node/lib/netns.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { createLan, hasCodel, queueFairly, queueWithCodel } from './lan.mjs';
-import { note, spread, table } from './runs.mjs';
+import { note, reportFields, spread, table } from './runs.mjs';
 
 const SETTLE_S = 4;
 const MEASURE_S = 6;
@@ -84,7 +84,7 @@ async function runIdleLink(scope, options) {
   await sleep(ADAPT_S * 1000);
   const use = await measureUse(() => received(ends[0]), WAN_MBIT, ADAPT_S);
   await checkRunning(origin);
-  return [100 * use];
+  return { idle: 100 * use };
 }
 
 async function runCase(scope, c, option) {
@@ -117,7 +117,7 @@ async function runCase(scope, c, option) {
   const idle = await measureUse(count, c.mbit, MEASURE_S);
   const later = await flow();
   await checkRunning(origin);
-  return [earlier / alone, later / alone, idle].map((share) => 100 * share);
+  return { earlier: 100 * earlier / alone, later: 100 * later / alone, idle: 100 * idle };
 }
 
 /** Returns one row, or none if --path excludes the title. */
@@ -126,9 +126,11 @@ async function measureRows(o, title, run) {
   const runs = [];
   for (let i = 0; i < o.pairs; i++) {
     runs.push(await scoped((scope) => run(scope, i + 1)));
-    note(`${title}: ${runs.at(-1).map(Math.round).join(', ')}`);
+    note(`${title}: ${Object.values(runs.at(-1)).map(Math.round).join(', ')}`);
   }
-  return [[title, ...runs[0].map((_, i) => spread(runs.map((figures) => figures[i]), 0))]];
+  const fields = Object.keys(runs[0]);
+  reportFields(title, [runs], fields);
+  return [[title, ...fields.map((field) => spread(runs.map((shares) => shares[field]), 0))]];
 }
 
 export async function compareBackground(o) {

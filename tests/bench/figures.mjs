@@ -8,10 +8,9 @@ import { TABLES } from './published.mjs';
 
 /**
  * The medians of one section, and the conditions of their measurement. `programs` is a hash of firnd and firn.
- * `caveat` is a sentence that the page shows until the section is measured again.
  * @typedef {Record<string, { firn: number, peer?: number }>} Figures
- * @typedef {{ version: string, commit?: string, programs?: string, machine: string, date?: string, pairs: number,
- *   size?: number, hosts?: number, caveat?: string, figures: Figures }} Result
+ * @typedef {{ version: string, commit: string, programs: string, machine: string, date: string, pairs: number,
+ *   size?: number, hosts?: number, figures: Figures }} Result
  * @typedef {Record<string, Result>} Results by section
  * @typedef {import('./published.mjs').Row} Row
  * @typedef {Row & { values: Figures[string], result: Result }} MeasuredRow
@@ -97,8 +96,7 @@ function renderTable(rows, isHeadline = false) {
     ],
   ].filter(([, , cellOf]) => rows.some(cellOf));
   const lines = [columns.map(([head]) => head), columns.map(([, rule]) => rule), ...rows.map((row) => columns.map(([, , cellOf]) => cellOf(row)))];
-  const caveats = isHeadline ? [] : new Set(rows.flatMap(({ result }) => result.caveat ?? []));
-  return [lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n'), ...caveats].join('\n\n');
+  return lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 
 /** One sentence that names the build and the machine of every section.
@@ -106,12 +104,12 @@ function renderTable(rows, isHeadline = false) {
 function renderOrigins(results) {
   const sections = {};
   for (const [name, { version, commit, machine }] of Object.entries(results)) {
-    const build = commit ? `Firn ${version} (commit \`${commit}\`)` : `development builds of ${version}`;
+    const build = `Firn ${version} (commit \`${commit}\`)`;
     (sections[`${build} on ${machine}`] ??= []).push(`\`${name}\``);
   }
   const [usual, ...others] = Object.keys(sections).sort((a, b) => sections[b].length - sections[a].length);
   const exceptions = others.map((origin) => `;\nthose of ${new Intl.ListFormat('en-GB').format(sections[origin])} come from ${origin}`);
-  return `Unless a section says otherwise, the figures come from ${usual}${exceptions.join('')}.`;
+  return `The figures come from ${usual}${exceptions.join('')}.`;
 }
 
 /** @type {(name: string, results: Results) => string} */

@@ -20,6 +20,7 @@ export const SECTIONS = {
   transfer: { pairs: 1, size: SIZE },
   get: { pairs: 3, size: SIZE },
   'docs-writes': { pairs: 1 },
+  background: { pairs: 1, isInMemory: true, flags: ['--path=^(download from|upload to 1|download with jitter).*--background'] },
   'fleet-growth': { pairs: 1, hosts: 250, isInMemory: true, flags: ['--priority', '--steps=image,config,restart'] },
 };
 
@@ -67,6 +68,14 @@ export const TABLES = {
     ...rows('get', 'nginx', ['HTTP', 's', 'serve {size} to curl'], ['TLS', 's', 'the same over TLS 1.3']),
     ...rows('docs-writes', 'iroh', ['batched', 'µs', 'write a document entry as part of a batch'], ['single', 'µs', 'write a single document entry']),
   ],
+  background: [
+    ['download from 3 sources, 100', 'download from three sources'],
+    ['upload to 1 target, 100', 'upload to one target'],
+    ['download from 1 source, 1000', 'download at 1 Gbit/s'],
+    ['download with jitter, 20', 'download at 20 Mbit/s with up to 10 ms of jitter'],
+  ].flatMap(([title, task]) => rows('background', undefined,
+    [`${title} Mbit/s, --background: idle`, '%', `${task}: the use of the idle link`],
+    [`${title} Mbit/s, --background: later`, '%', 'the rate that a TCP flow keeps beside it'])),
   clusters: rows('fleet-growth', undefined,
     ['all join', 's', 'form a cluster of {hosts} nodes, with all consumers joining at once'],
     ['an image of 8 MiB', 's', 'release an image of 8 MiB'],

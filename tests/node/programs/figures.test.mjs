@@ -29,7 +29,7 @@ test('both pages show a task only after it was measured', () => {
 
 test('the page names a section that comes from another build', () => {
   const pageWith = (boot) => renderFiles({ fleet: FLEET, boot })[1][1];
-  assert.ok(pageWith(BOOT).includes('the figures come from Firn 1.2.3 (commit `abcdef01`) on a laptop.'));
+  assert.ok(pageWith(BOOT).includes('The figures come from Firn 1.2.3 (commit `abcdef01`) on a laptop.'));
   assert.ok(pageWith({ ...BOOT, commit: '12345678' }).includes('those of `boot` come from Firn 1.2.3 (commit `12345678`)'));
 });
 
