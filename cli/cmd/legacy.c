@@ -1489,6 +1489,21 @@ enum err legacy_wait_for_configs(struct cli *c, const char *name,
     return e != ERR_OK || count == 0 ? e : drain_fail_for_configs(name, em);
 }
 
+/* ---- firn token new --rule at a node of 0.3.0 or older ---- */
+
+enum err legacy_check_rules(struct cli *c, struct errmsg *em)
+{
+    json_auto_t *session = NULL;
+    enum err e = api_call(c, "GET", "/api/v1/session", NULL, &session, em);
+
+    if (e == ERR_OK && json_object_get(session, "rules") == NULL) {
+        err_set(em, "The node is too old for name rules. Upgrade it to 0.4.0 "
+                    "or later.");
+        e = ERR_UNSUPPORTED;
+    }
+    return e;
+}
+
 /* ---- firn config set at a node of 0.2.0 ---- */
 
 /* Returns `text` in the form that every released node reads, or NULL if it is not a value

@@ -39,6 +39,9 @@ ERR_RESULT enum err legacy_check_configs(struct cli *c, const char *id,
 ERR_RESULT enum err legacy_wait_for_configs(struct cli *c, const char *name,
                                             const char *id, struct errmsg *em);
 
+/* Returns ERR_UNSUPPORTED if the node knows no name rules, and otherwise as api_call(). */
+ERR_RESULT enum err legacy_check_rules(struct cli *c, struct errmsg *em);
+
 /* ---- up to 0.2.0 ---- */
 
 /* Rewrite the settings in `values` in the forms that the node reads. Returns true if any has changed. */

@@ -8,6 +8,7 @@
 #include "cli/cmd/access/credentials.h"
 #include "cli/cmd/access/login.h"
 #include "cli/cmd/cmd.h"
+#include "cli/cmd/legacy.h"
 #include "cli/util/table.h"
 #include "crypto/token_proof.h"
 
@@ -93,19 +94,6 @@ static json_t *scopes_of(const struct opts *o)
     return split_list(list);
 }
 
-static enum err check_node_has_rules(struct cli *c, struct errmsg *em)
-{
-    json_auto_t *session = NULL;
-    enum err e = api_call(c, "GET", "/api/v1/session", NULL, &session, em);
-
-    if (e == ERR_OK && json_object_get(session, "rules") == NULL) {
-        err_set(em, "The node is too old for name rules. Upgrade it to 0.4.0 "
-                    "or later.");
-        e = ERR_UNSUPPORTED;
-    }
-    return e;
-}
-
 enum err login_add_rules(struct cli *c, json_t *body, const char *list,
                          struct errmsg *em)
 {
@@ -119,7 +107,7 @@ enum err login_add_rules(struct cli *c, json_t *body, const char *list,
         return ERR_INVALID;
     }
     return json_object_set_new(body, "rules", split_list(list)) == 0
-               ? check_node_has_rules(c, em)
+               ? legacy_check_rules(c, em)
                : ERR_NOMEM;
 }
 

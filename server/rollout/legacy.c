@@ -6,6 +6,10 @@
 #include <string.h>
 
 #include "base/byte_order.h"
+#include "images/catalogue.h"
+#include "server/kv/kv.h"
+#include "server/node/node.h"
+#include "server/rollout/rollouts.h"
 
 /* The id under which a target reports on a goal. A refusal has no `content`. */
 static uint64_t rollout_report_id(const struct rollout_rule *r,
@@ -47,4 +51,23 @@ enum progress_state legacy_find_state(const struct catalogue *c,
         id = rollout_report_id(rule, goal->kind, goal->version,
                                &goal->image->hash);
     return progress_find_rollout(c, node, id);
+}
+
+bool legacy_drives_for_leader(const struct rollouts_config *cfg)
+{
+    const struct cluster_member *m;
+    struct consensus_info info;
+    size_t it = 0;
+
+    if (node_is_consumer(cfg->node, &cfg->node->key.id))
+        return false;
+    consensus_get_info(node_kv_consensus(cfg->kv), &info);
+    if (!info.has_leader || cfg->node->cluster.now == NULL ||
+        hosts_get(cfg->hosts, &info.leader).release != NODE_WITHOUT_ROLLOUTS)
+        return false;
+    while ((m = members_next(cfg->node->cluster.now->members, &it)) != NULL)
+        if (!m->is_consumer && hosts_is_online(cfg->hosts, &m->id) &&
+            hosts_get(cfg->hosts, &m->id).release == NODE_WITH_ROLLOUTS)
+            return node_id_equal(&m->id, &cfg->node->key.id);
+    return false;
 }

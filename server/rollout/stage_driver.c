@@ -12,6 +12,7 @@
 #include "server/node/node.h"
 #include "server/rollout/config_status.h"
 #include "server/rollout/image_status.h"
+#include "server/rollout/legacy.h"
 #include "server/rollout/rules.h"
 
 /* The release of one configuration or channel. */
@@ -44,28 +45,6 @@ struct stage_driver {
 static uint64_t now_ms(const struct stage_driver *k)
 {
     return loop_now_ms(k->rollouts->cfg.node->loop);
-}
-
-static bool is_driver(const struct stage_driver *k)
-{
-    const struct rollouts_config *cfg = &k->rollouts->cfg;
-    const struct cluster_member *m;
-    struct consensus_info info;
-    size_t it = 0;
-
-    if (node_kv_is_leader(cfg->kv))
-        return true;
-    if (node_is_consumer(cfg->node, &cfg->node->key.id))
-        return false;
-    consensus_get_info(node_kv_consensus(cfg->kv), &info);
-    if (!info.has_leader || cfg->node->cluster.now == NULL ||
-        hosts_get(cfg->hosts, &info.leader).release != NODE_WITHOUT_ROLLOUTS)
-        return false;
-    while ((m = members_next(cfg->node->cluster.now->members, &it)) != NULL)
-        if (!m->is_consumer && hosts_is_online(cfg->hosts, &m->id) &&
-            hosts_get(cfg->hosts, &m->id).release == NODE_WITH_ROLLOUTS)
-            return node_id_equal(&m->id, &cfg->node->key.id);
-    return false;
 }
 
 /* ---- one step -------------------------------------------------------------*/
@@ -276,7 +255,8 @@ static void start_runs(struct stage_driver *k)
 static void run_pass(struct defer *defer)
 {
     struct stage_driver *k = LIST_ENTRY(defer, struct stage_driver, pass);
-    bool drives = is_driver(k);
+    bool drives = node_kv_is_leader(k->rollouts->cfg.kv) ||
+                  legacy_drives_for_leader(&k->rollouts->cfg);
 
     if (drives)
         start_runs(k);

@@ -10,7 +10,7 @@
 #include "cli/client/get_copy.h"
 #include "cli/cmd/configs/content_hash.h"
 #include "cli/cmd/configs/follow_inventory.h"
-#include "cli/cmd/configs/publish_status.h"
+#include "cli/cmd/configs/legacy.h"
 #include "cli/util/opts.h"
 #include "formats/file_tree.h"
 
@@ -177,7 +177,7 @@ enum err revision_read(struct cli *c, const char *name, bool takes_stages,
                 "configs:follow.",
                 em->text);
     if (e != ERR_OK)
-        return translate(explain_old_node(c, e, em));
+        return translate(legacy_explain_configs(c, e, em));
     staged = json_object_get(v, "staged");
     read_revision(takes_stages && api_flag(staged, "offered") ? staged : v,
                   &r->revision);

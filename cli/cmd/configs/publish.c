@@ -8,6 +8,7 @@
 #include "cli/client/delta_body.h"
 #include "cli/client/upload.h"
 #include "cli/cmd/cmd.h"
+#include "cli/cmd/configs/legacy.h"
 #include "cli/cmd/configs/publish_sign.h"
 #include "cli/cmd/configs/publish_status.h"
 #include "cli/cmd/configs/publish_tar.h"
@@ -477,7 +478,7 @@ static enum err cmd_publish(struct cli *c, const struct opts *o,
         return ERR_INVALID;
     }
     if (opts_args(o) >= a->min_args && opts_args(o) <= a->max_args)
-        return explain_old_node(c, a->run(c, o, em), em);
+        return legacy_explain_configs(c, a->run(c, o, em), em);
     err_set(em, "usage: firn publish %s\nSee `firn help publish`.", a->usage);
     return ERR_INVALID;
 }

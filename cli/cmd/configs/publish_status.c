@@ -18,15 +18,6 @@
 #define POLL_FIRST_MS 50
 #define POLL_MAX_MS 900
 
-enum err explain_old_node(const struct cli *c, enum err e, struct errmsg *em)
-{
-    if (e == ERR_OK || strcmp(c->problem, "route_not_found") != 0)
-        return e;
-    err_set(em, "The node runs an older release, which has no "
-                "configurations. Upgrade that node.");
-    return ERR_REFUSED;
-}
-
 /* ---- tables ---- */
 
 typedef void row_fn(struct table *t, const json_t *item);

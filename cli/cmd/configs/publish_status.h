@@ -35,8 +35,3 @@ ERR_RESULT enum err publish_wait(struct cli *c, const struct opts *o,
 /* Read --timeout, or its default. ERR_INVALID */
 ERR_RESULT enum err publish_timeout(const struct opts *o, unsigned *out_s,
                                     struct errmsg *em);
-
-/* Returns `e`, the result of a request. If the node lacks the routes of configurations, the result
- * is ERR_REFUSED instead, and `em` says so. */
-ERR_RESULT enum err explain_old_node(const struct cli *c, enum err e,
-                                     struct errmsg *em);

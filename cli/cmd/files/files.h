@@ -16,9 +16,6 @@
 
 cmd_fn cmd_ls;
 
-/* Did the latest call fail because the node is too old for its route? If so, `em` is cleared. */
-bool files_node_is_older(const struct cli *c, struct errmsg *em);
-
 /* Write what a tag of the node stands for, such as "rollout of web:stable". Returns false, and writes
  * nothing, for the tag of a user. */
 #define FILE_HOLD_SIZE 320

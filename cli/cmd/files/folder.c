@@ -117,7 +117,7 @@ static enum err list_level(struct level *l, const char *root, const char *below,
     }
     if (e == ERR_OK)
         e = pages_walk(l->c, &p, print_entry, l, em);
-    if (e != ERR_OK && files_node_is_older(l->c, em))
+    if (e != ERR_OK && legacy_lacks_files(l->c, em))
         e = legacy_walk_level(l->c, l->hash, below, print_entry, l, em);
     return e;
 }

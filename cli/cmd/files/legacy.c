@@ -5,7 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/client/legacy.h"
 #include "cli/util/cli.h"
+
+bool legacy_lacks_files(const struct cli *c, struct errmsg *em)
+{
+    if (!legacy_lacks_route(c))
+        return false;
+    err_set(em, "%s", "");
+    return true;
+}
 
 /* ---- firn ls FOLDER ----
  *

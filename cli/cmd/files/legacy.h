@@ -5,6 +5,9 @@
 
 #include "cli/cmd/cmd.h"
 
+/* Did the latest call fail because the node is too old for its route? If so, `em` is cleared. */
+bool legacy_lacks_files(const struct cli *c, struct errmsg *em);
+
 /* Like a walk of GET /files/{hash}/entries. ERR_NOT_FOUND: `below` is not a folder. */
 ERR_RESULT enum err legacy_walk_level(struct cli *c, const char *hash,
                                       const char *below, pages_fn *fn,

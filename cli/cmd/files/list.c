@@ -34,14 +34,6 @@ struct file_listing {
     uint64_t bytes, allocated;
 };
 
-bool files_node_is_older(const struct cli *c, struct errmsg *em)
-{
-    if (strcmp(c->problem, "route_not_found") != 0)
-        return false;
-    err_set(em, "%s", "");
-    return true;
-}
-
 static bool is_folder(const json_t *file)
 {
     return strcmp(api_str(file, "kind"), "folder") == 0;
@@ -418,7 +410,7 @@ static enum err walk_files(struct file_listing *l, struct errmsg *em)
     path_query(&p, "q", opts_value(l->o, "tag"));
     e = pages_walk(l->c, &p, opts_has(l->o, "tag") ? on_candidate : on_file, l,
                    em);
-    if (e == ERR_OK || !files_node_is_older(l->c, em))
+    if (e == ERR_OK || !legacy_lacks_files(l->c, em))
         return e;
     return legacy_walk_files(l->c, l->o, on_file, l, em);
 }

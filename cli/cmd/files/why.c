@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/client/legacy.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/files/files.h"
 #include "cli/cmd/images/images.h"
@@ -68,7 +69,7 @@ enum err why_list(struct cli *c, const char *word, struct errmsg *em)
 
     if (e == ERR_OK)
         e = thing_call(c, &t, NULL, &response, em);
-    if (e != ERR_OK && files_node_is_older(c, em))
+    if (e != ERR_OK && legacy_lacks_route(c))
         err_set(em, "The node runs an older release, which cannot list holds.");
     if (e == ERR_OK)
         e = c->json ? cli_print_json(response)

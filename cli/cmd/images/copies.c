@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "cli/cmd/images/images.h"
+#include "cli/cmd/images/legacy.h"
 #include "cli/cmd/labels.h"
 #include "cli/util/table.h"
 
@@ -284,7 +285,7 @@ static enum err remove_policy(struct cli *c, const struct opts *o,
                               struct errmsg *em)
 {
     bool is_name =
-        !names_version(o) && image_check_usage(image, NULL) == ERR_OK;
+        !names_version(o) && legacy_check_usage(image, NULL) == ERR_OK;
     path_auto_t with_query = {0};
     enum err e;
 
@@ -374,7 +375,7 @@ enum err cmd_images_copies(struct cli *c, const struct opts *o,
     else
         e = image_from_arg(c, o, &ref, &image, em);
     if (e == ERR_OK && is_auto)
-        e = image_check_usage(image, em);
+        e = legacy_check_usage(image, em);
     image_path(&p, ref.name, ref.version, "/placement");
     if (e == ERR_OK && number != NULL && strcmp(number, "none") == 0)
         e = remove_policy(c, o, &p, image, em);

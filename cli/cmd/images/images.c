@@ -351,15 +351,6 @@ const json_t *image_signed_channel(const json_t *image, const char *channel)
     return NULL;
 }
 
-enum err image_check_usage(const json_t *image, struct errmsg *em)
-{
-    if (json_object_get(image, "in_use") != NULL)
-        return ERR_OK;
-    err_set(em, "the node runs an older version of Firn, which does not know "
-                "which images are in use; upgrade the node");
-    return ERR_REFUSED;
-}
-
 /* The value is false if the key is the id of a node without a name. */
 static void add_user(json_t *names, const json_t *user, const char *field)
 {

@@ -124,8 +124,6 @@ json_t *image_user_names(const json_t *image, enum image_use use);
  * as in "a, b +3". `size` must be at least 32. Returns false if the list is empty. */
 bool image_users(const json_t *image, enum image_use use, char *out,
                  size_t size);
-/* Returns ERR_REFUSED if the node that sent `image` does not track the use of images. */
-ERR_RESULT enum err image_check_usage(const json_t *image, struct errmsg *em);
 /* List the channels of the image, joined by commas and truncated to `size`. */
 void image_channels(const json_t *image, char *out, size_t size);
 

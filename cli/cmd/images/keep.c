@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli/cmd/images/images.h"
+#include "cli/cmd/images/legacy.h"
 #include "cli/util/table.h"
 
 #define WHY_SIZE 1024
@@ -218,7 +219,7 @@ enum err cmd_images_keep(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = image_find(c, &ref, &image, em);
     if (e == ERR_OK)
-        e = image_check_usage(image, em);
+        e = legacy_check_usage(image, em);
     if (e == ERR_OK)
         e = delete_old(c, o, ref.name, last, em);
     return cli_result(e, em, "images keep %s", opts_arg(o, 0));

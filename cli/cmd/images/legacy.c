@@ -27,3 +27,12 @@ enum err legacy_explain_overlays(const struct cli *c, enum err e,
                 "overlays. Upgrade the node.");
     return ERR_UNSUPPORTED;
 }
+
+enum err legacy_check_usage(const json_t *image, struct errmsg *em)
+{
+    if (json_object_get(image, "in_use") != NULL)
+        return ERR_OK;
+    err_set(em, "the node runs an older version of Firn, which does not know "
+                "which images are in use; upgrade the node");
+    return ERR_REFUSED;
+}

@@ -6,6 +6,7 @@
 
 #include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
+#include "cli/cmd/images/legacy.h"
 #include "cli/cmd/labels.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
@@ -165,7 +166,7 @@ static enum err on_image(const json_t *image, void *arg)
     if (l->is_in_use_only &&
         json_array_size(json_object_get(image, "in_use")) == 0 &&
         json_array_size(json_object_get(image, "overlays")) == 0)
-        return image_check_usage(image, l->em);
+        return legacy_check_usage(image, l->em);
     snprintf(name, sizeof name, "%s:%s", api_str(image, "name"), version);
     l->len++;
     if (l->c->json)
