@@ -24,6 +24,7 @@
 #include "base/text.h"
 #include "cli/client/device.h"
 #include "cli/client/download.h"
+#include "cli/client/legacy.h"
 #include "cli/client/outfile.h"
 #include "cli/client/pool.h"
 #include "cli/client/resolve.h"
@@ -133,11 +134,10 @@ static enum err post_transfer(struct cli *c, json_t *rq,
     if (has_name || f->is_base_automatic) {
         enum err e = api_start_transfer(c, rq, f->is_continued, out, em);
 
-        if (e != ERR_INVALID)
+        if (!legacy_lacks_parameter(e, em))
             return e;
         json_object_del(rq, "name");
         json_object_del(rq, "automatic_base");
-        *em = (struct errmsg){0};
     }
     return api_start_transfer(c, rq, f->is_continued, out, em);
 }

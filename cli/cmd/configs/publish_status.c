@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/client/legacy.h"
 #include "cli/client/signer.h"
 #include "cli/client/watch.h"
 #include "cli/cmd/configs/follow_drift.h"
@@ -703,20 +704,44 @@ static void note_lost_revisions(const struct cli *c, const json_t *list,
                  count, count == 1 ? "follower runs" : "followers run");
 }
 
-enum err publish_status(struct cli *c, const struct opts *o, struct errmsg *em)
+/* Only the rollout shows whether the newest revision is staged. The followers may all have the
+ * current revision although the stages have halted. */
+static enum err wait_for_newest(struct cli *c, const struct opts *o,
+                                struct errmsg *em)
+{
+    struct watch watch = {.c = c, .limit = WATCH_LAST_ERROR};
+    json_auto_t *rollout = NULL;
+    struct published own;
+    path_auto_t p = {0};
+    unsigned timeout_s;
+    enum err e = publish_timeout(o, &timeout_s, em);
+
+    if (e != ERR_OK)
+        return e;
+    watch.deadline_ms = clock_mono_ms() + (uint64_t)timeout_s * 1000;
+    start_rollout_path(&p, o, NULL);
+    /* A node is busy until it has read the reports of the followers. */
+    do
+        e = api_call(c, "GET", path_text(&p), NULL, &rollout, em);
+    while (strcmp(c->problem, "too_busy") == 0 && watch_next(&watch, &e, em));
+    if (e != ERR_OK && !legacy_lacks_route(c))
+        return e;
+    *em = (struct errmsg){0};
+    own = published_read(rollout);
+    return api_flag(rollout, "staged") ? wait_strictly(c, o, &own, em)
+                                       : publish_wait(c, o, &own, em);
+}
+
+static enum err print_status(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     json_auto_t *list = NULL;
     /* The list comes first, because find_rollout() would wait out an outage and hide its error. */
-    enum err e = opts_has(o, "wait")
-                     ? ERR_OK
-                     : get_list(c, opts_arg(o, 0), "/followers", &list, em);
+    enum err e = get_list(c, opts_arg(o, 0), "/followers", &list, em);
     json_auto_t *rollout = e == ERR_OK ? find_rollout(c, o) : NULL;
     struct published own = published_read(rollout);
     bool is_staged = api_flag(rollout, "staged");
 
-    if (opts_has(o, "wait"))
-        return is_staged ? wait_strictly(c, o, &own, em)
-                         : publish_wait(c, o, &own, em);
     if (e == ERR_OK && api_flag(rollout, "cut_off"))
         cli_warn("The rows of other hosts may be missing or out of date.");
     if (e == ERR_OK && is_staged && !c->json && term_is_tty(stdout))
@@ -731,6 +756,12 @@ enum err publish_status(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK && api_flag(rollout, "confirmed"))
         note_lost_revisions(c, list, own.revision);
     return e;
+}
+
+enum err publish_status(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return opts_has(o, "wait") ? wait_for_newest(c, o, em)
+                               : print_status(c, o, em);
 }
 
 /* ---- --forget ---- */

@@ -9,6 +9,7 @@ import { describe, test } from 'node:test';
 import { code } from '../lib/cli.mjs';
 import { addMember, admit, keysOf, startCluster, startNode } from '../lib/cluster.mjs';
 import { configHelpers, readAt } from '../lib/configs.mjs';
+import { fakeNode, problem } from '../lib/fake_node.mjs';
 import { runNginx } from '../lib/nginx.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
@@ -248,4 +249,21 @@ describe('stages', { concurrency: 3 }, () => {
     assert.deepEqual(canary.runs(), ['one', 'bad', 'one', 'two']);
     assert.deepEqual(late.map(({ runs }) => runs()), [['one', 'two'], ['one', 'two']]);
   });
+});
+
+test('--status --wait judges by the followers alone only if the node lacks rollouts', async (t) => {
+  const missing = problem(404, 'route_not_found', 'there is no such route');
+  const broken = problem(500, 'internal', 'it broke');
+  const busy = problem(503, 'too_busy', 'This node has not read the reports of the followers yet.');
+  const unstaged = { json: { revision: 1, staged: false } };
+  for (const [responses, expected] of [
+    [[missing], 0], [[broken], code.failed], [[busy, broken], code.failed], [[busy, unstaged], 0],
+  ]) {
+    const fake = await fakeNode(t, {
+      'GET /api/v1/configs/app/followers': { json: { revision: 1, items: [] } },
+      'GET /api/v1/configs/app/rollout': (request, response) => fake.answer(response, responses.shift()),
+    });
+    const done = await fake.cli(['publish', '--status', 'app', '--wait']);
+    assert.deepEqual([done.code, responses], [expected, []], done.err);
+  }
 });
