@@ -105,12 +105,14 @@ static void print_warnings(const struct backup *b)
     if (b->may_lack_writes)
         cli_note(&loud,
                  "Warning: the backup may lack the latest writes to the "
-                 "cluster's keys. %s",
+                 "cluster's keys, because it omits the Raft log. Repeat the "
+                 "backup %s a majority. Alternatively, copy the complete data "
+                 "directory with `cp -a` while the node is stopped. If the "
+                 "majority is lost permanently, `firn cluster recover` keeps "
+                 "the writes in the log of the node or of that copy.",
                  b->is_running
-                     ? "Check `firn doctor`, and repeat the backup when the "
-                       "node reaches a majority."
-                     : "The node is running or has crashed. Repeat the backup "
-                       "without --data-dir while the node runs.");
+                     ? "when the node reaches"
+                     : "without --data-dir when the node runs and reaches");
     if (b->kept > 0)
         cli_note(&loud,
                  "Warning: %" PRIu64

@@ -1274,6 +1274,35 @@ static bool prepare_dump(struct raft_process *proc)
     return true;
 }
 
+/* The empty file "unsaved" exists while the log may have acknowledged writes that the file "state"
+ * lacks. store/backup.c cannot read the log, and warns if it finds that file. A failure affects only
+ * the warning. */
+static void mark_unsaved(const struct raft_process *proc, bool is_unsaved)
+{
+    char path[PATH_MAX + 16];
+    int fd;
+
+    snprintf(path, sizeof path, "%s/unsaved", proc->cfg.dir);
+    if (!is_unsaved)
+        (void)unlink(path);
+    else if ((fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600)) >= 0)
+        close(fd);
+}
+
+/* Only a leader that has applied an entry of its term knows that its tail is unacknowledged. */
+static bool has_unsaved_writes(struct raft_process *proc)
+{
+    struct raft *r = &proc->raft;
+    char path[PATH_MAX + 8];
+
+    if (!list_is_empty(&proc->tail) &&
+        (raft_state(r) != RAFT_LEADER ||
+         process_term_of(proc, raft_last_applied(r)) != r->current_term))
+        return true;
+    state_path(proc, path);
+    return process_read_revision(path) < kv_revision(proc->kv);
+}
+
 /* Write the file "state" after the loop has stopped. This function runs the loop again while disk
  * writes are pending. */
 static void dump_before_exit(struct raft_process *proc)
@@ -1284,6 +1313,7 @@ static void dump_before_exit(struct raft_process *proc)
         loop_run_once(proc->loop, PROCESS_TIMER_MS);
     if (prepare_dump(proc))
         write_dump(&proc->dump);
+    mark_unsaved(proc, has_unsaved_writes(proc));
 }
 
 /* Without keys, or during an import, a recovery uses the saved keys of the earlier log. */
@@ -1508,6 +1538,7 @@ static void on_open(struct raft_process *proc, struct slice content)
         process_fail(proc,
                      e == ERR_NO_SPACE ? PROCESS_DISK_FULL : PROCESS_FAILED,
                      "Raft cannot open %s: %s", proc->cfg.dir, err_text(e));
+    mark_unsaved(proc, true);
     process_probe_disk(proc);
     rc = start_raft(proc);
     if (rc != 0)

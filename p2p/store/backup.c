@@ -614,19 +614,20 @@ static enum err check_layout(struct backup_work *w)
     return ERR_NEWER;
 }
 
-/* A node saves its keys when it stops, but not when it crashes. */
-static bool has_open_raft_log(const struct backup_work *w)
+/* A node that crashes does not save its keys. A node that stops saves only the writes that it has
+ * applied, and leaves the file raft/unsaved if its log has others. */
+static bool has_unsaved_keys(const struct backup_work *w)
 {
     sqlite3_stmt *st = NULL;
     bool is_open =
-        faccessat(w->from, "raft/metadata1", F_OK, 0) == 0 &&
         sqlite3_prepare_v2(
             w->db, "SELECT 1 FROM meta WHERE name = 'clean' AND value = 0", -1,
             &st, NULL) == SQLITE_OK &&
         sqlite3_step(st) == SQLITE_ROW;
 
     sqlite3_finalize(st);
-    return is_open;
+    return faccessat(w->from, "raft/metadata1", F_OK, 0) == 0 &&
+           (is_open || faccessat(w->from, "raft/unsaved", F_OK, 0) == 0);
 }
 
 static enum err copy_db(struct backup_work *w)
@@ -650,7 +651,7 @@ static enum err copy_db(struct backup_work *w)
         e = copy_pages(w, from);
     if (e == ERR_OK)
         e = check_layout(w);
-    if (e == ERR_OK && !w->b->is_running && has_open_raft_log(w))
+    if (e == ERR_OK && !w->b->is_running && has_unsaved_keys(w))
         w->b->may_lack_writes = true;
     if (e == ERR_OK)
         e = finish_db(w);

@@ -11,10 +11,11 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { code, fails, lines, succeed } from '../lib/cli.mjs';
-import { formCluster, startNode, startNodes, untilVoters } from '../lib/cluster.mjs';
+import { formCluster, keysOf, startCluster, startNode, startNodes, untilVoters } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd, startInVain } from '../lib/firnd.mjs';
+import { callKey } from '../lib/kv.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { asOwner } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -136,6 +137,33 @@ test('a backup has the keys that were just written, or warns', async (t) => {
   const copy = await restored(t, dir);
   await copy.succeed(['cluster', 'recover', '--yes']);
   assert.match((await copy.succeed(['kv', 'get', 'key'])).out, /^acknowledged/);
+});
+
+test('a backup warns of writes that are only in the Raft log, and its remedies keep them', async (t) => {
+  const [voter, node] = await startCluster(t, 2);
+  const dir = join(tempDir(t), 'backup');
+  const recover = async (member) => {
+    await member.succeed(['cluster', 'recover', '--yes']);
+    assert.match((await member.succeed(['kv', 'get', 'key'])).out, /^acknowledged/);
+  };
+  await voter.quiet('kv', 'set', 'key', 'acknowledged');
+  await until('the write is applied', async () =>
+    (await callKey(node, 'GET', 'key', { query: '?consistency=local' })).value === 'acknowledged');
+  await node.stop();
+  await voter.stop();
+  // The result of a crash before the first save. Without a leader, the node cannot apply its log.
+  rmSync(join(node.dir, 'raft/state'));
+  await node.restart();
+  await until('the log is loaded', async () => (await keysOf(node)).voters.length === 1);
+  await node.stop();
+  assert.match((await succeed(['backup', dir, '--data-dir', node.dir])).err,
+    /may lack the latest writes.*`cp -a`.*`firn cluster recover`/);
+
+  const copy = await restored(t, node.dir);
+  await recover(copy);
+  assert.doesNotMatch((await copy.succeed(['backup', dir])).err, /may lack/);
+  await copy.stop();
+  await recover(await restored(t, dir));
 });
 
 test('a backup names a damaged file that it copies, until the file is repaired', async (t) => {
