@@ -20,7 +20,7 @@ const syncPeer = (n, values) => ({
   lag_ms: 4.2, error: null, ...values,
 });
 
-async function start(t, docs) {
+async function start(t, docs, routes = {}) {
   const none = { json: { items: [], next: null } };
   const fake = await fakeNode(t, {
     'GET /api/v1/node': { json: node },
@@ -33,6 +33,7 @@ async function start(t, docs) {
     'GET /api/v1/docs/node-state/entries': none,
     'GET /api/v1/authors': { json: { items: [{ id: author, default: true }] } },
     other: docsRoutes(docs),
+    ...routes,
   });
   return fake;
 }
@@ -200,6 +201,35 @@ test('a value is written, unless it would cost more than was meant', { skip: mis
 
   page.complaints = page.complaints.filter((c) => !c.includes('status of 409'));
   assertRefusedOnly(page, 412);
+});
+
+test('an editor reports that the node responds again, and keeps its text', { skip: missing }, async (t) => {
+  const notes = new FakeDoc('notes', docId(1)).put('a', 'old');
+  let stream;
+  const fake = await start(t, [notes], {
+    'GET /api/v1/events': (request, response) => {
+      eventStream(response);
+      stream = response;
+    },
+  });
+  const browser = await openBrowser(t);
+  const page = await openDoc(await browser.newContext(), fake, notes);
+  await key(page, 'a').click();
+  await card(page).locator('pre').getByText('old').waitFor();
+  await press(card(page), 'Edit');
+  await page.fill('#new-value', 'draft');
+  await until('the page listens', () => stream);
+
+  await page.route('**', (route) => route.abort());
+  stream.end('retry: 100\n\n');
+  await page.getByText('No contact with').waitFor();
+  await press(card(page), 'Save');
+  await card(page).getByText('The node is not responding').waitFor();
+
+  await page.unroute('**');
+  await card(page).getByText('It is responding now').waitFor();
+  await press(card(page), 'Save');
+  await card(page).locator('pre').getByText('draft').waitFor();
 });
 
 test('keys are chosen by keyboard, and seen on a narrow window', { skip: missing }, async (t) => {
