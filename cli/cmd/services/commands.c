@@ -101,9 +101,9 @@ static const char *describe_callers(struct cli *c)
     else if (refuses_calls(settings))
         text = "Only this node can call it, because access.calls is none.";
     else if (json_is_array(json_object_get(access, "peers")))
-        text = "The members that `firn access` lists can call it.";
+        text = "The full members that `firn access` lists can call it.";
     else
-        text = "Every member can call it.";
+        text = "Every full member can call it.";
     return text;
 }
 

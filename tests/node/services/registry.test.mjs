@@ -111,7 +111,7 @@ test('show and doctor report whether the node can connect', async (t) => {
 test('register reports a replacement, a lease, the callers and a dead address', async () => {
   const said = async (...args) => (await atlas.cli(['services', 'register', 'told', ...args])).err;
   writeFileSync(join(dir, 'file'), '');
-  assert.equal(await said(`unix:${dir}/file`), `Registered told at unix:${dir}/file. Every member can call it.\n` +
+  assert.equal(await said(`unix:${dir}/file`), `Registered told at unix:${dir}/file. Every full member can call it.\n` +
     'Warning: the node cannot connect to the service: the file is not a socket.\n');
   assert.match(await said(ABSENT, '--ttl', '1h'), /replaces the permanent registration at unix:.*file\.\n.* ends in 1h /);
   assert.doesNotMatch(await said(ABSENT, '--ttl', '1h'), /replaces/);
