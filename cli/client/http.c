@@ -988,15 +988,6 @@ void http_serve_output(struct http *h, bool is_on)
     h->is_for_output = is_on;
 }
 
-/* Does the node want a login that this user does not have? */
-static bool wants_login(struct http *h)
-{
-    const struct http_request rq = {.method = "HEAD", .path = "/api/v1/node"};
-    reply_auto_t reply = {0};
-
-    return http_send(h, &rq, &reply, NULL) == ERR_OK && reply.status == 401;
-}
-
 static void use_socket(struct http *h)
 {
     char *base = strdup(SOCKET_PREFIX DEFAULT_SOCKET);
@@ -1009,11 +1000,29 @@ static void use_socket(struct http *h)
     h->login = (struct http_login){0};
 }
 
-static void try_socket(struct http *h)
+/* Use the socket if the node requires a login that this user lacks. The probe has the time limits of
+ * `next`. After ERR_TIMEOUT, `out` is that of a request that was not sent, and the choice stays open. */
+static enum err try_socket(struct http *h, const struct http_request *next,
+                           struct http_reply *out, struct errmsg *em)
 {
+    const struct http_request rq = {.method = "HEAD",
+                                    .path = "/api/v1/node",
+                                    .stall_s = next->stall_s,
+                                    .deadline_ms = next->deadline_ms};
+    reply_auto_t reply = {0};
+    struct errmsg why = {0};
+    enum err e;
+
     h->may_change = false;
-    if (wants_login(h))
+    e = http_send(h, &rq, &reply, &why);
+    if (e == ERR_OK && reply.status == 401)
         use_socket(h);
+    if (e != ERR_TIMEOUT)
+        return ERR_OK;
+    h->may_change = true;
+    *out = (struct http_reply){.is_broken = reply.is_broken};
+    err_set(em, "%s", why.text);
+    return e;
 }
 
 void http_prefer_socket(struct http *h)
@@ -1027,11 +1036,14 @@ void http_prefer_socket(struct http *h)
 
 void http_choose_again(struct http *h)
 {
+    const struct http_request limits = {.stall_s = API_STALL_S};
+    reply_auto_t reply = {0};
+
     if (!h->is_default || h->socket != NULL)
         return;
     http_may_change(h);
     if (h->may_change)
-        try_socket(h);
+        (void)try_socket(h, &limits, &reply, NULL);
 }
 
 /* ---- the member behind the URL ---- */
@@ -1242,8 +1254,9 @@ static bool renew_owner_token(struct http *h)
     return true;
 }
 
-enum err http_begin(struct http *h, const struct http_request *rq,
-                    struct http_reply *out, void **curl)
+static enum err begin_request(struct http *h, const struct http_request *rq,
+                              struct http_reply *out, void **curl,
+                              struct errmsg *em)
 {
     enum err e = bind_member(h, rq, out, NULL);
 
@@ -1258,9 +1271,15 @@ enum err http_begin(struct http *h, const struct http_request *rq,
         strncmp(rq->path, FORWARD_PATH, strlen(FORWARD_PATH)) == 0)
         http_prefer_socket(h);
     if (h->may_change)
-        try_socket(h);
+        e = try_socket(h, rq, out, em);
     *curl = h->curl;
-    return prepare_request(h, rq, out);
+    return e == ERR_OK ? prepare_request(h, rq, out) : e;
+}
+
+enum err http_begin(struct http *h, const struct http_request *rq,
+                    struct http_reply *out, void **curl)
+{
+    return begin_request(h, rq, out, curl, NULL);
 }
 
 bool http_must_repeat(struct http *h, int result)
@@ -1315,7 +1334,7 @@ static enum err perform(struct http *h, const struct http_request *rq,
 
     h->has_lost_member = false;
     if (e == ERR_OK)
-        e = http_begin(h, rq, out, &curl);
+        e = begin_request(h, rq, out, &curl, em);
     if (e != ERR_OK)
         return e;
     do

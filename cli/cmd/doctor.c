@@ -599,8 +599,8 @@ static void doctor_config(struct doctor *d)
                    "`firn doctor` does not read this file. If the file sets "
                    "data_dir or p2p.listen, pass those values with --data-dir "
                    "DIR and FIRN_P2P_LISTEN.",
-                   "a node started here reads %s; `firnd --check-config` "
-                   "checks that file",
+                   "a node started here reads %s; the file was not checked, "
+                   "so run `firnd --check-config`",
                    files[i]);
         return;
     }
@@ -626,16 +626,20 @@ static void say_unreadable(struct doctor *d, int why)
 
 static void say_locked(struct doctor *d, int fd)
 {
-    char pid[32] = {0}, hint[200];
+    char pid[32] = {0}, hint[300];
     ssize_t n = pread(fd, pid, sizeof pid - 1, 0);
 
     pid[n > 0 ? strspn(pid, "0123456789") : 0] = '\0';
-    snprintf(hint, sizeof hint,
-             "The node runs, but not at this URL: `ss -ltnp | grep pid=%s,` "
-             "shows its address; pass that address with --url.",
-             *pid != '\0' ? pid : "PID");
-    doctor_say(d, DOCTOR_FAIL, "data_dir", hint, "%s is in use by process %s",
-               d->data_dir, *pid != '\0' ? pid : "(unknown)");
+    snprintf(
+        hint, sizeof hint,
+        "The node runs, but not at this URL: `ss -ltnp | grep pid=%s,` "
+        "shows its address; pass that address with --url. If the port "
+        "was taken when the node started, free the port and restart the node.",
+        *pid != '\0' ? pid : "PID");
+    doctor_say(d, DOCTOR_FAIL, "data_dir",
+               d->answer == ERR_TIMEOUT ? NULL : hint,
+               "%s is in use by process %s", d->data_dir,
+               *pid != '\0' ? pid : "(unknown)");
 }
 
 /* Held for an instant, and shared, so that two doctors do not meet; a node that
@@ -732,6 +736,9 @@ static void check_udp(struct doctor *d)
 
 static void doctor_ports(struct doctor *d)
 {
+    /* A suspended node still holds its ports. */
+    if (d->answer == ERR_TIMEOUT)
+        return;
     if (d->http.sa.sa_family != AF_UNSPEC)
         check_port(d, &d->http, SOCK_STREAM, "http.listen");
     check_udp(d);
@@ -937,6 +944,10 @@ static void say_no_node(struct doctor *d, const struct errmsg *why)
                                  ? problem_advice(d->c->problem)
                                  : NULL;
 
+        if (advice == NULL && d->answer == ERR_TIMEOUT && d->is_here)
+            advice =
+                "The process at that address is suspended or stuck; `ss "
+                "-ltnp` names it. Resume it with `kill -CONT`, or restart it.";
         /* The message may bring advice of its own on a second line. */
         doctor_say(d, DOCTOR_FAIL, "node",
                    advice != NULL ? advice
@@ -946,7 +957,7 @@ static void say_no_node(struct doctor *d, const struct errmsg *why)
     }
     doctor_say(d, DOCTOR_FAIL, "node",
                d->is_here ? "Start the node with `firnd`. If it is installed "
-                            "as a service, use `systemctl start firnd`."
+                            "as a service, use `systemctl restart firnd`."
                           : "Run `firn doctor` on that machine.",
                "no node answers at %s", http_base(d->c->http));
 }

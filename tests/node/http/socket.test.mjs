@@ -68,11 +68,23 @@ const SCRIPT = `
   RUNTIME_DIRECTORY=/run/firn "$FIRND" --data_dir="$1" --p2p.enabled=false --print-ready \\
     --http.threads=1 >/run/ready 2>/run/log &
   until [ -s /run/ready ]; do kill -0 $! || { cat /run/log; exit 1; }; sleep 0.05; done
-  "$FIRN" node --json; kill $!; wait $!
 `;
 
 // Outside a namespace, the default port may belong to an installed node.
 const skip = process.env.NO_NAMESPACE;
+
+/** Runs shell commands after SCRIPT. Returns their output, or null if the test was skipped. */
+async function runBesideNode(t, commands, env = {}) {
+  const { FIRND, FIRN, PATH } = process.env;
+  const how = process.getuid() === 0 ? '-m' : '-rm';
+  const child = spawn('unshare', [how, 'sh', '-c', `${SCRIPT} ${commands}; kill $!; wait $!`, 'sh', tempDir(t)],
+    { env: { FIRND, FIRN, PATH, ...env }, stdio: ['ignore', 'pipe', 'inherit'] });
+  const out = child.stdout.toArray();
+  const [code] = await once(child, 'close');
+  if (code !== 77) return Buffer.concat(await out).toString();
+  t.skip('no folder /run of its own');
+  return null;
+}
 
 /** Runs `firn node` without a URL while the default TCP address refuses every login. */
 async function assertUsesSocket(t, env = {}) {
@@ -80,15 +92,17 @@ async function assertUsesSocket(t, env = {}) {
   server.listen(8420, '127.0.0.1');
   t.after(() => new Promise((resolve) => server.close(resolve)));
   await once(server, 'listening');
-  const { FIRND, FIRN, PATH } = process.env;
-  const how = process.getuid() === 0 ? '-m' : '-rm';
-  const child = spawn('unshare', [how, 'sh', '-c', SCRIPT, 'sh', tempDir(t)],
-    { env: { FIRND, FIRN, PATH, ...env }, stdio: ['ignore', 'pipe', 'inherit'] });
-  const out = child.stdout.toArray();
-  const [code] = await once(child, 'close');
-  if (code === 77) t.skip('no folder /run of its own');
-  else assert.equal(JSON.parse(Buffer.concat(await out)).http_socket, '/run/firn/firn.sock');
+  const out = await runBesideNode(t, '"$FIRN" node --json', env);
+  if (out !== null) assert.equal(JSON.parse(out).http_socket, '/run/firn/firn.sock');
 }
+
+test('without a URL, doctor reports a suspended node', { skip }, async (t) => {
+  const out = await runBesideNode(t,
+    'kill -STOP $!; timeout 90 "$FIRN" doctor --data-dir "$1" 2>/dev/null; echo "exit $?"; kill -CONT $!');
+  if (out === null) return;
+  assert.match(out, /^fail +node .* stopped responding\n.*suspended or stuck.*\n[^]*exit 1\n$/);
+  assert.doesNotMatch(out, /not at this URL|cannot be bound/);
+});
 
 test('without a URL, firn uses the socket if the TCP address requires a login', { skip }, async (t) => {
   await assertUsesSocket(t);
