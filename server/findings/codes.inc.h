@@ -150,9 +150,10 @@ FINDING(P2P_FAILED, "p2p_failed", SEVERITY_CRITICAL, "p2p",
         .page = "settings", .component = "p2p", .is_unready = true)
 FINDING(P2P_NOT_BOUND, "p2p_not_bound", SEVERITY_WARNING, "p2p",
         "A peer-to-peer address is unavailable",
-        "Free the port, or change p2p.listen.",
+        "Free the port, or change p2p.listen. Then restart the node.",
         .cli = "Another program may use that port (check with `ss -lnup`), or "
-               "this machine does not have that address: see p2p.listen.",
+               "this machine does not have that address: see p2p.listen. "
+               "Restart the node after the correction.",
         .page = "settings", .component = "p2p")
 FINDING(P2P_STOPPED, "p2p_stopped", SEVERITY_WARNING, "p2p",
         "Peer-to-peer networking is stopped",
@@ -275,9 +276,10 @@ FINDING(HTTP_OPEN, "http_open", SEVERITY_WARNING, "http", "No password is set",
         .command = "sudo firn passwd", .page = "access")
 FINDING(HTTP_NOT_BOUND, "http_not_bound", SEVERITY_WARNING, "http",
         "An HTTP address is unavailable",
-        "Free the port, or change http.listen.",
+        "Free the port, or change http.listen. Then restart the node.",
         .cli = "Another program may use that port (check with `ss -lntup`), or "
-               "this machine does not have that address: see http.listen.",
+               "this machine does not have that address: see http.listen. "
+               "Restart the node after the correction.",
         .page = "settings", .component = "http")
 FINDING(CERTIFICATE_INVALID, "certificate_invalid", SEVERITY_CRITICAL, "tls",
         "The new certificate is unusable",
