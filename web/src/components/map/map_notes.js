@@ -81,7 +81,7 @@ export function Legend({ input, strokes: { lines, arrows, isThinned }, quantity 
       <ul aria-label="Legend">
         ${members.length > 0 && entry(nodeSign({ role: 'member' }, hasBars(members)), 'full member')}
         ${consumers.length > 0 && entry(nodeSign({}, hasBars(consumers)), 'consumer')}
-        ${!quantity ? entry(nodeSign({ done: 35 }, isBar), 'disk in use') : /** @type {const} */ (['arriving', 'waiting', 'complete', 'used']).map((kind) => {
+        ${!quantity ? entry(nodeSign({ done: 35 }, isBar), 'storage in use') : /** @type {const} */ (['arriving', 'waiting', 'complete', 'used']).map((kind) => {
           const same = all.filter((it) => it.kind === kind);
           return same.length > 0 && entry(nodeSign({ kind, done: kind === 'arriving' ? 60 : same[0].done }, isBar),
             `${same[0].word} on ${count(same.length, 'node')}`);
