@@ -139,21 +139,14 @@ static enum err kv_wait(struct watch *w, const char *prefix, uint64_t *since,
 
 /* ---- commands -----------------------------------------------------------*/
 
-static enum err on_value(void *arg, const void *bytes, size_t len)
-{
-    return fwrite(bytes, 1, len, stdout) == len ? ERR_OK : ERR_IO;
-}
-
 /* Prints the value unchanged, except that control characters are escaped on
  * a terminal. */
 static enum err cmd_kv_get(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
     bool is_screen = term_is_tty(stdout);
-    struct http_request rq = {.method = "GET",
-                              .write = is_screen ? NULL : on_value,
-                              .accept = "*/*",
-                              .stall_s = API_STALL_S};
+    struct http_request rq = {
+        .method = "GET", .accept = "*/*", .stall_s = API_STALL_S};
     reply_auto_t reply = {0};
     path_auto_t p = {0};
     enum err e;
@@ -166,6 +159,13 @@ static enum err cmd_kv_get(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = api_check_reply(c, &reply, em);
     problem_read_code(&reply, c->problem);
+    if (e == ERR_OK && *reply.etag == '\0') {
+        err_set(em, "the response has no ETag; is it a firn node?");
+        e = ERR_PROTO;
+    }
+    if (e == ERR_OK && !is_screen && reply.body.len > 0 &&
+        fwrite(reply.body.ptr, reply.body.len, 1, stdout) != 1)
+        e = ERR_IO;
     if (e == ERR_OK && is_screen)
         e = buf_add_u8(&reply.body, '\0');
     if (e == ERR_OK && is_screen)

@@ -197,6 +197,19 @@ static void print_findings(const json_t *findings)
                shown - SHOWN_MAX);
 }
 
+/* The lines in a pipe are fixed, and the first one covers only the components of /readyz. */
+static void warn_of_full_disk(const json_t *findings)
+{
+    const json_t *f;
+    size_t i;
+
+    json_array_foreach(json_object_get(findings, "items"), i, f)
+    {
+        if (strcmp(api_str(f, "code"), "disk_full") == 0)
+            cli_warn("the disk is full: %s", api_str(f, "text"));
+    }
+}
+
 static bool waits_for_disk(const json_t *findings)
 {
     const json_t *f;
@@ -446,6 +459,8 @@ static enum err print_status(const struct cli *c, const struct status *s)
         return ERR_OK;
     if (term_is_tty(stdout))
         print_findings(s->findings);
+    else
+        warn_of_full_disk(s->findings);
     print_files(json_object_get(s->files, "total"));
     if (s->storage != NULL)
         print_storage(s->storage);

@@ -288,7 +288,7 @@ test('no node at the URL, but its data is in use', async (t) => {
   const got = await alone(t, { dir });
   holder.stdin.end();
   assert.deepEqual(got.say('data_dir'), [`fail ${dir} is in use by process 4711`]);
-  assert.match(got.found.find((f) => f.check === 'data_dir').hint, /pid=4711,.*--url/);
+  assert.match(got.found.find((f) => f.check === 'data_dir').hint, /pid=4711,.*--url.*restart the node/);
 });
 
 test('no node, and another program has the UDP port', async (t) => {
@@ -308,6 +308,26 @@ test('doctor reports a server that is not a node', async (t) => {
   assert.match(found[0].text, /is not a node/);
   assert.ok(found.some((f) => f.verdict === 'fail' &&
     f.text === `TCP ${new URL(url).host} cannot be bound: Address already in use`));
+});
+
+test('kv get does not print the page of another server', async (t) => {
+  const { url } = await fakeNode(t, { 'GET /api/v1/cluster/kv/k': { type: 'application/octet-stream', text: 'hi' } });
+  const got = await firn(['kv', 'get', 'k'], { url });
+  assert.deepEqual([got.code, got.out], [code.failed, '']);
+  assert.match(got.err, /is it a firn node/);
+});
+
+test('in a pipe, status warns of a full disk, and keeps its output and exit code', async (t) => {
+  const { url } = await fakeNode(t, {
+    'GET /api/v1/node': { json: healthyNode },
+    'GET /api/v1/findings': { json: { items: [{ code: 'disk_full', severity: 'critical', text: '12 MiB free' }] } },
+    'GET /api/v1/storage': { json: {} },
+    'GET /api/v1/transfers/stats': { json: {} },
+    'GET /api/v1/transfers': { json: { items: [], next: null } },
+  });
+  const got = await firn(['status'], { url });
+  assert.deepEqual([got.code, got.err], [0, 'firn: warning: the disk is full: 12 MiB free\n']);
+  assert.match(got.out, /^attic works\nstorage /);
 });
 
 test('an unreachable remote node causes no checks of this machine', async () => {
