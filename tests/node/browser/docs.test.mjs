@@ -386,3 +386,16 @@ test('two real nodes write one document', { skip: missing }, async (t) => {
   assertCalm(a);
   assertCalm(b);
 });
+
+test('the history lists the entry of an auxiliary author once', { skip: missing }, async (t) => {
+  const [original, auxiliary] = ['a', 'b'].map((digit) => digit.repeat(64));
+  const notes = new FakeDoc('notes', docId(1)).put('app', '1', { author: auxiliary })
+    .put('app/port', '2', { author: original }).put('own', '3');
+  const fake = await start(t, [notes]);
+  const page = await openDoc(await (await openBrowser(t)).newContext(), fake, notes);
+  await page.route((url) => url.searchParams.get('author') === author,
+    (route) => route.fulfill({ json: { items: [{ ...notes.item('app'), author }], next: null } }));
+  await key(page, 'app').click();
+  await page.waitForSelector('.versions');
+  assert.equal(await page.locator('.versions li').count(), 2);
+});

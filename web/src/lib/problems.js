@@ -28,7 +28,7 @@ const advice = {
   last_replica: 'Delete the image instead.',
   login_ends_here: 'Run “sudo firn dashboard” on this node and open the link.',
   no_cluster: 'Run “firn cluster new” to create one.',
-  no_space: 'Delete files, or raise the setting store.quota.',
+  no_space: 'Delete files, or free space on the node’s disk. If store.quota is set, check that limit too.',
   node_unreachable: checkNode,
   only_here: 'Open the dashboard of that node directly.',
   origin_not_allowed: 'Add the origin to the setting http.allowed_origins.',

@@ -259,8 +259,9 @@ async function loadVersions(entry) {
     .map((author) => call('GET', routes.docEntries(route.value.id, { prefix, author, limit: 1 }))
       .then((page) => page.items, () => [])));
   if (!isSameKey(chosenKey.value ?? {}, entry)) return;
-  keyVersions.value = found.flat().filter((e) => isSameKey(e, entry))
-    .sort((a, b) => b.timestamp.localeCompare(a.timestamp));
+  // The entries of an author include those of its auxiliary authors, so two requests can return the same one.
+  const byAuthor = new Map(found.flat().filter((e) => isSameKey(e, entry)).map((e) => [e.author, e]));
+  keyVersions.value = [...byAuthor.values()].sort((a, b) => b.timestamp.localeCompare(a.timestamp));
 }
 
 /** @param {Partial<Rest.DocEntry> | null} entry */
