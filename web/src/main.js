@@ -11,13 +11,13 @@ import './styles/pages.css';
 import './styles/images.css';
 import './styles/overview.css';
 import './styles/files.css';
-import '@preact/signals';
+import { effect, untracked } from '@preact/signals';
 import { render } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { machine } from './lib/machine.js';
 import { startState } from './state/index.js';
-import { session, startLogin, wantedLogin, whyNot, whyNotForAll } from './state/login.js';
+import { canResume, session, startLogin, wantedLogin, whyNot, whyNotForAll } from './state/login.js';
 import { afterLoginLink } from './state/login_link.js';
 import { route } from './state/page.js';
 import { DropZone } from './components/uploads.js';
@@ -101,7 +101,7 @@ function ShownPage() {
 const mayNeedLogin = () => !machine && (session.value === undefined || session.value?.kind === 'nobody');
 
 // A page waits for the permissions, so that it sends no request that must fail.
-const App = () => wantedLogin.value ? html`<${Login} /><${Notices} />` : html`
+const App = () => wantedLogin.value && !canResume() ? null : html`
   <a class="skip" href="#main" inert=${isDrawerOpen.value} onClick=${skip}>Skip to content</a>
   <${Sidebar} />
   <div class=${`content ${mayNeedLogin() ? 'undecided' : ''}`} inert=${isDrawerOpen.value}>
@@ -111,10 +111,29 @@ const App = () => wantedLogin.value ? html`<${Login} /><${Notices} />` : html`
   <${Reason} />
   <${Notices} />
   <${Dialog} />
-  <${DropZone} />`;
+  ${!wantedLogin.value && html`<${DropZone} />`}`;
+
+/**
+ * Shows the login form in place of `app`, which stays mounted outside the document so that its forms
+ * keep their input. Returns the function that restores `app`.
+ * @param {HTMLElement} app
+ */
+function showLogin(app) {
+  const root = document.createElement('div');
+  const top = scrollY;
+  app.replaceWith(root);
+  render(html`<${Login} />${!canResume() && html`<${Notices} />`}`, root);
+  return () => {
+    render(null, root);
+    root.replaceWith(app);
+    scrollTo(0, top);
+  };
+}
 
 afterLoginLink(() => {
   startLogin();
   startState();
-  render(html`<${App} />`, /** @type {HTMLElement} */ (document.getElementById('app')));
+  const app = /** @type {HTMLElement} */ (document.getElementById('app'));
+  render(html`<${App} />`, app);
+  effect(() => (wantedLogin.value ? untracked(() => showLogin(app)) : undefined));
 });

@@ -127,6 +127,64 @@ test('login, all tabs, logout', { skip }, async (t) => {
   });
 });
 
+test('unsaved input outlasts a session', { skip }, async (t) => {
+  const node = await openNode(t, { before: async (first) => {
+    await first.api('POST', '/docs', { json: { name: 'notes' } });
+    await setPassword(first);
+    await setPassword(first, PASSWORD, 'bob', 'operator');
+  } });
+  const context = await openContext(t);
+  const page = await openForm(context, `${home}#/docs`);
+  const press = (tab, name) => tab.getByRole('button', { name, exact: true }).click();
+  const edit = async () => {
+    await press(page, 'New key');
+    await page.fill('#new-key', 'plan');
+    await page.fill('#new-value', 'my draft');
+  };
+  const assertDiscarded = async (user) => {
+    await submit(page, { user, password: PASSWORD });
+    await page.waitForSelector('.key-browser');
+    assert.equal(await page.locator('#new-value').count(), 0);
+  };
+  await submit(page, { password: PASSWORD });
+  await page.getByRole('link', { name: 'notes' }).click();
+  await edit();
+  const second = await context.newPage();
+  await second.goto(`${home}#/docs`);
+  await press(second, 'New document');
+  await second.fill('#doc-name', 'another draft');
+
+  await t.test('after a restart, one login restores the editor and the dialog of another tab', async () => {
+    await node.stopAndRestart();
+    for (const tab of [page, second]) {
+      await tab.waitForSelector('.login form');
+      assert.doesNotMatch(await tab.content(), /notes|<dialog|<textarea/);
+      assert.doesNotMatch(await tab.evaluate(() => JSON.stringify([localStorage, sessionStorage])), /draft/);
+    }
+    await submit(second, { password: PASSWORD });
+    assert.equal(await second.inputValue('dialog:modal #doc-name'), 'another draft');
+    await press(second, 'Cancel');
+    await page.bringToFront();
+    await page.waitForSelector('.pill.good');
+    await press(page, 'Save');
+    await page.locator('pre').getByText('my draft').waitFor();
+    assert.equal(await page.locator('.problem').count(), 0);
+  });
+
+  await t.test('a logout in another tab discards the input', async () => {
+    await edit();
+    await Promise.all([page.waitForEvent('load'), choose(second, 'Log out')]);
+    await second.close();
+    await assertDiscarded('admin');
+  });
+
+  await t.test('another user does not get the input', async () => {
+    await edit();
+    await setPassword(node, 'a new password');
+    await assertDiscarded('bob');
+  });
+});
+
 /** What a page of another site can do to the node at `base`. */
 const attack = async (page, base) => page.evaluate(async (to) => {
   const read = async (path, options) => {

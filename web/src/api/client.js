@@ -41,11 +41,11 @@ export const stopped = () => localProblem('cancelled', 'Stopped.');
 // Pages of other sites cannot send it: with the cookie alone a node changes nothing.
 const ownPage = { 'X-Firn-Page': '1' };
 
-let whenLoggedOut = () => {};
+let whenLoggedOut = () => Promise.resolve(false);
 
 /**
- * `run` is called when the node wants a login.
- * @param {() => void} run
+ * `run` is called when the node wants a login. It resolves with true once the user has logged in again.
+ * @param {() => Promise<boolean>} run
  */
 export function onLoggedOut(run) {
   whenLoggedOut = run;
@@ -57,6 +57,12 @@ function newProblem(status, document) {
   if (problem.code === 'token_required') whenLoggedOut();
   return problem;
 }
+
+/**
+ * A read waits for the next login instead of failing, which also suspends its poll.
+ * @param {Problem} problem
+ */
+const waitForLogin = (problem) => problem.code === 'token_required' && whenLoggedOut();
 
 /** @type {(response: Response) => Promise<Problem>} */
 async function problemOf(response) {
@@ -77,6 +83,7 @@ async function problemOf(response) {
  * @param {unknown} [body] bytes and files are sent as they are, all else as JSON
  * @param {Record<string, string>} [headers]
  * @param {RequestInit} [options] for fetch()
+ * @returns {Promise<Response>}
  */
 export async function send(method, path, body, headers, options) {
   /** @type {Record<string, string>} */
@@ -96,8 +103,10 @@ export async function send(method, path, body, headers, options) {
   } catch {
     throw noAnswer();
   }
-  if (!response.ok) throw await problemOf(response);
-  return response;
+  if (response.ok) return response;
+  const problem = await problemOf(response);
+  if (method === 'GET' && await waitForLogin(problem)) return send(method, path, body, headers, options);
+  throw problem;
 }
 
 /** @type {(response: Response) => Promise<any>} */
@@ -177,6 +186,7 @@ export async function callVersion(method, path, body, version) {
 /**
  * A text, also the one of a failed health check (503).
  * @param {string} path
+ * @returns {Promise<string>}
  */
 export async function callText(path) {
   let response;
@@ -186,8 +196,10 @@ export async function callText(path) {
     throw noAnswer();
   }
   const type = response.headers.get('Content-Type') ?? '';
-  if (!type.startsWith('text/plain')) throw await problemOf(response);
-  return response.text();
+  if (type.startsWith('text/plain')) return response.text();
+  const problem = await problemOf(response);
+  if (await waitForLogin(problem)) return callText(path);
+  throw problem;
 }
 
 /**

@@ -4,7 +4,7 @@ import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hook
 import { html } from 'htm/preact';
 import { asProblem } from '../api/client.js';
 import { visible } from '../lib/format.js';
-import { whyNot } from '../state/login.js';
+import { wantedLogin, whyNot } from '../state/login.js';
 import { complain, say } from '../state/page.js';
 /** @import { ComponentChildren } from 'preact' */
 /** @import { Signal } from '@preact/signals' */
@@ -366,7 +366,9 @@ function OpenDialog({ q }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
   const [error, setError] = useState(/** @type {Problem | null} */ (null));
   const [isBusy, setBusy] = useState(false);
-  useLayoutEffect(() => dialog.current?.showModal(), []);
+  // A dialog is no longer modal after the login form has replaced the page.
+  const isHidden = wantedLogin.value !== null;
+  useLayoutEffect(() => (isHidden ? dialog.current?.close() : dialog.current?.showModal()), [isHidden]);
 
   /** @param {SubmitEvent & { currentTarget: HTMLFormElement }} event */
   const submit = async (event) => {

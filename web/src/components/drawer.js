@@ -17,7 +17,7 @@ export function Drawer({ label, closeHref, children }) {
     /** @param {KeyboardEvent} event */
     const press = (event) => {
       // Menus and dialogs use this key themselves.
-      if (event.key === 'Escape' && !document.querySelector('dialog[open], .menu-list'))
+      if (event.key === 'Escape' && panel.current?.isConnected && !document.querySelector('dialog[open], .menu-list'))
         location.hash = closeHref;
     };
     addEventListener('keydown', press);

@@ -8,8 +8,8 @@ import { logIn, userName, wantedLogin } from '../state/login.js';
 /** @import { FormError } from '../components/controls.js' */
 
 const PasswordFields = () => html`
-  ${userName && html`<p role="status">Your session has ended, or belongs to another node. If this address is a
-    load balancer, use a member’s own address.</p>`}
+  ${userName && html`<p role="status">Your session has ended: it expired or was revoked, or the node restarted.
+    If this happens repeatedly behind a load balancer, use a member’s own address.</p>`}
   <${LoginField} name="user" label="User name" type="text" autocomplete="username" value="admin" />
   <${LoginField} name="password" label="Password" autocomplete="current-password" isFirst />`;
 

@@ -78,7 +78,7 @@ function listen() {
   let source = null;
   const open = (wantsStatus = true) => {
     source?.close();
-    if (wantedLogin.value) return; // after the login the page is loaded again
+    if (wantedLogin.value) return;
     heardAt = Date.now();
     source = new EventSource(routes.events(wantsStatus ? { status: 'true' } : {}));
     source.onopen = () => {
@@ -108,9 +108,11 @@ function listen() {
         }
       });
   };
-  // Events may be lost between the tab that listened before and this one.
-  if (connection.value === 'live') publish({ connection: 'lost' });
-  open();
+  wantedLogin.subscribe(() => {
+    // Events may be lost between the tab that listened before and this one, or between two logins.
+    if (connection.value === 'live') publish({ connection: 'lost' });
+    open();
+  });
   setInterval(async () => {
     const isLive = connection.value === 'live';
     if (Date.now() - heardAt < silentMs) return;

@@ -4,6 +4,7 @@ import { signal } from '@preact/signals';
 import { call, onLoggedOut } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { machine } from '../lib/machine.js';
+import { confirmDiscard } from './page.js';
 /** @import { Signal } from '@preact/signals' */
 
 // One browser may show several nodes below the paths of a proxy.
@@ -17,10 +18,10 @@ function rememberedUser() {
   }
 }
 
-/** @param {string} name */
+/** @param {string | null} name '' if the session has ended by itself, null after a logout */
 export function rememberUser(name) {
   try {
-    if (name) localStorage.setItem(key, name);
+    if (name !== null) localStorage.setItem(key, name);
     else localStorage.removeItem(key);
   } catch {
     // Without permission for storage only the logout button is lost.
@@ -36,34 +37,61 @@ export const userName = rememberedUser();
  */
 export const wantedLogin = signal(null);
 
-let isAsking = false;
+let isDiscarded = false;
 
-async function requireLogin() {
-  if (isAsking || wantedLogin.value) return;
-  isAsking = true;
-  try {
-    const caller = await call('GET', routes.session());
-    if (caller.kind === 'nobody') {
-      rememberUser('');
-      wantedLogin.value = caller;
-    }
-  } catch {
-    // The page already reports lost contact. The next 401 response triggers another attempt.
+/** Whether the page, with its unsaved input, returns when its user logs in again. */
+export const canResume = () => Boolean(userName && !isDiscarded && session.value && session.value.kind !== 'nobody');
+
+function discardPage() {
+  isDiscarded = true;
+  confirmDiscard.value = null;
+  location.reload();
+}
+
+let onResume = () => {};
+
+/** @returns {Promise<boolean>} */
+async function askForLogin() {
+  // The page already reports lost contact. The next 401 response triggers another attempt.
+  const caller = await call('GET', routes.session()).catch(() => null);
+  if (caller?.kind !== 'nobody') return false;
+  rememberUser('');
+  wantedLogin.value = caller;
+  return new Promise((resolve) => { onResume = () => resolve(true); });
+}
+
+/** @type {Promise<boolean> | null} */
+let asking = null;
+
+/** Resolves with true after the user has logged in again, or with false if no form was shown. */
+function requireLogin() {
+  asking ??= askForLogin().finally(() => { asking = null; });
+  return asking;
+}
+
+/** @param {string | null} name the user who is now logged in */
+function continueAs(name) {
+  if (name !== userName || !canResume()) {
+    discardPage();
+    return;
   }
-  isAsking = false;
+  wantedLogin.value = null;
+  onResume();
+  loadSession();
 }
 
 /** @param {{ user?: string, password: string, code?: string, new_password?: string }} fields */
 export async function logIn(fields) {
-  const { name } = await call('POST', routes.session(), fields);
-  rememberUser(name ?? '');
-  location.reload(); // reloads all state
+  const { name = null } = await call('POST', routes.session(), fields);
+  rememberUser(name);
+  if (wantedLogin.value) continueAs(name);
+  else location.reload(); // the password was changed
 }
 
 export async function logOut() {
   await call('DELETE', routes.session());
-  rememberUser('');
-  location.reload();
+  rememberUser(null);
+  discardPage();
 }
 
 // ---- permissions ------------------------------------------------------------
@@ -76,8 +104,11 @@ export async function logOut() {
 export const session = signal(undefined);
 
 export async function loadSession() {
-  session.value = await call('GET', routes.shownSession()).catch(() => session.value ?? null);
-  if (session.value?.kind === 'nobody') requireLogin();
+  const caller = await call('GET', routes.shownSession()).catch(() => session.value ?? null);
+  const hasEnded = caller?.kind === 'nobody';
+  // Without its permissions, the page would close its forms.
+  if (!hasEnded || !canResume()) session.value = caller;
+  if (hasEnded) requireLogin();
 }
 
 /** Resolves when `session` has its first value. */
@@ -129,7 +160,10 @@ export function startLogin() {
   loadSession();
   onLoggedOut(requireLogin);
   addEventListener('storage', (event) => {
-    if (event.key === key) location.reload();
+    if (event.key !== key) return;
+    if (event.newValue === '') requireLogin();
+    else if (userName) continueAs(event.newValue);
+    else location.reload();
   });
 }
 

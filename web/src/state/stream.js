@@ -1,4 +1,5 @@
 // The event stream of one document, or of the consistent keys.
+import { wantedLogin } from './login.js';
 
 const retryMs = 3000;
 
@@ -18,7 +19,7 @@ export function followStream(path, handlers) {
   };
   const start = () => {
     stop();
-    if (document.hidden) return;
+    if (document.hidden || wantedLogin.value) return;
     source = new EventSource(path);
     for (const [type, handler] of Object.entries(handlers)) source.addEventListener(type, handler);
     source.onopen = handlers.reset;
@@ -27,9 +28,10 @@ export function followStream(path, handlers) {
       if (source?.readyState === EventSource.CLOSED) timer = setTimeout(start, retryMs);
     };
   };
-  start();
+  const unsubscribe = wantedLogin.subscribe(start);
   document.addEventListener('visibilitychange', start);
   return () => {
+    unsubscribe();
     document.removeEventListener('visibilitychange', start);
     stop();
   };
