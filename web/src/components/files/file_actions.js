@@ -70,12 +70,25 @@ async function readAgain(chosen) {
   return files;
 }
 
+/** Identical files share one row, which shows only one of their names. @param {Rest.File[]} files */
+async function readOtherNames(files) {
+  /** @type {(file: Rest.File) => Promise<string[]>} */
+  const read = (file) => call('GET', routes.blobStatus(file.hash)).then(
+    ({ names }) => (names.length > 1 ? names.filter((name) => name !== file.name) : []),
+    (error) => (error.status === 404 ? [] : Promise.reject(error)));
+  const others = [];
+  for (let at = 0; at < files.length; at += 20)
+    others.push(...await Promise.all(files.slice(at, at + 20).map(read)));
+  return others.flat();
+}
+
 /** @param {Rest.File[]} chosen */
 async function deleteFiles(chosen) {
   const files = await readAgain(chosen);
   if (!files.length) return;
   const what = files.length === 1 ? titleOf(files[0]) : count(files.length, 'file');
   const tags = files.flatMap(userTags);
+  const otherNames = await readOtherNames(files);
   const answer = await confirmLoss({
     title: `Delete ${what}?`, confirm: 'Delete',
     lost: html`
@@ -84,11 +97,15 @@ async function deleteFiles(chosen) {
           ${holdsText(file) && ` (${holdsText(file)})`}
           ${file.holders?.length === 1 && html` <strong>No other online node has a copy.</strong>`}</li>`)}
         ${files.length > 8 && html`<li class="muted">and ${files.length - 8} more</li>`}</ul>
+      ${otherNames.length > 0 && html`
+        <p><strong>These files have the same content, and are also deleted:</strong></p>
+        <ul class="chosen-list">${otherNames.map((name) => html`<li>${visible(name)}</li>`)}</ul>
+        <p>To remove only one name, run <code>firn rm NAME</code>.</p>`}
       <p>${size(files.reduce((sum, file) => sum + file.held_bytes, 0))} will be deleted on this node.
         ${' '}Other nodes keep their copies.
         ${files.some((file) => file.shared_until) && ' Shared tickets stop working.'}</p>
       ${tags.length > 0 && html`<p>These tags are also removed:
-        ${tags.slice(0, 8).map((t) => html` <span class="tag">${visible(t)}</span>`)}</p>`}`,
+        ${tags.map((t) => html` <span class="tag">${visible(t)}</span>`)}</p>`}`,
   });
   if (!answer) return;
   // Leave the file's address first, so that the page does not request the deleted file.
