@@ -772,6 +772,13 @@ paths:
             replica. Deleting a revision of a configuration requires `admin`, and deleting one of
             its files fails with `config_in_use`.
           schema: {type: boolean, default: false}
+        - name: name
+          in: query
+          description: |
+            If the blob has other file names and is not cached, remove only this name; the
+            content, its tags and its share stay. The status is 404 if the blob lacks the name.
+            Without this parameter, the blob is deleted with all its names.
+          schema: {type: string, minLength: 1, maxLength: 255}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}

@@ -437,6 +437,8 @@ static enum err choose_match(struct cli *c, const json_t *response,
         .peers = json_incref(json_object_get(v, "peers")),
         .is_foreign = json_is_false(json_object_get(response, "from_members")),
         .is_stale = is_stale(response),
+        .is_file_name = strcmp(api_str(response, "level"), "name") == 0,
+        .has_many_names = json_array_size(json_object_get(v, "names")) > 1,
     };
     snprintf(out->hash, sizeof out->hash, "%s", api_str(v, "hash"));
     snprintf(out->name, sizeof out->name, "%s",
@@ -602,14 +604,14 @@ static enum err find_all(struct cli *c, const struct opts *o, size_t from,
 }
 
 enum err resolve_each(struct cli *c, const struct opts *o, size_t from,
-                      const char *verb, cli_each_fn *fn)
+                      const char *verb, resolve_each_fn *fn)
 {
     return resolve_each_with(c, o, from, verb, resolve_hash, fn);
 }
 
 enum err resolve_each_with(struct cli *c, const struct opts *o, size_t from,
                            const char *verb, resolve_fn *resolve,
-                           cli_each_fn *fn)
+                           resolve_each_fn *fn)
 {
     struct named *all = calloc(opts_args(o), sizeof *all);
     enum err first =
@@ -625,7 +627,7 @@ enum err resolve_each_with(struct cli *c, const struct opts *o, size_t from,
 
         if (all[i - from].e != ERR_OK)
             continue;
-        e = fn(c, o, all[i - from].resolved.hash, &em);
+        e = fn(c, o, &all[i - from].resolved, &em);
         if (e == ERR_OK)
             continue;
         cli_complain_about(verb, opts_arg(o, i), e, &em);

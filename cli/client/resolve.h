@@ -14,10 +14,12 @@
 struct resolved {
     char hash[HASH_TEXT_SIZE];
     bool is_collection;
-    char name[256];  /* file name, "" if none is known; not cleaned */
-    json_t *peers;   /* other nodes that have it, or NULL */
-    bool is_foreign; /* `peers` are not members of this node's cluster */
-    bool is_stale;   /* a newer version may exist, or may have existed */
+    char name[256];    /* file name, "" if none is known; not cleaned */
+    json_t *peers;     /* other nodes that have it, or NULL */
+    bool is_foreign;   /* `peers` are not members of this node's cluster */
+    bool is_stale;     /* a newer version may exist, or may have existed */
+    bool is_file_name; /* the word matched `name`, not a tag or a hash */
+    bool has_many_names;
 };
 
 /* Finds the hash that `word` names. A complete hash is copied without a
@@ -55,18 +57,21 @@ void resolve_note_senders(struct cli *c, const char *word,
 ERR_RESULT enum err resolve_local(struct cli *c, const char *word,
                                   struct resolved *out, struct errmsg *em);
 
-/* As cli_each(), with the hash in place of each argument. If any argument is
+/* As cli_each(), with the match in place of each argument. If any argument is
  * ambiguous, `fn` is not called at all. */
+typedef enum err resolve_each_fn(struct cli *c, const struct opts *o,
+                                 const struct resolved *match,
+                                 struct errmsg *em);
 ERR_RESULT enum err resolve_each(struct cli *c, const struct opts *o,
                                  size_t from, const char *verb,
-                                 cli_each_fn *fn);
+                                 resolve_each_fn *fn);
 
 /* As resolve_each(), with `resolve` in place of resolve_hash(). */
 typedef enum err resolve_fn(struct cli *c, const char *word,
                             struct resolved *out, struct errmsg *em);
 ERR_RESULT enum err resolve_each_with(struct cli *c, const struct opts *o,
                                       size_t from, const char *verb,
-                                      resolve_fn *resolve, cli_each_fn *fn);
+                                      resolve_fn *resolve, resolve_each_fn *fn);
 
 /* Name the members in the field `missing` of a response, if there are any. */
 void resolve_note_missing(struct cli *c, const json_t *response);

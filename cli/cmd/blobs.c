@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "cli/client/infile.h"
 #include "cli/client/infile_unpack.h"
+#include "cli/client/legacy.h"
 #include "cli/client/peer.h"
 #include "cli/client/pool.h"
 #include "cli/client/resolve.h"
@@ -445,17 +446,83 @@ static void explain_in_use(struct cli *c, const char *hash, struct errmsg *em)
                 s.folder);
 }
 
-static enum err remove_one(struct cli *c, const struct opts *o,
-                           const char *hash, struct errmsg *em)
+/* `name` is NULL to delete the blob with all its names. */
+static enum err request_removal(struct cli *c, const struct opts *o,
+                                const char *hash, const char *name,
+                                struct errmsg *em)
 {
-    struct thing t = {.method = "DELETE",
+    path_auto_t p = {0};
+
+    path_start(&p, "/api/v1/blobs/");
+    path_segment(&p, hash);
+    path_query(&p, "force", opts_has(o, "force") ? "true" : NULL);
+    path_query(&p, "name", name);
+    return api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
+}
+
+static enum err remove_match(struct cli *c, const struct opts *o,
+                             const struct resolved *match, struct errmsg *em)
+{
+    enum err e = request_removal(c, o, match->hash,
+                                 match->is_file_name ? match->name : NULL, em);
+
+    if (!match->is_file_name || !legacy_lacks_parameter(e, em))
+        return e;
+    if (!match->has_many_names)
+        return request_removal(c, o, match->hash, NULL, em);
+    err_set(em,
+            "The same content has other names, and this node is too old to "
+            "remove only one. `firn rm %.12s` removes all of them.",
+            match->hash);
+    return ERR_CONFLICT;
+}
+
+/* The caller releases the array. It is NULL if the request fails. */
+static json_t *fetch_names(struct cli *c, const char *hash)
+{
+    struct thing t = {.method = "GET",
                       .prefix = "/api/v1/blobs/",
                       .name = hash,
-                      .query = opts_has(o, "force") ? "?force=true" : ""};
-    enum err e = thing_call(c, &t, NULL, NULL, em);
+                      .suffix = "/status"};
+    json_auto_t *blob = NULL;
+
+    (void)!thing_call(c, &t, NULL, &blob, NULL);
+    return json_incref(json_object_get(blob, "names"));
+}
+
+/* Lists the names that remain after a removal, or else those that were removed together. */
+static void note_names(struct cli *c, const struct resolved *match,
+                       const json_t *before)
+{
+    json_auto_t *after = fetch_names(c, match->hash);
+    const json_t *names = after != NULL ? after : before;
+
+    if (after != NULL)
+        cli_note(c,
+                 "Removed only the name %s. The content stays on the node as:",
+                 match->name);
+    else
+        cli_note(c, "Removed the content with all its names:");
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        char clean[sizeof match->name];
+
+        term_clean(name != NULL ? name : "", clean, sizeof clean);
+        cli_note(c, "  %s", clean);
+    }
+}
+
+static enum err remove_one(struct cli *c, const struct opts *o,
+                           const struct resolved *match, struct errmsg *em)
+{
+    json_auto_t *names =
+        match->has_many_names ? fetch_names(c, match->hash) : NULL;
+    enum err e = remove_match(c, o, match, em);
 
     if (strcmp(c->problem, "blob_tagged") == 0)
-        explain_in_use(c, hash, em);
+        explain_in_use(c, match->hash, em);
+    if (e == ERR_OK && json_array_size(names) > 1)
+        note_names(c, match, names);
     return e;
 }
 
@@ -865,7 +932,8 @@ const struct cmd blobs_commands[] = {
      .summary = "remove files and folders from the node",
      .help =
          "Remove files and folders from the node. Anything that has a tag is\n"
-         "kept unless --force is given.",
+         "kept unless --force is given. Content with several file names stays\n"
+         "until you remove its last name, or remove it by its hash or tag.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,

@@ -195,8 +195,9 @@ static enum err print_json(json_t *v, const struct verdict *sum)
 }
 
 static enum err verify_one(struct cli *c, const struct opts *o,
-                           const char *hash, struct errmsg *em)
+                           const struct resolved *match, struct errmsg *em)
 {
+    const char *hash = match->hash;
     json_auto_t *v = NULL;
     enum err e = request_check(c, hash, &v, em);
     struct verdict sum = read_verdict(v);

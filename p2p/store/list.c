@@ -778,6 +778,7 @@ struct remove_op {
     int64_t doubt;        /* the note of REMOVE_DOUBTFUL */
     const struct superseded_value *value; /* of REMOVE_SUPERSEDED; borrowed */
     bool stays;                           /* it is needed */
+    const char *only_name; /* of store_delete_name(), or NULL; borrowed */
     bool has_files;
     uint64_t number; /* of its note in sweep.h, if is_noted */
     bool is_noted;
@@ -923,6 +924,42 @@ static enum err delete_rows(struct job *j, struct db *db)
     return e == ERR_OK ? delete_row(op, db, &row) : e;
 }
 
+/* ERR_CONFLICT: a tag, a collection or a document refers to the blob. */
+static enum err check_unreferenced(struct remove_op *op, struct db *db)
+{
+    bool is_named = false;
+    enum err e = tag_rows_of(db, &op->hash, &op->tags, &op->tags_len);
+
+    if (e == ERR_OK)
+        e = refs_find(db, &op->hash, &is_named);
+    return e == ERR_OK && (is_named || op->tags_len > 0) ? ERR_CONFLICT : e;
+}
+
+static enum err delete_name(struct job *j, struct db *db)
+{
+    struct remove_op *op = to_remove(j);
+    bool has_name = false;
+    struct slice *names;
+    struct row row;
+    size_t len;
+    enum err e = name_rows_of(db, &op->hash, &names, &len);
+
+    for (size_t i = 0; i < len; i++)
+        has_name |= names[i].len == strlen(op->only_name) &&
+                    memcmp(names[i].ptr, op->only_name, names[i].len) == 0;
+    free(names);
+    if (e == ERR_OK)
+        e = has_name ? row_get(db, &op->hash, &row) : ERR_NOT_FOUND;
+    if (e != ERR_OK)
+        return e;
+    op->stays = len > 1 && row.owner != ROW_CACHED;
+    if (!op->stays)
+        return op->force ? ERR_EXISTS : delete_rows(j, db);
+    if (!op->force)
+        e = check_unreferenced(op, db);
+    return e == ERR_OK ? version_delete_name(db, &op->hash, op->only_name) : e;
+}
+
 /* Somebody has added the blob as a by-product meanwhile. ERR_CONFLICT */
 static enum err stay_cached(struct db *db, const struct hash *h,
                             const struct row *old)
@@ -1033,7 +1070,8 @@ static void remove_entered(struct job *j)
     }
     if (b != NULL)
         b->is_leaving = true;
-    job_db_write(j, steps[op->kind], rows_gone);
+    job_db_write(j, op->only_name != NULL ? delete_name : steps[op->kind],
+                 rows_gone);
 }
 
 /* NULL when it was answered already. */
@@ -1072,6 +1110,18 @@ void store_delete(struct store *s, const struct hash *h, bool force,
 
     if (op == NULL)
         return;
+    op->force = force;
+    start_remove(op);
+}
+
+void store_delete_name(struct store *s, const struct hash *h, const char *name,
+                       bool force, store_done_fn *done, void *arg)
+{
+    struct remove_op *op = new_remove(s, REMOVE_ASKED, h, done, arg);
+
+    if (op == NULL)
+        return;
+    op->only_name = name;
     op->force = force;
     start_remove(op);
 }

@@ -326,6 +326,35 @@ enum err version_delete_tag(struct db *db, const struct store_tag *tag)
     return db_done(db, st);
 }
 
+static enum err note_name_removal(struct db *db, const struct hash *h,
+                                  const char *name)
+{
+    struct store_match m = {.item.hash = *h};
+    enum err e = version_of_name(db, name, &m);
+
+    if (e == ERR_OK && m.version.origin == NAME_OWN)
+        e = note_removal(db, name, h, m.version.added_ms);
+    return e;
+}
+
+enum err version_delete_name(struct db *db, const struct hash *h,
+                             const char *name)
+{
+    static const char sql[] = "DELETE FROM names WHERE hash = ?1 AND name = ?2";
+    sqlite3_stmt *st = NULL;
+    enum err e = note_name_removal(db, h, name);
+
+    if (e == ERR_OK)
+        e = db_err(db, sqlite3_prepare_v2(db->sql, sql, -1, &st, NULL));
+    if (e != ERR_OK)
+        return e;
+    db_bind_hash(st, 1, h);
+    sqlite3_bind_blob(st, 2, name, (int)strlen(name), SQLITE_STATIC);
+    e = db_done(db, st);
+    sqlite3_finalize(st);
+    return e;
+}
+
 enum err version_remove_names(struct db *db, const struct hash *h)
 {
     struct slice *names;
@@ -333,13 +362,10 @@ enum err version_remove_names(struct db *db, const struct hash *h)
     enum err e = name_rows_of(db, h, &names, &len);
 
     for (size_t i = 0; i < len && e == ERR_OK; i++) {
-        struct store_match m = {.item.hash = *h};
         char name[STORE_NAME_MAX + 1] = "";
 
         memcpy(name, names[i].ptr, names[i].len);
-        e = version_of_name(db, name, &m);
-        if (e == ERR_OK && m.version.origin == NAME_OWN)
-            e = note_removal(db, name, h, m.version.added_ms);
+        e = note_name_removal(db, h, name);
     }
     free(names);
     /* An unreadable name must not prevent the deletion. */

@@ -56,7 +56,7 @@ ROUTE("GET", V1 "/blobs/{hash}", "getBlob", "download fetch follow timeout",
       BODY_NONE, SCOPE_BLOBS_READ, handle_blob_get)
 ROUTE("PUT", V1 "/blobs/{hash}", "putBlobVerified", "tag name name_b64 keep",
       BODY_UPLOAD, SCOPE_BLOBS_WRITE, handle_upload, .forwarded = WRITE_ALLOWED)
-ROUTE("DELETE", V1 "/blobs/{hash}", "deleteBlob", "force", BODY_NONE,
+ROUTE("DELETE", V1 "/blobs/{hash}", "deleteBlob", "force name", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_blob_delete, .forwarded = WRITE_ALLOWED)
 ROUTE("GET", V1 "/blobs/{hash}/status", "getBlobStatus", "", BODY_NONE,
       SCOPE_BLOBS_READ, handle_blob_status)

@@ -26,6 +26,7 @@
 #include "server/http/server.h"
 #include "store/blob_check.h"
 #include "store/store.h"
+#include "store/versions.h"
 
 /* ---- list items ---------------------------------------------------------*/
 
@@ -167,6 +168,7 @@ struct blob_delete_job {
     struct http_job job;
     struct hash hash;
     bool force;
+    char only_name[STORE_NAME_MAX + 1]; /* "": the blob with all its names */
     /* ---- */
     char image[COPIES_REF_SIZE];         /* that needs it; "": none */
     char configuration[IMAGE_NAME_SIZE]; /* likewise */
@@ -385,6 +387,16 @@ static void on_deleted(enum err e, void *arg)
     job_finish(&del->job, e);
 }
 
+static void on_name_deleted(enum err e, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (e == ERR_EXISTS && del->force && job_is_open(&del->job))
+        store_stat(del->job.node->store, &del->hash, delete_if_allowed, del);
+    else
+        on_deleted(e, del);
+}
+
 static void note_hold(const struct hold_query *q, const char *name,
                       const char *argument)
 {
@@ -403,9 +415,9 @@ static void delete_row(enum err e, const struct store_item *items, size_t len,
     if (e == ERR_OK && items->names_len > 0 && job_is_open(&del->job))
         snprintf(del->name, sizeof del->name, "%.*s", (int)items->names[0].len,
                  (const char *)items->names[0].ptr);
-    if (del->force)
+    if (del->force && del->only_name[0] == '\0')
         delete_if_allowed(e, items, len, more, del);
-    else if (e == ERR_OK && job_is_open(&del->job) &&
+    else if (e == ERR_OK && !del->force && job_is_open(&del->job) &&
              del->job.daemon->holds != NULL &&
              holds_query(del->job.daemon->holds,
                          &(struct hold_query){.hash = &del->hash,
@@ -413,10 +425,13 @@ static void delete_row(enum err e, const struct store_item *items, size_t len,
                                               .arg = del}) &
                  BLOCKS_RM)
         on_deleted(ERR_CONFLICT, del);
-    else if (e == ERR_OK || e == ERR_NOT_FOUND)
-        store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
-    else
+    else if (e != ERR_OK && e != ERR_NOT_FOUND)
         job_finish(&del->job, e);
+    else if (del->only_name[0] != '\0')
+        store_delete_name(del->job.node->store, &del->hash, del->only_name,
+                          del->force, on_name_deleted, del);
+    else
+        store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
 }
 
 /* Not even force deletes a single file of a revision, because the node would still report its
@@ -650,7 +665,7 @@ static void delete_answered(struct call *c)
 {
     const struct blob_delete_job *del = c->job;
 
-    call_name_object(c, del->name);
+    call_name_object(c, del->only_name[0] != '\0' ? del->only_name : del->name);
     if (del->job.err == ERR_OK)
         reply_no_content(c);
     else if (del->configuration[0] != '\0')
@@ -682,8 +697,13 @@ void handle_blob_delete(struct call *c)
     struct blob_delete_job *del = call_job(c, sizeof *del, delete_run, NULL);
 
     if (del == NULL || !read_hash(c, c->args[0], &del->hash) ||
-        !read_flag(c, "force", &del->force))
+        !read_flag(c, "force", &del->force) ||
+        !read_text_param(c, "name", del->only_name, sizeof del->only_name))
         return;
+    if (uri_param(&c->uri, "name") != NULL && del->only_name[0] == '\0') {
+        reply_invalid(c, "?name", "the value must be a file name of the blob");
+        return;
+    }
     if (del->force && del->job.timeout_ms != 0)
         del->job.timeout_ms += COPIES_CONFIRM_MS;
     call_run_any(c, delete_answered);

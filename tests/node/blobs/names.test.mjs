@@ -129,3 +129,62 @@ test('?download saves the blob under its name', async () => {
     /^attachment; filename="Disk _mlaut.img"; filename\*=UTF-8''Disk%20%C3%9Cmlaut.img$/);
   assert.match(await disposition('?download=mine'), /filename="mine"/);
 });
+
+test('removing one of several names', async (t) => {
+  const addAs = async (...names) => {
+    let hash;
+    for (const name of names) hash = await add(`content of ${names[0]}`, `name=${name}`);
+    return hash;
+  };
+  const namesOf = async (hash) => (await node.call('GET', `/api/v1/blobs/${hash}/status`)).body.names?.sort();
+
+  await t.test('keeps the content until the last name is removed', async () => {
+    for (const force of [[], ['--force']]) {
+      const hash = await addAs('orig', 'orig.bak');
+      assert.match((await node.succeed(['rm', ...force, 'orig.bak'])).err, /stays on the node as:\n {2}orig\n/);
+      assert.equal((await node.succeed(['get', 'orig', '-o', '-'])).out, 'content of orig');
+      assert.deepEqual(await namesOf(hash), ['orig']);
+      assert.equal((await node.succeed(['rm', ...force, 'orig'])).err, '');
+      assert.equal(await namesOf(hash), undefined);
+    }
+  });
+
+  await t.test('keeps the order of versions', async () => {
+    const draft = await add('draft', 'name=offer');
+    await add('draft', 'name=offer.old');
+    await addAs('offer', 'offer.copy');
+    await node.succeed(['rm', 'offer.copy', 'offer.old']);
+    assert.equal((await node.succeed(['get', 'offer', '-o', '-'])).out, 'content of offer');
+    assert.deepEqual(await namesOf(draft), ['offer']);
+  });
+
+  await t.test('all names, or the hash, remove the content', async () => {
+    for (const words of [() => ['a', 'b'], (hash) => [hash], (hash) => [hash.slice(0, 12)]]) {
+      const hash = await addAs('a', 'b');
+      await node.succeed(['rm', ...words(hash)]);
+      assert.equal(await namesOf(hash), undefined);
+    }
+  });
+
+  await t.test('a cached file is removed with all its names', async () => {
+    const hash = await addAs('c&keep=cache', 'd&keep=cache');
+    await node.succeed(['rm', 'c']);
+    assert.equal(await namesOf(hash), undefined);
+  });
+
+  await t.test('a repeated or empty name removes nothing', async () => {
+    const hash = await addAs('e', 'f');
+    for (const [name, status] of [['f', 204], ['f', 404], ['f&force=true', 404], ['', 400]])
+      assert.equal((await node.call('DELETE', `/api/v1/blobs/${hash}?name=${name}`)).status, status);
+    assert.deepEqual(await namesOf(hash), ['e']);
+  });
+
+  await t.test('a tag requires --force, and a removal by tag lists the names', async () => {
+    const hash = await addAs('g&tag=kept', 'h', 'i');
+    await node.fails(['rm', 'i'], 1, /--force/);
+    await node.succeed(['rm', '--force', 'i']);
+    assert.deepEqual(await namesOf(hash), ['g', 'h']);
+    assert.match((await node.succeed(['rm', '--force', 'kept'])).err, /all its names:\n( {2}[gh]\n){2}$/);
+    assert.equal(await namesOf(hash), undefined);
+  });
+});

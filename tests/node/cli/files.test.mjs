@@ -260,4 +260,7 @@ test('the commands work with a released node', { skip: released.skip }, async ()
   assert.equal((await fields(old, ['shares']))[0].at(-1), 'motd.txt');
   await old.succeed(['shares', '--revoke', 'motd.txt']);
   assert.equal((await old.succeed(['shares'])).out, '');
+  await old.succeed(['rm', 'motd.txt']);
+  for (const name of ['orig', 'copy']) await old.api('POST', `/blobs?name=${name}`, { body: 'same' });
+  await old.fails(['rm', 'copy'], code.failed, /has other names/);
 });
