@@ -388,6 +388,9 @@ static enum err hold_tag(struct job *j, struct db *db)
     r->had_old = tag_row_get(db, r->tag.name, &r->old) == ERR_OK;
     if (r->had_old && !r->may_move && !hash_equal(&r->old.hash, &r->tag.hash))
         return ERR_MISMATCH;
+    /* Every store has the empty blob, so no download creates its row. */
+    if (e == ERR_NOT_FOUND && hash_equal(&r->tag.hash, &HASH_EMPTY))
+        return put_tag(db, &r->tag);
     return e == ERR_OK ? tag_row_hold(db, &r->tag) : e;
 }
 

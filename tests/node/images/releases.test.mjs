@@ -95,6 +95,20 @@ describe('rollouts', { concurrency: 3 }, () => {
     assert.ok(readFileSync(fileOf(host, hash)).equals(readFileSync(fileOf(source, hash))));
   });
 
+  test('an empty image causes a warning, and blocks neither a rollout nor a drain', async (t) => {
+    const [other, source] = await startCluster(t, 2);
+    await admit(source, await startNode(t), '--consumer');
+    const file = join(tempDir(t), 'disk.raw');
+    writeFileSync(file, '');
+    const { err } = await source.succeed(['images', 'add', 'os:1', file, '--copies', '2']);
+    assert.match(err, /warning: the image is empty/);
+    assert.doesNotMatch(err, /no second member/);
+    await source.succeed(['images', 'promote', 'os:1', 'stable']);
+    await source.succeed(['images', 'rollout', 'os:stable', '--all', '--wait']);
+    await source.succeed(['images', 'copies', 'os:1', '1']);
+    await other.succeed(['cluster', 'remove', '--drain', source.id]);
+  });
+
   test('a rule stays in the background until --foreground', async (t) => {
     const [node] = await startCluster(t, 1);
     const rollout = ['images', 'rollout', 'os:stable'];

@@ -494,7 +494,7 @@ TEST(cache, what_a_tag_holds_stays_as_long_as_that)
     hold(&f, "h", &held, ERR_OK);
     hold(&f, "b1", &both, ERR_OK);
     hold(&f, "b2", &both, ERR_OK);
-    hold(&f, "x", &HASH_EMPTY, ERR_NOT_FOUND);
+    hold(&f, "x", &(struct hash){{1}}, ERR_NOT_FOUND);
     store_get_stats(f.store, &st);
     CHECK_EQ_U64(st.cached, 0);
     CHECK_ERR(make_room(&f, 2 * MIB), ERR_NO_SPACE);
