@@ -110,7 +110,8 @@ function remembers(pid, text) {
   const memory = openSync(`/proc/${pid}/mem`, 'r');
   try {
     return readFileSync(`/proc/${pid}/maps`, 'utf8').split('\n').some((line) => {
-      const [, from, to] = /^(\w+)-(\w+) rw/.exec(line) ?? [];
+      // A sender maps the file. Its heap has the text only by chance.
+      const [, from, to] = /^(\w+)-(\w+) (?:rw|r--s)/.exec(line) ?? [];
       if (from === undefined) return false;
       const size = parseInt(to, 16) - parseInt(from, 16);
       if (size > 1e9) return false; // reserved, as by a sanitizer
@@ -137,8 +138,9 @@ test('a relaying node forwards the bytes and never sees the plaintext',
     await until('a and c are connected', async () => await a.isConnectedTo(c.id));
     const text = 'a line that only the two ends may read\n';
     const { hash } = await c.addBytes(Buffer.from(text.repeat(500_000)));
-    const { id } = await a.startTransfer({ hash, peers: [c.id], max_bps: 5_000_000 });
-    await until('b passes them', async () => (await a.transfer(id)).bytes_done > 8_000_000);
+    // The transfer must outlast the search.
+    const { id } = await a.startTransfer({ hash, peers: [c.id], max_bps: 500_000 });
+    await until('b passes them', async () => (await a.transfer(id)).bytes_done > 2_000_000);
     const found = [a, b, c].map((node) => remembers(node.pid, text));
     assert.deepEqual(found, [true, false, true]);
   });
