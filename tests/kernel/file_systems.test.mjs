@@ -94,6 +94,8 @@ async function testReleases(t, { volume, origin, host }) {
     const vm = await NbdClient.open(own, host.socket, 'web:2');
     const freeSpace = volume.fill();
     try {
+      // fill() can block this process until the nodes have closed its idle connections.
+      await until('the host responds', () => host.call('GET', '/livez').catch(() => false));
       await assert.rejects(host.addBytes(randomBytes(20_000)), { status: 507 });
       const { code, out, err } = await origin.cli(promote(image.ref));
       assert.notEqual(code, 0);
