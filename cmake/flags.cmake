@@ -76,4 +76,9 @@ endif()
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_C_COMPILER_LAUNCHER)
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
+  # With relative paths, all clones share the objects of their test builds.
+  if(FIRN_TESTS AND NOT CMAKE_BUILD_TYPE STREQUAL "Release")
+    list(PREPEND CMAKE_C_COMPILER_LAUNCHER
+      env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)
+  endif()
 endif()
