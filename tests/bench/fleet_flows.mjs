@@ -4,7 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { Deployment } from '../node/lib/deployment.mjs';
+import { GrowingFleet } from '../node/lib/growing_fleet.mjs';
 import { mapLimited } from '../node/lib/fleet.mjs';
 import { scoped } from '../node/lib/scope.mjs';
 import { createLan } from './lan.mjs';
@@ -47,7 +47,7 @@ async function integrateFlows(observer, release) {
 /** @param {number} count of consumers */
 const measureRelease = (count) => scoped(async (scope) => {
   const hosts = await createLan(scope, MEMBERS + count, () => MBIT);
-  const fleet = await Deployment.create(scope, MEMBERS, { hosts, ms: LIMIT_MS });
+  const fleet = await GrowingFleet.create(scope, MEMBERS, { hosts, ms: LIMIT_MS });
   await fleet.join(count);
   const [observer] = fleet.members;
   const readCounters = () => mapLimited(hosts, 2, async (host) => ({ sent: await host.sent(), carried: await host.carried() }));

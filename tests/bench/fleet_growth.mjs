@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { openBrowser, openPage } from '../node/lib/browser.mjs';
-import { Deployment } from '../node/lib/deployment.mjs';
+import { GrowingFleet } from '../node/lib/growing_fleet.mjs';
 import { bytesOf, cpuOf, givePriority, processesOf, untilEach } from '../node/lib/fleet.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { until } from '../node/lib/wait.mjs';
@@ -117,7 +117,7 @@ async function runSteps(scope, count, { steps = STEPS, priority }) {
   const hosts = await createLan(scope, count, () => undefined);
   // bytesOf() counts only IPv4.
   for (const host of hosts) await host.ip('-6', 'address', 'flush', 'dev', 'eth0');
-  const fleet = await Deployment.create(scope, MEMBERS, { hosts, ms: LIMIT_MS });
+  const fleet = await GrowingFleet.create(scope, MEMBERS, { hosts, ms: LIMIT_MS });
   const [image, folder, costs] = [randomBytes(SIZE), tempDir(scope), {}];
   const step = async (name, run, uncountedMs = 0) => {
     costs[name] = await measure(fleet, run);

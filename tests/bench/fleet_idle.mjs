@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { Deployment } from '../node/lib/deployment.mjs';
+import { GrowingFleet } from '../node/lib/growing_fleet.mjs';
 import { cpuOf, processesOf } from '../node/lib/fleet.mjs';
 import { scoped } from '../node/lib/scope.mjs';
 import { untilIdle } from './fleet.mjs';
@@ -40,7 +40,7 @@ async function measureWindow({ members, consumers }) {
 /** Returns the values of all windows for each column. */
 const measureBuild = (build, count) => scoped(async (scope) => {
   Object.assign(process.env, { FIRND: join(build, 'firnd'), FIRN: join(build, 'firn') });
-  const fleet = await Deployment.create(scope, MEMBERS, { hosts: await createLan(scope, count, () => undefined), ms: LIMIT_MS });
+  const fleet = await GrowingFleet.create(scope, MEMBERS, { hosts: await createLan(scope, count, () => undefined), ms: LIMIT_MS });
   await fleet.join(count - MEMBERS);
   await untilIdle([...fleet.members, ...fleet.consumers]);
   await sleep(SETTLE_MS);

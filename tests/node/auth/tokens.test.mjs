@@ -8,6 +8,7 @@ import { test } from 'node:test';
 
 import { firn, succeed } from '../lib/cli.mjs';
 import { startNode } from '../lib/cluster.mjs';
+import { Deployment, hostsMissing } from '../lib/deployment.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { impliedBy, HOST, LISTEN, noHost as skip } from '../lib/login.mjs';
 import { operations, ownerOnly } from '../lib/operations.mjs';
@@ -68,17 +69,26 @@ test('the port accepts remote clients once a token exists', { skip }, async (t) 
   assert.equal((await node.api('GET', '/tokens')).items[0].name, 'for operator');
 });
 
-test('a blob is uploaded and downloaded over TLS, and a refused upload ends', { skip }, async (t) => {
-  const { tokens } = await open(t, 'operator', 'viewer');
+test('a blob is uploaded and downloaded over TLS, and a refused upload ends', { skip: hostsMissing }, async (t) => {
+  const site = await Deployment.start(t, { consumers: ['hazel'] });
+  const { members: [atlas, birch], consumers: [hazel] } = site;
+  const operator = site.remote(birch, await site.newToken('writer', '--scope', 'operator'));
+  const viewer = site.remote(birch, await site.newToken('reader', '--scope', 'viewer'));
   const bytes = Buffer.alloc(3_000_000, 'firn ');
-  const added = await call('POST', '/api/v1/blobs', { token: tokens.operator, body: bytes });
+  const added = await operator.call('POST', '/api/v1/blobs', { body: bytes });
   assert.equal(added.status, 201);
-  const { hash } = JSON.parse(added.body);
-  const got = await call('GET', `/api/v1/blobs/${hash}`, { token: tokens.viewer });
-  assert.equal(got.body, bytes.toString());
-  const refused = await call('POST', '/api/v1/blobs', { token: tokens.viewer, body: bytes });
+  assert.ok(bytes.equals(await viewer.api('GET', `/blobs/${added.body.hash}`)));
+  const refused = await viewer.call('POST', '/api/v1/blobs', { body: bytes });
   assert.equal(refused.status, 403);
-  assert.match(refused.body, /blobs:write/);
+  assert.match(refused.body.detail, /blobs:write/);
+
+  const line = await until('the refusal is in the audit log', async () => (await birch.api('GET', '/audit?refused=true')).items[0]);
+  assert.deepEqual([line.name, line.address], ['reader', site.address]);
+  assert.equal(JSON.parse(await site.admin.curl('/api/v1/nodes/hazel/api/v1/node')).id, hazel.id);
+  await assert.rejects(site.remote(atlas, 'wrong').curl('/api/v1/node'), /error: 401/);
+  await assert.rejects(site.remote(hazel).curl('/livez'), { code: 7 }, 'a consumer opens no port');
+  await hazel.killAndRestart();
+  assert.match((await hazel.ns.run('curl', ['-sf', '--noproxy', '*', '-w', '%{http_code}', `http://${hazel.http}/api/v1/node`])).stdout, /^401$/);
 });
 
 test('each route requires the scope that openapi.yaml specifies', { skip }, async (t) => {

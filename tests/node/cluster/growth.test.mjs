@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { countersOf, Deployment } from '../lib/deployment.mjs';
+import { countersOf, GrowingFleet } from '../lib/growing_fleet.mjs';
 import { until } from '../lib/wait.mjs';
 
 const [FEW, MANY] = [3, 12];
@@ -13,7 +13,7 @@ const medianOf = (counters, name) => counters.map((c) => c[name]).sort((a, b) =>
 
 test(`fleets of ${FEW} and ${MANY} consumers`, async (t) => {
   // Both fleets run for the same time and under the same load, so periodic messages count equally.
-  const fleets = [await Deployment.create(t, 1), await Deployment.create(t, 1)];
+  const fleets = [await GrowingFleet.create(t, 1), await Deployment.create(t, 1)];
   await Promise.all([FEW, MANY].map((count, i) => fleets[i].join(count)));
   await Promise.all(fleets.map(async (fleet) => {
     await fleet.addVersion(Buffer.alloc(4096, 1));

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { Deployment } from '../lib/deployment.mjs';
+import { GrowingFleet } from '../lib/growing_fleet.mjs';
 import { processesOf } from '../lib/fleet.mjs';
 import { leaderOf } from '../lib/kv.mjs';
 import { until } from '../lib/wait.mjs';
@@ -17,7 +17,7 @@ async function suspend(nodes, ms) {
 }
 
 test('late voters replace only a leader that has died', async (t) => {
-  const fleet = await Deployment.create(t, 3);
+  const fleet = await GrowingFleet.create(t, 3);
   await fleet.join(6);
   const leader = await leaderOf(fleet.members);
   const followers = fleet.members.filter((node) => node !== leader);

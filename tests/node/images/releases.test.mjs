@@ -10,9 +10,9 @@ import { code } from '../lib/cli.mjs';
 import { addMember, admit, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
+import { Deployment } from '../lib/deployment.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
-import { newPublisher } from '../lib/signing.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { fileOf } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -122,20 +122,17 @@ describe('rollouts', { concurrency: 3 }, () => {
   });
 
   test('a signed release reaches consumers before its channel moves, with the token of a job', async (t) => {
-    const ci = newPublisher(t);
-    const trust = `--trust.publishers=${ci.entry('web')}`;
-    const hosts = await Promise.all(['web1', 'web2'].map((name) => addHost(t, name, 'web', trust)));
-    const token = await hub.newToken('ci', 'images:read', 'images:write', 'configs:publish');
-    const env = { FIRN_TOKEN: token, FIRN_SIGNING_KEY: ci.text };
-    const job = (...args) => hub.succeed(['images', ...args], { env });
+    const { job: ci, publisher, members: [atlas, birch], consumers: hosts } = await Deployment.start(t,
+      { consumers: ['web1', 'web2'], nodes: { atlas: { args: ['--trust.publishers='] } } });
+    const job = (...args) => ci.succeed(['images', ...args], { env: { FIRN_SIGNING_KEY: publisher.text } });
     const add = async (version) => {
       const file = join(tempDir(t), 'disk.raw');
       writeFileSync(file, randomBytes(200_000));
       await job('add', `web:${version}`, file);
-      return hub.api('GET', `/images/web/${version}`);
+      return ci.api('GET', `/images/web/${version}`);
     };
 
-    assert.match((await job('rollout', 'web:stable', '--where', 'role=web')).err, /role=web \(2 now\)/);
+    assert.match((await job('rollout', 'web:stable', '--where', 'role=hv')).err, /role=hv \(2 now\)/);
     const first = await add(1);
     assert.match((await job('promote', 'web:1', 'stable', '--preload')).err, /2 of 2 targets have web:1/);
     const second = await add(2);
@@ -144,7 +141,7 @@ describe('rollouts', { concurrency: 3 }, () => {
     await until('a host learns of the completion', async () => await hosts[0].metric('firn_rollouts{state="completed"}') > 0);
     assert.doesNotMatch(await hosts[0].output(['logs']), /web:stable: completed/, 'its time is unknown');
     for (const host of hosts) assert.deepEqual(await tagsOf(host), { current: second.hash, previous: first.hash });
-    assert.equal((await hub.api('GET', '/images/web/2/placement')).online, 1, 'a copy is no replica');
+    assert.equal((await ci.api('GET', '/images/web/2/placement')).online, 1, 'a copy is no replica');
     assert.match(await hosts[0].output(['ls', '--why', second.hash]), /firn images rollout --remove web:stable/);
 
     // A rollback needs no download, so it works during a pause.
@@ -154,19 +151,20 @@ describe('rollouts', { concurrency: 3 }, () => {
     await job('rollout', 'web:stable', '--resume');
     await job('rollback', 'web:stable', '--wait');
     await job('rollback', 'web:stable', '--wait');
-    assert.match((await job('rollout')).out, /^web:stable\t1\tcompleted\t2\/2\trole=web$/m);
-    await hub.untilLogged(/rollout web:stable: started: Delivering web:2 to 2 targets/);
+    assert.match((await job('rollout')).out, /^web:stable\t1\tcompleted\t2\/2\trole=hv$/m);
+    await atlas.untilLogged(/rollout web:stable: started: Delivering web:2 to 2 targets/);
 
-    // The hosts have the version, but not the right to use it.
-    const { err } = await hub.fails(['images', 'promote', 'web:2', 'stable', '--wait'], code.failed, /web[12]: it refuses/);
+    // The hosts have the version, but not the right to use it. Only atlas accepts an unsigned move.
+    await birch.fails(['images', 'promote', 'web:2', 'stable'], code.failed, /not signed/);
+    const { err } = await atlas.fails(['images', 'promote', 'web:2', 'stable', '--wait'], code.failed, /web[12]: it refuses/);
     assert.match(err, /warning: web was signed before.* will ignore it, and keep web:1\. Give the key/);
-    await hub.untilLogged(/rollout web:stable: failed/);
-    assert.equal(await hub.metric('firn_rollout_stuck{rollout="web:stable"}'), 1);
+    await atlas.untilLogged(/rollout web:stable: failed/);
+    assert.equal(await atlas.metric('firn_rollout_stuck{rollout="web:stable"}'), 1);
     await hosts[0].fails(['images', 'rollout', 'web:stable', '--remove'], code.failed, /consumer/);
 
     await job('rollout', 'web:stable', '--remove');
     await until('the copies are released', async () => Object.keys(await tagsOf(hosts[0])).length === 0);
-    await hub.fails(['images', 'promote', 'web:1', 'stable', '--wait'], code.notFound, /has no rollout[^]*not moved/);
+    await atlas.fails(['images', 'promote', 'web:1', 'stable', '--wait'], code.notFound, /has no rollout[^]*not moved/);
   });
 
   test('thirty releases reach hosts with space for three, while hosts join, restart and go offline', async (t) => {

@@ -16,12 +16,13 @@ export const code = {
   cancelled: 7, notDelivered: 8, outcomeUnknown: 9,
 };
 
-/** Start `firn ARGS`; `.done` gives { code, signal, out, err }. `client`: instead of $FIRN. */
-export function start(args, { url, input, env = {}, cwd, client = process.env.FIRN } = {}) {
+/** Start `firn ARGS`; `.done` gives { code, signal, out, err }. `client`: instead of $FIRN.
+ * `ns`: the network namespace to run in. `hostEnv`: variables that `env` adds to. */
+export function start(args, { url, input, env = {}, hostEnv, ns, cwd, client = process.env.FIRN } = {}) {
   if (!client) throw new Error('FIRN must name the client');
-  const child = guard(spawn(client, args, {
+  const child = guard(spawn(...ns?.enter(client, args) ?? [client, args], {
     cwd,
-    env: { ...process.env, ...cacheEnv, FIRN_URL: url ?? '', ...env },
+    env: { ...process.env, ...cacheEnv, ...hostEnv, FIRN_URL: url ?? '', ...env },
     stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
   }));
   recordRun([program, ...args], child);
@@ -111,8 +112,8 @@ export class Client {
 
   /** Run a command on a terminal: see onTerminal(). */
   terminal(args, options) {
-    const { url, env, ...rest } = this.#with(options);
-    return onTerminal([program, ...args], { ...rest, env: { ...cacheEnv, FIRN_URL: url, ...env } });
+    const { url, env, hostEnv, ...rest } = this.#with(options);
+    return onTerminal([program, ...args], { ...rest, env: { ...cacheEnv, ...hostEnv, FIRN_URL: url, ...env } });
   }
 }
 

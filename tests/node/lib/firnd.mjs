@@ -100,7 +100,7 @@ export class Firnd extends Client {
   static async start(scope, { dir, args = [], env = {}, discovery = [],
     cluster = randomUUID(), ns, http, shell, program, listen, cli, relay,
     cores = Number(process.env.CORES ?? 0) } = {}) {
-    const node = new Firnd(undefined, cli);
+    const node = new this(undefined, cli);
     node.#cores = cores;
     node.#ns = ns;
     node.#shell = shell;
@@ -292,12 +292,13 @@ export class Firnd extends Client {
 
   /** Start again over the same folder, after stop() or kill9(). `samePort`:
    * where others knew it to be, as a node with a fixed port does. `program`:
-   * another version of the daemon. `sameHttp`: running clients can reconnect. */
-  async restart({ samePort = false, sameHttp = false, program = this.#program } = {}) {
+   * another version of the daemon. `sameHttp`: running clients can reconnect.
+   * `http`: the value of http.listen. */
+  async restart({ samePort = false, sameHttp = false, program = this.#program, http } = {}) {
     if (this.isRunning) throw new Error('it is running');
     this.#program = program;
     if (samePort) this.#listen = this.p2p[0];
-    await this.#launch(sameHttp ? this.http : undefined);
+    await this.#launch(sameHttp && !http ? this.http : http);
   }
 
   async stopAndRestart(options) {

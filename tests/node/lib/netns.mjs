@@ -19,6 +19,7 @@
 //     Netns.create(t, label)      one without a cable; only its own loopback
 //     Netns.pair(t)               two, joined by one cable
 //     Netns.lan(t, n)             n, at one switch (a bridge in one more)
+//     Netns.localSwitch(t)        a switch at which this process is a host too
 //     Netns.cable(a, b, options)  one more cable between two
 //     Netns.wan(a, b, options)    the same with delay, loss, a rate: the options
 //                                 of tests/tools/wan_link.c, whose path is in
@@ -77,6 +78,7 @@ const execFileAsync = promisify(execFile);
 const START_MS = STEP_MS / 3;
 const LOG_KEPT = 64 * 1024;
 const NETWORK = '10.77'; // each cable of a test is one /24 of it
+const LOCAL_NETWORK = '10.78'; // the same for each local switch
 
 // Programs for administrators are not in the path of every user.
 const PATH = `${process.env.PATH ?? ''}:/usr/sbin:/sbin:/usr/local/sbin`;
@@ -84,6 +86,7 @@ const PATH = `${process.env.PATH ?? ''}:/usr/sbin:/sbin:/usr/local/sbin`;
 // Names of namespaces that are removed when this process ends.
 const existing = new Set();
 let made = 0;
+let switches = 0;
 
 process.on('exit', () => {
   for (const name of existing) deleteNamespace(name);
@@ -200,6 +203,23 @@ async function end(child, signal) {
   await within(START_MS, `${child.spawnfile} ends`, ended);
 }
 
+/**
+ * @param {string} path a Unix socket, which all namespaces see
+ * @returns {Promise<string>} an "ip:port" of this process's loopback that leads to the socket
+ */
+export async function reachSocket(scope, path) {
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, (from) => {
+    const to = createConnection({ path, allowHalfOpen: true });
+    from.on('error', () => to.destroy()).on('close', () => to.destroy());
+    to.on('error', () => from.destroy()).on('close', () => from.destroySoon());
+    from.pipe(to);
+    to.pipe(from);
+  });
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  scope.after(() => server.close());
+  return `127.0.0.1:${server.address().port}`;
+}
+
 export class Netns {
   #scope;
   #dir;
@@ -253,6 +273,30 @@ export class Netns {
     }
     all.bridge = bridge;
     return all;
+  }
+
+  /**
+   * A switch in this process's own namespace, which must be that of tests/node/isolated. Each switch
+   * has its own subnet.
+   * @returns {Promise<{address: string, addHost(label: string): Promise<Netns>}>} `address` is this process's
+   */
+  static async localSwitch(scope) {
+    const number = ++switches;
+    const [bridge, subnet] = [`switch${number}`, `${LOCAL_NETWORK}.${number}`];
+    const address = `${subnet}.254`;
+    let ports = 0;
+    // Without a MAC address of its own, a bridge changes it when a port is added.
+    await ip('link', 'add', bridge, 'address', `02:00:00:00:00:${number.toString(16)}`, 'up', 'type', 'bridge');
+    scope.after(() => ip('link', 'delete', bridge));
+    await ip('address', 'add', `${address}/24`, 'dev', bridge);
+    async function addHost(label) {
+      const port = ++ports;
+      const ns = await Netns.create(scope, label);
+      await ip('link', 'add', `${bridge}p${port}`, 'master', bridge, 'up', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', ns.name);
+      await ns.#attach('eth0', `${subnet}.${port}/24`);
+      return ns;
+    }
+    return { address, addHost };
   }
 
   /** One more cable: eth0, eth1, ... at each end. `subnet` 0 to 255 is that
@@ -311,6 +355,11 @@ export class Netns {
     return ['ip', ['netns', 'exec', this.name, program, ...args]];
   }
 
+  /** Like command(), but the program shares this process's mounts. */
+  enter(program, args = []) {
+    return ['nsenter', [`--net=/run/netns/${this.name}`, program, ...args]];
+  }
+
   spawn(program, args = [], options = {}) {
     const env = { ...process.env, PATH, ...this.env, ...options.env };
     const child = guard(spawn(...this.command(program, args),
@@ -357,18 +406,7 @@ export class Netns {
   async reach(address) {
     this.#relays += 1;
     const file = join(this.#dir, `relay-${this.#relays}`);
-    const server = createServer({ allowHalfOpen: true }, (from) => {
-      const to = createConnection({ path: file, allowHalfOpen: true });
-      from.on('error', () => to.destroy()).on('close', () => to.destroy());
-      to.on('error', () => from.destroy()).on('close', () => from.destroy());
-      from.pipe(to);
-      to.pipe(from);
-    });
-    server.listen(0, '127.0.0.1');
-    await once(server, 'listening');
-    server.unref();
-    this.#scope.after(() => server.close());
-    const outside = `127.0.0.1:${server.address().port}`;
+    const outside = await reachSocket(this.#scope, file);
     const inside = address ?? outside;
     const colon = inside.lastIndexOf(':');
     const host = inside.slice(0, colon).replace(/^\[|\]$/g, '');

@@ -7,9 +7,9 @@ import { recordRun } from './cli_runs.mjs';
 const quote = (word) => `'${word.replaceAll("'", "'\\''")}'`;
 
 /** What `argv` writes to a terminal of `columns`, on which `input` is typed; { code, screen }.
- * `onScreen` receives everything written so far, after each write. */
-export function onTerminal(argv, { columns = 80, env = {}, cwd, input, onScreen } = {}) {
-  const line = `stty cols ${columns}; ${argv.map(quote).join(' ')}`;
+ * `onScreen` receives everything written so far, after each write. `ns`: a network namespace. */
+export function onTerminal(argv, { columns = 80, env = {}, ns, cwd, input, onScreen } = {}) {
+  const line = `stty cols ${columns}; ${(ns?.enter(argv[0], argv.slice(1)).flat() ?? argv).map(quote).join(' ')}`;
   const child = spawn('script', ['-qec', line, '/dev/null'], {
     cwd,
     env: { ...process.env, SHELL: '/bin/sh', ...env },
