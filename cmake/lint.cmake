@@ -5,8 +5,8 @@ add_test(NAME lint/tree COMMAND Python3::Interpreter -B ${lint}/lint.py ${PROJEC
 add_test(NAME lint/lint COMMAND Python3::Interpreter -B ${lint}/test_lint.py)
 add_test(NAME lint/install-deps COMMAND Python3::Interpreter -B ${lint}/test_install_deps.py)
 add_test(NAME lint/bundle COMMAND Python3::Interpreter -B ${lint}/test_bundle.py)
-add_test(NAME lint/affected COMMAND Python3::Interpreter -B ${lint}/test_affected.py)
-set_tests_properties(lint/tree lint/lint lint/affected lint/install-deps lint/bundle PROPERTIES
+add_test(NAME lint/tidy COMMAND Python3::Interpreter -B ${lint}/test_tidy.py)
+set_tests_properties(lint/tree lint/lint lint/tidy lint/install-deps lint/bundle PROPERTIES
   LABELS "lint;rest" TIMEOUT 120 SKIP_RETURN_CODE 77)
 
 # Release builds have the same flags as RelWithDebInfo.

@@ -22,7 +22,8 @@ function(firn_add_test name)
   if(ARG_IN_MEMORY OR FIRN_SANITIZE)
     list(PREPEND ARG_COMMAND ${PROJECT_SOURCE_DIR}/tests/in-memory)
   endif()
-  add_test(NAME ${name} COMMAND ${ARG_COMMAND})
+  add_test(NAME ${name} COMMAND ${PROJECT_SOURCE_DIR}/tests/timed ${PROJECT_BINARY_DIR}/cpu-times
+    ${name} ${ARG_COMMAND})
   set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT 300
     SKIP_RETURN_CODE 77 ${ARG_PROPERTIES})
   list(JOIN ARG_NEEDS " " targets)
