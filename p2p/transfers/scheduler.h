@@ -541,6 +541,9 @@ void scheduler_shorten_wish(const struct scheduler *c, uint64_t now,
                             size_t source, struct plan_wish *wish);
 void scheduler_spend_spare(struct scheduler *c, uint64_t now, size_t source,
                            uint64_t bytes);
+/* Drop the requests of a source that delivers almost nothing to a background fetch, and pause it. */
+void scheduler_pause_trickle(struct scheduler *c, uint64_t now, size_t source,
+                             struct fetch_actions *a);
 /* The number of requests that a background fetch may have open at a source outside a swarm. */
 size_t scheduler_background_depth(const struct scheduler *c, size_t source);
 
@@ -629,6 +632,10 @@ void scheduler_note_duration(struct scheduler *c, uint64_t now,
                              const struct scheduler_request *q);
 void scheduler_pause_slow(struct scheduler *c, uint64_t now, size_t source,
                           struct fetch_actions *a);
+
+/* The best rate of the other sources that have all missing units, even if they are idle; 0: none does. */
+uint64_t scheduler_replacement_rate(const struct scheduler *c, uint64_t now,
+                                    size_t source);
 
 /* In a swarm: may the source get an ordinary request, and for how many bytes? */
 bool scheduler_swarm_has_room(const struct scheduler *c, uint64_t now,

@@ -120,7 +120,8 @@ static bool is_fast_enough(const struct scheduler *c, size_t source,
                            uint64_t now)
 {
     return c->source[source].small_units == 0 ||
-           scheduler_others(c, source, now) == 0;
+           (scheduler_others(c, source, now) == 0 &&
+            scheduler_replacement_rate(c, now, source) == 0);
 }
 
 /* ---- short reads --------------------------------------------------------*/

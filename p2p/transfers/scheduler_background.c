@@ -21,6 +21,7 @@
 #define GRANT_PIECE_MS 60
 
 #define SERVICE_PERIOD_US 500000
+#define TRICKLE_PAUSE_MS 30000
 
 void scheduler_set_background(struct scheduler *c, struct spare_rate *shared)
 {
@@ -72,6 +73,19 @@ size_t scheduler_background_depth(const struct scheduler *c, size_t source)
     return min_u64(DEPTH_MIN + 4 * ms / NODE_PIECE_MS, DEPTH_MAX);
 }
 
+/* The fetch sets the pace itself, and requests nothing twice. It therefore cannot compare its sources,
+ * but a single byte now and then must not keep a request open. */
+void scheduler_pause_trickle(struct scheduler *c, uint64_t now, size_t source,
+                             struct fetch_actions *a)
+{
+    if (!scheduler_fails_trial(
+            c, now, source, SCHEDULER_SLOW_MS,
+            min_u64(scheduler_replacement_rate(c, now, source), SPARE_FLOOR)))
+        return;
+    scheduler_drop_requests(c, now, source, a);
+    c->swarm[source].paused_until_ms = now + TRICKLE_PAUSE_MS;
+}
+
 bool scheduler_has_spare(struct scheduler *c, uint64_t now, size_t source)
 {
     struct scheduler_source *s = &c->source[source];
@@ -80,6 +94,9 @@ bool scheduler_has_spare(struct scheduler *c, uint64_t now, size_t source)
     if (c->spare == NULL)
         return true;
     due = max_u64(c->spare->due_us, s->background.rate.due_us) / US_PER_MS;
+    if (now < c->swarm[source].paused_until_ms &&
+        scheduler_replacement_rate(c, now, source) > 0)
+        due = max_u64(due, now + SCHEDULER_TICK_MS);
     if (due <= now)
         return true;
     /* The next plan would skip a barren source, and so lose the time. */

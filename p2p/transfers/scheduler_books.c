@@ -7,7 +7,8 @@
  *                the rest is free again, and counts as lacking in this source
  *
  * Every SCHEDULER_TICK_MS the speeds are compared. A source is demoted when it
- * is too slow (base/slow_source.h) compared with the median of the others.
+ * is too slow (base/slow_source.h) compared with the median of the others, or,
+ * while it has a short read, with the best source that could replace it.
  * It is then asked for one unit, then two, four ..., as long as each answer
  * comes within PLAN_PIECE_MS; from PLAN_PIECE_MIN on it is as good as any. */
 #include <assert.h>
@@ -19,7 +20,8 @@
 #define EMPTY_ANSWERS 4   /* in a row: the source has nothing at all */
 #define EMPTY_CHILDREN 64 /* the same, where an answer is about one child */
 #define LACKS_MS 2000     /* then a source is asked again for what it lacked; */
-#define LACKS_MAX_MS 16000 /* doubled each time while it has nothing at all */
+#define LACKS_MAX_MS 16000  /* doubled each time while it has nothing at all */
+#define READ_GRACE_PIECES 2 /* times the planned duration of a request */
 
 /* ---- the speed of a source ----------------------------------------------*/
 
@@ -193,6 +195,22 @@ static void demote(struct scheduler *c, uint64_t now, size_t source,
     c->source[source].small_units = 1;
 }
 
+/* While a short read waits, the other sources are idle, so their median is unknown. The rules for a
+ * site have their own timeout. */
+static bool delays_read(const struct scheduler *c, uint64_t now, size_t source)
+{
+    uint64_t grace_ms =
+        READ_GRACE_PIECES * pace_piece_ms(&c->source[source].pace);
+
+    for (size_t i = 0; i < c->requests_len; i++)
+        if (c->requests[i].source == source && c->requests[i].is_read)
+            return !scheduler_is_neighbour(c, source) &&
+                   scheduler_is_too_slow(
+                       c, now, source, grace_ms,
+                       scheduler_replacement_rate(c, now, source));
+    return false;
+}
+
 static void judge_source(struct scheduler *c, uint64_t now, size_t source,
                          struct fetch_actions *a)
 {
@@ -205,9 +223,10 @@ static void judge_source(struct scheduler *c, uint64_t now, size_t source,
     }
     if (scheduler_follows_swarm(c, source))
         scheduler_pause_slow(c, now, source, a);
-    else if (s->small_units == 0 &&
-             scheduler_fails_trial(c, now, source, SCHEDULER_SLOW_MS,
-                                   scheduler_others(c, source, now)))
+    else if (delays_read(c, now, source) ||
+             (s->small_units == 0 &&
+              scheduler_fails_trial(c, now, source, SCHEDULER_SLOW_MS,
+                                    scheduler_others(c, source, now))))
         demote(c, now, source, a);
 }
 
@@ -225,8 +244,11 @@ void scheduler_compare(struct scheduler *c, uint64_t now,
         }
         /* This node delays the data: the time does not count. */
         c->source[i].quiet_ms = now;
-        c->source[i].trial = (struct source_trial){.since_ms = now};
         scheduler_bytes(c, now, i);
+        if (c->is_paced)
+            c->source[i].trial = (struct source_trial){.since_ms = now};
+        else
+            scheduler_pause_trickle(c, now, i, a);
     }
 }
 

@@ -1,8 +1,8 @@
 /* Swarms: many nodes fetch a blob at once, and its complete holders send each unit about once.
  *
  * The scheduler keeps a demand open at each holder (blobs/demand.h). If the holder has few getters,
- * the demand is empty, and nothing changes. Otherwise the holder is rationed: it gets requests only for
- * what it has granted (blobs/ration.h), and the fetch is in a swarm. In a swarm:
+ * the demand is empty, and the response only names nearby holders. Otherwise the holder is rationed: it
+ * gets requests only for what it has granted (blobs/ration.h), and the fetch is in a swarm. In a swarm:
  *
  * - The fetch dials only invited sources: referrals, the nodes that observe this one, and a few
  *   further holders. Its work therefore does not depend on the size of the swarm.
@@ -230,6 +230,13 @@ static bool holds_rest(const struct scheduler *c, size_t source)
     return ranges_is_empty(&s->lacks);
 }
 
+static bool is_other_usable(const struct scheduler *c, uint64_t now,
+                            size_t source, size_t other)
+{
+    return other != source && is_connected(&c->source[other]) &&
+           !c->source[other].is_liar && now >= c->swarm[other].paused_until_ms;
+}
+
 /* The best rate of the sources that could replace this one; 0: there are none. A rationed holder is
  * replaced only by a source that has all missing units. */
 static uint64_t available_rate(const struct scheduler *c, uint64_t now,
@@ -238,14 +245,25 @@ static uint64_t available_rate(const struct scheduler *c, uint64_t now,
     uint64_t rate = 0;
 
     for (size_t i = 0; i < c->sources; i++) {
-        if (i == source || !is_connected(&c->source[i]) ||
-            c->source[i].is_liar || now < c->swarm[i].paused_until_ms)
+        if (!is_other_usable(c, now, source, i))
             continue;
         if (!c->swarm[source].is_rationed ||
             (scheduler_is_outside(c, i) == scheduler_is_outside(c, source) &&
              holds_rest(c, i)))
             rate = max_u64(rate, scheduler_rate(c, i, now));
     }
+    return rate;
+}
+
+uint64_t scheduler_replacement_rate(const struct scheduler *c, uint64_t now,
+                                    size_t source)
+{
+    uint64_t rate = 0;
+
+    for (size_t i = 0; i < c->sources; i++)
+        if (is_other_usable(c, now, source, i) &&
+            c->source[i].small_units == 0 && holds_rest(c, i))
+            rate = max_u64(rate, scheduler_rate(c, i, now));
     return rate;
 }
 
