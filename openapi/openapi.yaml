@@ -4594,7 +4594,8 @@ paths:
         accepted (`p2p_stopped`).
 
         At most `transfers.max_concurrent` transfers run at once; the others wait, by priority
-        and then in order of arrival. An accepted transfer survives a restart and continues
+        and then in order of arrival. A transfer whose content is being read waits only for those of
+        priority `high` and above, so up to twice as many can run. An accepted transfer survives a restart and continues
         without a request. Verified parts are kept, so a later transfer fetches only the rest.
 
         | Failure | What happens |
@@ -10374,7 +10375,7 @@ components:
               stage: {type: [integer, "null"], format: int64, description: The stage that has admitted the node.}
               planned_stage: {type: [integer, "null"], format: int64, description: "The same, also after the last stage, or the stage that is expected to admit the node."}
               skipped: {type: boolean, description: The release has continued without this target.}
-              yielding: {type: boolean, description: "Present while other traffic slows the target's background download."}
+              yielding: {type: boolean, description: "Present while other traffic slows the target's background download, or while the download yields to the reads of a VM."}
               stalled: {type: boolean, description: "The target is pending, and its latest attempt has failed."}
               hash: {type: [string, "null"], description: "Of the content at a follower's path, even if it has not settled."}
               health: {$ref: "#/components/schemas/FollowerHealth"}

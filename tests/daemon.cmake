@@ -18,7 +18,7 @@ set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/swarm browser/u
   configs/faults configs/health configs/publish
   configs/stages docs/contract docs/hostile docs/map http/contract http/malformed http/streams
   images/contract
-  images/drain images/holds images/host_reports images/nbd
+  images/drain images/holds images/host_reports images/nbd images/neighbours
   images/releases images/rollout import/imports
   network/iroh_relay network/relay_hostile network/threads programs/process services/calls status/logs
   uploads/protocol)

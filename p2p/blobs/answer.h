@@ -65,6 +65,7 @@ struct answer {
     struct get_answer *get;
     struct observer *observer;
     struct rationed_blob *rationed; /* while a Demand waits: rations.c */
+    size_t wanted_holders;          /* of a getter's first Demand */
     struct upload *upload;      /* from the first content byte on; or NULL */
     struct sent_bytes in_stats; /* already counted there */
     uint64_t moved_ms;          /* when something last moved */

@@ -48,7 +48,8 @@ struct demand {
 struct grant {
     bool is_rationed; /* if not, the getter requests whatever it needs */
     size_t peers_len;
-    struct node_id peers[GRANT_MAX_PEERS]; /* other nodes that fetch the blob */
+    struct node_id
+        peers[GRANT_MAX_PEERS]; /* other getters, or nearby holders */
     struct {
         size_t len;
         struct addr at[GRANT_MAX_ADDRS];

@@ -59,6 +59,17 @@ struct blobs_stats {
     double duration_sum_s;
 };
 
+/* A getter that is in no swarm wants other sources. The pointers are borrowed for the call. */
+struct nearby_query {
+    const struct node_id *getter;
+    const struct hash *hash;
+    uint64_t added_ms; /* when this node stored the blob; wall clock */
+    size_t max;        /* 1 to GRANT_MAX_PEERS */
+};
+/* Write up to `q->max` probable holders near the getter to `out`, and return their number. */
+typedef size_t nearby_fn(const struct nearby_query *q, struct node_id *out,
+                         void *arg);
+
 struct provider_config {
     struct loop *loop; /* all borrowed */
     struct workers *workers;
@@ -77,7 +88,7 @@ struct provider_config {
     enum err (*may_read)(const struct node_id *peer, const struct hash *h,
                          bool with_children, void *arg);
     void *may_read_arg;
-    /* Each of these six may be NULL, and gets `arg`. */
+    /* Each of these seven may be NULL, and gets `arg`. */
     observer_pending_fn *list_pending;
     observer_children_fn *list_children;
     observer_hide_fn *hide_groups;
@@ -86,6 +97,7 @@ struct provider_config {
     /* Add the addresses of `node` that a referral for `getter` must carry. */
     void (*locate)(const struct node_id *getter, struct node_addr *node,
                    void *arg);
+    nearby_fn *find_nearby;
     /* The peer has begun to observe the blob, so it fetches it. */
     void (*observed)(struct conn *c, const struct hash *h, bool is_sequence,
                      void *arg);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "blobs/answer.h"
 #include "blobs/blobs_limits.h"
@@ -18,6 +19,7 @@ struct rationed_blob {
     struct hash hash;
     bool is_sequence;
     bool is_known; /* the store has responded, and `ration` is initialized */
+    uint64_t added_ms; /* to the store; wall clock */
     struct ration ration;
     struct timer *timer;
 };
@@ -32,6 +34,20 @@ static void free_blob(struct rationed_blob *b)
         return;
     ration_clear(&b->ration);
     free(b);
+}
+
+/* A swarm would overload such a holder, which does not ration. Its first getters pass the data on. */
+static void refer_to_holders(const struct rationed_blob *b,
+                             const struct answer *a, struct grant *g)
+{
+    const struct provider_config *p = &b->provider->cfg;
+    struct nearby_query q = {.getter = conn_peer(a->conn->conn),
+                             .hash = &b->hash,
+                             .added_ms = b->added_ms,
+                             .max = a->wanted_holders};
+
+    if (!g->is_rationed && q.max > 0 && p->find_nearby != NULL)
+        g->peers_len = p->find_nearby(&q, g->peers, p->arg);
 }
 
 static void locate_referrals(const struct answer *a, struct grant *g)
@@ -55,6 +71,7 @@ static void on_timer(struct timer *t, void *arg)
 
     while ((a = ration_next(&b->ration, now_ms, &g)) != NULL) {
         a->rationed = NULL;
+        refer_to_holders(b, a, &g);
         locate_referrals(a, &g);
         answer_grant(a, &g);
         ranges_clear(&g.units);
@@ -76,6 +93,8 @@ static void add_demand(struct rationed_blob *b, struct answer *a)
     conn_get_stats(a->conn->conn, &stats);
     from.rtt_ms = stats.rtt_min_ns / CLOCK_NS_PER_MS;
     from.circle = p->circle_of(&from.id, p->arg);
+    if (a->request.demand.is_first)
+        a->wanted_holders = min_u64(a->request.demand.peers, GRANT_MAX_PEERS);
     if (ration_add(&b->ration, loop_now_ms(p->loop), &from, &a->request.demand,
                    &replaced) != ERR_OK)
         answer_refuse(a, ANSWER_LIMIT);
@@ -99,6 +118,7 @@ static void on_stat(enum err e, const struct store_item *items, size_t len,
                 b->is_sequence ? size / HASH_SIZE : tree_groups(size),
                 rng_u64());
     b->is_known = true;
+    b->added_ms = is_complete ? items->added_ms : 0;
     LIST_FOREACH (it, tmp, &b->provider->answers) {
         struct answer *a = LIST_ENTRY(it, struct answer, node);
 

@@ -19,14 +19,34 @@ static bool delays_transfer(const struct transfer *t)
     return false;
 }
 
+/* A transfer has the highest priority of those that wait for its blob. */
+static bool has_low_priority(const struct transfer *t)
+{
+    LIST_FOREACH (it, tmp, &t->followers)
+        if (LIST_ENTRY(it, struct transfer, follow_node)->turn.priority >
+            PRIORITY_LOW)
+            return false;
+    return t->turn.priority == PRIORITY_LOW;
+}
+
 void transfer_update_background(struct transfer *t)
 {
     uint64_t now_ms = loop_now_ms(t->transfers->cfg.loop);
+    bool yields_to_read =
+        now_ms < t->transfers->yield_until_ms && has_low_priority(t);
 
-    if (t->is_background && pulls_include(t->transfers, &t->hash))
+    if ((t->is_background || yields_to_read) &&
+        pulls_include(t->transfers, &t->hash))
         t->read_until_ms = now_ms + READ_LINGER_MS;
     t->sources.is_background =
-        t->is_background && now_ms >= t->read_until_ms && !delays_transfer(t);
+        now_ms >= t->read_until_ms &&
+        (yields_to_read || (t->is_background && !delays_transfer(t)));
+}
+
+/* The next tick applies it to the transfers. */
+void transfers_yield_to_read(struct transfers *ts)
+{
+    ts->yield_until_ms = loop_now_ms(ts->cfg.loop) + READ_LINGER_MS;
 }
 
 void transfer_set_background(struct transfers *ts, uint64_t id,

@@ -36,6 +36,17 @@ void transfers_locate(const struct node_id *getter, struct node_addr *node,
         ts->peers.find(node, ts->peers.arg);
 }
 
+/* Other getters find the holders by their own search. */
+size_t transfers_find_nearby(const struct nearby_query *q, struct node_id *out,
+                             void *transfers)
+{
+    const struct transfers *ts = transfers;
+
+    if (!is_light(ts, q->getter) || ts->peers.find_nearby == NULL)
+        return 0;
+    return ts->peers.find_nearby(q, out, ts->peers.arg);
+}
+
 bool transfers_is_in_swarm(const struct transfers *ts, const struct sources *of)
 {
     LIST_FOREACH (it, tmp, &ts->watching) {
@@ -155,6 +166,21 @@ static void feed_refusal(struct fetch *f, size_t source)
                                        .err = ERR_REFUSED});
 }
 
+/* A node with the label `site` knows its neighbours better than a holder can infer them. */
+static void follow_referrals(struct fetch *f, const struct grant *g)
+{
+    for (size_t i = 0; i < g->peers_len; i++) {
+        struct node_addr node;
+
+        if (!g->is_rationed &&
+            transfers_site_of(f->cfg.transfers, &g->peers[i]) != PEER_SITE_NONE)
+            continue;
+        fetch_watch(f);
+        grant_get_peer(g, i, &node);
+        invite_peer(f, &node, NULL);
+    }
+}
+
 /* The referrals come first, so that the next demand does not ask for them again. */
 static void on_grant(const struct grant *g, void *arg)
 {
@@ -166,12 +192,7 @@ static void on_grant(const struct grant *g, void *arg)
     }
     if (g->is_rationed)
         fetch_watch(fw->fetch);
-    for (size_t i = 0; i < g->peers_len; i++) {
-        struct node_addr node;
-
-        grant_get_peer(g, i, &node);
-        invite_peer(fw->fetch, &node, NULL);
-    }
+    follow_referrals(fw->fetch, g);
     fetch_feed(fw->fetch, (struct fetch_event){.kind = FETCH_GRANT,
                                                .source = fw->source,
                                                .begin = g->is_rationed,

@@ -206,6 +206,17 @@ bool pulls_include(const struct transfers *ts, const struct hash *h)
     return false;
 }
 
+bool pulls_have_waiting_read(const struct transfers *ts)
+{
+    LIST_FOREACH (it, tmp, &ts->pulls) {
+        const struct pull *p = LIST_ENTRY(it, struct pull, node);
+
+        if (is_short(p) && p->ready != NULL && !is_available(p))
+            return true;
+    }
+    return false;
+}
+
 uint64_t pulls_waited_for(const struct transfers *ts, const struct hash *h,
                           const struct ranges *groups)
 {
@@ -408,6 +419,8 @@ void pull_wait(struct pull *p, uint64_t at, pull_ready_fn *ready, void *arg)
     list_remove(&p->node);
     list_push_back(&p->cfg.transfers->pulls, &p->node);
     timer_start(p->timer, p->cfg.timeout_ms);
+    if (is_short(p))
+        transfers_yield_to_read(p->cfg.transfers);
     set_reader_of(p->cfg.transfers, &p->cfg.hash);
 }
 

@@ -6,6 +6,7 @@
  *
  * A pull of up to PULL_SHORT bytes is a short read, as a virtual machine makes
  * them: all of it is requested at once, beside that of other short reads.
+ * Transfers of priority low yield to it (background.h).
  *
  *     pull_open -> pull_wait -> ready -> pull_wait ... -> pull_close
  *

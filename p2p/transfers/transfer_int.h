@@ -78,6 +78,7 @@ struct transfers {
     struct list watching; /* fetches that observe their sources */
     struct read_run read_runs[READ_RUNS];
     size_t next_read_run;
+    uint64_t yield_until_ms; /* see transfers_yield_to_read() */
     size_t active_len, paused_len, ended_len;
     size_t retrying_len; /* waiting for their next attempt */
     uint64_t last_id;
@@ -148,7 +149,7 @@ struct transfer {
     unsigned attempts;       /* since the last that made progress */
     uint64_t fetched_before; /* `fetched` when the last attempt began */
     bool had_room;          /* an attempt began with room for all of the blob */
-    uint64_t read_until_ms; /* a reader suspends `is_background` until then */
+    uint64_t read_until_ms; /* it counts as having a reader until then */
     struct backoff backoff;
     uint64_t retry_ms;        /* next attempt, on the loop's clock; 0: none */
     uint64_t next_attempt_ms; /* the same, on the wall clock */
@@ -191,6 +192,9 @@ struct transfer {
 
 /* Decide whether the transfer must use only spare capacity at present. */
 void transfer_update_background(struct transfer *t);
+
+/* A short read waits, so transfers of priority low use only spare capacity for a while. */
+void transfers_yield_to_read(struct transfers *ts);
 
 /* Ask the store what is held. */
 void transfer_look_up(struct transfer *t);
@@ -277,6 +281,8 @@ ERR_RESULT enum err transfers_hide_groups(const struct node_id *peer,
 unsigned transfers_circle_of(const struct node_id *peer, void *transfers);
 void transfers_locate(const struct node_id *getter, struct node_addr *node,
                       void *transfers);
+size_t transfers_find_nearby(const struct nearby_query *q, struct node_id *out,
+                             void *transfers);
 void transfers_note_observer(struct conn *c, const struct hash *h,
                              bool is_sequence, void *transfers);
 ERR_RESULT enum err transfers_list_children(const struct hash *h,
@@ -420,6 +426,9 @@ void pulls_on_start(struct transfer *t);
 
 /* Does the blob have a reader? */
 bool pulls_include(const struct transfers *ts, const struct hash *h);
+
+/* Does a short read of any blob wait for data? */
+bool pulls_have_waiting_read(const struct transfers *ts);
 
 /* More of the blob is held, or its size is proven. */
 void pulls_on_progress(struct transfers *ts, struct blob *blob);

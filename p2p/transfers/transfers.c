@@ -5,6 +5,9 @@
  * ones. A transfer keeps its rank after a pause, between attempts and over a
  * restart. Without an endpoint only imports run.
  *
+ * A transfer that has a reader waits only for those of priority high and above, so up to twice
+ * `max_active` transfers can run.
+ *
  * A transfer that waits for its next attempt is in no list: the timer `alarm`,
  * which rings seldom, looks at all transfers. */
 #include <assert.h>
@@ -244,6 +247,8 @@ static void on_tick(struct timer *timer, void *arg)
     struct transfers *ts = arg;
 
     cpu_meter_sample(&ts->cpu);
+    if (pulls_have_waiting_read(ts))
+        transfers_yield_to_read(ts);
     LIST_FOREACH (it, tmp, &ts->transfers) {
         struct transfer *t = LIST_ENTRY(it, struct transfer, node);
         uint64_t before = t->shown;
@@ -281,9 +286,49 @@ static struct transfer *first_waiting(const struct transfers *ts)
     return NULL;
 }
 
-static void run_first(struct transfers *ts)
+/* Transfers that wait for another one of the same blob use no bandwidth, and do not count. */
+static bool may_pass_queue(const struct transfer *t)
 {
-    struct transfer *t = first_waiting(ts);
+    const struct transfers *ts = t->transfers;
+    size_t urgent = 0;
+
+    if (t->import != NULL || !pulls_include(ts, &t->hash))
+        return false;
+    LIST_FOREACH (it, tmp, &ts->transfers) {
+        const struct transfer *other = LIST_ENTRY(it, struct transfer, node);
+
+        if (!other->has_place)
+            continue;
+        if (hash_equal(&other->hash, &t->hash))
+            return false;
+        urgent += other->turn.priority >= PRIORITY_HIGH &&
+                  !list_is_linked(&other->follow_node);
+    }
+    return urgent < ts->cfg.max_active;
+}
+
+/* NULL: no transfer in the queue may run now. */
+static struct transfer *next_to_run(const struct transfers *ts)
+{
+    if (has_room(ts))
+        return first_waiting(ts);
+    if (ts->is_closing || ts->is_held || list_is_empty(&ts->pulls) ||
+        ts->active_len / 2 >= ts->cfg.max_active)
+        return NULL;
+    for (struct queue_entry *e = queue_first(&ts->queue);
+         e != NULL && e->priority >= PRIORITY_HIGH;
+         e = queue_next(&ts->queue, e)) {
+        struct transfer *t = LIST_ENTRY(e, struct transfer, turn);
+
+        if (may_pass_queue(t))
+            return t;
+    }
+    return NULL;
+}
+
+static void run_transfer(struct transfer *t)
+{
+    struct transfers *ts = t->transfers;
 
     queue_remove(&ts->queue, &t->turn);
     ts->active_len++;
@@ -298,10 +343,10 @@ void transfers_enqueue(struct transfer *t)
     struct transfers *ts = t->transfers;
 
     queue_add(&ts->queue, &t->turn);
-    if (!has_room(ts) || (ts->is_held && t->import == NULL))
+    if (ts->is_closing || (ts->is_held && t->import == NULL))
         return;
-    if (first_waiting(ts) == t)
-        run_first(ts);
+    if (has_room(ts) && first_waiting(ts) == t)
+        run_transfer(t);
     else
         loop_defer(ts->cfg.loop, &ts->tidy);
 }
@@ -410,13 +455,14 @@ void transfers_release_place(struct transfer *t)
     loop_defer(ts->cfg.loop, &ts->tidy);
 }
 
-/* Places became free: run the next transfers, delete the oldest ended ones. */
+/* Run the next transfers, and delete the oldest ended ones. */
 static void on_tidy(struct defer *d)
 {
     struct transfers *ts = LIST_ENTRY(d, struct transfers, tidy);
+    struct transfer *t;
 
-    while (has_room(ts) && first_waiting(ts) != NULL)
-        run_first(ts);
+    while ((t = next_to_run(ts)) != NULL)
+        run_transfer(t);
     trim_history(ts);
 }
 
@@ -655,6 +701,8 @@ enum err transfer_patch(struct transfers *ts, uint64_t id,
         set_position(t, p->position);
     if (p->has_paused)
         set_paused(t, p->is_paused);
+    /* A new reader, or another priority, can let a transfer pass the queue. */
+    loop_defer(ts->cfg.loop, &ts->tidy);
     transfer_save(t);
     transfers_notify(t);
     return ERR_OK;
@@ -810,6 +858,7 @@ enum err transfers_new(const struct transfers_config *cfg,
         .hide_groups = transfers_hide_groups,
         .circle_of = transfers_circle_of,
         .locate = transfers_locate,
+        .find_nearby = transfers_find_nearby,
         .observed = transfers_note_observer,
         .arg = ts,
     };

@@ -143,6 +143,7 @@ struct transfers_peers {
     bool (*is_member)(const struct node_id *peer, void *arg);
     /* Is the node, which may be this one, a light consumer? Such a node does not know the others. */
     bool (*is_light)(const struct node_id *id, void *arg);
+    nearby_fn *find_nearby; /* for a getter that is a light consumer */
     /* A large fetch needs `site` and `neighbours` for the next seconds. Returns true, for a few
      * seconds at most, while their data is on its way. */
     bool (*load_site)(void *arg);

@@ -495,7 +495,8 @@ const struct setting config_settings[] = {
          "maximum size of a blob; 0: no limit", SHARED),
 
     INT("transfers.max_concurrent", transfers.max_active, "16", 1, 1024,
-        "maximum number of running transfers; further transfers are queued",
+        "maximum number of running transfers; further transfers are queued, "
+        "but those with a waiting reader can double the number",
         SHARED | LIVE),
     CHOICE(
         "transfers.compression", transfers.compression, "auto", "auto|on|off",

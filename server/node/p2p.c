@@ -14,6 +14,7 @@
 #include "quic/steer.h"
 #include "relay/relay.h"
 #include "server/node/iroh_consent.h"
+#include "server/node/nearby.h"
 #include "server/node/node.h"
 #include "server/node/p2p.h"
 #include "server/node/site.h"
@@ -657,6 +658,7 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
                                     .is_trusted = node_sources_is_trusted,
                                     .is_member = node_sources_is_member,
                                     .is_light = is_light_getter,
+                                    .find_nearby = node_find_nearby,
                                     .load_site = node_site_load,
                                     .site = node_site_of,
                                     .neighbours = node_site_neighbours,

@@ -5,6 +5,7 @@
 #include "nodes.h"
 #include "quic/endpoint_int.h"
 #include "store/blob.h"
+#include "transfers/transfer_int.h"
 
 #define SIZE 20000005
 #define SLOW 4000000 /* bytes per second of the source, where it matters */
@@ -310,4 +311,114 @@ TEST(pull, those_that_wait_are_told_when_the_node_closes)
     close_both();
     CHECK(r.is_told && r.is_gone && idle.is_gone && !idle.is_told);
     CHECK(r.e != ERR_OK);
+}
+
+/* ---- readers and other transfers ----------------------------------------*/
+
+static void set_places(size_t max_active)
+{
+    struct transfers_config cfg = node.transfers->cfg;
+
+    cfg.max_active = max_active;
+    transfers_configure(node.transfers, &cfg);
+}
+
+/* The search is off, and each transfer is too slow to end during a test. */
+static struct transfer *start_slow(uint64_t seed, enum priority priority)
+{
+    struct transfer_request rq = {.hash =
+                                      node_add_made(&source, 4u << 20, seed),
+                                  .sources = &source.at,
+                                  .sources_len = 1,
+                                  .has_priority = true,
+                                  .priority = priority,
+                                  .max_bps = GROUP};
+    struct transfer *t;
+    uint64_t id;
+
+    transfers_set_peers(node.transfers, &(struct transfers_peers){0});
+    CHECK_OK(transfer_start(node.transfers, &rq, NULL, NULL, &id));
+    t = map_get(&node.transfers->by_id, &id);
+    RUN_UNTIL(world.loop, t->has_place || list_is_linked(&t->turn.node));
+    return t;
+}
+
+/* With `end` 0, the read is not short. */
+static void begin_read(struct reader *r, const struct transfer *t, uint64_t end)
+{
+    struct pull_config cfg = {.transfers = node.transfers,
+                              .hash = t->hash,
+                              .end = end,
+                              .timeout_ms = 600000,
+                              .gone = on_gone,
+                              .arg = r};
+
+    *r = (struct reader){0};
+    CHECK_OK(pull_open(&cfg, &r->pull));
+    reader_begin(r, 0);
+    RUN_UNTIL(world.loop, !list_is_linked(&node.transfers->tidy.node));
+}
+
+TEST(pull, a_reader_waits_only_for_transfers_of_high_priority)
+{
+    struct transfer *rollout, *unread, *first, *second;
+    struct reader r[2];
+
+    open_both(1);
+    set_places(1);
+    rollout = start_slow(2, PRIORITY_LOW);
+    unread = start_slow(3, PRIORITY_CRITICAL);
+    first = start_slow(4, PRIORITY_LOW);
+    second = start_slow(5, PRIORITY_HIGH);
+    begin_read(&r[0], first, GROUP);
+    begin_read(&r[1], second, GROUP);
+    CHECK(rollout->has_place && first->has_place);
+    CHECK(!unread->has_place && !second->has_place);
+
+    CHECK_OK(transfer_cancel(node.transfers, first->id));
+    RUN_UNTIL(world.loop, second->has_place);
+    CHECK(!unread->has_place);
+    pull_close(r[0].pull);
+    pull_close(r[1].pull);
+    close_both();
+}
+
+static bool is_in_background(struct transfer *t)
+{
+    transfer_update_background(t);
+    return t->sources.is_background;
+}
+
+TEST(pull, only_low_transfers_yield_and_only_to_a_short_read)
+{
+    struct transfer *low, *normal, *awaited, *disk;
+    struct reader r;
+
+    open_both(1);
+    low = start_slow(2, PRIORITY_LOW);
+    normal = start_slow(3, PRIORITY_NORMAL);
+    awaited = start_slow(4, PRIORITY_LOW);
+    (void)start_slow(4, PRIORITY_NORMAL);
+    /* The disk stays queued, so its reads continue to wait. */
+    set_places(1);
+    disk = start_slow(5, PRIORITY_HIGH);
+    begin_read(&r, disk, 0);
+    CHECK(!is_in_background(low));
+    pull_close(r.pull);
+
+    begin_read(&r, disk, GROUP);
+    RUN_UNTIL(world.loop, low->sources.is_background);
+    CHECK(!is_in_background(normal) && !is_in_background(awaited));
+    CHECK_OK(transfer_patch(node.transfers, low->id,
+                            &(struct transfer_patch){.has_max_bps = true}));
+    RUN_UNTIL(world.loop, transfer_fetched(low) > 5u << 18);
+
+    CHECK_OK(
+        transfer_patch(node.transfers, normal->id,
+                       &(struct transfer_patch){.has_priority = true,
+                                                .priority = PRIORITY_LOW}));
+    RUN_UNTIL(world.loop, normal->sources.is_background);
+    pull_close(r.pull);
+    RUN_UNTIL(world.loop, !normal->sources.is_background);
+    close_both();
 }
