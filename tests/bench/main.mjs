@@ -9,7 +9,7 @@ import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { writeRandom } from '../node/lib/content.mjs';
 import { compareArchives } from './archives.mjs';
 import { compareBackground } from './background.mjs';
-import { compareBoots } from './boot.mjs';
+import { compareBoots, compareBusyBoots } from './boot.mjs';
 import { compareBuffers } from './buffers.mjs';
 import { compareConfigChanges, measureCatalogue } from './catalogue.mjs';
 import { compareCommit } from './commit.mjs';
@@ -71,6 +71,7 @@ const PARTS = {
   'links-swarm': compareFastSwarm,
   'links-memory': measureMemoryLimit,
   boot: compareBoots,
+  'boot-rollouts': compareBusyBoots,
   commit: compareCommit,
   cores: compareManyCores,
   nbd: compareNbd,

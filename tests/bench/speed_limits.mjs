@@ -16,6 +16,9 @@ export const LIMITS = {
     'malformed request is closed, ms': ['<', 6000],
     'stalled client is closed, ms': ['<', 8000],
   },
+  'node/images/neighbours': {
+    'download of 2 s beside a false claim, ms': ['<', 6000],
+  },
   'node/network/limits': {
     'limited transfer / ideal time': ['<', 5],
     'exempt transfer / time under the limit': ['<', 0.9],
