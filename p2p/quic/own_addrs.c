@@ -206,6 +206,42 @@ static bool is_same_interface(const char *a, const char *b)
     return len == strcspn(b, ":") && strncmp(a, b, len) == 0;
 }
 
+/* Subnets on which the node does not listen count too, because a wildcard socket for IPv6 reaches
+ * their interfaces. */
+static bool is_forbidden_interface(const struct host_networks *h,
+                                   const struct ifaddrs *all, const char *name)
+{
+    bool has_subnet = false;
+    struct subnet s;
+
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        if (!read_subnet(i, &s) || !is_same_interface(i->ifa_name, name))
+            continue;
+        if (!path_is_forbidden(h, &s.addr))
+            return false;
+        has_subnet = true;
+    }
+    return has_subnet;
+}
+
+static void read_forbidden_zones(struct host_networks *h,
+                                 const struct ifaddrs *all)
+{
+    struct addr a;
+
+    h->forbidden_zones_len = 0;
+    if (h->rules.len == 0)
+        return;
+    for (const struct ifaddrs *i = all;
+         i != NULL && h->forbidden_zones_len < FORBIDDEN_ZONES_MAX;
+         i = i->ifa_next)
+        if (i->ifa_addr != NULL &&
+            addr_from_sockaddr(i->ifa_addr, &a) == ERR_OK && addr_is_v6(&a) &&
+            IN6_IS_ADDR_LINKLOCAL(&a.in6.sin6_addr) &&
+            is_forbidden_interface(h, all, i->ifa_name))
+            h->forbidden_zones[h->forbidden_zones_len++] = a.in6.sin6_scope_id;
+}
+
 static void read_networks(const struct quic *q,
                           const struct interfaces *devices,
                           const struct ifaddrs *all)
@@ -214,6 +250,7 @@ static void read_networks(const struct quic *q,
     const char *first = NULL;
 
     q->own_addrs->read_ms = loop_now_ms(q->loop);
+    read_forbidden_zones(h, all);
     h->len = 0;
     h->has_several = false;
     for (const struct ifaddrs *i = all; i != NULL && h->len < HOST_SUBNETS_MAX;
@@ -341,10 +378,14 @@ static bool are_same_rules(const struct subnet_rules *a,
 void quic_set_networks(struct quic *q, const struct subnet_rules *rules,
                        const char *bulk_alpn)
 {
-    if (!are_same_rules(&q->own_addrs->networks.rules, rules))
-        forget_peers(q->own_addrs);
-    q->own_addrs->networks.rules = *rules;
     q->own_addrs->bulk_alpn = bulk_alpn;
+    if (are_same_rules(&q->own_addrs->networks.rules, rules))
+        return;
+    forget_peers(q->own_addrs);
+    q->own_addrs->networks.rules = *rules;
+    /* The forbidden zones depend on the rules. */
+    interface_watch_clear(&q->own_addrs->watch);
+    (void)list_bound(q);
 }
 
 bool quic_is_bulk_alpn(const struct quic *q, const char *alpn)

@@ -12,10 +12,26 @@ const struct host_subnet *path_subnet(const struct host_networks *h,
     return best;
 }
 
+#define LINK_LOCAL_BITS 10
+
+static bool has_forbidden_zone(const struct host_networks *h,
+                               const struct addr *remote)
+{
+    if (!addr_is_v6(remote) || !IN6_IS_ADDR_LINKLOCAL(&remote->in6.sin6_addr))
+        return false;
+    for (size_t i = 0; i < h->forbidden_zones_len; i++)
+        if (h->forbidden_zones[i] == remote->in6.sin6_scope_id)
+            return true;
+    return false;
+}
+
 bool path_is_forbidden(const struct host_networks *h, const struct addr *remote)
 {
     const struct subnet_rule *rule = subnet_rules_match(&h->rules, remote);
 
+    if ((rule == NULL || rule->subnet.bits < LINK_LOCAL_BITS) &&
+        has_forbidden_zone(h, remote))
+        return true;
     return rule != NULL && rule->is_forbidden;
 }
 
@@ -36,15 +52,14 @@ bool path_is_allowed_neighbour(const struct host_networks *h,
            !path_is_forbidden(h, remote);
 }
 
-static uint64_t rank_by_rules(const struct subnet_rules *rules,
+static uint64_t rank_by_rules(const struct host_networks *h,
                               const struct addr *remote)
 {
-    const struct subnet_rule *rule = subnet_rules_match(rules, remote);
+    const struct subnet_rule *rule = subnet_rules_match(&h->rules, remote);
 
-    if (rule == NULL)
-        return SUBNET_RULES_MAX;
-    return rule->is_forbidden ? SUBNET_RULES_MAX + 1
-                              : (uint64_t)(rule - rules->at);
+    if (path_is_forbidden(h, remote))
+        return SUBNET_RULES_MAX + 1;
+    return rule != NULL ? (uint64_t)(rule - h->rules.at) : SUBNET_RULES_MAX;
 }
 
 static uint32_t speed_to(const struct host_networks *h,
@@ -75,7 +90,7 @@ static uint64_t rank_by_interface(const struct host_networks *h,
 uint64_t path_rank(const struct host_networks *h, const struct addr *remote,
                    bool is_secondary)
 {
-    uint64_t rank = (rank_by_rules(&h->rules, remote) << 1 | is_secondary)
+    uint64_t rank = (rank_by_rules(h, remote) << 1 | is_secondary)
                     << INTERFACE_RANK_BITS;
 
     return h->has_several && !addr_is_loopback(remote)

@@ -6,6 +6,7 @@
 #include "quic/subnet.h"
 
 #define HOST_SUBNETS_MAX 32
+#define FORBIDDEN_ZONES_MAX 256
 
 struct host_networks {
     struct subnet_rules rules;
@@ -19,12 +20,16 @@ struct host_networks {
     } at[HOST_SUBNETS_MAX];
     size_t len;
     bool has_several; /* working interfaces that are not internal */
+    /* The indexes of the interfaces that have subnets, all of which `rules` forbids. */
+    uint32_t forbidden_zones[FORBIDDEN_ZONES_MAX];
+    size_t forbidden_zones_len;
 };
 
 /* The subnet on which `remote` is a neighbour, or NULL. */
 const struct host_subnet *path_subnet(const struct host_networks *h,
                                       const struct addr *remote);
 
+/* A link-local IPv6 address is also forbidden by its zone, unless a rule within fe80::/10 matches. */
 bool path_is_forbidden(const struct host_networks *h,
                        const struct addr *remote);
 

@@ -11,6 +11,7 @@
 #include "crypto/ticket.h"
 #include "peers/peer_wire.h"
 #include "peers/peers.h"
+#include "quic/forbidden.h"
 #include "relay/iroh.h"
 #include "server/api/network/relay_error.h"
 #include "server/api/routes.h"
@@ -736,8 +737,8 @@ struct peer_list_job {
     struct peer_place after;
     size_t limit;
     /* ---- */
-    struct subnet_rules networks;
     struct peer *items;
+    bool *is_forbidden; /* for each item */
     size_t len;
     bool more;
 };
@@ -899,6 +900,14 @@ static enum err collect(const struct peer_list_job *list, struct placed **out,
     return ERR_OK;
 }
 
+static bool uses_forbidden(const struct quic *q, const struct peer *p)
+{
+    const struct addr *data = &p->quality.data_remote;
+    const struct addr *at = data->sa.sa_family != AF_UNSPEC ? data : &p->remote;
+
+    return q != NULL && p->state == PEER_CONNECTED && forbidden_contains(q, at);
+}
+
 static enum err take_page(struct peer_list_job *list, struct placed *all,
                           size_t len)
 {
@@ -906,10 +915,14 @@ static enum err take_page(struct peer_list_job *list, struct placed *all,
     list->more = len > list->limit;
     list->len = list->more ? list->limit : len;
     list->items = calloc(list->len + 1, sizeof *list->items);
-    if (list->items == NULL)
+    list->is_forbidden = calloc(list->len + 1, sizeof *list->is_forbidden);
+    if (list->items == NULL || list->is_forbidden == NULL)
         return ERR_NOMEM;
-    for (size_t i = 0; i < list->len; i++)
+    for (size_t i = 0; i < list->len; i++) {
         list->items[i] = *all[i].peer;
+        list->is_forbidden[i] =
+            uses_forbidden(list->job.node->quic, all[i].peer);
+    }
     return ERR_OK;
 }
 
@@ -922,27 +935,16 @@ static void list_run(void *arg)
 
     if (e == ERR_OK)
         e = take_page(list, all, len);
-    list->networks = list->job.node->p2p.networks;
     free(all);
     job_finish(&list->job, e);
 }
 
-static bool uses_forbidden(const struct subnet_rules *rules,
-                           const struct peer *p)
-{
-    const struct addr *data = &p->quality.data_remote;
-    const struct addr *at = data->sa.sa_family != AF_UNSPEC ? data : &p->remote;
-    const struct subnet_rule *rule =
-        p->state == PEER_CONNECTED && quic_detour_id(at) == NULL
-            ? subnet_rules_match(rules, at)
-            : NULL;
-
-    return rule != NULL && rule->is_forbidden;
-}
-
 static void list_release(void *arg)
 {
-    free(((struct peer_list_job *)arg)->items);
+    struct peer_list_job *list = arg;
+
+    free(list->items);
+    free(list->is_forbidden);
 }
 
 /* ---- http: list ---------------------------------------------------------*/
@@ -959,7 +961,7 @@ static void list_answered(struct call *c)
         peer_cursor_format(&last, list->sort, next);
     }
     for (size_t i = 0; i < list->len; i++)
-        if (uses_forbidden(&list->networks, &list->items[i]))
+        if (list->is_forbidden[i])
             (void)json_object_set_new(json_array_get(items, i), "forbidden",
                                       json_true());
     reply_page(c, items, list->more ? next : NULL);

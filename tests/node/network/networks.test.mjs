@@ -87,3 +87,35 @@ test('data takes the best network that works', { skip: netnsMissing() }, async (
   await b.killAndRestart();
   await finding('networks_mismatch', /forbids every address/);
 });
+
+test('a link-local address from Avahi follows the rule of its interface', { skip: netnsMissing({ avahi: true }) }, async (t) => {
+  const hosts = await Netns.pair(t);
+  await Netns.cable(hosts[0], hosts[1], { subnet: 1 });
+  const [a, b] = await Promise.all(hosts.map(async (ns) => {
+    await ns.startBus();
+    await ns.startAvahi();
+    return startNode(t, { ns, discovery: ['mdns'], listen: '0.0.0.0:8421,[::]:8421' });
+  }));
+  await b.succeed(['cluster', 'join', await a.output(['cluster', 'new', '-q'])]);
+  await until('b knows the link-local address on the ring', async () =>
+    (await b.peerNamed(a.id))?.addresses.some((it) => it.addr.includes('%eth0')));
+  await a.succeed(['config', 'set', '--all', `p2p.networks=!${RING}.0/24`]);
+  await b.untilLogged(/shared setting p2p.networks/);
+  await b.succeed(['get', (await a.addBytes(randomBytes(SIZE))).hash, '-o', '-']);
+
+  const receivedOnRing = async () =>
+    JSON.parse((await hosts[1].run('ip', ['-s', '-j', 'link', 'show', 'eth0'])).stdout)[0].stats64.rx.bytes;
+  const before = await receivedOnRing();
+  await hosts[0].setLink('eth1', 'down');
+  const { hash } = await a.addBytes(randomBytes(SIZE));
+  const download = b.succeed(['get', await a.output(['ticket', '-q', hash]), '-o', '-']);
+  await until('the download names the setting as its obstacle', async () => {
+    assert.ok(await receivedOnRing() - before < SIZE, 'the file avoids the ring');
+    return JSON.stringify(await b.api('GET', '/transfers')).includes('p2p.networks');
+  });
+
+  // With an allowed subnet beside the forbidden one, the interface may carry data.
+  await hosts[1].addAddress('eth0', '10.78.0.2/24');
+  await download;
+  assert.ok(await receivedOnRing() - before > SIZE);
+});

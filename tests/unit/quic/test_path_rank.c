@@ -95,6 +95,22 @@ TEST(path_rank, the_longest_prefix_decides_what_is_allowed)
     CHECK(!path_is_allowed_neighbour(&h, &own));
 }
 
+TEST(path_rank, a_link_local_address_follows_its_zone_unless_a_rule_names_it)
+{
+    struct host_networks h = hypervisor();
+    struct addr ring = rule("fe80::2/64").subnet.addr, lan = ring;
+
+    ring.in6.sin6_scope_id = 2;
+    lan.in6.sin6_scope_id = 3;
+    h.forbidden_zones[h.forbidden_zones_len++] = 2;
+    h.rules = (struct subnet_rules){{rule("!10.10.10.0/24"), rule("::/0")}, 2};
+    CHECK(path_is_forbidden(&h, &ring));
+    CHECK(!path_is_forbidden(&h, &lan));
+    CHECK(rank(&h, "198.51.100.2") < path_rank(&h, &ring, false));
+    h.rules.at[1] = rule("fe80::/10");
+    CHECK(!path_is_forbidden(&h, &ring));
+}
+
 TEST(path_rank, a_host_with_one_network_has_no_preference)
 {
     struct host_networks h = hypervisor();
