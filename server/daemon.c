@@ -500,6 +500,8 @@ static enum err open_images(struct daemon *d)
                                    .arg = d};
     struct boot_profiles_config profiles = {
         .loop = d->node->loop,
+        .workers = d->node->workers,
+        .data_dir = d->node->data_dir,
         .prefetches = d->node->config->images_prefetch,
         .store = d->node->store,
         .transfers = d->node->transfers};

@@ -11,8 +11,8 @@
 #include "base/map.h"
 #include "crypto/tree.h"
 #include "images/boot_recorder.h"
+#include "images/boot_sequences.h"
 #include "images/catalogue_int.h"
-#include "images/prediction.h"
 #include "store/store.h"
 #include "transfers/transfer.h"
 
@@ -39,7 +39,7 @@ struct boot_profiles {
     struct boot_profiles_config cfg;
     struct timer *timer;
     struct map images; /* hash -> struct recorded_boot */
-    struct prediction prediction;
+    struct boot_sequences *sequences;
     size_t alive; /* running calls to the catalogue */
     struct boot_profiles_stats stats;
 };
@@ -202,18 +202,40 @@ static void start_transfer(struct boot_profiles *b, const struct hash *hash,
     (void)!transfer_start(b->cfg.transfers, &rq, NULL, NULL, &id);
 }
 
-/* Called when a VM starts from an image whose boot is not already being recorded. */
-static void note_start(struct boot_profiles *b, const struct hash *hash)
-{
-    struct hash next;
+struct predicted_fetch {
+    struct boot_profiles *profiles;
+    struct hash hash;
+};
 
-    prediction_record(&b->prediction, loop_now_ms(b->cfg.loop), hash);
-    /* The predicted image may have been deleted, or belong to a former cluster. */
-    if (!b->cfg.prefetches || !prediction_next(&b->prediction, &next) ||
-        catalogue_find_hash(b->cfg.catalogue, &next) == NULL)
+static void on_prefetch_base(enum err e, const struct hash *base, bool is_local,
+                             void *arg)
+{
+    struct predicted_fetch *f = arg;
+
+    if (f->profiles->cfg.prefetches) {
+        f->profiles->stats.prefetched++;
+        start_transfer(f->profiles, &f->hash, base, PRIORITY_LOW);
+    }
+    f->profiles->alive--;
+    free(f);
+}
+
+/* Called when a VM starts from an image whose boot is not already being recorded. */
+static void note_start(struct boot_profiles *b, const struct image *im)
+{
+    struct catalogue *c = b->cfg.catalogue;
+    const struct image *next;
+    struct predicted_fetch *f;
+
+    b->stats.prefetches_used += boot_sequences_record(b->sequences, c, im);
+    next = b->cfg.prefetches ? boot_sequences_predict(b->sequences, c) : NULL;
+    f = next != NULL ? malloc(sizeof *f) : NULL;
+    if (f == NULL)
         return;
-    b->stats.prefetched++;
-    start_transfer(b, &next, NULL, PRIORITY_LOW);
+    *f = (struct predicted_fetch){b, next->hash};
+    b->alive++;
+    /* A new version usually shares most of its bytes with the one that was booted before. */
+    catalogue_find_base(c, b->cfg.store, &f->hash, next, on_prefetch_base, f);
 }
 
 void boot_profiles_read(struct boot_profiles *b, const struct image *im,
@@ -229,7 +251,7 @@ void boot_profiles_read(struct boot_profiles *b, const struct image *im,
     if (w == NULL)
         return;
     if (is_first)
-        note_start(b, &im->hash);
+        note_start(b, im);
     if (!timer_is_active(b->timer))
         timer_start_repeat(b->timer, TICK_MS);
     if (!is_local &&
@@ -245,7 +267,6 @@ void boot_profiles_get_stats(const struct boot_profiles *b,
                              struct boot_profiles_stats *out)
 {
     *out = b->stats;
-    out->prefetches_used = b->prediction.used;
 }
 
 enum err boot_profiles_new(const struct boot_profiles_config *cfg,
@@ -258,12 +279,14 @@ enum err boot_profiles_new(const struct boot_profiles_config *cfg,
         return ERR_NOMEM;
     b->cfg = *cfg;
     map_init(&b->images, HASH_SIZE, SIZE_MAX);
-    prediction_init(&b->prediction);
-    e = timer_new(cfg->loop, on_tick, b, &b->timer);
+    e = boot_sequences_new(cfg->loop, cfg->workers, cfg->data_dir,
+                           &b->sequences);
+    if (e == ERR_OK)
+        e = timer_new(cfg->loop, on_tick, b, &b->timer);
     if (e == ERR_OK)
         *out = b;
     else
-        free(b);
+        boot_profiles_free(b);
     return e;
 }
 
@@ -279,12 +302,13 @@ void boot_profiles_free(struct boot_profiles *b)
 
     if (b == NULL)
         return;
+    b->cfg.prefetches = false;
     timer_free(b->timer);
     while (b->alive > 0)
         loop_run_once(b->cfg.loop, 100);
     while ((w = map_next(&b->images, &it, NULL)) != NULL)
         free_boot(w);
     map_clear(&b->images);
-    prediction_clear(&b->prediction);
+    boot_sequences_free(b->sequences);
     free(b);
 }

@@ -16,12 +16,15 @@ struct loop;
 struct store;
 struct transfer_request;
 struct transfers;
+struct workers;
 
 struct boot_profiles_config {
     struct loop *loop; /* borrowed, like all pointers here */
     struct catalogue *catalogue;
     struct store *store;
     struct transfers *transfers;
+    struct workers *workers;
+    const char *data_dir;
     /* When a VM starts, prefetch the image that is usually booted next; see prediction.h. */
     bool prefetches;
 };

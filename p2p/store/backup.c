@@ -123,6 +123,7 @@ static const struct {
     /* Unfinished downloads from URLs. */
     {"imports", DATA_DISPOSABLE},
     /* The node creates these again. */
+    {"boot-sequences", DATA_DISPOSABLE},
     {"lock", DATA_DISPOSABLE},
     {"owner", DATA_DISPOSABLE},
     {"presence", DATA_DISPOSABLE},

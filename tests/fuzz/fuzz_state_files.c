@@ -5,6 +5,7 @@
  * Input: a line with the name of the file, then its content. */
 #include "base/clock.h"
 #include "base/text.h"
+#include "images/boot_sequences.h"
 #include "images/leases.h"
 #include "images/overlays.h"
 #include "raft/consensus_int.h"
@@ -183,6 +184,15 @@ static void check_overlays(const char *path)
     overlays_free(o);
 }
 
+static void check_boot_sequences(const char *path)
+{
+    struct boot_sequences *b;
+
+    REQUIRE_OK(boot_sequences_new(real.node->loop, real.node->workers,
+                                  fuzz_dir(), &b));
+    boot_sequences_free(b);
+}
+
 static void check_member(const char *path)
 {
     static const struct hash cluster;
@@ -293,14 +303,23 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         const char *name;
         void (*check)(const char *path);
     } files[] = {
-        {"tokens", check_tokens},      {"users", check_users},
-        {"cluster", check_cluster},    {"access", check_access},
-        {"limits", check_limits},      {"settings", check_settings},
-        {"disk-leases", check_leases}, {"member", check_member},
-        {"audit", check_audit},        {"key", check_key},
-        {"presence", check_presence},  {"services", check_services},
-        {"overlays", check_overlays},  {"labels", check_labels},
-        {"reports", check_reports},    {"token-creators", check_tokens},
+        {"tokens", check_tokens},
+        {"users", check_users},
+        {"cluster", check_cluster},
+        {"access", check_access},
+        {"limits", check_limits},
+        {"settings", check_settings},
+        {"disk-leases", check_leases},
+        {"member", check_member},
+        {"audit", check_audit},
+        {"key", check_key},
+        {"presence", check_presence},
+        {"services", check_services},
+        {"overlays", check_overlays},
+        {"labels", check_labels},
+        {"reports", check_reports},
+        {"token-creators", check_tokens},
+        {"boot-sequences", check_boot_sequences},
     };
     const struct slice in = {data, len};
     char path[PATH_MAX + 16];

@@ -100,6 +100,8 @@ test('every file of a node that has used every feature is copied, or listed as d
   await node.succeed(['images', 'overlay', 'os:1', 'vm.qcow2'], { cwd: tempDir(t) });
   await node.api('GET', '/images/os/1/disk', { headers: { range: 'bytes=0-511' } });
   await NbdClient.open(t, node.socket, 'os:1');
+  await node.addImage('next:1');
+  await node.api('GET', '/images/next/1/disk', { headers: { range: 'bytes=0-511' } });
   await node.succeed(['send', 'a'], { cwd: configHelpers(t).folderOf({ a: '1' }) });
   await node.succeed(['token', 'new', 'ci', '--rule', 'images:write=ci-*'], { env: { FIRN_TOKEN: node.ownerToken() } });
   const owner = asOwner(node);
