@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/holes.h"
 #include "crypto/ticket.h"
 #include "lib/firn_int.h"
@@ -299,7 +300,22 @@ struct hash_call {
     struct hash hash;
     uint64_t size;
     struct node_addr self;
+    bool opens_share;
 };
+
+/* Without a member list, only the program's own access.peers can restrict the readers, and a
+ * ticket must not widen that setting. */
+enum err library_open_share(struct firn_node *node, const struct hash *id,
+                            bool is_doc)
+{
+    struct access_ticket t = {
+        .id = *id, .is_doc = is_doc, .made_ms = clock_wall_ms()};
+
+    t.expires_ms = t.made_ms + ACCESS_TICKET_MS;
+    return node->engine->cluster.now != NULL
+               ? node_access_add_ticket(node->engine, &t)
+               : ERR_OK;
+}
 
 /* Run it for the blob of this text. */
 static enum err run_hash(struct hash_call *h, const char *text)
@@ -341,6 +357,8 @@ static void on_row(enum err e, const struct store_item *items, size_t len,
         h->size = items->size;
         e = node_p2p_own(h->call.node->engine, &h->self);
     }
+    if (e == ERR_OK && h->opens_share)
+        e = library_open_share(h->call.node, &h->hash, false);
     call_finish(&h->call, e);
 }
 
@@ -389,7 +407,8 @@ static enum err make_ticket(const struct hash_call *h, char **out)
 enum firn_status firn_ticket(struct firn_node *node, const char *hash,
                              char **ticket, struct firn_error *error)
 {
-    struct hash_call h = {.call = {.node = node, .run = stat_run}};
+    struct hash_call h = {.call = {.node = node, .run = stat_run},
+                          .opens_share = true};
     enum err e = run_hash(&h, hash);
 
     if (e == ERR_OK)

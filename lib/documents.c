@@ -111,14 +111,28 @@ enum firn_status firn_doc_join(struct firn_node *node, const char *ticket,
     return make_doc(&c, id, error, "join document");
 }
 
+static struct hash share_id_of(const struct doc *doc)
+{
+    struct hash id;
+
+    memcpy(id.b, doc_get_id(doc)->b, sizeof id.b);
+    return id;
+}
+
 static void share_run(struct node_call *call)
 {
     struct doc_call *c = (struct doc_call *)call;
     struct doc *doc = find_doc(call, c->doc);
+    struct hash id;
+    enum err e;
 
-    if (doc != NULL)
-        call_finish(call,
-                    doc_share(doc, c->may_write, NODE_ADDR_0_35, &c->ticket));
+    if (doc == NULL)
+        return;
+    id = share_id_of(doc);
+    e = doc_share(doc, c->may_write, NODE_ADDR_0_35, &c->ticket);
+    if (e == ERR_OK)
+        e = library_open_share(call->node, &id, true);
+    call_finish(call, e);
 }
 
 enum firn_status firn_doc_share(struct firn_node *node, const char *doc,
@@ -134,15 +148,25 @@ enum firn_status firn_doc_share(struct firn_node *node, const char *doc,
         e = call_run(&c.call);
     if (e == ERR_OK)
         *ticket = c.ticket;
+    else
+        free(c.ticket);
     return report(error, e, &c.call.em, "share document");
 }
 
 static void leave_run(struct node_call *call)
 {
     struct doc *doc = find_doc(call, ((struct doc_call *)call)->doc);
+    struct doc_info info;
+    struct hash id;
 
-    if (doc != NULL)
-        docs_delete(call->node->engine->docs, doc, call_done, call);
+    if (doc == NULL)
+        return;
+    id = share_id_of(doc);
+    doc_get_info(doc, &info);
+    /* docs_delete() refuses a document of the cluster. */
+    if (!info.is_shared)
+        node_access_end_doc_share(call->node->engine, &id);
+    docs_delete(call->node->engine->docs, doc, call_done, call);
 }
 
 enum firn_status firn_doc_leave(struct firn_node *node, const char *doc,
@@ -308,6 +332,9 @@ static void write_now(struct write_call *c)
         store_fetched(c->call.node->engine->store, &c->write.hash);
     if (doc == NULL)
         err_set(&c->call.em, "this node has no document '%.80s'", c->doc);
+    else if (doc_is_limited(doc))
+        err_set(&c->call.em,
+                "this node is a consumer, so it may only read the document");
     else
         err_set(&c->call.em, "this node may only read the document");
     call_finish(&c->call, doc == NULL ? ERR_NOT_FOUND : ERR_ACCESS);

@@ -123,6 +123,18 @@ ERR_RESULT enum err check_node(const struct firn_node *node, struct errmsg *em);
 
 /* ---- between the files -----------------------------------------------------*/
 
+/* [any] Fill in `c` from the arguments of firn_open() and the directory's member list. The caller
+ * clears `c`, also after a failure. The errors are those of config_set() and cluster_file_load(). */
+ERR_RESULT enum err library_read_settings(struct config *c,
+                                          const char *data_dir,
+                                          const char *const *settings,
+                                          struct errmsg *em);
+
+/* [loop] If the node has a member list, let non-members use a ticket for this blob or document.
+ * The errors are those of node_access_add_ticket(). */
+ERR_RESULT enum err library_open_share(struct firn_node *node,
+                                       const struct hash *id, bool is_doc);
+
 /* [loop] Listeners of the modules. */
 void gets_listen(struct firn_node *node);
 void watches_listen(struct firn_node *node);

@@ -1,6 +1,5 @@
 /* A node and its thread; calls; results; the log. */
 #include <errno.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +9,6 @@
 
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/rng.h"
 #include "base/thread.h"
 #include "lib/firn_int.h"
 #include "store/files.h"
@@ -222,116 +220,7 @@ void part_close(struct part *p)
     p->node = NULL;
 }
 
-/* ---- settings --------------------------------------------------------------*/
-
-static const char *const defaults[][2] = {
-    {"p2p.listen", "0.0.0.0:0,[::]:0"}, {"discovery.mdns.enabled", "false"},
-    {"discovery.lan.enabled", "false"}, {"discovery.exchange.enabled", "false"},
-    {"peers.reconnect", "false"},       {"store.max_open", "64"},
-    {"transfers.max_attempts", "2"},
-};
-
-/* Those of the daemon alone. */
-static bool is_foreign(const char *name)
-{
-    static const char *const groups[] = {"data_dir", "http.", "events.",
-                                         "metrics.", "log.",  "relay.iroh"};
-
-    for (size_t i = 0; i < sizeof groups / sizeof *groups; i++)
-        if (strncmp(name, groups[i], strlen(groups[i])) == 0)
-            return true;
-    return false;
-}
-
-static enum err set(struct config *c, const char *name, const char *value,
-                    struct errmsg *em)
-{
-    return config_set(c, name, value, CONFIG_FLAG, "firn_open", em);
-}
-
-static enum err read_setting(struct config *c, const char *text,
-                             struct errmsg *em)
-{
-    const char *value = strchr(text, '=');
-    char name[80];
-
-    snprintf(name, sizeof name, "%.*s",
-             (int)(value != NULL ? (size_t)(value - text) : strlen(text)),
-             text);
-    if (value == NULL) {
-        err_set(em, "'%s' is not a setting; a setting must be NAME=VALUE",
-                name);
-        return ERR_INVALID;
-    }
-    if (is_foreign(name)) {
-        err_set(em, "%s applies only to firnd", name);
-        return ERR_INVALID;
-    }
-    return set(c, name, value + 1, em);
-}
-
-/* Without a secret the node would be a member of the cluster of all nodes that have
- * none. With one that nobody knows it is a member of no cluster. */
-static enum err leave_cluster(struct config *c, struct errmsg *em)
-{
-    char secret[2 * 16 + 1];
-
-    if (*c->cluster_secret != '\0')
-        return ERR_OK;
-    snprintf(secret, sizeof secret, "%016llx%016llx",
-             (unsigned long long)rng_u64(), (unsigned long long)rng_u64());
-    c->is_alone = true;
-    return set(c, "cluster.secret", secret, em);
-}
-
-/* The program may change its directory later. */
-static enum err make_absolute(const char *path, char out[static PATH_MAX],
-                              struct errmsg *em)
-{
-    size_t len = 0;
-
-    if (path == NULL || *path == '\0') {
-        err_set(em, "data_dir is missing");
-        return ERR_INVALID;
-    }
-    if (*path != '/') {
-        if (getcwd(out, PATH_MAX - 1) == NULL)
-            return err_from_errno(errno);
-        len = strlen(out);
-        out[len++] = '/';
-    }
-    if (strlen(path) >= PATH_MAX - len) {
-        err_set(em, "data_dir is too long");
-        return ERR_INVALID;
-    }
-    memcpy(out + len, path, strlen(path) + 1);
-    return ERR_OK;
-}
-
-static enum err read_settings(struct config *c, const char *data_dir,
-                              const char *const *settings, struct errmsg *em)
-{
-    char dir[PATH_MAX];
-    enum err e = config_init(c);
-
-    if (e == ERR_OK)
-        e = make_absolute(data_dir, dir, em);
-    if (e == ERR_OK)
-        e = set(c, "data_dir", dir, em);
-    if (e == ERR_OK)
-        e = set(c, "node.name", program_invocation_short_name, em);
-    for (size_t i = 0; i < sizeof defaults / sizeof *defaults && e == ERR_OK;
-         i++)
-        e = set(c, defaults[i][0], defaults[i][1], em);
-    for (; settings != NULL && *settings != NULL && e == ERR_OK; settings++)
-        e = read_setting(c, *settings, em);
-    if (e == ERR_OK)
-        e = leave_cluster(c, em);
-    if (e == ERR_OK)
-        e = config_check(c, em);
-    c->store.leaves_signals = true;
-    return e;
-}
+/* ---- the port --------------------------------------------------------------*/
 
 /* Where the system may choose a port, the node asks for the same one each time: peers that
  * it has spoken to go on sending there for some seconds, stock iroh for one. Ports from here
@@ -485,7 +374,7 @@ enum firn_status firn_open(const char *data_dir, const char *const *settings,
     list_init(&node->gets);
     list_init(&node->watches);
     list_init(&node->parts);
-    e = read_settings(&node->config, data_dir, settings, &em);
+    e = library_read_settings(&node->config, data_dir, settings, &em);
     if (e == ERR_OK)
         e = open_node(node, &em);
     if (e == ERR_OK)

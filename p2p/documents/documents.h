@@ -115,6 +115,8 @@ struct docs_config {
     const char *cluster_secret; /* "": the cluster of nodes without a secret */
     const struct docs_shared *shared; /* borrowed, and must outlive */
     size_t shared_len;                /* at most DOCS_MAX_SHARED */
+    /* Create and join none of `shared`. Stored documents of former clusters stay protected. */
+    bool is_alone;
     /* Is the access allowed? Must not call back. NULL: always. */
     bool (*may_access)(const struct doc_access *a, void *arg);
     /* Was this node a member that no longer is one? Called with `access_arg`; must not call

@@ -568,7 +568,7 @@ static void change_next(struct docs_change *x)
     struct doc *doc, *former;
     struct key key;
 
-    if (x->next == d->cfg.shared_len) {
+    if (d->cfg.is_alone || x->next == d->cfg.shared_len) {
         end_change(x, ERR_OK);
         return;
     }

@@ -381,7 +381,8 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
     cfg.access_arg = n;
     cfg.trusts_writers = trusts_writers;
     cfg.shared = shared;
-    cfg.shared_len = n->config->is_alone ? 0 : sizeof shared / sizeof *shared;
+    cfg.shared_len = sizeof shared / sizeof *shared;
+    cfg.is_alone = n->config->is_alone;
     e = docs_new(&cfg, &n->docs, em);
     if (e == ERR_OK)
         e = node_light_docs_open(n);

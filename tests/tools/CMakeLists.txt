@@ -27,6 +27,9 @@ target_link_libraries(chatter PRIVATE firn_gossip PkgConfig::jansson)
 add_executable(raw_peer raw_peer.c)
 target_link_libraries(raw_peer PRIVATE firn_quic PkgConfig::jansson)
 
+add_executable(embedded_node embedded_node.c)
+target_link_libraries(embedded_node PRIVATE firn_lib)
+
 add_executable(check_docs check_docs.c)
 target_link_libraries(check_docs PRIVATE firn_documents)
 
