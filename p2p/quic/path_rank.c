@@ -19,6 +19,9 @@ static bool has_forbidden_zone(const struct host_networks *h,
 {
     if (!addr_is_v6(remote) || !IN6_IS_ADDR_LINKLOCAL(&remote->in6.sin6_addr))
         return false;
+    /* An address loses its zone in messages. The kernel then chooses any interface. */
+    if (remote->in6.sin6_scope_id == 0)
+        return h->forbidden_zones_len > 0;
     for (size_t i = 0; i < h->forbidden_zones_len; i++)
         if (h->forbidden_zones[i] == remote->in6.sin6_scope_id)
             return true;

@@ -102,6 +102,8 @@ test('a link-local address from Avahi follows the rule of its interface', { skip
   await a.succeed(['config', 'set', '--all', `p2p.networks=!${RING}.0/24`]);
   await b.untilLogged(/shared setting p2p.networks/);
   await b.succeed(['get', (await a.addBytes(randomBytes(SIZE))).hash, '-o', '-']);
+  // An open connection needs a moment to follow the new rule.
+  await until('the data path is in the LAN', async () => (await b.peerNamed(a.id)).data_path?.addr === `${LAN}.1:8421`);
 
   const receivedOnRing = async () =>
     JSON.parse((await hosts[1].run('ip', ['-s', '-j', 'link', 'show', 'eth0'])).stdout)[0].stats64.rx.bytes;

@@ -111,6 +111,16 @@ TEST(path_rank, a_link_local_address_follows_its_zone_unless_a_rule_names_it)
     CHECK(!path_is_forbidden(&h, &ring));
 }
 
+TEST(path_rank, a_link_local_address_without_a_zone_may_use_any_interface)
+{
+    struct host_networks h = hypervisor();
+    struct addr a = rule("fe80::2/64").subnet.addr;
+
+    CHECK(!path_is_forbidden(&h, &a));
+    h.forbidden_zones[h.forbidden_zones_len++] = 2;
+    CHECK(path_is_forbidden(&h, &a));
+}
+
 TEST(path_rank, a_host_with_one_network_has_no_preference)
 {
     struct host_networks h = hypervisor();
