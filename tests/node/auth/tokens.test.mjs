@@ -88,7 +88,7 @@ test('a blob is uploaded and downloaded over TLS, and a refused upload ends', { 
   await assert.rejects(site.remote(atlas, 'wrong').curl('/api/v1/node'), /error: 401/);
   await assert.rejects(site.remote(hazel).curl('/livez'), { code: 7 }, 'a consumer opens no port');
   await hazel.killAndRestart();
-  assert.match((await hazel.ns.run('curl', ['-sf', '--noproxy', '*', '-w', '%{http_code}', `http://${hazel.http}/api/v1/node`])).stdout, /^401$/);
+  assert.equal(JSON.parse(await hazel.curl('/api/v1/node')).status, 401);
 });
 
 test('each route requires the scope that openapi.yaml specifies', { skip }, async (t) => {

@@ -1,4 +1,5 @@
 // Finding files of other nodes by name, which only members of the cluster may do.
+// A remote client adds them to full members, and a consumer looks for them.
 
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
@@ -6,38 +7,30 @@ import { join } from 'node:path';
 import { before, test } from 'node:test';
 
 import { code, program } from '../lib/cli.mjs';
-import { startNode, startNodes } from '../lib/cluster.mjs';
+import { startNode, startNodes, startWithSecret, untilLinked } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
-import { Firnd } from '../lib/firnd.mjs';
+import { Deployment } from '../lib/deployment.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
-
-const CLUSTER = { cluster: 'a secret of these tests' };
 
 const scope = fileScope();
 let here;
 let attic;
 let cellar;
-let stranger;
+let remotes;
 
 const add = async (node, content, query) =>
-  (await node.api('POST', `/blobs?${query}`, { body: content })).hash;
+  (await (remotes.get(node) ?? node).api('POST', `/blobs?${query}`, { body: content })).hash;
 const find = (node, what) =>
   node.api('GET', `/resolve?what=${encodeURIComponent(what)}&peers=true`);
 
 before(async () => {
-  [here, attic, cellar, stranger] = await Promise.all([
-    Firnd.start(scope, { ...CLUSTER, args: ['--node.name=here'] }),
-    Firnd.start(scope, { ...CLUSTER, args: ['--node.name=attic'] }),
-    Firnd.start(scope, { ...CLUSTER, args: ['--node.name=cellar'] }),
-    startNode(scope),
-  ]);
-  for (const node of [attic, cellar, stranger]) await here.connect(node.peer);
-  await stranger.connect(attic.peer);
-  await until('the members know each other', async () =>
-    (await here.peerNamed(attic.id)).member && (await here.peerNamed(cellar.id)).member &&
-    (await attic.peerNamed(here.id)).member && (await cellar.peerNamed(here.id)).member);
+  const site = await Deployment.start(scope, { consumers: ['here'] });
+  [here] = site.consumers;
+  [attic, cellar] = site.members;
+  remotes = new Map(site.members.map((node) => [node, site.remote(node)]));
+  await untilLinked(here, attic, cellar);
 });
 
 test('a file of another node is found by its name, and fetched from there', async () => {
@@ -92,7 +85,7 @@ test('files that were sent together can be found individually', async (t) => {
   const paths = ['loose.img', 'other.img', 'scans'].map((name) => join(dir, name));
   // The second time, the node already has the files.
   for (let i = 0; i < 2; i++)
-    await attic.succeed(['send', ...paths]);
+    await remotes.get(attic).succeed(['send', ...paths]);
   const { matches } = await find(here, 'loose.img');
   assert.deepEqual(matches.map((match) => [match.format, match.names]),
     [['raw', ['loose.img']]]);
@@ -122,12 +115,17 @@ test('peers are queried only with peers=true, and only if there is no local matc
   assert.deepEqual(matches.map((match) => match.hash), [mine]);
 });
 
-test('a node without the secret finds nothing, and is not queried', async () => {
-  await add(attic, 'private', 'name=private.txt');
+test('a node without the secret finds nothing, and is not queried', async (t) => {
+  const [asker, holder] = await startWithSecret(t, 'asker', 'holder');
+  const stranger = await startNode(t);
+  for (const node of [holder, stranger]) await asker.connect(node.peer);
+  await stranger.connect(holder.peer);
+  await untilLinked(asker, holder);
+  await add(holder, 'private', 'name=private.txt');
   await add(stranger, 'bait', 'name=bait.txt');
-  assert.ok(await stranger.isConnectedTo(attic.id));
-  assert.equal((await find(here, 'private.txt')).matches.length, 1);
-  for (const [node, what] of [[stranger, 'private.txt'], [here, 'bait.txt']]) {
+  assert.ok(await stranger.isConnectedTo(holder.id));
+  assert.equal((await find(asker, 'private.txt')).matches.length, 1);
+  for (const [node, what] of [[stranger, 'private.txt'], [asker, 'bait.txt']]) {
     assert.deepEqual(await find(node, what), { what, level: null, matches: [] });
   }
 });
@@ -200,7 +198,7 @@ test('a failed download of a folder does not turn its name into that of a file',
   const cwd = tempDir(t);
   mkdirSync(join(cwd, 'album'));
   for (const name of ['album/1.txt', 'album/2.txt', 'file']) writeFileSync(join(cwd, name), name);
-  await attic.succeed(['add', 'album'], { cwd });
+  await remotes.get(attic).succeed(['add', 'album'], { cwd });
   assert.notEqual((await here.cli(['get', 'album', '-o', 'file'], { cwd })).code, code.ok);
 
   await here.succeed(['get', 'album', '-o', 'copy'], { cwd });

@@ -1,4 +1,4 @@
-// Rollouts of an image and of a configuration in the dashboard, with a member and two consumers.
+// Rollouts of an image and of a configuration in the dashboard, from another host and with a login.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -7,29 +7,31 @@ import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, choose, missing, openBrowser, openContext, openPage, overflow, press }
   from '../lib/browser.mjs';
-import { admit, formCluster, startNodes } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
+import { Deployment, PASSWORD } from '../lib/deployment.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 const shows = (locator, pattern) => until(`the page shows ${pattern}`, async () =>
   pattern.test((await locator.allInnerTexts()).join(' ').replace(/\s+/g, ' ')));
 
 test('rollouts', { skip: missing }, async (t) => {
-  const [atlas, fast, slow] = await startNodes(t, ['atlas', 'fast', 'slow']);
-  await formCluster([atlas]);
-  for (const node of [fast, slow]) await admit(atlas, node, '--consumer');
+  // The dashboard cannot sign its rollbacks, so only the image "late" needs a signature.
+  const publisher = newPublisher(t);
+  const site = await Deployment.start(t, { publisher, args: [`--trust.publishers=${publisher.entry('late')}`],
+    consumers: ['fast', 'slow'], nodes: { slow: { args: ['--node.labels=role=spare'] } } });
+  const { members: [atlas], consumers: [fast, slow] } = site;
   const dir = tempDir(t);
   for (const version of ['1', '2', '3']) {
     writeFileSync(join(dir, version), randomBytes(version === '1' ? 1000 : 4_000_000));
     await atlas.quiet('images', 'add', `web:${version}`, join(dir, version));
   }
   await atlas.quiet('images', 'promote', 'web:1', 'stable');
-  await atlas.quiet('cluster', 'label', 'fast', 'role=hv');
 
-  const context = await openContext(t, await openBrowser(t), { viewport: { width: 1280, height: 900 } });
-  const page = await openPage(context, atlas.url(`/#/nodes/${slow.id}`));
-  const open = (address) => page.goto(atlas.url(`/#/${address}`));
+  const context = await openContext(t, await openBrowser(t), { viewport: { width: 1280, height: 900 }, ignoreHTTPSErrors: true });
+  const page = await openPage(context, `${atlas.remoteUrl}/#/nodes/${slow.id}`, PASSWORD);
+  const open = (address) => page.goto(`${atlas.remoteUrl}/#/${address}`);
   const card = page.getByRole('region', { name: /^Rollout of/ });
   const dialog = page.getByRole('dialog').and(page.locator('dialog'));
   const mapShows = ({ id }, hasText) => page.locator(`.map [data-id="${id}"]`, { hasText }).waitFor();
@@ -156,7 +158,7 @@ test('rollouts', { skip: missing }, async (t) => {
     await choose(card, 'Change labels…');
     await dialog.getByLabel('Labels of the targets').fill('');
     await confirm('Save');
-    await shows(card, /3 of 3 targets have web:1\. Targets: all nodes/);
+    await shows(card, /5 of 5 targets have web:1\. Targets: all nodes/);
     await choose(card, 'Remove…');
     await confirm('Remove');
     await card.waitFor({ state: 'detached' });
@@ -226,9 +228,9 @@ test('rollouts', { skip: missing }, async (t) => {
 
   await t.test('the overview shows a rollout that only waits for an offline host', async () => {
     await slow.stop();
-    await atlas.addImage('late:1', 100);
-    await atlas.quiet('images', 'promote', 'late:1', 'stable');
-    await atlas.quiet('images', 'rollout', 'late:stable', '--where', 'role=hv');
+    await site.job.quiet('images', 'add', 'late:1', join(dir, '1'));
+    await site.job.quiet('images', 'promote', 'late:1', 'stable');
+    await site.job.quiet('images', 'rollout', 'late:stable', '--where', 'role=hv');
     await open('');
     await shows(card, /Waiting 1 of 2 targets have late:1/);
   });

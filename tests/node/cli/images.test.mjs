@@ -1,4 +1,4 @@
-// firn images: with real nodes of one cluster.
+// firn images: with a remote client of a full member (`here`), and on a consumer (`attic`).
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -8,24 +8,28 @@ import { before, test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { code, lines, program } from '../lib/cli.mjs';
-import { untilLinked } from '../lib/cluster.mjs';
-import { Firnd } from '../lib/firnd.mjs';
+import { startWithSecret, untilLinked } from '../lib/cluster.mjs';
+import { Deployment } from '../lib/deployment.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
+import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
-const CLUSTER = { cluster: 'a secret of these tests' };
 const GIB = 2 ** 30;
 
 const scope = fileScope();
+let site;
 let here;
 let attic;
 let cwd;
 
 before(async () => {
   cwd = tempDir(scope);
-  [here, attic] = await Promise.all([1, 2].map(() => Firnd.start(scope, { ...CLUSTER, cli: { cwd } })));
-  await here.connect(attic.peer);
-  await untilLinked(here, attic);
+  // Only "debian" is signed, because a signing client accepts fewer kinds of source.
+  const publisher = newPublisher(scope);
+  site = await Deployment.start(scope, { publisher, consumers: ['attic'], args: [`--trust.publishers=${publisher.entry('debian')}`] });
+  [here, attic] = [site.remote(site.members[0]), ...site.consumers];
+  for (const client of [here, attic]) client.cliOptions.cwd = cwd;
+  delete here.cliOptions.hostEnv.FIRN_SIGNING_KEY;
 });
 
 /** Run a command that must succeed, and return its output. */
@@ -68,7 +72,7 @@ test('an image added on one node can be written to a file on another', async () 
   const disk = file('disk.qcow2', qcow2(2 * GIB));
   const got = await here.cli(['images', 'add', 'debian:12.4', 'disk.qcow2', '--os', 'linux',
     '--arch', 'amd64', '--label', 'site=berlin', '-l', 'tier=test', '--description',
-    'for the build machines']);
+    'for the build machines', '--sign', site.publisher.file]);
   assert.equal(got.out, 'debian:12.4\n', got.err);
   assert.match(got.err, /^qcow2, 256 KiB, virtual size 2\.00 GiB$/m);
 
@@ -101,8 +105,10 @@ test('images ls prints a table or fields, and applies filters', async () => {
   assert.deepEqual((await done('ls', 'alpine:3.1')).trimEnd().split('\t').slice(0, 8),
     ['alpine:3.1', 'raw', '100000', '100000', 'Linux', '', '', 'complete']);
   const { screen } = await here.terminal(['images', 'ls'], { columns: 120 });
-  assert.match(screen, /^IMAGE +FORMAT +SIZE +DISK +OS\/ARCH +HERE +ADDED\r\n/);
-  assert.match(screen, /debian:12\.4 +qcow2 +256 KiB +2\.00 GiB +linux\/amd64 +yes +0:\d\d/);
+  assert.match((await here.terminal(['images', 'ls', '--format', 'raw'], { columns: 120 })).screen,
+    /^IMAGE +FORMAT +SIZE +OS\/ARCH +HERE +ADDED\r\n/);
+  assert.match(screen, /^IMAGE +FORMAT +SIZE +DISK +OS\/ARCH +SIGNED BY +HERE +ADDED\r\n/);
+  assert.match(screen, /debian:12\.4 +qcow2 +256 KiB +2\.00 GiB +linux\/amd64 +ci +yes +0:\d\d/);
   await refused(code.notFound, /there is no image "nothing"\n.*`firn images ls`/, 'ls', 'nothing');
 });
 
@@ -115,7 +121,7 @@ test('a channel points at a version until it is moved', async () => {
   await done('promote', 'alpine', '3.10', 'alpine:stable');
   assert.equal(await done('url', 'alpine', 'stable'), url('3.10'));
   const address = (await done('url', 'alpine:stable')).trim();
-  const disk = Buffer.from(await (await fetch(address)).arrayBuffer());
+  const disk = Buffer.from(await (await here.fetchUrl(address)).arrayBuffer());
   assert.ok(disk.equals(readFileSync(join(cwd, 'raw.img'))));
   await done('rm', 'alpine:stable');
   await refused(code.notFound, /alpine has no version or channel "stable"; the latest is 3\.10/,
@@ -134,7 +140,7 @@ test('an invalid image is refused with a suggested fix', async () => {
   file('layer.qcow2', qcow2(GIB, '/etc/passwd'));
   await refused(code.failed, /image has a backing file.*qemu-img convert/,
     'add', 'layer:1', 'layer.qcow2');
-  const { hash } = await here.addBytes(readFileSync(join(cwd, 'page.qcow2')),
+  const { hash } = await site.members[0].addBytes(readFileSync(join(cwd, 'page.qcow2')),
     { tag: 'saved.qcow2' });
   await refused(code.failed, /given as qcow2/, 'add', 'page:1', 'saved.qcow2');
   assert.match(hash, /^[0-9a-f]{64}$/);
@@ -172,7 +178,7 @@ test('a missing version is suggested', async () => {
 });
 
 test('a file from another node can be added as an image', async () => {
-  const { hash } = await attic.addBytes(randomBytes(50_000), { tag: 'golden:old' });
+  const { hash } = await site.members[1].addBytes(randomBytes(50_000), { tag: 'golden:old' });
   await done('add', 'golden:1', 'golden:old', '--label', 'a=b,c=d');
   const [image] = lines(await done('ls', 'golden', '--json'));
   assert.deepEqual([image.hash, image.state, image.labels],
@@ -183,7 +189,7 @@ test('a file from another node can be added as an image', async () => {
 
 test('tags and files with a colon are found before images', async () => {
   const mine = randomBytes(1000);
-  await here.addBytes(mine, { tag: 'alpine:3.9' });
+  await site.members[0].addBytes(mine, { tag: 'alpine:3.9' });
   await here.succeed(['get', 'alpine:3.9', '-o', 'tagged']);
   assert.ok(readFileSync(join(cwd, 'tagged')).equals(mine));
   await here.api('DELETE', '/tags/alpine:3.9');
@@ -232,28 +238,30 @@ test('the shell completes an image after the colon', async () => {
     COMP_WORDBREAKS=: COMP_LINE=$1 COMP_POINT=\${#1}
     _firn; printf '%s\\n' "\${COMPREPLY[@]}"`;
   const { stdout } = await promisify(execFile)('bash',
-    ['-c', script, 'bash', `firn --url ${here.url('')} get alpine:3.1`]);
+    ['-c', script, 'bash', `firn --url ${here.url('')} get alpine:3.1`], { env: { ...process.env, FIRN_TOKEN: here.token } });
   assert.equal(stdout, '3.1\n3.10\n');
 });
 
-test('a conflict is shown, and ends when one side is deleted', async () => {
+test('a conflict is shown, and ends when one side is deleted', async (t) => {
+  const [left, right] = await startWithSecret(t, 'left', 'right');
+  const images = (...args) => left.output(['images', ...args]);
   const [one, two] = [randomBytes(1000), randomBytes(1000)];
-  await here.api('DELETE', `/peers/${attic.id}`);
-  await attic.api('PUT', '/images/both/1', { body: two });
-  await here.api('PUT', '/images/both/1', { body: one });
-  await here.connect(attic.peer);
+  await right.api('PUT', '/images/both/1', { body: two });
+  await left.api('PUT', '/images/both/1', { body: one });
+  await left.connect(right.peer);
+  await untilLinked(left, right);
   await until('both are known', async () =>
-    (await here.api('GET', '/images?name=both')).items.length === 2);
-  const { screen } = await here.terminal(['images', 'ls', 'both'], { columns: 140 });
+    (await left.api('GET', '/images?name=both')).items.length === 2);
+  const { screen } = await left.terminal(['images', 'ls', 'both'], { columns: 140 });
   const digits = screen.match(/firn images rm both:1 --hash ([0-9a-f]{12})/)?.[1];
   assert.ok(digits, screen);
   assert.match(screen, new RegExp(` CONFLICT .*\\r\\n.* \\(used\\) .*\\r\\n.* ${digits} `));
-  const whole = lines(await done('ls', 'both', '--json')).find((i) => i.hash.startsWith(digits));
-  await done('add', 'both:2', whole.hash);
-  await done('rm', 'both:1', '--hash', digits);
-  const [left, ...more] = lines(await done('ls', 'both:1', '--json'));
-  assert.deepEqual([left.conflict, more.length], [false, 0]);
-  assert.notEqual(left.hash.slice(0, 12), digits);
+  const whole = lines(await images('ls', 'both', '--json')).find((i) => i.hash.startsWith(digits));
+  await images('add', 'both:2', whole.hash);
+  await images('rm', 'both:1', '--hash', digits);
+  const [kept, ...more] = lines(await images('ls', 'both:1', '--json'));
+  assert.deepEqual([kept.conflict, more.length], [false, 0]);
+  assert.notEqual(kept.hash.slice(0, 12), digits);
 });
 
 test('a deleted version disappears from all nodes', async () => {
@@ -270,12 +278,12 @@ const rows = (text) => text.split('\n').filter(Boolean);
 test('images copies sets and lists the replicas', async () => {
   file('spread.raw');
   await done('add', 'spread:1', 'spread.raw');
-  await until('both machines are known', async () =>
-    rows(await done('copies', 'spread:1')).length === 2);
+  await until('the full members are known', async () =>
+    rows(await done('copies', 'spread:1')).length === 3);
   assert.equal(rows(await done('copies', 'spread:1', '-q')).length, 1);
   await done('copies', 'spread:1', 'all');
-  await until('both have one', async () =>
-    rows(await done('copies', 'spread:1', '-q')).length === 2);
+  await until('each has a replica', async () =>
+    rows(await done('copies', 'spread:1', '-q')).length === 3);
   await done('copies', 'spread:1', 'none');
   await refused(code.usage, /replicas must be 1 to 1000, all or none/, 'copies', 'spread:1', 'x');
   await refused(code.usage, /must be KEY=VALUE/, 'copies', 'spread:1', '2', '--where', 'x');

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 
 import { succeed } from '../lib/cli.mjs';
 import { addMember, admit, keysOf, startCluster, startNode, untilLinked } from '../lib/cluster.mjs';
+import { Deployment } from '../lib/deployment.mjs';
 import { callKey, leaderOf, raftProcess, untilLocal } from '../lib/kv.mjs';
 import { raftMember } from '../lib/raw_peer.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -18,10 +19,11 @@ const put = (node, key, body, options) => callKey(node, 'PUT', key, { body, ...o
 const get = (node, key, options) => callKey(node, 'GET', key, options);
 
 test('a new cluster accepts writes at once, and joining nodes receive its keys', async (t) => {
-  const [a, b, c] = await startCluster(t, 3);
+  const site = await Deployment.start(t, { consumers: ['hazel'] });
+  const [a, b, c] = site.members.map((node) => site.remote(node));
   const first = await put(a, 'app/released', 'v1');
   assert.deepEqual([first.status, first.revision], [200, 1]);
-  for (const node of [b, c, a]) {
+  for (const node of [b, c, a, ...site.consumers]) {
     const seen = await get(node, 'app/released');
     assert.deepEqual([seen.status, seen.value, seen.revision], [200, 'v1', 1]);
   }

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { addMember, admit, formCluster, startCluster, startNode } from '../lib/cluster.mjs';
+import { Deployment } from '../lib/deployment.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -46,14 +47,15 @@ test('a node that joins applies the shared settings without a request', async (t
 });
 
 test('one command changes a setting on all nodes, on some, or on one', async (t) => {
-  const [a, b] = await startCluster(t, 2);
-  const c = await addMember(t, a, { args: ['--node.labels=rack=a', '--images.grace=7m'] });
-  const all = [a, b, c];
+  const site = await Deployment.start(t,
+    { consumers: ['hazel'], nodes: { cedar: { args: ['--node.labels=rack=a', '--images.grace=7m'] } } });
+  const [a, b, c] = site.members.map((node) => site.remote(node));
+  const all = [a, b, c, ...site.consumers];
 
   const began = performance.now();
   await set(b, '--all', 'log.level=warn', 'images.grace=5m');
   await holds(all, 'log.level', 'warn');
-  t.diagnostic(`on all three after ${(performance.now() - began).toFixed(0)} ms`);
+  t.diagnostic(`on all nodes after ${(performance.now() - began).toFixed(0)} ms`);
   const own = await setting(c, 'images.grace');
   assert.deepEqual([own.text, own.source], ['7m', 'flag'], 'a flag is stronger');
   const shared = await setting(a, 'images.grace');
@@ -64,9 +66,11 @@ test('one command changes a setting on all nodes, on some, or on one', async (t)
   assert.equal((await setting(a, 'log.level')).text, 'warn');
   await set(c, 'log.level=debug');
   await holds([c], 'log.level', 'debug');
-  await until('it does as it says', () => c.log.includes(' debug '));
+  await until('it does as it says', () => site.members[2].log.includes(' debug '));
+  await set(b, '--label=role=hv', 'log.level=error');
+  await holds(site.consumers, 'log.level', 'error');
 
-  for (const args of [['log.level'], ['--label=rack=a', 'log.level'], ['--all', 'log.level']]) {
+  for (const args of [['log.level'], ['--label=rack=a', 'log.level'], ['--label=role=hv', 'log.level'], ['--all', 'log.level']]) {
     await c.succeed(['config', 'rm', ...args]);
   }
   await holds(all, 'log.level', 'info');

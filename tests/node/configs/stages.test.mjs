@@ -9,6 +9,7 @@ import { describe, test } from 'node:test';
 import { code } from '../lib/cli.mjs';
 import { addMember, admit, keysOf, startCluster, startNode } from '../lib/cluster.mjs';
 import { configHelpers, readAt } from '../lib/configs.mjs';
+import { Deployment } from '../lib/deployment.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
 import { runNginx } from '../lib/nginx.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -43,60 +44,59 @@ function follow(t, node, args = ['--health', '! grep -q bad conf/a || test -e to
 
 describe('stages', { concurrency: 3 }, () => {
   test('a revision reaches the hosts in stages, and a bad one stops at the first', async (t) => {
-    const [hub] = await startCluster(t, 1);
+    const { job, members: [hub], consumers: hosts } = await Deployment.start(t,
+      { consumers: ['h0', 'h1', 'h2'], nodes: { h0: { args: ['--node.labels=role=canary'] } } });
     const publish = (a, ...args) => ['publish', 'app', folderOf({ a }), ...args];
-    const hosts = await Promise.all(['canary', 'web', 'web'].map((role, i) =>
-      addConsumer(t, hub, `h${i}`, `--node.labels=role=${role}`)));
     const followers = hosts.map((host) => follow(t, host));
     const [canary, ...others] = followers;
     const staged = ['--stages', 'role=canary,1', '--settle', '0'];
 
-    assert.match((await hub.succeed(publish('one', ...staged))).err, /first revision has no stages/);
+    assert.match((await job.succeed(publish('one', ...staged))).err, /first revision has no stages/);
     await untilTargets(hub, 3);
-    const { err } = await hub.fails(publish('bad', ...staged, '--wait'), code.failed,
+    const { err } = await job.fails(publish('bad', ...staged, '--wait'), code.failed,
       /has halted\. h0: .*--health.*returned to revision 1/);
     assert.match(err, /h1: its stage has not started[^]*--resume app[^]*--rollback app 1/);
     assert.deepEqual(followers.map(({ runs }) => runs()), [['one', 'bad', 'one'], ['one'], ['one']]);
     assert.equal(await readAt(hub, 'app'), 'one', 'late followers get the completed revision');
-    assert.match((await hub.succeed(['publish', '--status', 'app'])).err, /has halted[^]*--resume/);
-    assert.match((await hub.succeed(['publish', '--list'])).err, /revision 2 of app is halted/);
-    assert.equal((await hub.call('GET', '/api/v1/configs/app/rollout?wait=40')).status, 424);
+    assert.match((await job.succeed(['publish', '--status', 'app'])).err, /has halted[^]*--resume/);
+    assert.match((await job.succeed(['publish', '--list'])).err, /revision 2 of app is halted/);
+    assert.equal((await job.call('GET', '/api/v1/configs/app/rollout?wait=40')).status, 424);
     await hub.untilLogged(/rollout app: failed/);
     assert.equal(await hub.metric('firn_rollout_stuck{rollout="app"}'), 1);
     assert.ok((await hub.api('GET', '/findings')).items.some(({ text }) => text === 'the rollout of app has halted'));
-    assert.match((await hub.terminal(['publish', '--status', 'app'])).screen, /^h1 +waiting +1 /m);
-    assert.match(await hub.output(['publish', '--status', 'app']), /^h1\tapplied\t1\t/m);
+    assert.match((await job.terminal(['publish', '--status', 'app'])).screen, /^h1 +waiting +1 /m);
+    assert.match(await job.output(['publish', '--status', 'app']), /^h1\tapplied\t1\t/m);
 
     // The canary passes at the second attempt, and the next host halts the rollout again.
     mkdirSync(join(canary.cwd, 'tolerant'));
-    await hub.fails(['publish', '--resume', 'app', '--wait'], code.failed, /has halted\. h[12]/);
+    await job.fails(['publish', '--resume', 'app', '--wait'], code.failed, /has halted\. h[12]/);
     assert.deepEqual(others.map(({ runs }) => runs().length).sort(), [1, 3]);
     assert.equal(canary.runs().at(-1), 'bad');
 
-    await hub.succeed(publish('two', '--stages', '1', '--settle', '1s'));
-    await hub.succeed(['publish', '--pause', 'app']);
+    await job.succeed(publish('two', '--stages', '1', '--settle', '1s'));
+    await job.succeed(['publish', '--pause', 'app']);
     assert.equal((await rolloutOf(hub)).state, 'paused');
-    await hub.succeed(['publish', '--resume', 'app']);
+    await job.succeed(['publish', '--resume', 'app']);
     const stages = new Set();
-    for await (const { type, data } of sseEvents((await fetch(hub.url('/api/v1/configs/app/rollout/events'))).body))
+    for await (const { type, data } of sseEvents(await job.open('GET', '/api/v1/configs/app/rollout/events')))
       stages.add(type === 'progress' ? data.stage : type);
     assert.ok(stages.has(3) && stages.has('completed'), [...stages].join());
     assert.deepEqual(followers.map(({ runs }) => runs().at(-1)), ['two', 'two', 'two']);
     assert.deepEqual(await outcomes(hub), ['applied', 'abandoned', 'applied']);
-    assert.match((await hub.succeed(['publish', '--rollback', 'app', '--wait'])).out, /content of revision 1/);
+    assert.match((await job.succeed(['publish', '--rollback', 'app', '--wait'])).out, /content of revision 1/);
 
     // The cluster completes without an offline host, but the wait does not.
     await hosts[2].stop();
     await until('the host is offline', async () => (await rolloutOf(hub)).targets.some(({ online }) => !online));
-    await hub.succeed(publish('three', '--stages', '100%', '--settle', '0', '--wait', '--allow-offline'));
-    await hub.fails(publish('three', '--stages', '100%', '--wait', '--timeout', '1s'), code.timeout, /h2: it is offline/);
-    assert.match((await hub.succeed(['publish', '--status', 'app', '--wait'])).err, /not waited for h2 \(offline\)/);
+    await job.succeed(publish('three', '--stages', '100%', '--settle', '0', '--wait', '--allow-offline'));
+    await job.fails(publish('three', '--stages', '100%', '--wait', '--timeout', '1s'), code.timeout, /h2: it is offline/);
+    assert.match((await job.succeed(['publish', '--status', 'app', '--wait'])).err, /not waited for h2 \(offline\)/);
 
     canary.child.kill('SIGKILL');
-    await hub.succeed(publish('four', ...staged, '--timeout', '1s'));
-    await hub.fails(['publish', '--status', 'app', '--wait'], code.failed, /h0 has not applied the revision within 1 s/);
-    await hub.fails(publish('five', '--stages', 'role=typo', '--wait'), code.failed, /No online follower has the label role=typo/);
-    await hub.fails(publish('six', '--stages', '1,0'), code.usage, /the stage "0" must be/);
+    await job.succeed(publish('four', ...staged, '--timeout', '1s'));
+    await job.fails(['publish', '--status', 'app', '--wait'], code.failed, /h0 has not applied the revision within 1 s/);
+    await job.fails(publish('five', '--stages', 'role=typo', '--wait'), code.failed, /No online follower has the label role=typo/);
+    await job.fails(publish('six', '--stages', '1,0'), code.usage, /the stage "0" must be/);
   });
 
   test('a release skips, tolerates and names hosts, and twin jobs share it', async (t) => {

@@ -6,6 +6,7 @@ import { before, test } from 'node:test';
 
 import { startNode } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
+import { Deployment } from '../lib/deployment.mjs';
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
@@ -23,8 +24,12 @@ const scope = fileScope();
 let a;
 let b;
 let c;
+let site;
+let deployed; // two full members and a consumer
 
 before(async () => {
+  site = await Deployment.start(scope, { consumers: ['hazel'] });
+  deployed = [...site.members.slice(0, 2), ...site.consumers];
   [a, b, c] = await Promise.all([1, 2, 3].map(() =>
     Firnd.start(scope, CLUSTER)));
   await b.connect(a.peer);
@@ -50,7 +55,8 @@ function quantile(list, q) {
 
 test('what is put on one node is read on the others a moment later',
   async (t) => {
-    const [from, ...others] = await shared([a, b, c], 'live');
+    const [, ...others] = await shared(deployed, 'live');
+    const from = new FirnDoc(site.admin, 'live');
     const took = [];
     for (let i = 0; i < PUTS; i++) {
       const start = performance.now();
@@ -66,7 +72,8 @@ test('what is put on one node is read on the others a moment later',
   });
 
 test('values of any size arrive, byte for byte', async () => {
-  const [from, ...others] = await shared([a, b, c], 'sizes');
+  const [, ...others] = await shared(deployed, 'sizes');
+  const from = new FirnDoc(site.admin, 'sizes');
   await assert.rejects(from.put('0', ''), { status: 400 });
   const values = [1, 16_384, 16_385, 20_000_000].map((size) =>
     Buffer.alloc(size, pattern(1_000)));
@@ -99,21 +106,21 @@ test('a node that was away during 10,000 puts has them soon after',
 
 test('only what the policy wants is brought, and the rest when asked for',
   async () => {
-    const [from, , to] = await shared([a, b, c], 'policy');
-    await c.api('PUT', '/docs/policy/policy',
+    const [from, , to] = await shared(deployed, 'policy');
+    await to.node.api('PUT', '/docs/policy/policy',
       { json: { fetch: 'nothing', except: [{ prefix: 'small/' }] } });
     await from.put('large/1', 'not wanted');
     await from.put('large/2', 'not wanted either');
     await from.put('small/1', 'wanted');
     await arrives(to, 'small/1', 'wanted');
     await untilSame([from, to]);
-    const state = async (key) => (await c.call('HEAD',
+    const state = async (key) => (await to.node.call('HEAD',
       `${to.path}/entries/${key}`)).headers.get('x-firn-state');
     assert.equal(await state('large/1'), 'partial');
-    const asked = await c.call('GET', `${to.path}/entries/large/1`);
+    const asked = await to.node.call('GET', `${to.path}/entries/large/1`);
     assert.equal(String(asked.body), 'not wanted');
     assert.equal(await state('large/2'), 'partial');
-    await c.api('PUT', '/docs/policy/policy', { json: { fetch: 'everything' } });
+    await to.node.api('PUT', '/docs/policy/policy', { json: { fetch: 'everything' } });
     await arrives(to, 'large/2', 'not wanted either');
   });
 

@@ -2,7 +2,7 @@
 // TypeScript clients pass a strict type check and run tutorial.mts and release.mts.
 
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -11,11 +11,13 @@ import { promisify } from 'node:util';
 
 import { parseDocument, visit } from 'yaml';
 
-import { admit, startCluster, startNode } from '../lib/cluster.mjs';
+import { startNode } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
+import { Deployment } from '../lib/deployment.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { openapi } from '../lib/operations.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { clusterId, newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 const local = (path) => fileURLToPath(new URL(path, import.meta.url));
@@ -84,11 +86,11 @@ const isNodeTooOld = process.versions.node.localeCompare('20.19', 'en', { numeri
 
 test('a client from hey-api uploads bytes and does a release', { skip: isNodeTooOld && 'needs Node.js 20.19' }, async (t) => {
   const { createClient } = await import('@hey-api/openapi-ts');
-  const [[hub], host] = await Promise.all([startCluster(t, 1),
-    startNode(t, { discovery: ['exchange'], args: ['--node.labels=role=hv'] })]);
-  await admit(hub, host, '--consumer');
-  await until('the label arrives', async () =>
-    (await hub.api('GET', '/nodes')).items.some(({ labels }) => labels?.role === 'hv'));
+  // The client cannot compute the hash of a folder, so only images need a signature.
+  const publisher = newPublisher(t);
+  const { admin, consumers: [host] } = await Deployment.start(t,
+    { consumers: ['hazel'], args: [`--trust.publishers=${publisher.entry('image:*')}`] });
+  const cluster = await clusterId(admin);
 
   const { dir, compile } = project(t, 'release.mts');
   // Generating only the operations in use saves most of the time.
@@ -102,6 +104,8 @@ test('a client from hey-api uploads bytes and does a release', { skip: isNodeToo
     logs: { level: 'silent', file: false } });
 
   const { release } = await compile();
-  await release({ hub: hub.url(''), host: host.url(''), equal: assert.deepEqual,
+  await release({ hub: admin.url(''), fetch: admin.fetchUrl, host: host.url(''), equal: assert.deepEqual,
+    sign: (fields) => publisher.sign({ cluster, ...fields }),
+    hashOf: async (blob) => execFileSync('b3sum', ['--no-names'], { input: Buffer.from(await blob.arrayBuffer()) }).toString().trim(),
     tar: new Blob([configHelpers(t).tarOf({ 'app.conf': 'port 80' }).body]) });
 });

@@ -6,6 +6,11 @@ import * as firn from './firn/index.js';
 export interface Setup {
   /** The URL of a full member. */
   hub: string;
+  /** Sends a request to that member, with a token. */
+  fetch: typeof fetch;
+  /** Returns the signature of a statement. */
+  sign(fields: Record<string, string | number>): string;
+  hashOf(content: Blob): Promise<string>;
   /** The URL of a consumer with the label role=hv. */
   host: string;
   /** An archive of the file app.conf. */
@@ -13,18 +18,26 @@ export interface Setup {
   equal<T>(actual: T, expected: T): void;
 }
 
-export async function release({ hub, host, tar, equal }: Setup) {
-  const onHub = { baseUrl: hub, throwOnError: true } as const;
+export async function release({ hub, fetch, sign, hashOf, host, tar, equal }: Setup) {
+  const onHub = { baseUrl: hub, fetch, throwOnError: true } as const;
   const onHost = { baseUrl: host, throwOnError: true } as const;
   const [name, channel] = ['base', 'stable'];
   // These bytes are not UTF-8, so any conversion to text would change them.
   const diskOf = (version: string) => new Blob([version, new Uint8Array(50_000).fill(0xff)]);
-  const promote = (version: string) =>
-    firn.putImage({ ...onHub, path: { name, version: channel }, body: { version } });
+  let counter = 0;
+  async function promote(version: string) {
+    const move = { version, counter: ++counter };
+    const signature = sign({ kind: 'channel', name, channel, hash: await hashOf(diskOf(version)), ...move });
+    return firn.putImage({ ...onHub, path: { name, version: channel }, body: { ...move, signature } });
+  }
 
   // 1. Upload two versions, and deliver the channel to the hypervisors
-  for (const version of ['1', '2'])
-    await firn.putImageDisk({ ...onHub, path: { name, version }, query: { os: 'linux' }, body: diskOf(version) });
+  for (const version of ['1', '2']) {
+    const body = diskOf(version);
+    const signature = sign({ kind: 'image', name, version, hash: await hashOf(body), size: body.size, format: 'raw' });
+    const base64url = btoa(signature).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+    await firn.putImageDisk({ ...onHub, path: { name, version }, query: { os: 'linux', signature_b64: base64url }, body });
+  }
   await promote('1');
   await firn.putImageRollout({ ...onHub, path: { name, channel }, body: { where: { role: 'hv' } } });
 

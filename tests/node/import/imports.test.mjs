@@ -9,6 +9,7 @@ import { assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
 import { code } from '../lib/cli.mjs';
 import { noise } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
+import { Deployment, JOB_SCOPES } from '../lib/deployment.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import {
   LISTED, noNginx, startImport, startNginx, sum, untilClean, untilEnded, untilTransfer, xz,
@@ -34,38 +35,44 @@ before(async () => {
   packed = xz(disk);
 });
 
-test('images add publishes a URL with its origin, and a repetition needs no origin', options, async () => {
-  const url = nginx.put('debian.raw.xz', packed);
+test('images add publishes a URL with its origin, and a repetition needs no origin', options, async (t) => {
+  const site = await Deployment.empty(t);
+  const { members: [atlas], consumers: [hazel] } = await site.setUp(
+    { consumers: ['hazel'], nodes: { atlas: { args: [`--import.allowed_hosts=${site.address}`] } } });
+  const job = site.remote(site.members, await site.newToken('importer', '--scope', `${JOB_SCOPES},import`));
+  const origin = await startNginx(t, { host: site.address });
+  const url = origin.put('debian.raw.xz', packed);
   const checksum = sum(packed, 'sha512');
-  const sums = nginx.put('SHA512SUMS', `${checksum.slice(7)}  debian.raw.xz\n`);
+  const sums = origin.put('SHA512SUMS', `${checksum.slice(7)}  debian.raw.xz\n`);
   const args = ['images', 'add', 'debian:13', url, '--checksum', sums, '--copies', '3', '--os', 'linux'];
-  const added = await node.cli(args);
+  const added = await job.cli(args);
   assert.deepEqual([added.code, added.out], [code.ok, 'debian:13\n'], added.err);
   assert.doesNotMatch(added.err, /Warning/);
-  assert.ok(disk.equals(await node.api('GET', '/images/debian/13/disk')));
-  assert.equal((await node.api('GET', '/images/debian/13/placement')).replicas, 3);
+  assert.ok(disk.equals(await job.api('GET', '/images/debian/13/disk')));
+  assert.equal((await job.api('GET', '/images/debian/13/placement')).replicas, 3);
 
-  const image = await node.api('GET', '/images/debian/13');
+  const image = await job.api('GET', '/images/debian/13');
   contract.checkData('Image', image);
   assert.equal(image.os, 'linux');
   assert.match(image.origin.etag, /^".+"$/);
-  const shown = (await node.cli(['images', 'show', 'debian:13'])).out;
+  const shown = (await job.cli(['images', 'show', 'debian:13'])).out;
   assert.ok(shown.includes(`origin\t${url}\netag\t${image.origin.etag}\nchecksum\t${checksum}\n`), shown);
 
-  await node.succeed(args);
-  nginx.put('SHA512SUMS', `${sum('other', 'sha512').slice(7)}  debian.raw.xz\n`);
-  await node.fails(args, code.failed, /debian:13 already exists with different content/);
+  await job.succeed(args);
+  origin.put('SHA512SUMS', `${sum('other', 'sha512').slice(7)}  debian.raw.xz\n`);
+  await job.fails(args, code.failed, /debian:13 already exists with different content/);
 
-  for (const name of ['debian.raw.xz', 'SHA512SUMS']) rmSync(join(nginx.root, name));
+  for (const name of ['debian.raw.xz', 'SHA512SUMS']) rmSync(join(origin.root, name));
   for (const again of [args, args.slice(0, 4), args.with(5, checksum)]) {
-    const { code: status, out, err } = await node.cli(again);
+    const { code: status, out, err } = await job.cli(again);
     assert.deepEqual([status, out], [code.ok, 'debian:13\n'], err);
   }
-  await node.fails(args.with(5, sum('other', 'sha512')), code.failed,
+  await job.fails(args.with(5, sum('other', 'sha512')), code.failed,
     /debian:13 already exists with different content/);
-  assert.equal((await nginx.responses('debian.raw.xz')).length, 1);
-  assert.deepEqual((await node.api('GET', '/images/debian/13')).origin, image.origin);
-  await untilClean(node);
+  assert.equal((await origin.responses('debian.raw.xz')).length, 1);
+  assert.deepEqual((await job.api('GET', '/images/debian/13')).origin, image.origin);
+  await untilClean(atlas);
+  assert.ok(disk.equals((await hazel.succeed(['images', 'get', 'debian:13', '-o', '-'])).bytes));
 });
 
 test('a wrong checksum or format publishes nothing, and is counted', options, async () => {

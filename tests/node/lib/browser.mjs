@@ -25,8 +25,9 @@ export async function openBrowser(t) {
 }
 
 /** A page at `url`. `page.complaints` collects what a person would see in the
- * console: errors, warnings, breaches of the content security policy. */
-export async function openPage(context, url) {
+ * console: errors, warnings, breaches of the content security policy. With a
+ * `password`, the page first logs in. */
+export async function openPage(context, url, password) {
   const page = await context.newPage();
   page.complaints = [];
   page.on('console', (message) => {
@@ -43,8 +44,14 @@ export async function openPage(context, url) {
       console.error(`policy: ${event.violatedDirective} ${event.blockedURI}`));
   });
   await page.goto(url);
+  if (password) {
+    await page.getByLabel('Password', { exact: true }).fill(password);
+    await press(page, 'Log in');
+  }
   // The name of the node, when it is known.
   await page.waitForSelector('.menu-face:not(:text-is("this node"))');
+  // These responses have made the page ask for the password.
+  if (password) page.complaints = page.complaints.filter((text) => !text.includes('status of 401'));
   return page;
 }
 

@@ -18,8 +18,10 @@
 //
 // If `hostsMissing`, all nodes run on loopback instead, and the clients use their tokens without TLS.
 
+import { execFile } from 'node:child_process';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 
 import { untilLinked, untilVoters } from './cluster.mjs';
 import { Firnd } from './firnd.mjs';
@@ -27,7 +29,7 @@ import { Netns, netnsMissing, reachSocket } from './netns.mjs';
 import { Remote } from './remote.mjs';
 import { Scope, tempDir } from './scope.mjs';
 import { newPublisher } from './signing.mjs';
-import { until } from './wait.mjs';
+import { STEP_MS, until } from './wait.mjs';
 
 /** @typedef {{firnd: string, firn: string}} Programs */
 /**
@@ -98,6 +100,16 @@ export class DeployedNode extends Firnd {
 
   get peer() {
     return this.ns ? this.peerInNetwork : super.peer;
+  }
+
+  /**
+   * Run curl on the node's host, at its loopback address and without a login.
+   * @param {string} path @param {...string} flags
+   * @returns {Promise<string>} the body, also that of an HTTP error
+   */
+  async curl(path, ...flags) {
+    const args = ['-q', '-sS', '--noproxy', '*', ...flags, `http://${this.http}${path}`];
+    return (await promisify(execFile)(...this.ns?.enter('curl', args) ?? ['curl', args], { timeout: STEP_MS })).stdout;
   }
 
   /** The URL of an NBD export. @param {string} name */

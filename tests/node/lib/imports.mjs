@@ -20,20 +20,20 @@ export const xz = (input) => execFileSync('xz', ['-0'], { input, maxBuffer: 1 <<
 
 /** nginx, serving a new folder. Below `/slow/`, the same files are sent at `rate` bytes per
  * second, unless the request has a range. */
-export async function startNginx(t, { rate = 100_000 } = {}) {
+export async function startNginx(t, { rate = 100_000, host = '127.0.0.1' } = {}) {
   const home = tempDir(t);
   const root = tempDir(t);
   const port = await freePort();
-  const stop = await runNginx(t, { home, host: '127.0.0.1', port }, `
+  const stop = await runNginx(t, { home, host, port }, `
     log_format bytes '$status $body_bytes_sent $uri';
     access_log ${home}/access.log bytes;
     map $http_range $rate { "" ${rate}; default 0; }
     server {
-      listen 127.0.0.1:${port};
+      listen ${host}:${port};
       root ${root};
       location /slow/ { alias ${root}/; limit_rate $rate; }
     }`);
-  const url = (path) => `http://127.0.0.1:${port}/${path}`;
+  const url = (path) => `http://${host}:${port}/${path}`;
   return {
     root,
     url,

@@ -20,7 +20,7 @@ export const keyPath = (key, query = '') =>
 
 /** { status, revision, value, code } of a call about one key. */
 export async function callKey(node, method, key, { body, headers, query, ms = 15_000 } = {}) {
-  const answer = await fetch(node.url(keyPath(key, query)),
+  const answer = await (node.fetchUrl ?? fetch)(node.url(keyPath(key, query)),
     { method, body, headers, signal: AbortSignal.timeout(ms) });
   const text = Buffer.from(await answer.arrayBuffer()).toString();
   const etag = answer.headers.get('etag');

@@ -53,6 +53,15 @@ export class Remote extends Client {
     return this.open(method, pathname + search, options);
   }
 
+  /** Like the global fetch(), for a URL of this client. @param {string | Request} input @param {RequestInit} [init] */
+  fetchUrl = async (input, init) => {
+    const request = new Request(input, init);
+    const response = await this.open(request.method, request.url.slice(this.urls[0].length),
+      { body: Buffer.from(await request.arrayBuffer()), headers: Object.fromEntries(request.headers), signal: init?.signal });
+    const body = Buffer.concat(await response.toArray());
+    return new Response(body.length > 0 ? body : null, { status: response.statusCode, headers: response.headers });
+  };
+
   /** As Firnd.call(). @param {string} method @param {string} path @param {RequestOptions} [options] */
   async call(method, path, options) {
     const response = await this.open(method, path, options);

@@ -20,8 +20,9 @@ export async function* sseEvents(body) {
 
 async function* lines(body) {
   let rest = '';
-  for await (const piece of body.pipeThrough(new TextDecoderStream())) {
-    const parts = (rest + piece).split('\n');
+  const decoder = new TextDecoder();
+  for await (const piece of body) {
+    const parts = (rest + decoder.decode(piece, { stream: true })).split('\n');
     rest = parts.pop();
     yield* parts;
   }

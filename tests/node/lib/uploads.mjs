@@ -39,7 +39,8 @@ export async function cuttingProxy(t, node, cuts = []) {
       client.destroy();
       return;
     }
-    const upstream = connect(new URL(node.url('')).port, '127.0.0.1');
+    const { port, hostname } = new URL(node.url(''));
+    const upstream = connect(port, hostname);
     let isCut = false;
     for (const [socket, other] of [[client, upstream], [upstream, client]]) {
       sockets.add(socket);
@@ -71,6 +72,6 @@ export async function cuttingProxy(t, node, cuts = []) {
     server.close();
     proxy.close();
   });
-  proxy.url = `http://127.0.0.1:${server.address().port}`;
+  proxy.url = `${new URL(node.url('')).protocol}//127.0.0.1:${server.address().port}`;
   return proxy;
 }

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { assertSameFile, noise, writeRandom } from '../lib/content.mjs';
+import { Deployment } from '../lib/deployment.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -94,19 +95,20 @@ test('three nodes without work are soon quiet', async (t) => {
 
 test('every node knows the whole graph; a killed one goes from it',
   async (t) => {
-    const nodes = await startMany(t, 5);
-    for (const node of nodes.slice(1)) await node.connect(nodes[0].peer);
+    const site = await Deployment.start(t);
+    const nodes = [...site.members.map((node) => site.remote(node)), ...site.consumers];
+    // The two consumers have no link to each other.
     await each(nodes, (node) => timedUntil('complete graph, ms',
       'all nodes and links are in the graph', async () => {
-        const { nodes: all, links } = await node.topology();
-        return all.length === 5 && links.length === 10;
+        const { nodes: all, links } = await node.api('GET', '/topology');
+        return all.length === 5 && links.length === 9;
       }));
 
     const dead = nodes[4];
     await dead.kill9();
     await each(nodes.slice(0, 4), (node) => untilLost(
       'the links of the killed node are gone', async () => {
-        const { nodes: all, links } = await node.topology();
+        const { nodes: all, links } = await node.api('GET', '/topology');
         const state = all.find((n) => n.id === dead.id)?.state ?? 'lost';
         return state === 'lost' && links.length === 6 &&
           links.every((l) => l.from !== dead.id && l.to !== dead.id);

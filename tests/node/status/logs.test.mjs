@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { code, lines, start as startClient } from '../lib/cli.mjs';
-import { formCluster, startNode } from '../lib/cluster.mjs';
+import { admit, formCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { Contract } from '../lib/contract.mjs';
+import { Deployment } from '../lib/deployment.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Iroh1 } from '../lib/iroh.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -181,12 +182,13 @@ test('a sender with a full disk ships, and a holder with a full disk catches up'
 });
 
 test('lines outlive their node', async (t) => {
-  const nodes = await Promise.all(['atlas', 'birch', 'cedar', 'delta', 'grove'].map((name) =>
-    startNamed(t, name, { args: FAST_DETECTION })));
-  const [atlas, grove] = [nodes[0], nodes[4]];
-  await formCluster(nodes, 'logs');
-  await until('all are online', async () => (await Promise.all(nodes.map((node) => node.api('GET', '/nodes'))))
-    .every(({ items }) => items.filter(({ connected }) => connected).length === nodes.length));
+  // Local trust allows the test of a request without a login. A fourth member can replace a holder.
+  const site = await Deployment.start(t, { consumers: [], args: [...FAST_DETECTION, '--http.local_trust=true'] });
+  const [atlas] = site.members;
+  const delta = await admit(atlas, await site.startNode('delta'));
+  await untilLinked(delta, ...site.members);
+  const grove = await site.addConsumer('grove');
+  const nodes = [...site.members, delta, grove];
   const members = () => nodes.filter((node) => node.isRunning && node !== grove);
 
   await t.test('two holders receive warnings, audit lines and lifecycle lines, and nothing else', async () => {
@@ -223,19 +225,19 @@ test('lines outlive their node', async (t) => {
       await until('grove is offline', async () =>
         (await node.api('GET', '/nodes')).items.filter(({ state }) => state === 'offline').length === 2);
       const { items, shipped } = await until('two holders respond', async () => {
-        const log = await node.api('GET', '/logs?node=grove', owner(node));
+        const log = await site.remote(node).api('GET', '/logs?node=grove');
         return log.shipped.holders.length >= 2 && log;
       });
       assert.equal(items.filter(({ text }) => WARNING.test(text)).length, 1);
       assert.match(items.filter(({ level }) => level === 'info').map(({ text }) => text).join('\n'),
-        /^firnd .*\nthis node is now a member of the cluster logs\nstop: Terminated\nfirnd .*$/);
+        /^firnd .*\nthis node is now a member of the cluster office\nstop: Terminated\nfirnd .*$/);
       assert.deepEqual([shipped.id, shipped.name, shipped.last_line], [grove.id, 'grove', items.at(-1).time]);
     }
     const [node] = members();
     const note = /grove: the node cannot be reached; its last shipped line is \d+ \w+ old \(held by \w+/;
     for (const [args, line] of [[['--node', 'grove', 'logs'], /^20.* warn .*transfer \d+ of/m],
       [['logs', '--all'], /^grove 20.* warn .*transfer \d+ of/m]]) {
-      const done = await node.succeed(args);
+      const done = await site.remote(node).succeed(args);
       assert.match(done.out, line);
       assert.match(done.err, note);
     }
@@ -254,16 +256,17 @@ test('lines outlive their node', async (t) => {
 
   await t.test('shipped lines need a login, and shipped audit lines need admin', async () => {
     const [node, other] = members();
+    const remote = site.remote(node);
     const [viewer, operator, admin] = await Promise.all(['viewer', 'operator', 'admin'].map(async (role) =>
-      bearer((await node.api('POST', '/tokens', { json: { name: role, scopes: [role] }, ...owner(node) })).token)));
-    const problem = async (path, login) => (await node.call('GET', `/api/v1${path}`, login)).body.code;
+      bearer((await node.api('POST', '/tokens', { json: { name: `local ${role}`, scopes: [role] }, ...owner(node) })).token)));
+    const problem = async (path, login) => (await remote.call('GET', `/api/v1${path}`, login)).body.code;
     for (const path of ['/logs?node=grove', '/audit?node=grove']) {
-      assert.equal(await problem(path), 'login_ends_here');
+      assert.equal(JSON.parse(await node.curl(`/api/v1${path}`)).code, 'login_ends_here');
       assert.equal(await problem(path, admin), undefined);
     }
     assert.equal(await problem('/logs?node=grove', viewer), undefined);
     const { token } = await node.api('POST', '/tokens', { json: { name: 'status', scopes: ['node:read'] }, ...owner(node) });
-    assert.doesNotMatch(JSON.stringify(await node.api('GET', '/logs?node=grove', bearer(token))), WARNING);
+    assert.doesNotMatch(JSON.stringify(await remote.api('GET', '/logs?node=grove', bearer(token))), WARNING);
     assert.equal(await problem('/audit?node=grove', operator), 'scope_missing');
     assert.equal(await problem(`/nodes/${other.name}/api/v1/audit?node=grove`, admin), 'only_here');
     assert.equal(await problem('/logs?node=nobody', viewer), 'node_not_found');
@@ -271,7 +274,7 @@ test('lines outlive their node', async (t) => {
       assert.equal(await problem(`/logs?${query}`, viewer), 'invalid_request');
     const contract = new Contract();
     for (const [id, path] of [['getLogs', '/logs'], ['getAudit', '/audit']])
-      contract.check(id, await node.call('GET', `/api/v1${path}?node=grove`, admin));
+      contract.check(id, await remote.call('GET', `/api/v1${path}?node=grove`, admin));
   });
 
   await t.test('a removed node is found by its name and by its id', async () => {

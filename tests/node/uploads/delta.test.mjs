@@ -1,4 +1,4 @@
-// A client on another machine uploads only the blocks that the cluster lacks. A proxy stands for the link.
+// A client on another machine uploads only the blocks that the cluster lacks. A proxy counts the bytes.
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { before, test } from 'node:test';
 
 import { start, succeed } from '../lib/cli.mjs';
-import { startCluster } from '../lib/cluster.mjs';
 import { noise, writeFiles } from '../lib/content.mjs';
+import { Deployment } from '../lib/deployment.mjs';
 import { hexText, MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
@@ -24,10 +24,11 @@ const released = releasedPrograms('0.6.0');
 const LITTLE = 100_000;
 
 const scope = fileScope();
-let first, second, single;
+let site, first, second, single;
 before(async () => {
-  [[first, second], single] = await Promise.all([
-    startCluster(scope, 2, { options: { args: [PROXIED] } }), Firnd.start(scope, { args: [PROXIED] })]);
+  site = await Deployment.start(scope, { args: [PROXIED], consumers: ['hazel'] });
+  [first, second] = site.members;
+  single = await Firnd.start(scope, { args: [PROXIED] });
 });
 
 const insert = (bytes, at, added) => Buffer.concat([bytes.subarray(0, at), added, bytes.subarray(at)]);
@@ -35,8 +36,9 @@ const fileWith = (t, bytes, name = 'disk') => join(writeFiles(tempDir(t), { [nam
 
 /** Runs a command without any cache. The result also has the bytes that were `sent` and `received`. */
 async function run(t, node, args, { cuts, env } = {}) {
-  const proxy = await cuttingProxy(t, node, cuts);
-  const done = await succeed(args, { url: proxy.url, env: { XDG_CACHE_HOME: tempDir(t), ...env } });
+  const remote = site.members.includes(node) ? site.remote(node) : undefined;
+  const proxy = await cuttingProxy(t, remote ?? node, cuts);
+  const done = await succeed(args, { url: proxy.url, hostEnv: remote?.env, env: { XDG_CACHE_HOME: tempDir(t), ...env } });
   proxy.close();
   return { ...done, sent: proxy.sent, received: proxy.received };
 }
@@ -54,12 +56,13 @@ const assertBelow = ({ sent }, limit) => assert.ok(sent < limit, `${sent} bytes 
 test('an image is compressed, and its next version omits the blocks that have moved', async (t) => {
   const data = hexText(2 * MIB);
   const diskOf = (at, bytes) => writeSparse(join(tempDir(t), 'disk'), 9 * MIB + 5, [[at, bytes]]);
-  assertBelow(await add(t, single, 'web:1.0', diskOf(0, data)), 0.6 * data.length);
-  await add(t, single, 'web:2.0', diskOf(0, randomBytes(MIB)));
+  assertBelow(await add(t, first, 'web:1.0', diskOf(0, data)), 0.6 * data.length);
+  await add(t, first, 'web:2.0', diskOf(0, randomBytes(MIB)));
   const path = diskOf(3 * MIB, insert(data, MIB, randomBytes(1024)));
-  assertBelow(await add(t, single, 'web:1.1', path), LITTLE);
-  assert.match((await run(t, single, ['images', 'add', 'web:1.2', path])).err, /Uploaded \d+ B for 2\.00 MiB of data/);
-  assert.doesNotMatch((await single.succeed(['images', 'add', 'web:1.3', path])).err, /Uploaded/, 'a local upload is plain');
+  assertBelow(await add(t, first, 'web:1.1', path), LITTLE);
+  assert.match((await run(t, first, ['images', 'add', 'web:1.2', path])).err, /Uploaded \d+ B for 2\.00 MiB of data/);
+  assert.doesNotMatch((await first.succeed(['images', 'add', 'web:1.3', path, '--sign', site.publisher.file])).err, /Uploaded/, 'a local upload is plain');
+  assert.ok((await site.consumers[0].succeed(['images', 'get', 'web:1.1', '-o', '-'])).bytes.equals(readFileSync(path)));
 });
 
 test('a sample of a large base decides whether the client needs its complete listing', async (t) => {
@@ -83,13 +86,13 @@ test('a compressed qcow2 file gets a hint', { skip: spawnSync('qemu-img').error 
 
 test('a member fetches the base from another member, unless that is slow', async (t) => {
   const data = randomBytes(4 * MIB);
-  await first.succeed(['images', 'add', 'far:1', fileWith(t, data)]);
+  await site.job.succeed(['images', 'add', 'far:1', fileWith(t, data)]);
   const { hash } = await first.api('GET', '/images/far/1');
   await until('the version is known', async () => (await second.call('GET', '/api/v1/images/far/1')).status === 200);
   assert.equal(await stateOf(second, hash), 'absent');
   assertBelow(await add(t, second, 'far:2', fileWith(t, insert(data, MIB, randomBytes(4096)))), LITTLE);
 
-  const distant = await first.api('PUT', '/images/far/3', { body: randomBytes(4 * MIB) });
+  const distant = await add(t, first, 'far:3', fileWith(t, randomBytes(4 * MIB)));
   await until('the version is known', async () => (await second.call('GET', '/api/v1/images/far/3')).status === 200);
   await second.succeed(['limits', '--download', '50KB/s']);
   t.after(() => second.succeed(['limits', '--download', 'none']));
