@@ -73,6 +73,10 @@ static bool is_leader_neighbor(const struct docs *d, const struct node_id *id)
 
 static void add_member(struct doc *doc, const struct node_addr *peer)
 {
+    /* During a change, the members are still those of the former cluster. Those of the new one
+     * are reported afterwards, when they have proved its secret. */
+    if (doc->shared != NULL && doc->docs->is_changing)
+        return;
     live_add_peer(doc, peer);
     if (doc->shared != NULL && doc->live.topic != NULL &&
         is_leader_neighbor(doc->docs, &peer->id))

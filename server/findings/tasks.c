@@ -77,6 +77,11 @@ void diag_told(struct diag *d, enum diag_told task, const char *text)
     diag_note(d, told_names[task], text);
 }
 
+void diag_forget(struct diag *d, enum diag_told task)
+{
+    d->told[task] = (struct peers_task_state){0};
+}
+
 struct diag_rows {
     struct diag_task *at;
     size_t len;

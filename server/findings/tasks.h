@@ -42,6 +42,8 @@ void diag_note(struct diag *d, const char *task, const char *text);
 /* The same of a task that is told of as it fails. */
 enum diag_told { DIAG_TRANSFERS, DIAG_DOC_SYNCS, DIAG_TOLD };
 void diag_told(struct diag *d, enum diag_told task, const char *text);
+/* The task's latest error no longer applies. It stays in diag_errors(). */
+void diag_forget(struct diag *d, enum diag_told task);
 
 /* Ask the modules which of their tasks failed since the last time; of several
  * failures of one task in between one is noted. About once a second. */

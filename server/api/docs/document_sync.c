@@ -63,6 +63,10 @@ static void synced(enum err e, const struct errmsg *em, void *arg)
         doc = doc_ref_find(&s->job, &s->ref, ACL_CALL);
         if (e != ERR_OK && em != NULL)
             s->job.em = *em;
+        /* The peer has ended the sync; ERR_CLOSED would report a shutdown of this node. */
+        if (e == ERR_CLOSED && doc != NULL &&
+            node_p2p_state(s->job.node) == P2P_RUNNING)
+            e = ERR_RESET;
         if (e == ERR_OK)
             e = doc == NULL ? ERR_NOT_FOUND : take_peers(s, doc);
     }

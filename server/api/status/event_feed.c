@@ -440,6 +440,24 @@ static bool is_sync_fault(const struct node *n,
            !(sync->was_denied && doc->is_shared && !node_has_cluster(n));
 }
 
+/* A change of the cluster ends the syncs of the former system documents, so their errors no longer
+ * matter. Such errors are usual if neighbors join at the same time. `doc` may be NULL. */
+static void note_sync_fault(struct event_feed *f, const struct doc_event *e,
+                            const struct doc *doc, const struct doc_info *info)
+{
+    const struct node *n = f->daemon->node;
+    bool is_changing = docs_is_changing(n->docs);
+
+    if (is_changing && f->is_sync_fault_shared)
+        diag_forget(f->daemon->diag, DIAG_DOC_SYNCS);
+    if (e->news != DOC_SYNC_FINISHED || !is_sync_fault(n, e->sync, info) ||
+        (is_changing && info->is_shared) ||
+        (doc != NULL && doc_is_of_former_cluster(doc)))
+        return;
+    f->is_sync_fault_shared = info->is_shared;
+    diag_told(f->daemon->diag, DIAG_DOC_SYNCS, e->sync->error);
+}
+
 static void on_doc(const struct doc_event *e, void *arg)
 {
     struct event_feed *f = arg;
@@ -454,9 +472,7 @@ static void on_doc(const struct doc_event *e, void *arg)
     doc = docs_find(f->daemon->node->docs, id);
     if (doc != NULL)
         doc_get_info(doc, &info);
-    if (e->news == DOC_SYNC_FINISHED &&
-        is_sync_fault(f->daemon->node, e->sync, &info))
-        diag_told(f->daemon->diag, DIAG_DOC_SYNCS, e->sync->error);
+    note_sync_fault(f, e, doc, &info);
     events_publish(
         f->daemon->events,
         &(struct event_facts){.type = EVENT_DOC, .doc = e, .name = info.name});

@@ -90,6 +90,8 @@ struct event_feed {
     } sources[DISCOVERY_KINDS];
     bool is_fresh;     /* the previous event added a complete blob */
     struct hash fresh; /* that blob */
+    /* The latest error of a sync concerned a system document. */
+    bool is_sync_fault_shared;
 };
 void event_feed_start(struct event_feed *f, struct daemon *daemon,
                       struct doc_events *docs);

@@ -287,3 +287,19 @@ test('a neighbor that creates a cluster causes no warning of failed syncs', asyn
     assert.equal(items.find(({ name }) => name === 'docs.sync').last_error, null);
   }
 });
+
+test('a change of the cluster ends the warning of failed syncs only for the former system documents', async (t) => {
+  for (const [name, remains] of [['metadata', false], ['notes', true]]) {
+    const [node, other] = await Promise.all([startNode(t), startNode(t)]);
+    const warns = async () => (await node.api('GET', '/findings')).items.some(({ subject }) => subject === 'docs.sync');
+    const failSync = (doc) => assert.rejects(new FirnDoc(node, doc).sync(other.peer), { status: 424 });
+    await other.api('POST', `/peers/${node.id}/ban`);
+    await FirnDoc.create(node, 'notes');
+    await failSync(name);
+    await until('the node warns', warns);
+    await node.quiet('cluster', 'new');
+    assert.equal(await warns(), remains, name);
+    await failSync((await node.api('GET', '/docs')).items.find((doc) => doc.name.startsWith('metadata-')).name);
+    assert.equal(await warns(), remains, name);
+  }
+});
