@@ -66,20 +66,19 @@ END
     exit "$result"
 }
 
-# define NODE URL TOKEN: store the address and the login. Files keep tokens out of `ps`.
+# define NODE URL TOKEN [ADMIN]: store the address and the login. Files keep tokens out of `ps`.
+# If TOKEN lacks the scope admin, ADMIN is a NODE with the same URL that has it.
 define() {
     echo "${2%/}" >"$1.url"
     echo "$3" >"$1.token"
     : >"$1.curl"
-    # A token ends with the hash of the node's public key, which verifies a self-signed certificate.
-    case $2:$3 in
-    https:*.*)
-        curl -q -s -m "$command_s" -o /dev/null "${2%/}/livez" ||
-            printf 'insecure\npinnedpubkey = "sha256//%s="\n' \
-                "$(echo "${3##*.}" | tr _- /+)" >"$1.curl"
-        ;;
-    esac
-    [ -z "$3" ] || echo "oauth2-bearer = \"$3\"" >>"$1.curl"
+    [ -z "$3" ] || echo "oauth2-bearer = \"$3\"" >"$1.curl"
+    # firn verifies a self-signed certificate with the token, so curl can trust the key that it reports.
+    if [ "${2%%:*}" = https ] && ! curl -q -s -m "$command_s" -o /dev/null "${2%/}/livez"; then
+        on "${4:-$1}" remote status --json >remote
+        printf 'insecure\npinnedpubkey = "sha256//%s="\n' \
+            "$(field fingerprint <remote | tr _- /+)" >>"$1.curl"
+    fi
 }
 
 # on NODE ARGUMENT...: run firn.
@@ -175,6 +174,8 @@ has_outsider() {
 
 token=${FIRN_TOKEN:-$(cat "${FIRN_TOKEN_FILE:-/dev/null}")}
 unset FIRN_TOKEN_FILE
+[ ! -f "${FIRN_SIGNING_KEY:-}" ] || FIRN_SIGNING_KEY=$(realpath "$FIRN_SIGNING_KEY")
+urls=${FIRN_URL:-http://127.0.0.1:8420}
 current=
 undo_list=
 work=$(mktemp -d)
@@ -188,7 +189,7 @@ trap 'exit 141' PIPE
 trap 'exit 143' TERM
 
 check 'Both nodes respond, and are members of one cluster'
-define here "${FIRN_URL:-http://127.0.0.1:8420}" "$token"
+define here "${urls%%,*}" "$token"
 define there "$1" "${OTHER_TOKEN:-}"
 [ -z "$outsider_url" ] || define outsider "$outsider_url" "${OUTSIDER_TOKEN:-}"
 here nodes >members

@@ -11,7 +11,7 @@ login() {
     shift
     undo here token rm "$name-$node"
     secret=$(here token new -q "$name-$node" --days 1 "$@")
-    define "$node" "$(cat here.url)" "$secret"
+    define "$node" "$(cat here.url)" "$secret" here
 }
 
 check 'Both nodes are ready, and no member is offline'

@@ -1,20 +1,20 @@
-// The examples run as they are, against real nodes. Most share one cluster, which is first set up
-// as in the tutorial. The last test gives it logins, and then a fault.
+// The examples run as they are, against real nodes. Most share one cluster, which is set up
+// as in the tutorial. The acceptance scripts run in the recommended deployment.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { formCluster, startNodes, untilVoters } from '../lib/cluster.mjs';
 import { writeRandom } from '../lib/content.mjs';
+import { Deployment, hostsMissing, PASSWORD } from '../lib/deployment.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { expected, Guest, guestMissing, scatter } from '../lib/guest.mjs';
-import { HOST, noHost, setPassword } from '../lib/login.mjs';
 import { startWithNbd } from '../lib/nbd.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 
@@ -24,7 +24,6 @@ const run = promisify(execFile);
 
 const scope = fileScope();
 const home = tempDir(scope);
-const tokens = new Map();
 let members;
 let here;
 let there;
@@ -154,19 +153,16 @@ for (const [protocol, ...args] of [
   });
 }
 
-const api = (node, method, path) => node.api(method, path,
-  { headers: tokens.has(node) ? { authorization: `Bearer ${tokens.get(node)}` } : {} });
-
-const inventory = () => Promise.all(members.flatMap((node) =>
+const inventory = (nodes) => Promise.all(nodes.flatMap((node) =>
   ['blobs', 'tags', 'docs', 'images', 'shares', 'tokens', 'cluster/kv?consistency=local&prefix=acceptance']
-    .map(async (list) => (await api(node, 'GET', `/${list}`)).items
+    .map(async (list) => (await node.api('GET', `/${list}`)).items
       .map((item) => item.name ?? item.key ?? item.hash ?? item.id))));
 
-/** Run `work`, which must leave the members and the temporary folder as they were. */
-async function leavesNothing(work) {
-  const earlier = [await inventory(), readdirSync(home)];
+/** Run `work`, which must leave `nodes` and the temporary folder as they were. */
+async function leavesNothing(work, nodes = members) {
+  const earlier = [await inventory(nodes), readdirSync(home)];
   await work();
-  assert.deepEqual([await inventory(), readdirSync(home)], earlier);
+  assert.deepEqual([await inventory(nodes), readdirSync(home)], earlier);
 }
 
 /** Run an acceptance script. Returns { code, stdout }, also after a failure. */
@@ -205,28 +201,33 @@ test('without a password, security.sh skips the checks of logins', () => leavesN
   assert.equal(code, 0);
 }));
 
-test('the acceptance scripts on a cluster with logins', { skip: noHost }, async (t) => {
-  for (const node of [here, there]) tokens.set(node, await node.newToken('tester', 'admin'));
-  await Promise.all([here, there].map((node) => setPassword(node)));
-  await there.succeed(['remote', 'enable', '--listen', `${HOST}:8420`], { env: { FIRN_DATA_DIR: there.dir } });
-  // One script uses TLS, which makes each command several times as expensive.
-  const scripts = [['documents', there.url(''), /FAIL +A node that joins a document/],
-    ['transfer', there.url(''), /FAIL +Each node has found the other/],
-    ['images', there.url(''), /FAIL +An image .* is listed on the other/],
-    ['security', `https://${HOST}:8420`, /FAIL .* no member is offline/]];
-  const runAll = (env, check) => leavesNothing(async () => {
-    const results = await Promise.all(scripts.map(([script, url]) => accept(script, [url, outsider.url('')],
-      { FIRN_TOKEN: tokens.get(here), OTHER_TOKEN: tokens.get(there), ...env })));
-    results.forEach((result, i) => check(result, scripts[i][2]));
-  });
-
-  await t.test('all checks pass', () => runAll({ WAIT: '45' }, ({ code, stdout }) => {
+test('the acceptance scripts from another host', { skip: hostsMissing }, async (t) => {
+  const site = await Deployment.start(t, { consumers: ['hazel'] });
+  const { members: [, birch], consumers: [hazel] } = site;
+  const oak = await site.startNode('oak');
+  // Neither a consumer nor an outsider accepts the cluster's tokens.
+  const [consumer, stranger] = await Promise.all([hazel, oak].map(async (node) => {
+    await node.succeed(['remote', 'enable'], { input: node === oak ? `${PASSWORD}\n` : '' });
+    return site.remote(node, await node.quiet('token', 'new', 'acceptance', '--scope', 'admin'));
+  }));
+  const failures = { documents: /FAIL +A node that joins a document/, transfer: /FAIL +Each node has found the other/,
+    images: /FAIL +An image .* is listed on the other/, security: /FAIL .* no member is offline/ };
+  const runAll = (other, WAIT, check, scripts = Object.keys(failures)) => leavesNothing(async () => {
+    const results = await Promise.all(scripts.map((script) => accept(script, [other.url(''), stranger.url('')],
+      { ...site.admin.env, FIRN_SIGNING_KEY: relative('.', site.publisher.file),
+        OTHER_TOKEN: other.token, OUTSIDER_TOKEN: stranger.token, WAIT })));
+    results.forEach((result, i) => check(result, failures[scripts[i]]));
+  }, [...site.members, hazel]);
+  function passes({ code, stdout }) {
     assert.match(stdout, /^(ok {4}.*\n){8,}$/);
     assert.equal(code, 0);
-  }));
+  }
 
-  await api(there, 'POST', '/p2p/stop');
-  await t.test('each script fails if a node is cut off', () => runAll({ WAIT: '0' }, ({ code, stdout }, failure) => {
+  await t.test('all checks pass with a consumer', () => runAll(consumer, '45', passes));
+  await t.test('the checks that depend on the role pass with a full member',
+    () => runAll(site.remote(birch), '45', passes, ['images', 'security']));
+  await hazel.api('POST', '/p2p/stop');
+  await t.test('each script fails if a node is cut off', () => runAll(consumer, '0', ({ code, stdout }, failure) => {
     assert.match(stdout, /^ok .*\nFAIL .*\n( {6}.*\n)+$/);
     assert.match(stdout, failure);
     assert.equal(code, 1);
