@@ -1,14 +1,15 @@
 // The data of clusters of 0.5.0 and later open completely, and their rollouts continue.
 
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
 
-import { code } from './lib/cli.mjs';
+import { code, lines } from './lib/cli.mjs';
 import { startNode } from './lib/cluster.mjs';
-import { releasedData, unpackReleased } from './lib/released.mjs';
+import { asOwner, releasedData, unpackReleased } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
 import { checkAlone, checkCluster, checkResponses, get, readText, startMember, untilResponses } from './lib/stored_cluster.mjs';
 import { until } from './lib/wait.mjs';
@@ -169,4 +170,81 @@ test('a cluster of 0.6.0 has all its data, and continues its releases', async (t
       () => scoped((scope) => continueReleases(scope, start, top)));
     await replaceDeadHost(start, cwd);
   });
+});
+
+const RELAY_ADDRESS = '10.9.9.9'; // of the iroh relay in the settings and invitations of 0.7.0
+
+const accepts = async (node, cwd, token) => (await node.call('GET', '/api/v1/images',
+  { headers: { authorization: `Bearer ${readText(cwd, `${token}.token`)}` } }).catch(() => ({}))).status === 200;
+const hasBlob = async (node, hash) => (await node.call('GET', `/api/v1/blobs/${hash}/status`, asOwner(node))).body.state === 'complete';
+const valuesOf = async (node) => Object.fromEntries(lines(await node.output(['docs', 'export', 'hosts'])).map(({ key, value }) => [key, value]));
+const untilWritable = (node) => until('a key can be written', async () => (await node.cli(['kv', 'set', 'written', 'again'])).code === code.ok);
+const publishFile = async (node, cwd, file) => JSON.parse(await node.output(['publish', 'app', file, '--json'], { cwd })).revision;
+
+/** Overlays have stored their paths and their host's name, and much of the data has a lifetime. */
+const nodeOptionsAt = (top, unixTime) => ({
+  shell: `exec unshare ${UNSHARE_MOUNTS}u sh -c 'mount --bind ${top} /media && hostname released && exec "$0" "$@"' "$0" "$@"`,
+  env: { LD_PRELOAD: process.env.AHEAD_CLOCK, CLOCK_AHEAD: String(Math.round(unixTime - Date.now() / 1000)) },
+});
+
+/** a and c each have the first half of a delta upload, whose hash they verify at its end. */
+async function finishUploads({ a, c }, stored, cwd) {
+  const body = gunzipSync(Buffer.from(stored.rest_of_uploads, 'base64'));
+  for (const [name, node, result] of [['a', a, '/tags/resumed/content'], ['c', c, '/images/disk/2/disk']]) {
+    await node.api('PATCH', readText(cwd, `${name}.upload`), { body, headers: { ...asOwner(node).headers,
+      'tus-resumable': '1.0.0', 'upload-offset': body.length, 'content-type': 'application/offset+octet-stream' } });
+    assert.ok((await get(node, result)).subarray(body.length).equals(body), result);
+  }
+}
+
+/** By now, everything that was not renewed has expired. */
+async function checkTwoMonthsLater(scope, top, stored) {
+  const cwd = join(top, 'client');
+  const [a, b, c] = await Promise.all([...'abc'].map((name) => startMember(scope, top, name, stored)));
+  for (const node of [a, b, c]) await untilWritable(node);
+  for (const [token, isValid] of Object.entries({ renewed: true, missed: true, local: true, expiring: false }))
+    assert.equal(await accepts(c, cwd, token), isValid, token);
+  await until('b has freed the deleted version', async () => !await hasBlob(b, stored.deleted_version));
+  await a.succeed(['prune']);
+  assert.ok(await hasBlob(a, stored.moved_base), 'the base of the moved overlay');
+
+  const f = await startMember(scope, top, 'f', stored);
+  await untilResponses(a, { '/cluster': { members: [{ id: f.id, consumer: true }] } });
+  await until('the provisional token of f has ended', async () => !await accepts(f, cwd, 'early'));
+  await untilResponses(b, { '/credentials': { items: [{ name: 'local' }] } });
+  await b.succeed(['user', 'rm', 'anna', '--revoke']);
+  assert.deepEqual([await accepts(c, cwd, 'local'), await accepts(c, cwd, 'of-ben')], [false, true]);
+
+  await startMember(scope, top, 'e', stored);
+  await until('a member reports that e is ahead', async () => (await Promise.all([a, b, c].map((node) => get(node, '/findings'))))
+    .some(({ items }) => items.some((finding) => finding.code === 'keys_ahead')));
+}
+
+// The members were once recovered from snapshots. The consumer d was off when a version was deleted.
+// The consumer e has a key that the members have lost, so it meets them last. f still waits to join.
+test('a cluster of 0.7.0 has all its data, and continues its uploads and lifetimes', WITH_MOUNTS, async (t) => {
+  const top = unpackReleased(tempDir(t), '0.7.0', 'cluster');
+  const data = releasedData('0.7.0');
+  const after = (seconds) => ({ ...data, nodeOptions: nodeOptionsAt(top, data.written + seconds) });
+  const [stored, cwd] = [after(60), join(top, 'client')];
+  execFileSync('ip', ['address', 'replace', RELAY_ADDRESS, 'dev', 'lo']);
+  await scoped(async (scope) => {
+    await checkResponses(await startMember(scope, top, 'e', stored), stored.alone.e);
+    assert.ok(await accepts(await startMember(scope, top, 'f', stored), cwd, 'early'));
+  });
+  await checkCluster(t, top, stored, async (start) => {
+    const { a, b, c, d } = start;
+    for (const node of [a, b, c]) assert.deepEqual(await valuesOf(node), stored.document);
+    await until('d has freed the deleted version', async () => !await hasBlob(d, stored.deleted_version));
+    if (!start.isRestart) return;
+
+    await finishUploads(start, stored, cwd);
+    assert.equal(await publishFile(b, cwd, 'report.pdf'), 1_000_002);
+    await a.succeed(['docs', 'set', 'hosts', 'host', 'fourth']);
+    await until('c has the new value', async () => (await valuesOf(c)).host === 'fourth');
+    assert.deepEqual(await valuesOf(c), { ...stored.document, host: 'fourth' });
+    await a.succeed(['images', 'rm', 'vm:listed']);
+    await untilResponses(b, { '/overlays?doubtful=true': { items: [{ version: 'listed' }, { version: 'moved' }] } });
+  });
+  await t.test('two months later', () => scoped((scope) => checkTwoMonthsLater(scope, top, after(60 * 86_400))));
 });

@@ -20,6 +20,7 @@ import { until } from './lib/wait.mjs';
 const v030 = { ...releasedPrograms('0.3.0'), level: 3 };
 const v040 = { ...releasedPrograms('0.4.0'), level: 4 };
 const v060 = { ...releasedPrograms('0.6.0'), level: 5 };
+const v070 = { ...releasedPrograms('0.7.0'), level: 6 };
 const current = { firnd: process.env.FIRND, firn: process.env.FIRN };
 
 async function start(scope, name, daemon, client, options) {
@@ -145,4 +146,6 @@ describe('a mixed cluster', { concurrency: true }, () => {
     () => scoped((scope) => mixAndUpgrade(scope, v040, v040)));
   test('a leader of 0.6.0 works with current members and consumers, and through an upgrade', { skip: v060.skip },
     () => scoped((scope) => mixAndUpgrade(scope, v060, v060)));
+  test('a leader of 0.7.0 works with current members and consumers, and through an upgrade', { skip: v070.skip },
+    () => scoped((scope) => mixAndUpgrade(scope, v070, v070)));
 });

@@ -1,4 +1,4 @@
-// Releases in a cluster with nodes, followers and clients of 0.5.0 or 0.6.0, and during its upgrade.
+// Releases in a cluster with nodes, followers and clients of 0.5.0 or a later release, and during its upgrade.
 
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,6 +16,7 @@ import { until } from './lib/wait.mjs';
 // `level` is the highest feature level.
 const v050 = { ...releasedPrograms('0.5.0'), number: '0.5.0', level: 4 };
 const v060 = { ...releasedPrograms('0.6.0'), number: '0.6.0', level: 5 };
+const v070 = { ...releasedPrograms('0.7.0'), number: '0.7.0', level: 6 };
 const current = { firnd: process.env.FIRND, firn: process.env.FIRN };
 const { folderOf } = configHelpers(fileScope());
 const WAIT = ['--wait', '--timeout', '90s'];
@@ -197,7 +198,7 @@ async function upgradeDuringRollouts(scope, old) {
     await untilVoters([...members, ...hosts], 3);
   }
   for (const node of [...members, ...hosts])
-    await until('the level has risen', async () => (await clusterOf(node)).feature_level.current >= 5);
+    await until('the level has risen', async () => (await clusterOf(node)).feature_level.current >= 6);
   await checkUnchanged();
 
   // The other followers keep running with the old version.
@@ -219,7 +220,7 @@ async function upgradeDuringRollouts(scope, old) {
   for (const host of hosts) assert.equal((await host.api('GET', '/images/web/stable')).version, '2');
 }
 
-for (const old of [v050, v060]) {
+for (const old of [v050, v060, v070]) {
   const { number, skip } = old;
   describe(`releases with ${number}`, { concurrency: true }, () => {
     test(`a mixed cluster releases under a leader of ${number}`, { skip },

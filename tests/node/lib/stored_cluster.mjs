@@ -14,7 +14,7 @@ import { asOwner } from './released.mjs';
 import { scoped, tempDir } from './scope.mjs';
 import { until } from './wait.mjs';
 
-const NAMES = ['a', 'b', 'c', 'd', 'e']; // in the order of `ids`
+const NAMES = ['a', 'b', 'c', 'd', 'e', 'f']; // in the order of `ids`
 export const WEB_PORT = 9100; // the service, and the origin of the imported image
 
 export const readText = (...path) => readFileSync(join(...path), 'utf8');
@@ -24,6 +24,7 @@ export async function startMember(scope, top, name, stored) {
   const node = await startNode(scope, {
     name, dir: join(top, name), listen: `127.0.0.1:${9001 + NAMES.indexOf(name)}`,
     discovery: ['exchange'], args: [`--import.allowed_hosts=127.0.0.1:${WEB_PORT}`, ...stored.args?.[name] ?? []],
+    ...stored.nodeOptions,
   });
   node.cliOptions = { env: { FIRN_DATA_DIR: node.dir } }; // some nodes have a password
   return node;
