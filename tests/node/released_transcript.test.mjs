@@ -4,15 +4,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { hostsMissing } from './lib/deployment.mjs';
 import { releasedPrograms } from './lib/released.mjs';
 import { scoped } from './lib/scope.mjs';
+import { newPublisher } from './lib/signing.mjs';
 import { CHANGES } from './transcript/changes.mjs';
 import { differences } from './transcript/differences.mjs';
 import { runScript } from './transcript/script.mjs';
 import { Transcript } from './transcript/transcript.mjs';
 
 const { PREVIOUS, FIRND, FIRN } = process.env;
-const previous = PREVIOUS ? { firnd: `${PREVIOUS}/firnd`, firn: `${PREVIOUS}/firn` } : releasedPrograms('0.6.0');
+const previous = PREVIOUS ? { firnd: `${PREVIOUS}/firnd`, firn: `${PREVIOUS}/firn` } : releasedPrograms('0.7.0');
 const current = { firnd: FIRND, firn: FIRN };
 
 test('additions pass, and other changes are differences', () => {
@@ -39,10 +41,10 @@ test('a reason covers only its own difference, and fails without it', async (t) 
   assert.deepEqual(transcript.problems.map((problem) => problem.split('\n')[0]), ['other', 'equal', 'mistyped', 'deleted']);
 });
 
-test('the script has the results of the previous release', { skip: previous.skip }, (t) => scoped(async (scope) => {
+test('the script has the results of the previous release', { skip: previous.skip || hostsMissing }, (t) => scoped(async (scope) => {
   const transcript = new Transcript(scope, [previous, current], PREVIOUS ? [] : CHANGES);
   // An earlier difference often explains why the script could not continue.
-  const failures = await runScript(transcript).then(() => [], (error) => [error.stack]);
+  const failures = await runScript(transcript, newPublisher(scope)).then(() => [], (error) => [error.stack]);
   t.diagnostic(`${transcript.length} steps`);
   const problems = [...transcript.problems, ...failures];
   assert.ok(problems.length === 0, problems.join('\n'));

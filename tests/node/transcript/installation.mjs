@@ -1,13 +1,16 @@
-// The nodes and the client of one version. Results have names instead of ids, addresses and times.
+// The deployment (lib/deployment.mjs) of one version. Results have names instead of ids, addresses and times.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { createServer } from 'node:http';
+import { dirname, join, resolve } from 'node:path';
 
-import { startNode } from '../lib/cluster.mjs';
+import { Deployment } from '../lib/deployment.mjs';
 import { digest } from '../lib/origin.mjs';
+import { Remote } from '../lib/remote.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
+import { listen } from '../lib/server.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { STEP_MS, within } from '../lib/wait.mjs';
 
@@ -23,21 +26,39 @@ const parseLines = (text) => (text.match(/.*\n|.+/g) ?? [])
   .map((line) => /^\[?\{".*\}\]?\n?$/.test(line) ? JSON.parse(line) : line.replace('\n', '').split('\t'));
 
 export class Installation {
-  /** @type {Record<string, import('../lib/firnd.mjs').Firnd>} */
+  /** @type {Record<string, import('../lib/deployment.mjs').DeployedNode>} */
   nodes = {};
+  /** The clients without a node. @type {Record<string, Remote>} */
+  remotes = {};
   /** Steps use these values as $NAME, and results show them so. @type {Record<string, string>} */
   variables = {};
   #scope;
-  #firnd;
+  #programs;
+  #site;
   #top;
 
   /** @param {Programs} programs */
   constructor(scope, { firnd, firn }) {
     this.#scope = scope;
-    this.#firnd = resolve(firnd);
+    this.#programs = { firnd: resolve(firnd), firn: resolve(firn) };
     this.#top = this.variables.TOP = tempDir(scope);
     mkdirSync(join(this.#top, 'bin'));
     symlinkSync(resolve(firn), join(this.#top, 'bin/firn'));
+  }
+
+  /** Create the network. The script performs the set-up, so that its commands are compared too. */
+  async open(publisher) {
+    this.#site = await Deployment.empty(this.#scope, { publisher, programs: this.#programs });
+    const echo = createServer((request, response) => response.end(`${request.method} ${request.url}\n`));
+    this.variables.ECHO = `unix:${join(tempDir(this.#scope, '/tmp'), 'echo')}`;
+    await listen(this.#scope, echo, this.variables.ECHO.slice('unix:'.length));
+    this.variables.CLIENT_IP = this.#site.address;
+  }
+
+  /** @param {string} name @param {string} member its name @param {string} token the name of a variable */
+  addRemote(name, member, token) {
+    mkdirSync(join(this.#top, name));
+    this.remotes[name] = this.#site.remote(this.nodes[member], this.variables[token]);
   }
 
   /** The key follows from the name, so that every version sorts nodes and places replicas alike. */
@@ -45,10 +66,11 @@ export class Installation {
     const dir = join(this.#top, `${name}.data`);
     for (const path of [dir, join(this.#top, name)]) mkdirSync(path, 0o700);
     writeFileSync(join(dir, 'key'), `${digest(name)}\n`, { mode: 0o600 });
-    const node = await startNode(this.#scope, { name, dir, args, program: this.#firnd, discovery: ['exchange'] });
+    const node = await this.#site.startNode(name, { dir, args });
     this.nodes[name] = node;
     Object.assign(this.variables, {
-      [name]: node.id, [`${name}_http`]: node.http, [`${name}_p2p`]: node.p2p[0],
+      [name]: node.id, [`${name}_ip`]: node.ns.address, [`${name}_run`]: dirname(node.socket),
+      [`${name}_http`]: new URL(node.url('')).host,
       [`${name}_author`]: (await node.api('GET', '/authors')).items[0].id,
       VERSION: (await node.node()).version,
     });
@@ -65,15 +87,17 @@ export class Installation {
     return text.replace(/\$(\w+)/g, (_, name) => this.variables[name]);
   }
 
-  /** Start a line of bash in the working directory of the node. @returns {Background & {closed: Promise<unknown>}} */
+  /** Start a line of bash in the working directory of a node, as root there, or of a remote client. @returns {Background & {closed: Promise<unknown>}} */
   spawn(name, line) {
     const cwd = join(this.#top, name);
     const { ASAN_OPTIONS, UBSAN_OPTIONS, TSAN_OPTIONS, PATH } = process.env;
-    const child = guard(spawn('bash', ['-o', 'pipefail', '-c', line], {
+    const [node, args] = [this.nodes[name], ['-o', 'pipefail', '-c', line]];
+    const child = guard(spawn(...node?.ns.enter('bash', args) ?? ['bash', args], {
       cwd, stdio: ['ignore', 'pipe', 'pipe'],
       env: {
         ...this.variables, ASAN_OPTIONS, UBSAN_OPTIONS, TSAN_OPTIONS, HOME: cwd, PATH: `${this.#top}/bin:${PATH}`,
-        FIRN_URL: this.nodes[name].cliUrl, FIRN_DATA_DIR: this.nodes[name].dir,
+        ...this.remotes[name]?.env ?? { FIRN_URL: `http://${node.http}`, FIRN_DATA_DIR: node.dir },
+        FIRN_SIGNING_KEY: this.#site.publisher.file,
       },
     }));
     const text = { stdout: '', stderr: '' };
@@ -103,7 +127,7 @@ export class Installation {
   async request(name, line, { json, body, headers } = {}) {
     const [method, path] = this.#expand(line).split(' ');
     const options = (json ?? body ?? headers) && JSON.parse(this.#expand(JSON.stringify({ json, body, headers })));
-    const response = await this.nodes[name].call(method, `/api/v1${path}`, options);
+    const response = await (this.remotes[name] ?? this.nodes[name]).call(method, `/api/v1${path}`, options);
     return {
       status: response.status,
       headers: Object.fromEntries([...response.headers].filter(([header]) => HEADERS.includes(header))),
@@ -115,10 +139,11 @@ export class Installation {
   async subscribe(name, path) {
     const controller = new AbortController();
     this.#scope.after(() => controller.abort());
-    const response = await fetch(this.nodes[name].url(`/api/v1${this.#expand(path)}`), { signal: controller.signal });
-    const result = { status: response.status, events: [], state: 'open' };
+    const client = this.remotes[name] ?? new Remote([this.nodes[name].url('')], this.nodes[name].ownerToken());
+    const response = await client.open('GET', `/api/v1${this.#expand(path)}`, { signal: controller.signal });
+    const result = { status: response.statusCode, events: [], state: 'open' };
     async function receive() {
-      for await (const { type, data } of sseEvents(response.body)) result.events.push({ event: type, ...data });
+      for await (const { type, data } of sseEvents(response)) result.events.push({ event: type, ...data });
       result.state = 'ended';
     }
     const ended = receive().catch((error) => {

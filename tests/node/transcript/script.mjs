@@ -1,16 +1,22 @@
 // Ordinary use of a cluster. The script states no results: the previous release defines them.
-// atlas and birch are full members, and atlas is the only voter, so the leader cannot change.
+// atlas, birch and cedar are full members. Any of them can become the leader on a busy machine.
 // hazel and ivy are consumers; only hazel has event streams. oak is outside, until it joins at the end.
+// laptop and job are remote clients of atlas, with the tokens of an administrator and of a CI job.
 
 import { code } from '../lib/cli.mjs';
+import { JOB_SCOPES, PASSWORD } from '../lib/deployment.mjs';
 import { Host } from './transcript.mjs';
 
-/** @typedef {Record<'atlas' | 'birch' | 'hazel' | 'ivy' | 'oak', Host>} Hosts */
+/** @typedef {Record<'atlas' | 'birch' | 'cedar' | 'hazel' | 'ivy' | 'oak' | 'laptop' | 'job', Host>} Hosts */
 
-const LABELS = { atlas: '', birch: '', hazel: 'role=host,ring=first', ivy: 'role=host', oak: '' };
+const LABELS = { atlas: '', birch: '', cedar: '', hazel: 'role=host,ring=first', ivy: 'role=host', oak: '' };
 const LIST_FILES = 'find . -mindepth 1 -printf "%p %y %m %l\\n" -type f -exec cksum {} + | sort';
 
 const FOLLOW = 'firn follow -q app conf --exec "cat conf/text >>loaded; cp conf/text service" --health "grep -qv bad service"';
+const CURL = 'curl -fsSk --oauth2-bearer ${FIRN_TOKEN:-$METRICS_TOKEN} $FIRN_URL';
+const WITHOUT_LEADER = 'sed s/leader/voter/';
+const WITHOUT_TRAFFIC = 'grep -v -e ^transferred -e ^saved';
+const MACHINE_CHECKS = 'time|disk|tasks'; // of `firn doctor`; they depend on the machine and its load
 const ROLLOUT_TEXTS = ['summary', 'message', 'cause', 'reason'];
 const converges = true;
 
@@ -26,18 +32,28 @@ async function watch(watcher, command, writer, change, word, options) {
 }
 
 /** @param {Hosts} hosts */
-async function cluster({ atlas, birch, hazel, ivy }) {
+async function cluster({ atlas, birch, cedar, hazel, ivy, laptop, job }) {
   await atlas.run('firn cluster new -q office', { save: 'INVITATION' });
   await birch.run('firn cluster join $INVITATION');
+  await atlas.run('firn cluster invite -q', { save: 'MEMBER_INVITATION' });
+  await cedar.run('firn cluster join $MEMBER_INVITATION');
   await atlas.run('firn cluster invite -q --consumer --reusable', { save: 'HOST_INVITATION' });
   for (const host of [hazel, ivy]) await host.run('firn cluster join $HOST_INVITATION');
-  const members = ['atlas', 'birch', 'hazel', 'ivy'].map((name) => ({ name, state: 'online' }));
-  await all([atlas, birch, hazel, ivy], (host) => host.until('/cluster', { members, keys: { state: 'ready' } }));
-  await all([atlas, birch], (host) => host.until('/nodes', ({ items }) => items.every(({ self, linked }) => self || linked)));
+  const members = ['atlas', 'birch', 'cedar', 'hazel', 'ivy'].map((name) => ({ name, state: 'online' }));
+  await all([atlas, birch, cedar, hazel, ivy], (host) => host.until('/cluster', { members, keys: { state: 'ready' } }));
+  await all([atlas, birch, cedar], (host) => host.until('/nodes', ({ items }) => items.every(({ self, linked }) => self || linked)));
+  await all([atlas, ivy], (host) => host.until('/cluster', ({ keys: { voters } }) => voters.length === 3));
+  await atlas.run(`echo ${PASSWORD} | firn remote enable --cluster >&2`);
+  await atlas.run(`firn token new -q ci --cluster --scope ${JOB_SCOPES}`, { save: 'JOB_TOKEN' });
+  await atlas.run('firn token new -q laptop --cluster --scope admin', { save: 'ADMIN_TOKEN' });
+  await atlas.run('firn token new -q prometheus --cluster --scope metrics:read', { save: 'METRICS_TOKEN' });
+  await job.connect('atlas', 'JOB_TOKEN');
+  await laptop.connect('atlas', 'ADMIN_TOKEN');
+  await laptop.run(`${CURL}/api/v1/trust | grep -Po '"cluster": ?"\\K[^"]+'`, { save: 'CLUSTER' });
 
-  for (const host of [atlas, ivy]) {
-    await host.run('firn cluster ls', { converges });
-    await host.request('GET /cluster', { converges, measured: ['term', 'revision'], ignored: ['added_by'] });
+  for (const host of [laptop, ivy]) {
+    await host.run(`firn cluster ls | ${WITHOUT_LEADER}`, { converges });
+    await host.request('GET /cluster', { converges, measured: ['term', 'revision'], ignored: ['added_by', 'leader', 'role'], unordered: ['voters'] });
     await host.run('firn nodes', { converges });
     await host.request('GET /nodes', { converges });
     await host.run('firn status --all', { converges, measured: columns(3, 4) });
@@ -52,39 +68,39 @@ async function cluster({ atlas, birch, hazel, ivy }) {
 }
 
 /** Runs before any transfer, which could connect the consumers. @param {Hosts} hosts */
-async function peers({ atlas, ivy }) {
-  await atlas.run('firn peers', { converges, measured: columns(4, 5, 6, 7, 8) });
-  await atlas.request('GET /peers/$birch', { converges, measured: ['score', 'reputation', 'deeds.*', 'reconnects', 'quality.*', 'quality.*.*'],
+async function peers({ laptop, ivy }) {
+  await laptop.run('firn peers', { converges, measured: columns(4, 5, 6, 7, 8) });
+  await laptop.request('GET /peers/$birch', { converges, measured: ['score', 'reputation', 'deeds.*', 'reconnects', 'quality.*', 'quality.*.*'],
     ignored: ['samples', 'data_path', 'why', 'direction', 'discovered_by', 'source', 'last_ok', 'last_error'] });
-  await atlas.request('GET /topology', { converges, measured: ['used'] });
-  await atlas.run('firn topology', { converges, measured: columns(3, 4, 5, 6) });
-  await atlas.run('firn ping -c 1 --timeout 40 hazel', { measured: ['out.3.0'] });
+  await laptop.request('GET /topology', { converges, measured: ['used'] });
+  await laptop.run('firn topology', { converges, measured: columns(3, 4, 5, 6) });
+  await laptop.run('firn ping -c 1 --timeout 40 hazel', { measured: ['out.3.0'] });
   await ivy.request('POST /peers/$atlas/ping', { json: { count: 2, timeout_s: 40 } });
-  await ivy.run('firn ping -c 1 --timeout 40 hazel', { expect: code.failed, measured: ['out.3.0'] });
+  await ivy.run('firn ping -c 1 --timeout 40 hazel', { measured: ['out.3.0'] });
   await ivy.run('firn peers -q --state connected', { converges });
-  await atlas.run('firn --node ivy node -q');
+  await laptop.run('firn --node ivy node -q');
   await ivy.run('firn --node atlas node -q', { expect: code.failed });
 }
 
 /** @param {Hosts} hosts */
-async function files({ atlas, birch, hazel, ivy, oak }) {
-  const events = await atlas.subscribe('/events?types=blob_added,blob_removed,tag');
-  await atlas.prepare('seq 20000 >numbers.txt; echo welcome >motd.txt');
-  await atlas.run('firn add numbers.txt --tag nightly');
-  await atlas.run('firn add -q numbers.txt', { save: 'NUMBERS' });
-  await atlas.run('firn add --json motd.txt');
-  await atlas.request('PUT /blobs?tag=note', { body: 'a note' });
-  await atlas.run('firn ls -l');
-  await atlas.run('firn tags');
-  await atlas.run('firn verify nightly');
-  await atlas.request('GET /files');
-  await atlas.request('GET /blobs/$NUMBERS/status');
-  await atlas.request('GET /blobs/$NUMBERS', { headers: { range: 'bytes=10-19' } });
-  await atlas.request('GET /tags/note/content');
+async function files({ laptop, birch, hazel, ivy, oak }) {
+  const events = await laptop.subscribe('/events?types=blob_added,blob_removed,tag');
+  await laptop.prepare('seq 20000 >numbers.txt; echo welcome >motd.txt');
+  await laptop.run('firn add numbers.txt --tag nightly');
+  await laptop.run('firn add -q numbers.txt', { save: 'NUMBERS' });
+  await laptop.run('firn add --json motd.txt');
+  await laptop.request('PUT /blobs?tag=note', { body: 'a note' });
+  await laptop.run('firn ls -l');
+  await laptop.run('firn tags');
+  await laptop.run('firn verify nightly');
+  await laptop.request('GET /files');
+  await laptop.request('GET /blobs/$NUMBERS/status');
+  await laptop.request('GET /blobs/$NUMBERS', { headers: { range: 'bytes=10-19' } });
+  await laptop.request('GET /tags/note/content');
 
   const transfer = { measured: ['bytes_wire', 'saved_compression'], ignored: ['bottleneck'] };
   await birch.run('firn providers nightly', { converges });
-  await birch.request('POST /transfers?wait=40', { ...transfer, json: { hash: '$NUMBERS', peers: ['$atlas@$atlas_p2p'], tag: 'copy' } });
+  await birch.request('POST /transfers?wait=40', { ...transfer, json: { hash: '$NUMBERS', peers: ['$atlas@$atlas_ip:8421'], tag: 'copy' } });
   await birch.run('firn transfers', { measured: columns(7) });
   await birch.run('firn transfers -q', { save: 'TRANSFER' });
   const progress = await birch.subscribe('/transfers/$TRANSFER/events');
@@ -97,14 +113,14 @@ async function files({ atlas, birch, hazel, ivy, oak }) {
   await hazel.run('echo report >report.txt; firn add -q report.txt', { save: 'REPORT' });
   await ivy.run('firn get $REPORT -o -');
 
-  await atlas.run('firn send -q motd.txt', { save: 'TICKET' });
-  await atlas.run('firn shares');
+  await laptop.run('firn send -q motd.txt', { save: 'TICKET' });
+  await laptop.run('firn shares');
   await oak.run('firn get $TICKET && cat motd.txt');
-  await oak.run('firn get $NUMBERS --peer $atlas@$atlas_p2p -o -', { expect: code.notFound });
-  await atlas.run('firn shares --revoke motd.txt');
-  await atlas.request('DELETE /blobs/$NUMBERS', { expect: 409 });
-  await atlas.run('firn untag nightly && firn rm numbers.txt');
-  await atlas.request('GET /blobs/$NUMBERS', { expect: 404 });
+  await oak.run('firn get $NUMBERS --peer $atlas@$atlas_ip:8421 -o -', { expect: code.notFound });
+  await laptop.run('firn shares --revoke motd.txt');
+  await laptop.request('DELETE /blobs/$NUMBERS', { expect: 409 });
+  await laptop.run('firn untag nightly && firn rm numbers.txt');
+  await laptop.request('GET /blobs/$NUMBERS', { expect: 404 });
   await events.until({ event: 'blob_removed', hash: '$NUMBERS' });
   await events.stop();
   await watch(hazel, 'firn events --json --types tag', hazel, 'firn tag daily $REPORT; firn untag daily', 'null');
@@ -134,31 +150,31 @@ async function folders({ atlas, hazel }) {
 }
 
 /** @param {Hosts} hosts */
-async function documents({ atlas, birch, hazel, ivy }) {
-  await atlas.run('firn docs new -q notes', { save: 'NOTES' });
-  const events = await atlas.subscribe('/docs/notes/events', ({ event }) => !event.startsWith('insert'));
-  await atlas.run('firn docs set notes greeting hello');
-  await atlas.request('PUT /docs/notes/entries/app/port', { body: '80' });
-  await atlas.request('POST /docs/notes/entries', { body: '{"key":"app/user","value":"www"}\n{"key":"draft","value":[1]}\n' });
-  await atlas.run('firn docs rm notes draft');
-  await atlas.run('firn docs get notes draft', { expect: code.notFound });
-  await atlas.run('firn docs ls notes');
-  await atlas.request('GET /docs/notes/entries?prefix=app/');
-  await atlas.run('firn docs share -q --write notes', { save: 'NOTES_TICKET' });
+async function documents({ laptop, birch, hazel, ivy }) {
+  await laptop.run('firn docs new -q notes', { save: 'NOTES' });
+  const events = await laptop.subscribe('/docs/notes/events', ({ event }) => !event.startsWith('insert'));
+  await laptop.run('firn docs set notes greeting hello');
+  await laptop.request('PUT /docs/notes/entries/app/port', { body: '80' });
+  await laptop.request('POST /docs/notes/entries', { body: '{"key":"app/user","value":"www"}\n{"key":"draft","value":[1]}\n' });
+  await laptop.run('firn docs rm notes draft');
+  await laptop.run('firn docs get notes draft', { expect: code.notFound });
+  await laptop.run('firn docs ls notes');
+  await laptop.request('GET /docs/notes/entries?prefix=app/');
+  await laptop.run('firn docs share -q --write notes', { save: 'NOTES_TICKET' });
   await birch.run('firn docs join -q $NOTES_TICKET notes');
   await birch.run('firn docs export notes');
   await birch.run('firn docs set notes app/host birch && firn docs sync notes atlas >&2');
   await events.until({ event: 'insert_remote', key: 'app/host' });
   await events.stop();
-  await atlas.run('firn docs get notes app/host');
-  await atlas.run('firn docs rm --prefix notes app/');
-  await atlas.run('firn docs ls -q notes');
+  await laptop.run('firn docs get notes app/host');
+  await laptop.run('firn docs rm --prefix notes app/');
+  await laptop.run('firn docs ls -q notes');
 
-  await atlas.prepare('firn docs new hosts && for key in host1 host10 host20; do firn docs set hosts $key up; done');
-  await atlas.run('firn docs set hosts host2 up', { expect: code.failed });
-  await atlas.run('firn docs rm hosts host1', { expect: code.failed });
-  await atlas.run('firn docs ls -q hosts');
-  await atlas.run('firn docs set --prefix hosts host none && firn docs ls -q hosts');
+  await laptop.prepare('firn docs new hosts && for key in host1 host10 host20; do firn docs set hosts $key up; done');
+  await laptop.run('firn docs set hosts host2 up');
+  await laptop.run('firn docs rm hosts host1');
+  await laptop.run('firn docs ls -q hosts');
+  await laptop.run('firn docs set --prefix hosts host none && firn docs ls -q hosts');
 
   const shared = await hazel.subscribe('/docs/cluster-config/events', ({ key }) => key !== 'motd');
   await birch.run('firn docs set cluster-config motd hello');
@@ -167,15 +183,32 @@ async function documents({ atlas, birch, hazel, ivy }) {
   await ivy.until('/docs/cluster-config/entries/motd');
   await ivy.run('firn docs get cluster-config motd');
   await ivy.run('firn docs set cluster-config motd mine', { expect: code.failed });
-  await watch(atlas, 'firn docs watch notes', atlas, 'firn docs set notes colour red', 'colour', { measured: columns(0) });
+  await watch(laptop, 'firn docs watch notes', laptop, 'firn docs set notes colour red', 'colour', { measured: columns(0) });
+}
+
+/** A key that is a prefix of another one has an auxiliary author. @param {Hosts} hosts */
+async function authors({ laptop, birch, oak }) {
+  await laptop.prepare('firn docs new reports && firn docs set reports status first && firn docs set reports status_time noon');
+  await laptop.run('firn docs set reports status second');
+  await laptop.run('firn docs share -q --write reports', { save: 'REPORTS_TICKET' });
+  await birch.prepare('firn docs join $REPORTS_TICKET reports && firn docs set reports status third && firn docs sync reports atlas');
+  await oak.prepare('firn docs join $REPORTS_TICKET reports');
+  for (const host of [laptop, birch, oak]) {
+    await host.until('/docs/reports/entries/status', (value) => value === 'third');
+    await host.run('firn docs get reports status --author $atlas_author', { converges });
+    await host.run('firn docs export reports --author $atlas_author', { converges });
+    await host.request('GET /docs/reports/entries?author=$birch_author', { converges });
+  }
+  await laptop.run('firn docs get reports status_time --author $birch_author', { expect: code.notFound });
+  await laptop.run('firn docs authors');
 }
 
 /** @param {Hosts} hosts */
-async function keys({ atlas, birch, hazel, ivy }) {
+async function keys({ laptop, birch, hazel, ivy }) {
   // The nodes' own writes also advance the revision.
   const revisions = { measured: ['*revision', 'created'] };
   const changes = await hazel.subscribe('/cluster/changes?prefix=app/');
-  await atlas.run('firn kv set app/released v1');
+  await laptop.run('firn kv set app/released v1');
   await birch.request('PUT /cluster/kv/app/owner', { body: 'anna', ...revisions });
   await ivy.run('firn kv get app/released');
   await ivy.request('GET /cluster/kv/app/owner');
@@ -187,22 +220,22 @@ async function keys({ atlas, birch, hazel, ivy }) {
   await ivy.request('GET /cluster/kv?prefix=app/', revisions);
   await ivy.run('firn kv set app/released v3', { expect: code.failed });
   await birch.run('firn kv lock backup -- sh -c "echo locked; exit 42"', { expect: 42 });
-  await atlas.run('firn kv rm --prefix app/');
+  await laptop.run('firn kv rm --prefix app/');
   await ivy.run('firn kv get app/released', { expect: code.notFound });
   await changes.until({ key: 'app/released', deleted: true });
   await changes.stop(revisions);
-  await watch(hazel, 'firn kv watch job/', atlas, 'firn kv set job/state ready', 'ready');
+  await watch(hazel, 'firn kv watch job/', laptop, 'firn kv set job/state ready', 'ready');
 }
 
 /** @param {Hosts} hosts */
-async function images({ atlas, birch, hazel, ivy }) {
+async function images({ laptop, birch, hazel, ivy }) {
   const streams = await all([birch, hazel], (host) => host.subscribe('/events?types=image,channel'));
-  await atlas.prepare('for n in 1 2 3 4 5; do seq $n 9000 >$n.raw; truncate -s 64K $n.raw; done');
-  await atlas.run('firn images add base:1 5.raw --os linux --arch amd64 --label team=web');
-  await atlas.request('PUT /images/base/2', { body: 'a small disk' });
-  await atlas.run('firn images add base:1 2.raw', { expect: code.failed });
-  await atlas.run('firn images promote base:1 stable');
-  await atlas.run('firn images promote base:2 stable --from 3', { expect: code.failed });
+  await laptop.prepare('for n in 1 2 3 4 5; do seq $n 9000 >$n.raw; truncate -s 64K $n.raw; done');
+  await laptop.run('firn images add base:1 5.raw --os linux --arch amd64 --label team=web');
+  await laptop.request('PUT /images/base/2', { body: 'a small disk' });
+  await laptop.run('firn images add base:1 2.raw', { expect: code.failed });
+  await laptop.run('firn images promote base:1 stable');
+  await laptop.run('firn images promote base:2 stable --from 3', { expect: code.failed });
   await all(streams, (stream) => stream.until({ event: 'channel', version: '1' }));
   await all(streams, (stream) => stream.until({ event: 'image', version: '2' }));
   await ivy.until('/images', { items: [{ channels: ['stable'] }, { version: '2' }] });
@@ -214,76 +247,77 @@ async function images({ atlas, birch, hazel, ivy }) {
   await ivy.run('firn images pin base:1');
   await ivy.run('firn images promote base:2 stable', { expect: code.failed });
   const replicas = await hazel.subscribe('/events?types=replicas', ({ wanted, online }) => wanted !== 2 || online !== 2);
-  await atlas.run('firn images copies base:1 2', { ignored: columns(1, 2) });
+  await laptop.run('firn images copies base:1 2', { ignored: columns(1, 2) });
   await replicas.until({ online: 2 });
   await replicas.stop({ ignored: ['news'] }); // "reached" only if the node has seen the shortage
-  for (const host of [atlas, hazel]) await host.request('GET /images/base/1/placement', { converges, ignored: ['progress'] });
-  await atlas.run('firn images show base:1 | grep -v -e ^transferred -e ^saved', { converges });
+  for (const host of [laptop, hazel]) await host.request('GET /images/base/1/placement', { converges, ignored: ['progress'] });
+  await laptop.run(`firn images show base:1 | ${WITHOUT_TRAFFIC}`, { converges, growing: ['out'] });
   await ivy.request('GET /images/base/1/disk', { headers: { range: 'bytes=0-9' } });
-  await atlas.run('firn images rm base:2');
+  await laptop.run('firn images rm base:2');
   await all(streams, (stream) => stream.until({ event: 'image', news: 'deleted' }));
   for (const stream of streams) await stream.stop();
 }
 
 /** @param {Hosts} hosts */
-async function rollouts({ atlas, birch, hazel, ivy }) {
+async function rollouts({ job, birch, hazel, ivy }) {
   const streams = await all([birch, hazel], (host) => host.subscribe('/events?types=channel,rollout'));
-  await atlas.prepare('for n in 1 2 3 4; do firn images add web:$n $n.raw; done');
-  await atlas.run('firn images rollout web:stable --where role=host');
-  await atlas.run('firn images promote web:1 stable --wait');
+  await job.prepare('for n in 1 2 3 4; do firn images add web:$n ../laptop/$n.raw; done');
+  await job.run('firn images rollout web:stable --where role=host');
+  await job.run('firn images promote web:1 stable --wait');
   await streams[0].until({ news: 'completed' });
   await streams[1].until({ news: 'started' });
   for (const stream of streams) await stream.stop();
-  await atlas.run('firn images promote web:2 stable --preload --wait');
+  await job.run('firn images promote web:2 stable --preload --wait');
   await ivy.run('firn images ls web', { converges });
-  for (const host of [atlas, ivy]) {
+  for (const host of [job, ivy]) {
     await host.until('/images/web/stable/rollout', { version: '2', state: 'completed', preloading: false });
     await host.run('firn images rollout web:stable --status', { converges });
     await host.request('GET /images/web/stable/rollout', { converges, ignored: [...ROLLOUT_TEXTS, 'sources'] });
   }
-  await atlas.run('firn images promote web:3 stable --wait -q');
-  await atlas.run('firn images rollback web:stable --wait');
+  await job.run('firn images promote web:3 stable --wait -q');
+  await job.run('firn images rollback web:stable --wait');
   await ivy.run('firn images get web:stable -o - | cksum');
-  await atlas.run('firn images history web', { converges });
-  await atlas.run('firn images keep web --last 1 --dry-run', { converges });
-  await atlas.run('firn images rollout web:stable --pause');
-  await atlas.run('firn images rollout web:stable --resume --wait');
+  await job.run('FIRN_URL=https://$ivy_ip:8420,https://$birch_ip:8420,$FIRN_URL firn images ls -q web', { converges });
+  await job.run('firn images history web', { converges });
+  await job.run('firn images keep web --last 1 --dry-run', { converges });
+  await job.run('firn images rollout web:stable --pause');
+  await job.run('firn images rollout web:stable --resume --wait');
 
-  await atlas.request('PATCH /images/web/stable/rollout?wait=40',
+  await job.request('PATCH /images/web/stable/rollout?wait=40',
     { json: { preload: '4' }, ignored: [...ROLLOUT_TEXTS, 'sources', 'release.*', 'attended', 'polled_ms'] });
   await ivy.run('firn prune >&2 && firn images ls web | grep -e web:2 -e web:4');
 }
 
 /** Records the outcome of stoppedService() and of the unattended preload of rollouts(). @param {Hosts} hosts */
-async function afterwards({ atlas, birch }) {
+async function afterwards({ job, birch }) {
   await birch.run('cat state', { converges });
-  await atlas.until('/images/web/stable/rollout', ({ attended }) => !attended);
-  await atlas.run('firn images rollback web:stable');
-  await atlas.run('firn images get web:stable -o - | sed -n 1p');
-  await atlas.run('firn images rollout web:stable --remove');
+  await job.until('/images/web/stable/rollout', ({ attended }) => !attended);
+  await job.run('firn images rollback web:stable');
+  await job.run('firn images get web:stable -o - | sed -n 1p');
+  await job.run('firn images rollout web:stable --remove');
 }
 
 /** @param {Hosts} hosts */
-async function configurations({ atlas, birch, hazel, ivy }) {
+async function configurations({ job, birch, hazel, ivy }) {
   const streams = await all([birch, hazel], (host) => host.subscribe('/events?types=config', ({ name }) => name !== 'app'));
-  await atlas.run('mkdir app; echo one >app/text; firn publish app app -m first');
+  await job.run('mkdir app; echo one >app/text; firn publish app app -m first');
   const followers = await all([hazel, ivy], (host) => host.spawn(FOLLOW));
-  await atlas.until('/configs/app/rollout', { counts: { done: 2 } });
+  await job.until('/configs/app/rollout', { counts: { done: 2 } });
   for (const name of ['hazel', 'ivy']) await streams[0].until({ news: 'applied', node_name: name });
   await streams[1].until({ news: 'applied', node_name: 'hazel' });
   for (const stream of streams) await stream.stop();
 
-  await atlas.run('echo two >app/text; firn publish app app --stages ring=first --settle 0 --wait');
-  await atlas.run('firn publish app app --json', { ignored: ['release.*'], measured: ['attempt'] });
-  for (const host of [atlas, ivy]) {
+  await job.run('echo two >app/text; firn publish app app --stages ring=first --settle 0 --wait');
+  await job.run('firn publish app app --json', { ignored: ['release.*'], measured: ['attempt'] });
+  for (const host of [job, ivy]) {
     await host.until('/configs/app/rollout', { revision: 2, state: 'completed' });
     await host.run('firn publish --status app', { converges });
     await host.request('GET /configs/app/followers', { converges, ignored: ['health'] });
   }
-  await atlas.run('echo bad >app/text; firn publish app app --if-revision 1', { expect: code.failed });
-  await atlas.run('firn publish app app --stages ring=first --settle 0 --wait', { expect: code.failed });
-  await atlas.request('GET /configs/app/rollout', { converges, ignored: [...ROLLOUT_TEXTS, 'health'] });
-  await atlas.run('firn publish --rollback app --wait');
+  await job.run('echo bad >app/text; firn publish app app --if-revision 1', { expect: code.failed });
+  await job.run('firn publish app app --stages ring=first --settle 0 --wait', { expect: code.failed });
+  await job.request('GET /configs/app/rollout', { converges, ignored: [...ROLLOUT_TEXTS, 'health'] });
+  await job.run('firn publish --rollback app --wait');
   await ivy.run('firn publish --history app', { converges });
   await ivy.run('firn publish --list | grep ^app', { converges });
   await all(followers, (follower) => follower.until(['4']));
@@ -294,51 +328,115 @@ async function configurations({ atlas, birch, hazel, ivy }) {
   await birch.run('firn follow app conf --once --json && cat conf/text');
   await birch.run('echo edited >conf/text; firn follow app conf --once; echo $?; cat conf/text');
   await ivy.run('firn publish app conf', { expect: code.failed });
-  await atlas.run('firn publish --delete app');
+  await job.run('firn publish --delete app');
 }
 
 /** @param {Hosts} hosts */
-async function services({ birch, hazel, ivy }) {
+async function services({ laptop, atlas, birch, hazel, ivy }) {
   const events = await hazel.subscribe('/events?types=service');
-  await birch.run('firn services register inventory http://$oak_http');
+  await birch.run('firn services register inventory $ECHO');
   await events.until({ news: 'added' });
   await ivy.until('/services', { items: [{ name: 'inventory' }] });
   await ivy.run('firn services ls');
+  await atlas.until('/services', { items: [{ name: 'inventory' }] });
+  await laptop.run('firn services call inventory /hosts');
+  await laptop.run('firn --node birch services call inventory /hosts -d {}');
+  await laptop.request('GET /services/inventory/call/hosts?page=2');
+  await laptop.request('POST /services/inventory/call/hosts', { json: {}, headers: { 'x-firn-node': 'birch' } });
+  await birch.run('firn services call inventory');
+  for (const name of ['cedar', 'hazel']) await laptop.run(`firn --node ${name} services call inventory`, { expect: code.notFound });
+  await ivy.run('firn services call inventory; echo $?');
   await birch.run('firn services rm inventory');
   await events.until({ news: 'removed' });
   await events.stop();
 }
 
 /** @param {Hosts} hosts */
-async function monitoring({ atlas, ivy }) {
+async function monitoring({ laptop, ivy }) {
   // Findings and the values of labels can depend on the load.
   const series = `sed -E '/^# HELP|firn_findings/d; s/="[^"]*"//g; /^#/!s/ .*//' | sort -u`;
   const gauges = 'grep -E "^firn_(cluster_members|keys_ready|images|images_underreplicated|cluster_voters|store_healthy)[ {]"';
-  for (const host of [atlas, ivy]) {
-    await host.run('curl -fsS $FIRN_URL/readyz', { converges });
-    await host.run(`curl -fsS $FIRN_URL/metrics | ${series}`, { converges, growing: ['out'] });
-    await host.run(`curl -fsS $FIRN_URL/metrics | ${gauges}`, { converges, growing: ['out'] });
-    await host.run('curl -fsS $FIRN_URL/prometheus/targets', { converges });
+  for (const host of [laptop, ivy]) {
+    await host.run('curl -fsSk $FIRN_URL/readyz', { converges });
+    await host.run(`${CURL}/metrics | ${series}`, { converges, growing: ['out'] });
+    await host.run(`${CURL}/metrics | ${gauges}`, { converges, growing: ['out'] });
+    await host.run(`${CURL}/prometheus/targets`, { converges });
   }
   await ivy.request('GET /node', { converges, measured: ['peers.*'], ignored: ['*ticket', 'relay_candidates', 'observed_addresses'] });
   await ivy.run('firn status | sed -n 1p', { converges });
-  await atlas.run('firn audit -n 1', { converges });
+  await laptop.run('firn audit -n 1', { converges });
+}
+
+/** From 4 MiB, a remote client sends only the changes; from 32 MiB, every upload is resumable. @param {Hosts} hosts */
+async function uploads({ laptop, job, ivy }) {
+  for (const mib of [1, 4, 31, 33]) {
+    await job.prepare(`seq ${mib} 700000 >disk; truncate -s ${mib}M disk`);
+    await job.run(`firn images add large:${mib} disk`);
+    await ivy.until(`/images/large/${mib}`);
+    await ivy.run(`firn images get large:${mib} -o - | cksum`);
+  }
+  await laptop.run('seq 800000 >dump; firn add dump');
+  await laptop.run('sed -i 9d dump; firn add dump && firn get dump -o - | cksum');
+  await laptop.run('seq 2 800000 | firn add -');
+  await laptop.run(`echo end >>dump; ${CURL}/api/v1/blobs?tag=dump -T dump`);
+  await laptop.request('GET /uploads');
+  // A proxy or a firewall may allow only the methods that the release has used.
+  await laptop.run(`firn audit --name ci --target large | cut -f 5 | sed 's/?.*//' | uniq`, { converges });
 }
 
 /** @param {Hosts} hosts */
-async function errors({ atlas, ivy, oak }) {
-  await atlas.run('firn imagse', { expect: code.usage });
-  await atlas.run('firn add missing.txt', { expect: code.notFound });
-  await atlas.run('firn cluster new', { expect: code.failed });
-  await atlas.run('firn status --url unix:$PWD/missing', { expect: code.noNode });
+async function overlays({ laptop, job, birch, hazel }) {
+  const listed = { converges, ignored: columns(0), unordered: ['out'] };
+  await job.prepare('for n in 1 2; do seq $n 3 90000 >disk; truncate -s 1M disk; firn images add vm:$n disk; done');
+  await all([birch, hazel], (host) => host.until('/images?name=vm', ({ items }) => items.length === 2));
+  await hazel.run('firn images overlay vm:1 vm.qcow2');
+  await hazel.run('qemu-img convert -O raw vm.qcow2 vm.raw && cksum vm.raw');
+  await hazel.run('firn images overlay vm:1 vm.qcow2', { expect: code.failed });
+  await birch.run('firn images overlay --temporary vm:2 build.qcow2 && qemu-io -c "write -q -P 65 0 4k" build.qcow2');
+  await birch.run('firn images commit build.qcow2 vm:3 && firn images get vm:3 -o - | cksum');
+  await laptop.until('/overlays', ({ items }) => items.length > 0);
+  await laptop.until('/images/vm/3');
+  for (const host of [laptop, hazel]) await host.run('firn images ls --overlays', listed);
+  await laptop.request('GET /overlays', { converges, ignored: ['id'], unordered: ['items'] });
+  await job.run('firn images keep vm --last 1 --dry-run', { converges });
+  await hazel.until('/images/vm/3');
+  await hazel.run(`firn images show vm:3 | ${WITHOUT_TRAFFIC}`, { converges, growing: ['out'] });
+  await birch.run('firn images overlay --unregister build.qcow2');
+  await hazel.prepare('rm vm.qcow2');
+}
+
+/** A restart clears the errors that the script has caused, so that only lasting findings remain. @param {Hosts} hosts */
+async function restart({ laptop, job, atlas, hazel, ivy }) {
+  // The exit code can depend on the machine, so the step prints whether it agrees with the report.
+  const doctor = 'firn doctor --strict >report; code=$?; grep -Ev "^(ok| )" report >problems; echo $((code + $?)); ' +
+    `awk '$2 !~ /^(${MACHINE_CHECKS})$/ { print $1, $2 }' problems | sort`;
+  await hazel.until('/overlays', ({ items }) => items.length === 0);
+  await job.run('firn images rm vm:1');
+  await laptop.until('/overlays?doubtful=true', ({ items }) => items[0]?.holder);
+  await laptop.run('firn images ls --doubtful', { ignored: columns(0) });
+  for (const [node, client] of [[ivy, ivy], [atlas, laptop]]) {
+    await client.prepare('date -u +%FT%T.%3NZ >stopped');
+    await node.restart();
+    await node.until('/cluster', { keys: { state: 'ready' } });
+    await client.run(`firn logs --level warn | awk -v since=$(cat stopped) '$1 >= since { print $2, $3 }' | sort -u`);
+    await client.run(doctor, { converges });
+  }
+}
+
+/** @param {Hosts} hosts */
+async function errors({ laptop, ivy, oak }) {
+  await laptop.run('firn imagse', { expect: code.usage });
+  await laptop.run('firn add missing.txt', { expect: code.notFound });
+  await laptop.run('firn cluster new', { expect: code.failed });
+  await laptop.run('firn status --url unix:$PWD/missing', { expect: code.noNode });
   await ivy.run('firn get missing.txt', { expect: code.notFound });
   await ivy.run('firn images get --json web:missing', { expect: code.notFound });
   await ivy.run('firn ping missing', { expect: code.notFound });
   await oak.run('firn kv get app/released', { expect: code.failed });
   await oak.run('firn cluster join $INVITATION', { expect: code.failed });
-  await atlas.request('GET /blobs/123', { expect: 400 });
-  await atlas.request('DELETE /node', { expect: 405 });
-  await atlas.request('POST /transfers', { json: { tciket: 'x' }, expect: 400 });
+  await laptop.request('GET /blobs/123', { expect: 400 });
+  await laptop.request('DELETE /node', { expect: 405 });
+  await laptop.request('POST /transfers', { json: { tciket: 'x' }, expect: 400 });
   await ivy.request('PUT /images/web/9', { body: 'a disk', expect: 403 });
 }
 
@@ -363,24 +461,27 @@ async function departure({ atlas, birch, hazel, ivy, oak }) {
   for (const stream of streams) await stream.stop();
 }
 
-/** Runs last, because the node then requires a login. @param {Hosts} hosts */
-async function tokens({ atlas }) {
+/** @param {Hosts} hosts */
+async function tokens({ atlas, laptop }) {
   const headers = { authorization: 'Bearer $TOKEN' };
-  await atlas.run('echo only for this test | firn passwd');
+  await atlas.run('echo only for this test | firn passwd anna --role viewer');
   await atlas.run('firn token new -q deploy --rule images:read=base', { save: 'TOKEN' });
   await atlas.run('firn token ls');
   await atlas.run('FIRN_TOKEN=$TOKEN firn images ls -q');
   await atlas.run('FIRN_TOKEN=$TOKEN firn images rm web:4', { expect: code.failed });
-  await atlas.request('GET /images/web/1', { headers, expect: 403 });
-  await atlas.request('GET /images', { expect: 401 });
+  await laptop.request('GET /images/web/1', { headers, expect: 403 });
+  await laptop.request('GET /images', { headers: { authorization: '' }, expect: 401 });
   await atlas.run('firn token rm deploy');
-  await atlas.request('GET /images/base/1', { headers, expect: 401 });
+  await laptop.request('GET /images/base/1', { headers, expect: 401 });
 }
 
-/** @param {import('./transcript.mjs').Transcript} transcript */
-export async function runScript(transcript) {
-  const hosts = Object.fromEntries(await all(Object.entries(LABELS), async ([name, labels]) =>
-    [name, await Host.start(transcript, name, [`--node.labels=${labels}`])]));
-  for (const part of [cluster, peers, files, stoppedService, folders, documents, keys, images, rollouts,
-    configurations, services, monitoring, errors, departure, afterwards, tokens]) await part(hosts);
+/** @param {import('./transcript.mjs').Transcript} transcript @param {object} publisher the key of both versions */
+export async function runScript(transcript, publisher) {
+  const hosts = Object.fromEntries([...Object.keys(LABELS), 'laptop', 'job'].map((name) => [name, new Host(transcript, name)]));
+  await transcript.both((installation) => installation.open(publisher));
+  // The image "base" needs no signature, so that plain requests can change it.
+  const trust = `--trust.publishers=${publisher.entry('web', 'large', 'vm', 'config:*')}`;
+  await all(Object.entries(LABELS), ([name, labels]) => hosts[name].start([`--node.labels=${labels}`, trust]));
+  for (const part of [cluster, peers, files, stoppedService, folders, documents, authors, keys, images, rollouts, configurations,
+    services, monitoring, uploads, overlays, errors, departure, afterwards, tokens, restart]) await part(hosts);
 }

@@ -20,9 +20,9 @@ import { Installation } from './installation.mjs';
  * @typedef {StepOptions & import('./differences.mjs').Rules & import('./installation.mjs').RequestOptions} Options
  */
 
-const MEASURED = ['rtt*_ms', 'rtt_ms.*', 'loss', 'rx_bps', 'tx_bps', 'rate_bps', 'free', 'free_bytes', 'uptime_s'];
-// The wording of messages is not stable.
-const IGNORED = ['stderr', 'title', 'detail', 'hint', 'text'];
+const MEASURED = ['rtt*_ms', 'rtt_ms.*', 'loss', 'rx_bps', 'tx_bps', 'rate_bps', 'free', 'free_bytes', 'uptime_s', 'counter'];
+// The wording of messages is not stable. A signature covers the cluster's random id.
+const IGNORED = ['stderr', 'title', 'detail', 'hint', 'text', 'signature'];
 
 /** If the exit code or the status differs, that is the only difference, because the others follow from it. */
 function compare([before, after], { measured = [], ignored = [], ...rules }) {
@@ -112,18 +112,29 @@ export class Transcript {
   }
 }
 
-/** The node of one name in both installations, as the script uses it. */
+/** The node or the remote client of one name in both installations, as the script uses it. */
 export class Host {
   #transcript;
   #name;
 
-  /** @param {Transcript} transcript @param {string} name @param {string[]} args the daemon's settings */
-  static async start(transcript, name, args) {
-    const host = new Host();
-    host.#transcript = transcript;
-    host.#name = name;
-    await transcript.both((installation) => installation.startNode(name, args));
-    return host;
+  /** @param {Transcript} transcript @param {string} name */
+  constructor(transcript, name) {
+    this.#transcript = transcript;
+    this.#name = name;
+  }
+
+  /** @param {string[]} args the daemon's settings */
+  start(args) {
+    return this.#transcript.both((installation) => installation.startNode(this.#name, args));
+  }
+
+  /** Become a remote client of `member`. @param {string} member @param {string} token the name of a variable */
+  connect(member, token) {
+    return this.#transcript.both((installation) => installation.addRemote(this.#name, member, token));
+  }
+
+  restart() {
+    return this.#transcript.both(({ nodes }) => nodes[this.#name].stopAndRestart());
   }
 
   stop() {
