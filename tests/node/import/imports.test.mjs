@@ -38,8 +38,8 @@ before(async () => {
 test('images add publishes a URL with its origin, and a repetition needs no origin', options, async (t) => {
   const site = await Deployment.empty(t);
   const { members: [atlas], consumers: [hazel] } = await site.setUp(
-    { consumers: ['hazel'], nodes: { atlas: { args: [`--import.allowed_hosts=${site.address}`] } } });
-  const job = site.remote(site.members, await site.newToken('importer', '--scope', `${JOB_SCOPES},import`));
+    { consumers: ['hazel'], nodes: { atlas: { args: [`--import.allowed_hosts=${site.address}`, '--trust.publishers='] } } });
+  const job = site.remote(atlas, await site.newToken('importer', '--scope', `${JOB_SCOPES},import`));
   const origin = await startNginx(t, { host: site.address });
   const url = origin.put('debian.raw.xz', packed);
   const checksum = sum(packed, 'sha512');
@@ -58,6 +58,9 @@ test('images add publishes a URL with its origin, and a repetition needs no orig
   const shown = (await job.cli(['images', 'show', 'debian:13'])).out;
   assert.ok(shown.includes(`origin\t${url}\netag\t${image.origin.etag}\nchecksum\t${checksum}\n`), shown);
 
+  // With a key, a repetition needs the origin, because the client signs only what its node has verified.
+  // atlas trusts no key, so it accepts a repetition without one.
+  delete job.cliOptions.hostEnv.FIRN_SIGNING_KEY;
   await job.succeed(args);
   origin.put('SHA512SUMS', `${sum('other', 'sha512').slice(7)}  debian.raw.xz\n`);
   await job.fails(args, code.failed, /debian:13 already exists with different content/);

@@ -86,7 +86,7 @@ test('a compressed qcow2 file gets a hint', { skip: spawnSync('qemu-img').error 
 
 test('a member fetches the base from another member, unless that is slow', async (t) => {
   const data = randomBytes(4 * MIB);
-  await site.job.succeed(['images', 'add', 'far:1', fileWith(t, data)]);
+  await site.remote(first).succeed(['images', 'add', 'far:1', fileWith(t, data)]);
   const { hash } = await first.api('GET', '/images/far/1');
   await until('the version is known', async () => (await second.call('GET', '/api/v1/images/far/1')).status === 200);
   assert.equal(await stateOf(second, hash), 'absent');
