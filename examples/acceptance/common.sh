@@ -75,9 +75,9 @@ define() {
     [ -z "$3" ] || echo "oauth2-bearer = \"$3\"" >"$1.curl"
     # firn verifies a self-signed certificate with the token, so curl can trust the key that it reports.
     if [ "${2%%:*}" = https ] && ! curl -q -s -m "$command_s" -o /dev/null "${2%/}/livez"; then
-        on "${4:-$1}" remote status --json >remote
+        on "${4:-$1}" remote status --json >response
         printf 'insecure\npinnedpubkey = "sha256//%s="\n' \
-            "$(field fingerprint <remote | tr _- /+)" >>"$1.curl"
+            "$(field fingerprint <response | tr _- /+)" >>"$1.curl"
     fi
 }
 
