@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A service that starts and stops VMs for other members; see docs/services.md.
+"""A service that starts and stops VMs for full members; see docs/services.md.
 
 usage: vm_service.py DIR [ARGUMENT...]
 
@@ -22,6 +22,9 @@ import signal
 import socketserver
 import subprocess
 import sys
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 
@@ -31,6 +34,22 @@ DIR = Path(sys.argv[1]).resolve()
 QEMU = ["-display", "none", "-serial", "stdio", *sys.argv[2:]]
 CALLERS = os.environ.get("CALLERS", "").split()
 vms: dict[str, tuple[str, subprocess.Popen]] = {}  # name -> image, process
+busy: set[str] = set()  # the names for which a request is running
+busy_changed = threading.Condition()
+
+
+@contextmanager
+def lock_vm(name: str) -> Iterator[None]:
+    """Serialize the requests for one VM, without delaying those for others."""
+    with busy_changed:
+        busy_changed.wait_for(lambda: name not in busy)
+        busy.add(name)
+    try:
+        yield
+    finally:
+        with busy_changed:
+            busy.remove(name)
+            busy_changed.notify_all()
 
 
 def describe(name):
@@ -45,8 +64,10 @@ def start(name, image):
         return 200 if vms[name][0] == image else 409, describe(name)
     disk = DIR / f"{name}.qcow2"
     disk.unlink(missing_ok=True)
-    made = subprocess.run(["firn", "images", "overlay", image, disk],
-                          capture_output=True, text=True, check=False)
+    # The disk ends with the VM, so its base need not be kept after that.
+    made = subprocess.run(
+        ["firn", "images", "overlay", "--temporary", image, disk],
+        capture_output=True, text=True, check=False)
     if made.returncode != 0:
         return 422, {"error": made.stderr.strip()}
     with open(DIR / f"{name}.console", "wb") as console:
@@ -70,8 +91,15 @@ def read_console(name):
         return console.read()
 
 
+class Server(socketserver.ThreadingUnixStreamServer):
+    """Closing it waits for the running requests, so none starts a VM later."""
+
+    # A node delivers up to 256 calls at once, and fails those that do not fit.
+    request_queue_size = 256
+
+
 class Handler(BaseHTTPRequestHandler):
-    """Handles one request at a time, so `vms` needs no lock."""
+    """Handles one request, in a thread of its own."""
 
     timeout = 10
 
@@ -87,7 +115,11 @@ class Handler(BaseHTTPRequestHandler):
         path = re.fullmatch(r"/vms/([a-z0-9-]{1,63})(/console)?", self.path)
         if not path or (path[2] and self.command != "GET"):
             return 404, {"error": "The path must be /vms/NAME."}
-        name = path[1]
+        with lock_vm(path[1]):
+            return self.operate(path[1], bool(path[2]), body)
+
+    def operate(self, name: str, is_console: bool,
+                body: bytes) -> tuple[int, dict | bytes]:
         if self.command == "PUT":
             try:
                 image = json.loads(body)["image"]
@@ -103,7 +135,7 @@ class Handler(BaseHTTPRequestHandler):
         if self.command == "DELETE":
             stop(name)
             return 200, {"name": name, "running": False}
-        return 200, read_console(name) if path[2] else describe(name)
+        return 200, read_console(name) if is_console else describe(name)
 
     def respond(self):
         status, body = self.decide()
@@ -126,7 +158,8 @@ def main():
     os.umask(0o007)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     try:
-        socketserver.UnixStreamServer(str(socket), Handler).serve_forever()
+        with Server(str(socket), Handler) as server:
+            server.serve_forever()
     finally:
         for name in list(vms):
             stop(name)

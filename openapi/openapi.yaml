@@ -6764,7 +6764,7 @@ paths:
       description: |
         The node answers from what the members have announced. A change on another member appears
         after a few seconds. The services of an offline member stay listed until the member is
-        removed or this node restarts.
+        removed or this node restarts. The services of a consumer are listed only on that consumer.
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/OptionalLimit"}
@@ -6816,10 +6816,10 @@ paths:
       tags: [services]
       summary: Register a service on this node, or renew its lease
       description: |
-        The members can then call the service, unless the access rule or `access.calls=none` excludes
+        Full members can then call the service, unless the access rule or `access.calls=none` excludes
         them. A registration without `ttl_s` is stored, and lasts until it is deleted. With `ttl_s`, it
         ends after that time unless the request is repeated, and also when the node restarts. A node
-        has at most 64 services.
+        has at most 64 services. On a consumer, a service receives only calls with `X-Firn-Node`.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -6879,7 +6879,7 @@ paths:
         in: header
         description: |
           Name or id of the node to call, or an id prefix of at least 8 digits. The default is the
-          nearest online node that offers the service and can connect to it.
+          nearest online full member that offers the service and can connect to it.
         schema: {type: string, minLength: 1, maxLength: 255}
       - name: X-Firn-Timeout
         in: header

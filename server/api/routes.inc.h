@@ -586,24 +586,24 @@ ROUTE("GET", V1 "/services", "listServices", "cursor limit name", BODY_NONE,
 ROUTE("GET", V1 "/services/{name}", "getService", "probe", BODY_NONE,
       SCOPE_ADMIN, handle_service_get)
 ROUTE_IF("PUT", V1 "/services/{name}", "putService", "", BODY_JSON, SCOPE_ADMIN,
-         handle_service_put, .consumer_cannot = "offer or call services")
+         handle_service_put)
 ROUTE_IF("DELETE", V1 "/services/{name}", "deleteService", "", BODY_NONE,
          SCOPE_ADMIN, handle_service_delete)
 ROUTE("GET", V1 "/services/{name}/call/{+path}", "getFromService", "*",
       BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call,
-      .consumer_cannot = "offer or call services")
+      .consumer_cannot = "call services")
 ROUTE_IF("POST", V1 "/services/{name}/call/{+path}", "postToService", "*",
          BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call,
-         .consumer_cannot = "offer or call services")
+         .consumer_cannot = "call services")
 ROUTE_IF("PUT", V1 "/services/{name}/call/{+path}", "putToService", "*",
          BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call,
-         .consumer_cannot = "offer or call services")
+         .consumer_cannot = "call services")
 ROUTE_IF("PATCH", V1 "/services/{name}/call/{+path}", "patchAtService", "*",
          BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call,
-         .consumer_cannot = "offer or call services")
+         .consumer_cannot = "call services")
 ROUTE_IF("DELETE", V1 "/services/{name}/call/{+path}", "deleteFromService", "*",
          BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call,
-         .consumer_cannot = "offer or call services")
+         .consumer_cannot = "call services")
 
 ROUTE("GET", V1 "/session", "getSession", "token_id", BODY_NONE, SCOPE_NONE,
       handle_session_get)

@@ -275,6 +275,16 @@ enum err forward_choose_instance(const struct node *n,
     return e;
 }
 
+static bool has_consumers(const struct node *n)
+{
+    const struct cluster_member *m;
+
+    for (size_t it = 0; (m = node_next_member(n, &it)) != NULL;)
+        if (m->is_consumer)
+            return true;
+    return false;
+}
+
 /* The directory may lack the services of an offline member, for example after a restart of this
  * node. */
 void forward_explain_no_offer(struct node *n, const char *service,
@@ -282,6 +292,8 @@ void forward_explain_no_offer(struct node *n, const char *service,
 {
     const struct cluster_member *m;
     const char *name = "";
+    bool is_member = node_has_cluster(n) && node_is_member(n, &n->key.id);
+    bool may_be_on_consumer = is_member && has_consumers(n);
     size_t offline = 0;
 
     for (size_t it = 0; (m = node_next_member(n, &it)) != NULL;)
@@ -299,7 +311,10 @@ void forward_explain_no_offer(struct node *n, const char *service,
                 "No online member offers the service \"%s\". An offline member "
                 "may offer it (%zu offline).",
                 service, offline);
-    else if (node_has_cluster(n) && node_is_member(n, &n->key.id))
+    else if (may_be_on_consumer)
+        err_set(why, "No full member has announced the service \"%s\".",
+                service);
+    else if (is_member)
         err_set(why, "no member offers this service; a new registration takes "
                      "a few seconds to reach all members");
     else
@@ -307,4 +322,6 @@ void forward_explain_no_offer(struct node *n, const char *service,
                 "No service \"%s\" is registered on %s, which is not a member "
                 "of a cluster.",
                 service, n->name);
+    if (may_be_on_consumer)
+        err_append(why, " To call a service on a consumer, name that node.");
 }

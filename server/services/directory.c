@@ -91,6 +91,12 @@ static bool may_offer(const struct directory *d, const struct node_id *id)
            node_is_member(d->node, id) && !node_is_consumer(d->node, id);
 }
 
+/* The members would ignore the names of a consumer, and each change would cost a link record. */
+static bool should_announce(const struct node *n)
+{
+    return is_in_cluster(n) && !node_is_consumer(n, &n->key.id);
+}
+
 static void read_records(struct directory *d)
 {
     const struct records *all = core_records(peers_core(d->node->peers));
@@ -129,7 +135,7 @@ void directory_update(struct directory *d)
     if (d->node->peers == NULL)
         return;
     peers_set_services(d->node->peers,
-                       is_in_cluster(d->node) ? own : (struct slice){0});
+                       should_announce(d->node) ? own : (struct slice){0});
     read_records(d);
 }
 

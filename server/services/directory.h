@@ -3,7 +3,8 @@
  * A node announces the names of its services in its link record (peers/record.h), which it
  * signs. The directory reads those records, so it queries no member and needs no Raft majority.
  * It keeps the names of an offline member until the member is removed or this node restarts.
- * The offers of consumers are ignored.
+ * A consumer announces nothing, and other nodes ignore any names that it does announce. Only a call
+ * that names the consumer reaches its services, because such a call does not use the directory.
  * A node that is not a member of a cluster announces nothing, and lists only its own services.
  *
  * Thread: the loop. */

@@ -1,6 +1,7 @@
 /* firnd as a member of the cluster that lies. It is the daemon itself, with two functions replaced:
  *
  *     EVIL_LINKS=ID,...   it says that it has the best of all links to these nodes
+ *     EVIL_SERVICES=LIST  it announces these services, even as a consumer; a space follows each name
  *     EVIL_RELAY=alter    one of 50 pieces that it passes for others has a wrong bit
  *     EVIL_RELAY=swallow  it says that it passes bytes, and drops them
  *     EVIL_RELAY=silent   it does not answer who asks for a way */
@@ -49,8 +50,11 @@ enum err __wrap_record_write_links(struct buf *b, const struct record_links *l)
 {
     static struct record_links more;
     const char *ids = getenv("EVIL_LINKS");
+    const char *services = getenv("EVIL_SERVICES");
 
     more = *l;
+    if (services != NULL)
+        more.services = slice_of_string(services);
     if (ids != NULL)
         add_links(&more, ids);
     return __real_record_write_links(b, &more);

@@ -91,19 +91,29 @@ static bool refuses_calls(const json_t *settings)
 
 static const char *describe_callers(struct cli *c)
 {
-    json_auto_t *cluster = get_or_null(c, "/api/v1/cluster");
+    json_auto_t *node = get_or_null(c, "/api/v1/node");
     json_auto_t *settings = get_or_null(c, "/api/v1/config");
     json_auto_t *access = get_or_null(c, "/api/v1/access");
+    const json_t *cluster = json_object_get(node, "cluster");
     const char *state = api_str(cluster, "state"), *text;
+    bool is_consumer = api_flag(cluster, "consumer");
 
     if (strcmp(state, "member") != 0 && strcmp(state, "secret") != 0)
         text = "Only this node can call it until the node is in a cluster.";
     else if (refuses_calls(settings))
-        text = "Only this node can call it, because access.calls is none.";
+        text =
+            is_consumer
+                ? "No node can call it, because access.calls is none."
+                : "Only this node can call it, because access.calls is none.";
     else if (json_is_array(json_object_get(access, "peers")))
-        text = "The full members that `firn access` lists can call it.";
+        text = is_consumer
+                   ? "The full members that `firn access` lists can call it by "
+                     "naming this consumer with --node."
+                   : "The full members that `firn access` lists can call it.";
     else
-        text = "Every full member can call it.";
+        text = is_consumer ? "Every full member can call it by naming this "
+                             "consumer with --node."
+                           : "Every full member can call it.";
     return text;
 }
 
@@ -229,7 +239,8 @@ static const struct cmd services_subcommands[] = {
      .summary = "list which members offer which services",
      .help =
          "List each service with the name, state and id of the member that\n"
-         "offers it. With NAME, list only that service.",
+         "offers it. With NAME, list only that service. The services of a\n"
+         "consumer are listed only on that consumer.",
      .max_args = 1,
      .exec = cmd_services_ls},
     {.name = "services register",
@@ -238,7 +249,8 @@ static const struct cmd services_subcommands[] = {
      .help =
          "Register a service on this node, or change its address. ADDRESS is\n"
          "unix:/PATH, or a loopback address such as http://127.0.0.1:9000.\n"
-         "Every full member can then call the service.\n"
+         "Every full member can then call the service. On a consumer, the\n"
+         "service receives only the calls that name its node.\n"
          "\n"
          "Without --ttl, the registration lasts until `firn services rm`. "
          "With\n"
@@ -269,12 +281,11 @@ static const struct cmd services_subcommands[] = {
      .help =
          "Send an HTTP request to a service, and print the body of the "
          "response.\n"
-         "PATH may have a query; the default is /. The call goes to the "
-         "member\n"
-         "that --node names, or else to the nearest one that offers the "
-         "service.\n"
-         "The command needs the scope services:call, and never repeats a "
-         "call.\n"
+         "PATH may have a query; the default is /. The call goes to the node\n"
+         "that --node names, or else to the nearest full member that offers "
+         "the\n"
+         "service. The command needs the scope services:call, and never\n"
+         "repeats a call.\n"
          "\n"
          "--header accepts only the fields that a call forwards, such as\n"
          "Idempotency-Key, If-Match and most names that begin with X-.\n"
@@ -295,7 +306,7 @@ const struct cmd services_commands[] = {
      .summary = "register and call services of applications",
      .help =
          "A service is a local HTTP server that is registered under a name.\n"
-         "Programs on other members call it over the connections of the "
+         "Programs on full members call it over the connections of the "
          "cluster.",
      .min_args = 1,
      .max_args = CMD_MANY,

@@ -120,10 +120,13 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
 
     const consumer = await openPage(context, cedar.url('/'));
     for (const [path, name] of [['images', 'Add image'], ['images/debian/12', 'Change placement'], ['keys', 'New key'],
-      ['services', 'Register service'], ['access/invitations', 'Add node'], [`nodes/${atlas.id}`, 'Drain…']]) {
+      ['access/invitations', 'Add node'], [`nodes/${atlas.id}`, 'Drain…']]) {
       await consumer.goto(cedar.url(`/#/${path}`));
       await consumer.locator('button[aria-description*="is a consumer"]', { hasText: name }).waitFor();
     }
+    await consumer.goto(cedar.url('/#/services'));
+    await press(consumer, 'Register service');
+    await shows(dialog(consumer), 'a call must name it');
     await consumer.close();
     await atlas.api('DELETE', `/cluster/members/${cedar.id}`);
     await row(page, cedar).waitFor({ state: 'detached' });

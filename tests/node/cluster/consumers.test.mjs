@@ -50,7 +50,7 @@ describe('consumers', { concurrency: true }, () => {
     await worker.restart({ samePort: true });
     for (const [method, path] of [
       ['PUT', 'images/base/1'], ['DELETE', 'images/base/1'], ['PUT', 'configs/site'],
-      ['PATCH', 'cluster/settings'], ['POST', 'cluster/invitations'], ['PUT', 'services/web'],
+      ['PATCH', 'cluster/settings'], ['POST', 'cluster/invitations'], ['PUT', 'services/web/call/'],
       ['DELETE', `cluster/members/${a.id}`], ['POST', `cluster/members/${a.id}/demote`],
       ['POST', 'diag/bandwidth-test'], ['GET', `nodes/${a.id}/api/v1/node`]]) {
       const { status, body } = await worker.call(method, `/api/v1/${path}`);

@@ -4,16 +4,18 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
-import { admit, clusterOf, keysOf, startCluster, startNodes, untilLinked, untilVoters } from '../lib/cluster.mjs';
+import { admit, clusterOf, keysOf, startCluster, startNode, startNodes, untilLinked, untilVoters } from '../lib/cluster.mjs';
 import { configHelpers } from '../lib/configs.mjs';
 import { callKey, raftProcess, untilLocal } from '../lib/kv.mjs';
 import {
   bytes, fromHex, raftMember, RawPeer, readVarints, sized, u64, varints,
 } from '../lib/raw_peer.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
+import { serve } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
 const RAFT = '/firn/raft/6';
@@ -200,7 +202,7 @@ function requestRaft(from, request) {
 }
 const write = (from, content) => requestRaft(from, bytes([1], content));
 
-/** Send frames on a new link, and wait until the node has read them. */
+/** Send frames on a new link, and wait until the node has read them. Returns the bytes that it has sent. */
 async function sendFrames(from, to, ...frames) {
   const token = randomBytes(8);
   const hello = sized([1], varints(1, 0x7f), u64(1), sized('raw'), sized('firn/test'), [0]);
@@ -209,6 +211,7 @@ async function sendFrames(from, to, ...frames) {
   await until('the node responds to the ping', () => link.received.includes(token));
   link.close();
   await until('the link is closed', async () => !await to.isLinkedTo(from.id));
+  return link.received;
 }
 
 // ---- observing ----------------------------------------------------------------
@@ -249,6 +252,8 @@ before(async () => {
   [leader, follower, consumerNode, memberNode] = await startNodes(scope,
     ['leader', 'follower', 'consumer', 'member'], { args: ['--cluster.voters=1'], discovery: ['exchange'] });
   nodes = [leader, follower];
+  for (const node of [consumerNode, memberNode])
+    await node.quiet('services', 'register', 'inventory', `unix:${tempDir(scope, '/tmp')}/api.sock`);
   await leader.quiet('cluster', 'new');
   await admit(leader, consumerNode, '--consumer');
   for (const node of [follower, memberNode]) await admit(leader, node);
@@ -270,7 +275,17 @@ test('a consumer receives the keys, but does not define file names', async (t) =
   for (const node of nodes)
     assert.deepEqual((await node.api('GET', '/audit?action=refuseConsumer')).items, []);
 
+  await until('the follower has the link records of both nodes', async () =>
+    (await follower.api('GET', '/services')).items.length > 0 &&
+    (await follower.topology()).nodes.some(({ id, free }) => id === consumerNode.id && free > 0));
   [consumer, member] = await Promise.all([consumerNode, memberNode].map((n) => RawPeer.replace(scope, n)));
+});
+
+test('an honest consumer has announced no service', async () => {
+  const linkRecord = (origin) => sendFrames(member, follower, sized([5, 1], fromHex(origin.id), [2]));
+  assert.ok((await linkRecord(member)).includes('inventory'));
+  const record = await linkRecord(consumer);
+  assert.deepEqual(['consumer', 'inventory'].filter((text) => record.includes(text)), ['consumer']);
 });
 
 test('a consumer can neither vote, lead nor raise the term', () => assertNoEffect(async ({ term }) => {
@@ -359,6 +374,40 @@ test('a consumer cannot call other nodes, read their logs or answer for a name',
   }
   await sendFrames(consumer, follower, ...forbidden(TYPES.frames).map(([, make]) => make()));
   for (const protocol of ['calls', 'services', 'logs', 'peers']) await untilCounted(follower, protocol);
+});
+
+test('a consumer that announces a service captures no unnamed call', async (t) => {
+  const announcing = (services) => ({ program: process.env.EVIL_NODE, env: { EVIL_SERVICES: services } });
+  const [caller, full, hostile] = await Promise.all([{ name: 'caller' },
+    { name: 'full', ...announcing('control vm ') }, { name: 'hostile', ...announcing('other vm ') },
+  ].map((options) => startNode(t, options)));
+  const received = [];
+  for (const [node, name] of [[full, 'full'], [hostile, 'hostile']]) {
+    const address = await serve(t, createServer((_, response) => {
+      received.push(name);
+      response.end();
+    }));
+    for (const service of ['other', 'vm']) await node.quiet('services', 'register', service, address);
+  }
+  await caller.quiet('cluster', 'new');
+  await admit(caller, hostile, '--consumer');
+  await admit(caller, full);
+  const offers = async () => (await caller.api('GET', '/services')).items.map((it) => `${it.name} on ${it.node_name}`);
+  await until('the same announcement of a full member has an effect', async () => (await offers()).includes('control on full'));
+  await until('the caller has the link record of the consumer', async () =>
+    (await caller.topology()).nodes.some(({ id, free }) => id === hostile.id && free > 0));
+  assert.deepEqual(await offers(), ['control on full', 'vm on full']);
+
+  const authorization = `Bearer ${await caller.newToken('calls', 'services:call')}`;
+  const call = async (service, headers) =>
+    (await caller.call('GET', `/api/v1/services/${service}/call/`, { headers: { authorization, ...headers } })).status;
+  assert.equal(await call('other'), 404);
+  assert.equal(await call('vm'), 200);
+  await full.quiet('services', 'rm', 'vm');
+  assert.notEqual(await call('vm'), 200, 'the consumer is no fallback');
+  assert.deepEqual(received.splice(0), ['full']);
+  assert.equal(await call('vm', { 'x-firn-node': 'hostile' }), 200);
+  assert.deepEqual(received, ['hostile']);
 });
 
 test('a consumer pushes only its own host reports, within their limits', async () => {

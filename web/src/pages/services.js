@@ -6,7 +6,7 @@ import { call, callAll } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import { edit } from '../state/lists.js';
 import { useLoad } from '../state/loading.js';
-import { whyNot, whyNotOnConsumer } from '../state/login.js';
+import { isConsumer, whyNot } from '../state/login.js';
 import { route, say } from '../state/page.js';
 import { ask, Badge, Button, Command, confirmLoss, CopyButton, Field, withText } from '../components/controls.js';
 import { NodeLink, nodeNameOf, useFew, When } from '../components/lists.js';
@@ -32,7 +32,8 @@ const register = () => ask({
       hint="Lower-case letters, digits, “.”, “_” and “-”. Several nodes may offer the same name." />
     <${Field} label="Address" name="address" required placeholder="127.0.0.1:9000"
       hint="An HTTP server on this node’s machine: a loopback address, or unix:/PATH for a socket." />
-    <p class="muted">Every member of the cluster can then send requests to this address.</p>`,
+    <p class="muted">Every full member can then send requests to this address.${
+      isConsumer.value && ' This node is a consumer, so a call must name it.'}</p>`,
   async run({ name, address }) {
     await edit(call('PUT', routes.service(name), { address }, { 'If-None-Match': '*' })).catch((error) => {
       throw error.status === 412 ? new Error(`This node already has a service named ${name}.`) : error;
@@ -72,13 +73,19 @@ function Offers({ offers }) {
     <span key=${it.node}><${NodeLink} ...${it} />${!it.online && ' (offline)'} </span>`)}${toggle}</span>`;
 }
 
+/** Only a call that names a consumer reaches its service. @param {Row} row */
+function callCommand({ name, offers }) {
+  const own = isConsumer.value && offers.find((it) => it.self);
+  return `firn services call ${own ? `--node ${own.node} ` : ''}${name} /`;
+}
+
 /** @type {Columns<Row>} */
 const columns = [
   { title: 'Service', className: 'cell-roomy', cell: (row) => visible(row.name) },
   { title: 'State', cell: State },
   { title: 'Offered by', cell: (row) => html`<${Offers} ...${row} />` },
-  { cell: ({ name }) => html`<${CopyButton} text=${`firn services call ${name} /`}
-    what=${`Command that calls ${name}`} label="Command" />` },
+  { cell: (row) => html`<${CopyButton} text=${callCommand(row)}
+    what=${`Command that calls ${row.name}`} label="Command" />` },
 ];
 
 /** @type {Columns<Rest.Registration>} */
@@ -106,10 +113,9 @@ export function Services() {
   const rows = [...byName].map(([name, list]) => ({ name, offers: list }))
     .filter((row) => row.offers.some((it) => `${it.name} ${it.node_name}`.toLowerCase().includes(low)));
   return html`
-    <${Page} title="Services" about="Programs that other nodes can call by name, over the cluster’s connections." actions=${html`
+    <${Page} title="Services" about="Programs that full members can call by name. Those of a consumer are listed only on that consumer." actions=${html`
       <${CopyButton} text=${curl('GET', routes.services())} what="Curl command" label="curl" />
-      <${Button} kind="primary" icon="plus" scope="admin" why=${whyNotOnConsumer()}
-        onClick=${register}>Register service<//>`}>
+      <${Button} kind="primary" icon="plus" scope="admin" onClick=${register}>Register service<//>`}>
       <${Card} actions=${(offers.length > 0 || text) && html`<input type="search" aria-label="Filter by service or node"
         placeholder="Filter by service or node" value=${text} onInput=${withText(setText)} />`}>
         ${(!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the services" />`}
@@ -118,7 +124,7 @@ export function Services() {
           : loaded.data && (low ? html`<${Empty} title="No services match." />` : html`
             <${Empty} icon="services" title="No services yet."
               actions=${html`<${Command} text="sudo firn services register web 127.0.0.1:9000" />`}>
-              Register a local HTTP server under a name. Programs on other nodes can then call it, also through NAT.<//>`)}
+              Register a local HTTP server under a name. Programs on full members can then call it, also through NAT.<//>`)}
       <//>
       ${own.length > 0 && html`<${Card} title="Registered on this node">
         <${Table} label="Registered on this node" columns=${ownColumns} rows=${own} keyOf=${keyOf} /><//>`}
