@@ -10228,6 +10228,15 @@ components:
           description: >-
             Path of the Unix socket on which the answering node exports this version through NBD,
             as `NAME:VERSION@HASH`. Absent in lists, and if `nbd.listen` is empty.
+        boot_profile:
+          readOnly: true
+          type: [object, "null"]
+          description: >-
+            The blocks that a VM reads while it boots, which nodes download first. `null`: the version
+            has no profile. Only a boot on a full member records one. Absent in lists.
+          required: [size]
+          properties:
+            size: {type: integer, format: int64, description: The bytes of the image that the profile covers.}
         in_use: {$ref: "#/components/schemas/ImageUsers", readOnly: true}
         overlays:
           readOnly: true

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/map.h"
+#include "base/minmax.h"
 #include "crypto/tree.h"
 #include "images/boot_recorder.h"
 #include "images/boot_sequences.h"
@@ -170,6 +171,18 @@ static void on_tick(struct timer *t, void *arg)
     }
     if (b->images.len == 0)
         timer_stop(t);
+}
+
+/* The last range can extend past the end of the image. */
+uint64_t boot_profiles_size(const struct catalogue *c, const struct image *im)
+{
+    const struct ranges *boot = catalogue_boot(c, &im->hash);
+    uint64_t size = 0;
+
+    for (size_t i = 0; boot != NULL && i < boot->len; i++)
+        size +=
+            sub_or_zero(min_u64(boot->at[i].end, im->size), boot->at[i].begin);
+    return size;
 }
 
 /* ---- reads by VMs ---------------------------------------------------------*/

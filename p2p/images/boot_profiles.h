@@ -35,6 +35,9 @@ void boot_profiles_prioritize(const struct catalogue *c,
                               const struct hash *hash,
                               struct transfer_request *rq);
 
+/* The bytes of the image that its boot profile covers; 0 if it has no profile. */
+uint64_t boot_profiles_size(const struct catalogue *c, const struct image *im);
+
 /* May fail with ERR_NOMEM. */
 ERR_RESULT enum err boot_profiles_new(const struct boot_profiles_config *cfg,
                                       struct boot_profiles **out);

@@ -311,10 +311,10 @@ static bool copy_signatures(struct catalogue_record *r, const json_t *all)
 static void drop_local_fields(const struct image *im, json_t *metadata)
 {
     static const char *const fields[] = {
-        "signatures",      "refused",         "nbd_socket",  "state",
-        "conflict",        "channels",        "in_use",      "overlays",
-        "readers",         "replicas",        "counter",     "expires",
-        "signed_channels", "channel_refused", "fallback_for"};
+        "signatures",      "refused",         "nbd_socket",   "state",
+        "conflict",        "channels",        "in_use",       "overlays",
+        "readers",         "replicas",        "counter",      "expires",
+        "signed_channels", "channel_refused", "fallback_for", "boot_profile"};
 
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
         (void)json_object_del(metadata, fields[i]);

@@ -99,6 +99,20 @@ static void print_parent(const json_t *parent)
     image_print_field("parent", json_is_object(parent) ? text : "");
 }
 
+/* Piped output keeps its released lines, so scripts use --json. A node before 0.8.0 omits the field. */
+static void print_boot_profile(const json_t *profile)
+{
+    char size[HUMAN_SIZE];
+
+    if (profile == NULL || !term_is_tty(stdout))
+        return;
+    human_size(api_u64(profile, "size", 0), size);
+    image_print_field("boot profile",
+                      json_is_object(profile)
+                          ? size
+                          : "none; a boot on a full member records one");
+}
+
 static void print_image(const json_t *image, const char *ref)
 {
     static const char *const fields[] = {"os", "arch", "description", "added"};
@@ -132,6 +146,7 @@ static void print_image(const json_t *image, const char *ref)
     image_channels(image, text, sizeof text);
     image_print_field("channels", text);
     print_signed_channels(image);
+    print_boot_profile(json_object_get(image, "boot_profile"));
     image_print_field("here", api_str(image, "state"));
     print_users(image);
 }

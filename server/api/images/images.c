@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "documents/documents.h"
+#include "images/boot_profiles.h"
 #include "images/copies.h"
 #include "images/leases.h"
 #include "images/progress.h"
@@ -156,6 +157,16 @@ static enum err add_readers(struct buf *out, const struct http_job *job,
         leases_next_reader(job->daemon->leases, im->name, im->version, &it, &r))
         readers = json_push(readers, json_reader(job->daemon->hosts, &r));
     return add_member(out, "readers", readers);
+}
+
+static enum err add_boot_profile(struct buf *out, const struct catalogue *c,
+                                 const struct image *im)
+{
+    uint64_t size = boot_profiles_size(c, im);
+
+    return add_member(out, "boot_profile",
+                      size > 0 ? json_pack("{s:o}", "size", json_u64(size))
+                               : json_null());
 }
 
 static enum err add_channel_refusal(struct image_job *get)
@@ -394,6 +405,8 @@ static void describe_image(struct image_job *get, const struct image *local)
     e = add_image(&get->text, &get->job, im);
     if (e == ERR_OK)
         e = add_readers(&get->text, &get->job, im);
+    if (e == ERR_OK)
+        e = add_boot_profile(&get->text, get->job.daemon->images, im);
     if (e == ERR_OK && im->signatures_len > 0)
         e = add_member(&get->text, "signatures", image_json_signatures(im));
     if (e == ERR_OK && get->is_channel)
