@@ -61,6 +61,7 @@
 #include "server/services/registry.h"
 #include "server/uploads/resumable.h"
 #include "store/cache_stats.h"
+#include "store/crash.h"
 #include "store/eviction.h"
 #include "transfers/transfers.h"
 
@@ -191,6 +192,11 @@ enum err daemon_new(const struct config *config, struct daemon **out,
         e = own_log_open(d->node->data_dir, config->log_max_bytes, &d->log);
     if (e == ERR_OK)
         e = hosts_new(d->node, &d->hosts);
+    if (e == ERR_OK && store_follows_crash(d->node->store))
+        log_warn(LOG_NODE,
+                 "%s is starting after an unclean shutdown: the node crashed "
+                 "or was killed, or its machine lost power",
+                 hosts_name(d->hosts, &d->node->key.id));
     if (e == ERR_OK)
         e = log_exchanges_new(d->node, &d->log_exchanges);
     if (e == ERR_OK)

@@ -26,6 +26,7 @@
 #include "peers/core.h"
 #include "peers/flows.h"
 #include "peers/leaves.h"
+#include "peers/parting.h"
 #include "quic/endpoint.h"
 
 /* After this number of failed dials in a row, the mesh is chosen as if the peer
@@ -114,6 +115,7 @@ struct core_peer {
     bool is_failed;   /* without a connection: FAILED, not DISCONNECTED */
     bool is_handover; /* the greeted connection was replaced by another one,
                          whose HELLO is on its way */
+    enum peer_parting parting;
     uint64_t dial_end_ms;
     struct core_reach reach;
     uint64_t connected_ms, lost_ms, resolve_ms, unwanted_ms, reputation_ms;

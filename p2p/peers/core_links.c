@@ -15,6 +15,7 @@
 #include "crypto/cluster.h"
 #include "peers/core_int.h"
 #include "quic/endpoint.h"
+#include "quic/overload.h"
 
 /* Control connections of one peer that did not say HELLO yet. */
 #define MAX_GREETING 3
@@ -91,6 +92,7 @@ static void on_connected(struct core *c, struct core_peer *cp)
     cp->is_failed = false;
     cp->is_asked = false;
     cp->has_left = false;
+    cp->parting = PARTING_UNKNOWN;
     records_set_proven(c->records, &p->id);
     if (is_first || p->conn != 0)
         core_save(c, cp);
@@ -278,12 +280,27 @@ static bool has_greeting(const struct core_peer *cp)
     return false;
 }
 
+/* After a goodbye, the peer's other connections may still time out. */
+static void note_parting(struct core_peer *cp, enum peer_parting parting)
+{
+    if (cp->p.state == PEER_CONNECTED && cp->parting != PARTING_GOODBYE)
+        cp->parting = parting;
+}
+
+enum peer_parting core_parting(const struct core *c, const struct node_id *id)
+{
+    const struct core_peer *cp = core_find(c, id);
+
+    return cp != NULL ? cp->parting : PARTING_UNKNOWN;
+}
+
 /* A connection ended that should not have ended. */
 static void lose_peer(struct core *c, struct core_peer *cp, enum err e,
                       const char *text)
 {
     bool was_connected = cp->p.state == PEER_CONNECTED;
 
+    note_parting(cp, PARTING_LOST);
     core_set_error(cp, e, text);
     cp->is_failed = true;
     if (!was_connected && cp->p.failures < UINT32_MAX)
@@ -766,6 +783,7 @@ void core_on_hello(struct core *c, struct core_conn *conn,
     list_push_back(&c->links, &conn->node);
     c->links_len++;
     cp->p.conn = conn->number;
+    cp->parting = PARTING_UNKNOWN;
     cp->is_handover = false;
     core_forget_refusal(cp);
     set_present(cp, conn);
@@ -800,6 +818,8 @@ static void on_peer_left(struct core *c, struct core_peer *cp,
     else if (cp->p.conn == 0)
         core_set_error(cp, ERR_ACCESS, text);
     cp->has_left = e->code != NODE_CLOSE_UNWANTED;
+    note_parting(cp,
+                 e->code == NODE_CLOSE_BYE ? PARTING_GOODBYE : PARTING_UNKNOWN);
     cp->is_failed = false;
     cp->is_handover &= has_greeting(cp);
     core_back_off(c, cp);
@@ -847,6 +867,11 @@ static void on_other_ended(struct core *c, struct core_peer *cp,
         lose_peer(c, cp, e->err, e->text);
         return;
     }
+    /* Raft, which may be the only contact with an unlinked member, has a timeout of its own. */
+    if (e->by_peer)
+        note_parting(cp, PARTING_UNKNOWN);
+    else if (e->text != NULL && strcmp(e->text, CLOSE_REASON_SILENT) == 0)
+        note_parting(cp, PARTING_LOST);
     cp->is_failed = false;
     /* Short connections of other protocols must not postpone a planned dial forever. */
     if (cp->p.kind != PEER_FIRN || !list_is_linked(&cp->dial))

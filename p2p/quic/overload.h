@@ -22,6 +22,10 @@ struct node_id;
 struct quic;
 struct quic_datagram;
 
+/* The reason with which a protocol closes a connection whose peer has stopped responding. The owner
+ * of the endpoint can then tell that close from the end of an idle connection. */
+#define CLOSE_REASON_SILENT "nothing was heard"
+
 /* A socket has a backlog if it was never empty during this time. A process that was only paused
  * catches up sooner, and drops nothing. */
 #define OVERLOAD_BACKLOG_MS 1000

@@ -790,7 +790,7 @@ static bool has_conn(struct raft_link *l)
                                            overload_grace_ms(m->quic(m->arg)))))
         return true;
     if (l->conn != NULL) {
-        close_conn(l, RAFT_CLOSE_END, "nothing was heard");
+        close_conn(l, RAFT_CLOSE_END, CLOSE_REASON_SILENT);
         fail_requests(l, ERR_TIMEOUT);
     }
     if (l->dial != NULL || m->quic(m->arg) == NULL || now < l->dial_ms ||

@@ -120,7 +120,7 @@ static enum err lock_dir(struct files *f, struct errmsg *em)
         set_owner_error(f->lock, em);
         return ERR_BUSY;
     }
-    /* The text is for people only. */
+    f->had_owner = pread(f->lock, &(char){0}, 1, 0) == 1;
     if (ftruncate(f->lock, 0) == 0)
         (void)!dprintf(f->lock, "%ld\n", (long)getpid());
     return ERR_OK;
@@ -188,6 +188,12 @@ enum err files_open(const char *dir, struct files *out, struct errmsg *em)
     }
     *out = f;
     return ERR_OK;
+}
+
+void files_clear_owner(const struct files *f)
+{
+    if (f->lock >= 0)
+        (void)!ftruncate(f->lock, 0);
 }
 
 void files_close(struct files *f)

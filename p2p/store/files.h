@@ -1,6 +1,6 @@
 /* The directory of a store, and read-only maps of its files.
  *
- *     lock                   held by flock(2); its text is the pid of the owner
+ *     lock                   held by flock(2); its text is the pid of the owner, until it closes
  *     firn.db                SQLite, with -wal and -shm while open
  *     blobs/ab/<hash>.data   content, exactly as long as the blob
  *     blobs/ab/<hash>.tree   hash tree in pre-order (crypto/tree.h)
@@ -27,6 +27,7 @@ struct files {
     int blobs;
     int tmp;
     int lock;
+    bool had_owner; /* the lock still named a process when it was opened */
 };
 
 enum file_kind { FILE_DATA, FILE_TREE };
@@ -43,6 +44,8 @@ bool files_parse(const char *base, struct hash *h, enum file_kind *kind);
  *   ERR_BUSY  another process holds the lock; `em` names its pid */
 ERR_RESULT enum err files_open(const char *dir, struct files *out,
                                struct errmsg *em);
+/* Remove the pid from the lock, which shows the next owner that this one has not crashed. */
+void files_clear_owner(const struct files *f);
 void files_close(struct files *f);
 
 /* List a directory; NULL: errno. The caller closes it. */

@@ -14,6 +14,7 @@
 #include "crypto/tree.h"
 #include "store/blob_int.h"
 #include "store/cache.h"
+#include "store/crash.h"
 #include "store/doc_refs.h"
 #include "store/pack/reclaim.h"
 #include "store/pack/recover.h"
@@ -622,6 +623,13 @@ static enum err recover(struct store *s, struct errmsg *em)
     return ERR_OK;
 }
 
+/* Neither sign suffices. The database is also unclean in a backup and after a stop on a full disk,
+ * and versions before 0.8.0 leave their pid in the lock. */
+bool store_follows_crash(const struct store *s)
+{
+    return s->was_killed && s->files.had_owner;
+}
+
 static enum err make_empty(struct store *s)
 {
     struct blob *b;
@@ -871,6 +879,9 @@ void store_close(struct store *s)
     if (s == NULL)
         return;
     if (!s->has_thread) {
+        /* A failed start neither counts as a crash nor hides an earlier one. */
+        if (!s->files.had_owner)
+            files_clear_owner(&s->files);
         free_store(s);
         return;
     }
@@ -893,6 +904,7 @@ void store_close(struct store *s)
     scrub_save(s);
     if (is_clean)
         mark_clean(s);
+    files_clear_owner(&s->files);
     sweep_free(s);
     free_store(s);
 }

@@ -1,8 +1,10 @@
 /* The reports of followers, and GET /configs, which counts them. Each request walks their keys. */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "base/minmax.h"
 #include "base/text.h"
 #include "server/api/configs/configs.h"
@@ -311,13 +313,29 @@ static bool compare_report(struct kv_walk *w, const struct kv_entry *entry)
     return true;
 }
 
+/* The log omits the later lines of the error: a command's output can quote the configuration, which
+ * a reader of the log may not be allowed to see. */
+static void record_failure(const struct followers_job *j)
+{
+    struct daemon *d = j->config.job.daemon;
+    const struct config_report *r = &j->report;
+    int len = (int)strcspn(r->error, "\n");
+
+    d->config_failures++;
+    log_warn(LOG_NODE,
+             "the follower of %s on %s failed to apply revision %" PRIu64
+             "%s%.*s",
+             j->config.name, hosts_name(d->hosts, &d->node->key.id), r->failed,
+             len > 0 ? ": " : "", len, r->error);
+}
+
 static void on_written(enum err e, const struct consensus_result *r,
                        struct slice entries, void *arg)
 {
     struct followers_job *j = arg;
 
     if (e == ERR_OK && j->report.failed != 0 && !j->report.is_quiet)
-        j->config.job.daemon->config_failures++;
+        record_failure(j);
     config_job_finish(&j->config, e);
 }
 

@@ -7,6 +7,7 @@
 #include "peers/membership/members.h"
 #include "server/api/configs/configs.h"
 #include "server/api/status/events.h"
+#include "server/api/status/lost_members.h"
 #include "server/configurations/replicas.h"
 #include "server/daemon.h"
 #include "server/hosts/hosts.h"
@@ -35,6 +36,7 @@ struct fleet_events {
     bool is_member;      /* this node was on a member list at the last check */
     struct hash cluster; /* of the secret at the last check */
     struct defer check;
+    struct lost_members *lost;
 };
 
 /* ---- the rate limit -----------------------------------------------------*/
@@ -222,6 +224,7 @@ static void check_member(struct fleet_events *f, const struct node_id *id,
     if (known->is_online == hosts_is_online(f->daemon->hosts, id))
         return;
     known->is_online = !known->is_online;
+    lost_members_note(f->lost, id, known->is_online);
     publish_member(f, known->is_online ? "online" : "offline", id, known->name);
 }
 
@@ -317,14 +320,17 @@ void fleet_events_tick(struct fleet_events *f)
         check_full_members(f);
     else
         check_members(f, false);
+    lost_members_tick(f->lost);
 }
 
 enum err fleet_events_new(struct daemon *d, struct fleet_events **out)
 {
     struct fleet_events *f = calloc(1, sizeof *f);
 
-    if (f == NULL)
+    if (f == NULL || lost_members_new(d, &f->lost) != ERR_OK) {
+        free(f);
         return ERR_NOMEM;
+    }
     f->daemon = d;
     f->check.fn = on_check;
     map_init(&f->members, NODE_ID_LEN, SIZE_MAX);
@@ -339,5 +345,6 @@ void fleet_events_free(struct fleet_events *f)
         return;
     loop_defer_cancel(&f->check);
     forget_members(f);
+    lost_members_free(f->lost);
     free(f);
 }
