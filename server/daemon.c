@@ -14,6 +14,8 @@
 #include "images/holders.h"
 #include "images/leases.h"
 #include "images/overlays.h"
+#include "quic/conn.h"
+#include "quic/endpoint.h"
 #include "server/access/cluster_access.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/collection_open.h"
@@ -67,6 +69,7 @@
 
 #define TICK_MS 500
 #define LOOP_BLOCKED_MS 5000
+#define TUNNEL_FLUSH_MS 200 /* for their threads to send the last packets */
 #define TICKS_PER_SECOND 2
 #define TICKS_PER_SAMPLE 4 /* of the history */
 #define TICKS_PER_CACHE_MEASURE (30 * TICKS_PER_SECOND)
@@ -843,6 +846,33 @@ static void close_images(struct daemon *d)
     catalogue_free(d->images);
 }
 
+static void note_tunnelled(struct conn *c, void *has_any)
+{
+    struct addr remote;
+    enum quic_detour_kind kind;
+
+    conn_remote(c, &remote);
+    kind = quic_detour_kind(&remote);
+    *(bool *)has_any |= kind == QUIC_BY_HTTPS || kind == QUIC_BY_IROH;
+}
+
+/* node_close() runs after the tunnels and the sockets of iroh relays have closed. The peers behind
+ * them would receive no goodbye, and would report this node as lost. */
+static void close_p2p_if_tunnelled(struct node *n)
+{
+    bool is_tunnelled = false;
+
+    if (n != NULL && n->quic != NULL)
+        quic_each_conn(n->quic, note_tunnelled, &is_tunnelled);
+    if (!is_tunnelled)
+        return;
+    transfers_leave(n->transfers);
+    node_p2p_close(n);
+    for (uint64_t end_ms = clock_mono_ms() + TUNNEL_FLUSH_MS;
+         clock_mono_ms() < end_ms;)
+        loop_run_once(n->loop, 20);
+}
+
 void daemon_free(struct daemon *d)
 {
     if (d == NULL)
@@ -907,6 +937,7 @@ void daemon_free(struct daemon *d)
     job_queue_free(d->jobs);
     stop_stage_set("port mapping and tunnels");
     nat_free(d->nat);
+    close_p2p_if_tunnelled(d->node);
     iroh_sockets_free(d->iroh_sockets);
     tunnels_free(d->tunnels);
     own_log_close(d->log);

@@ -201,6 +201,11 @@ size_t frames_unsent(const struct frames *f)
     return f->out.len - f->out_sent;
 }
 
+void frames_try_flush(struct frames *f)
+{
+    (void)write_out(f);
+}
+
 bool frames_flush(struct frames *f)
 {
     struct pollfd fd = {.fd = f->fd, .events = POLLOUT};

@@ -29,6 +29,8 @@ ERR_RESULT enum err frames_new(struct loop *loop, int fd, uint32_t max,
                                frame_fn *got, frames_lost_fn *lost, void *arg,
                                struct frames **out);
 void frames_free(struct frames *f); /* may be NULL */
+/* Send as many of the queued bytes as the socket accepts without blocking. */
+void frames_try_flush(struct frames *f);
 
 /* Copies the content. ERR_TOO_LARGE, ERR_NOMEM */
 ERR_RESULT enum err frames_send(struct frames *f, uint8_t type,

@@ -501,20 +501,31 @@ static void forget_all(struct quic *q, struct list *conns)
     }
 }
 
-/* Returns false if no connection uses a detour. */
-static bool close_by_detours(struct quic *q)
+/* Returns false if no connection uses a detour of this kind. */
+static bool close_by_detour(struct quic *q, enum quic_detour_kind kind)
 {
     bool has_any = false;
 
     LIST_FOREACH (it, tmp, &q->conns) {
         struct conn *c = LIST_ENTRY(it, struct conn, node);
+        struct addr remote;
 
-        if (!conn_uses_detour(c))
+        conn_remote(c, &remote);
+        if (quic_detour_kind(&remote) != kind)
             continue;
         conn_close(c, 0, "");
         has_any = true;
     }
     return has_any;
+}
+
+/* Close one kind in each round. Paths through other nodes come first, because a connection of another
+ * kind may carry them. Returns false if no connection uses a detour. */
+static bool close_by_detours(struct quic *q)
+{
+    return close_by_detour(q, QUIC_BY_NODES) ||
+           close_by_detour(q, QUIC_BY_HTTPS) ||
+           close_by_detour(q, QUIC_BY_IROH);
 }
 
 static void drop_detours(struct quic *q)
@@ -552,9 +563,12 @@ static void finish_closing(struct quic *q)
 {
     if (q->closing_step != CLOSING_ALL) {
         if (q->closing_step == CLOSING_CARRIERS) {
-            if (!has_unsent_data(q) || clock_mono_ms() > q->carriers_until_ms)
+            if ((!has_unsent_data(q) ||
+                 clock_mono_ms() > q->carriers_until_ms) &&
+                !close_by_detours(q))
                 close_all(q);
-        } else if (!close_by_detours(q)) { /* one may have migrated meanwhile */
+        } else if (!close_by_detour(
+                       q, QUIC_BY_NODES)) { /* one may have migrated */
             q->closing_step = CLOSING_CARRIERS;
             q->carriers_until_ms = clock_mono_ms() + CARRIERS_WAIT_MS;
         }

@@ -926,8 +926,12 @@ static void on_endpoint_closed(void *arg)
     size_t it = 0;
 
     r->q = NULL;
-    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL)
+    while ((ci = map_next(&r->circuits, &it, NULL)) != NULL) {
+        /* The last datagrams tell the peer that this node has not crashed. */
+        if (ci->tunnel != NULL)
+            frames_try_flush(ci->tunnel);
         circuit_free(ci);
+    }
     transit_close_all(r);
     iroh_follow_endpoint(r);
     timer_stop(r->tick);

@@ -156,7 +156,7 @@ static void forward_all(const struct https *s, int local)
 {
     struct flow *flows = calloc(2, sizeof *flows);
     struct flow *in = flows, *out = flows + 1;
-    bool has_more = true;
+    bool has_more = true, is_open;
 
     while (flows != NULL) {
         struct pollfd at[2] = {{.fd = s->fd, .events = events_of(in, out)},
@@ -164,8 +164,9 @@ static void forward_all(const struct https *s, int local)
 
         (void)poll(at, 2, has_more ? 0 : -1);
         has_more = false;
-        if (!forward_inward(s, local, in, &has_more) ||
-            !forward_outward(s, local, out))
+        is_open = forward_inward(s, local, in, &has_more);
+        /* A node that has closed its end may have left its last datagrams there. */
+        if (!forward_outward(s, local, out) || !is_open)
             break;
     }
     free(flows);

@@ -1,6 +1,6 @@
 // Machines of one cluster that reach each other only in part.
 
-import { admit } from './cluster.mjs';
+import { admit, untilLinked } from './cluster.mjs';
 import { Firnd } from './firnd.mjs';
 import { Netns } from './netns.mjs';
 
@@ -28,3 +28,14 @@ export async function join(nodes, first, pairs) {
 }
 
 export const pathOf = async (node, other) => (await node.peerNamed(other.id))?.path;
+
+/**
+ * Stop `node`, whose goodbye must reach `peers`. Otherwise a leader would report the node as lost.
+ * @param {Firnd} node @param {...Firnd} peers
+ */
+export async function stopWithGoodbye(node, ...peers) {
+  await untilLinked(node, ...peers);
+  for (const peer of peers) peer.log = '';
+  await node.stop();
+  for (const peer of peers) await peer.untilLogged(new RegExp(`peer ${node.id.slice(0, 10)}: .*the node is stopping`));
+}

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { pathOf } from '../lib/cables.mjs';
+import { pathOf, stopWithGoodbye } from '../lib/cables.mjs';
 import { admit, startNode, untilLinked, untilVoters } from '../lib/cluster.mjs';
 import { writeRandom } from '../lib/content.mjs';
 import { Internet } from '../lib/internet.mjs';
@@ -67,6 +67,7 @@ test('a cluster behind NAT forms, and finds itself again after all nodes restart
   await d.fetch({ hash, peers: [a.id] });
   assert.deepEqual(await d.getBytes(hash), bytes);
 
+  await stopWithGoodbye(d, b);
   await relay.stop();
   await untilPrints(b, ['doctor'], /^warn +relay +this node is not reachable through https:/m);
   assert.equal(await b.metric('firn_iroh_relay_connected'), 0);

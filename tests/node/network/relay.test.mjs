@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { join, pathOf, startHosts } from '../lib/cables.mjs';
+import { join, pathOf, startHosts, stopWithGoodbye } from '../lib/cables.mjs';
 import { startNode } from '../lib/cluster.mjs';
 import { writeRandom } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
@@ -172,6 +172,7 @@ test('a node without UDP uses an HTTPS tunnel for everything', { skip: netnsMiss
     record('HTTPS over a path of 100 Mbit/s, Mbit/s', speed);
     await until('a and c are connected', async () => await a.isConnectedTo(c.id));
     assert.equal((await pathOf(a, c)).kind, 'relay');
+    await stopWithGoodbye(a, b, c);
   });
 
 test('three clusters share a document although one of them has no UDP',
