@@ -53,7 +53,7 @@ set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/source
   network/interfaces network/segmentation
   network/avahi network/discovery network/lan network/limits network/mesh network/mtu
   network/nat network/p2p network/peers network/relay_hostile network/transfers
-  network/transfers_queue network/wan programs/examples status/diag status/prometheus
+  network/transfers_queue network/wan programs/examples status/diag status/prometheus status/warnings
   cli/one_address cluster/clones cluster/replacement cluster/restore
   cluster/ephemeral cluster/retire status/members programs/weeks images/releases
   configs/stages images/host_reports status/stalled_disk cli/watch http/streams network/flows)
@@ -177,7 +177,7 @@ foreach(name ${names})
   if(versions)
     list(APPEND labels older)
   endif()
-  if(name MATCHES "^(images/vm|programs/examples|services/client)$")
+  if(name MATCHES "^(images/vm|programs/examples|services/vm_job)$")
     list(APPEND fixtures guest)
   endif()
   set(needs ${programs})

@@ -1,20 +1,16 @@
-// firn services call, and the example that starts a VM on another node.
+// firn services call.
 
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { before, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 
 import { code } from '../lib/cli.mjs';
-import { formCluster, startNode } from '../lib/cluster.mjs';
-import { noise, writeRandom } from '../lib/content.mjs';
-import { expected, guestArguments, guestMissing, scatter } from '../lib/guest.mjs';
-import { fileScope, guard, tempDir } from '../lib/scope.mjs';
+import { formCluster, startNodes } from '../lib/cluster.mjs';
+import { noise } from '../lib/content.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { listen, serve } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -40,8 +36,7 @@ async function echo(request, response) {
 }
 
 before(async () => {
-  [host, caller] = await Promise.all(['atlas', 'birch'].map((name) =>
-    startNode(scope, { name, args: [`--nbd.listen=unix:${dir}/${name}.nbd`] })));
+  [host, caller] = await startNodes(scope, ['atlas', 'birch']);
   await formCluster([host, caller]);
   await listen(scope, createServer(echo), join(dir, 'echo.sock'));
   for (const name of ['dead', 'echo']) await host.quiet('services', 'register', name, `unix:${dir}/${name}.sock`);
@@ -148,34 +143,4 @@ test('the outcome is unknown if the node or a proxy fails after the request', as
       /may have acted/, { url });
   }
   assert.deepEqual(timeouts, ['120', '120']);
-});
-
-test('vm_service.py boots a VM from an image of the calling node', { skip: guestMissing() }, async (t) => {
-  const size = 4 << 20;
-  const disk = writeRandom(join(dir, 'disk'), size);
-  const reads = scatter({ size, bytes: 500_000, piece: 65536, readers: 1 });
-  const vms = tempDir(t, '/tmp');
-  const service = guard(spawn(fileURLToPath(new URL('../../../examples/vm_service.py', import.meta.url)),
-    [vms, ...guestArguments(reads)], { stdio: 'ignore', env: { ...process.env, CALLERS: caller.id,
-      FIRN_URL: host.url(''), PATH: `${dirname(process.env.FIRN)}:${process.env.PATH}` } }));
-  const ended = once(service, 'close');
-  const call = (...args) => caller.cli(['services', 'call', '--node', 'atlas', 'vm', ...args]);
-  const start = (image) => call('/vms/web', '-X', 'PUT', '--data', JSON.stringify({ image }));
-  try {
-    await caller.succeed(['images', 'add', 'guest:1', disk], { env: {} });
-    await host.quiet('services', 'register', 'vm', `unix:${vms}/api.sock`);
-    await until('the host knows the image', async () => (await host.api('GET', '/images')).items.length === 1);
-    await until('the service responds', async () => /There is no VM/.test((await call('/vms/web')).out));
-
-    assert.match((await start('--help')).out, /The body must be/);
-    assert.match((await start('absent:1')).out, /"error".*absent/);
-    for (let i = 0; i < 2; i++) assert.equal((await start('guest:1')).code, code.ok);
-    await until('the guest has powered off', async () => !JSON.parse((await call('/vms/web')).out).running, 300_000);
-    assert.match((await call('/vms/web/console')).out, new RegExp(`has read ${expected(disk, reads)[0]}`));
-    assert.equal((await call('/vms/web', '-X', 'DELETE')).code, code.ok);
-    assert.deepEqual(readdirSync(vms), ['api.sock']);
-  } finally {
-    service.kill();
-    await ended;
-  }
 });
