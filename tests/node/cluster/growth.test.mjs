@@ -13,7 +13,7 @@ const medianOf = (counters, name) => counters.map((c) => c[name]).sort((a, b) =>
 
 test(`fleets of ${FEW} and ${MANY} consumers`, async (t) => {
   // Both fleets run for the same time and under the same load, so periodic messages count equally.
-  const fleets = [await GrowingFleet.create(t, 1), await Deployment.create(t, 1)];
+  const fleets = [await GrowingFleet.create(t, 1), await GrowingFleet.create(t, 1)];
   await Promise.all([FEW, MANY].map((count, i) => fleets[i].join(count)));
   await Promise.all(fleets.map(async (fleet) => {
     await fleet.addVersion(Buffer.alloc(4096, 1));

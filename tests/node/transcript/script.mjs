@@ -308,7 +308,7 @@ async function configurations({ job, birch, hazel, ivy }) {
   for (const stream of streams) await stream.stop();
 
   await job.run('echo two >app/text; firn publish app app --stages ring=first --settle 0 --wait');
-  await job.run('firn publish app app --json', { ignored: ['release.*'], measured: ['attempt'] });
+  await job.run('firn publish app app --json', { ignored: ['release.*', 'holders'], measured: ['attempt', 'replicas'] });
   for (const host of [job, ivy]) {
     await host.until('/configs/app/rollout', { revision: 2, state: 'completed' });
     await host.run('firn publish --status app', { converges });
