@@ -9,7 +9,7 @@ import { before, test } from 'node:test';
 
 import { start, succeed } from '../lib/cli.mjs';
 import { noise, writeFiles } from '../lib/content.mjs';
-import { Deployment } from '../lib/deployment.mjs';
+import { Deployment, hostsMissing } from '../lib/deployment.mjs';
 import { hexText, MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
@@ -53,7 +53,7 @@ async function add(t, node, ref, path, options) {
 
 const assertBelow = ({ sent }, limit) => assert.ok(sent < limit, `${sent} bytes were sent`);
 
-test('an image is compressed, and its next version omits the blocks that have moved', async (t) => {
+test('an image is compressed, and its next version omits the blocks that have moved', { skip: hostsMissing }, async (t) => {
   const data = hexText(2 * MIB);
   const diskOf = (at, bytes) => writeSparse(join(tempDir(t), 'disk'), 9 * MIB + 5, [[at, bytes]]);
   assertBelow(await add(t, first, 'web:1.0', diskOf(0, data)), 0.6 * data.length);
@@ -84,7 +84,7 @@ test('a compressed qcow2 file gets a hint', { skip: spawnSync('qemu-img').error 
   }
 });
 
-test('a member fetches the base from another member, unless that is slow', async (t) => {
+test('a member fetches the base from another member, unless that is slow', { skip: hostsMissing }, async (t) => {
   const data = randomBytes(4 * MIB);
   await site.remote(first).succeed(['images', 'add', 'far:1', fileWith(t, data)]);
   const { hash } = await first.api('GET', '/images/far/1');
@@ -101,7 +101,7 @@ test('a member fetches the base from another member, unless that is slow', async
     .some((transfer) => transfer.hash === distant.hash && transfer.state === 'cancelled'));
 });
 
-test('send finds shifted data in the previous file or folder, on any member', async (t) => {
+test('send finds shifted data in the previous file or folder, on any member', { skip: hostsMissing }, async (t) => {
   for (const name of ['dump', 'site/logs/dump']) {
     let bytes = randomBytes(4 * MIB);
     for (const [i, node] of [first, first, second].entries()) {
@@ -119,7 +119,7 @@ test('send finds shifted data in the previous file or folder, on any member', as
 const deltaOf = (base, body, headers) => ({ body: Buffer.from(body, 'latin1'), headers: { ...headers,
   'content-encoding': 'firn-sparse', 'content-type': `application/vnd.firn.delta${base ? `; base=${base}` : ''}` } });
 
-test('publish omits the blocks of the previous revision, and the node verifies the result', async (t) => {
+test('publish omits the blocks of the previous revision, and the node verifies the result', { skip: hostsMissing }, async (t) => {
   const files = { a: randomBytes(2 * MIB), b: randomBytes(2 * MIB + 1), c: 'small' };
   const publish = (node) => run(t, node, ['publish', 'app', writeFiles(tempDir(t), files)]);
   await publish(first);
