@@ -371,19 +371,30 @@ static const char *skip_address(const char *text)
                                                                     : text;
 }
 
-static void check_failed_peers(struct findings *f, const struct peers *peers)
+/* Light consumers dial each other only on demand, so no retry would end a failed state. The full
+ * members report whether such a peer is offline. */
+static bool is_dialled_on_demand(const struct node *n, const struct peer *p)
+{
+    return n->cluster.now != NULL && !p->is_pinned &&
+           members_is_light(n->cluster.now->members, &n->key.id) &&
+           members_is_light(n->cluster.now->members, &p->id);
+}
+
+static void check_failed_peers(struct findings *f, const struct node *n)
 {
     json_auto_t *counts = json_object();
     const char *commonest = "";
     const struct peer *p;
     json_int_t most = 0;
+    uint64_t failed = 0;
 
-    for (size_t it = 0; (p = peers_next(peers, &it)) != NULL;) {
+    for (size_t it = 0; (p = peers_next(n->peers, &it)) != NULL;) {
         const char *why;
         json_int_t count;
 
-        if (p->state != PEER_FAILED)
+        if (p->state != PEER_FAILED || is_dialled_on_demand(n, p))
             continue;
+        failed++;
         why = skip_address(p->last_error);
         count = json_integer_value(json_object_get(counts, why)) + 1;
         (void)json_object_set_new_nocheck(counts, why, json_integer(count));
@@ -394,8 +405,7 @@ static void check_failed_peers(struct findings *f, const struct peers *peers)
         findings_add(f, FINDING_PEERS_UNREACHABLE, NULL,
                      "%" PRIu64 " of the peers cannot be reached; the most "
                      "frequent error (count: %lld): %s",
-                     f->stats.peers.core.peers[PEER_FAILED], (long long)most,
-                     commonest);
+                     failed, (long long)most, commonest);
 }
 
 static void check_exchange(struct findings *f, const struct node *n)
@@ -489,7 +499,7 @@ void check_peers(struct findings *f)
         findings_pass(f, "peers", "%zu of %zu known peers are connected",
                       connected, known);
     check_indirect_paths(f, n->peers);
-    check_failed_peers(f, n->peers);
+    check_failed_peers(f, n);
     if (*name_list_end(&missed) != '\0')
         item = findings_add(f, FINDING_PINNED_PEERS_OFFLINE, missed.names.text,
                             "the node cannot connect to %s", missed.names.text);

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { admit, clusterOf, formCluster, startNodes } from '../lib/cluster.mjs';
+import { admit, clusterOf, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { configHelpers, report } from '../lib/configs.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { STEP_MS, until } from '../lib/wait.mjs';
@@ -131,4 +131,16 @@ test('in a cluster above peers.max_links, a consumer dials only the node that it
   await a.succeed(['ping', 'e', '-c', '2']);
   const linked = (await clusterOf(a)).members.filter((it) => it.linked).map(({ name }) => name);
   assert.deepEqual(linked.sort(), ['e', 'member']);
+});
+
+test('a failed peer no longer counts as unreachable once it is a consumer, which is not dialled again', async (t) => {
+  const [member, host] = await startFleet(t, ['host'], ['--peers.ping_interval=500ms', '--peers.dead_after=4s']);
+  const [other] = await startNodes(t, ['other'], { discovery: ['exchange'] });
+  const reports = async () => (await host.api('GET', '/findings')).items.some(({ code }) => code === 'peers_unreachable');
+  await untilLinked(host, await admit(member, other));
+  await other.kill9();
+  await until('the full member is unreachable', reports);
+  await member.succeed(['cluster', 'demote', '--yes', other.id]);
+  await until('the failed peer causes no finding',
+    async () => await host.metric('firn_peers{state="failed"}') === 1 && !await reports());
 });
