@@ -10,11 +10,12 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 CLANG_TIDY = shutil.which("clang-tidy-19")
+SCRIPTS = ["tests/cache", "tests/lint/tidy"]
 FILES = {
     ".clang-tidy": "Checks: 'clang-diagnostic-*'\nWarningsAsErrors: '*'\n",
     "system/step.h": "#define STEP 1\n",
     "store/limits.h": "#include <step.h>\n#define DIVISOR (STEP * FACTOR)\n",
-    "store/store.c": '#include "limits.h"\nint f(int n) { return n / DIVISOR; }\n',
+    "store/store.c": '#include "limits.h"\nint f() { return 1 / DIVISOR; }\n',
 }
 
 
@@ -27,20 +28,20 @@ class TidyTest(unittest.TestCase):
         self.assertEqual(self.check(), "passed")
 
     def check(self, appended=None, factor=1):
-        """Check store.c in a new clone, after appending text to some of its files."""
-        self.clone = top = Path(tempfile.mkdtemp(dir=self.work, prefix="a clone "))
-        scripts = {n: (TOP / n).read_text() for n in ("tests/cache", "tests/lint/tidy")}
+        """Check store.c in a new clone, with text appended to some files."""
+        self.clone = top = Path(tempfile.mkdtemp(" clone", dir=self.work))
+        scripts = {n: (TOP / n).read_text() for n in SCRIPTS}
         for name, text in (FILES | scripts).items():
             (top / name).parent.mkdir(parents=True, exist_ok=True)
             (top / name).write_text(text + (appended or {}).get(name, ""))
             (top / name).chmod(0o755)
-        flags = ["-isystem", top / "system", f"-DFACTOR={factor}", "-MD", "-MF", "s.d"]
-        files = ["-o", "s.o", "-c", top / "store/store.c"]
-        env = {"FIRN_CACHE": self.work, "PATH": f"{self.work}:{os.environ['PATH']}"}
+        flags = ["-isystem", top / "system", f"-DFACTOR={factor}"]
+        files = ["-MD", "-MF", "s.d", "-o", "s.o", "-c", top / "store/store.c"]
+        path = f"{self.work}:{os.environ['PATH']}"
         result = subprocess.run(
             [top / "tests/lint/tidy", "--", "clang", *flags, *files],
             cwd=top,
-            env=env,
+            env={"FIRN_CACHE": self.work, "PATH": path},
             capture_output=True,
             text=True,
             check=False,
@@ -62,7 +63,7 @@ class TidyTest(unittest.TestCase):
     def test_a_fault_in_any_input_is_found_each_time(self):
         zero = "#undef STEP\n#define STEP 0\n"
         for _ in range(2):
-            self.assertEqual(self.check({"store/store.c": "int g() {}\n"}), "failed")
+            self.assertEqual(self.check({"store/store.c": "wrong"}), "failed")
             self.assertEqual(self.check({"store/limits.h": zero}), "failed")
             self.assertEqual(self.check({"system/step.h": zero}), "failed")
             self.assertEqual(self.check(factor=0), "failed")
