@@ -19,21 +19,27 @@ static bool delays_transfer(const struct transfer *t)
     return false;
 }
 
-/* A transfer has the highest priority of those that wait for its blob. */
-static bool has_low_priority(const struct transfer *t)
+/* A download into the cache keeps the priority of its reader, even after that VM has stopped. */
+static bool can_wait(const struct transfer *t)
+{
+    return t->turn.priority == PRIORITY_LOW ||
+           (t->turn.priority == PRIORITY_HIGH &&
+            t->keep == TRANSFER_KEEP_CACHE && t->deadline_ms == 0);
+}
+
+/* Slowing a transfer down also delays those that wait for its blob. */
+static bool may_yield(const struct transfer *t)
 {
     LIST_FOREACH (it, tmp, &t->followers)
-        if (LIST_ENTRY(it, struct transfer, follow_node)->turn.priority >
-            PRIORITY_LOW)
+        if (!can_wait(LIST_ENTRY(it, struct transfer, follow_node)))
             return false;
-    return t->turn.priority == PRIORITY_LOW;
+    return can_wait(t);
 }
 
 void transfer_update_background(struct transfer *t)
 {
     uint64_t now_ms = loop_now_ms(t->transfers->cfg.loop);
-    bool yields_to_read =
-        now_ms < t->transfers->yield_until_ms && has_low_priority(t);
+    bool yields_to_read = now_ms < t->transfers->yield_until_ms && may_yield(t);
 
     if ((t->is_background || yields_to_read) &&
         pulls_include(t->transfers, &t->hash))

@@ -193,7 +193,7 @@ struct transfer {
 /* Decide whether the transfer must use only spare capacity at present. */
 void transfer_update_background(struct transfer *t);
 
-/* A short read waits, so transfers of priority low use only spare capacity for a while. */
+/* A short read waits, so other transfers yield for a while; see background.h. */
 void transfers_yield_to_read(struct transfers *ts);
 
 /* Ask the store what is held. */

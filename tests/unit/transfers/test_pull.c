@@ -389,7 +389,7 @@ static bool is_in_background(struct transfer *t)
     return t->sources.is_background;
 }
 
-TEST(pull, only_low_transfers_yield_and_only_to_a_short_read)
+TEST(pull, low_transfers_yield_only_to_a_short_read)
 {
     struct transfer *low, *normal, *awaited, *disk;
     struct reader r;
@@ -420,5 +420,26 @@ TEST(pull, only_low_transfers_yield_and_only_to_a_short_read)
     RUN_UNTIL(world.loop, normal->sources.is_background);
     pull_close(r.pull);
     RUN_UNTIL(world.loop, !normal->sources.is_background);
+    close_both();
+}
+
+TEST(pull, the_rest_of_a_disk_yields_once_its_reader_has_left)
+{
+    struct transfer *rest, *requested, *disk;
+    struct reader earlier, r;
+
+    open_both(1);
+    rest = start_slow(2, PRIORITY_HIGH);
+    rest->keep = TRANSFER_KEEP_CACHE;
+    requested = start_slow(3, PRIORITY_HIGH);
+    set_places(1);
+    disk = start_slow(4, PRIORITY_HIGH);
+    begin_read(&earlier, rest, 0);
+    begin_read(&r, disk, GROUP);
+    CHECK(!is_in_background(rest));
+    pull_close(earlier.pull);
+    RUN_UNTIL(world.loop, rest->sources.is_background);
+    CHECK(!is_in_background(requested));
+    pull_close(r.pull);
     close_both();
 }
