@@ -149,6 +149,11 @@ static enum err read_flags(struct config *c, int argc, char **argv,
     for (int i = 1; i < argc && e == ERR_OK; i++) {
         struct options ignored;
 
+        if (strcmp(argv[i], "--config") == 0) {
+            err_set(em,
+                    "--config needs its value after '=', as in --config=FILE");
+            return ERR_INVALID;
+        }
         if (!parse_option(argv[i], &ignored))
             e = config_read_flag(c, argv[i], em);
     }

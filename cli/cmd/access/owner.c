@@ -249,7 +249,10 @@ static enum err cmd_remote_enable(struct cli *c, const struct opts *o,
     enum err e = check_listen(listen, opts_has(o, "cluster"), em);
 
     if (e == ERR_OK)
-        e = require_owner(c, "remote enable", &has_password, em);
+        e = require_owner(c,
+                          opts_has(o, "cluster") ? "remote enable --cluster"
+                                                 : "remote enable",
+                          &has_password, em);
     if (e == ERR_OK && opts_has(o, "cluster"))
         return set_cluster_remote(c, true, listen, em);
     /* An older node lacks the route, and must not be left with only a new password. */
@@ -273,7 +276,10 @@ static enum err cmd_remote_disable(struct cli *c, const struct opts *o,
 {
     json_auto_t *remote = NULL;
     const char *open;
-    enum err e = require_owner(c, "remote disable", NULL, em);
+    enum err e = require_owner(
+        c,
+        opts_has(o, "cluster") ? "remote disable --cluster" : "remote disable",
+        NULL, em);
 
     if (e == ERR_OK && opts_has(o, "cluster"))
         return set_cluster_remote(c, false, NULL, em);

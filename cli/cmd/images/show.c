@@ -62,7 +62,11 @@ static void print_users(const json_t *image)
                  api_str(user, "path"));
         image_print_field("overlay", text);
     }
-    if (has_consumers) {
+    /* A consumer finds its own overlays in both lists. */
+    if (has_consumers &&
+        (json_array_size(users) > 0 || json_array_size(overlays) == 0 ||
+         strcmp(consumers, image_overlay_node(json_array_get(overlays, 0))) !=
+             0)) {
         snprintf(text, sizeof text, "%s: base of an overlay", consumers);
         image_print_field("in use", text);
     }
@@ -107,10 +111,11 @@ static void print_boot_profile(const json_t *profile)
     if (profile == NULL || !term_is_tty(stdout))
         return;
     human_size(api_u64(profile, "size", 0), size);
-    image_print_field("boot profile",
-                      json_is_object(profile)
-                          ? size
-                          : "none; a boot on a full member records one");
+    image_print_field(
+        "boot profile",
+        json_is_object(profile)
+            ? size
+            : "none; a full member records one within two minutes of a boot");
 }
 
 static void print_image(const json_t *image, const char *ref)

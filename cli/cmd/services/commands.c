@@ -48,7 +48,9 @@ static enum err cmd_services_ls(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = table_print(&list.table);
     if (e == ERR_OK && list.table.is_tty && table_rows(&list.table) == 0)
-        cli_note(c, "No services. `firn services register` adds one.");
+        cli_note(
+            c, "No services. `firn services register` adds one.\n"
+               "The services of a consumer are listed only on that consumer.");
     table_clear(&list.table);
     return e;
 }

@@ -247,6 +247,7 @@ test('a consumer protects the base of its overlay with a lease', async () => {
   assert.match(out, /^golden:1\tkept/m);
   assert.doesNotMatch(err, /honest/);
   assert.match((await a.succeed(['images', 'show', 'golden:1'])).out, /^in use\s+honest: base of an overlay$/m);
+  assert.ok((await honest.succeed(['images', 'show', 'golden:1'])).out.split('honest: base of an overlay').length <= 2);
   assert.match((await a.succeed(['cluster', 'drain', '--status', 'honest'])).err, /honest is a consumer, so .* not checked/);
 
   await honest.api('DELETE', `/overlays/${id}`);
