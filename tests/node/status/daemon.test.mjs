@@ -66,6 +66,7 @@ test('wrong settings are refused with where they stand', async (t) => {
   await refused(['--limits.download=10mb/s'], ['a speed in bytes', '10MB/s']);
   await refused(['extra'], ["'extra'"]);
   await refused(['--config=/nowhere.yaml'], ['/nowhere.yaml', 'not found']);
+  await refused(['--config', '/nowhere.yaml'], ['--config=FILE']);
   await refused([], ['FIRN_LOG_LEVEL', "'loud'"], { FIRN_LOG_LEVEL: 'loud' });
   await refused(config('http:\n  threads: 2\n  lisen: x\n'),
     [`${file}:3`, 'http.lisen', 'http.listen']);
