@@ -11,6 +11,6 @@ set_tests_properties(lint/tree lint/lint lint/tidy lint/install-deps lint/bundle
 
 # Release builds have the same flags as RelWithDebInfo.
 if(TARGET firnd AND TARGET firn AND NOT FIRN_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-  firn_add_test(lint/hardening COMMAND Python3::Interpreter -B ${lint}/test_hardening.py
+  firn_add_test(lint/hardening COMMAND ${Python3_EXECUTABLE} -B ${lint}/test_hardening.py
     $<TARGET_FILE:firnd> $<TARGET_FILE:firn> NEEDS firnd firn LABELS lint rest)
 endif()
