@@ -63,7 +63,7 @@ describe('a VM on a consumer', { skip: guestMissing() }, () => {
   test('only a boot on a full member records a boot profile', async (t) => {
     const show = async () => (await host.terminal(['images', 'show', 'web:41'])).screen;
     assert.equal((await site.job.api('GET', '/images/web/41')).boot_profile, null);
-    assert.match(await show(), /^boot profile none; a boot on a full member/m);
+    assert.match(await show(), /^boot profile none; a full member records/m);
 
     const [member] = site.members;
     const overlay = join(dir, 'boot.qcow2');
