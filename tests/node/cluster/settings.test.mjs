@@ -5,7 +5,7 @@ import { appendFileSync, existsSync, readFileSync, renameSync, rmSync } from 'no
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { addMember, admit, formCluster, startCluster, startNode } from '../lib/cluster.mjs';
+import { admit, formCluster, startCluster, startNode } from '../lib/cluster.mjs';
 import { Deployment } from '../lib/deployment.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
