@@ -73,7 +73,7 @@ static bool is_leader_neighbor(const struct docs *d, const struct node_id *id)
 
 static void add_member(struct doc *doc, const struct node_addr *peer)
 {
-    /* During a change, the members are still those of the former cluster. Those of the new one
+    /* During a change, the known members still belong to the former cluster. The new cluster's members
      * are reported afterwards, when they have proved its secret. */
     if (doc->shared != NULL && doc->docs->is_changing)
         return;
