@@ -14,6 +14,9 @@
 #include "server/node/node.h"
 
 #define RECONNECT_MS 2000 /* a member that returns in this time is not lost */
+/* The leader may stop or crash just before it warns. A follower notices that within twice Raft's
+ * longest election timeout of 4 s, and the ticks of the two nodes differ. */
+#define HANDOVER_MS 10000
 /* A node that has no leader for longer is probably the one that was cut off. */
 #define ELECTION_MS 30000
 
@@ -41,15 +44,27 @@ void lost_members_note(struct lost_members *l, const struct node_id *id,
         free(since_ms);
 }
 
-static bool find_leader(const struct daemon *d, struct node_id *out)
+enum loss_step lost_members_step(uint64_t offline_ms, enum leadership leader)
+{
+    uint64_t keep_ms =
+        leader == LEADER_NONE ? ELECTION_MS : RECONNECT_MS + HANDOVER_MS;
+
+    if (leader == LEADER_SELF)
+        return offline_ms < RECONNECT_MS ? LOSS_KEEP : LOSS_REPORT;
+    return offline_ms < keep_ms ? LOSS_KEEP : LOSS_FORGET;
+}
+
+static enum leadership find_leader(const struct daemon *d)
 {
     struct consensus_info raft;
 
     if (d->kv == NULL)
-        return false;
+        return LEADER_NONE;
     consensus_get_info(node_kv_consensus(d->kv), &raft);
-    *out = raft.leader;
-    return raft.has_leader && hosts_is_online(d->hosts, out);
+    if (!raft.has_leader || !hosts_is_online(d->hosts, &raft.leader))
+        return LEADER_NONE;
+    return node_id_equal(&raft.leader, &d->node->key.id) ? LEADER_SELF
+                                                         : LEADER_OTHER;
 }
 
 static void warn_if_lost(const struct daemon *d, const struct node_id *id)
@@ -69,25 +84,23 @@ static void warn_if_lost(const struct daemon *d, const struct node_id *id)
 
 void lost_members_tick(struct lost_members *l)
 {
-    const struct node *n = l->daemon->node;
-    uint64_t now_ms = loop_now_ms(n->loop);
+    uint64_t now_ms = loop_now_ms(l->daemon->node->loop);
     const uint64_t *since_ms;
-    struct node_id leader;
+    enum leadership leader;
     const void *key;
-    bool has_leader;
 
     if (l->offline.len == 0)
         return;
-    has_leader = find_leader(l->daemon, &leader);
+    leader = find_leader(l->daemon);
     for (size_t it = 0;
          (since_ms = map_next(&l->offline, &it, &key)) != NULL;) {
         struct node_id id = *(const struct node_id *)key;
+        enum loss_step step = lost_members_step(now_ms - *since_ms, leader);
 
-        if (now_ms - *since_ms < (has_leader ? RECONNECT_MS : ELECTION_MS))
-            continue;
-        if (has_leader && node_id_equal(&leader, &n->key.id))
+        if (step == LOSS_REPORT)
             warn_if_lost(l->daemon, &id);
-        free(map_remove(&l->offline, &id));
+        if (step != LOSS_KEEP)
+            free(map_remove(&l->offline, &id));
     }
 }
 

@@ -2,12 +2,14 @@
  *
  * Only the Raft leader warns, so a loss causes one line in the cluster. The leader has a connection
  * to every member, and therefore sees how each of them leaves. The other full members remember a
- * loss while they have no leader, because the lost member may have been the leader.
+ * loss until the leader must have logged it, and longer while they have no leader. A new leader
+ * cannot know what its predecessor has logged, so it may repeat the warning for a recent loss.
  *
  * Thread: the loop. */
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/err.h"
 
@@ -26,3 +28,9 @@ void lost_members_note(struct lost_members *l, const struct node_id *id,
 
 /* Call this once a second. It visits only the members that have just gone offline. */
 void lost_members_tick(struct lost_members *l);
+
+enum leadership { LEADER_NONE, LEADER_OTHER, LEADER_SELF };
+enum loss_step { LOSS_KEEP, LOSS_REPORT, LOSS_FORGET };
+
+/* What a tick does about a member that has been offline for `offline_ms`. It has no side effects. */
+enum loss_step lost_members_step(uint64_t offline_ms, enum leadership leader);

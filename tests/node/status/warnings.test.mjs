@@ -35,8 +35,25 @@ async function assertWarnings(member, pattern, expected) {
   assert.deepEqual(found, expected.toSorted());
 }
 
-/** @param {Firnd} node */
-const nameOf = async (node) => (await node.node()).name;
+/** The names of the members whose loss a node has logged. @param {Firnd} node */
+const losses = (node) => node.log.match(new RegExp(LOST, 'g')) ?? [];
+
+/** Kills a node, and waits until one of `members` logs the loss. @param {Firnd} node @param {Firnd[]} members */
+async function crash(node, members) {
+  const { name } = await node.node();
+  await node.kill9();
+  await until(`the loss of ${name} is logged`, () => members.flatMap(losses).includes(name));
+}
+
+/** Three voters, which admit `hosts` as consumers. @param {Firnd[]} hosts @param {...string} args */
+async function startMembers(t, hosts, ...args) {
+  const members = await startNodes(t, ['atlas', 'birch', 'cedar'], { ...NODE, args });
+  await formCluster(members);
+  for (const host of hosts) await admit(members[0], host, '--consumer');
+  await untilVoters([...members, ...hosts], 3);
+  for (const host of hosts) await untilLinked(host, ...members);
+  return members;
+}
 
 /**
  * A data directory with a key whose rendezvous order has the first of `members` at `position`.
@@ -54,7 +71,7 @@ async function dirWithRank(t, members, position) {
   }
 }
 
-// The tests mostly wait for the default peers.dead_after, which also holds on a busy machine.
+// The tests mostly wait for peers.dead_after, whose default also holds on a busy machine.
 describe('warnings', { concurrency: true }, () => {
   test('only a start after a crash is unclean', async (t) => {
     const node = await startNode(t, { name: 'atlas' });
@@ -81,41 +98,35 @@ describe('warnings', { concurrency: true }, () => {
     await assertWarnings(node, UNCLEAN, ['atlas: atlas']);
   });
 
-  test('a loss is logged once, and stops and changes of the leader are not', { skip: released.skip }, async (t) => {
-    const members = await startNodes(t, ['atlas', 'birch', 'cedar'], NODE);
+  test('a crash is a loss, and a stop or a departure is not', { skip: released.skip }, async (t) => {
     const hosts = [...await startNodes(t, ['crashes', 'stops', 'leaves'], NODE),
       await startNode(t, { ...NODE, name: 'older', program: released.firnd })];
     const [crashes, stops, leaves, older] = hosts;
-    await formCluster(members);
-    for (const host of hosts) await admit(members[0], host, '--consumer');
-    await untilVoters([...members, ...hosts], 3);
-    for (const host of hosts) await untilLinked(host, ...members);
+    const members = await startMembers(t, hosts);
 
     await leaves.quiet('cluster', 'leave');
-    await Promise.all([stops.stop(), older.stop(), leaves.kill9(), crashes.kill9()]);
-    const [first] = await until('a loss is logged', async () => {
-      const found = await warnings(members[0], LOST);
-      return found.length > 0 && found;
-    });
-    assert.match(first, /: crashes$/);
-
-    const stopped = await leaderOf(members);
-    await stopped.stop();
-    await leaderOf(members.filter((node) => node !== stopped));
-    await stopped.restart({ samePort: true });
-    await untilVoters(members, 3);
-    await untilLinked(stopped, ...members.filter((node) => node !== stopped));
-
-    const killed = await leaderOf(members);
-    const name = await nameOf(killed);
-    const survivors = members.filter((node) => node !== killed);
-    await killed.kill9();
-    const writer = await until('the new leader logs the loss of its predecessor',
-      () => survivors.find((node) => node.log.includes(`lost contact with ${name}`)));
-    await assertWarnings(writer, LOST, [first, `${await nameOf(writer)}: ${name}`]);
+    await Promise.all([stops.stop(), older.stop(), leaves.kill9(), (await leaderOf(members)).stop()]);
+    await crash(crashes, members);
+    assert.deepEqual(new Set(members.flatMap(losses)), new Set(['crashes']));
   });
 
-  test('the leader tells a crash from a stop of a consumer that links only to other members', async (t) => {
+  test('only a leader logs a loss, and its successor repeats no old one', async (t) => {
+    const [early, late] = await startNodes(t, ['early', 'late'], NODE);
+    // A new leader may repeat a warning of the last ten seconds. The second loss takes longer to detect.
+    const members = await startMembers(t, [early, late], '--peers.dead_after=16s');
+    const countEarly = (node) => losses(node).filter((name) => name === 'early').length;
+    await crash(early, members);
+    await crash(late, members);
+    const counts = members.map(countEarly);
+    assert.equal(Math.max(...counts), 1);
+    for (const node of members.filter(countEarly))
+      assert.match(node.log, /this node is the Raft leader[^]*lost contact with early/);
+
+    await crash(await leaderOf(members), members);
+    assert.deepEqual(members.map(countEarly), counts);
+  });
+
+  test('the leader distinguishes a crash from a stop of a consumer that links only to other members', async (t) => {
     const options = { ...NODE, args: ['--cluster.voters=1'] };
     const members = await startNodes(t, ['atlas', 'birch', 'cedar', 'dune'], options);
     const [leader] = members;
