@@ -113,6 +113,8 @@ test('remote access opens and closes while the node runs', { skip }, async (t) =
   await t.test('enable sets the password, and prints the address and the fingerprint', async () => {
     refused(await node.cli(['remote', 'enable'], { input: `${PASSWORD}\n` }),
       /Run `sudo firn remote enable`/);
+    for (const verb of ['enable', 'disable'])
+      refused(await node.cli(['remote', verb, '--cluster']), new RegExp(`Run .sudo firn remote ${verb} --cluster`));
     assert.equal((await node.call('PUT', '/api/v1/remote',
       { headers: { authorization: `Bearer ${node.ownerToken()}` } })).body.code, 'no_password');
     assert.notEqual((await firn(['remote', 'enable'], asOwner(node, { input: 'short\n' }))).code, code.ok);

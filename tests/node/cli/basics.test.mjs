@@ -83,6 +83,7 @@ test('the client with real nodes', async (t) => {
       const got = await a.cli(args);
       assert.equal(got.code, code.notFound, `${args.join(' ')}: ${got.err}`);
     }
+    assert.match((await a.cli(['cancel', 'abcdef-99'])).err, /Name one by its ID/);
   });
 
   await t.test('verify reads the disk', async () => {

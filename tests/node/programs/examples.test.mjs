@@ -206,16 +206,16 @@ test('the acceptance scripts from another host', { skip: hostsMissing }, async (
   const { members: [, birch], consumers: [hazel] } = site;
   const oak = await site.startNode('oak');
   // Neither a consumer nor an outsider accepts the cluster's tokens.
-  const [consumer, stranger] = await Promise.all([hazel, oak].map(async (node) => {
+  const [consumer, nonMember] = await Promise.all([hazel, oak].map(async (node) => {
     await node.succeed(['remote', 'enable'], { input: node === oak ? `${PASSWORD}\n` : '' });
     return site.remote(node, await node.quiet('token', 'new', 'acceptance', '--scope', 'admin'));
   }));
   const failures = { documents: /FAIL +A node that joins a document/, transfer: /FAIL +Each node has found the other/,
     images: /FAIL +An image .* is listed on the other/, security: /FAIL .* no member is offline/ };
   const runAll = (other, WAIT, check, scripts = Object.keys(failures)) => leavesNothing(async () => {
-    const results = await Promise.all(scripts.map((script) => accept(script, [other.url(''), stranger.url('')],
+    const results = await Promise.all(scripts.map((script) => accept(script, [other.url(''), nonMember.url('')],
       { ...site.admin.env, FIRN_SIGNING_KEY: relative('.', site.publisher.file),
-        OTHER_TOKEN: other.token, OUTSIDER_TOKEN: stranger.token, WAIT })));
+        OTHER_TOKEN: other.token, OUTSIDER_TOKEN: nonMember.token, WAIT })));
     results.forEach((result, i) => check(result, failures[scripts[i]]));
   }, [...site.members, hazel]);
   function passes({ code, stdout }) {

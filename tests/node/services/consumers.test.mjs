@@ -36,6 +36,7 @@ test('a consumer receives only the calls that name it', async () => {
     assert.equal(await caller.output(['services', 'call', '--node', node, 'echo']), member.id);
   await caller.fails(['services', 'call', 'echo'], code.notFound, /To call a service on a consumer, name that node/);
   assert.equal(await caller.quiet('services', 'ls'), '');
+  assert.match((await caller.terminal(['services', 'ls'])).screen, /listed only on that consumer/);
   assert.equal(await caller.quiet('--node', 'hazel', 'services', 'ls'), 'echo');
 });
 
