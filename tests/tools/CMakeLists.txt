@@ -8,6 +8,10 @@ add_library(ahead_clock MODULE ahead_clock.c)
 target_compile_options(ahead_clock PRIVATE -fno-sanitize=all)
 target_link_options(ahead_clock PRIVATE -fno-sanitize=all)
 
+add_library(log_evictions MODULE log_evictions.c)
+target_compile_options(log_evictions PRIVATE -fno-sanitize=all)
+target_link_options(log_evictions PRIVATE -fno-sanitize=all)
+
 add_library(slow_disk MODULE slow_disk.c)
 target_compile_options(slow_disk PRIVATE -fno-sanitize=all)
 target_link_options(slow_disk PRIVATE -fno-sanitize=all)

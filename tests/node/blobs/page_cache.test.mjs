@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { statfsSync } from 'node:fs';
+import { statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,6 +14,7 @@ import { fileOf } from '../lib/stored.mjs';
 import { STEP_MS, until } from '../lib/wait.mjs';
 
 const MiB = 1 << 20;
+const SIZE = 20 * MiB + 100;
 const DISK = '/var/tmp';
 const EVICTING = [0xef53, 0x58465342, 0x9123683e]; // ext4, XFS and Btrfs in statfs(2)
 const skip = !EVICTING.includes(statfsSync(DISK).type) && `${DISK} is not on ext4, XFS or Btrfs`;
@@ -26,9 +27,16 @@ assert ctypes.CDLL(None).mincore(ctypes.byref(ctypes.c_char.from_buffer(data)), 
 print(sum(flag & 1 for flag in flags.raw) * mmap.PAGESIZE)`;
 const cachedBytes = (node, hash) => Number(execFileSync('python3', ['-c', MINCORE, fileOf(node, hash)]));
 
+// The kernel may reclaim any page at any time, so only the node's requests show what it has kept.
+function evictedRanges(node, hash) {
+  const { ino } = statSync(fileOf(node, hash), { bigint: true });
+  return [...new Set(node.log.match(new RegExp(`(?<=evicts ${ino} ).*(?=\\n)`, 'g')))];
+}
+
 test('a transferred file leaves the page cache, except for what a client has read', { skip }, async (t) => {
-  const [sender, receiver] = await Promise.all([0, 1].map(() => Firnd.start(t, { dir: tempDir(t, DISK) })));
-  const file = writeRandom(join(tempDir(t), 'file'), 20 * MiB + 100);
+  const env = { LD_PRELOAD: process.env.LOG_EVICTIONS ?? assert.fail('LOG_EVICTIONS must name the tool') };
+  const [sender, receiver] = await Promise.all([0, 1].map(() => Firnd.start(t, { dir: tempDir(t, DISK), env })));
+  const file = writeRandom(join(tempDir(t), 'file'), SIZE);
   const { hash } = await sender.addFile(file);
   await receiver.fetch({ ticket: await sender.ticket(hash) });
   const { status } = await receiver.call('GET', `/api/v1/blobs/${hash}`, { headers: { range: `bytes=0-${4 * MiB - 1}` } });
@@ -36,9 +44,10 @@ test('a transferred file leaves the page cache, except for what a client has rea
 
   await until('both nodes have evicted the unread data', async () => {
     await sleep(1000); // Each check starts a process.
-    return cachedBytes(sender, hash) < MiB && cachedBytes(receiver, hash) < 5 * MiB;
+    return [sender, receiver].every((node) => evictedRanges(node, hash).length > 0) &&
+      cachedBytes(sender, hash) < MiB && cachedBytes(receiver, hash) < 5 * MiB;
   }, 10_000 + STEP_MS);
-  assert.ok(cachedBytes(receiver, hash) >= 4 * MiB);
+  assert.deepEqual(evictedRanges(receiver, hash), [`${4 * MiB} ${SIZE - 4 * MiB}`]);
 
   await receiver.getFile(hash, `${file}.copy`);
   await assertSameFile(`${file}.copy`, file);
