@@ -32,5 +32,6 @@ void lost_members_tick(struct lost_members *l);
 enum leadership { LEADER_NONE, LEADER_OTHER, LEADER_SELF };
 enum loss_step { LOSS_KEEP, LOSS_REPORT, LOSS_FORGET };
 
-/* What a tick does about a member that has been offline for `offline_ms`. It has no side effects. */
+/* This function chooses the step for a member that has been offline for `offline_ms`, and has no
+ * side effects. */
 enum loss_step lost_members_step(uint64_t offline_ms, enum leadership leader);
