@@ -5,7 +5,6 @@ import { execFileSync } from 'node:child_process';
 import { statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 import { assertSameFile, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -42,11 +41,9 @@ test('a transferred file leaves the page cache, except for what a client has rea
   const { status } = await receiver.call('GET', `/api/v1/blobs/${hash}`, { headers: { range: `bytes=0-${4 * MiB - 1}` } });
   assert.equal(status, 206);
 
-  await until('both nodes have evicted the unread data', async () => {
-    await sleep(1000); // Each check starts a process.
-    return [sender, receiver].every((node) => evictedRanges(node, hash).length > 0) &&
-      cachedBytes(sender, hash) < MiB && cachedBytes(receiver, hash) < 5 * MiB;
-  }, 10_000 + STEP_MS);
+  await until('both nodes have evicted the unread data', () =>
+    [sender, receiver].every((node) => evictedRanges(node, hash).length > 0) &&
+      cachedBytes(sender, hash) < MiB && cachedBytes(receiver, hash) < 5 * MiB, 10_000 + STEP_MS);
   assert.deepEqual(evictedRanges(receiver, hash), [`${4 * MiB} ${SIZE - 4 * MiB}`]);
 
   await receiver.getFile(hash, `${file}.copy`);

@@ -105,9 +105,20 @@ describe('warnings', { concurrency: true }, () => {
     const members = await startMembers(t, hosts);
 
     await leaves.quiet('cluster', 'leave');
-    await Promise.all([stops.stop(), older.stop(), leaves.kill9(), (await leaderOf(members)).stop()]);
+    const stopped = await leaderOf(members);
+    await Promise.all([stops.stop(), older.stop(), leaves.kill9(), stopped.stop()]);
     await crash(crashes, members);
     assert.deepEqual(new Set(members.flatMap(losses)), new Set(['crashes']));
+
+    // A false warning would appear before this second loss is detected.
+    await stopped.restart({ samePort: true });
+    await untilVoters(members, 3);
+    await untilLinked(stopped, ...members.filter((node) => node !== stopped));
+    const leader = await leaderOf(members);
+    const { name } = await leader.node();
+    await crash(leader, members);
+    assert.deepEqual(new Set(members.flatMap(losses)), new Set(['crashes', name]));
+    assert.ok(!losses(stopped).includes('crashes'));
   });
 
   test('only a leader logs a loss, and its successor repeats no old one', async (t) => {
