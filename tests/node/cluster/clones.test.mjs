@@ -41,6 +41,13 @@ const cloneFindings = async (node) => (await node.api('GET', '/findings')).items
 const untilLabelled = (member, name) => until(`${name} has its label`, async () =>
   (await member.api('GET', '/nodes')).items.find((it) => it.name === name)?.labels.role === 'hv');
 
+/** The member also counts no failure while the original is offline, or has yet to report its clone. */
+async function untilRepaired(member, original) {
+  await untilLinked(member, original);
+  await until('the original knows of the repair', async () => (await original.api('GET', '/node')).clones.length === 0);
+  await until('the member knows of the repair', async () => (await rolloutOf(member)).counts.failed === 0);
+}
+
 describe('clones', { concurrency: true }, () => {
   test('the join of a copy fails, and one command repairs the copy', async (t) => {
     const { member, host, joining } = await setUp(t);
@@ -49,7 +56,7 @@ describe('clones', { concurrency: true }, () => {
     await untilLinked(member, host);
     await copy.fails(joining, code.failed, REPAIR);
     await copy.succeed([...joining, '--new-identity']);
-    await until('the member knows of the repair', async () => (await rolloutOf(member)).counts.failed === 0);
+    await untilRepaired(member, host);
     await member.succeed(await releaseImage(member, 1));
     assert.deepEqual((await rolloutOf(member)).targets.map(({ name, state }) => `${name} ${state}`), ['web1 done', 'web2 done']);
   });
@@ -75,7 +82,7 @@ describe('clones', { concurrency: true }, () => {
     }
 
     await copy.succeed([...joining, '--new-identity']);
-    await until('the member knows of the repair', async () => (await rolloutOf(member)).counts.failed === 0);
+    await untilRepaired(member, host);
     for (const release of releases) await member.succeed(release);
     assert.equal(content(), 'second');
     assert.equal((await rolloutOf(member)).counts.done, 2);
