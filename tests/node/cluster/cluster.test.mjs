@@ -158,7 +158,10 @@ test('a node that has left does not blame its former members', async (t) => {
   await b.quiet('cluster', 'leave');
   await until('the member knows', async () => (await a.api('GET', '/cluster')).members.length === 1);
   await b.connect(a.peer).catch(() => {});
-  await b.untilLogged(/this node has left the peer's cluster/);
+  // The log shows only changes of state, and a connection of another protocol can keep the peer connected.
+  const member = () => b.api('GET', `/peers/${a.id}`);
+  await until('the node names the cause', async () => (await member()).last_error === "this node has left the peer's cluster");
+  assert.equal((await member()).deeds.broke_protocol, 0);
   assert.doesNotMatch(b.log, /violated/);
 });
 
