@@ -153,12 +153,13 @@ test('every member refuses a removed node, even under a new key', async (t) => {
 });
 
 test('a node that has left does not blame its former members', async (t) => {
-  const [a, b] = await Promise.all([start(t), start(t)]);
+  // While a connection of another protocol keeps the peer connected, only the debug log shows the refusal.
+  const [a, b] = await Promise.all([start(t), start(t, { args: ['--log.level=debug'] })]);
   await formCluster([a, b]);
   await b.quiet('cluster', 'leave');
   await until('the member knows', async () => (await a.api('GET', '/cluster')).members.length === 1);
   await b.connect(a.peer).catch(() => {});
-  // The log shows only changes of state, and a connection of another protocol can keep the peer connected.
+  await b.untilLogged(/this node has left the peer's cluster/);
   const member = () => b.api('GET', `/peers/${a.id}`);
   await until('the node names the cause', async () => (await member()).last_error === "this node has left the peer's cluster");
   assert.equal((await member()).deeds.broke_protocol, 0);
