@@ -94,7 +94,7 @@ void fade_free(struct store *s); /* after its last job has ended */
 void fade_start(struct store *s);
 bool fade_is_running(const struct store *s);
 
-/* Check one blob, and remove it if nobody needs it (list.c). Either way its note is
+/* Check one blob, and remove it if nobody needs it (remove.c). Either way its note is
  * removed, except after an error. ERR_BUSY: the blob is being filled. */
 void remove_doubtful(struct store *s, const struct refs_doubtful *which,
                      store_done_fn *done, void *arg);

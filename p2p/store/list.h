@@ -65,6 +65,10 @@ ERR_RESULT enum err row_put(struct db *db, const struct hash *h,
 ERR_RESULT enum err row_set_owner(struct db *db, const struct hash *h,
                                   const struct row *old, enum row_owner owner);
 
+/* Only remove.c calls this, after it has checked the references. */
+ERR_RESULT enum err row_delete(struct db *db, const struct hash *h,
+                               const struct row *old);
+
 /* Blobs that were complete and are partial now; at most `max`. */
 ERR_RESULT enum err rows_damaged(struct db *db, struct hash *out, size_t max,
                                  size_t *len);
