@@ -818,6 +818,14 @@ static bool is_running_rollout(const struct doctor *d, const json_t *f)
            !d->c->json;
 }
 
+/* Each deleted VM can leave a doubtful base, so that notice must not fail --strict. */
+static enum doctor_verdict rate_finding(const json_t *f)
+{
+    if (has(f, "severity", "ok") || has(f, "code", "doubtful_bases"))
+        return DOCTOR_OK;
+    return has(f, "severity", "critical") ? DOCTOR_FAIL : DOCTOR_WARN;
+}
+
 static bool has_health_line(const json_t *f)
 {
     return has(f, "check", "health") || has(f, "component", "identity") ||
@@ -843,12 +851,8 @@ static void say_finding(struct doctor *d, const json_t *f)
     if (!has(f, "check", "health") &&
         !(d->has_broken_service && has(f, "check", "services") &&
           has(f, "severity", "ok")))
-        doctor_say(d,
-                   has(f, "severity", "ok")         ? DOCTOR_OK
-                   : has(f, "severity", "critical") ? DOCTOR_FAIL
-                                                    : DOCTOR_WARN,
-                   api_str(f, "check"), api_str(f, "cli_remedy"), "%s",
-                   api_str(f, "text"));
+        doctor_say(d, rate_finding(f), api_str(f, "check"),
+                   api_str(f, "cli_remedy"), "%s", api_str(f, "text"));
     json_array_foreach(json_object_get(f, "versions"), i, version)
     {
         if (json_is_string(version))

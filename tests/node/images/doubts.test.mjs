@@ -52,6 +52,7 @@ describe('doubtful bases', { concurrency: 4 }, () => {
     await until('one copy remains', async () => await survivesPrune(a, base) !== await survivesPrune(b, base));
     const [holder, other, name] = await isStored(a, base) ? [a, b, 'b'] : [b, a, 'a'];
     await until('only the holder has the finding', async () => await hasFinding(holder) && !await hasFinding(other));
+    assert.match((await holder.cli(['doctor', '--strict'])).out, /^ok\s+images\s+overlays of base:1 /m);
 
     await other.succeed(['cluster', 'drain', holder.id]);
     assert.ok(await survivesPrune(other, base));

@@ -3,4 +3,8 @@
 //     { reason: 'A sentence.', steps: { 'ivy: firn cluster ls': ['out.1.1: "-" -> "connected"'] } }
 
 /** @type {import('./transcript.mjs').Change[]} */
-export const CHANGES = [];
+export const CHANGES = [
+  { reason: 'A doubtful base is no warning, because every deleted VM can leave one.', steps: {
+    ['laptop: firn doctor --strict >report; code=$?; grep -Ev "^(ok| )" report >problems; echo $((code + $?)); ' +
+      "awk '$2 !~ /^(time|disk|tasks)$/ { print $1, $2 }' problems | sort"]: ['out loses ["warn images"]'] } },
+];
