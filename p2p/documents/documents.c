@@ -170,6 +170,11 @@ void doc_drop(struct doc *doc)
     free(doc);
 }
 
+bool doc_is_internal(const struct doc *doc)
+{
+    return purge_has_node_keys(doc) || doc_is_of_former_cluster(doc);
+}
+
 void doc_set_key(struct doc *doc, const struct key *key)
 {
     assert(node_id_equal(&key->id, &doc->row.id));

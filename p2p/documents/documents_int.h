@@ -107,6 +107,9 @@ void doc_open(struct doc *doc);
 /* It is out of the table: end everything, and drop the table's hold. */
 void doc_close(struct doc *doc);
 
+/* Do the nodes maintain this document themselves, or is it left from a former cluster? */
+bool doc_is_internal(const struct doc *doc);
+
 /* It may be written from now on. */
 void doc_set_key(struct doc *doc, const struct key *key);
 

@@ -8,6 +8,7 @@
 #include "documents/read.h"
 
 #define MAX_LOOKS 4096 /* entries that a step looks at, for a page */
+#define MAX_STEPS 256 /* of a page, so that a request ends before its timeout */
 
 struct page {
     struct doc *doc;
@@ -27,6 +28,7 @@ struct page {
     struct buf values; /* in the same way */
     size_t len, cap;
     struct buf next;
+    size_t steps;
     doc_page_fn *done;
     void *arg;
 };
@@ -49,6 +51,11 @@ static enum err grow_items(struct page *p)
     return ERR_OK;
 }
 
+static bool has_enough_values(const struct page *p)
+{
+    return p->max_value_bytes > 0 && p->values.len >= p->max_value_bytes;
+}
+
 static enum err add_item(const struct doc_entry *e, void *arg)
 {
     struct page *p = arg;
@@ -61,7 +68,7 @@ static enum err add_item(const struct doc_entry *e, void *arg)
 
     if (p->len == p->limit)
         return ERR_INTERNAL;
-    if (p->max_value_bytes > 0 && p->values.len >= p->max_value_bytes)
+    if (has_enough_values(p))
         return ERR_LIMIT;
     if (e->size > 0)
         err = doc_has_content(p->db, &e->hash, &item.is_here);
@@ -84,7 +91,7 @@ static enum err add_item(const struct doc_entry *e, void *arg)
 static enum err begin_step(struct db *db, struct page *p)
 {
     p->db = db;
-    return p->is_own
+    return p->is_own && p->steps == 0
                ? auxiliary_list(db, p->number, &p->author_key, &p->aliases)
                : ERR_OK;
 }
@@ -141,7 +148,7 @@ static enum err find_step(struct db *db, void *arg)
         .has_after = p->has_after,
         .author = p->has_author ? &p->author : NULL,
         .since = p->since,
-        .limit = p->limit,
+        .limit = p->limit - p->len,
         .max_looks = MAX_LOOKS,
     };
     enum err e = begin_step(db, p);
@@ -179,9 +186,8 @@ static void free_page(struct page *p)
     doc_drop(doc);
 }
 
-static void on_page(enum err e, void *arg)
+static void finish_page(struct page *p, enum err e)
 {
-    struct page *p = arg;
     struct doc_page page = {.items = p->items,
                             .len = p->len,
                             .next = {p->next.ptr, p->next.len},
@@ -201,6 +207,25 @@ static void on_page(enum err e, void *arg)
         page = (struct doc_page){0};
     p->done(e, &page, p->arg);
     free_page(p);
+}
+
+/* A step can spend all its looks on tombstones. The next one continues after them. */
+static void on_page(enum err e, void *arg)
+{
+    struct page *p = arg;
+
+    if (e != ERR_OK || !p->more || p->len == p->limit || has_enough_values(p) ||
+        ++p->steps == MAX_STEPS || p->doc->is_gone || doc_is_internal(p->doc)) {
+        finish_page(p, e);
+        return;
+    }
+    p->has_after = true;
+    p->text.len = p->prefix_len;
+    e = buf_add(&p->text, p->next.ptr, p->next.len);
+    if (e == ERR_OK)
+        store_step(p->doc->docs->cfg.store, STORE_READ, find_step, on_page, p);
+    else
+        finish_page(p, e);
 }
 
 static struct page *new_page(struct doc *doc, const struct node_id *author,

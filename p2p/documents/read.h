@@ -56,8 +56,8 @@ struct doc_find {
         max_value_bytes; /* the page ends when its values reach this; 0: no limit */
 };
 
-/* A page of entries. It may have fewer items than `limit`, or none, though
- * there are `more`. `f` is copied. */
+/* A page of entries. It may have fewer items than `limit`, or none, though there are `more`: in a
+ * user's document, only because of max_value_bytes or after a million skipped entries. `f` is copied. */
 void doc_find(struct doc *doc, const struct doc_find *f, doc_page_fn *done,
               void *arg);
 

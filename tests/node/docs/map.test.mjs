@@ -165,6 +165,17 @@ test('keys that are prefixes of each other, on one node', async (t) => {
     assert.match(await node.output(['docs', 'ls']), /^counted\t\w+\twrite\t3\t6\t/m);
   });
 
+  await t.test('a page is filled past thousands of deleted keys', async () => {
+    const doc = await FirnDoc.create(node, 'pages');
+    await doc.putAll(['a', ...Array.from({ length: 4200 }, (_, i) => `b/${1000 + i}`), 'c', 'd'].map((key) => [key, 'x']));
+    await doc.delete('b/');
+    for (const filter of ['', `&author=${doc.author}`]) {
+      const { items, next } = await node.api('GET', `/docs/pages/entries?limit=2${filter}`);
+      assert.deepEqual(items.map(({ key }) => key), ['a', 'c']);
+      assert.deepEqual(await values(doc, `${filter}&cursor=${next}`), { d: 'x' });
+    }
+  });
+
   await t.test('a prefix may end with the greatest byte', async () => {
     const doc = await FirnDoc.create(node, 'bytes');
     await doc.putAll([[0x61], [0x61, 0xff, 0xff], [0x62], [0xff, 0xff, 1]].map((key) => [key, 'x']));
