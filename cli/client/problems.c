@@ -195,8 +195,7 @@ static const struct advice {
     {"method_not_allowed", HIDE,
      "The node runs an older or newer version than this program; see `firn "
      "version`."},
-    {"blob_tagged", SHOW,
-     "`firn rm --force` removes the file together with its tags."},
+    {"blob_tagged", SHOW, "`firn ls --why` lists what needs the file."},
     {"blob_partial", HIDE,
      "Fetch the rest with `firn get TICKET`, or with `firn get HASH --peer "
      "ID@IP:PORT`."},

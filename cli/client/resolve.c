@@ -412,6 +412,7 @@ static enum err choose_match(struct cli *c, const json_t *response,
     const json_t *matches = json_object_get(response, "matches");
     const json_t *v = json_array_get(matches, 0);
     const char *what = api_str(response, "what");
+    bool is_file_name = strcmp(api_str(response, "level"), "name") == 0;
     size_t len = json_array_size(matches);
 
     if (len == 0) {
@@ -425,6 +426,8 @@ static enum err choose_match(struct cli *c, const json_t *response,
     if (len > 1 && json_object_get(v, "peers") != NULL)
         return refuse_found(c, response, em);
     if (len > 1) {
+        *out = (struct resolved){.is_file_name = is_file_name};
+        snprintf(out->name, sizeof out->name, "%s", what);
         print_matches(c, matches);
         err_set(em,
                 "%zu files or folders have this name; choose one by the first "
@@ -437,7 +440,7 @@ static enum err choose_match(struct cli *c, const json_t *response,
         .peers = json_incref(json_object_get(v, "peers")),
         .is_foreign = json_is_false(json_object_get(response, "from_members")),
         .is_stale = is_stale(response),
-        .is_file_name = strcmp(api_str(response, "level"), "name") == 0,
+        .is_file_name = is_file_name,
         .has_many_names = json_array_size(json_object_get(v, "names")) > 1,
     };
     snprintf(out->hash, sizeof out->hash, "%s", api_str(v, "hash"));

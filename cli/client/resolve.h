@@ -24,7 +24,8 @@ struct resolved {
 
 /* Finds the hash that `word` names. A complete hash is copied without a
  * request, and the other fields stay empty.
- *   ERR_INVALID    several match; they are listed on standard error
+ *   ERR_INVALID    several match; they are listed on standard error, and only `name`
+ *                  and `is_file_name` are set
  *   ERR_NOT_FOUND  nothing on this node matches */
 ERR_RESULT enum err resolve_hash(struct cli *c, const char *word,
                                  struct resolved *out, struct errmsg *em);

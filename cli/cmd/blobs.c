@@ -1,4 +1,4 @@
-/* Blobs and their tags: firn add, rm, verify, ticket, providers, prune, tag,
+/* Blobs and their tags: firn add, verify, ticket, providers, prune, tag,
  * tags and untag. */
 #include <errno.h>
 #include <fcntl.h>
@@ -387,150 +387,6 @@ static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
     return e;
 }
 
-/* ---- firn rm ---- */
-
-/* The search for the folder that contains a file. */
-struct folder_search {
-    struct cli *c;
-    const char *hash;
-    unsigned budget; /* entries left to read, so that an error stays quick */
-    char folder[256];
-};
-
-/* Returns ERR_EXISTS to end the walk at the file. */
-static enum err match_entry(const json_t *entry, void *arg)
-{
-    struct folder_search *s = arg;
-
-    if (strcmp(api_str(entry, "hash"), s->hash) == 0)
-        return ERR_EXISTS;
-    return --s->budget > 0 ? ERR_OK : ERR_LIMIT;
-}
-
-static enum err search_folder(const json_t *folder, void *arg)
-{
-    const char *name =
-        json_string_value(json_array_get(json_object_get(folder, "names"), 0));
-    struct folder_search *s = arg;
-    enum err e;
-
-    term_clean(name != NULL ? name : api_str(folder, "hash"), s->folder,
-               sizeof s->folder);
-    e = pages_walk_collection(s->c, api_str(folder, "hash"), match_entry, s,
-                              NULL);
-    return e == ERR_CONFLICT ? ERR_OK : e; /* skip an incomplete folder */
-}
-
-/* The error says that a file is in use, but not which folder uses it. The node reports no folder for
- * a file that is listed by itself, and 0.2.0 never does. The folders are then searched. */
-static void explain_in_use(struct cli *c, const char *hash, struct errmsg *em)
-{
-    struct thing t = {
-        .method = "GET", .prefix = "/api/v1/files/", .name = hash};
-    struct folder_search s = {.c = c, .hash = hash, .budget = 20000};
-    json_auto_t *file = NULL;
-    const json_t *folder;
-
-    (void)!thing_call(c, &t, NULL, &file, NULL);
-    folder = json_object_get(file, "part_of");
-    if (json_is_object(folder))
-        term_clean(
-            api_str(folder, *api_str(folder, "name") != '\0' ? "name" : "hash"),
-            s.folder, sizeof s.folder);
-    if (json_is_object(folder) ||
-        pages_walk_all(c, "/api/v1/collections", search_folder, &s, NULL) ==
-            ERR_EXISTS)
-        err_set(em, "The %s is part of \"%s\". Remove that instead.",
-                strcmp(api_str(file, "kind"), "folder") == 0 ? "folder"
-                                                             : "file",
-                s.folder);
-}
-
-/* `name` is NULL to delete the blob with all its names. */
-static enum err request_removal(struct cli *c, const struct opts *o,
-                                const char *hash, const char *name,
-                                struct errmsg *em)
-{
-    path_auto_t p = {0};
-
-    path_start(&p, "/api/v1/blobs/");
-    path_segment(&p, hash);
-    path_query(&p, "force", opts_has(o, "force") ? "true" : NULL);
-    path_query(&p, "name", name);
-    return api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
-}
-
-static enum err remove_match(struct cli *c, const struct opts *o,
-                             const struct resolved *match, struct errmsg *em)
-{
-    enum err e = request_removal(c, o, match->hash,
-                                 match->is_file_name ? match->name : NULL, em);
-
-    if (!match->is_file_name || !legacy_lacks_parameter(e, em))
-        return e;
-    if (!match->has_many_names)
-        return request_removal(c, o, match->hash, NULL, em);
-    err_set(em,
-            "The same content has other names, and this node is too old to "
-            "remove only one. `firn rm %.12s` removes all of them.",
-            match->hash);
-    return ERR_CONFLICT;
-}
-
-/* The caller releases the array. It is NULL if the request fails. */
-static json_t *fetch_names(struct cli *c, const char *hash)
-{
-    struct thing t = {.method = "GET",
-                      .prefix = "/api/v1/blobs/",
-                      .name = hash,
-                      .suffix = "/status"};
-    json_auto_t *blob = NULL;
-
-    (void)!thing_call(c, &t, NULL, &blob, NULL);
-    return json_incref(json_object_get(blob, "names"));
-}
-
-/* Lists the names that remain after a removal, or else those that were removed together. */
-static void note_names(struct cli *c, const struct resolved *match,
-                       const json_t *before)
-{
-    json_auto_t *after = fetch_names(c, match->hash);
-    const json_t *names = after != NULL ? after : before;
-
-    if (after != NULL)
-        cli_note(c,
-                 "Removed only the name %s. The content stays on the node as:",
-                 match->name);
-    else
-        cli_note(c, "Removed the content with all its names:");
-    for (size_t i = 0; i < json_array_size(names); i++) {
-        const char *name = json_string_value(json_array_get(names, i));
-        char clean[sizeof match->name];
-
-        term_clean(name != NULL ? name : "", clean, sizeof clean);
-        cli_note(c, "  %s", clean);
-    }
-}
-
-static enum err remove_one(struct cli *c, const struct opts *o,
-                           const struct resolved *match, struct errmsg *em)
-{
-    json_auto_t *names =
-        match->has_many_names ? fetch_names(c, match->hash) : NULL;
-    enum err e = remove_match(c, o, match, em);
-
-    if (strcmp(c->problem, "blob_tagged") == 0)
-        explain_in_use(c, match->hash, em);
-    if (e == ERR_OK && json_array_size(names) > 1)
-        note_names(c, match, names);
-    return e;
-}
-
-static enum err cmd_rm(struct cli *c, const struct opts *o, struct errmsg *em)
-{
-    return resolve_each(c, o, 0, "rm", remove_one);
-}
-
 /* ---- firn ticket, providers ---- */
 
 static enum err print_ticket(const struct cli *c, const json_t *v)
@@ -851,6 +707,7 @@ static const struct opt ls_options[] = {
 static const struct opt rm_options[] = {
     {"force", 'f', NULL, OPT_NOTHING,
      "also remove tagged files, and their tags"},
+    {"name", 0, "NAME", OPT_NOTHING, "remove only this name of WHAT"},
     {0},
 };
 
@@ -931,9 +788,18 @@ const struct cmd blobs_commands[] = {
      .synopsis = "WHAT...",
      .summary = "remove files and folders from the node",
      .help =
-         "Remove files and folders from the node. Anything that has a tag is\n"
-         "kept unless --force is given. Content with several file names stays\n"
-         "until you remove its last name, or remove it by its hash or tag.",
+         "Remove files and folders from the node. Without --force, the "
+         "command\n"
+         "refuses content that a tag, a folder, a document or an image needs.\n"
+         "\n"
+         "A file name removes only that name, and the content stays while\n"
+         "anything else needs it. With --force, the last name also removes\n"
+         "your tags. To choose among several versions of a name, run\n"
+         "`firn rm HASH --name NAME`.\n"
+         "\n"
+         "A hash or a tag deletes the content itself, with all its names. "
+         "With\n"
+         "--force, the folders and documents that need it lose it too.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,

@@ -18,6 +18,7 @@
 struct hold_listing {
     struct holds *holds;
     struct hash hash;
+    bool with_versions;
     struct hold_item *at;
     size_t len, cap;
     char image[IMAGE_NAME_SIZE]; /* whose histories are being read */
@@ -47,7 +48,13 @@ static void add_item(struct hold_listing *l, enum hold_kind kind,
     snprintf(item->arguments[1], HOLD_NAME_SIZE, "%s", second);
 }
 
-/* A name can be ambiguous, so a file is released by its hash. */
+static bool is_file_or_folder(enum hold_kind kind)
+{
+    return kind == HOLD_FILE || kind == HOLD_FOLDER;
+}
+
+/* A name can have several versions, and a content several names, so a file is released by its hash
+ * and its name. A name that is not text cannot be part of a command. */
 static void add_reason(struct hold_listing *l, const struct store_reason *r)
 {
     char name[HOLD_NAME_SIZE], id[HASH_TEXT_SIZE];
@@ -62,7 +69,10 @@ static void add_reason(struct hold_listing *l, const struct store_reason *r)
     hash_format_short(&r->hash, id);
     if (kind != HOLD_DOCUMENT) {
         add_item(l, kind, &r->hash, name, r->kind == REASON_TAG ? name : id,
-                 "");
+                 is_file_or_folder(kind) && r->has_file_name &&
+                         strcmp(name, r->name) == 0
+                     ? name
+                     : "");
         return;
     }
     node_id_hex(&r->doc, id);
@@ -105,7 +115,7 @@ static void list_versions(enum err unused, void *arg)
     if (l->holds->is_closed)
         l->err = ERR_CLOSED;
     for (size_t it = 0;
-         l->err == ERR_OK &&
+         l->err == ERR_OK && l->with_versions &&
          (im = catalogue_next(cfg->survey->catalogue, &it)) != NULL;) {
         if (!hash_equal(&im->hash, &l->hash) || strcmp(im->name, l->image) < 0)
             continue;
@@ -126,6 +136,20 @@ static void list_versions(enum err unused, void *arg)
     json_decref(l->histories);
     free(l->at);
     free(l);
+}
+
+/* `firn rm HASH` without a name deletes the content itself. It is not offered while that would end
+ * another hold without a refusal. */
+static void withhold_unsafe_commands(struct hold_listing *l)
+{
+    for (struct hold_item *x = l->at; x < l->at + l->len; x++) {
+        if (!is_file_or_folder(x->kind) || *x->arguments[1] != '\0')
+            continue;
+        for (const struct hold_item *y = l->at; y < l->at + l->len; y++)
+            if (y != x && hash_equal(&y->hash, &x->hash) &&
+                (is_file_or_folder(y->kind) || hold_is_for_vm(y->kind)))
+                *x->arguments[0] = '\0';
+    }
 }
 
 /* The later kinds can prevent the release of the earlier ones. */
@@ -156,14 +180,15 @@ static void on_reasons(enum err e, const struct store_reason *at, size_t len,
         if (l->len > 1 && l->at[0].kind == HOLD_CACHE &&
             hash_equal(&l->at[0].hash, &l->hash))
             l->at[0] = l->at[--l->len];
+        withhold_unsafe_commands(l);
         qsort(l->at, l->len, sizeof *l->at, compare_items);
     }
     l->histories = json_object();
     list_versions(ERR_OK, l);
 }
 
-void holds_list(struct holds *h, const struct hash *hash, holds_list_fn *done,
-                void *arg)
+void holds_list(struct holds *h, const struct hash *hash, bool with_versions,
+                holds_list_fn *done, void *arg)
 {
     struct hold_listing *l = malloc(sizeof *l);
 
@@ -171,8 +196,11 @@ void holds_list(struct holds *h, const struct hash *hash, holds_list_fn *done,
         done(ERR_NOMEM, NULL, 0, arg);
         return;
     }
-    *l = (struct hold_listing){
-        .holds = h, .hash = *hash, .done = done, .arg = arg};
+    *l = (struct hold_listing){.holds = h,
+                               .hash = *hash,
+                               .with_versions = with_versions,
+                               .done = done,
+                               .arg = arg};
     store_find_reasons(h->cfg.node->store, hash, on_reasons, l);
 }
 

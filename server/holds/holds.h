@@ -84,10 +84,10 @@ struct hold_item {
     bool is_superseded; /* a value of a document that only a prune releases */
 };
 
-/* List the stored and computed holds on a blob and its versions,
+/* List the stored and computed holds on a blob, and `with_versions` those on its versions,
  * in an order in which they can be released. `at` is borrowed for the call, which may occur inside holds_list().
  * ERR_NOT_FOUND: the node has nothing of the blob. Other errors are those of the store. */
 typedef void holds_list_fn(enum err e, const struct hold_item *at, size_t len,
                            void *arg);
-void holds_list(struct holds *h, const struct hash *hash, holds_list_fn *done,
-                void *arg);
+void holds_list(struct holds *h, const struct hash *hash, bool with_versions,
+                holds_list_fn *done, void *arg);

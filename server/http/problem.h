@@ -287,8 +287,7 @@
       "The path does not support this method",                                 \
       "The Allow header lists the supported methods.")                         \
     X(BLOB_TAGGED, "blob_tagged", 409, false, "The file is still in use",      \
-      "Remove the tags, collections and document entries that refer to the "   \
-      "blob, or repeat the request with ?force=true.")                         \
+      "GET /api/v1/files/{hash}/holds lists what needs the blob.")             \
     X(BLOB_PARTIAL, "blob_partial", 409, true,                                 \
       "The file is incomplete on this node",                                   \
       "Request a byte range that the blob's status lists as present, or "      \

@@ -43,6 +43,10 @@ void files_format_count(uint64_t items, uint64_t folders,
 ERR_RESULT enum err folder_list(struct cli *c, const char *word,
                                 struct errmsg *em);
 
+/* ---- remove.c ---- */
+
+cmd_fn cmd_rm;
+
 /* ---- why.c ---- */
 
 /* `firn ls --why`. `word` names a file, a folder or a version of an image. */

@@ -79,6 +79,12 @@ struct hold_kind_row {
 };
 extern const struct hold_kind_row hold_kinds[HOLD_KIND_COUNT];
 
+/* Holds of these kinds do not prevent a deletion by hash, although a VM may need the content. */
+static inline bool hold_is_for_vm(enum hold_kind kind)
+{
+    return kind == HOLD_OVERLAY || kind == HOLD_USE || kind == HOLD_DOUBT;
+}
+
 /* The last part of a rollout's tag. */
 enum hold_slot { SLOT_CURRENT, SLOT_PREVIOUS, SLOT_PRELOAD, HOLD_SLOTS };
 

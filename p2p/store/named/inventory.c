@@ -38,7 +38,8 @@
     "(SELECT count(*)" FILES "), "                                             \
     "b.state = 0 OR EXISTS (SELECT 1" FILES "AND ifnull(k.state, 0) = 0), "    \
     IS_NOTED("b.hash") " OR EXISTS (SELECT 1" FILES "AND k.state = 0 AND "     \
-    IS_NOTED("k.hash") "), b.state > 0 "
+    IS_NOTED("k.hash") "), b.state > 0, "                                      \
+    "EXISTS (SELECT 1 FROM names WHERE hash = b.hash) "
 
 static const char blobs_sql[] =
     BLOB_COLUMNS "FROM blobs b INDEXED BY blobs_listed" NAMED_JOIN
@@ -178,6 +179,7 @@ static enum err read_blob(struct reasons_op *op, sqlite3_stmt *st)
     enum row_owner owner = (enum row_owner)sqlite3_column_int(st, 1);
     bool is_noted = sqlite3_column_int(st, 7) != 0, has_name = false;
     struct store_reason r = {.is_sequence = sqlite3_column_int(st, 2) != 0,
+                             .has_file_name = sqlite3_column_int(st, 9) != 0,
                              .bytes = db_column_u64(st, 4),
                              .children = db_column_u64(st, 5),
                              .is_damaged = sqlite3_column_int(st, 6) != 0};

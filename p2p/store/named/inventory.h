@@ -35,6 +35,8 @@ struct store_reason {
     uint64_t children; /* distinct files of a collection */
     bool is_sequence;
     bool
+        has_file_name; /* else the `name` of REASON_KEPT is only a description */
+    bool
         is_superseded; /* of a value (superseded.h); set only in the reasons of one blob */
     bool
         is_damaged; /* the blob or one of its files was complete, and no longer is */

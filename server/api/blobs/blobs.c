@@ -1,4 +1,4 @@
-/* Lists, state, deletion, verification and tickets of blobs.
+/* Lists, state, verification and tickets of blobs.
  * Their bytes go through blob_get.c and upload.c. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,8 +10,6 @@
 #include "base/text.h"
 #include "crypto/ticket.h"
 #include "crypto/tree.h"
-#include "images/copies.h"
-#include "images/lifecycle/hold_kinds.h"
 #include "peers/core.h"
 #include "peers/peers.h"
 #include "server/api/auth/login.h"
@@ -19,8 +17,6 @@
 #include "server/api/blobs/collection_open.h"
 #include "server/api/routes.h"
 #include "server/api/share.h"
-#include "server/configurations/replicas.h"
-#include "server/holds/holds.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -162,18 +158,6 @@ struct blob_verify_job {
     struct hash hash;
     /* ---- */
     struct store_verified result;
-};
-
-struct blob_delete_job {
-    struct http_job job;
-    struct hash hash;
-    bool force;
-    char only_name[STORE_NAME_MAX + 1]; /* "": the blob with all its names */
-    /* ---- */
-    char image[COPIES_REF_SIZE];         /* that needs it; "": none */
-    char configuration[IMAGE_NAME_SIZE]; /* likewise */
-    const char *hold; /* the kind of a computed hold that blocks, or NULL */
-    char name[STORE_NAME_MAX + 1];
 };
 
 struct blob_ticket_job {
@@ -335,134 +319,6 @@ static void verify_run(void *arg)
 
     store_verify_until(verify->job.node->store, &verify->hash,
                        job_watch_client(&verify->job), verify_done, verify);
-}
-
-static void on_force_deleted(enum err e, const char *last_of, void *arg)
-{
-    struct blob_delete_job *del = arg;
-
-    if (job_is_open(&del->job))
-        snprintf(del->image, sizeof del->image, "%s", last_of);
-    job_finish(&del->job, e);
-}
-
-/* An error of the catalogue, as on a full disk, must not prevent a deletion. */
-static void delete_unless_last(enum err e, void *arg)
-{
-    struct blob_delete_job *del = arg;
-
-    if (e == ERR_CLOSED || !job_is_open(&del->job))
-        job_finish(&del->job, ERR_CLOSED);
-    else
-        copies_delete_blob(del->job.daemon->copies, &del->hash,
-                           on_force_deleted, del);
-}
-
-/* Force deletes the tags of a blob, including those that belong to images and configurations. */
-static void delete_if_allowed(enum err e, const struct store_item *items,
-                              size_t len, bool more, void *arg)
-{
-    struct blob_delete_job *del = arg;
-
-    for (size_t i = 0; e == ERR_OK && i < items->tags_len; i++) {
-        enum hold_kind kind = hold_parse_tag(items->tags[i], NULL);
-
-        if (hold_kinds[kind].is_reserved &&
-            !job_may(&del->job, ACL_WRITE,
-                     kind == HOLD_CONFIGURATION ? ACL_CLUSTER : ACL_IMAGE))
-            e = ERR_ACCESS;
-    }
-    if (e == ERR_OK)
-        catalogue_sync(del->job.daemon->images, delete_unless_last, del);
-    else
-        job_finish(&del->job, e);
-}
-
-static void on_deleted(enum err e, void *arg)
-{
-    struct blob_delete_job *del = arg;
-
-    if (e == ERR_CONFLICT && job_is_open(&del->job))
-        copies_find_replica(del->job.daemon->copies, &del->hash, del->image);
-    job_finish(&del->job, e);
-}
-
-static void on_name_deleted(enum err e, void *arg)
-{
-    struct blob_delete_job *del = arg;
-
-    if (e == ERR_EXISTS && del->force && job_is_open(&del->job))
-        store_stat(del->job.node->store, &del->hash, delete_if_allowed, del);
-    else
-        on_deleted(e, del);
-}
-
-static void note_hold(const struct hold_query *q, const char *name,
-                      const char *argument)
-{
-    struct blob_delete_job *del = q->arg;
-
-    if (hold_kinds[q->kind].blocks & BLOCKS_RM)
-        del->hold = hold_kinds[q->kind].text;
-}
-
-/* The audit log needs the name, which is deleted with the blob. */
-static void delete_row(enum err e, const struct store_item *items, size_t len,
-                       bool more, void *arg)
-{
-    struct blob_delete_job *del = arg;
-
-    if (e == ERR_OK && items->names_len > 0 && job_is_open(&del->job))
-        snprintf(del->name, sizeof del->name, "%.*s", (int)items->names[0].len,
-                 (const char *)items->names[0].ptr);
-    if (del->force && del->only_name[0] == '\0')
-        delete_if_allowed(e, items, len, more, del);
-    else if (e == ERR_OK && !del->force && job_is_open(&del->job) &&
-             del->job.daemon->holds != NULL &&
-             holds_query(del->job.daemon->holds,
-                         &(struct hold_query){.hash = &del->hash,
-                                              .found = note_hold,
-                                              .arg = del}) &
-                 BLOCKS_RM)
-        on_deleted(ERR_CONFLICT, del);
-    else if (e != ERR_OK && e != ERR_NOT_FOUND)
-        job_finish(&del->job, e);
-    else if (del->only_name[0] != '\0')
-        store_delete_name(del->job.node->store, &del->hash, del->only_name,
-                          del->force, on_name_deleted, del);
-    else
-        store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
-}
-
-/* Not even force deletes a single file of a revision, because the node would still report its
- * replica. The deletion of the whole collection removes the tag, which the node notices. */
-static void delete_unless_published(enum err e, const struct store_tag *tags,
-                                    size_t len, bool more, void *arg)
-{
-    struct blob_delete_job *del = arg;
-    struct hold_subject s;
-
-    if (!job_is_open(&del->job))
-        e = ERR_CLOSED;
-    for (size_t i = 0; e == ERR_OK && i < len; i++)
-        if (!(del->force && hash_equal(&tags[i].hash, &del->hash)) &&
-            hold_parse_tag(tags[i].name, &s) == HOLD_CONFIGURATION) {
-            memcpy(del->configuration, s.name, sizeof s.name);
-            e = ERR_CONFLICT;
-        }
-    if (e == ERR_OK)
-        store_stat(del->job.node->store, &del->hash, delete_row, del);
-    else
-        job_finish(&del->job, e);
-}
-
-static void delete_run(void *arg)
-{
-    struct blob_delete_job *del = arg;
-
-    store_tag_list_needing(del->job.node->store,
-                           hold_kinds[HOLD_CONFIGURATION].prefix, &del->hash,
-                           CONFIG_HISTORY, delete_unless_published, del);
 }
 
 /* The row of a collection does not have the size of its files. */
@@ -659,54 +515,6 @@ void handle_blob_verify(struct call *c)
         return;
     verify->job.timeout_ms = 0;
     call_run(c, SUBJECT_BLOB, verify_answered);
-}
-
-static void delete_answered(struct call *c)
-{
-    const struct blob_delete_job *del = c->job;
-
-    call_name_object(c, del->only_name[0] != '\0' ? del->only_name : del->name);
-    if (del->job.err == ERR_OK)
-        reply_no_content(c);
-    else if (del->configuration[0] != '\0')
-        reply_problem(c, PROBLEM_CONFIG_IN_USE,
-                      "This node keeps the file for the configuration %s.",
-                      del->configuration);
-    else if (del->image[0] != '\0' && del->force)
-        reply_problem(c, PROBLEM_LAST_REPLICA,
-                      "This file is the image %s, and no other node has "
-                      "confirmed that it keeps a replica.",
-                      del->image);
-    else if (del->image[0] != '\0')
-        reply_problem(
-            c, PROBLEM_BLOB_TAGGED,
-            "This file is a replica of the image %s. Deleting it must be "
-            "forced, and is possible only if another node has a replica.",
-            del->image);
-    else if (del->hold != NULL)
-        reply_problem(c, PROBLEM_BLOB_TAGGED,
-                      "The file is still in use: it has the hold \"%s\", which "
-                      "`firn ls --why` explains.",
-                      del->hold);
-    else
-        reply_err(c, del->job.err, SUBJECT_BLOB, &del->job.em);
-}
-
-void handle_blob_delete(struct call *c)
-{
-    struct blob_delete_job *del = call_job(c, sizeof *del, delete_run, NULL);
-
-    if (del == NULL || !read_hash(c, c->args[0], &del->hash) ||
-        !read_flag(c, "force", &del->force) ||
-        !read_text_param(c, "name", del->only_name, sizeof del->only_name))
-        return;
-    if (uri_param(&c->uri, "name") != NULL && del->only_name[0] == '\0') {
-        reply_invalid(c, "?name", "the value must be a file name of the blob");
-        return;
-    }
-    if (del->force && del->job.timeout_ms != 0)
-        del->job.timeout_ms += COPIES_CONFIRM_MS;
-    call_run_any(c, delete_answered);
 }
 
 static void ticket_answered(struct call *c)

@@ -33,6 +33,13 @@ bool caller_may_see_hold(const struct caller *who, enum hold_kind kind,
     return caller_may_name(who, scopes[kind], head);
 }
 
+bool caller_may_see_item(const struct caller *who, const struct hold_item *item)
+{
+    return caller_may_see_hold(
+        who, item->kind,
+        item->kind == HOLD_OVERLAY && !item->is_on_version ? "" : item->name);
+}
+
 static void on_listed(enum err e, const struct hold_item *at, size_t len,
                       void *arg)
 {
@@ -55,7 +62,7 @@ static void run_list(void *arg)
     struct holds_job *j = arg;
 
     if (j->job.daemon->holds != NULL)
-        holds_list(j->job.daemon->holds, &j->hash, on_listed, j);
+        holds_list(j->job.daemon->holds, &j->hash, true, on_listed, j);
     else
         job_finish(&j->job, ERR_CLOSED);
 }
@@ -74,6 +81,11 @@ static json_t *json_command(const struct hold_item *item)
         return json_string("firn prune --superseded");
     if (command == NULL || *first == '\0')
         return json_null();
+    if ((item->kind == HOLD_FILE || item->kind == HOLD_FOLDER) &&
+        *second != '\0')
+        return json_sprintf("%s %s --name%c%s", command, first,
+                            *second == '-' ? '=' : ' ',
+                            shell_word(second).text);
     return json_sprintf("%s%s %s%s%s", command,
                         *first == '-' || *second == '-' ? " --" : "",
                         shell_word(first).text, *second != '\0' ? " " : "",
@@ -82,9 +94,7 @@ static json_t *json_command(const struct hold_item *item)
 
 static json_t *json_hold(const struct call *c, const struct hold_item *item)
 {
-    bool is_visible = caller_may_see_hold(
-        &c->caller, item->kind,
-        item->kind == HOLD_OVERLAY && !item->is_on_version ? "" : item->name);
+    bool is_visible = caller_may_see_item(&c->caller, item);
 
     return json_pack(
         "{s:s, s:s?, s:o, s:o}", "kind", hold_kinds[item->kind].text, "name",

@@ -80,7 +80,7 @@ test('an error names the command and its argument; an internal error names the r
     const rm = await fake.cli(['rm', hash]);
     assert.equal(rm.code, code.failed);
     assert.equal(rm.err, `firn: rm ${hash}: The tag base keeps it.\n` +
-      '      `firn rm --force` removes the file together with its tags.\n');
+      '      `firn ls --why` lists what needs the file.\n');
     await fake.fails(['ls'], code.failed, /A check failed\.\n[^]*under request abcdef-1\./);
   });
 

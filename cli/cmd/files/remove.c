@@ -1,0 +1,195 @@
+/* firn rm. The node decides whether the content is deleted, and this command reports what remains. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/shell.h"
+#include "cli/client/legacy.h"
+#include "cli/client/resolve.h"
+#include "cli/cmd/files/files.h"
+#include "cli/util/table.h"
+
+#define NAME_SIZE 256 /* bytes of a file name */
+
+/* The search for the folder that contains a file. */
+struct folder_search {
+    struct cli *c;
+    const char *hash;
+    unsigned budget; /* entries left to read, so that an error stays quick */
+    char folder[256];
+};
+
+/* Returns ERR_EXISTS to end the walk at the file. */
+static enum err match_entry(const json_t *entry, void *arg)
+{
+    struct folder_search *s = arg;
+
+    if (strcmp(api_str(entry, "hash"), s->hash) == 0)
+        return ERR_EXISTS;
+    return --s->budget > 0 ? ERR_OK : ERR_LIMIT;
+}
+
+static enum err search_folder(const json_t *folder, void *arg)
+{
+    const char *name =
+        json_string_value(json_array_get(json_object_get(folder, "names"), 0));
+    struct folder_search *s = arg;
+    enum err e;
+
+    term_clean(name != NULL ? name : api_str(folder, "hash"), s->folder,
+               sizeof s->folder);
+    e = pages_walk_collection(s->c, api_str(folder, "hash"), match_entry, s,
+                              NULL);
+    return e == ERR_CONFLICT ? ERR_OK : e; /* skip an incomplete folder */
+}
+
+/* The error says that a file is in use, but not which folder uses it. The node reports no folder for
+ * a file that is listed by itself, and 0.2.0 never does. The folders are then searched. */
+static void explain_in_use(struct cli *c, const char *hash, struct errmsg *em)
+{
+    struct thing t = {
+        .method = "GET", .prefix = "/api/v1/files/", .name = hash};
+    struct folder_search s = {.c = c, .hash = hash, .budget = 20000};
+    json_auto_t *file = NULL;
+    const json_t *folder;
+
+    (void)!thing_call(c, &t, NULL, &file, NULL);
+    folder = json_object_get(file, "part_of");
+    if (json_is_object(folder))
+        term_clean(
+            api_str(folder, *api_str(folder, "name") != '\0' ? "name" : "hash"),
+            s.folder, sizeof s.folder);
+    if (json_is_object(folder) ||
+        pages_walk_all(c, "/api/v1/collections", search_folder, &s, NULL) ==
+            ERR_EXISTS)
+        err_set(em, "The %s is part of \"%s\". Remove that instead.",
+                strcmp(api_str(file, "kind"), "folder") == 0 ? "folder"
+                                                             : "file",
+                s.folder);
+}
+
+/* `name` is NULL to delete the blob with all its names. */
+static enum err request_removal(struct cli *c, const struct opts *o,
+                                const char *hash, const char *name,
+                                struct errmsg *em)
+{
+    path_auto_t p = {0};
+
+    path_start(&p, "/api/v1/blobs/");
+    path_segment(&p, hash);
+    path_query(&p, "force", opts_has(o, "force") ? "true" : NULL);
+    path_query(&p, "name", name);
+    return api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
+}
+
+/* `name` is as for request_removal(). */
+static enum err remove_match(struct cli *c, const struct opts *o,
+                             const struct resolved *match, const char *name,
+                             struct errmsg *em)
+{
+    enum err e = request_removal(c, o, match->hash, name, em);
+
+    if (name == NULL || opts_has(o, "name") || !legacy_lacks_parameter(e, em))
+        return e;
+    if (!match->has_many_names)
+        return request_removal(c, o, match->hash, NULL, em);
+    err_set(em,
+            "The same content has other names, and this node is too old to "
+            "remove only one. `firn rm %.12s` removes all of them.",
+            match->hash);
+    return ERR_CONFLICT;
+}
+
+/* The caller releases the result. It is NULL if the node lacks the blob, or if the request fails. */
+static json_t *fetch_status(struct cli *c, const char *hash)
+{
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/blobs/",
+                      .name = hash,
+                      .suffix = "/status"};
+    json_t *status = NULL;
+
+    (void)!thing_call(c, &t, NULL, &status, NULL);
+    return status;
+}
+
+static size_t count_names(const json_t *status)
+{
+    return json_array_size(json_object_get(status, "names"));
+}
+
+static void note_names(const struct cli *c, const json_t *status)
+{
+    for (size_t i = 0; i < count_names(status); i++) {
+        const char *name = json_string_value(
+            json_array_get(json_object_get(status, "names"), i));
+        char clean[NAME_SIZE];
+
+        term_clean(name != NULL ? name : "", clean, sizeof clean);
+        cli_note(c, "  %s", clean);
+    }
+}
+
+static void note_remainder(struct cli *c, const char *hash, const char *name,
+                           const json_t *status)
+{
+    char clean[NAME_SIZE];
+
+    term_clean(name, clean, sizeof clean);
+    if (count_names(status) > 0)
+        cli_note(c,
+                 "Removed only the name %s. The content stays on the node as:",
+                 clean);
+    else
+        cli_note(c,
+                 "Removed only the name %s. The content is still needed; see "
+                 "`firn ls --why %.10s`.",
+                 clean, hash);
+    note_names(c, status);
+}
+
+static enum err remove_one(struct cli *c, const struct opts *o,
+                           const struct resolved *match, struct errmsg *em)
+{
+    const char *name = opts_has(o, "name")   ? opts_value(o, "name")
+                       : match->is_file_name ? match->name
+                                             : NULL;
+    json_auto_t *before =
+        match->has_many_names ? fetch_status(c, match->hash) : NULL;
+    json_auto_t *after = NULL;
+    enum err e = remove_match(c, o, match, name, em);
+
+    if (strcmp(c->problem, "blob_tagged") == 0)
+        explain_in_use(c, match->hash, em);
+    else if (e == ERR_NOT_FOUND && opts_has(o, "name"))
+        err_set(em,
+                "The node does not have this content under the name \"%s\". "
+                "`firn ls --why %.10s` lists its names.",
+                name, match->hash);
+    if (e != ERR_OK)
+        return e;
+    if (name != NULL && (after = fetch_status(c, match->hash)) != NULL) {
+        note_remainder(c, match->hash, name, after);
+    } else if (count_names(before) > 1 &&
+               (name == NULL || strcmp(c->problem, "blob_not_found") == 0)) {
+        cli_note(c, "Removed the content with all its names:");
+        note_names(c, before);
+    }
+    return ERR_OK;
+}
+
+/* The hash alone would also remove the other names of the chosen version. */
+static enum err resolve_argument(struct cli *c, const char *word,
+                                 struct resolved *out, struct errmsg *em)
+{
+    enum err e = resolve_hash(c, word, out, em);
+
+    if (e == ERR_INVALID && out->is_file_name)
+        err_append(em, ": `firn rm HASH --name%c%s`",
+                   *out->name == '-' ? '=' : ' ', shell_word(out->name).text);
+    return e;
+}
+
+enum err cmd_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    return resolve_each_with(c, o, 0, "rm", resolve_argument, remove_one);
+}

@@ -1,0 +1,276 @@
+/* DELETE /blobs/{hash}: the removal of a blob or of one of its names, and the reasons for a refusal. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "images/copies.h"
+#include "server/api/auth/login.h"
+#include "server/api/blobs/blobs.h"
+#include "server/api/files/holds.h"
+#include "server/api/routes.h"
+#include "server/configurations/replicas.h"
+#include "server/holds/holds.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "store/versions.h"
+
+/* Bytes of a hold's name in a refusal. Released clients truncate a long message. */
+#define SHOWN_NAME_SIZE 80
+
+struct blob_delete_job {
+    struct http_job job;
+    struct hash hash;
+    bool force;
+    char only_name[STORE_NAME_MAX + 1]; /* "": the blob with all its names */
+    /* ---- */
+    char image[COPIES_REF_SIZE];         /* that needs it; "": none */
+    char configuration[IMAGE_NAME_SIZE]; /* likewise */
+    bool is_stored, has_many_names;
+    bool has_obstacle;
+    struct hold_item obstacle; /* a user's tag only if there is no other one */
+    char name[STORE_NAME_MAX + 1];
+};
+
+/* ---- on the loop ----------------------------------------------------------*/
+
+static void on_force_deleted(enum err e, const char *last_of, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (job_is_open(&del->job))
+        snprintf(del->image, sizeof del->image, "%s", last_of);
+    job_finish(&del->job, e);
+}
+
+/* An error of the catalogue, as on a full disk, must not prevent a deletion. */
+static void delete_unless_last(enum err e, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (e == ERR_CLOSED || !job_is_open(&del->job))
+        job_finish(&del->job, ERR_CLOSED);
+    else
+        copies_delete_blob(del->job.daemon->copies, &del->hash,
+                           on_force_deleted, del);
+}
+
+/* Force deletes the tags of a blob, including those that belong to images and configurations. */
+static void delete_if_allowed(enum err e, const struct store_item *items,
+                              size_t len, bool more, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    for (size_t i = 0; e == ERR_OK && i < items->tags_len; i++) {
+        enum hold_kind kind = hold_parse_tag(items->tags[i], NULL);
+
+        if (hold_kinds[kind].is_reserved &&
+            !job_may(&del->job, ACL_WRITE,
+                     kind == HOLD_CONFIGURATION ? ACL_CLUSTER : ACL_IMAGE))
+            e = ERR_ACCESS;
+    }
+    if (e == ERR_OK)
+        catalogue_sync(del->job.daemon->images, delete_unless_last, del);
+    else
+        job_finish(&del->job, e);
+}
+
+static bool is_own_tag(const struct blob_delete_job *del,
+                       const struct hold_item *item)
+{
+    return item->kind == HOLD_TAG && hash_equal(&item->hash, &del->hash);
+}
+
+/* Does the hold block this request, or would it lose its content if the request were forced? */
+static bool is_obstacle(const struct blob_delete_job *del,
+                        const struct hold_item *item)
+{
+    return !hash_equal(&item->hash, &del->hash) ||
+           hold_kinds[item->kind].blocks & BLOCKS_RM ||
+           (del->only_name[0] == '\0' && hold_is_for_vm(item->kind));
+}
+
+/* The request is refused even if the holds cannot be listed. */
+static void choose_obstacle(enum err e, const struct hold_item *at, size_t len,
+                            void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    for (size_t i = 0; e == ERR_OK && job_is_open(&del->job) && i < len; i++)
+        if (is_obstacle(del, &at[i]) &&
+            (!del->has_obstacle || is_own_tag(del, &del->obstacle))) {
+            del->obstacle = at[i];
+            del->has_obstacle = true;
+        }
+    job_finish(&del->job, ERR_CONFLICT);
+}
+
+static void on_deleted(enum err e, void *arg)
+{
+    struct blob_delete_job *del = arg;
+    const struct daemon *d = del->job.daemon;
+
+    if (e == ERR_CONFLICT && job_is_open(&del->job) &&
+        !copies_find_replica(d->copies, &del->hash, del->image) &&
+        d->holds != NULL)
+        holds_list(d->holds, &del->hash, false, choose_obstacle, del);
+    else
+        job_finish(&del->job, e);
+}
+
+static void on_name_deleted(enum err e, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (e == ERR_EXISTS && del->force && job_is_open(&del->job))
+        store_stat(del->job.node->store, &del->hash, delete_if_allowed, del);
+    else
+        on_deleted(e, del);
+}
+
+/* The audit log needs the name, which is deleted with the blob. */
+static void delete_row(enum err e, const struct store_item *items, size_t len,
+                       bool more, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (e == ERR_OK && items->names_len > 0 && job_is_open(&del->job))
+        snprintf(del->name, sizeof del->name, "%.*s", (int)items->names[0].len,
+                 (const char *)items->names[0].ptr);
+    if (e == ERR_OK && job_is_open(&del->job)) {
+        del->is_stored = true;
+        del->has_many_names = items->names_len > 1;
+    }
+    if (del->force && del->only_name[0] == '\0')
+        delete_if_allowed(e, items, len, more, del);
+    else if (e == ERR_OK && !del->force && job_is_open(&del->job) &&
+             del->job.daemon->holds != NULL &&
+             holds_query(del->job.daemon->holds,
+                         &(struct hold_query){.hash = &del->hash}) &
+                 BLOCKS_RM)
+        on_deleted(ERR_CONFLICT, del);
+    else if (e != ERR_OK && e != ERR_NOT_FOUND)
+        job_finish(&del->job, e);
+    else if (del->only_name[0] != '\0')
+        store_delete_name(del->job.node->store, &del->hash, del->only_name,
+                          del->force, on_name_deleted, del);
+    else
+        store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
+}
+
+/* Not even force deletes a single file of a revision, because the node would still report its
+ * replica. The deletion of the whole collection removes the tag, which the node notices. */
+static void delete_unless_published(enum err e, const struct store_tag *tags,
+                                    size_t len, bool more, void *arg)
+{
+    struct blob_delete_job *del = arg;
+    struct hold_subject s;
+
+    if (!job_is_open(&del->job))
+        e = ERR_CLOSED;
+    for (size_t i = 0; e == ERR_OK && i < len; i++)
+        if (!(del->force && hash_equal(&tags[i].hash, &del->hash)) &&
+            hold_parse_tag(tags[i].name, &s) == HOLD_CONFIGURATION) {
+            memcpy(del->configuration, s.name, sizeof s.name);
+            e = ERR_CONFLICT;
+        }
+    if (e == ERR_OK)
+        store_stat(del->job.node->store, &del->hash, delete_row, del);
+    else
+        job_finish(&del->job, e);
+}
+
+static void delete_run(void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    store_tag_list_needing(del->job.node->store,
+                           hold_kinds[HOLD_CONFIGURATION].prefix, &del->hash,
+                           CONFIG_HISTORY, delete_unless_published, del);
+}
+
+/* ---- http -----------------------------------------------------------------*/
+
+static const char *describe_force(const struct blob_delete_job *del)
+{
+    if (!del->has_many_names)
+        return "the file together with its tags";
+    return del->only_name[0] != '\0'
+               ? "only this name, and keeps the tags"
+               : "the file together with its tags and all its names";
+}
+
+/* Force is advised only where it ends nothing but the user's tags. */
+static void reply_obstacle(struct call *c, const struct blob_delete_job *del)
+{
+    const struct hold_item *item = &del->obstacle;
+    bool is_part = !hash_equal(&item->hash, &del->hash);
+    char name[SHOWN_NAME_SIZE] = "", id[HASH_TEXT_SIZE];
+
+    if (caller_may_see_item(&c->caller, item))
+        utf8_copy_text(name, sizeof name, item->name, strlen(item->name));
+    hash_format_short(&del->hash, id);
+    if (is_own_tag(del, item))
+        reply_problem_with(
+            c, PROBLEM_BLOB_TAGGED,
+            json_pack(
+                "{s:s}", "hint",
+                "Remove the tags, or repeat the request with ?force=true."),
+            "The file is still in use: it has a tag%s%s. `firn rm --force` "
+            "removes %s.",
+            *name != '\0' ? ", " : "", name, describe_force(del));
+    else
+        reply_problem(c, PROBLEM_BLOB_TAGGED,
+                      "The file is still in use: %s has the hold \"%s\"%s%s. "
+                      "`firn ls --why %s` lists all holds.",
+                      is_part ? "a folder that contains it" : "it",
+                      hold_kinds[item->kind].text, *name != '\0' ? " for " : "",
+                      name, id);
+}
+
+static void delete_answered(struct call *c)
+{
+    const struct blob_delete_job *del = c->job;
+
+    call_name_object(c, del->only_name[0] != '\0' ? del->only_name : del->name);
+    if (del->job.err == ERR_OK)
+        reply_no_content(c);
+    else if (del->configuration[0] != '\0')
+        reply_problem(c, PROBLEM_CONFIG_IN_USE,
+                      "This node keeps the file for the configuration %s.",
+                      del->configuration);
+    else if (del->image[0] != '\0' && del->force)
+        reply_problem(c, PROBLEM_LAST_REPLICA,
+                      "This file is the image %s, and no other node has "
+                      "confirmed that it keeps a replica.",
+                      del->image);
+    else if (del->image[0] != '\0')
+        reply_problem(c, PROBLEM_BLOB_TAGGED,
+                      "This file is a replica of the image %s. `firn ls --why` "
+                      "lists all holds.",
+                      del->image);
+    else if (del->job.err == ERR_CONFLICT && del->has_obstacle)
+        reply_obstacle(c, del);
+    else if (del->job.err == ERR_NOT_FOUND && del->is_stored &&
+             del->only_name[0] != '\0')
+        reply_problem(c, PROBLEM_BLOB_NOT_FOUND,
+                      "The content is on this node, but not under that name.");
+    else
+        reply_err(c, del->job.err, SUBJECT_BLOB, &del->job.em);
+}
+
+void handle_blob_delete(struct call *c)
+{
+    struct blob_delete_job *del = call_job(c, sizeof *del, delete_run, NULL);
+
+    if (del == NULL || !read_hash(c, c->args[0], &del->hash) ||
+        !read_flag(c, "force", &del->force) ||
+        !read_text_param(c, "name", del->only_name, sizeof del->only_name))
+        return;
+    if (uri_param(&c->uri, "name") != NULL && del->only_name[0] == '\0') {
+        reply_invalid(c, "?name", "the value must be a file name of the blob");
+        return;
+    }
+    if (del->force && del->job.timeout_ms != 0)
+        del->job.timeout_ms += COPIES_CONFIRM_MS;
+    call_run_any(c, delete_answered);
+}
