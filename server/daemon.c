@@ -178,6 +178,11 @@ static void publish_task_error(struct daemon *d, const struct diag_error *e)
                                                     .text = e->text});
 }
 
+static enum store_hold find_hold(const struct hash *h, void *arg)
+{
+    return holds_find_strongest(((struct daemon *)arg)->holds, h);
+}
+
 enum err daemon_new(const struct config *config, struct daemon **out,
                     struct errmsg *em)
 {
@@ -190,6 +195,8 @@ enum err daemon_new(const struct config *config, struct daemon **out,
     list_init(&d->downloads);
     snprintf(d->boot, sizeof d->boot, "%06x", (unsigned)rng_below(1u << 24));
     e = node_open(config, &d->node, em);
+    if (e == ERR_OK)
+        store_set_holds(d->node->store, find_hold, d);
     atomic_init(&d->last_tick_ms, clock_mono_ms());
     if (e == ERR_OK)
         e = own_log_open(d->node->data_dir, config->log_max_bytes, &d->log);
@@ -830,10 +837,6 @@ void daemon_close(struct daemon *d)
 
 static void close_images(struct daemon *d)
 {
-    if (d->holds != NULL) { /* eviction queries the modules below */
-        store_protect(d->node->store, NULL, NULL);
-        store_spare(d->node->store, NULL, NULL);
-    }
     leases_free(d->leases);
     d->leases = NULL; /* the catalogue may still report changes */
     overlays_free(d->overlays);

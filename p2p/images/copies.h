@@ -174,14 +174,17 @@ bool copies_find_replica(const struct copies *k, const struct hash *hash,
 
 /* Delete a blob with its tags, as store_delete() does, unless it is the last replica of a
  * version. Other nodes have COPIES_CONFIRM_MS to confirm that they have a replica. `done` may
- * run inside the call.
+ * run inside the call. Unless `naming` is NULL, store_delete_name() replaces the deletion, and
+ * borrows it.
  *   ERR_CONFLICT  no node has confirmed a replica of the version `last_of`
  *   ERR_BUSY      the node is still starting
  * `last_of` has the form "NAME:VERSION" and is valid only during the callback. It is "" unless
  * the result is ERR_CONFLICT. */
 #define COPIES_CONFIRM_MS 3000
+struct name_removal;
 typedef void copies_deleted_fn(enum err e, const char *last_of, void *arg);
 void copies_delete_blob(struct copies *k, const struct hash *hash,
+                        const struct name_removal *naming,
                         copies_deleted_fn *done, void *arg);
 
 /* For copies_config.find_tag(): `node` has responded that it has the blob `found` under the tag. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "images/copies_int.h"
+#include "store/remove.h"
 
 void own_release(struct own_copy *o)
 {
@@ -27,6 +28,7 @@ struct removal {
     struct list node;
     struct copies *copies;
     struct hash hash;
+    const struct name_removal *naming;
     size_t pending; /* versions whose query has not finished yet */
     enum err err;
     char last_of[COPIES_REF_SIZE];
@@ -142,7 +144,10 @@ static void on_removal_confirmed(bool is_confirmed, const char *ref, void *arg)
     }
     if (--r->pending > 0)
         return;
-    if (r->err == ERR_OK)
+    if (r->err == ERR_OK && r->naming != NULL)
+        store_delete_name(r->copies->cfg.store, &r->hash, r->naming,
+                          end_removal, r);
+    else if (r->err == ERR_OK)
         store_delete(r->copies->cfg.store, &r->hash, true, end_removal, r);
     else
         end_removal(r->err, r);
@@ -171,6 +176,7 @@ bool copies_find_replica(const struct copies *k, const struct hash *hash,
 }
 
 void copies_delete_blob(struct copies *k, const struct hash *hash,
+                        const struct name_removal *naming,
                         copies_deleted_fn *done, void *arg)
 {
     struct removal *r = k->own.is_loaded ? malloc(sizeof *r) : NULL;
@@ -182,8 +188,12 @@ void copies_delete_blob(struct copies *k, const struct hash *hash,
     }
     /* `pending` starts at 1 on behalf of this function, so that a callback cannot free the
      * removal during the `for` loop below. */
-    *r = (struct removal){
-        .copies = k, .hash = *hash, .pending = 1, .done = done, .arg = arg};
+    *r = (struct removal){.copies = k,
+                          .hash = *hash,
+                          .naming = naming,
+                          .pending = 1,
+                          .done = done,
+                          .arg = arg};
     list_push_back(&k->removals, &r->node);
     k->alive++;
     for (size_t it = 0; (o = next_replica(k, hash, &it)) != NULL;) {

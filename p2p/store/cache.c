@@ -9,6 +9,7 @@
  *     -> none left: who waits gets ERR_NO_SPACE */
 #include "store/cache.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -74,11 +75,11 @@ struct cache {
     struct cached_row lot[LOT];
     size_t lot_len, waiting;
     bool has_after;
-    struct cached_row after; /* the last that was looked at */
-    store_spare_fn *spare;
-    void *spare_arg;
+    struct cached_row after;        /* the last that was looked at */
     bool has_spared, evicts_spared; /* in this run */
     bool is_paused, waits_for_resumption;
+    struct list
+        deferred; /* struct job: removals that wait for the end of the pause */
 };
 
 /* ---- how much is left -------------------------------------------------------*/
@@ -509,35 +510,31 @@ static enum err write_uses(struct job *j, struct db *db)
 
 /* ---- deleting ---------------------------------------------------------------*/
 
-void store_protect(struct store *s, store_protect_fn *fn, void *arg)
-{
-    s->protect = fn;
-    s->protect_arg = arg;
-}
-
-bool cache_is_protected(const struct store *s, const struct hash *h)
-{
-    return s->protect != NULL && s->protect(h, s->protect_arg);
-}
-
-void store_spare(struct store *s, store_spare_fn *fn, void *arg)
-{
-    s->cache->spare = fn;
-    s->cache->spare_arg = arg;
-}
-
-static bool is_spared(const struct cache *c, const struct hash *h)
-{
-    return c->spare != NULL && c->spare(h, c->spare_arg);
-}
-
 static void next_step(struct cache *c);
+
+bool cache_defer_removal(struct job *j, job_fn *again)
+{
+    struct cache *c = j->store->cache;
+
+    assert(!j->has_gate);
+    if (c->is_paused) {
+        j->next = again;
+        list_push_back(&c->deferred, &j->node);
+    }
+    return c->is_paused;
+}
 
 void store_pause_eviction(struct store *s, bool is_paused)
 {
     struct cache *c = s->cache;
+    struct list *node;
 
     c->is_paused = is_paused;
+    while (!is_paused && (node = list_pop_front(&c->deferred)) != NULL) {
+        struct job *j = LIST_ENTRY(node, struct job, node);
+
+        job_later(j, j->next);
+    }
     if (is_paused || !c->waits_for_resumption)
         return;
     c->waits_for_resumption = false;
@@ -672,14 +669,17 @@ static void remove_lot(struct cache *c)
         c->after = *row;
         if (needs_files && !row->has_files && !row->has_children)
             continue;
-        if (!c->evicts_spared && is_spared(c, &row->hash)) {
+        if (!c->evicts_spared &&
+            remove_find_hold(s, &row->hash) == STORE_SPARED) {
             c->has_spared = true;
             continue;
         }
         missing -= (int64_t)row->bytes;
         c->waiting++;
         atomic_fetch_add(&c->evicting, row->bytes);
-        remove_unneeded(s, &row->hash, false, one_removed, row);
+        remove_unneeded(s, &row->hash,
+                        c->evicts_spared ? REMOVE_ALSO_SPARED : REMOVE_CACHED,
+                        one_removed, row);
         if (row->has_children)
             break;
     }
@@ -797,6 +797,7 @@ enum err cache_new(struct store *s)
     c->wake.open = on_wake;
     map_init(&c->used, HASH_SIZE, SIZE_MAX);
     list_init(&c->waiters);
+    list_init(&c->deferred);
     e = timer_new(s->loop, on_timer, c, &c->timer);
     if (e != ERR_OK)
         free(c);
@@ -1231,7 +1232,9 @@ static void prune_one(struct prune_op *op, struct pruned_row *row)
     if (row->value != NULL)
         remove_superseded(op->job.store, row->value, one_pruned, row);
     else
-        remove_unneeded(op->job.store, &row->hash, op->how.is_untagged,
+        remove_unneeded(op->job.store, &row->hash,
+                        op->how.is_untagged ? REMOVE_ALSO_UNTAGGED
+                                            : REMOVE_CACHED,
                         one_pruned, row);
 }
 
@@ -1293,8 +1296,7 @@ static void skip_protected(struct prune_op *op)
     for (size_t i = 0; i < op->len; i++) {
         const struct pruned_row *row = &op->rows[i];
 
-        if (cache_is_protected(op->job.store, &row->hash) ||
-            is_spared(op->job.store->cache, &row->hash))
+        if (remove_find_hold(op->job.store, &row->hash) != STORE_UNHELD)
             count_out(op, 0, row->bytes, row->holes);
         else
             op->rows[len++] = *row;
@@ -1332,7 +1334,7 @@ static void pruned_found(struct job *j)
         answer_prune(j);
     } else if (op->values_checked < op->values_len) {
         job_db_read(j, check_values, pruned_found);
-    } else {
+    } else if (!cache_defer_removal(j, pruned_found)) {
         skip_protected(op);
         job_db_read(j, read_pruned, pruned_read);
     }

@@ -16,6 +16,7 @@
 #include "crypto/hash.h"
 
 struct blob;
+struct job;
 struct store;
 
 /* [loop] ERR_NOMEM */
@@ -31,8 +32,8 @@ void cache_note_use(struct store *s, const struct blob *b);
 /* [loop] The last reference on a cached blob was released, so the blob may be evictable now. */
 void cache_note_closed(struct store *s);
 
-/* [loop] See store_protect(). */
-bool cache_is_protected(const struct store *s, const struct hash *h);
+/* [loop] During store_pause_eviction(), return true, and run `again` after the pause. */
+bool cache_defer_removal(struct job *j, void (*again)(struct job *j));
 
 /* [loop] Files of deleted collections, or packs, have gone: look again. */
 void cache_go_on(struct store *s);

@@ -144,6 +144,8 @@ struct store;
     X(NAME_ADD_COPY, "INSERT INTO names (hash, name, added_ms) "               \
                      "VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE "              \
                      "SET added_ms = ?3 WHERE added_ms < 0")                   \
+    X(NAME_OTHERS, "SELECT EXISTS (SELECT 1 FROM names WHERE hash = ?1 "       \
+                   "AND name <> ?2) FROM names WHERE hash = ?1 AND name = ?2") \
     X(NAME_BACKDATE, "UPDATE names SET added_ms = max(?2 - 1, 0) "             \
                      "WHERE name = ?1 AND added_ms >= ?2")                     \
     X(NAME_TIME, "SELECT added_ms FROM names WHERE hash = ?1 AND name = ?2")   \

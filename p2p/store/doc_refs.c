@@ -450,7 +450,8 @@ enum err refs_settled(struct db *db, int64_t id)
  * A step that removes an entry notes its content in doc_gone, in the same commit, so
  * no note is lost by a restart. Then each noted blob is checked within its gate, when
  * no add of it is under way. It is removed if it was here for documents alone, no
- * entry names it and it has no tag. If it is being filled, it is checked again later.
+ * entry names it and it has no tag. With a computed hold, it becomes a cached file instead.
+ * If it is being filled, it is checked again later.
  * The same job keeps the log of references short. */
 #define LOT 512
 #define RETRY_MS 10000

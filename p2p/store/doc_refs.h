@@ -95,6 +95,6 @@ void fade_start(struct store *s);
 bool fade_is_running(const struct store *s);
 
 /* Check one blob, and remove it if nobody needs it (remove.c). Either way its note is
- * removed, except after an error. ERR_BUSY: the blob is being filled. */
+ * removed, except after an error. ERR_BUSY: the blob is being filled, or the holds are unknown. */
 void remove_doubtful(struct store *s, const struct refs_doubtful *which,
                      store_done_fn *done, void *arg);

@@ -43,12 +43,7 @@ void store_end_protection(struct store *s, const struct hash *h,
  * store_keep_until() no longer applies to it. Errors are ignored. */
 void store_abandon(struct store *s, const struct hash *h, bool is_refused);
 
-/* [loop] A cached file for which `fn` returns true is spared: store_prune() skips it, and it is evicted
- * only if the eviction of all others is not enough. Its space counts as available. `fn` runs on the
- * loop. There is one such function; NULL removes it. */
-typedef bool store_spare_fn(const struct hash *h, void *arg);
-void store_spare(struct store *s, store_spare_fn *fn, void *arg);
-
-/* [loop] During a pause, nothing is evicted, and store_make_room() waits. Eviction resumes in a later
- * iteration of the loop. End the pause before the store is closed. */
+/* [loop] During a pause, only store_delete() deletes a blob. All other removals wait, and so does
+ * store_make_room(). They resume in a later iteration of the loop. End the pause before the store is
+ * closed. */
 void store_pause_eviction(struct store *s, bool is_paused);

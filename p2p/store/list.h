@@ -113,13 +113,6 @@ ERR_RESULT enum err rows_cached(struct db *db, enum store_policy policy,
                                 struct cached_row *out, size_t max,
                                 size_t *len);
 
-/* [loop] Delete a by-product; with `any` also a blob that was added, unless it has a tag.
- * One that a document or a collection needs goes with that.
- *   ERR_BUSY      it is in use
- *   ERR_CONFLICT  it must stay */
-void remove_unneeded(struct store *s, const struct hash *h, bool any,
-                     store_done_fn *done, void *arg);
-
 /* [loop] Delete a value that only superseded entries name. `v` is borrowed until `done`. The errors are
  * those of remove_unneeded(). */
 struct superseded_value;

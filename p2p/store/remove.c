@@ -1,16 +1,19 @@
-/* The removal of blobs.
+/* Every removal takes these steps:
  *
- *     store_delete:
- *       enter the gate -> no user of a partial blob -> row and tags are removed and
- *       the hash is noted (sweep.h), in one commit -> the handle leaves the table
- *       -> files are removed -> answer
+ *     wait for the end of a pause -> enter the gate of the hash -> check its users and computed holds
+ *     -> in one commit: check the stored references, delete the row, and note the hash (sweep.h)
+ *     -> the handle leaves the table -> the files are removed
  *
  * Files are removed last. If a crash leaves some of them, the sweep after the start
  * (sweep.c) finds the note and removes them. */
+#include "store/remove.h"
+
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "store/blob_int.h"
 #include "store/cache.h"
 #include "store/doc_refs.h"
@@ -23,6 +26,7 @@
 
 enum remove_kind {
     REMOVE_ASKED,
+    REMOVE_NAME,
     REMOVE_UNNEEDED,   /* not in use, and no tag */
     REMOVE_SUPERSEDED, /* likewise, and only superseded entries name it */
     REMOVE_DOUBTFUL    /* only if nobody needs it: doc_refs.h */
@@ -33,13 +37,15 @@ struct remove_op {
     enum remove_kind kind;
     struct hash hash;
     bool force;
-    bool takes_any;       /* not only cached files */
+    enum remove_scope scope;
+    enum store_hold hold;
     bool needs_mark;      /* only an automatic copy */
     uint64_t max_used_ms; /* a blob that was used later stays; 0: no limit */
     int64_t doubt;        /* the note of REMOVE_DOUBTFUL */
     const struct superseded_value *value; /* of REMOVE_SUPERSEDED; borrowed */
     bool stays;                           /* it is needed */
-    const char *only_name; /* of store_delete_name(), or NULL; borrowed */
+    bool becomes_cached;
+    const struct name_removal *naming; /* of REMOVE_NAME; borrowed */
     bool has_files;
     uint64_t number; /* of its note in sweep.h, if is_noted */
     bool is_noted;
@@ -51,6 +57,17 @@ struct remove_op {
     store_done_fn *done;
     void *arg;
 };
+
+void store_set_holds(struct store *s, store_holds_fn *fn, void *arg)
+{
+    s->holds = fn;
+    s->holds_arg = arg;
+}
+
+enum store_hold remove_find_hold(const struct store *s, const struct hash *h)
+{
+    return s->holds != NULL ? s->holds(h, s->holds_arg) : STORE_UNHELD;
+}
 
 static struct remove_op *to_remove(struct job *j)
 {
@@ -81,11 +98,17 @@ static void files_gone(struct job *j)
 {
     struct remove_op *op = to_remove(j);
 
-    /* The blob is deleted. After an error the next start_remove removes the files. */
+    /* The blob is deleted. After an error the next start removes the files. */
     if (op->is_noted && j->err == ERR_OK)
         deleted_unlinked(j->store, &op->hash, op->number);
     j->err = ERR_OK;
     answer_remove(j);
+}
+
+static void report_untagged(const struct remove_op *op)
+{
+    for (size_t i = 0; i < op->tags_len; i++)
+        store_tell(op->job.store, STORE_UNTAGGED, &op->hash, 0, op->tags[i]);
 }
 
 static void rows_gone(struct job *j)
@@ -97,13 +120,16 @@ static void rows_gone(struct job *j)
     if (j->err != ERR_OK || op->stays) {
         if (b != NULL)
             b->is_leaving = false;
+        if (j->err == ERR_OK && op->becomes_cached)
+            table_release(s, &op->hash);
+        if (j->err == ERR_OK)
+            report_untagged(op);
         answer_remove(j);
         return;
     }
     if (b != NULL)
         table_detach(b);
-    for (size_t i = 0; i < op->tags_len; i++)
-        store_tell(s, STORE_UNTAGGED, &op->hash, 0, op->tags[i]);
+    report_untagged(op);
     if (op->kind != REMOVE_DOUBTFUL)
         store_tell(s, STORE_REMOVED, &op->hash, op->size,
                    op->name[0] != '\0' ? op->name : NULL);
@@ -117,17 +143,27 @@ static void rows_gone(struct job *j)
         answer_remove(j);
 }
 
+static bool may_delete_tag(const struct remove_op *op, const char *tag)
+{
+    return op->force && (op->naming == NULL || op->naming->is_user_tag(tag));
+}
+
+/* Delete the tags that the request may end, which can change the owner of the row.
+ * ERR_CONFLICT: the blob has other tags. */
 static enum err delete_tags(struct remove_op *op, struct db *db)
 {
     struct store_tag old;
     bool is_cached;
-    enum err e = tag_rows_of(db, &op->hash, &op->tags, &op->tags_len);
+    size_t len;
+    enum err e = tag_rows_of(db, &op->hash, &op->tags, &len);
 
-    if (e == ERR_OK && op->tags_len > 0 && !op->force)
-        return ERR_CONFLICT;
-    for (size_t i = 0; i < op->tags_len && e == ERR_OK; i++)
-        e = tag_row_delete(db, op->tags[i], &old, &is_cached);
-    return e;
+    op->tags_len = 0;
+    for (size_t i = 0; i < len && e == ERR_OK; i++)
+        if (may_delete_tag(op, op->tags[i])) {
+            e = tag_row_delete(db, op->tags[i], &old, &is_cached);
+            op->tags[op->tags_len++] = op->tags[i];
+        }
+    return e == ERR_OK && op->tags_len < len ? ERR_CONFLICT : e;
 }
 
 /* An unreadable name must not prevent the deletion. */
@@ -146,6 +182,7 @@ static enum err delete_row(struct remove_op *op, struct db *db,
 {
     enum err e;
 
+    assert(op->hold == STORE_UNHELD || op->scope == REMOVE_ALSO_SPARED);
     if (op->kind != REMOVE_DOUBTFUL)
         remember_name(op, db);
     e = row_delete(db, &op->hash, row);
@@ -185,54 +222,86 @@ static enum err delete_rows(struct job *j, struct db *db)
     return e == ERR_OK ? delete_row(op, db, &row) : e;
 }
 
-/* ERR_CONFLICT: a tag, a collection or a document refers to the blob. */
-static enum err check_unreferenced(struct remove_op *op, struct db *db)
+/* The content stays for another reference, which `owner` stands for. */
+static enum err hand_over(struct remove_op *op, struct db *db,
+                          const struct row *old, enum row_owner owner)
 {
-    bool is_named = false;
-    enum err e = tag_rows_of(db, &op->hash, &op->tags, &op->tags_len);
+    struct row new = *old;
 
-    if (e == ERR_OK)
-        e = refs_find(db, &op->hash, &is_named);
-    return e == ERR_OK && (is_named || op->tags_len > 0) ? ERR_CONFLICT : e;
+    op->stays = true;
+    op->becomes_cached = owner == ROW_CACHED;
+    new.owner = owner;
+    new.used_ms =
+        op->becomes_cached ? max_u64(old->used_ms, clock_wall_ms()) : 0;
+    return row_put(db, &op->hash, old, &new);
+}
+
+/* ERR_NOT_FOUND: the blob does not have this name. */
+static enum err find_name(struct db *db, const struct hash *h, const char *name,
+                          bool *has_others)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_NAME_OTHERS);
+    enum err e;
+
+    db_bind_hash(st, 1, h);
+    sqlite3_bind_blob(st, 2, name, (int)strlen(name), SQLITE_STATIC);
+    e = db_find(db, st);
+    *has_others = e == ERR_OK && sqlite3_column_int(st, 0) != 0;
+    sqlite3_reset(st);
+    return e;
+}
+
+/* `is_named`: a collection or a document refers to the blob. */
+static enum err delete_last_name(struct remove_op *op, struct db *db,
+                                 bool is_named)
+{
+    enum err e = delete_tags(op, db);
+    bool has_tags = e == ERR_CONFLICT;
+    struct row row;
+
+    if (e == ERR_OK || (has_tags && op->force))
+        e = row_get(db, &op->hash, &row);
+    if (e != ERR_OK)
+        return e;
+    if (has_tags)
+        e = hand_over(op, db, &row, ROW_HELD);
+    else if (is_named)
+        e = hand_over(op, db, &row, ROW_DOCS);
+    else if (op->hold != STORE_UNHELD)
+        e = hand_over(op, db, &row, ROW_CACHED);
+    else
+        return delete_row(op, db, &row);
+    return e == ERR_OK ? version_delete_name(db, &op->hash, op->naming->name)
+                       : e;
 }
 
 static enum err delete_name(struct job *j, struct db *db)
 {
     struct remove_op *op = to_remove(j);
-    bool has_name = false;
-    struct slice *names;
+    bool has_others, is_named = false;
     struct row row;
-    size_t len;
-    enum err e = name_rows_of(db, &op->hash, &names, &len);
+    enum err e = find_name(db, &op->hash, op->naming->name, &has_others);
 
-    for (size_t i = 0; i < len; i++)
-        has_name |= names[i].len == strlen(op->only_name) &&
-                    memcmp(names[i].ptr, op->only_name, names[i].len) == 0;
-    free(names);
     if (e == ERR_OK)
-        e = has_name ? row_get(db, &op->hash, &row) : ERR_NOT_FOUND;
+        e = row_get(db, &op->hash, &row);
+    if (e == ERR_OK)
+        e = refs_find(db, &op->hash, &is_named);
     if (e != ERR_OK)
         return e;
-    op->stays = len > 1 && row.owner != ROW_CACHED;
-    if (!op->stays)
-        return op->force ? ERR_EXISTS : delete_rows(j, db);
+    if (is_named && !op->force)
+        return ERR_CONFLICT;
+    op->size = row.size;
+    /* The names of a cached file are not references. */
+    if (!has_others || row.owner == ROW_CACHED)
+        return delete_last_name(op, db, is_named);
+    op->stays = true;
     if (!op->force)
-        e = check_unreferenced(op, db);
-    return e == ERR_OK ? version_delete_name(db, &op->hash, op->only_name) : e;
+        e = delete_tags(op, db); /* only to refuse a tagged blob */
+    return e == ERR_OK ? version_delete_name(db, &op->hash, op->naming->name)
+                       : e;
 }
 
-/* Somebody has added the blob as a by-product meanwhile. ERR_CONFLICT */
-static enum err stay_cached(struct db *db, const struct hash *h,
-                            const struct row *old)
-{
-    struct row new = *old;
-    enum err e;
-
-    new.owner = ROW_CACHED;
-    e = row_put(db, h, old, &new);
-    return e == ERR_OK ? ERR_CONFLICT : e;
-}
-
+/* A future `used_ms` means that the blob has also been uploaded as a cached file. */
 static enum err delete_doubtful(struct job *j, struct db *db)
 {
     struct remove_op *op = to_remove(j);
@@ -244,11 +313,12 @@ static enum err delete_doubtful(struct job *j, struct db *db)
         e = refs_find(db, &op->hash, &is_named);
     if (e == ERR_OK && (is_named || row.owner != ROW_DOCS))
         e = ERR_CONFLICT;
-    else if (e == ERR_OK && row.used_ms > clock_wall_ms())
-        e = stay_cached(db, &op->hash, &row);
     if (e == ERR_OK)
         e = delete_tags(op, db);
     op->stays = e == ERR_NOT_FOUND || e == ERR_CONFLICT;
+    if (e == ERR_OK &&
+        (op->hold != STORE_UNHELD || row.used_ms > clock_wall_ms()))
+        e = hand_over(op, db, &row, ROW_CACHED);
     if (e == ERR_NOT_FOUND) /* maybe a collection that had many files */
         e = children_drop(db, &op->hash, &op->had_children);
     if (e == ERR_OK || e == ERR_CONFLICT)
@@ -263,10 +333,11 @@ static enum err delete_unneeded(struct job *j, struct db *db)
 {
     struct remove_op *op = to_remove(j);
     bool is_named = false;
-    struct row row, new;
+    struct row row;
     enum err e = row_get(db, &op->hash, &row);
 
-    if (e == ERR_OK && row.owner != ROW_CACHED && !op->takes_any)
+    if (e == ERR_OK && row.owner != ROW_CACHED &&
+        op->scope != REMOVE_ALSO_UNTAGGED)
         return ERR_CONFLICT;
     if (e == ERR_OK && op->max_used_ms != 0 && row.used_ms > op->max_used_ms)
         return ERR_CONFLICT;
@@ -278,16 +349,11 @@ static enum err delete_unneeded(struct job *j, struct db *db)
         e = refs_find(db, &op->hash, &is_named);
     if (e != ERR_OK)
         return e;
-    op->stays = is_named;
-    if (!is_named) {
-        op->size = row.size;
-        op->has_files = row.content == 0;
-        return delete_row(op, db, &row);
-    }
-    new = row;
-    new.owner = ROW_DOCS;
-    new.used_ms = 0;
-    return row_put(db, &op->hash, &row, &new);
+    if (is_named)
+        return hand_over(op, db, &row, ROW_DOCS);
+    op->size = row.size;
+    op->has_files = row.content == 0;
+    return delete_row(op, db, &row);
 }
 
 static enum err delete_superseded(struct job *j, struct db *db)
@@ -308,22 +374,33 @@ static enum err delete_superseded(struct job *j, struct db *db)
     return delete_row(op, db, &row);
 }
 
+/* `b` is the handle of the blob, or NULL. The removal of a reference succeeds in spite of a hold, and
+ * then keeps the content. */
+static bool is_busy(const struct remove_op *op, const struct blob *b)
+{
+    bool is_open = b != NULL && table_is_used(b);
+
+    if (op->hold == STORE_HOLDS_UNKNOWN || (is_open && !blob_is_complete(b)))
+        return true;
+    if (op->kind != REMOVE_UNNEEDED && op->kind != REMOVE_SUPERSEDED)
+        return false;
+    return is_open || op->hold == STORE_HELD ||
+           (op->hold == STORE_SPARED && op->scope != REMOVE_ALSO_SPARED);
+}
+
 static void remove_entered(struct job *j)
 {
     static job_db_fn *const steps[] = {[REMOVE_ASKED] = delete_rows,
+                                       [REMOVE_NAME] = delete_name,
                                        [REMOVE_UNNEEDED] = delete_unneeded,
                                        [REMOVE_SUPERSEDED] = delete_superseded,
                                        [REMOVE_DOUBTFUL] = delete_doubtful};
     struct remove_op *op = to_remove(j);
     struct blob *b = table_peek(j->store, &op->hash);
-    bool spares_used =
-        op->kind == REMOVE_UNNEEDED || op->kind == REMOVE_SUPERSEDED;
 
-    if (j->err == ERR_OK && b != NULL &&
-        (!blob_is_complete(b) || spares_used) && table_is_used(b))
-        j->err = ERR_BUSY;
-    if (j->err == ERR_OK && spares_used &&
-        cache_is_protected(j->store, &op->hash))
+    if (op->kind != REMOVE_ASKED)
+        op->hold = remove_find_hold(j->store, &op->hash);
+    if (j->err == ERR_OK && is_busy(op, b))
         j->err = ERR_BUSY;
     if (j->err != ERR_OK) {
         job_later(j, answer_remove);
@@ -331,8 +408,15 @@ static void remove_entered(struct job *j)
     }
     if (b != NULL)
         b->is_leaving = true;
-    job_db_write(j, op->only_name != NULL ? delete_name : steps[op->kind],
-                 rows_gone);
+    job_db_write(j, steps[op->kind], rows_gone);
+}
+
+static void enter_gate(struct job *j)
+{
+    struct remove_op *op = to_remove(j);
+
+    if (op->kind == REMOVE_ASKED || !cache_defer_removal(j, enter_gate))
+        job_enter(j, &op->hash, remove_entered);
 }
 
 /* NULL when it was answered already. */
@@ -361,7 +445,7 @@ static void start_remove(struct remove_op *op)
     if (op->job.err != ERR_OK)
         job_later(&op->job, answer_remove);
     else
-        job_enter(&op->job, &op->hash, remove_entered);
+        enter_gate(&op->job);
 }
 
 void store_delete(struct store *s, const struct hash *h, bool force,
@@ -375,15 +459,16 @@ void store_delete(struct store *s, const struct hash *h, bool force,
     start_remove(op);
 }
 
-void store_delete_name(struct store *s, const struct hash *h, const char *name,
-                       bool force, store_done_fn *done, void *arg)
+void store_delete_name(struct store *s, const struct hash *h,
+                       const struct name_removal *how, store_done_fn *done,
+                       void *arg)
 {
-    struct remove_op *op = new_remove(s, REMOVE_ASKED, h, done, arg);
+    struct remove_op *op = new_remove(s, REMOVE_NAME, h, done, arg);
 
     if (op == NULL)
         return;
-    op->only_name = name;
-    op->force = force;
+    op->naming = how;
+    op->force = how->force;
     start_remove(op);
 }
 
@@ -423,14 +508,14 @@ void remove_doubtful(struct store *s, const struct refs_doubtful *which,
     start_remove(op);
 }
 
-void remove_unneeded(struct store *s, const struct hash *h, bool any,
-                     store_done_fn *done, void *arg)
+void remove_unneeded(struct store *s, const struct hash *h,
+                     enum remove_scope scope, store_done_fn *done, void *arg)
 {
     struct remove_op *op = new_remove(s, REMOVE_UNNEEDED, h, done, arg);
 
     if (op == NULL)
         return;
-    op->takes_any = any;
+    op->scope = scope;
     start_remove(op);
 }
 

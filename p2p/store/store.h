@@ -440,11 +440,6 @@ struct store_usage {
 typedef void store_usage_fn(enum err e, const struct store_usage *u, void *arg);
 void store_get_usage(struct store *s, store_usage_fn *done, void *arg);
 
-/* [loop] Neither eviction nor store_prune() deletes a blob, complete or partial, for which `fn`
- * returns true. `fn` runs on the loop. There is one such function; NULL removes it. */
-typedef bool store_protect_fn(const struct hash *h, void *arg);
-void store_protect(struct store *s, store_protect_fn *fn, void *arg);
-
 /* [loop] Delete all by-products that are not in use; with `is_untagged` also all other
  * blobs that no tag, no document and no tagged collection needs. Files of collections
  * follow after the answer. */

@@ -20,6 +20,7 @@
 #include "base/map.h"
 #include "store/db.h"
 #include "store/files.h"
+#include "store/remove.h"
 #include "store/room.h"
 #include "store/store.h"
 
@@ -97,8 +98,8 @@ struct store {
     struct list watchers;      /* struct store_watcher */
     store_listener_fn *listener;
     void *listener_arg;
-    store_protect_fn *protect;
-    void *protect_arg;
+    store_holds_fn *holds;
+    void *holds_arg;
     store_lost_fn *lost;
     void *lost_arg;
     store_deleted_fn *on_deleted;

@@ -38,13 +38,6 @@ ERR_RESULT enum err version_remove_names(struct db *db, const struct hash *h);
 ERR_RESULT enum err version_delete_name(struct db *db, const struct hash *h,
                                         const char *name);
 
-/* [loop] Like store_delete(), but a blob that has other file names loses only `name`, unless the blob
- * is cached. `name` is borrowed until `done`.
- *   ERR_NOT_FOUND  the blob does not have this name
- *   ERR_EXISTS     `force` would delete the blob itself, which is left to the caller */
-void store_delete_name(struct store *s, const struct hash *h, const char *name,
-                       bool force, store_done_fn *done, void *arg);
-
 /* Set m->version for a match of the tag, or of the file name, `name`. */
 ERR_RESULT enum err version_of_tag(struct db *db, const char *name,
                                    struct store_match *m);

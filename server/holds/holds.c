@@ -9,7 +9,6 @@
 #include "server/holds/holds_int.h"
 #include "server/node/node.h"
 #include "server/rollout/histories.h"
-#include "store/eviction.h"
 
 #define ITEMS_MAX 1000
 
@@ -206,15 +205,17 @@ void holds_list(struct holds *h, const struct hash *hash, bool with_versions,
 
 /* ---- the module -----------------------------------------------------------*/
 
-static bool blocks_eviction(const struct hash *hash, void *arg)
+enum store_hold holds_find_strongest(const struct holds *h,
+                                     const struct hash *hash)
 {
-    return holds_query(arg, &(struct hold_query){.hash = hash}) &
-           BLOCKS_EVICTION;
-}
+    unsigned blocks;
 
-static bool blocks_prune(const struct hash *hash, void *arg)
-{
-    return holds_query(arg, &(struct hold_query){.hash = hash}) & BLOCKS_PRUNE;
+    if (h == NULL || h->is_closed)
+        return STORE_HOLDS_UNKNOWN;
+    blocks = holds_query(h, &(struct hold_query){.hash = hash});
+    if (blocks & BLOCKS_EVICTION)
+        return STORE_HELD;
+    return blocks & BLOCKS_PRUNE ? STORE_SPARED : STORE_UNHELD;
 }
 
 /* A share is no hold, but it shows that a user wants the cached file. */
@@ -266,8 +267,6 @@ enum err holds_new(const struct holds_config *cfg, struct holds **out)
     docs_listen(cfg->node->docs, &h->listener);
     list_init(&h->askers);
     list_init(&h->reports);
-    store_protect(cfg->node->store, blocks_eviction, h);
-    store_spare(cfg->node->store, blocks_prune, h);
     *out = h;
     return takeover_open(h);
 }

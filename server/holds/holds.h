@@ -14,6 +14,7 @@
 #include "base/err.h"
 #include "images/lifecycle/hold_kinds.h"
 #include "images/overlays.h"
+#include "store/remove.h"
 
 struct config_replicas;
 struct configs;
@@ -70,6 +71,10 @@ struct hold_query {
 /* Find the holds that owners compute, and return what they block (enum hold_block). The store itself
  * enforces the stored holds, in the transaction that deletes a blob. */
 unsigned holds_query(const struct holds *h, struct hold_query *q);
+
+/* The same for store_set_holds(). The holds are unknown while `h` is NULL, and after holds_close(). */
+enum store_hold holds_find_strongest(const struct holds *h,
+                                     const struct hash *hash);
 
 /* One reason for which this node keeps a blob. */
 struct hold_item {

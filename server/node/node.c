@@ -29,6 +29,7 @@
 #include "server/node/level.h"
 #include "server/node/stop_stage.h"
 #include "store/eviction.h"
+#include "store/remove.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 
@@ -124,6 +125,12 @@ static enum err open_loop(struct node *n, struct errmsg *em)
     return e;
 }
 
+/* A failed start must delete nothing. */
+static enum store_hold report_unknown_holds(const struct hash *h, void *arg)
+{
+    return STORE_HOLDS_UNKNOWN;
+}
+
 static enum err open_store(struct node *n, struct errmsg *em)
 {
     struct store_config cfg = n->config->store;
@@ -214,6 +221,8 @@ enum err node_open(const struct config *config, struct node **out,
         e = node_compaction_open(n);
     if (e == ERR_OK)
         e = node_provision_start(n);
+    if (n->store != NULL && e != ERR_OK)
+        store_set_holds(n->store, report_unknown_holds, NULL);
     if (n->store != NULL)
         store_pause_eviction(n->store, false);
     if (e != ERR_OK) {

@@ -12,7 +12,7 @@
 #include "server/holds/holds.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "store/versions.h"
+#include "store/remove.h"
 
 /* Bytes of a hold's name in a refusal. Released clients truncate a long message. */
 #define SHOWN_NAME_SIZE 80
@@ -28,7 +28,8 @@ struct blob_delete_job {
     bool is_stored, has_many_names;
     bool has_obstacle;
     struct hold_item obstacle; /* a user's tag only if there is no other one */
-    char name[STORE_NAME_MAX + 1];
+    struct name_removal naming;
+    char name[STORE_NAME_MAX + 1]; /* for the audit log */
 };
 
 /* ---- on the loop ----------------------------------------------------------*/
@@ -51,17 +52,18 @@ static void delete_unless_last(enum err e, void *arg)
         job_finish(&del->job, ERR_CLOSED);
     else
         copies_delete_blob(del->job.daemon->copies, &del->hash,
+                           del->only_name[0] != '\0' ? &del->naming : NULL,
                            on_force_deleted, del);
 }
 
 /* Force deletes the tags of a blob, including those that belong to images and configurations. */
-static void delete_if_allowed(enum err e, const struct store_item *items,
-                              size_t len, bool more, void *arg)
+static void delete_if_allowed(struct blob_delete_job *del,
+                              const struct store_item *item)
 {
-    struct blob_delete_job *del = arg;
+    enum err e = ERR_OK;
 
-    for (size_t i = 0; e == ERR_OK && i < items->tags_len; i++) {
-        enum hold_kind kind = hold_parse_tag(items->tags[i], NULL);
+    for (size_t i = 0; e == ERR_OK && i < item->tags_len; i++) {
+        enum hold_kind kind = hold_parse_tag(item->tags[i], NULL);
 
         if (hold_kinds[kind].is_reserved &&
             !job_may(&del->job, ACL_WRITE,
@@ -117,42 +119,48 @@ static void on_deleted(enum err e, void *arg)
         job_finish(&del->job, e);
 }
 
-static void on_name_deleted(enum err e, void *arg)
+static bool is_user_tag(const char *tag)
 {
-    struct blob_delete_job *del = arg;
-
-    if (e == ERR_EXISTS && del->force && job_is_open(&del->job))
-        store_stat(del->job.node->store, &del->hash, delete_if_allowed, del);
-    else
-        on_deleted(e, del);
+    return hold_parse_tag(tag, NULL) == HOLD_TAG;
 }
 
-/* The audit log needs the name, which is deleted with the blob. */
+/* A base has its hold before it has its tag. */
+static bool has_blocking_hold(const struct blob_delete_job *del)
+{
+    const struct holds *h = del->job.daemon->holds;
+
+    return h != NULL &&
+           holds_query(h, &(struct hold_query){.hash = &del->hash}) & BLOCKS_RM;
+}
+
+/* The forced removal of the only name is refused in the same cases as that of the content. */
 static void delete_row(enum err e, const struct store_item *items, size_t len,
                        bool more, void *arg)
 {
     struct blob_delete_job *del = arg;
+    bool is_by_name = del->only_name[0] != '\0';
 
-    if (e == ERR_OK && items->names_len > 0 && job_is_open(&del->job))
+    if (!job_is_open(&del->job))
+        e = ERR_CLOSED;
+    if (e != ERR_OK) {
+        job_finish(&del->job, e);
+        return;
+    }
+    del->is_stored = true;
+    del->has_many_names = items->names_len > 1;
+    del->naming =
+        (struct name_removal){del->only_name, del->force, is_user_tag};
+    if (items->names_len > 0)
         snprintf(del->name, sizeof del->name, "%.*s", (int)items->names[0].len,
                  (const char *)items->names[0].ptr);
-    if (e == ERR_OK && job_is_open(&del->job)) {
-        del->is_stored = true;
-        del->has_many_names = items->names_len > 1;
-    }
-    if (del->force && del->only_name[0] == '\0')
-        delete_if_allowed(e, items, len, more, del);
-    else if (e == ERR_OK && !del->force && job_is_open(&del->job) &&
-             del->job.daemon->holds != NULL &&
-             holds_query(del->job.daemon->holds,
-                         &(struct hold_query){.hash = &del->hash}) &
-                 BLOCKS_RM)
+    if (del->force && (!is_by_name || (!del->has_many_names &&
+                                       strcmp(del->name, del->only_name) == 0)))
+        delete_if_allowed(del, items);
+    else if (!del->force && has_blocking_hold(del))
         on_deleted(ERR_CONFLICT, del);
-    else if (e != ERR_OK && e != ERR_NOT_FOUND)
-        job_finish(&del->job, e);
-    else if (del->only_name[0] != '\0')
-        store_delete_name(del->job.node->store, &del->hash, del->only_name,
-                          del->force, on_name_deleted, del);
+    else if (is_by_name)
+        store_delete_name(del->job.node->store, &del->hash, &del->naming,
+                          on_deleted, del);
     else
         store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
 }

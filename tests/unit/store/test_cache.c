@@ -3,6 +3,7 @@
 #include "store/cache_stats.h"
 #include "store/eviction.h"
 #include "store/named/inventory.h"
+#include "store/remove.h"
 
 #define MIB ((uint64_t)1 << 20)
 #define QUOTA (10 * MIB)
@@ -601,9 +602,9 @@ TEST(cache, what_is_to_stay_for_a_while_does_so)
     fixture_close(&f);
 }
 
-static bool is_hash(const struct hash *h, void *arg)
+static enum store_hold spare_hash(const struct hash *h, void *arg)
 {
-    return hash_equal(h, arg);
+    return hash_equal(h, arg) ? STORE_SPARED : STORE_UNHELD;
 }
 
 TEST(cache, a_spared_file_is_evicted_last)
@@ -614,7 +615,7 @@ TEST(cache, a_spared_file_is_evicted_last)
     open_with_quota(&f, QUOTA);
     for (unsigned i = 0; i < 2; i++)
         h[i] = add_cached(&f, 4 * MIB, 10 + i);
-    store_spare(f.store, is_hash, &h[0]);
+    store_set_holds(f.store, spare_hash, &h[0]);
     CHECK_OK(make_room(&f, 5 * MIB));
     CHECK(is_held(&f, &h[0]) && !is_held(&f, &h[1]));
     CHECK_OK(make_room(&f, 7 * MIB));
