@@ -23,7 +23,6 @@
 #define EARLY_MS 10000
 /* A smaller profile was probably recorded for a tool such as nbdinfo, so a larger one replaces it. */
 #define PROBE_BYTES (1u << 20)
-#define STAY_MS (UINT64_C(24) * 3600 * 1000)
 
 /* An image from which a VM is booting. */
 struct recorded_boot {
@@ -33,7 +32,6 @@ struct recorded_boot {
     uint64_t known_bytes; /* of the profile that the catalogue already had */
     uint64_t since_ms;
     uint64_t published; /* recorder.count when the profile was last published */
-    bool is_retained;   /* the store keeps the disk for STAY_MS */
 };
 
 struct boot_profiles {
@@ -151,11 +149,6 @@ static void on_tick(struct timer *t, void *arg)
     bool is_over;
 
     while ((w = map_next(&b->images, &it, NULL)) != NULL) {
-        if (!w->is_retained &&
-            !transfers_was_refused(b->cfg.transfers, &w->hash)) {
-            w->is_retained = true;
-            store_keep_until(b->cfg.store, &w->hash, clock_wall_ms() + STAY_MS);
-        }
         is_over = boot_recorder_is_over(&w->recorder, now);
         /* Publish once early, so that other nodes benefit soon, and again when the recording
          * ends. */

@@ -127,6 +127,15 @@ bool disk_use_update(struct disk_use *u, uint64_t now_ms)
     return has_changed;
 }
 
+bool disk_use_has_ended(const struct disk_use *u, uint64_t now_ms)
+{
+    struct disk_use settled = *u;
+
+    disk_use_settle(&settled);
+    (void)disk_use_update(&settled, now_ms);
+    return settled.report.kind == USE_NONE;
+}
+
 uint64_t disk_use_wait(const struct disk_use *u, uint64_t now_ms)
 {
     uint64_t left = time_left(u->closed_ms, USE_CLOSE_MS, now_ms);

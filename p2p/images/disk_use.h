@@ -73,6 +73,9 @@ void disk_use_read(struct disk_use *u, uint64_t now_ms);
 /* End the delay of USE_CLOSE_MS at once, because the node is about to stop. */
 void disk_use_settle(struct disk_use *u);
 
+/* Is the disk unused, apart from the delay of USE_CLOSE_MS? */
+bool disk_use_has_ended(const struct disk_use *u, uint64_t now_ms);
+
 /* Apply the events and the passage of time. Returns true if `report` or `saved` has changed. */
 bool disk_use_update(struct disk_use *u, uint64_t now_ms);
 

@@ -332,9 +332,6 @@ static void update_use(struct leases *l, struct lease *lease)
     if (report->used_ms > lease->read_ms ||
         (report->kind == USE_OPEN && !is_current(lease->read_ms)))
         lease->read_ms = report->used_ms;
-    /* After a restart, the store may evict before it has been told about the leases. */
-    if (report->kind == USE_OPEN)
-        store_keep_until(l->cfg.store, &lease->address.hash, now + LEASE_MS);
     l->changes++;
     start_save(l);
     leases_reconcile(l);
@@ -491,6 +488,17 @@ struct use_report leases_get_use(const struct leases *l,
     if (lease == NULL)
         lease = &unused;
     return joint_report(lease, find_twin(l, lease));
+}
+
+bool leases_use_has_ended(const struct leases *l, const struct disk_address *a)
+{
+    const struct lease *lease = find_lease(l, a), *twin;
+    uint64_t now = clock_wall_ms();
+
+    assert(lease != NULL);
+    twin = find_twin(l, lease);
+    return disk_use_has_ended(&lease->use, now) &&
+           (twin == NULL || disk_use_has_ended(&twin->use, now));
 }
 
 const struct disk_address *leases_next_use(const struct leases *l, size_t *it,

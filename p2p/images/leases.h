@@ -126,6 +126,9 @@ void leases_stop(struct leases *l);
 /* The use of this content of this version on this node. `a->has_hash` is ignored. */
 struct use_report leases_get_use(const struct leases *l,
                                  const struct disk_address *a);
+/* Has the last VM closed this disk? The use is still reported for USE_CLOSE_MS. `a` is a result of
+ * leases_next_use(). */
+bool leases_use_has_ended(const struct leases *l, const struct disk_address *a);
 /* Iterate, in no particular order, over the disks that are in use on this node. Each combination of
  * name, version and hash appears once. Start with *it = 0. Returns NULL at the end. */
 const struct disk_address *leases_next_use(const struct leases *l, size_t *it,

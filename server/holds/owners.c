@@ -28,6 +28,7 @@ static void find_base(const struct holds_config *cfg, struct hold_query *q)
         report(q, "", "");
 }
 
+/* The next VM may need the space of a closed disk at once. */
 static void find_disks(const struct holds_config *cfg, struct hold_query *q)
 {
     const struct disk_address *a;
@@ -35,7 +36,8 @@ static void find_disks(const struct holds_config *cfg, struct hold_query *q)
     char name[2 * IMAGE_NAME_SIZE];
 
     for (size_t it = 0; (a = leases_next_use(cfg->leases, &it, &use)) != NULL;)
-        if (hash_equal(&a->hash, q->hash)) {
+        if (hash_equal(&a->hash, q->hash) &&
+            !leases_use_has_ended(cfg->leases, a)) {
             snprintf(name, sizeof name, "%s:%s", a->name, a->version);
             report(q, name, "");
         }

@@ -1,0 +1,54 @@
+// The cache of a hypervisor: a finished VM releases its image at once, and an idle VM keeps its own.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { admit, formCluster } from '../lib/cluster.mjs';
+import { CMD, NbdClient, startWithNbd } from '../lib/nbd.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const MIB = 1 << 20;
+
+const isStored = async (node, { hash }) => (await node.call('GET', `/api/v1/blobs/${hash}/status`)).body.state === 'complete';
+const holdsOf = async (node, { hash }) => (await node.api('GET', `/files/${hash}/holds`)).holds.map(({ kind }) => kind);
+
+test('a consumer with space for three images', async (t) => {
+  const dir = tempDir(t);
+  const startHost = (quota) => startWithNbd(t, { dir, cluster: '', args: [`--store.quota=${quota}`] });
+  const member = await startWithNbd(t, { cluster: '' });
+  let host = await startHost('3584KiB');
+  await formCluster([member]);
+  await admit(member, host, '--consumer');
+  const images = [];
+  for (let i = 0; i < 32; i++) images.push(await member.addImage(`image${i}:1`, MIB));
+  await until('the host has the catalogue', async () => (await host.api('GET', '/images')).items.length === images.length);
+  const [idle, overHttp, ...short] = images;
+  const boot = async ({ ref, bytes }) => {
+    const vm = await NbdClient.open(t, host.socket, ref);
+    assert.ok(bytes.equals(await vm.read(0, MIB)), ref);
+    return vm;
+  };
+  await boot(idle);
+
+  await t.test('runs 30 short VMs beside an idle one', async () => {
+    for (const image of short) (await boot(image)).send(CMD.disconnect, 0, 0);
+    assert.ok(await isStored(host, idle));
+    assert.deepEqual(await holdsOf(host, idle), ['use']);
+    await until('the last image is only cached', async () => `${await holdsOf(host, short.at(-1))}` === 'cache');
+  });
+
+  await t.test('keeps the disks of idle VMs through restarts above its quota', async () => {
+    await host.api('GET', `/images/image1/1/disk?hash=${overHttp.hash}`);
+    await until('the disk is complete', () => isStored(host, overHttp));
+    await host.stop();
+    await member.stop();
+    for (const end of ['kill9', 'stop', 'stop']) {
+      host = await startHost('1MiB');
+      await until('the cache is evicted', async () => !await isStored(host, short.at(-1)));
+      await host.api('POST', '/storage/prune');
+      assert.ok(await isStored(host, idle) && await isStored(host, overHttp));
+      await host[end]();
+    }
+  });
+});
