@@ -2884,7 +2884,7 @@ paths:
           in: query
           description: >-
             List the doubtful bases instead: removed versions whose overlays were deleted, and may
-            have been moved. Each base is one item, which has a `holder` and no `path`.
+            have been moved, or belonged to a member that has left. Each base is one item, which has a `holder` and no `path`.
           schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/OptionalLimit"}
@@ -10060,6 +10060,18 @@ components:
                 enum: [copying, no_source, node_offline, no_space, no_node, refused, failed, damaged, conflict, not_shared]
                 description: "In any state but `copying`, a drain cannot copy the item at present."
               reason: {type: string, description: A human-readable explanation of the state.}
+        overlay_count: {type: integer, format: int64, description: "Overlays whose bases become doubtful when the member leaves. They do not affect `safe`. A consumer reports one for each base, and an ephemeral member has none."}
+        overlays:
+          type: array
+          maxItems: 1000
+          description: Those overlays, as far as the caller may read their bases.
+          items:
+            type: object
+            required: [name, version, path]
+            properties:
+              name: {$ref: "#/components/schemas/ImageWord"}
+              version: {$ref: "#/components/schemas/ImageWord"}
+              path: {type: [string, "null"], description: "`null` for the overlays of a consumer."}
         images: {type: integer, format: int64, description: Versions of which the member has a replica.}
         remaining: {type: integer, format: int64, description: Versions that have too few replicas without the member.}
         remaining_bytes: {type: integer, format: int64, description: "Total size of the remaining versions, without holes."}

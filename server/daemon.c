@@ -7,6 +7,7 @@
 #include "base/disk_monitor.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/pages.h"
 #include "base/rng.h"
 #include "images/boot_profiles.h"
@@ -297,6 +298,21 @@ static bool is_online(const struct node_id *id, void *arg)
     return hosts_is_online(((struct daemon *)arg)->hosts, id);
 }
 
+/* A cancelled admission has no date, and counts as the earliest departure. */
+static uint64_t get_departure_ms(const struct node_id *id, void *arg)
+{
+    const struct node *n = ((struct daemon *)arg)->node;
+    const struct members *m;
+
+    if (n->cluster.now == NULL || n->cluster.is_changing)
+        return 0;
+    m = n->cluster.now->members;
+    if (!members_was_removed(m, id) || members_is_ephemeral(m, id) ||
+        !members_has(m, &n->key.id))
+        return 0;
+    return max_u64(members_removed_ms(m, id), 1);
+}
+
 static void raise_doubt(const struct registered_overlay *r, void *arg)
 {
     struct leases *l = ((struct daemon *)arg)->leases;
@@ -374,6 +390,8 @@ static void on_members_changed(void *arg)
         cluster_access_note_members(d->access);
     if (d->copies != NULL)
         copies_note_members(d->copies);
+    if (d->leases != NULL)
+        leases_note_members(d->leases);
     if (d->fleet_events != NULL)
         fleet_events_note_members(d->fleet_events);
 }
@@ -483,7 +501,9 @@ static enum err open_disks(struct daemon *d)
                                     .survey = copies_survey(d->copies),
                                     .transfers = d->node->transfers,
                                     .data_dir = d->node->data_dir,
-                                    .self = d->node->key.id},
+                                    .self = d->node->key.id,
+                                    .get_departure_ms = get_departure_ms,
+                                    .arg = d},
             &d->leases);
     return e;
 }

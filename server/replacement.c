@@ -68,10 +68,11 @@ static bool transfer_labels(struct daemon *d, const struct node_id *from,
 }
 
 static void record_replacement(const struct replacement *r,
-                               const struct loss_list *losses)
+                               const struct loss_report *report)
 {
+    const struct loss_list *losses = &report->losses;
     char old[NODE_ID_HEX_SIZE], successor[NODE_ID_HEX_SIZE];
-    struct errmsg lost = {"nothing is lost"};
+    struct errmsg lost = {0};
 
     node_id_hex(&r->old.id, old);
     node_id_hex(&r->successor.id, successor);
@@ -83,6 +84,19 @@ static void record_replacement(const struct replacement *r,
                  "the replaced node %.10s %s had the last available copy of %s",
                  old, r->old.name, losses->at[i].name);
     }
+    if (report->overlays_len > 0)
+        err_set(&lost,
+                "%s%sthe bases of its overlays are now doubtful:", lost.text,
+                losses->total > 0 ? "; " : "");
+    for (size_t i = 0; i < report->overlays_len; i++) {
+        const struct loss_overlay *v = &report->overlays[i];
+
+        err_set(&lost, "%s %s:%s", lost.text, v->name, v->version);
+        log_warn(LOG_NODE,
+                 "the replaced node %.10s %s had overlays of %s:%s; register "
+                 "those that still exist again",
+                 old, r->old.name, v->name, v->version);
+    }
     log_info(LOG_NODE, "node %.10s has replaced the offline consumer %.10s %s",
              successor, old, r->old.name);
     audit_add(r->daemon->node->audit,
@@ -91,7 +105,9 @@ static void record_replacement(const struct replacement *r,
                                     .action = "replaceMember",
                                     .target = old,
                                     .object = r->old.name,
-                                    .reason = lost.text});
+                                    .reason = *lost.text != '\0'
+                                                  ? lost.text
+                                                  : "nothing is lost"});
 }
 
 static void remove_replaced(enum err e, struct loss_report *report, void *arg)
@@ -104,7 +120,7 @@ static void remove_replaced(enum err e, struct loss_report *report, void *arg)
     e = cluster_remove(n, &r->old.id, true, &(size_t){0}, &(struct errmsg){0});
     /* The removal is in effect even if the list could not be saved. */
     if (!node_is_member(n, &r->old.id))
-        record_replacement(r, &report->losses);
+        record_replacement(r, report);
     else
         log_debug(LOG_NODE, "cannot replace %s: %s", r->old.name, err_text(e));
     loss_report_free(report);

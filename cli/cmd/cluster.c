@@ -815,6 +815,8 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         drain_report_removal(json_object_get(response, "loss"), name,
                              announced);
+    if (e == ERR_OK && drains)
+        drain_warn_about_overlays(json_object_get(response, "loss"), name);
     if (e == ERR_OK && c->json)
         e = cli_print_json(response);
     else if (e == ERR_OK)

@@ -245,6 +245,35 @@ static void print_lost_images(const json_t *drain, const char *name)
     print_omitted(stderr, api_u64(drain, "at_risk", 0), listed);
 }
 
+void drain_warn_about_overlays(const json_t *loss, const char *name)
+{
+    const json_t *overlays = json_object_get(loss, "overlays"), *v;
+    char line[1400];
+    size_t i;
+
+    if (json_array_size(overlays) == 0)
+        return;
+    snprintf(
+        line, sizeof line,
+        "Warning: without %.64s, its overlays no longer protect these bases:",
+        name);
+    term_line(stderr, line);
+    json_array_foreach(overlays, i, v)
+    {
+        snprintf(line, sizeof line, "  %s:%s%s%s", api_str(v, "name"),
+                 api_str(v, "version"), *api_str(v, "path") != '\0' ? "  " : "",
+                 api_str(v, "path"));
+        term_line(stderr, line);
+    }
+    print_omitted(stderr, api_u64(loss, "overlay_count", 0),
+                  json_array_size(overlays));
+    fputs("If such a version is deleted, the cluster keeps it only until it "
+          "needs the space.\n"
+          "Register each overlay that you still need on a member, with `firn "
+          "images overlay --register`.\n",
+          stderr);
+}
+
 static void warn_unchecked(const struct cli *c)
 {
     fprintf(stderr,
@@ -306,6 +335,7 @@ static const char *warn_about_loss(struct cli *c, const char *id,
                 "While %s is an online member, `firn cluster drain %s` copies "
                 "them to other nodes.\n",
                 name, shell_word(name).text);
+    drain_warn_about_overlays(drain, name);
     warn_if_stale(drain);
     warn_if_uninspected(drain, name);
     return question;

@@ -45,6 +45,9 @@ ERR_RESULT enum err drain_confirm_loss(struct cli *c, const struct opts *o,
 void drain_report_removal(const json_t *loss, const char *name,
                           uint64_t announced);
 
+/* Name the overlays in a loss report, which may be NULL, as drain_confirm_loss() does. */
+void drain_warn_about_overlays(const json_t *loss, const char *name);
+
 /* Drain the member `id`, and wait until that is done. */
 ERR_RESULT enum err drain_before_removal(struct cli *c, const char *name,
                                          const char *id, struct errmsg *em);

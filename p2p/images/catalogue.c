@@ -1344,6 +1344,7 @@ struct catalogue_change {
     char *policy;    /* PUT: the policy of a new version, as JSON */
     char added[CLOCK_RFC3339_SIZE];  /* RESTORE: of the version */
     bool is_backdated;               /* ENTRY */
+    uint64_t date_ms;                /* ENTRY: of a creation; 0: now */
     char key[CATALOGUE_KEY_MAX + 1]; /* ENTRY */
     struct node_id doc;              /* ENTRY: the document to write to */
     struct doc_write *writes;        /* their keys are in `keys` */
@@ -1693,6 +1694,11 @@ static enum err prepare_entry(struct catalogue_change *x)
     if (e == ERR_OK)
         add_write(x, x->key, x->json);
     /* In a guarded catalogue, this node's entries take precedence anyway. */
+    if (e == ERR_OK && x->date_ms != 0) {
+        x->writes[0].only_if = DOC_IF_ABSENT;
+        x->writes[0].is_backdated = true;
+        x->writes[0].version.timestamp = x->date_ms * 1000;
+    }
     if (e == ERR_OK && x->is_backdated && !x->c->is_guarded)
         backdate_write(x);
     return e;
@@ -1881,7 +1887,8 @@ void catalogue_move_channel(struct catalogue *c, const char *name,
 }
 
 static void queue_entry(struct catalogue *c, const char *key, const char *json,
-                        bool is_backdated, catalogue_done_fn *done, void *arg)
+                        bool is_backdated, uint64_t date_ms,
+                        catalogue_done_fn *done, void *arg)
 {
     struct catalogue_change *x = new_change(c, "", done, arg);
 
@@ -1892,19 +1899,28 @@ static void queue_entry(struct catalogue *c, const char *key, const char *json,
     snprintf(x->key, sizeof x->key, "%s", key);
     x->json = json != NULL ? strdup(json) : NULL;
     x->is_backdated = is_backdated;
+    x->date_ms = date_ms;
     run_change(c);
 }
 
 void catalogue_write(struct catalogue *c, const char *key, const char *json,
                      catalogue_done_fn *done, void *arg)
 {
-    queue_entry(c, key, json, false, done, arg);
+    queue_entry(c, key, json, false, 0, done, arg);
+}
+
+void catalogue_create_dated(struct catalogue *c, const char *key,
+                            const char *json, uint64_t date_ms,
+                            catalogue_done_fn *done, void *arg)
+{
+    assert(date_ms != 0);
+    queue_entry(c, key, json, false, date_ms, done, arg);
 }
 
 void catalogue_delete_known(struct catalogue *c, const char *key,
                             catalogue_done_fn *done, void *arg)
 {
-    queue_entry(c, key, NULL, true, done, arg);
+    queue_entry(c, key, NULL, true, 0, done, arg);
 }
 
 /* ---- opening, closing --------------------------------------------------------*/

@@ -360,6 +360,12 @@ static inline bool catalogue_is_consumer(const struct catalogue *c)
  * changed clusters since the call. Other errors are those of doc_write(). */
 void catalogue_write(struct catalogue *c, const char *key, const char *json,
                      catalogue_done_fn *done, void *arg);
+/* Write an entry as of the past wall-clock time `date_ms`, which is not 0, so that every later write takes
+ * precedence. This node must not have deleted the key since then. Errors are those of catalogue_write(),
+ * and ERR_MISMATCH if the key has a value. */
+void catalogue_create_dated(struct catalogue *c, const char *key,
+                            const char *json, uint64_t date_ms,
+                            catalogue_done_fn *done, void *arg);
 /* Delete the entry that this node has read. A write that it has missed takes precedence, even if it is
  * earlier. Errors are those of catalogue_write(), and ERR_MISMATCH. */
 void catalogue_delete_known(struct catalogue *c, const char *key,

@@ -10,7 +10,7 @@
  *
  *     drop expired leases -> save the file
  *     -> publish the leases as entries lease/NAME/VERSION/HASH/NODE/
- *     -> turn the doubts of leases into entries (lifecycle/doubts.h)
+ *     -> turn the doubts of leases, and the orphans, into entries (lifecycle/doubts.h, orphans.h)
  *     -> of the leased blobs and the bases of overlays that are no longer in the catalogue, tag
  *        the former replicas and those that are in use here; remove the tags of all other blobs */
 #include "images/leases.h"
@@ -28,6 +28,7 @@
 #include "images/catalogue_int.h"
 #include "images/lifecycle/doubts.h"
 #include "images/lifecycle/hold_kinds.h"
+#include "images/lifecycle/orphans.h"
 #include "images/removed_bases.h"
 #include "images/signed_disks.h"
 #include "store/store.h"
@@ -69,6 +70,7 @@ struct leases {
     struct map own; /* address_id() -> struct lease */
     struct removed_bases bases;
     struct doubts doubts;
+    struct orphans orphans;
     uint64_t doubts_quiet_ms; /* like lease.quiet_ms, for new doubts */
     struct signed_disks signed_disks;
     /* The replicas that this process released because their versions were removed. A lease may
@@ -789,20 +791,26 @@ static void record_doubt(struct leases *l, const struct disk_address *a,
     doubt_write(l->cfg.catalogue, &d, end_call, l);
 }
 
+struct known_bases {
+    struct catalogue *catalogue;
+    const struct store_tag
+        *tags; /* of the removed versions that this node keeps */
+    size_t len;
+};
+
 /* A doubt makes its blob readable as an image, and a consumer could report any hash. */
-static bool is_known_base(const struct leases *l, const struct image *im,
-                          const struct store_tag *tags, size_t len)
+static bool is_known_base(const struct image *im, const void *arg)
 {
-    for (size_t i = 0; i < len; i++)
-        if (hash_equal(&tags[i].hash, &im->hash) &&
-            hold_parse_tag(tags[i].name, NULL) == HOLD_BASE)
+    const struct known_bases *known = arg;
+
+    for (size_t i = 0; i < known->len; i++)
+        if (hash_equal(&known->tags[i].hash, &im->hash) &&
+            hold_parse_tag(known->tags[i].name, NULL) == HOLD_BASE)
             return true;
-    return catalogue_has_entry(l->cfg.catalogue, im);
+    return catalogue_has_entry(known->catalogue, im);
 }
 
-/* `tags` are those of the removed versions that this node keeps. */
-static void record_doubts(struct leases *l, const struct store_tag *tags,
-                          size_t len)
+static void record_doubts(struct leases *l, const struct known_bases *known)
 {
     const struct catalogue_record *r;
     struct lease *lease;
@@ -820,9 +828,25 @@ static void record_doubts(struct leases *l, const struct store_tag *tags,
         if (!r->has_doubt || l->cfg.catalogue->is_guarded)
             continue;
         a = make_address(r->image.name, r->image.version, &r->image.hash);
-        if (find_doubt(l, &a) == NULL && is_known_base(l, &r->image, tags, len))
+        if (find_doubt(l, &a) == NULL && is_known_base(&r->image, known))
             record_doubt(l, &a, &r->node, &has_begun);
     }
+    (void)orphans_collect(&l->orphans);
+    orphans_record(&l->orphans, is_known_base, known);
+}
+
+static uint64_t get_departure_ms(const struct node_id *node, void *arg)
+{
+    const struct leases_config *cfg = &((struct leases *)arg)->cfg;
+
+    return cfg->get_departure_ms != NULL ? cfg->get_departure_ms(node, cfg->arg)
+                                         : 0;
+}
+
+void leases_note_members(struct leases *l)
+{
+    if (orphans_collect(&l->orphans))
+        leases_reconcile(l);
 }
 
 /* ---- keeping removed content that is leased ------------------------------ */
@@ -949,13 +973,14 @@ static void update_tags(enum err e, const struct store_tag *tags, size_t len,
     const void *hash;
     size_t it = 0;
 
-    record_doubts(l, tags, len);
+    record_doubts(l, &(struct known_bases){l->cfg.catalogue, tags, len});
     map_init(&untagged, HASH_SIZE, SIZE_MAX);
     if (e == ERR_OK)
         e = find_removed(l, &untagged);
     for (size_t i = 0; i < len && e == ERR_OK; i++)
         if (hold_parse_tag(tags[i].name, NULL) == HOLD_BASE &&
-            map_remove(&untagged, &tags[i].hash) == NULL)
+            map_remove(&untagged, &tags[i].hash) == NULL &&
+            !orphans_await_doubt(&l->orphans, &tags[i].hash))
             store_tag_delete(l->cfg.store, tags[i].name, NULL, NULL);
     while (map_next(&untagged, &it, &hash) != NULL)
         if (map_get(&l->former_replicas, hash) != NULL || is_in_use(l, hash) ||
@@ -975,12 +1000,21 @@ bool leases_allow_overlay(const struct leases *l, const char *name,
     return signed_disks_trust(&l->signed_disks, &a);
 }
 
+/* The overlay of a doubtful base may be on any node, such as a reinstalled host. */
 static void note_signers(struct leases *l)
 {
+    const struct doubt_filter any = {.includes_listed = true};
     const struct overlay_filter own = {.is_own = true};
     const struct registered_overlay *r;
     const struct lease *lease;
+    const struct doubt *d;
 
+    for (size_t it = 0;
+         (d = doubts_next(l->cfg.catalogue, &any, &it)) != NULL;) {
+        struct disk_address a = make_address(d->name, d->version, &d->hash);
+
+        l->changes += signed_disks_note(&l->signed_disks, &a);
+    }
     for (size_t it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;)
         l->changes += signed_disks_note(&l->signed_disks, &lease->address);
     for (size_t it = 0; (r = next_overlay(l, own, &it)) != NULL;) {
@@ -1312,6 +1346,12 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
                                       .changed = on_bases_changed,
                                       .arg = l};
     l->doubts = (struct doubts){.table = l->bases.table, .survey = cfg->survey};
+    l->orphans = (struct orphans){.catalogue = cfg->catalogue,
+                                  .store = cfg->store,
+                                  .get_departure_ms = get_departure_ms,
+                                  .settled = on_bases_changed,
+                                  .arg = l};
+    orphans_init(&l->orphans);
     buf_init(&l->text, SIZE_MAX);
     l->save = (struct work){.run = write_file, .done = finish_save};
     l->defer.fn = start_pass;
@@ -1360,6 +1400,7 @@ void leases_free(struct leases *l)
     doubts_close(&l->doubts);
     while (l->calls > 0 || l->saving != l->attempted)
         loop_run_once(l->cfg.loop, 100);
+    orphans_close(&l->orphans);
     while ((lease = map_next(&l->own, &it, NULL)) != NULL)
         free(lease);
     map_clear(&l->own);

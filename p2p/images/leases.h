@@ -56,6 +56,9 @@ struct leases_config {
     struct survey *survey;       /* likewise */
     const char *data_dir;
     struct node_id self;
+    /* See departure_fn in lifecycle/orphans.h. May be NULL. */
+    uint64_t (*get_departure_ms)(const struct node_id *node, void *arg);
+    void *arg;
 };
 
 /* Loads the leases of earlier runs. If the lease file cannot be read, a warning is logged. May
@@ -69,6 +72,8 @@ void leases_free(struct leases *l);
 void leases_reconcile(struct leases *l);
 /* The same after a change of the registered overlays. A consumer leases their bases at once. */
 void leases_note_overlays(struct leases *l);
+/* Call this as soon as the member list has changed. */
+void leases_note_members(struct leases *l);
 
 /* The address of a disk. */
 struct disk_address {

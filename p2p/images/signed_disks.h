@@ -1,4 +1,4 @@
-/* Remembers who signed the disks that this node has leased or that are bases of its overlays.
+/* Remembers who signed the disks that this node has leased, the bases of its overlays, and doubtful bases.
  *
  * A lease or an overlay keeps a disk readable after its version is removed, and the signature
  * disappears with the version. Any member can write the entry of a lease or an overlay, so those

@@ -171,7 +171,8 @@ static void check_doubts(struct findings *f, const struct catalogue *c)
         }
     if (held.len > 0)
         findings_add(f, FINDING_DOUBTFUL_BASES, NULL,
-                     "overlays of %s were deleted or moved; this node keeps "
+                     "overlays of %s were deleted or moved, or their node was "
+                     "removed; this node keeps "
                      "their bases until it needs the space",
                      name_list_end(&held));
 }

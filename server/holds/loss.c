@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "images/lifecycle/orphans.h"
 #include "raft/consensus.h"
 #include "server/configurations/replicas.h"
 #include "server/holds/holds_int.h"
@@ -80,6 +81,7 @@ static void clear_report(struct loss_report *r)
     loss_list_clear(&r->losses);
     free(r->listed);
     free(r->configs);
+    free(r->overlays);
     *r = (struct loss_report){
         .node = r->node, .inventory = r->inventory, .is_stale = r->is_stale};
 }
@@ -215,6 +217,34 @@ static void add_own_losses(struct loss_inquiry *q)
     all->copied_bytes = loss_sum(all->copied_bytes, own->copied_bytes);
 }
 
+static void list_overlays(struct loss_inquiry *q)
+{
+    const struct holds_config *cfg = &q->holds->cfg;
+    struct loss_report *r = q->report;
+    const struct cluster_member *m = node_find_member(cfg->node, &r->node);
+    struct lasting_overlay v;
+    size_t cap = 0;
+
+    if (m == NULL || m->is_ephemeral)
+        return;
+    for (size_t it = 0;
+         lasting_overlays_next(cfg->survey->catalogue, &it, &v);) {
+        struct loss_overlay *listed;
+
+        if (!node_id_equal(v.node, &r->node) ||
+            ++r->overlays_total > LOSSES_MAX)
+            continue;
+        if (ARRAY_GROW(r->overlays, r->overlays_len, cap) != ERR_OK) {
+            q->err = ERR_NOMEM;
+            return;
+        }
+        listed = &r->overlays[r->overlays_len++];
+        snprintf(listed->name, sizeof listed->name, "%s", v.name);
+        snprintf(listed->version, sizeof listed->version, "%s", v.version);
+        snprintf(listed->path, sizeof listed->path, "%s", v.path);
+    }
+}
+
 static void read_report(struct loss_inquiry *q)
 {
     const struct holds_config *cfg = &q->holds->cfg;
@@ -229,6 +259,7 @@ static void read_report(struct loss_inquiry *q)
     /* The roster still treats the member as draining. */
     config_replicas_drain(cfg->config_replicas, &r->node, add_revision, q);
     add_own_losses(q);
+    list_overlays(q);
 }
 
 /* ---- confirming that nothing is lost --------------------------------------*/

@@ -13,6 +13,7 @@
 
 #include "crypto/id.h"
 #include "images/drain.h"
+#include "images/overlays.h"
 #include "server/holds/losses.h"
 
 struct holds;
@@ -37,6 +38,12 @@ struct loss_image {
     struct drain_item item;
 };
 
+/* An overlay whose base becomes doubtful when the member leaves (images/lifecycle/orphans.h). */
+struct loss_overlay {
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    char path[OVERLAY_PATH_SIZE]; /* "": unknown */
+};
+
 struct loss_report {
     struct node_id node;
     bool is_draining;
@@ -56,6 +63,9 @@ struct loss_report {
     /* The configurations whose current revision is among the losses. */
     char (*configs)[IMAGE_NAME_SIZE];
     size_t configs_len;
+    /* The first LOSSES_MAX overlays. They are not among the losses, because no drain can move them. */
+    struct loss_overlay *overlays;
+    size_t overlays_len, overlays_total;
 };
 
 enum loss_confirmation {

@@ -61,14 +61,12 @@ const struct doubt *doubts_find(const struct catalogue *c,
     return first;
 }
 
-static void write_value(struct catalogue *c, const struct doubt *d,
-                        const char *json, catalogue_done_fn *done, void *arg)
+void doubt_format_key(const struct doubt *d, char *out, size_t size)
 {
-    char key[CATALOGUE_KEY_MAX + 1], hash[HASH_TEXT_SIZE];
+    char hash[HASH_TEXT_SIZE];
 
     hash_format(&d->hash, hash);
-    snprintf(key, sizeof key, DOUBT_KEY "%s/%s/%s/", d->name, d->version, hash);
-    catalogue_write(c, key, json, done, arg);
+    snprintf(out, size, DOUBT_KEY "%s/%s/%s/", d->name, d->version, hash);
 }
 
 static bool is_claimed(const struct doubt *d)
@@ -76,25 +74,46 @@ static bool is_claimed(const struct doubt *d)
     return !node_id_equal(&d->holder, &(struct node_id){0});
 }
 
-void doubt_write(struct catalogue *c, const struct doubt *d,
-                 catalogue_done_fn *done, void *arg)
-{
-    char json[256], node[NODE_ID_HEX_SIZE], holder[NODE_ID_HEX_SIZE] = "";
+struct doubt_entry {
+    char key[CATALOGUE_KEY_MAX + 1], json[256];
+};
 
+static struct doubt_entry format_entry(const struct doubt *d)
+{
+    char node[NODE_ID_HEX_SIZE], holder[NODE_ID_HEX_SIZE] = "";
+    struct doubt_entry entry;
+
+    doubt_format_key(d, entry.key, sizeof entry.key);
     node_id_hex(&d->node, node);
     if (is_claimed(d))
         node_id_hex(&d->holder, holder);
-    snprintf(json, sizeof json,
+    snprintf(entry.json, sizeof entry.json,
              "{\"node\":\"%s\",\"holder\":\"%s\",\"size\":%" PRIu64
              ",\"allocated_size\":%" PRIu64 "}",
              node, holder, d->size, d->allocated);
-    write_value(c, d, json, done, arg);
+    return entry;
+}
+
+void doubt_write(struct catalogue *c, const struct doubt *d,
+                 catalogue_done_fn *done, void *arg)
+{
+    const struct doubt_entry entry = format_entry(d);
+
+    catalogue_write(c, entry.key, entry.json, done, arg);
+}
+
+void doubt_create(struct catalogue *c, const struct doubt *d, uint64_t date_ms,
+                  catalogue_done_fn *done, void *arg)
+{
+    const struct doubt_entry entry = format_entry(d);
+
+    catalogue_create_dated(c, entry.key, entry.json, date_ms, done, arg);
 }
 
 void doubt_release(struct catalogue *c, const struct doubt *d,
                    catalogue_done_fn *done, void *arg)
 {
-    write_value(c, d, NULL, done, arg);
+    catalogue_write(c, format_entry(d).key, NULL, done, arg);
 }
 
 /* ---- choosing the holder --------------------------------------------------*/

@@ -1,6 +1,6 @@
 /* Doubtful bases. A move to another file system deletes the original file, so the deletion of an
  * overlay does not prove that its base is unneeded. The entry doubt/NAME/VERSION/HASH/ records this
- * doubt, once for all overlays of a base; leases.c creates it.
+ * doubt, once for all overlays of a base; leases.c creates it, and so does orphans.c.
  *
  * The entry does not keep the version. After the version is removed, its disk stays readable, and one
  * full member, the holder, keeps the blob as a spared file (store/eviction.h). The doubt ends when
@@ -41,6 +41,11 @@ void doubt_write(struct catalogue *c, const struct doubt *d,
                  catalogue_done_fn *done, void *arg);
 void doubt_release(struct catalogue *c, const struct doubt *d,
                    catalogue_done_fn *done, void *arg);
+/* Write the entry with catalogue_create_dated(). */
+void doubt_create(struct catalogue *c, const struct doubt *d, uint64_t date_ms,
+                  catalogue_done_fn *done, void *arg);
+/* The key of the entry. Thread: any. */
+void doubt_format_key(const struct doubt *d, char *out, size_t size);
 
 /* Is the holder still a member? */
 bool doubt_has_holder(const struct survey *s, const struct doubt *d);

@@ -996,6 +996,22 @@ bool members_was_expired(const struct members *m, const struct node_id *id)
     return has_ended_as(m, id, MEMBER_EXPIRED);
 }
 
+bool members_is_ephemeral(const struct members *m, const struct node_id *id)
+{
+    uint32_t epoch = admitted_epoch(m, id);
+    struct member_scan s = member_scan_epoch(m, MEMBER_ADD, id, epoch);
+    const struct member_record *r;
+    struct member_ended e;
+    bool is_ephemeral = false;
+
+    while ((r = member_scan_next(&s)) != NULL) {
+        if (r->was_admitted && !r->is_ephemeral)
+            return false;
+        is_ephemeral |= r->was_admitted;
+    }
+    return is_ephemeral || (find_entry(m, id, epoch, &e) && e.is_ephemeral);
+}
+
 uint64_t members_removed_ms(const struct members *m, const struct node_id *id)
 {
     return last_ending(m, id).at_ms;

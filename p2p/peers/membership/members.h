@@ -115,6 +115,8 @@ bool members_was_removed(const struct members *m, const struct node_id *id);
 bool members_was_expelled(const struct members *m, const struct node_id *id);
 /* True if the node's latest membership ended by members_expire() alone. */
 bool members_was_expired(const struct members *m, const struct node_id *id);
+/* True if the node's latest membership, which may have ended, is ephemeral. */
+bool members_is_ephemeral(const struct members *m, const struct node_id *id);
 /* The time of the node's latest removal, or 0 if it was never removed. */
 uint64_t members_removed_ms(const struct members *m, const struct node_id *id);
 

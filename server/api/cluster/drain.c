@@ -114,6 +114,21 @@ static json_t *json_configurations(const struct call *c,
     return names;
 }
 
+static json_t *json_overlays(const struct call *c, const struct loss_report *r)
+{
+    json_t *items = json_array();
+
+    for (size_t i = 0; i < r->overlays_len; i++) {
+        const struct loss_overlay *v = &r->overlays[i];
+
+        if (caller_may_see_hold(&c->caller, HOLD_IMAGE, v->name))
+            items = json_push(items, json_pack("{s:s, s:s, s:o}", "name",
+                                               v->name, "version", v->version,
+                                               "path", json_text(v->path)));
+    }
+    return items;
+}
+
 json_t *json_loss_report(const struct call *c, const struct loss_report *r)
 {
     return json_merge(
@@ -125,12 +140,13 @@ json_t *json_loss_report(const struct call *c, const struct loss_report *r)
                   "configurations_at_risk", json_u64(r->configs_len),
                   "configurations", json_configurations(c, r), "items",
                   json_list(r->listed, r->listed_len, json_image)),
-        json_pack("{s:b, s:s, s:o, s:o, s:o, s:o}", "safe", loss_is_safe(r),
-                  "inventory", loss_inventory_text(r->inventory), "loss_count",
-                  json_u64(r->losses.total), "loss_bytes",
-                  json_u64(r->losses.bytes), "copied_bytes",
-                  json_u64(r->losses.copied_bytes), "losses",
-                  json_losses(c, &r->losses)));
+        json_pack(
+            "{s:b, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "safe", loss_is_safe(r),
+            "inventory", loss_inventory_text(r->inventory), "loss_count",
+            json_u64(r->losses.total), "loss_bytes", json_u64(r->losses.bytes),
+            "copied_bytes", json_u64(r->losses.copied_bytes), "losses",
+            json_losses(c, &r->losses), "overlay_count",
+            json_u64(r->overlays_total), "overlays", json_overlays(c, r)));
 }
 
 /* ---- the request, on the loop -------------------------------------------*/

@@ -1,7 +1,7 @@
 // Doubtful bases: one full member keeps the base of an overlay that may have been moved.
 
 import assert from 'node:assert/strict';
-import { readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
@@ -9,6 +9,7 @@ import { admit, formCluster } from '../lib/cluster.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.6.0');
@@ -26,6 +27,14 @@ const untilHolders = (node, expected) => until(`the doubtful bases are [${expect
 const untilDeleted = (node, count) => until(`keep deletes ${count} versions`, async () =>
   (await node.call('DELETE', '/api/v1/images/base?keep_last=1&dry_run=true')).body.items?.filter((it) => it.deleted).length === count)
   .then(() => node.api('DELETE', '/images/base?keep_last=1'));
+const untilReported = (node, host, count) => until(`the loss report has ${count} overlays`, async () =>
+  (await node.call('GET', `/api/v1/cluster/members/${host.id}/drain`)).body.overlay_count === count);
+
+async function addVersions(node, count) {
+  const images = [];
+  for (let version = 1; version <= count; version++) images.push(await node.addImage(`base:${version}`));
+  return images;
+}
 
 /** Unlike a new overlay, a registration starts no lease on a full member. */
 async function register(t, node, { ref }, ...flags) {
@@ -91,6 +100,83 @@ describe('doubtful bases', { concurrency: 4 }, () => {
       await a.cli(['images', 'rm', '--force', 'base:1']);
       return (await doubtsOf(host)).length === 0;
     });
+  });
+
+  test('the overlays of a removed permanent member become doubts, and a release is final', async (t) => {
+    const [a, b, runner] = await Promise.all(['a', 'b', 'runner'].map((name) => start(t, name)));
+    await formCluster([a, b]);
+    await admit(a, runner, '--ephemeral');
+    const [ephemeral, temporary, ended, base] = await addVersions(a, 5);
+    await register(t, runner, ephemeral);
+    await register(t, b, temporary, '--temporary');
+    await register(t, b, ended);
+    const file = await register(t, b, base);
+    await until('a knows the overlays', async () => (await a.api('GET', '/overlays')).items.filter((it) => it.path).length === 4);
+    await b.stop();
+    await a.api('DELETE', `/overlays/${(await a.api('GET', '/overlays?name=base&version=3')).items[0].id}`);
+
+    assert.doesNotMatch((await a.succeed(['cluster', 'remove', runner.id])).err, /overlay/);
+    const { err } = await a.succeed(['cluster', 'remove', b.id]);
+    assert.ok(err.includes(`no longer protect these bases:\n  base:4  ${file}\nIf`), err);
+    await untilDeleted(a, 4);
+    await untilHolders(a, '4 on a');
+    assert.ok(await survivesPrune(a, base));
+
+    // After each start, the node finds the old registration again.
+    await a.succeed(['images', 'rm', '--force', base.ref]);
+    await a.api('PUT', '/images/base/4', { body: base.bytes });
+    await a.stopAndRestart({ samePort: true });
+    await untilDeleted(a, 1);
+    await until('the base is released', async () => !await survivesPrune(a, base));
+    assert.deepEqual(await doubtsOf(a), []);
+  });
+
+  test('a member that has missed the removal of a consumer keeps its deleted base, and undoes no release', async (t) => {
+    const [a, late, host] = await Promise.all(['a', 'late', 'host'].map((name) => start(t, name)));
+    await formCluster([a, late]);
+    await admit(a, host, '--consumer');
+    const [deleted, released] = await addVersions(late, 2);
+    for (const image of [deleted, released]) await register(t, host, image);
+    for (const node of [a, late]) await untilReported(node, host, 2);
+    await host.stop();
+    await late.api('DELETE', '/images/base/1');
+    await until('the replica becomes a base', async () => (await late.call('GET', `/api/v1/tags/image-lease:${deleted.hash}`)).status === 200);
+    await until('a knows of the deletion', async () => (await a.call('GET', '/api/v1/images/base/1')).status === 404);
+    await late.stop();
+
+    const { loss } = await a.api('DELETE', `/cluster/members/${host.id}`);
+    assert.deepEqual(loss.overlays, ['1', '2'].map((version) => ({ name: 'base', version, path: null })));
+    await until('a records the doubt', async () =>
+      (await a.call('GET', `/api/v1/docs/image-catalogue/entries/doubt/base/2/${released.hash}/`)).status === 200);
+    await a.succeed(['images', 'rm', '--force', released.ref]);
+    await late.restart({ samePort: true });
+    await until('the released base is freed', async () => !await survivesPrune(late, released));
+    await until('only the deleted base has a holder', async () => `${(await doubtsOf(a)).map((it) => it.holder && it.version)}` === '1');
+    assert.ok(await survivesPrune(late, deleted) || await survivesPrune(a, deleted));
+  });
+
+  test('a reinstalled host reads its signed base after keep, and the audit log names that base', async (t) => {
+    const publisher = newPublisher(t);
+    const args = ['--peers.dead_after=3s', '--peers.ping_interval=500ms', '--peers.retry_max=1s'];
+    const [a, before, after] = await Promise.all(['a', 'host', 'host'].map((name) =>
+      start(t, name, { args: name === 'a' ? args : [...args, `--trust.publishers=${publisher.entry()}`] })));
+    await formCluster([a]);
+    const invitation = await a.quiet('cluster', 'invite', '--consumer', '--reusable', '--replace');
+    await before.quiet('cluster', 'join', invitation);
+    const [base] = await addVersions(a, 2);
+    for (const ref of ['base:1', 'base:2']) await a.succeed(['images', 'sign', ref, '--sign', publisher.file]);
+    await register(t, before, base);
+    await untilReported(a, before, 1);
+    await before.stop();
+    await after.quiet('cluster', 'join', invitation);
+    const { reason } = await until('the host is replaced', async () => (await a.api('GET', '/audit?action=replaceMember')).items[0]);
+    assert.equal(reason, 'the bases of its overlays are now doubtful: base:1');
+    const leases = join(after.dir, 'disk-leases');
+    await until('the host notes the signer', () => existsSync(leases) && readFileSync(leases, 'utf8').includes('signed: base 1'));
+    await untilDeleted(a, 1);
+    await untilHolders(after, '1 on a');
+    assert.ok(await survivesPrune(a, base));
+    assert.ok(base.bytes.equals(await (await NbdClient.open(t, after.socket, base.hash)).read(0, base.bytes.length)));
   });
 
   test('the base yields to a lack of space, after all cached files', async (t) => {

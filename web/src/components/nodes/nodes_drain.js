@@ -130,11 +130,25 @@ async function endDrain({ id, name }) {
 const readLoss = ({ id }) => ((machines.value?.length ?? 0) < 2 ? undefined
   : call('GET', routes.memberDrain(id)).catch(() => null));
 
-/** @param {{ drain: Rest.Drain | null | undefined, name: string }} props */
-function LossReport({ drain, name }) {
+/** @param {{ drain: Rest.Drain, name: string }} props */
+function OverlayWarning({ drain: { overlays = [], overlay_count: all = 0 }, name }) {
+  const listed = overlays.slice(0, mostListed);
+  return html`
+    <p>Without ${name}, its overlays no longer protect these bases:</p>
+    <ul class="loss-list">
+      ${listed.map((it) => html`<li><strong>${it.name}:${it.version}</strong>${it.path && ` (${visible(it.path)})`}</li>`)}
+      ${all > listed.length && html`<li>and ${all - listed.length} more</li>`}
+    </ul>
+    <p>If such a version is deleted, the cluster keeps it only until it needs the space. Register each overlay that
+      you still need on a member, with <code>firn images overlay --register</code>.</p>`;
+}
+
+/** A demoted node stays, and keeps its overlays. @param {{ drain: Rest.Drain | null | undefined, name: string, stays?: boolean }} props */
+function LossReport({ drain, name, stays }) {
   if (!drain) return drain === null && html`<p class="problem">The check of what the cluster would lose has failed.</p>`;
-  const warnings = html`${inventoryWarning(drain, name)}${staleWarning(drain)}`;
-  if (!drain.loss_count) return html`<p>${isChecked(drain) ? 'Nothing is lost.' : 'No image or configuration is lost.'}${drain.remaining > 0 &&
+  const overlays = !stays && Boolean(drain.overlay_count) && html`<${OverlayWarning} drain=${drain} name=${name} />`;
+  const warnings = html`${overlays}${inventoryWarning(drain, name)}${staleWarning(drain)}`;
+  if (!drain.loss_count) return html`<p>${isChecked(drain) && !overlays ? 'Nothing is lost.' : 'No image or configuration is lost.'}${drain.remaining > 0 &&
     ` ${count(drain.remaining, 'image')} will have too few replicas until other nodes have copied them.`}</p>${warnings}`;
   return html`
     <div class="problem">
@@ -145,7 +159,7 @@ function LossReport({ drain, name }) {
 }
 
 /** @param {NodeRow} row */
-const lostContent = async (row) => html`<${LossReport} drain=${await readLoss(row)} name=${row.name} />`;
+const lostContent = async (row, stays = false) => html`<${LossReport} drain=${await readLoss(row)} name=${row.name} stays=${stays} />`;
 
 /** @type {(id: string, request: () => Promise<unknown>) => Promise<void>} */
 async function depart(id, request) {
@@ -169,7 +183,7 @@ async function demote(row) {
   confirmLoss({
     title: `Make ${name} a consumer?`, confirm: 'Demote',
     lost: html`<div class="loss">
-      ${await lostContent(row)}
+      ${await lostContent(row, true)}
       <p>${name} can still read everything, but it cannot change the cluster, vote or hold replicas.
         The invitations that it may know are revoked.</p>
       <p>To undo this, you must remove ${name} and invite it again.</p></div>`,
