@@ -5887,6 +5887,7 @@ paths:
         even if the code is used or expired, and responds with `204` whether or not a member is
         reached.
       parameters:
+        - {name: report, in: query, description: "Respond with `200` and the images that the node no longer lists.", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
@@ -5895,6 +5896,12 @@ paths:
             schema: {$ref: "#/components/schemas/ClusterJoin"}
             example: {code: joinafcxd...}
       responses:
+        "200":
+          description: The node has joined.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/JoinReport"}
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
@@ -10025,6 +10032,24 @@ components:
         | `doubt` | a moved overlay may need this removed version, and the space is not needed yet |
         | `cache` | the space is not needed yet |
         | `channel`, `previous`, `preload` | only in `version_holds`: a channel, its rollback or a preload needs the version |
+    JoinReport:
+      type: object
+      required: [consumer, unlisted_images]
+      properties:
+        consumer: {type: boolean, description: "The node is a consumer, so only a full member can add its images."}
+        unlisted_images: {type: array, items: {$ref: "#/components/schemas/UnlistedImage"}}
+    UnlistedImage:
+      type: object
+      description: A version of which the node keeps a replica from before the join, and which the cluster does not list.
+      required: [name, version, hash, size, conflict, add, release]
+      properties:
+        name: {$ref: "#/components/schemas/ImageWord"}
+        version: {$ref: "#/components/schemas/ImageWord"}
+        hash: {$ref: "#/components/schemas/Hash"}
+        size: {type: integer, format: int64, description: Bytes of the file.}
+        conflict: {type: boolean, description: The cluster has other content as this version.}
+        add: {type: string, description: "The command that adds the image to the cluster; in a conflict, as another version."}
+        release: {type: string, description: "The command that removes the replica's tag, and no other reference."}
     Drain:
       type: object
       description: The loss report of a member, and the progress of its drain.

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/feature_level.h"
 #include "base/units.h"
+#include "cli/client/legacy.h"
 #include "cli/client/peer.h"
 #include "cli/cmd/clones.h"
 #include "cli/cmd/cmd.h"
@@ -453,6 +454,35 @@ static void report_join(struct cli *c, bool was_member)
         report_namesakes(c, cluster);
 }
 
+static void report_unlisted(const struct cli *c, const json_t *report)
+{
+    const json_t *images = json_object_get(report, "unlisted_images"), *im;
+    char size[HUMAN_SIZE];
+    size_t i;
+
+    if (c->quiet || c->json || json_array_size(images) == 0)
+        return;
+    cli_note(c, "The cluster does not list these images, which still take "
+                "space on this node:");
+    json_array_foreach(images, i, im)
+    {
+        human_size(api_u64(im, "size", 0), size);
+        cli_note(c, "  %s:%s (%s)%s", api_str(im, "name"),
+                 api_str(im, "version"), size,
+                 api_flag(im, "conflict")
+                     ? "; the cluster has other content as this version"
+                     : "");
+        /* A note would truncate a long command. */
+        fputs("    add:     ", stderr);
+        term_line(stderr, api_str(im, "add"));
+        cli_note(c, "    release: %s", api_str(im, "release"));
+    }
+    cli_note(c,
+             "Add each image again%s, or release it on this node and run `firn "
+             "prune`.",
+             api_flag(report, "consumer") ? " on a full member" : "");
+}
+
 /* The input may also be the complete command that `firn cluster invite` prints. */
 static enum err read_code(const struct opts *o, json_t **body,
                           struct errmsg *em)
@@ -511,8 +541,12 @@ static enum err join(struct cli *c, const struct opts *o, const json_t *body,
     json_auto_t *before = get_cluster(c);
     bool was_member = strcmp(api_str(before, "state"), "member") == 0;
     bool has_relay = note_relay(c, api_str(body, "code"));
-    enum err e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
+    json_auto_t *report = NULL;
+    enum err e = api_call_slow(c, "POST", CLUSTER_PATH "/join?report=true",
+                               body, &report, em);
 
+    if (legacy_lacks_parameter(e, em))
+        e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
     if (e != ERR_OK && opts_has(o, "address") && problem_is_too_old(em))
         problem_reword(
             em, was_member
@@ -532,6 +566,7 @@ static enum err join(struct cli *c, const struct opts *o, const json_t *body,
                           em);
     if (e == ERR_OK) {
         report_join(c, was_member);
+        report_unlisted(c, report);
         warn_if_open(c);
     }
     return e;

@@ -521,8 +521,8 @@ ROUTE("POST", V1 "/cluster", "newCluster", "", BODY_JSON_OPTIONAL, SCOPE_ADMIN,
 ROUTE("DELETE", V1 "/cluster", "leaveCluster",
       "stay_closed report new_identity", BODY_NONE, SCOPE_ADMIN,
       handle_cluster_leave)
-ROUTE("POST", V1 "/cluster/join", "joinCluster", "", BODY_JSON, SCOPE_ADMIN,
-      handle_cluster_join)
+ROUTE("POST", V1 "/cluster/join", "joinCluster", "report", BODY_JSON,
+      SCOPE_ADMIN, handle_cluster_join)
 ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember",
       "keep_invitations drained", BODY_NONE, SCOPE_ADMIN, handle_member_delete,
       .consumer_cannot = "remove other members", .consumer_may_name_self = true,

@@ -11,6 +11,7 @@
 #include "peers/leaves.h"
 #include "server/api/auth/login.h"
 #include "server/api/cluster/drain.h"
+#include "server/api/cluster/unlisted.h"
 #include "server/api/network/relay_error.h"
 #include "server/api/routes.h"
 #include "server/api/share.h"
@@ -38,7 +39,7 @@ struct cluster_job {
     struct invitation_terms terms;
     bool keeps_invitations;  /* input of remove */
     bool needs_drain;        /* input of remove */
-    bool returns_report;     /* input of leave */
+    bool returns_report;     /* input of join and leave */
     bool stays_closed;       /* input of leave */
     bool renews_identity;    /* input of leave */
     struct join_addrs addrs; /* for join and invite */
@@ -56,6 +57,8 @@ struct cluster_job {
     struct members_code *ended; /* the invitations that the change has ended */
     size_t ended_len;
     json_t *documents; /* names of documents that the removed node synced */
+    struct unlisted_images unlisted;
+    bool is_consumer; /* after a join */
 };
 
 /* Return true if this node has synced the document with the given node since startup. */
@@ -107,11 +110,41 @@ static void new_run(void *arg)
     cluster_new(job->job.node, job->name, on_changed, job);
 }
 
+static void on_joined(enum err e, const struct errmsg *em, void *arg)
+{
+    struct cluster_job *job = arg;
+
+    if (e == ERR_OK && job_is_open(&job->job)) {
+        job->is_consumer =
+            node_is_consumer(job->job.node, &job->job.node->key.id);
+        unlisted_finish(&job->unlisted);
+    } else {
+        on_changed(e, em, job);
+    }
+}
+
+/* An unreadable catalogue must not prevent the join. */
+static void join_with_report(enum err e, void *arg)
+{
+    struct cluster_job *job = arg;
+
+    if (job_finish_early(&job->job, e == ERR_CLOSED ? e : ERR_OK))
+        return;
+    e = unlisted_prepare(&job->unlisted, &job->job);
+    if (e == ERR_OK)
+        cluster_join(job->job.node, job->code, &job->addrs, on_joined, job);
+    else
+        job_finish(&job->job, e);
+}
+
 static void join_run(void *arg)
 {
     struct cluster_job *job = arg;
 
-    cluster_join(job->job.node, job->code, &job->addrs, on_changed, job);
+    if (job->returns_report)
+        catalogue_sync(job->job.daemon->images, join_with_report, job);
+    else
+        cluster_join(job->job.node, job->code, &job->addrs, on_changed, job);
 }
 
 static void on_loss_report(enum err e, struct loss_report *report, void *arg)
@@ -365,6 +398,7 @@ static void cluster_release(void *arg)
     loss_report_free(job->loss);
     free(job->ended);
     json_decref(job->documents);
+    unlisted_clear(&job->unlisted);
 }
 
 /* ---- on the loop: reading -----------------------------------------------*/
@@ -739,13 +773,27 @@ static void read_addresses(struct json_in *in, struct join_addrs *out)
     }
 }
 
+static void reply_joined(struct call *c)
+{
+    const struct cluster_job *job = c->job;
+
+    if (job->job.err == ERR_OK && job->returns_report)
+        reply_json(c, 200,
+                   json_pack("{s:O, s:b}", "unlisted_images",
+                             job->unlisted.items, "consumer",
+                             job->is_consumer));
+    else
+        changed_answered(c);
+}
+
 void handle_cluster_join(struct call *c)
 {
     struct cluster_job *job = new_job(c, join_run);
     const char *code;
     struct json_in in;
 
-    if (job == NULL || !json_in_open(&in, c))
+    if (job == NULL || !read_flag(c, "report", &job->returns_report) ||
+        !json_in_open(&in, c))
         return;
     code = json_in_text(&in, "code");
     if (code == NULL || strlen(code) >= sizeof job->code)
@@ -756,7 +804,7 @@ void handle_cluster_join(struct call *c)
         snprintf(job->code, sizeof job->code, "%s", code);
     read_addresses(&in, &job->addrs);
     if (json_in_end(&in))
-        call_run_any(c, changed_answered);
+        call_run_any(c, reply_joined);
 }
 
 static json_t *json_loss(const struct call *c)

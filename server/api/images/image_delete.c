@@ -118,7 +118,7 @@ static void add_labels(json_t **words, const char *option, const char *labels)
         add_option(words, option, strsep(&rest, "\n"));
 }
 
-static json_t *json_metadata_options(const struct image *im)
+json_t *image_metadata_options(const struct image *im)
 {
     json_t *words = json_string("");
 
@@ -165,7 +165,7 @@ static bool select_content(struct image_deletion_job *del)
             del->is_content_signed = im->signatures_len > 0;
             json_decref(del->metadata);
             json_decref(del->policy);
-            del->metadata = json_metadata_options(im);
+            del->metadata = image_metadata_options(im);
             del->policy = json_policy_arguments(job->job.daemon, im);
         }
     }

@@ -165,6 +165,10 @@ bool image_check_name(struct call *c, const char *pointer, const char *text);
 /* [http] The same for the name and the version in the request's path. */
 bool image_check_path(struct call *c);
 
+/* [loop] The options of `firn images add` that set this metadata, each after a space. Returns a new
+ * string, or NULL without memory. */
+json_t *image_metadata_options(const struct image *im);
+
 /* [http] Read the fields os, arch, description and labels as a patch for catalogue_put(). Returns
  * a new reference. */
 json_t *image_metadata_of_body(struct json_in *in);

@@ -6,6 +6,7 @@ import { assertAccessible, assertCalm, choose, missing, openBrowser, openPage,
   press } from '../lib/browser.mjs';
 import { startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
+import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const fresh = (t, name, site) =>
@@ -38,11 +39,17 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await shows(dialog(page), 'older release');
     await assertAccessible(page);
 
+    const { hash } = await birch.addImage('alpine:3');
     await press(other, 'Join cluster');
     await join(other, 'hello');
     await shows(dialog(other), 'This is not an invitation');
     await join(other, `$ sudo ${command.slice(0, 60)}\n${command.slice(60)}\n`);
     await shows(page.locator('.join-status.good'), 'birch has joined');
+    await shows(dialog(other), 'The cluster does not list these images');
+    assert.deepEqual(await other.locator('.command code').allInnerTexts(), [`firn images add alpine:3 ${hash}`, 'firn untag image:alpine:3']);
+    await assertAccessible(other);
+    await press(dialog(other), 'Close');
+    await birch.succeed(['untag', 'image:alpine:3']);
     await shows(other.locator('.page-head'), 'Cluster lab: 2 nodes');
     await press(page, 'Close');
     await shows(row(page, birch), /birch\s*Online\s*127\.0\.0\.1:\d+\s*\d+\.\d+.*site=oslo.*free/);
@@ -84,18 +91,22 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
 
   await t.test('Remove and Leave name the images that would be lost', async () => {
     await birch.api('PUT', '/images/debian/12', { body: noise(300_000) });
+    await birch.succeed(['images', 'overlay', 'debian:12', `${tempDir(t)}/web.qcow2`]);
+    await until('atlas knows the overlay', async () => (await atlas.api('GET', '/overlays')).items[0]?.path);
     for (const node of [atlas, birch])
       await until('the image is at risk', async () =>
         (await node.api('GET', `/cluster/members/${birch.id}/drain`)).at_risk === 1);
     for (const [at, action] of [[page, 'Remove…'], [other, 'Leave cluster…']]) {
       await choose(row(at, birch), action);
       await shows(dialog(at), /the cluster loses:\s*image debian:12/);
+      await shows(dialog(at), /no longer protect these bases:\s*debian:12 \(.*web\.qcow2\)/);
       await press(at, 'Cancel');
     }
     assert.equal((await clusterOf(atlas)).members.length, 2);
   });
 
   await t.test('a drain copies the image, and can be ended', async () => {
+    await birch.api('DELETE', `/overlays/${(await birch.api('GET', '/overlays')).items[0].id}`);
     await until('the cluster can drain', async () => (await clusterOf(atlas)).feature_level.current >= 3);
     await choose(row(page, birch), 'Drain…');
     await shows(dialog(page), 'debian:12');

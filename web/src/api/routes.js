@@ -41,7 +41,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<{ sources: Rest.DiscoverySource[] }>} discovery
  * @property {(filter?: Query) => Path<Rest.Topology>} topology
  * @property {(options?: Query) => Path<Rest.Cluster, null>} ownCluster of the serving node, as the next five
- * @property {() => Path<never, null>} clusterJoin
+ * @property {(options?: Query) => Path<never, Rest.JoinReport>} clusterJoin
  * @property {(id: string, options?: Query) =>
  *   Path<never, { revoked_invitations: Rest.Invitation[] }>} member
  * @property {(id: string) => Path<Rest.Drain>} memberDrain
@@ -195,7 +195,7 @@ export const routes = /** @type {Routes} */ ({
   peerUnban: (id) => `${base}/peers/${part(id)}/unban`,
   discovery: () => `${base}/discovery`,
   ownCluster: (options = {}) => `api/v1/cluster${query(options)}`,
-  clusterJoin: () => 'api/v1/cluster/join',
+  clusterJoin: (options = {}) => `api/v1/cluster/join${query(options)}`,
   member: (id, options = {}) => `api/v1/cluster/members/${part(id)}${query(options)}`,
   memberDrain: (id) => `api/v1/cluster/members/${part(id)}/drain`,
   memberLabels: (id) => `api/v1/cluster/members/${part(id)}/labels`,

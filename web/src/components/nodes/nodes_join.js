@@ -1,7 +1,7 @@
 // Growing a cluster: create one, join one, and add a node.
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { visible } from '../../lib/format.js';
+import { size, visible } from '../../lib/format.js';
 import { timeText } from '../../lib/share.js';
 import { asProblem, call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
@@ -118,14 +118,27 @@ const createCluster = () => ask({
   },
 });
 
+/** @param {Rest.JoinReport} report */
+const showUnlisted = ({ unlisted_images: images, consumer }) => ask({
+  title: 'The cluster does not list these images', isWide: true,
+  body: html`
+    <p>They still take space on this node. The first command adds an image again${consumer && '; run it on a full member'}.
+      The second releases it on this node, and <code>firn prune</code> then frees its space.</p>
+    ${images.map((it) => html`
+      <p><strong>${it.name}:${it.version}</strong> (${size(it.size)})${it.conflict && ': the cluster has other content as this version'}</p>
+      <${Command} text=${it.add} what=${`Command that adds ${it.name}:${it.version}`} />
+      <${Command} text=${it.release} what=${`Command that releases ${it.name}:${it.version}`} />`)}`,
+});
+
 /** @type {(fields: Record<string, string>) => Promise<void>} */
 async function join({ code, address }) {
   // The text may be a complete command, with a prompt or sudo, and with line breaks from a mail.
   const text = code.replace(/\s/g, '').replace(/^.*?clusterjoin/, '').replace(/['"\\]/g, '');
   if (!/^(join|founder)/i.test(text))
     throw new Error('This is not an invitation. Select Add node on a member, and copy the command.');
+  let report;
   try {
-    await call('POST', routes.clusterJoin(), { code: text, ...addressesOf(address) });
+    report = await call('POST', routes.clusterJoin({ report: 'true' }), { code: text, ...addressesOf(address) });
   } catch (error) {
     const problem = asProblem(error);
     if (problem.code === 'cluster_refused') problem.hint = 'For a new invitation, select Add node on a member.';
@@ -136,6 +149,7 @@ async function join({ code, address }) {
   }
   await reloadCluster();
   say(`Joined the cluster ${visible(node.value?.cluster?.name)}`, await openWarning());
+  if (report.unlisted_images.length) showUnlisted(report);
 }
 
 const joinCluster = () => ask({

@@ -1,0 +1,114 @@
+#include "server/api/cluster/unlisted.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "images/copies.h"
+#include "images/lifecycle/hold_kinds.h"
+#include "server/api/images/images.h"
+#include "server/daemon.h"
+#include "server/http/json.h"
+
+#define CATCH_UP_MS 5000
+
+struct former_image {
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    struct hash hash;
+    uint64_t size;
+    json_t *options; /* see image_metadata_options() */
+};
+
+enum err unlisted_prepare(struct unlisted_images *u, struct http_job *job)
+{
+    const struct daemon *d = job->daemon;
+    char ref[COPIES_REF_SIZE];
+    const struct image *im;
+
+    u->job = job;
+    for (size_t it = 0; (im = catalogue_next(d->images, &it)) != NULL;) {
+        struct store_tag tag =
+            hold_make_tag(HOLD_IMAGE, im->name, im->version, 0);
+        struct former_image *f;
+
+        if (!copies_needs_tag(d->copies, tag.name) ||
+            !copies_find_replica(d->copies, &im->hash, ref))
+            continue;
+        if (ARRAY_GROW(u->at, u->len, u->cap) != ERR_OK)
+            return ERR_NOMEM;
+        f = &u->at[u->len++];
+        *f = (struct former_image){.hash = im->hash,
+                                   .size = im->size,
+                                   .options = image_metadata_options(im)};
+        memcpy(f->name, im->name, sizeof f->name);
+        memcpy(f->version, im->version, sizeof f->version);
+        if (f->options == NULL)
+            return ERR_NOMEM;
+    }
+    return ERR_OK;
+}
+
+/* If the cluster has other content as this version, the image needs another version. The tag may then
+ * pass to that content, in which case the node refuses to remove it. A valid name needs no quotes. */
+static json_t *json_unlisted(struct catalogue *c, const struct former_image *f)
+{
+    bool is_taken =
+        catalogue_next_content(c, f->name, f->version, &(size_t){0}) != NULL;
+    struct store_tag tag = hold_make_tag(HOLD_IMAGE, f->name, f->version, 0);
+    char hash[HASH_TEXT_SIZE], version[IMAGE_NAME_SIZE];
+
+    hash_format(&f->hash, hash);
+    if (is_taken)
+        snprintf(version, sizeof version, "%.80s-%.12s", f->version, hash);
+    else
+        memcpy(version, f->version, sizeof version);
+    return json_pack(
+        "{s:s, s:s, s:s, s:o, s:b, s:o, s:o}", "name", f->name, "version",
+        f->version, "hash", hash, "size", json_u64(f->size), "conflict",
+        is_taken, "add",
+        json_sprintf("firn images add %s:%s %s%s%s", f->name, version, hash,
+                     json_string_value(f->options),
+                     catalogue_protects(c, f->name) ? " --sign KEYFILE" : ""),
+        "release", json_sprintf("firn untag %s", tag.name));
+}
+
+static bool has_catalogue(struct long_poll *p)
+{
+    struct catalogue *c =
+        LIST_ENTRY(p, struct unlisted_images, poll)->job->daemon->images;
+
+    return catalogue_is_read(c) && catalogue_has_caught_up(c);
+}
+
+static void list_unlisted(struct long_poll *p)
+{
+    struct unlisted_images *u = LIST_ENTRY(p, struct unlisted_images, poll);
+    struct catalogue *c = u->job->daemon->images;
+
+    u->items = json_array();
+    for (size_t i = 0; i < u->len; i++) {
+        const struct former_image *f = &u->at[i];
+
+        if (catalogue_entry(c, f->name, f->version, &f->hash) == NULL)
+            u->items = json_push(u->items, json_unlisted(c, f));
+    }
+}
+
+void unlisted_finish(struct unlisted_images *u)
+{
+    u->poll = (struct long_poll){.wait_ms = u->len > 0 ? CATCH_UP_MS : 0,
+                                 .source = LONG_POLL_IMAGES,
+                                 .is_ready = has_catalogue,
+                                 .detach = list_unlisted};
+    job_clear_timeout(u->job);
+    (void)long_poll_start(&u->poll, u->job);
+}
+
+void unlisted_clear(struct unlisted_images *u)
+{
+    for (size_t i = 0; i < u->len; i++)
+        json_decref(u->at[i].options);
+    free(u->at);
+    json_decref(u->items);
+}
