@@ -214,6 +214,26 @@ static void check_clock(struct findings *f)
                       "the node's clock agrees with this machine's clock");
 }
 
+/* The store counts its cache as available, but other programs cannot use that space. */
+static void mention_cache(json_t *item, uint64_t bytes)
+{
+    char size[UNITS_TEXT_SIZE];
+
+    if (item == NULL || bytes == 0)
+        return;
+    units_round_size(bytes, size);
+    finding_set(item, "text", "%s; cached files take %s",
+                json_string_value(json_object_get(item, "text")), size);
+    finding_set(item, "remedy",
+                "Delete the unused cached files. If that is not enough, delete "
+                "files or old images, or enlarge the disk.");
+    finding_set(item, "command", "firn prune");
+    finding_set(
+        item, "cli_remedy",
+        "`firn prune` deletes the unused cached files. If that is not enough, "
+        "remove files with `firn rm`, or move data_dir to a larger disk.");
+}
+
 /* The limits must include those of the alert FirnStoreFull. */
 static void check_space(struct findings *f, const struct store_stats *s)
 {
@@ -222,6 +242,7 @@ static void check_space(struct findings *f, const struct store_stats *s)
     char left[UNITS_TEXT_SIZE], quota[UNITS_TEXT_SIZE],
         reserve[UNITS_TEXT_SIZE];
     struct errmsg text;
+    json_t *item = NULL;
 
     units_round_size(s->disk_free, left);
     units_round_size(s->min_free, reserve);
@@ -231,18 +252,19 @@ static void check_space(struct findings *f, const struct store_stats *s)
                 : 0,
             f->stats.job.node->data_dir);
     if (s->disk_free < 100 * MIB)
-        findings_add(f, FINDING_DISK_FULL, NULL, "%s; the threshold is 100 MiB",
-                     text.text);
+        item = findings_add(f, FINDING_DISK_FULL, NULL,
+                            "%s; the threshold is 100 MiB", text.text);
     else if (s->disk_free < max_u64(1024 * MIB, s->disk_total / 20))
-        findings_add(f, FINDING_DISK_LOW, NULL, "%s; the threshold is %s",
-                     text.text,
-                     s->disk_total / 20 > 1024 * MIB ? "5%" : "1 GiB");
+        item = findings_add(f, FINDING_DISK_LOW, NULL,
+                            "%s; the threshold is %s", text.text,
+                            s->disk_total / 20 > 1024 * MIB ? "5%" : "1 GiB");
     else if (space.disk <= min_u64(1024 * MIB, capacity / 20))
-        findings_add(f, FINDING_DISK_LOW, NULL,
-                     "%s; the store stops at store.min_free (%s)", text.text,
-                     reserve);
+        item = findings_add(f, FINDING_DISK_LOW, NULL,
+                            "%s; the store stops at store.min_free (%s)",
+                            text.text, reserve);
     else
         findings_pass(f, "disk", "%s", text.text);
+    mention_cache(item, s->bytes_cached_allocated);
     units_round_size(space.quota, left);
     units_round_size(s->quota, quota);
     if (s->quota != 0 && space.quota <= s->quota / 20)

@@ -51,6 +51,21 @@ test('a disk that stays full is logged once, and so is its recovery', (t) =>
     assert.deepEqual(changes(), ['store: cannot write:', 'store: writing works again']);
   }));
 
+test('the finding of a low disk says how much is cache', (t) =>
+  scoped(async (scope) => {
+    const disk = SmallDisk.create(scope, 256 << 20);
+    if (!disk) {
+      t.skip('no file system can be mounted here; root may');
+      return;
+    }
+    const node = await Firnd.start(scope, { dir: `${disk.dir}/data`, args: ['--store.min_free=1MiB'] });
+    const finding = async () => (await node.api('GET', '/findings')).items.find(({ code }) => code === 'disk_low');
+    await node.api('POST', '/blobs?keep=cache', { body: noise(2 << 20) });
+    assert.match((await node.cli(['doctor'])).out, /cached files take 2\.00 MiB.*`firn prune`/s);
+    await node.succeed((await finding()).command.split(' ').slice(1));
+    await until('the finding omits the cache', async () => !/cached|prune/.test(JSON.stringify(await finding())));
+  }));
+
 // Even a read changes SQLite's mapped index, for which Btrfs needs a new block after each write-back.
 test('a node survives a full Btrfs', (t) =>
   scoped(async (scope) => {
