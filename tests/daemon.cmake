@@ -54,7 +54,7 @@ set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/source
   network/avahi network/discovery network/lan network/limits network/mesh network/mtu
   network/nat network/p2p network/peers network/relay_hostile network/transfers
   network/transfers_queue network/wan programs/examples status/diag status/prometheus status/warnings
-  cli/one_address cluster/clones cluster/replacement cluster/restore
+  cli/one_address cluster/clones cluster/replacement cluster/restore images/safeguards
   cluster/ephemeral cluster/retire status/members programs/weeks images/releases
   configs/stages images/host_reports status/stalled_disk cli/watch http/streams network/flows)
 # These begin first, or they would run alone at the end.

@@ -9,7 +9,7 @@ import { follow, releaseConfig, releaseImage } from '../lib/hosts.mjs';
 import { leaderOf } from '../lib/kv.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { joinState, prepare, startWithFlags } from '../lib/provision.mjs';
-import { until } from '../lib/wait.mjs';
+import { letRun, until } from '../lib/wait.mjs';
 
 const DEAD_S = 3;
 const QUICK = [`--peers.dead_after=${DEAD_S}s`, '--peers.ping_interval=500ms', '--peers.retry_max=1s'];
@@ -20,11 +20,6 @@ const entryOf = async (at, node) => (await at.api('GET', '/nodes')).items.find((
 const untilOffline = (at, node) =>
   until('the node is offline', async () => (await entryOf(at, node)).state === 'offline');
 const untilRemoved = (at, node) => until('the node is removed', async () => !await entryOf(at, node));
-
-async function letRun(node, seconds) {
-  const since = await node.metric('firn_uptime_seconds');
-  await until(`the node has run for ${seconds} s`, async () => await node.metric('firn_uptime_seconds') > since + seconds);
-}
 
 describe('reinstalled hosts', { concurrency: true }, () => {
   test('with default timeouts, the releases directly after a reinstallation need no extra command', async (t) => {

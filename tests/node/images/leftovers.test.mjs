@@ -3,18 +3,32 @@
 import assert from 'node:assert/strict';
 import { realpathSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { describe, test } from 'node:test';
 
-import { admit, formCluster } from '../lib/cluster.mjs';
+import { admit, formCluster, untilLinked } from '../lib/cluster.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { hasFile, hasReplica, sql, untilDeleted } from '../lib/stored.mjs';
-import { until } from '../lib/wait.mjs';
+import { letRun, until } from '../lib/wait.mjs';
 
-const start = (t, name, env) =>
-  startWithNbd(t, { cluster: '', discovery: ['exchange'], env, args: [`--node.name=${name}`, `--node.labels=role=${name}`] });
+const start = (t, name, env, ...args) =>
+  startWithNbd(t, { cluster: '', discovery: ['exchange'], env, args: [`--node.name=${name}`, `--node.labels=role=${name}`, ...args] });
 const pathOf = ({ ref }) => `/images/${ref.replace(':', '/')}`;
 const tagsOf = async (node, { hash }) => (await sql(node, 'SELECT name FROM tags WHERE lower(hex(hash)) = ?', hash)).flat();
+const untilReleased = (node, image) => until('the copy is released', async () => (await tagsOf(node, image)).length === 0);
+
+/** The wall clock of a node with the environment `env` is ahead by the hours that were set last. */
+function shiftedClock(t) {
+  const clock = join(tempDir(t), 'clock');
+  const setHours = (hours) => {
+    writeFileSync(`${clock}.new`, String(hours * 3600));
+    renameSync(`${clock}.new`, clock);
+  };
+  const env = { LD_PRELOAD: process.env.AHEAD_CLOCK, CLOCK_AHEAD: clock,
+    ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0` };
+  setHours(0);
+  return { env, setHours };
+}
 
 test('a consumer removes only the unused copies that its rollout has fetched', async (t) => {
   const [member, host] = await Promise.all([start(t, 'member'), start(t, 'host')]);
@@ -58,12 +72,12 @@ test('a consumer keeps its copy while the cluster may undo the deletion', async 
   await admit(member, host, '--consumer');
   await member.succeed(['images', 'rollout', 'os:stable', '--where', 'role=host']);
   const os = {};
-  for (const version of ['unconfirmed', 'promoted', 'first', 'second', 'previous', 'current']) {
+  for (const version of ['unconfirmed', 'promoted', 'malformed', 'first', 'second', 'previous', 'current']) {
     os[version] = await member.addImage(`os:${version}`, 20_480);
     await member.succeed(['images', 'promote', `os:${version}`, 'stable']);
     await until(`the host holds ${version}`, async () => (await tagsOf(host, os[version])).length > 0);
   }
-  const kept = [os.unconfirmed, os.promoted];
+  const kept = [os.unconfirmed, os.promoted, os.malformed];
   for (const image of kept) await until('the rollout releases the copy', async () => (await tagsOf(host, image)).length === 0);
   const entryOf = (kind, { ref, hash }) => `/docs/image-catalogue/entries/${kind}/${ref.replace(':', '/')}/${hash}/`;
   const untilStatus = (path, status) =>
@@ -76,7 +90,8 @@ test('a consumer keeps its copy while the cluster may undo the deletion', async 
   await member.api('PUT', '/images/os/testing', { json: { version: 'promoted' } });
   for (const path of [removal, '/images/os/testing']) await untilStatus(path, 200);
   // Only the entries are deleted, as by a node that has missed the promotion.
-  for (const image of kept) await member.api('DELETE', entryOf('image', image));
+  for (const image of [os.unconfirmed, os.promoted]) await member.api('DELETE', entryOf('image', image));
+  await member.api('PUT', entryOf('image', os.malformed), { body: 'neither metadata nor a tombstone' });
   for (const image of kept) await untilStatus(pathOf(image), 404);
 
   // The pass that removes the first copy has ended when another one removes the second.
@@ -84,18 +99,11 @@ test('a consumer keeps its copy while the cluster may undo the deletion', async 
     await member.api('DELETE', pathOf(image));
     await untilDeleted(host, [image.hash]);
   }
-  assert.deepEqual(kept.map((image) => hasFile(host, image)), [true, true]);
+  assert.deepEqual(kept.map((image) => hasFile(host, image)), [true, true, true]);
 });
 
 test('a full member removes a fetched replica a day after the deletion', async (t) => {
-  const clock = join(tempDir(t), 'clock');
-  const setHours = (hours) => {
-    writeFileSync(`${clock}.new`, String(hours * 3600));
-    renameSync(`${clock}.new`, clock);
-  };
-  const env = { LD_PRELOAD: process.env.AHEAD_CLOCK, CLOCK_AHEAD: clock,
-    ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0` };
-  setHours(0);
+  const { env, setHours } = shiftedClock(t);
   const [origin, holder] = await Promise.all([start(t, 'origin', env), start(t, 'holder', env)]);
   await formCluster([origin, holder]);
   const images = [await origin.addImage('os:1'), await origin.addImage('os:2'), await origin.addImage('os:3')];
@@ -112,4 +120,68 @@ test('a full member removes a fetched replica a day after the deletion', async (
   await holder.succeed(['images', 'add', 'os:2', images[1].hash]);
   assert.deepEqual(images.map((image) => hasFile(holder, image)), [false, true, true]);
   assert.ok(hasFile(origin, images[0]), 'the uploaded file stays cached');
+});
+
+// The first pass begins within a second of the start, or of the first sync.
+describe('a deletion that may not be final', { concurrency: true }, () => {
+  async function replicate(origin, holder, ref) {
+    const image = await origin.addImage(ref);
+    await origin.api('PUT', `${pathOf(image)}/placement`, { json: { replicas: 'all' } });
+    await until('the holder has its replica', () => hasReplica(holder, image));
+    return image;
+  }
+
+  /** Returns an image that was deleted a day ago. Both nodes are stopped. */
+  async function deleteAndWaitADay(origin, holder, setHours) {
+    const image = await replicate(origin, holder, 'os:1');
+    await origin.api('DELETE', pathOf(image));
+    await untilReleased(holder, image);
+    await Promise.all([origin.stop(), holder.stop()]);
+    setHours(25);
+    return image;
+  }
+
+  test('a member that is cut off removes nothing until it has caught up', async (t) => {
+    const { env, setHours } = shiftedClock(t);
+    const [origin, holder] = await Promise.all([start(t, 'origin', env), start(t, 'holder', env)]);
+    await formCluster([origin, holder]);
+    const image = await deleteAndWaitADay(origin, holder, setHours);
+    await holder.restart({ samePort: true });
+    await letRun(holder, 2);
+    assert.ok(hasFile(holder, image));
+    await origin.restart({ samePort: true });
+    await untilDeleted(holder, [image.hash]);
+  });
+
+  test('without a cluster, the tombstone of a neighbour removes nothing', async (t) => {
+    const { env, setHours } = shiftedClock(t);
+    const [origin, holder] = await Promise.all([start(t, 'origin', env), start(t, 'holder', env)]);
+    const link = () => holder.connect(origin.peer).then(() => untilLinked(holder, origin));
+    await link();
+    const image = await deleteAndWaitADay(origin, holder, setHours);
+    for (const node of [origin, holder]) await node.restart({ samePort: true });
+    await link();
+    await replicate(origin, holder, 'os:2');
+    await letRun(holder, 2);
+    assert.ok(hasFile(holder, image));
+  });
+
+  test('a member waits for a day after both the deletion and the release of its replica', async (t) => {
+    const { env, setHours } = shiftedClock(t);
+    const [origin, holder] = await Promise.all([start(t, 'origin', env), start(t, 'holder', env, '--images.grace=1s')]);
+    await formCluster([origin, holder]);
+    const [due, surplus, missed] = await Promise.all([1, 2, 3].map((version) => replicate(origin, holder, `os:${version}`)));
+    await origin.api('DELETE', pathOf(due));
+    await origin.succeed(['images', 'copies', surplus.ref, '1', '--where', 'role=origin']);
+    for (const image of [due, surplus]) await untilReleased(holder, image);
+    await holder.stop();
+    await origin.api('DELETE', pathOf(missed));
+    setHours(25);
+    await origin.api('DELETE', pathOf(surplus));
+    await holder.restart({ samePort: true });
+    await untilReleased(holder, missed);
+    await untilDeleted(holder, [due.hash]);
+    await letRun(holder, 3);
+    assert.deepEqual([surplus, missed].map((image) => hasFile(holder, image)), [true, true]);
+  });
 });

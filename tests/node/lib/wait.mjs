@@ -18,6 +18,12 @@ export async function until(what, check, ms = STEP_MS) {
   }
 }
 
+/** Give a node time for something that must not happen, and whose omission no event reports. */
+export async function letRun(node, seconds) {
+  const since = await node.metric('firn_uptime_seconds');
+  await until(`the node has run for ${seconds} s`, async () => await node.metric('firn_uptime_seconds') > since + seconds);
+}
+
 /** The promise, or an error when it takes longer than `ms`. */
 export function within(ms, what, promise) {
   let timer;
