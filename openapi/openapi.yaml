@@ -7460,8 +7460,8 @@ components:
         Read: only entries of this author. Write: use this author instead of the default one.
 
         A key that is a prefix of another key may be signed by an auxiliary author, which the node
-        derives from this one, and which the entry's `author` then names. A read includes such entries
-        if the author belongs to this node, or is the default author of a full member on its member list.
+        derives from this one, and which the entry's `author` then names. A read includes such entries.
+        If their writer runs 0.7.0, it does so only for the default author of a full member on the member list.
       schema: {$ref: "#/components/schemas/AuthorId"}
     PrefixFlag:
       name: prefix

@@ -71,6 +71,8 @@ void docs_notify(struct docs *d, const struct doc_event *e)
     if (doc != NULL) {
         authors_note(doc, &e->entry->author, e->entry->key);
         scope_note_author(doc, &e->entry->author);
+        if (entry_is_link(e->entry))
+            return;
     }
     LIST_FOREACH (it, tmp, &d->listeners) {
         struct docs_listener *l = LIST_ENTRY(it, struct docs_listener, list);
@@ -135,6 +137,7 @@ struct doc *doc_new(struct docs *d, const struct doc_row *row)
     doc->row = *row;
     doc->key.id = row->id;
     doc->holds = 1;
+    doc->lacks_links = true; /* versions up to 0.7.0 wrote none */
     /* With a policy that cannot be read everything is fetched. */
     if (policy_parse(row->policy, &doc->policy) != ERR_OK)
         doc->policy = (struct policy){0};
@@ -331,6 +334,7 @@ static void on_round_time(struct timer *t, void *arg)
         if (!docs_is_light(d, NULL))
             authors_sync(d->at[i]);
         value_index_drop(&d->at[i]->values);
+        signers_write_links(d->at[i]);
     }
     members_round(d);
     purge_soon(d);
@@ -566,6 +570,8 @@ enum err docs_new(const struct docs_config *cfg, struct docs **out,
     timer_start_repeat(d->clock_looks, CLOCK_MS);
     docs_check_clock(d);
     renew_all(d);
+    for (size_t i = 0; i < d->len; i++)
+        signers_write_links(d->at[i]);
     purge_soon(d);
     *out = d;
     return ERR_OK;

@@ -22,11 +22,13 @@
 #include "documents/entry.h"
 #include "documents/feed.h"
 #include "documents/keyring.h"
+#include "documents/link.h"
 #include "documents/live.h"
 #include "documents/partners.h"
 #include "documents/purge.h"
 #include "documents/renew.h"
 #include "documents/scope.h"
+#include "documents/signers.h"
 #include "documents/value_index.h"
 #include "documents/write.h"
 
@@ -37,7 +39,8 @@ struct doc {
     bool may_write;
     const char *
         shared; /* of the cluster, configured with this name; NULL: it is not */
-    bool is_gone; /* deleted, or all documents are being closed */
+    bool is_gone;     /* deleted, or all documents are being closed */
+    bool lacks_links; /* possibly; see signers_write_links() */
     size_t holds;
     uint64_t trusted_boot_us; /* the time of boot by doc_trust_clock(), or 0 */
     struct policy policy;

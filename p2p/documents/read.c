@@ -90,10 +90,18 @@ static enum err add_item(const struct doc_entry *e, void *arg)
 
 static enum err begin_step(struct db *db, struct page *p)
 {
+    struct link_reader links;
+    enum err e;
+
     p->db = db;
-    return p->is_own && p->steps == 0
-               ? auxiliary_list(db, p->number, &p->author_key, &p->aliases)
-               : ERR_OK;
+    if (!p->has_author || p->steps > 0)
+        return ERR_OK;
+    if (p->is_own)
+        return auxiliary_list(db, p->number, &p->author_key, &p->aliases);
+    link_reader_init(&links, p->number);
+    e = link_list(db, &links, &p->author, &p->aliases);
+    link_reader_clear(&links);
+    return e;
 }
 
 static enum err keep_newer(const struct doc_entry *e, void *arg)

@@ -1,8 +1,8 @@
 /* Reading a document: entries by key, pages of them, and contents that are
  * missing.
  *
- * A filter by author includes its auxiliaries (auxiliary.h), if the author is local or a member
- * has bound it. An item always names the author that has signed the entry.
+ * A filter by author includes its auxiliaries (auxiliary.h), if the author is local, has linked them
+ * (link.h), or is bound by a member. An item always names the author that has signed the entry.
  *
  * Thread: the loop. A callback runs once, and never inside the call. */
 #pragma once

@@ -154,6 +154,11 @@ static void send_entry(struct doc *doc, const struct doc_entry *entry,
     docs_notify(doc->docs, &e);
 }
 
+void writer_publish(struct doc *doc, const struct doc_entry *tombstone)
+{
+    send_entry(doc, tombstone, (struct slice){0});
+}
+
 static void send_written(struct write_batch *b, size_t end)
 {
     const struct write_step *s = &b->step;
@@ -178,6 +183,23 @@ static void send_tombstones(struct write_batch *b)
     }
 }
 
+static void link_new_ranks(const struct write_batch *b)
+{
+    struct doc *doc = b->job->doc;
+    struct writer_clock *c = find_clock(&doc->writer, &b->job->author);
+
+    if (b->step.auxiliaries_len <= (c != NULL ? c->ranks : 0))
+        return;
+    /* A rank whose write has failed gets its link with a later write. */
+    if (c != NULL &&
+        find_clock(&doc->writer,
+                   &b->step.auxiliaries[b->step.auxiliaries_len - 1].id) !=
+            NULL)
+        c->ranks = b->step.auxiliaries_len;
+    doc->lacks_links = true;
+    signers_write_links(doc);
+}
+
 static void finish_batch(struct write_batch *b)
 {
     struct write_job *j = b->job;
@@ -186,6 +208,7 @@ static void finish_batch(struct write_batch *b)
     if (!doc->is_gone)
         authors_note_ranks(doc->docs, &j->author, b->step.auxiliaries_len);
     send_written(b, b->step.len);
+    link_new_ranks(b);
     if (!doc->is_gone && b->step.has_led) {
         live_sync(doc);
         feeds_fall_behind(doc);
@@ -459,6 +482,7 @@ void writer_renewed(struct doc *doc, const struct doc_head *head)
 
     if (head == NULL) {
         doc->writer.is_renewing = false;
+        signers_write_links(doc);
         start_batches(doc);
         return;
     }

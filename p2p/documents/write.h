@@ -20,6 +20,7 @@
 #include "crypto/id.h"
 
 struct doc;
+struct doc_entry;
 struct doc_head;
 struct write_batch;
 
@@ -100,6 +101,7 @@ void doc_write(struct doc *doc, const struct node_id *author,
 struct writer_clock {
     struct node_id author;
     uint64_t last_us;
+    size_t ranks; /* its auxiliaries that were used since the start */
 };
 
 /* While one batch is written to disk the next one is signed. A batch may take
@@ -131,6 +133,9 @@ void writer_write_as_node(struct doc *doc, struct doc_write *write,
 void writer_write_as_auxiliary(struct doc *doc, size_t rank,
                                struct doc_write *write, doc_write_fn *done,
                                void *arg);
+
+/* Send a tombstone that signers.h has stored to the other nodes. */
+void writer_publish(struct doc *doc, const struct doc_entry *tombstone);
 
 void writer_init(struct writer *w);
 /* Nothing may be at the workers or the store. */

@@ -1,0 +1,127 @@
+#include "documents/link.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/escape.h"
+
+#define TARGET_AT (sizeof LINK_PREFIX - 1)
+/* The signed part of the key is shorter than the signed part of any entry. */
+#define SIGNATURE_AT (TARGET_AT + 2 * NODE_ID_LEN)
+#define CANDIDATES_MAX 4 /* keys of one author that are examined */
+#define CACHED_MAX 4096  /* authors */
+
+struct link_target {
+    bool exists;
+    struct node_id id;
+    size_t candidates;
+};
+
+void link_format_key(const struct key *from, const struct node_id *to,
+                     char out[static LINK_KEY_LEN + 1])
+{
+    uint8_t signature[KEY_SIG_LEN];
+
+    memcpy(out, LINK_PREFIX, sizeof LINK_PREFIX);
+    node_id_hex(to, out + TARGET_AT);
+    key_sign(from, out, SIGNATURE_AT, signature);
+    for (size_t i = 0; i < KEY_SIG_LEN; i++)
+        snprintf(out + SIGNATURE_AT + 2 * i, 3, "%02x", signature[i]);
+}
+
+bool entry_is_link(const struct doc_entry *e)
+{
+    return e->size == 0 && e->key.len == LINK_KEY_LEN &&
+           slice_has_prefix(e->key, slice_of_string(LINK_PREFIX));
+}
+
+static bool decode_hex(const uint8_t *hex, uint8_t *out, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        int high = hex_value(hex[2 * i]), low = hex_value(hex[2 * i + 1]);
+
+        if (high < 0 || low < 0)
+            return false;
+        out[i] = (uint8_t)(high << 4 | low);
+    }
+    return true;
+}
+
+/* ERR_LIMIT ends the search. */
+static enum err verify_candidate(const struct doc_entry *e, void *arg)
+{
+    struct link_target *t = arg;
+    uint8_t signature[KEY_SIG_LEN];
+
+    t->exists =
+        entry_is_link(e) &&
+        decode_hex(e->key.ptr + TARGET_AT, t->id.b, NODE_ID_LEN) &&
+        decode_hex(e->key.ptr + SIGNATURE_AT, signature, KEY_SIG_LEN) &&
+        key_verify(&e->author, e->key.ptr, SIGNATURE_AT, signature) == ERR_OK;
+    return ++t->candidates == CANDIDATES_MAX || t->exists ? ERR_LIMIT : ERR_OK;
+}
+
+void link_reader_init(struct link_reader *r, int64_t doc)
+{
+    *r = (struct link_reader){.doc = doc};
+    map_init(&r->successors, sizeof(struct node_id), CACHED_MAX);
+}
+
+void link_reader_clear(struct link_reader *r)
+{
+    struct link_target *t;
+
+    for (size_t it = 0; (t = map_next(&r->successors, &it, NULL)) != NULL;)
+        free(t);
+    map_clear(&r->successors);
+}
+
+static enum err load_link(struct db *db, struct link_reader *r,
+                          const struct node_id *author,
+                          struct link_target **out)
+{
+    struct link_target *t = calloc(1, sizeof *t);
+    enum err e;
+
+    if (t == NULL)
+        return ERR_NOMEM;
+    if (r->successors.len == CACHED_MAX)
+        link_reader_clear(r);
+    e = doc_below(db, r->doc, author, slice_of_string(LINK_PREFIX),
+                  verify_candidate, t);
+    if (e == ERR_OK || e == ERR_LIMIT)
+        e = map_set(&r->successors, author, t);
+    if (e == ERR_OK)
+        *out = t;
+    else
+        free(t);
+    return e;
+}
+
+/* Replace `author` by the one that it names. ERR_NOT_FOUND: it has no link. */
+static enum err follow_link(struct db *db, struct link_reader *r,
+                            struct node_id *author)
+{
+    struct link_target *t = map_get(&r->successors, author);
+    enum err e = t == NULL ? load_link(db, r, author, &t) : ERR_OK;
+
+    if (e != ERR_OK)
+        return e;
+    *author = t->id;
+    return t->exists ? ERR_OK : ERR_NOT_FOUND;
+}
+
+enum err link_list(struct db *db, struct link_reader *r,
+                   const struct node_id *author, struct author_list *out)
+{
+    struct node_id next = *author;
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < LINKS_FOLLOWED && e == ERR_OK; i++) {
+        e = follow_link(db, r, &next);
+        if (e == ERR_OK)
+            e = author_list_add(out, &next);
+    }
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
