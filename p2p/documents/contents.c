@@ -49,8 +49,10 @@ struct content_want {
                               others */
     struct node_id asked; /* the last one */
     struct node_id silent;
-    bool is_probe;     /* counts in contents.probing */
-    bool is_doubted;   /* perhaps no entry names it any more */
+    bool is_probe;   /* counts in contents.probing */
+    bool is_doubted; /* perhaps no entry names it any more */
+    bool is_unseen; /* the running scan has found no current entry for it yet */
+    bool is_obsolete;  /* nor at its end */
     bool is_overdue;   /* counts in contents.overdue */
     uint64_t transfer; /* its number; 0: none */
     struct transfer_watcher watch;
@@ -119,7 +121,7 @@ static struct content_want *want_get(struct doc *doc, const struct hash *h,
     struct content_want *w = map_get(&c->by_hash, h);
 
     if (w != NULL) {
-        w->is_doubted = false;
+        w->is_doubted = w->is_unseen = w->is_obsolete = false;
         if (key != NULL &&
             slice_compare(*key, (struct slice){w->key, w->key_len}) != 0)
             w->has_key = false;
@@ -473,6 +475,8 @@ static void want_ended(struct content_want *w, enum err e)
         return;
     }
     if (e == ERR_OK) {
+        drop_note_value(doc, w->has_key ? &(struct slice){w->key, w->key_len}
+                                        : NULL);
         contents_came(doc, &w->hash, false);
     } else if (e == ERR_AGAIN) {
         w->silent = w->asked;
@@ -574,6 +578,17 @@ static void add_lacking(const struct content_scan *s)
     }
 }
 
+/* A complete scan has not found these contents, so no current entry names them. */
+static void mark_obsolete(struct contents *c, bool is_complete)
+{
+    struct content_want *w;
+
+    for (size_t it = 0; (w = map_next(&c->by_hash, &it, NULL)) != NULL;) {
+        w->is_obsolete |= w->is_unseen && is_complete;
+        w->is_unseen = false;
+    }
+}
+
 static void on_scanned(enum err e, void *arg)
 {
     struct content_scan *s = arg;
@@ -585,6 +600,7 @@ static void on_scanned(enum err e, void *arg)
         store_step(doc->docs->cfg.store, STORE_READ, scan_step, on_scanned, s);
         return;
     }
+    mark_obsolete(&doc->contents, e == ERR_OK);
     doc->contents.is_scanning = false;
     doc->contents.is_unsure |= e != ERR_OK;
     buf_clear(&s->place);
@@ -616,6 +632,7 @@ void contents_scan(struct doc *doc)
 /* ---- dropping contents that no entry names -----------------------------*/
 
 #define REVIEWED 256 /* at once */
+#define RECOUNT_MS 10000
 
 struct reviewed {
     struct hash hash;
@@ -657,7 +674,8 @@ static void finish_review(struct doc *doc, const struct hash *h, bool is_named)
 
     if (w == NULL)
         return;
-    if (w->is_doubted && !is_named && !w->is_asked && list_is_empty(&w->waits))
+    if (w->is_doubted && (!is_named || w->is_obsolete) && !w->is_asked &&
+        list_is_empty(&w->waits))
         want_drop(w);
     else
         w->is_doubted = false;
@@ -675,6 +693,29 @@ static void on_reviewed(enum err e, void *arg)
         ask_random(doc);
     free(r);
     doc_drop(doc);
+}
+
+/* All nodes may have dropped a content of several keys (drop.h). Only a scan shows whether one of
+ * those keys still needs it. */
+static void recount_shared(struct doc *doc)
+{
+    struct contents *c = &doc->contents;
+    uint64_t now = loop_now_ms(doc->docs->cfg.loop);
+    bool is_needed = false;
+    struct content_want *w;
+
+    if (!doc->drop.may_have_links || doc_is_internal(doc) || c->is_scanning ||
+        now < c->recount_ms || c->recount_changes == doc->partners.changes)
+        return;
+    LIST_FOREACH (it, next, &c->missing)
+        is_needed |= !LIST_ENTRY(it, struct content_want, node)->has_key;
+    if (!is_needed)
+        return;
+    c->recount_ms = now + RECOUNT_MS;
+    c->recount_changes = doc->partners.changes;
+    for (size_t it = 0; (w = map_next(&c->by_hash, &it, NULL)) != NULL;)
+        w->is_unseen = !w->has_key;
+    contents_scan(doc);
 }
 
 /* Drop some missing contents that no entry names, the oldest first; then ask a
@@ -732,6 +773,7 @@ static void look_for_missing(struct doc *doc)
     if (now < c->next_ms)
         return;
     c->next_ms = now + backoff_fail(&c->backoff, 0);
+    recount_shared(doc);
     review_missing(doc);
 }
 

@@ -54,6 +54,8 @@ struct contents {
     size_t overdue;    /* contents that are missing because the disk was full */
     bool is_scanning;  /* the entries are searched */
     bool is_reviewing; /* missing contents are compared with the entries */
+    uint64_t recount_ms;      /* loop's time: no scan for a review before it */
+    uint64_t recount_changes; /* partners.changes at the last such scan */
 };
 
 void contents_init(struct contents *c);

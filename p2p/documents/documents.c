@@ -71,6 +71,7 @@ void docs_notify(struct docs *d, const struct doc_event *e)
     if (doc != NULL) {
         authors_note(doc, &e->entry->author, e->entry->key);
         scope_note_author(doc, &e->entry->author);
+        drop_note_entry(doc, e->entry);
         if (entry_is_link(e->entry))
             return;
     }
@@ -146,6 +147,7 @@ struct doc *doc_new(struct docs *d, const struct doc_row *row)
     intake_init(&doc->intake);
     partners_init(&doc->partners);
     contents_init(&doc->contents);
+    drop_queue_init(&doc->drop);
     value_index_init(&doc->values);
     map_init(&doc->authors.ids, sizeof(struct node_id), SCOPE_AUTHORS_MAX);
     d->alive++;
@@ -164,6 +166,7 @@ void doc_drop(struct doc *doc)
     doc->docs->stats.contents_missing -= doc->contents.by_hash.len;
     contents_clear(&doc->contents);
     value_index_drop(&doc->values);
+    buf_clear(&doc->drop.keys);
     map_clear(&doc->authors.ids);
     partners_clear(&doc->partners);
     writer_clear(&doc->writer);
@@ -337,6 +340,7 @@ static void on_round_time(struct timer *t, void *arg)
         signers_write_links(d->at[i]);
     }
     members_round(d);
+    drops_retry(d);
     purge_soon(d);
 }
 
@@ -549,6 +553,8 @@ enum err docs_new(const struct docs_config *cfg, struct docs **out,
     if (e == ERR_OK)
         e = feeds_init(d);
     if (e == ERR_OK)
+        e = drops_init(d);
+    if (e == ERR_OK)
         e = timer_new(cfg->loop, on_alarm, d, &d->alarm);
     if (e == ERR_OK)
         e = timer_new(cfg->loop, on_round_time, d, &d->rounds);
@@ -572,6 +578,7 @@ enum err docs_new(const struct docs_config *cfg, struct docs **out,
     renew_all(d);
     for (size_t i = 0; i < d->len; i++)
         signers_write_links(d->at[i]);
+    drops_retry(d);
     purge_soon(d);
     *out = d;
     return ERR_OK;
@@ -587,6 +594,7 @@ void docs_free(struct docs *d)
     timer_free(d->purges);
     timer_free(d->sweep);
     timer_free(d->clock_looks);
+    drops_close(d);
     while (d->len > 0) {
         struct doc *doc = d->at[d->len - 1];
 

@@ -273,10 +273,12 @@ const struct policy *doc_policy(const struct doc *doc);
 void doc_set_policy(struct doc *doc, const struct policy *p,
                     store_done_fn *done, void *arg);
 
+/* From DOC_VALUE_NONE on, a later constant grants more. */
 enum doc_value {
     DOC_VALUE_PENDING, /* call again after docs_config.values_indexed */
     DOC_VALUE_UNKNOWN, /* the entries could not be read */
     DOC_VALUE_NONE,
+    DOC_VALUE_REPLACED, /* only entries that no read returns refer to the blob (drop.h) */
     /* An entry refers to the blob. Any writer can name any hash, so this does not prove
      * that the author ever had the blob. */
     DOC_VALUE_OF_GUEST,

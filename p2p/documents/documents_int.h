@@ -19,6 +19,7 @@
 #include "documents/auxiliary.h"
 #include "documents/contents.h"
 #include "documents/documents.h"
+#include "documents/drop.h"
 #include "documents/entry.h"
 #include "documents/feed.h"
 #include "documents/keyring.h"
@@ -53,6 +54,7 @@ struct doc {
     struct contents contents;
     struct resync resync;
     struct purge purge;
+    struct drop_queue drop;
     struct catch_up catch_up;
     struct value_index values;
     struct doc_authors authors;
@@ -83,6 +85,7 @@ struct docs {
     size_t syncing;
     bool is_turning; /* partners_turn() runs */
     struct feeds feeds;
+    struct drops drops;
     struct clock_watch clock;
     struct timer *clock_looks;
     struct timer *rounds;

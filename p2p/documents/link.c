@@ -10,6 +10,7 @@
 /* The signed part of the key is shorter than the signed part of any entry. */
 #define SIGNATURE_AT (TARGET_AT + 2 * NODE_ID_LEN)
 #define CANDIDATES_MAX 4 /* keys of one author that are examined */
+#define VERIFY_COST 25   /* in lookups */
 #define CACHED_MAX 4096  /* authors */
 
 struct link_target {
@@ -90,6 +91,7 @@ static enum err load_link(struct db *db, struct link_reader *r,
         link_reader_clear(r);
     e = doc_below(db, r->doc, author, slice_of_string(LINK_PREFIX),
                   verify_candidate, t);
+    r->cost += 1 + t->candidates * VERIFY_COST;
     if (e == ERR_OK || e == ERR_LIMIT)
         e = map_set(&r->successors, author, t);
     if (e == ERR_OK)
@@ -124,4 +126,32 @@ enum err link_list(struct db *db, struct link_reader *r,
             e = author_list_add(out, &next);
     }
     return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
+static enum err copy_date(const struct doc_entry *e, void *arg)
+{
+    *(uint64_t *)arg = e->timestamp;
+    return ERR_OK;
+}
+
+enum err link_is_replaced(struct db *db, struct link_reader *r,
+                          const struct doc_entry *e, bool *out)
+{
+    struct node_id next = e->author;
+
+    *out = false;
+    r->cost++;
+    for (size_t i = 0; i < LINKS_FOLLOWED && e->size > 0 && !*out; i++) {
+        enum err err = follow_link(db, r, &next);
+        uint64_t date = 0;
+
+        if (err != ERR_OK)
+            return err == ERR_NOT_FOUND ? ERR_OK : err;
+        r->cost++;
+        err = doc_newest(db, r->doc, e->key, &next, copy_date, &date);
+        if (err != ERR_OK && err != ERR_NOT_FOUND)
+            return err;
+        *out = date > e->timestamp;
+    }
+    return ERR_OK;
 }

@@ -31,7 +31,9 @@ bool entry_is_link(const struct doc_entry *e);
 struct link_reader {
     int64_t doc;
     struct map successors; /* author -> struct link_target */
+    size_t cost;           /* so far, in lookups; the caller may reset it */
 };
+#define LINK_STEP_COST 2000 /* after which a step of the store should end */
 
 void link_reader_init(struct link_reader *r, int64_t doc);
 void link_reader_clear(struct link_reader *r);
@@ -40,3 +42,8 @@ void link_reader_clear(struct link_reader *r);
 ERR_RESULT enum err link_list(struct db *db, struct link_reader *r,
                               const struct node_id *author,
                               struct author_list *out);
+
+/* Is `e` a value whose key has a newer entry by one of those authors? No read then returns it.
+ * May be called from a doc_walk_fn, except that of doc_below(). Errors as above. */
+ERR_RESULT enum err link_is_replaced(struct db *db, struct link_reader *r,
+                                     const struct doc_entry *e, bool *out);

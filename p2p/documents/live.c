@@ -563,6 +563,9 @@ static void finish_item(struct doc *doc, const struct intake_item *it)
     }
     if (it->put.outcome == DOC_GOVERNED)
         d->stats.conflicts++;
+    /* A late message can bring a value that was dropped already. */
+    if (it->put.outcome == DOC_KNOWN && it->content.len > 0 && !it->was_held)
+        drop_note_value(doc, &it->entry.key);
     if (it->put.outcome != DOC_STORED)
         return;
     d->stats.entries_remote++;

@@ -61,13 +61,16 @@ static enum doc_value look_up_value(const struct doc *doc, const struct hash *h)
 }
 
 static enum err index_value(struct doc *doc, const struct node_id *author,
-                            const struct hash *h, bool is_local)
+                            const struct hash *h, bool is_local,
+                            bool is_replaced)
 {
     bool is_member = is_local || docs_has_author(doc->docs, author) ||
                      map_get(&doc->docs->member_authors, author) != NULL;
     uintptr_t value = is_member ? DOC_VALUE_OF_MEMBER : DOC_VALUE_OF_GUEST;
 
-    if (look_up_value(doc, h) == DOC_VALUE_OF_MEMBER)
+    if (is_replaced)
+        value = DOC_VALUE_REPLACED;
+    if (look_up_value(doc, h) >= value)
         return ERR_OK;
     return map_set(&doc->values.by_hash, h->b, (void *)value);
 }
@@ -78,9 +81,11 @@ void value_index_add(struct doc *doc, const struct doc_entry *e, bool is_local)
 
     if (doc->shared != NULL && add_member_author(doc->docs, &e->author))
         drop_all_indexes(doc->docs);
+    if (entry_is_link(e))
+        value_index_drop(v);
     if (e->size > 0 &&
         (v->state == VALUES_LOADING || v->state == VALUES_READY) &&
-        index_value(doc, &e->author, &e->hash, is_local) != ERR_OK)
+        index_value(doc, &e->author, &e->hash, is_local, false) != ERR_OK)
         value_index_drop(v);
 }
 
@@ -97,12 +102,15 @@ struct value_scan {
     struct key author;
     struct author_list auxiliaries; /* of the local authors */
     struct buf place, next_place; /* where this step begins, and the next one */
+    struct db *db;
+    struct link_reader links;
     /* The results of one step. */
     struct doc_head heads[VALUES_MAX_AUTHORS];
     size_t heads_len;
     struct {
         struct node_id author;
         struct hash hash;
+        bool is_replaced;
     } entries[STEP_ENTRIES];
     size_t entries_len;
 };
@@ -113,10 +121,11 @@ static enum err collect_entry(const struct doc_entry *e, void *arg)
     struct value_scan *s = arg;
     enum err err;
 
-    if (s->entries_len < STEP_ENTRIES) {
+    if (s->entries_len < STEP_ENTRIES && s->links.cost < LINK_STEP_COST) {
         s->entries[s->entries_len].author = e->author;
-        s->entries[s->entries_len++].hash = e->hash;
-        return ERR_OK;
+        s->entries[s->entries_len].hash = e->hash;
+        return link_is_replaced(s->db, &s->links, e,
+                                &s->entries[s->entries_len++].is_replaced);
     }
     s->next_place.len = 0;
     err = buf_add(&s->next_place, e->author.b, NODE_ID_LEN);
@@ -132,7 +141,8 @@ static enum err read_values_step(struct db *db, void *arg)
     struct doc_span span = {.begin = {s->place.ptr, s->place.len}};
     enum err e;
 
-    s->heads_len = s->entries_len = 0;
+    s->db = db;
+    s->heads_len = s->entries_len = s->links.cost = 0;
     if (s->has_author) {
         e = auxiliary_list(db, s->number, &s->author, &s->auxiliaries);
         return e == ERR_OK ? ERR_AGAIN : e;
@@ -161,6 +171,7 @@ static void end_value_scan(struct value_scan *s, enum err e)
     }
     buf_clear(&s->place);
     buf_clear(&s->next_place);
+    link_reader_clear(&s->links);
     key_wipe(&s->author);
     free(s->auxiliaries.at);
     free(s);
@@ -210,7 +221,8 @@ static void on_values_read(enum err e, void *arg)
     for (size_t i = 0; i < s->entries_len && e == ERR_OK; i++)
         if (!hash_equal(&s->entries[i].hash, &tombstone))
             e = index_value(doc, &s->entries[i].author, &s->entries[i].hash,
-                            is_auxiliary(s, &s->entries[i].author));
+                            is_auxiliary(s, &s->entries[i].author),
+                            s->entries[i].is_replaced);
     if (e != ERR_OK || !has_more) {
         end_value_scan(s, e);
         return;
@@ -235,6 +247,7 @@ static bool start_value_scan(struct doc *doc)
     for (size_t i = 0; i < d->len && s->shared_len < DOCS_MAX_SHARED; i++)
         if (d->at[i]->shared != NULL)
             s->shared[s->shared_len++] = d->at[i]->row.number;
+    link_reader_init(&s->links, s->number);
     buf_init(&s->place, SIZE_MAX);
     buf_init(&s->next_place, SIZE_MAX);
     doc->values.state = VALUES_LOADING;

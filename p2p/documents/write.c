@@ -35,6 +35,7 @@ struct write_job {
     enum err e;
     doc_write_fn *done;
     void *arg;
+    struct drop_guard guard;
     struct defer refusal; /* `done` must not run inside the call */
 };
 
@@ -68,6 +69,7 @@ static void finish_job(struct write_job *j)
         if (j->writes[i].content == DOC_HELD)
             store_fetched(doc->docs->cfg.store, &j->writes[i].hash);
 
+    list_remove(&j->guard.node);
     j->done(j->e, j->arg);
     free(j);
     doc_drop(doc);
@@ -566,7 +568,9 @@ static void start_job(struct doc *doc, const struct node_id *author,
                             .len = len,
                             .done = done,
                             .arg = arg,
+                            .guard = {.writes = writes, .len = len},
                             .refusal = {.fn = on_refusal}};
+    drops_add_guard(doc->docs, &j->guard);
     doc_hold(doc);
     j->e = check_access(j);
     if (j->e != ERR_OK) {

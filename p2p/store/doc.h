@@ -229,6 +229,11 @@ ERR_RESULT enum err doc_is_superseded(struct db *db, int64_t doc,
                                       struct slice key, const struct hash *h,
                                       bool *out);
 
+/* All entries from the key `from` on, with tombstones: in the order of keys,
+ * and of each key the newest first. `fn` may call doc_newest() and doc_below(). */
+ERR_RESULT enum err doc_walk_keys(struct db *db, int64_t doc, struct slice from,
+                                  doc_walk_fn *fn, void *arg);
+
 struct doc_query {
     struct slice prefix;
     struct slice after; /* continue after this key; used only with has_after */

@@ -105,6 +105,37 @@ enum err doc_key_date(struct db *db, int64_t doc, struct slice key,
     return e;
 }
 
+static enum err copy_entry(const struct doc_entry *e, void *arg)
+{
+    *(struct doc_entry *)arg = *e;
+    return ERR_OK;
+}
+
+enum err doc_walk_keys(struct db *db, int64_t doc, struct slice from,
+                       doc_walk_fn *fn, void *arg)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_KEY_WALK);
+    enum err e = ERR_OK;
+
+    sqlite3_bind_int64(st, 1, doc);
+    place_bind_bytes(st, 2, from);
+    while (e == ERR_OK && db_next(db, st, &e)) {
+        const struct slice key = place_column(st, 0);
+        struct doc_entry entry;
+        struct node_id author;
+
+        e = place_column_id(st, 2, &author);
+        if (e == ERR_OK)
+            e = db_named(
+                doc_entry_give(db, doc, &author, key, copy_entry, &entry));
+        entry.key = key;
+        if (e == ERR_OK)
+            e = fn(&entry, arg);
+    }
+    sqlite3_reset(st);
+    return e;
+}
+
 /* ---- listing ------------------------------------------------------------------*/
 
 struct key_listing {

@@ -130,7 +130,8 @@ static void rows_gone(struct job *j)
     if (b != NULL)
         table_detach(b);
     report_untagged(op);
-    if (op->kind != REMOVE_DOUBTFUL)
+    if (op->kind != REMOVE_DOUBTFUL &&
+        (op->value == NULL || !op->value->is_automatic))
         store_tell(s, STORE_REMOVED, &op->hash, op->size,
                    op->name[0] != '\0' ? op->name : NULL);
     if (s->on_deleted != NULL)
@@ -362,6 +363,8 @@ static enum err delete_superseded(struct job *j, struct db *db)
     struct row row;
     enum err e = row_get(db, &op->hash, &row);
 
+    if (e == ERR_OK && op->value->is_automatic && row.used_ms > clock_wall_ms())
+        return ERR_CONFLICT;
     if (e == ERR_OK)
         e = row.owner == ROW_DOCS ? superseded_check(db, op->value)
                                   : ERR_CONFLICT;

@@ -573,7 +573,7 @@ static enum err describe_value(struct node *n, const struct node_id *peer,
             continue;
         blob->is_value = true;
         blob->has_ticket =
-            is_open ? value != DOC_VALUE_UNKNOWN && doc_has_peer(doc, peer)
+            is_open ? value >= DOC_VALUE_OF_GUEST && doc_has_peer(doc, peer)
                     : value == DOC_VALUE_OF_MEMBER;
     }
     return is_pending && !blob->has_ticket ? ERR_AGAIN : ERR_OK;

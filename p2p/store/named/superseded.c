@@ -19,6 +19,8 @@
 struct key_header {
     int64_t doc;
     size_t len;
+    struct node_id author; /* this and `mark`: only with is_automatic */
+    struct hash mark;
 };
 
 struct superseded_search {
@@ -36,13 +38,25 @@ static bool is_system_doc(const struct store_prune *how,
     return false;
 }
 
+enum err superseded_add_entry(struct superseded_value *v, int64_t doc,
+                              const struct doc_entry *e)
+{
+    const struct key_header header = {doc, e->key.len, e->author, e->mark};
+    enum err err = buf_reserve(&v->keys, sizeof header + e->key.len);
+
+    if (err == ERR_OK)
+        err = buf_add(&v->keys, &header, sizeof header);
+    return err == ERR_OK && e->key.len > 0
+               ? buf_add(&v->keys, e->key.ptr, e->key.len)
+               : err;
+}
+
 static enum err add_key(sqlite3_stmt *st, void *arg)
 {
     struct superseded_search *s = arg;
     struct superseded_value v = {.bytes = db_column_u64(st, 1),
                                  .holes = db_column_u64(st, 2)};
-    struct slice key = place_column(st, 5);
-    struct key_header header = {sqlite3_column_int64(st, 4), key.len};
+    const struct doc_entry entry = {.key = place_column(st, 5)};
     struct node_id doc;
     enum err e = place_column_id(st, 3, &doc);
 
@@ -57,10 +71,8 @@ static enum err add_key(sqlite3_stmt *st, void *arg)
         buf_init(&v.keys, SIZE_MAX);
         s->values[s->len++] = v;
     }
-    e = buf_add(&s->values[s->len - 1].keys, &header, sizeof header);
-    return e == ERR_OK && key.len > 0
-               ? buf_add(&s->values[s->len - 1].keys, key.ptr, key.len)
-               : e;
+    return superseded_add_entry(&s->values[s->len - 1],
+                                sqlite3_column_int64(st, 4), &entry);
 }
 
 enum err superseded_find(struct store *s, const struct store_prune *how,
@@ -74,25 +86,62 @@ enum err superseded_find(struct store *s, const struct store_prune *how,
     return e;
 }
 
+static enum err discount_key(struct db *db, int64_t doc, struct slice key,
+                             const struct hash *h, int64_t *references)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_KEY_SUPERSEDED);
+    enum err e;
+
+    sqlite3_bind_int64(st, 1, doc);
+    place_bind_bytes(st, 2, key);
+    db_bind_hash(st, 3, h);
+    e = db_find(db, st);
+    if (e == ERR_OK)
+        *references -= sqlite3_column_int64(st, 0);
+    sqlite3_reset(st);
+    return e;
+}
+
+static enum err copy_version(const struct doc_entry *e, void *arg)
+{
+    *(struct doc_entry *)arg =
+        (struct doc_entry){.timestamp = e->timestamp, .mark = e->mark};
+    return ERR_OK;
+}
+
+static enum err discount_entry(struct db *db, const struct key_header *header,
+                               struct slice key, int64_t *references)
+{
+    struct doc_entry entry;
+    uint64_t newest;
+    enum err e =
+        doc_newest(db, header->doc, key, &header->author, copy_version, &entry);
+
+    if (e == ERR_OK)
+        e = doc_key_date(db, header->doc, key, &newest, NULL);
+    if (e == ERR_OK && hash_equal(&entry.mark, &header->mark) &&
+        entry.timestamp < newest)
+        --*references;
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
 enum err superseded_check(struct db *db, const struct superseded_value *v)
 {
     int64_t references = 0;
     enum err e = refs_count(db, &v->hash, &references);
 
+    if (atomic_load(&v->is_needed))
+        return ERR_CONFLICT;
     for (size_t at = 0; at < v->keys.len && e == ERR_OK;) {
-        sqlite3_stmt *st = db_stmt(db, DB_KEY_SUPERSEDED);
         struct key_header header;
+        struct slice key;
 
         memcpy(&header, v->keys.ptr + at, sizeof header);
-        at += sizeof header;
-        sqlite3_bind_int64(st, 1, header.doc);
-        place_bind_bytes(st, 2, (struct slice){v->keys.ptr + at, header.len});
-        at += header.len;
-        db_bind_hash(st, 3, &v->hash);
-        e = db_find(db, st);
-        if (e == ERR_OK)
-            references -= sqlite3_column_int64(st, 0);
-        sqlite3_reset(st);
+        key = (struct slice){v->keys.ptr + at + sizeof header, header.len};
+        at += sizeof header + key.len;
+        e = v->is_automatic
+                ? discount_entry(db, &header, key, &references)
+                : discount_key(db, header.doc, key, &v->hash, &references);
     }
     return e == ERR_OK && references != 0 ? ERR_CONFLICT : e;
 }
