@@ -9650,7 +9650,9 @@ components:
         superseded:
           type: boolean
           default: false
-          description: Also delete the values of documents whose keys another author has since changed or deleted.
+          description: |
+            Also delete the values of documents whose keys another author has since changed or deleted, and fold this
+            node's tombstones without waiting for other writers. The response does not count tombstones.
     Pruned:
       type: object
       required: [blobs, bytes, items]

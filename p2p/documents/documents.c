@@ -72,7 +72,9 @@ void docs_notify(struct docs *d, const struct doc_event *e)
         authors_note(doc, &e->entry->author, e->entry->key);
         scope_note_author(doc, &e->entry->author);
         drop_note_entry(doc, e->entry);
-        if (entry_is_link(e->entry))
+        if (e->news == DOC_INSERT_REMOTE)
+            fold_note_author(doc, &e->entry->author);
+        if (entry_is_reserved(e->entry))
             return;
     }
     LIST_FOREACH (it, tmp, &d->listeners) {
@@ -338,6 +340,7 @@ static void on_round_time(struct timer *t, void *arg)
             authors_sync(d->at[i]);
         value_index_drop(&d->at[i]->values);
         signers_write_links(d->at[i]);
+        fold_poll(d->at[i]);
     }
     members_round(d);
     drops_retry(d);

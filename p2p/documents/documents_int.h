@@ -22,6 +22,7 @@
 #include "documents/drop.h"
 #include "documents/entry.h"
 #include "documents/feed.h"
+#include "documents/fold.h"
 #include "documents/keyring.h"
 #include "documents/link.h"
 #include "documents/live.h"
@@ -55,6 +56,7 @@ struct doc {
     struct resync resync;
     struct purge purge;
     struct drop_queue drop;
+    struct folding folding;
     struct catch_up catch_up;
     struct value_index values;
     struct doc_authors authors;

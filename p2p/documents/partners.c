@@ -501,6 +501,8 @@ static void finish_good_sync(struct partner *p, const struct session_result *r)
     backoff_reset(&p->backoff);
     plan_pause(p, r);
     save_partner(p);
+    if (r->refused == 0)
+        fold_note_sync(p->doc, r->took_ms);
     if (r->entries_rx > 0)
         live_report(p->doc, r->heads, r->heads_len);
     contents_peer(p->doc, &p->id);

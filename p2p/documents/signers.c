@@ -6,6 +6,16 @@
 #include "documents/documents_int.h"
 #include "documents/write_step.h"
 
+bool entry_is_checkpoint(const struct doc_entry *e)
+{
+    return e->size == 0 && slice_equal(e->key, slice_of_string(CHECKPOINT_KEY));
+}
+
+bool entry_is_reserved(const struct doc_entry *e)
+{
+    return entry_is_link(e) || entry_is_checkpoint(e);
+}
+
 bool signers_may_write(const struct doc *doc)
 {
     return doc->may_write && !doc->is_gone && !doc_is_limited(doc) &&

@@ -13,6 +13,12 @@
 
 struct doc;
 
+#define CHECKPOINT_KEY "~firn/checkpoint" /* see fold.h */
+
+/* [any] A reserved entry is a link or a checkpoint, and thus not a deletion. */
+bool entry_is_checkpoint(const struct doc_entry *e);
+bool entry_is_reserved(const struct doc_entry *e);
+
 struct local_signer {
     struct key key;
     const struct key *principal;         /* the author of rank 0 */

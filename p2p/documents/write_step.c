@@ -11,6 +11,7 @@
 
 #include "documents/auxiliary.h"
 #include "documents/entry.h"
+#include "documents/signers.h"
 #include "documents/write_step.h"
 
 #define RUN_BUDGET 256 /* signatures, or searches of a similar cost */
@@ -263,6 +264,9 @@ static enum err check_longer(const struct doc_entry *longer, void *arg)
     bool is_shared;
     enum err e;
 
+    /* Only its date matters, which the new entry exceeds if it removes the checkpoint. */
+    if (entry_is_checkpoint(longer))
+        return ERR_OK;
     if (longer->size > 0 || longer->timestamp <= c->entry->timestamp ||
         ++c->looks > LOOKS_MAX)
         return ERR_CONFLICT;

@@ -1,3 +1,5 @@
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -525,4 +527,40 @@ enum err doc_heads(struct db *db, int64_t doc, struct doc_head *out, size_t max,
     }
     sqlite3_reset(st);
     return e;
+}
+
+/* ---- authors that another node uses too: a row of `meta` ------------------------*/
+
+#define NOTE_NAME_SIZE 40
+
+static const char *name_note(int64_t doc, char out[static NOTE_NAME_SIZE])
+{
+    snprintf(out, NOTE_NAME_SIZE, "shared_author:%" PRId64, doc);
+    return out;
+}
+
+enum err doc_set_shared_author(struct db *db, int64_t doc)
+{
+    char name[NOTE_NAME_SIZE];
+
+    return db_meta_set(db, name_note(doc, name), 1);
+}
+
+enum err doc_has_shared_author(struct db *db, int64_t doc, bool *out)
+{
+    char name[NOTE_NAME_SIZE];
+    int64_t value;
+    enum err e = db_meta_get(db, name_note(doc, name), &value);
+
+    *out = e == ERR_OK;
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
+enum err doc_clear_shared_author(struct db *db, int64_t doc)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_META_DELETE);
+    char name[NOTE_NAME_SIZE];
+
+    db_bind_text(st, 1, name_note(doc, name));
+    return db_done(db, st);
 }

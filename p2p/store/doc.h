@@ -291,6 +291,11 @@ ERR_RESULT enum err doc_newest_head(struct db *db, int64_t doc,
 ERR_RESULT enum err doc_head_set(struct db *db, int64_t doc,
                                  const struct doc_head *head);
 
+/* A permanent note that an entry of a local author has arrived from another node. */
+ERR_RESULT enum err doc_set_shared_author(struct db *db, int64_t doc);
+ERR_RESULT enum err doc_has_shared_author(struct db *db, int64_t doc,
+                                          bool *out);
+
 /* ---- checking -----------------------------------------------------------------------*/
 
 /* Compare sums, keys, heads and references with all entries. ERR_CORRUPT: `em` says what

@@ -202,3 +202,6 @@ ERR_RESULT enum err doc_sum_entries(struct db *db, int64_t doc,
 /* Call when an entry is stored. */
 ERR_RESULT enum err doc_head_raise(struct db *db, int64_t doc,
                                    const struct doc_entry *e);
+
+/* Delete the note of doc_set_shared_author(), if there is one. */
+ERR_RESULT enum err doc_clear_shared_author(struct db *db, int64_t doc);

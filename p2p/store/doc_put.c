@@ -840,6 +840,8 @@ static enum err delete_rest(struct db *db, int64_t doc, size_t max,
     if (e == ERR_OK)
         e = delete_rows(db, doc, DB_DOC_PEER_CLEAR);
     if (e == ERR_OK)
+        e = doc_clear_shared_author(db, doc);
+    if (e == ERR_OK)
         e = delete_rows(db, doc, DB_DOC_DELETE);
     *is_gone = e == ERR_OK;
     return e;

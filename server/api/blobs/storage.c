@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "documents/documents.h"
+#include "documents/fold.h"
 #include "images/catalogue.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
@@ -61,6 +62,14 @@ static void storage_run(void *arg)
     store_measure_cache(s->job.node->store, on_measured, s);
 }
 
+/* A failed fold is logged. On a full disk, it must not hide what the prune has deleted. */
+static void on_folded(enum err e, void *arg)
+{
+    struct prune_job *prune = arg;
+
+    job_finish(&prune->job, e == ERR_NO_SPACE ? ERR_OK : e);
+}
+
 static void pruned(enum err e, const struct store_pruned *p, void *arg)
 {
     struct prune_job *prune = arg;
@@ -74,7 +83,11 @@ static void pruned(enum err e, const struct store_pruned *p, void *arg)
             prune->len++;
         }
     }
-    job_finish(&prune->job, e);
+    if (e == ERR_OK && job_is_open(&prune->job) && prune->how.is_superseded &&
+        !prune->how.is_dry_run)
+        docs_fold(prune->job.node->docs, on_folded, prune);
+    else
+        job_finish(&prune->job, e);
 }
 
 /* An error of the catalogue, as on a full disk, must not prevent a prune. */

@@ -11,9 +11,11 @@ import { arrives, FirnDoc, IrohDoc } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
+import { sql, untilDeleted } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const released = releasedPrograms('0.6.0');
+const previous = releasedPrograms('0.7.0');
 const SEED = Number(process.env.SEED ?? 1);
 const ROUNDS = Number(process.env.ROUNDS ?? 4);
 const KEYS = ['h', 'h1', 'h10', 'h100', 'h101', 'h11', 'h2', 'h2/', 'h2/a', 'h20', 'i'];
@@ -24,16 +26,22 @@ const values = async (doc, query) => Object.fromEntries((await list(doc, query))
 const postLines = (doc, lines, query = '') =>
   doc.node.call('POST', `${doc.path}/entries${query}`, { body: JSON.stringify(lines) });
 
+const prune = (node, more) => node.api('POST', '/storage/prune', { json: { superseded: true, ...more } });
+/** The number of stored entries with this prefix, including tombstones. */
+const countStored = async ({ node, name }, prefix) => (await sql(node, `SELECT count(*) FROM doc_entries JOIN docs USING (doc)
+  WHERE name = ? AND cast(key AS text) GLOB ?`, name, `${prefix}*`))[0][0];
+
 async function untilEqual(read, expected) {
   await until('the document has the expected values', async () => isDeepStrictEqual(await read(), expected))
     .catch(async () => assert.deepEqual(await read(), expected));
 }
 
-/** Apply a line of an import to `view`, and its effect to `merged`. Returns the status of that request. */
-function applyLine({ key, value, prefix }, view, merged) {
+/** Apply a line of an import to `view`, and its effect to `merged` and to `own`, which is the map of its
+ * author. Returns the status of that request. */
+function applyLine({ key, value, prefix }, view, merged, own) {
   const isNew = !(key in view);
   const named = Object.keys(view).filter((each) => (prefix ? each.startsWith(key) : each === key));
-  for (const map of [view, merged]) {
+  for (const map of [view, merged, own]) {
     for (const each of named) delete map[each];
     if (value) map[key] = value;
   }
@@ -41,27 +49,30 @@ function applyLine({ key, value, prefix }, view, merged) {
   return named.length > 0 ? 204 : 404;
 }
 
-test(`three writers agree with a map through partitions and restarts (seed ${SEED})`, async (t) => {
+test(`three writers agree with a map through partitions, restarts and folds (seed ${SEED})`, async (t) => {
   const next = random(SEED);
   const pick = (items) => items[Math.floor(next() * items.length)];
-  const nodes = await Promise.all([0, 1, 2].map(() => Firnd.start(t)));
+  const [guestNode, ...nodes] = await Promise.all([0, 1, 2, 3].map(() => Firnd.start(t)));
   const writers = [await FirnDoc.create(nodes[0], 'map')];
   const ticket = await writers[0].share('write');
   for (const node of nodes.slice(1)) writers.push(await FirnDoc.join(node, ticket, 'map'));
   const iroh = await Iroh035.start(t, { docs: true });
   const stock = await IrohDoc.join(iroh, ticket);
-  const old = !released.skip && await FirnDoc.join(await Firnd.start(t, { program: released.firnd }), ticket, 'map');
+  const olds = await Promise.all([released, previous].filter(({ skip }) => !skip).map(async ({ firnd }) =>
+    FirnDoc.join(await Firnd.start(t, { program: firnd }), ticket, 'map')));
+  const byAuthor = new Map(writers.map((doc) => [doc, {}]));
   const merged = {};
   const timestamps = new Map();
   let serial = 0;
 
+  const drawValue = () => `v${serial}`.padEnd(2 + serial++, '.'); // each has another size
   const drawLine = () => ({ key: pick(KEYS), prefix: next() < 0.2,
-    ...next() < 0.7 ? { value: `v${serial++}` } : { delete: true } });
+    ...next() < 0.7 ? { value: drawValue() } : { delete: true } });
   const sync = (doc, node) => until('the sync succeeds', () => doc.sync(node.peer).then(() => true, () => false));
 
   async function check(doc, view) {
     await untilEqual(() => values(doc), view);
-    if (doc !== old) {
+    if (!olds.includes(doc)) {
       const { keys, value_bytes: bytes } = await doc.info();
       assert.deepEqual([keys, bytes], [Object.keys(view).length, Object.values(view).join('').length]);
     }
@@ -71,9 +82,31 @@ test(`three writers agree with a map through partitions and restarts (seed ${SEE
     }
   }
 
-  async function change(doc, view) {
-    const lines = Array.from({ length: pick([1, 1, 5]) }, drawLine);
-    const statuses = lines.map((line) => applyLine(line, view, merged));
+  /** Compares sizes, because a node need not have the values that another writer has superseded. */
+  async function checkAuthors(doc) {
+    for (const [writer, own] of byAuthor) {
+      await untilEqual(async () => (await list(doc, `&author=${writer.author}`)).map((e) => [e.key, e.size]),
+        Object.keys(own).sort().map((key) => [key, own[key].length]));
+    }
+  }
+
+  /** No node keeps a value that its own author has replaced or deleted. */
+  async function checkValues(doc) {
+    const current = [...byAuthor.values()].flatMap(Object.values);
+    const stored = `SELECT cast(c.bytes AS text) FROM docs JOIN doc_entries USING (doc) JOIN blobs b USING (hash)
+      JOIN content c ON c.id = b.content WHERE name = 'map'`;
+    await untilEqual(async () => (await sql(doc.node, stored)).flat().filter((value) => !current.includes(value)), []);
+  }
+
+  /** Write nested keys below `prefix`, and delete them, both in random order. */
+  async function churn(doc, view, prefix) {
+    const shuffled = () => KEYS.map((key) => [next(), prefix + key]).sort(([a], [b]) => a - b).map(([, key]) => key);
+    await change(doc, view, shuffled().map((key) => ({ key, value: drawValue() })));
+    await change(doc, view, shuffled().map((key) => ({ key, delete: true })));
+  }
+
+  async function change(doc, view, lines = Array.from({ length: pick([1, 1, 5]) }, drawLine)) {
+    const statuses = lines.map((line) => applyLine(line, view, merged, byAuthor.get(doc)));
     const [{ key, value, prefix }] = lines;
     if (lines.length > 1) {
       const { errors } = (await postLines(doc, lines)).body;
@@ -84,11 +117,25 @@ test(`three writers agree with a map through partitions and restarts (seed ${SEE
     }
   }
 
+  async function checkReaders(writer, prefix) {
+    const keys = KEYS.flatMap((key) => [key, prefix + key]);
+    for (const old of olds) {
+      await sync(writer, old.node);
+      await check(old, merged);
+    }
+    await untilEqual(async () => {
+      await sync(writer, { peer: `${iroh.id}@${iroh.addresses[0]}` });
+      return Promise.all(keys.map(async (key) => (await stock.get(key))?.toString()));
+    }, keys.map((key) => merged[key]));
+  }
+
   for (let round = 0; round < ROUNDS; round++) {
     const isolated = pick(writers);
     const linked = writers.filter((doc) => doc !== isolated);
     const sides = [{ docs: [isolated], view: { ...merged } }, { docs: linked, view: { ...merged } }];
     await isolated.node.api('POST', '/p2p/stop');
+    const folded = `${pick(KEYS)}-${round}/`;
+    await churn(isolated, sides[0].view, folded);
     for (let step = 0; step < 16; step++) {
       const { docs, view } = pick(sides);
       await change(pick(docs), view);
@@ -99,15 +146,23 @@ test(`three writers agree with a map through partitions and restarts (seed ${SEE
     else await isolated.node.api('POST', '/p2p/start');
     for (const doc of linked) await sync(isolated, doc.node);
     for (const doc of writers) await check(doc, merged);
+    for (const doc of writers) await checkValues(doc);
+    await checkReaders(isolated, folded);
 
-    if (old) {
-      await sync(isolated, old.node);
-      await check(old, merged);
+    await prune(isolated.node);
+    const remaining = await countStored(isolated, folded);
+    assert.ok(remaining < 8, `${remaining} entries remain`);
+    for (const doc of linked) await sync(isolated, doc.node);
+    await checkReaders(isolated, folded);
+    for (const doc of [...linked, ...olds]) await untilEqual(() => countStored(doc, folded), remaining);
+
+    const guest = await FirnDoc.join(guestNode, await isolated.share('read'), 'map');
+    for (const doc of [...writers, guest]) {
+      await check(doc, merged);
+      await checkAuthors(doc);
     }
-    await untilEqual(async () => {
-      await sync(isolated, { peer: `${iroh.id}@${iroh.addresses[0]}` });
-      return Promise.all(KEYS.map(async (key) => (await stock.get(key))?.toString()));
-    }, KEYS.map((key) => merged[key]));
+    await checkValues(guest);
+    await guestNode.api('DELETE', '/docs/map');
   }
 });
 
@@ -192,6 +247,24 @@ test('a document that 0.6.0 has stored becomes a map', { skip: released.skip }, 
   await node.stopAndRestart({ program: process.env.FIRND });
   await postLines(doc, [{ key: 'h1', delete: true }, ...['h2', 'x', 'x/2'].map((key) => ({ key, value: 'new' }))]);
   assert.deepEqual(await values(doc), { h10: 'old', h2: 'new', h20: 'old', x: 'new', 'x/2': 'new' });
+});
+
+test('a document that 0.7.0 has stored is linked, loses its deleted values, and can be folded', { skip: previous.skip }, async (t) => {
+  const [node, guestNode] = await Promise.all([Firnd.start(t, { program: previous.firnd }), Firnd.start(t)]);
+  const doc = await FirnDoc.create(node, 'old');
+  const { hash } = await doc.put('token', 's'.repeat(50_000));
+  await doc.putAll([['token_url', 'url'], ['s', 'first'], ['s2', 'x'], ['s', 'second'], ...KEYS.map((key) => [`runs/${key}`, 'x'])]);
+  await postLines(doc, [{ key: 'token', delete: true }, { key: 'runs/', delete: true, prefix: true }]);
+  await node.stopAndRestart({ program: process.env.FIRND });
+  await untilDeleted(node, [hash]);
+  await prune(node, { dry_run: true });
+  await prune(node, { superseded: false });
+  assert.equal(await countStored(doc, 'runs/'), KEYS.length);
+  await prune(node);
+  assert.equal(await countStored(doc, 'runs/'), 1);
+  const guest = await FirnDoc.join(guestNode, await doc.share('read'), 'old');
+  await untilEqual(() => values(guest, `&author=${doc.author}`), { s: 'second', s2: 'x', token_url: 'url' });
+  await until('the guest lacks no value', async () => (await guest.info()).missing === 0);
 });
 
 test('in a cluster', async (t) => {
