@@ -733,7 +733,7 @@ static const struct opt prune_options[] = {
     {"untagged", 0, NULL, OPT_NOTHING,
      "also delete added and sent files without a tag"},
     {"superseded", 0, NULL, OPT_NOTHING,
-     "also free the superseded values and deleted keys of documents"},
+     "also free old values and deleted keys of documents"},
     {0},
 };
 
