@@ -1432,7 +1432,7 @@ paths:
       summary: Get the reasons for which this node keeps a file
       description: |
         Includes the holds on the folders that contain the file. The space is freed when all holds
-        are released.
+        are released. Of the file names of one content, the newest 64 are listed.
       responses:
         "200":
           description: The holds.
@@ -9789,7 +9789,8 @@ components:
     FileNames:
       type: array
       description: >-
-        File names that the blob was added under, newest first, at most 64. U+FFFD
+        File names that the blob was added under, newest first, at most 64. The blob may have
+        more; in `/resolve`, a local blob always lists the name that matched. U+FFFD
         stands for bytes that are not UTF-8.
       items: {type: string}
     BlobStatus:

@@ -156,13 +156,15 @@ struct store;
                  "AND substr(value, 74) < ?2 "                                 \
                  "AND NOT EXISTS (SELECT 1 FROM blobs "                        \
                  "WHERE hash = substr(meta.value, 1, 32))")                    \
-    X(NAME_TRIM, "DELETE FROM names WHERE hash = ?1 AND name NOT IN "          \
-                 "(SELECT name FROM names WHERE hash = ?1 "                    \
-                 "ORDER BY added_ms DESC, name LIMIT ?2)")                     \
+    X(NAME_TRIM, "DELETE FROM names WHERE hash = ?1 AND name IN "              \
+                 "(SELECT name FROM names WHERE hash = ?1 AND added_ms < 0 "   \
+                 "ORDER BY added_ms DESC, name LIMIT -1 OFFSET ?2)")           \
     X(NAME_FIND, "SELECT hash FROM names WHERE name = ?1 "                     \
                  "ORDER BY added_ms DESC, hash LIMIT ?2")                      \
     X(NAME_LIST, "SELECT name FROM names WHERE hash = ?1 "                     \
-                 "ORDER BY added_ms DESC, name")                               \
+                 "ORDER BY added_ms DESC, name LIMIT ?2")                      \
+    X(NAME_LIST_OWN,                                                           \
+      "SELECT name FROM names WHERE hash = ?1 AND added_ms >= 0")              \
     X(SUMMARY_SET,                                                             \
       "REPLACE INTO summaries SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7, "             \
       "?8, ?9 FROM blobs WHERE hash = ?1 "                                     \

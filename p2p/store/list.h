@@ -145,9 +145,9 @@ ERR_RESULT enum err tag_rows_of(struct db *db, const struct hash *h,
 
 /* ---- file names (names.c) --------------------------------------------------*/
 
-/* A blob keeps each name that it was added under, as many as NAMES_PER_BLOB; beyond that
- * the oldest name goes. Names are bytes, since file systems know no encoding, and need
- * not be unique. */
+/* A blob keeps every name that it was added under, because each is a reference. Names are bytes,
+ * since file systems know no encoding, and need not be unique. This limit applies to a list of a
+ * blob's names, and to the names that it keeps from downloads. */
 #define NAMES_PER_BLOB 64
 
 /* Add a name of this node's own, or renew its time. The blob becomes the newest one with that
@@ -155,8 +155,8 @@ ERR_RESULT enum err tag_rows_of(struct db *db, const struct hash *h,
 ERR_RESULT enum err name_row_add(struct db *db, const struct hash *h,
                                  const struct slice *name, uint64_t now_ms);
 
-/* The names of a blob, newest first, as one allocation; NULL and 0 when there
- * are none. */
+/* The newest NAMES_PER_BLOB names of a blob, newest first, as one allocation; NULL and 0 when there
+ * are none. The blob may have more, so the list does not show that it lacks a name. */
 ERR_RESULT enum err name_rows_of(struct db *db, const struct hash *h,
                                  struct slice **out, size_t *len);
 

@@ -8,6 +8,7 @@
  *
  * A second connection, because the query looks at every row. The store thread answers
  * short questions, and would keep them waiting meanwhile. */
+#include <assert.h>
 #include <locale.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -27,6 +28,8 @@
 #define PAGE_MAX 1000
 #define TEXT_MAX 1024
 #define KEY_MAX NAME_FOLDED_MAX(STORE_NAME_MAX)
+#define NAME_LIST_SIZE                                                         \
+    (NAMES_PER_BLOB * (sizeof(struct slice) + STORE_NAME_MAX))
 #define STEP_NAMES 500 /* added in one step: some milliseconds */
 
 bool store_name_is_valid(const void *name, size_t len)
@@ -45,16 +48,24 @@ static enum err put_name(struct db *db, enum db_statement statement,
                          int64_t added_ms)
 {
     sqlite3_stmt *st = db_stmt(db, statement);
-    enum err e;
 
     db_bind_hash(st, 1, h);
     sqlite3_bind_blob(st, 2, name->ptr, (int)name->len, SQLITE_STATIC);
     sqlite3_bind_int64(st, 3, added_ms);
-    e = db_done(db, st);
+    return db_done(db, st);
+}
+
+/* Peers choose these names, so only the newest ones stay. */
+static enum err add_download_name(struct db *db, const struct store_naming *n)
+{
+    sqlite3_stmt *st;
+    enum err e = put_name(db, DB_NAME_ADD_COPY, &n->hash, &n->name,
+                          (int64_t)clock_wall_ms() - NAME_COPY_OFFSET);
+
     if (e != ERR_OK)
         return e;
     st = db_stmt(db, DB_NAME_TRIM);
-    db_bind_hash(st, 1, h);
+    db_bind_hash(st, 1, &n->hash);
     sqlite3_bind_int(st, 2, NAMES_PER_BLOB);
     return db_done(db, st);
 }
@@ -76,7 +87,6 @@ enum err name_rows_of(struct db *db, const struct hash *h, struct slice **out,
                       size_t *len)
 {
     sqlite3_stmt *st = db_stmt(db, DB_NAME_LIST);
-    size_t size = NAMES_PER_BLOB * (sizeof(struct slice) + STORE_NAME_MAX);
     struct slice *names = NULL;
     uint8_t *at = NULL;
     enum err e;
@@ -84,12 +94,13 @@ enum err name_rows_of(struct db *db, const struct hash *h, struct slice **out,
     *out = NULL;
     *len = 0;
     db_bind_hash(st, 1, h);
+    sqlite3_bind_int(st, 2, NAMES_PER_BLOB);
     while (*len < NAMES_PER_BLOB && db_next(db, st, &e)) {
         size_t n = (size_t)sqlite3_column_bytes(st, 0);
 
         /* Most blobs have no name, and need no memory for them. */
         if (names == NULL) {
-            names = malloc(size);
+            names = malloc(NAME_LIST_SIZE);
             at = (uint8_t *)(names + NAMES_PER_BLOB);
         }
         if (names == NULL || n == 0 || n > STORE_NAME_MAX) {
@@ -109,6 +120,37 @@ enum err name_rows_of(struct db *db, const struct hash *h, struct slice **out,
         return e;
     }
     *out = names;
+    return ERR_OK;
+}
+
+/* If the blob has `name`, but its list of names is full of newer ones, `name` replaces the last. */
+static enum err include_name(struct db *db, struct store_item *item,
+                             const char *name)
+{
+    size_t len = strlen(name);
+    struct slice *last;
+    sqlite3_stmt *st;
+    uint8_t *text;
+    enum err e;
+
+    assert(len <= STORE_NAME_MAX);
+    if (item->names_len < NAMES_PER_BLOB)
+        return ERR_OK;
+    for (size_t i = 0; i < item->names_len; i++)
+        if (item->names[i].len == len &&
+            memcmp(item->names[i].ptr, name, len) == 0)
+            return ERR_OK;
+    st = db_stmt(db, DB_NAME_TIME);
+    db_bind_hash(st, 1, &item->hash);
+    sqlite3_bind_blob(st, 2, name, (int)len, SQLITE_STATIC);
+    e = db_find(db, st);
+    sqlite3_reset(st);
+    if (e != ERR_OK)
+        return e == ERR_NOT_FOUND ? ERR_OK : e;
+    /* The other names never reach the last STORE_NAME_MAX bytes of the allocation. */
+    text = (uint8_t *)item->names + NAME_LIST_SIZE - STORE_NAME_MAX;
+    last = &item->names[NAMES_PER_BLOB - 1];
+    *last = (struct slice){memcpy(text, name, len), len};
     return ERR_OK;
 }
 
@@ -135,8 +177,7 @@ static enum err add_names(struct db *db, void *arg)
 
         e = row_get(db, &n->hash, &row);
         if (e == ERR_OK && n->is_copy)
-            e = put_name(db, DB_NAME_ADD_COPY, &n->hash, &n->name,
-                         (int64_t)clock_wall_ms() - NAME_COPY_OFFSET);
+            e = add_download_name(db, n);
         else if (e == ERR_OK)
             e = name_row_add(db, &n->hash, &n->name, clock_wall_ms());
         if (e == ERR_NOT_FOUND)
@@ -236,6 +277,8 @@ struct resolve_request {
     struct store *store;
     char text[STORE_NAME_MAX + 1];
     bool adds_seen;
+    bool has_hash; /* the caller has already resolved the text to `hash` */
+    struct hash hash;
     store_resolved_fn *done;
     void *arg;
     struct store_match *matches; /* STORE_MATCHES_MAX; NULL: not begun */
@@ -270,11 +313,11 @@ static enum err add_match(struct resolve_request *r, struct db *db,
     } else {
         m->is_here = e == ERR_OK;
     }
-    if (e == ERR_OK) {
-        r->level = level;
-        r->len++;
-    }
-    return e;
+    if (e != ERR_OK)
+        return e;
+    r->level = level;
+    r->len++;
+    return include_name(db, &m->item, r->text);
 }
 
 static enum err find_tag(struct resolve_request *r, struct db *db)
@@ -385,14 +428,13 @@ static enum err find_digits(struct resolve_request *r, struct db *db)
 static enum err resolve_text(struct db *db, void *arg)
 {
     struct resolve_request *r = arg;
-    struct hash h;
     enum err e;
 
     r->matches = calloc(STORE_MATCHES_MAX, sizeof *r->matches);
     if (r->matches == NULL)
         return ERR_NOMEM;
-    if (hash_parse(r->text, &h) == ERR_OK)
-        return add_match(r, db, &h, STORE_LEVEL_HASH);
+    if (r->has_hash || hash_parse(r->text, &r->hash) == ERR_OK)
+        return add_match(r, db, &r->hash, STORE_LEVEL_HASH);
     e = find_tag(r, db);
     if (e == ERR_OK && r->len == 0)
         e = find_name(r, db);
@@ -401,28 +443,40 @@ static enum err resolve_text(struct db *db, void *arg)
     return e;
 }
 
-static void start_resolve(struct store *s, const char *what, bool adds_seen,
-                          store_resolved_fn *done, void *arg)
+static void start_resolve(struct resolve_request *r, const char *what)
 {
-    struct resolve_request r = {
-        .store = s, .adds_seen = adds_seen, .done = done, .arg = arg};
-
     /* No name is longer, so nothing would fit. */
-    if (strlen(what) < sizeof r.text)
-        memcpy(r.text, what, strlen(what));
-    store_step_copy(s, STORE_READ, resolve_text, answer_resolve, &r, sizeof r);
+    if (strlen(what) < sizeof r->text)
+        memcpy(r->text, what, strlen(what));
+    store_step_copy(r->store, STORE_READ, resolve_text, answer_resolve, r,
+                    sizeof *r);
 }
 
 void store_resolve(struct store *s, const char *what, store_resolved_fn *done,
                    void *arg)
 {
-    start_resolve(s, what, false, done, arg);
+    struct resolve_request r = {.store = s, .done = done, .arg = arg};
+
+    start_resolve(&r, what);
 }
 
 void store_resolve_seen(struct store *s, const char *what,
                         store_resolved_fn *done, void *arg)
 {
-    start_resolve(s, what, true, done, arg);
+    struct resolve_request r = {
+        .store = s, .adds_seen = true, .done = done, .arg = arg};
+
+    start_resolve(&r, what);
+}
+
+void store_resolve_version(struct store *s, const char *name,
+                           const struct hash *h, store_resolved_fn *done,
+                           void *arg)
+{
+    struct resolve_request r = {
+        .store = s, .has_hash = true, .hash = *h, .done = done, .arg = arg};
+
+    start_resolve(&r, name);
 }
 
 /* ---- lists -----------------------------------------------------------------*/

@@ -357,17 +357,19 @@ enum err version_delete_name(struct db *db, const struct hash *h,
 
 enum err version_remove_names(struct db *db, const struct hash *h)
 {
-    struct slice *names;
-    size_t len;
-    enum err e = name_rows_of(db, h, &names, &len);
+    sqlite3_stmt *st = db_stmt(db, DB_NAME_LIST_OWN);
+    enum err e = ERR_OK;
 
-    for (size_t i = 0; i < len && e == ERR_OK; i++) {
+    db_bind_hash(st, 1, h);
+    while (e == ERR_OK && db_next(db, st, &e)) {
+        const void *bytes = sqlite3_column_blob(st, 0);
+        size_t len = (size_t)sqlite3_column_bytes(st, 0);
         char name[STORE_NAME_MAX + 1] = "";
 
-        memcpy(name, names[i].ptr, names[i].len);
-        e = note_name_removal(db, h, name);
+        if (bytes != NULL && len <= STORE_NAME_MAX)
+            e = note_name_removal(db, h, memcpy(name, bytes, len));
     }
-    free(names);
+    sqlite3_reset(st);
     /* An unreadable name must not prevent the deletion. */
     return e == ERR_CORRUPT ? ERR_OK : e;
 }

@@ -38,6 +38,13 @@ ERR_RESULT enum err version_remove_names(struct db *db, const struct hash *h);
 ERR_RESULT enum err version_delete_name(struct db *db, const struct hash *h,
                                         const char *name);
 
+/* [loop] Like store_resolve(), for a caller that has chosen `h` among the versions of `name`. The
+ * level is STORE_LEVEL_HASH. In both functions, a match that has the name lists it, however many
+ * newer names it has. */
+void store_resolve_version(struct store *s, const char *name,
+                           const struct hash *h, store_resolved_fn *done,
+                           void *arg);
+
 /* Set m->version for a match of the tag, or of the file name, `name`. */
 ERR_RESULT enum err version_of_tag(struct db *db, const char *name,
                                    struct store_match *m);

@@ -53,6 +53,9 @@ cmd_fn cmd_rm;
 ERR_RESULT enum err why_list(struct cli *c, const char *word,
                              struct errmsg *em);
 
+/* Follow a list of `count` names of one content with a note, if the node may have omitted some. */
+void why_note_name_limit(const struct cli *c, size_t count);
+
 /* ---- send_to.c ---- */
 
 /* Returns an error unless each value of --to is a member that responds to this login. */

@@ -127,6 +127,7 @@ static void note_names(const struct cli *c, const json_t *status)
         term_clean(name != NULL ? name : "", clean, sizeof clean);
         cli_note(c, "  %s", clean);
     }
+    why_note_name_limit(c, count_names(status));
 }
 
 static void note_remainder(struct cli *c, const char *hash, const char *name,

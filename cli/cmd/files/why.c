@@ -56,6 +56,30 @@ static enum err print_holds(const json_t *holds, const char *title)
     return e;
 }
 
+void why_note_name_limit(const struct cli *c, size_t count)
+{
+    enum { NAMES_LISTED = 64 }; /* FileNames in openapi.yaml */
+
+    if (count >= NAMES_LISTED)
+        cli_note(c, "Only the newest %d names of a file are listed.",
+                 NAMES_LISTED);
+}
+
+static size_t count_name_holds(const json_t *response, const char *hash)
+{
+    const json_t *hold;
+    size_t i, count = 0;
+
+    json_array_foreach(json_object_get(response, "holds"), i, hold)
+    {
+        const char *kind = api_str(hold, "kind");
+
+        count += strcmp(api_str(hold, "hash"), hash) == 0 &&
+                 (strcmp(kind, "file") == 0 || strcmp(kind, "folder") == 0);
+    }
+    return count;
+}
+
 enum err why_list(struct cli *c, const char *word, struct errmsg *em)
 {
     struct resolved what = {0};
@@ -74,6 +98,7 @@ enum err why_list(struct cli *c, const char *word, struct errmsg *em)
     if (e == ERR_OK)
         e = c->json ? cli_print_json(response)
                     : print_holds(json_object_get(response, "holds"), "HOLD");
+    why_note_name_limit(c, count_name_holds(response, what.hash));
     versions = json_object_get(response, "version_holds");
     if (e == ERR_OK && !c->json && term_is_tty(stdout) &&
         json_array_size(versions) > 0) {

@@ -52,11 +52,12 @@ static const char ancestors_sql[] =
     "LIMIT " FOUND_BLOBS ") "
     BLOB_COLUMNS "FROM up CROSS JOIN blobs b ON b.hash = up.hash" NAMED_JOIN;
 
-/* The names of downloads have negative times. */
+/* The names of downloads have negative times. ?2 limits the names; -1 means all. */
 static const char labels_sql[] =
     "SELECT 2, t.name, " TAG_TIME " FROM tags t WHERE t.hash = ?1 UNION ALL "
-    "SELECT 1, name, added_ms FROM names WHERE hash = ?1 AND added_ms >= 0 "
-    "AND ?2 ORDER BY 1 DESC, 3 DESC";
+    "SELECT * FROM (SELECT 1, name, added_ms FROM names WHERE hash = ?1 AND "
+    "added_ms >= 0 ORDER BY added_ms DESC, name LIMIT ?2) "
+    "ORDER BY 1 DESC, 3 DESC";
 
 #define VALUE_COLUMNS "SELECT e.hash, d.id, d.name, e.size, "
 
@@ -155,12 +156,14 @@ static enum err add_labels(struct reasons_op *op,
                            const struct store_reason *blob, bool is_requested,
                            bool *has_name)
 {
+    /* A drain needs every name. In a report, they would displace the other reasons. */
+    int names_max = op->inventory != NULL ? -1 : NAMES_PER_BLOB;
     struct store_reason r = *blob;
     enum err e = ERR_OK;
     int rc;
 
     db_bind_hash(op->labels, 1, &blob->hash);
-    sqlite3_bind_int(op->labels, 2, is_requested);
+    sqlite3_bind_int(op->labels, 2, is_requested ? names_max : 0);
     while (e == ERR_OK && (rc = sqlite3_step(op->labels)) == SQLITE_ROW) {
         r.kind = (enum store_reason_kind)sqlite3_column_int(op->labels, 0);
         read_name(op->labels, 1, &r);

@@ -16,6 +16,7 @@
 #include "server/http/reply.h"
 #include "server/node/name_search.h"
 #include "store/store.h"
+#include "store/versions.h"
 
 struct resolve_job {
     struct http_job job;
@@ -164,8 +165,6 @@ static json_t *json_newest(const struct daemon *d, const struct newest_name *v)
 static void on_searched(enum err e, const struct name_result *result, void *arg)
 {
     struct resolve_job *r = arg;
-    const char *what = r->what;
-    char hash[HASH_TEXT_SIZE];
 
     if (job_finish_early(&r->job, e))
         return;
@@ -173,8 +172,6 @@ static void on_searched(enum err e, const struct name_result *result, void *arg)
                               result->missing_len);
     r->asks_peers = !result->has_asked && result->newest == NULL;
     if (result->newest != NULL) {
-        hash_format(&result->newest->match.hash, hash);
-        what = hash;
         r->newest = json_newest(r->job.daemon, result->newest);
         e = r->newest != NULL ? keep_found(r, &result->newest->match, 1)
                               : ERR_NOMEM;
@@ -184,8 +181,11 @@ static void on_searched(enum err e, const struct name_result *result, void *arg)
     if (e != ERR_OK || result->is_ambiguous ||
         (r->has_owner && result->newest == NULL))
         job_finish(&r->job, e);
+    else if (result->newest != NULL)
+        store_resolve_version(r->job.node->store, r->what,
+                              &result->newest->match.hash, resolved, r);
     else
-        store_resolve(r->job.node->store, what, resolved, r);
+        store_resolve(r->job.node->store, r->what, resolved, r);
 }
 
 static void resolve_run(void *arg)

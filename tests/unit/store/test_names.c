@@ -3,6 +3,8 @@
 
 #include <sqlite3.h>
 
+#include "store/versions.h"
+
 struct found {
     bool is_there;
     enum err e;
@@ -94,7 +96,7 @@ TEST(names, are_kept_with_their_blobs_and_go_with_them)
     fixture_close(&f);
 }
 
-TEST(names, of_one_content_are_all_kept_up_to_a_limit)
+TEST(names, of_one_content_are_listed_up_to_a_limit)
 {
     struct fixture f;
     struct found found;
@@ -116,6 +118,112 @@ TEST(names, of_one_content_are_all_kept_up_to_a_limit)
     found = find(&f, &(struct store_search){.limit = 10});
     CHECK_EQ_U64(found.len, 1);
     CHECK_EQ_U64(found.names_len, 64);
+    fixture_close(&f);
+}
+
+enum { MANY = 100 };
+
+/* Give the blob the names "PREFIX 0" to "PREFIX 99". */
+static void add_many(struct fixture *f, const struct hash *h,
+                     const char *prefix, bool is_copy)
+{
+    struct store_naming at[MANY];
+    char names[MANY][32];
+    struct answer a = {0};
+
+    for (int i = 0; i < MANY; i++) {
+        snprintf(names[i], sizeof names[i], "%s %d", prefix, i);
+        at[i] = (struct store_naming){*h, slice_of_string(names[i]), is_copy};
+    }
+    store_add_names(f->store, at, MANY, got_done, &a);
+    wait_for(f, &a);
+    CHECK_OK(a.e);
+}
+
+static size_t count_many(struct fixture *f, const char *prefix,
+                         size_t (*count)(struct fixture *f, const char *name))
+{
+    size_t sum = 0;
+    char name[32];
+
+    for (int i = 0; i < MANY; i++) {
+        snprintf(name, sizeof name, "%s %d", prefix, i);
+        sum += count(f, name);
+    }
+    return sum;
+}
+
+static void on_listed(enum err e, enum store_level level,
+                      const struct store_match *matches, size_t len, void *arg)
+{
+    struct found *found = arg;
+
+    CHECK_OK(e);
+    for (size_t i = 0; len > 0 && i < matches->item.names_len; i++) {
+        const struct slice *name = &matches->item.names[i];
+
+        found->len += name->len == strlen(found->name) &&
+                      memcmp(name->ptr, found->name, name->len) == 0;
+    }
+    found->is_there = true;
+}
+
+/* How often the match of a name lists that name. */
+static size_t count_listed(struct fixture *f, const char *name)
+{
+    struct found found = {0};
+
+    snprintf(found.name, sizeof found.name, "%s", name);
+    store_resolve(f->store, name, on_listed, &found);
+    WAIT_UNTIL(f, found.is_there);
+    return found.len;
+}
+
+static void on_removal(const struct store_seen *removed, void *arg)
+{
+    *(struct found *)arg =
+        (struct found){.is_there = true, .len = removed != NULL};
+}
+
+static size_t count_removed(struct fixture *f, const char *name)
+{
+    struct found found = {0};
+
+    store_get_removed(f->store, name, on_removal, &found);
+    WAIT_UNTIL(f, found.is_there);
+    return found.len;
+}
+
+TEST(names, only_those_of_downloads_are_limited)
+{
+    struct fixture f;
+    struct hash h;
+
+    fixture_open(&f);
+    h = add_named(&f, "first", 10);
+    add_many(&f, &h, "own", false);
+    add_many(&f, &h, "own", true);
+    add_many(&f, &h, "download", true);
+    CHECK_EQ_U64(count_many(&f, "own", count_listed), MANY);
+    CHECK_EQ_U64(count_many(&f, "download", count_listed), 64);
+    fixture_close(&f);
+}
+
+TEST(names, all_own_ones_count_as_removed_with_their_blob)
+{
+    struct answer a = {0};
+    struct fixture f;
+    struct hash h;
+
+    fixture_open(&f);
+    h = add_named(&f, "first", 10);
+    add_many(&f, &h, "own", false);
+    add_many(&f, &h, "download", true);
+    store_delete(f.store, &h, false, got_done, &a);
+    wait_for(&f, &a);
+    CHECK_OK(a.e);
+    CHECK_EQ_U64(count_many(&f, "own", count_removed), MANY);
+    CHECK_EQ_U64(count_many(&f, "download", count_removed), 0);
     fixture_close(&f);
 }
 

@@ -70,6 +70,9 @@ async function readAgain(chosen) {
   return files;
 }
 
+/** The API lists at most this many names of one content. */
+const NAMES_LISTED = 64;
+
 /** Identical files share one row, which shows only one of their names. @param {Rest.File[]} files */
 async function readOtherNames(files) {
   /** @type {(file: Rest.File) => Promise<string[]>} */
@@ -99,7 +102,8 @@ async function deleteFiles(chosen) {
         ${files.length > 8 && html`<li class="muted">and ${files.length - 8} more</li>`}</ul>
       ${otherNames.length > 0 && html`
         <p><strong>These files have the same content, and are also deleted:</strong></p>
-        <ul class="chosen-list">${otherNames.map((name) => html`<li>${visible(name)}</li>`)}</ul>
+        <ul class="chosen-list">${otherNames.map((name) => html`<li>${visible(name)}</li>`)}
+          ${otherNames.length >= NAMES_LISTED - 1 && html`<li class="muted">and any older names</li>`}</ul>
         <p>To remove only one name, run <code>firn rm NAME</code>.</p>`}
       <p>${size(files.reduce((sum, file) => sum + file.held_bytes, 0))} will be deleted on this node.
         ${' '}Other nodes keep their copies.

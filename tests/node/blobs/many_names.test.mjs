@@ -1,0 +1,72 @@
+// Content that has more file names than a response lists.
+
+import assert from 'node:assert/strict';
+import { before, test } from 'node:test';
+
+import { formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { fileScope } from '../lib/scope.mjs';
+
+const LISTED = 64;
+const released = releasedPrograms('0.7.0');
+const scope = fileScope();
+let atlas, birch;
+
+before(async () => {
+  [atlas, birch] = await startNodes(scope, ['atlas', 'birch']);
+  await formCluster([birch, atlas], 'lab');
+  await untilLinked(atlas, birch);
+});
+
+/** Add `content` to atlas under 80 names, which are returned oldest first. */
+async function addMany(content) {
+  const names = Array.from({ length: 80 }, (_, i) => `${content}${i}`);
+  for (const name of names) await atlas.api('POST', `/blobs?name=${name}`, { body: content });
+  return names;
+}
+
+const matchesOf = async (node, query) => (await node.api('GET', `/resolve?what=${query}`)).matches;
+
+async function knownNames(node, names) {
+  const known = [];
+  for (const name of names) if ((await matchesOf(node, name)).length > 0) known.push(name);
+  return known;
+}
+
+test('the oldest name is listed in its match, and gives the content on every member', async () => {
+  const [oldest] = await addMany('report');
+  for (const query of [oldest, `${oldest}&newest=true`]) {
+    const [{ names }] = await matchesOf(atlas, query);
+    assert.equal(names.length, LISTED);
+    assert.equal(names.at(-1), oldest);
+  }
+  for (const node of [atlas, birch]) assert.equal(await node.output(['get', oldest, '-o', '-']), 'report');
+});
+
+for (const [version, { firn: client, skip }] of Object.entries({ current: {}, released })) {
+  test(`the ${version} client removes exactly the given names`, { skip }, async () => {
+    const names = await addMany(version);
+    const [{ hash }] = await matchesOf(atlas, names[0]);
+    await atlas.succeed(['rm', names[0]], { client });
+    assert.deepEqual(await knownNames(atlas, names), names.slice(1));
+    await atlas.succeed(['rm', ...names.slice(2)], { client });
+    assert.deepEqual((await atlas.status(hash)).names, [names[1]]);
+    await atlas.succeed(['rm', names[1]], { client });
+    await assert.rejects(atlas.status(hash), { status: 404 });
+  });
+}
+
+test('names do not displace other holds, and a full list says that it may be incomplete', async () => {
+  const [oldest] = await addMany('value');
+  await atlas.succeed(['docs', 'set', 'metadata', 'key', 'value']);
+  const { out, err } = await atlas.succeed(['ls', '--why', oldest]);
+  assert.deepEqual(out.match(/^\w+/gm), ['document', ...Array(LISTED).fill('file')]);
+  assert.match(err, /Only the newest 64 names/);
+  assert.match((await atlas.succeed(['rm', '--force', oldest])).err, /Only the newest 64 names/);
+});
+
+test('a drain hands over every name', async () => {
+  const names = await addMany('drained');
+  await birch.succeed(['cluster', 'remove', '--drain', 'atlas']);
+  assert.deepEqual(await knownNames(birch, names), names);
+});
