@@ -344,6 +344,17 @@ static enum err update_tables(struct db *db, int from, struct errmsg *em)
     return e;
 }
 
+/* Without this index, each request for a blob sorts all its names. No result depends on it, and
+ * SQLite maintains it under older releases too, so it is not part of a layout. After a failure, as
+ * on a full disk, the next start tries again. */
+static void index_names(struct db *db)
+{
+    (void)sqlite3_exec(db->sql,
+                       "CREATE INDEX IF NOT EXISTS names_by_age "
+                       "ON names (hash, added_ms DESC, name)",
+                       NULL, NULL, NULL);
+}
+
 /* cache_spill: up to 64 MiB a transaction writes each page once, at its end. With the
  * default it writes pages again and again when it changes more of them than the cache
  * holds, as thousands of entries in random order do. */
@@ -375,5 +386,7 @@ enum err schema_prepare(struct db *db, struct errmsg *em)
             db, "REPLACE INTO meta VALUES ('program', '" FIRN_VERSION "')", em);
     if (e == ERR_OK)
         e = db_log_settle(db, em);
+    if (e == ERR_OK)
+        index_names(db);
     return e;
 }

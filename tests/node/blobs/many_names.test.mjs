@@ -6,6 +6,7 @@ import { before, test } from 'node:test';
 import { formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope } from '../lib/scope.mjs';
+import { sql } from '../lib/stored.mjs';
 
 const LISTED = 64;
 const released = releasedPrograms('0.7.0');
@@ -63,6 +64,14 @@ test('names do not displace other holds, and a full list says that it may be inc
   assert.deepEqual(out.match(/^\w+/gm), ['document', ...Array(LISTED).fill('file')]);
   assert.match(err, /Only the newest 64 names/);
   assert.match((await atlas.succeed(['rm', '--force', oldest])).err, /Only the newest 64 names/);
+});
+
+test('a database of an older release gets the index of the newest names', async () => {
+  await atlas.stop();
+  await sql(atlas, 'DROP INDEX names_by_age');
+  await atlas.restart({ samePort: true });
+  await untilLinked(atlas, birch);
+  assert.equal((await sql(atlas, 'SELECT 1 FROM sqlite_schema WHERE name = ?', 'names_by_age')).length, 1);
 });
 
 test('a drain hands over every name', async () => {
