@@ -25,14 +25,18 @@ export class Names {
     get: [3, (draw) => this.#get(draw)],
     'get --delete': [3, (draw) => this.#updateMirror(draw)],
     rm: [1, (draw) => this.#remove(draw)],
+    'add identical': [2, (draw) => this.#addIdentical(draw)],
+    'rm --name': [1.5, (draw) => this.#removeName(draw)],
     untag: [0.5, (draw) => this.#untag(draw)],
     'prune --untagged': [0.5, (draw) => this.#pruneUntagged(draw)],
   };
   /** Oldest first. Each is a Content with `owner`, `begin` and `end` (of its command), `isDeleted`,
-   * and `mayPostdateBackup`, if its owner has been restored since. */
+   * and `mayPostdateBackup`, if its owner has been restored since. A FILE from `add` also has
+   * `aliases`, the other names under which its owner has added the same bytes. */
   #versions = [];
   /** The version that each mirror has. */
   #mirrors = new Map();
+  #aliasCount = 0;
 
   constructor(cluster) {
     this.cluster = cluster;
@@ -50,9 +54,8 @@ export class Names {
     return other.begin > version.end + (other.owner === version.owner ? 0 : CLOCK_ERROR_MS);
   }
 
-  async #store(draw, command) {
+  async #store(draw, command, name = draw.pick([FILE, FOLDER, FOLDER, TAG])) {
     const { cluster } = this;
-    const name = draw.pick([FILE, FOLDER, FOLDER, TAG]);
     const previous = this.#versions.findLast((version) => version.name === name);
     const isSameOwner = cluster.members.includes(previous?.owner) && draw.chance(0.5);
     const owner = cluster.pick(draw, isSameOwner ? [previous.owner] : cluster.members);
@@ -65,7 +68,7 @@ export class Names {
     const receiver = draw.pick(cluster.members);
     const isDelivered = command === 'send' && receiver !== owner && cluster.isHealthy && draw.chance(0.3);
     const version = new Content(name, data, (copy) => copy.node === owner);
-    Object.assign(version, { owner, begin: performance.now() });
+    Object.assign(version, { owner, begin: performance.now(), aliases: name === FILE && command === 'add' ? [] : undefined });
     const done = await cluster.run(owner, [name === TAG ? 'add' : command, path, '--json',
       ...name === TAG ? ['--tag', TAG] : isDelivered ? ['--to', receiver.name] : []]);
     // A tag names one version on each node.
@@ -138,6 +141,47 @@ export class Names {
       { mayFail: (version.mayPostdateBackup || version.damagedOn.has(version.owner)) && isNotFound });
   }
 
+  /** The versions whose names the model knows. A restore may have undone any change of them. */
+  #withKnownNames() {
+    return this.contents().filter((version) => version.aliases && version.isIntact && !version.mayPostdateBackup);
+  }
+
+  async #addIdentical(draw) {
+    const { cluster } = this;
+    const version = this.#pickOwned(draw, this.#withKnownNames().filter(({ owner }) => cluster.members.includes(owner)));
+    if (!version) return this.#store(draw, 'add', FILE);
+    const alias = `copy${++this.#aliasCount}`;
+    if ((await cluster.run(version.owner, ['add', cluster.newFile(alias, version.data)])).isOk) version.aliases.push(alias);
+    return true;
+  }
+
+  /** Remove one of several names. If that is the version's own name, an alias continues as a new version. */
+  async #removeName(draw) {
+    const version = this.#pickOwned(draw, this.#withKnownNames().filter(({ aliases }) => aliases.length > 0));
+    if (!version) return false;
+    const [name, ...others] = draw.shuffled([version.name, ...version.aliases]);
+    if (name === version.name) {
+      this.#versions.push(Object.assign(new Content(), version, { name: others[0], aliases: others.slice(1) }));
+      version.isDeleted = true;
+    } else {
+      version.aliases = version.aliases.filter((alias) => alias !== name);
+    }
+    return this.cluster.run(version.owner, name === FILE || draw.chance(0.5) ? ['rm', version.hash, '--name', name] : ['rm', name]);
+  }
+
+  async #checkAliases(reader) {
+    const { cluster } = this;
+    for (const version of this.#withKnownNames()) {
+      for (const name of [version.name, ...version.aliases].filter((each) => each !== FILE)) {
+        await cluster.eventually(1, 'identical content has lost one of its names', async () => {
+          const path = cluster.newPath('out');
+          const done = await cluster.succeed(reader, ['get', name, '-o', path]);
+          assert.equal(cluster.digestOf(path), digest(version.data), done.summary);
+        });
+      }
+    }
+  }
+
   async #untag(draw) {
     const version = this.#pickOwned(draw, this.contents().filter(({ name }) => name === TAG));
     if (!version) return false;
@@ -183,6 +227,7 @@ export class Names {
       for (const [version, copies] of await cluster.survey(this.contents()))
         assert.ok(version.mayBeLost || copies.length > 0, `${version}`);
     });
+    await this.#checkAliases(draw.pick(cluster.unlimited));
     // Mirrors are updated regularly, as by a timer.
     for (const node of [...this.#mirrors.keys()].filter((each) => cluster.nodes.includes(each)))
       if (this.#readable(FOLDER).length > 0) await this.#updateMirror(draw, node);
