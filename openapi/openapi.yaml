@@ -775,9 +775,11 @@ paths:
         - name: name
           in: query
           description: |
-            If the blob has other file names and is not cached, remove only this name; the
-            content, its tags and its share stay. The status is 404 if the blob lacks the name.
-            Without this parameter, the blob is deleted with all its names.
+            Remove only this file name. The content and its share stay while the blob has another
+            name and is not cached, or while a folder, a document, an image or a VM needs it, even
+            with `force`. With `force`, the last name also removes the user's tags. The status is
+            404 if the blob lacks the name. Without this parameter, the blob is deleted with all
+            its names.
           schema: {type: string, minLength: 1, maxLength: 255}
       responses:
         "204": {$ref: "#/components/responses/Done"}
@@ -1523,6 +1525,10 @@ paths:
       summary: List the shares of this node, newest first
       description: Shares of documents are included only with the scope `docs:read`.
       parameters:
+        - name: content
+          in: query
+          description: List only the shares of this blob, and of the folders and documents that contain it.
+          schema: {$ref: "#/components/schemas/Hash"}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/OptionalLimit"}
       responses:

@@ -123,7 +123,7 @@ ROUTE("GET", V1 "/files/{hash}/holds", "getFileHolds", "", BODY_NONE,
 ROUTE("GET", V1 "/files/{hash}/entries", "listFolderEntries",
       "cursor limit path path_b64 q", BODY_NONE, SCOPE_BLOBS_READ,
       handle_file_entries)
-ROUTE("GET", V1 "/shares", "listShares", "cursor limit", BODY_NONE,
+ROUTE("GET", V1 "/shares", "listShares", "content cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_share_list)
 ROUTE("DELETE", V1 "/shares/{id}", "deleteShare", "", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_share_delete, .forwarded = WRITE_ALLOWED)

@@ -130,6 +130,31 @@ static void note_names(const struct cli *c, const json_t *status)
     why_note_name_limit(c, count_names(status));
 }
 
+/* A node up to 0.7.0 refuses the query, and the note is then omitted. */
+static void note_shares(struct cli *c, const char *hash)
+{
+    json_auto_t *response = NULL;
+    path_auto_t p = {0};
+    const json_t *shares;
+
+    path_start(&p, "/api/v1/shares");
+    path_query(&p, "content", hash);
+    (void)!api_call(c, "GET", path_text(&p), NULL, &response, NULL);
+    shares = json_object_get(response, "items");
+    if (json_array_size(shares) > 0)
+        cli_note(c, "A ticket still delivers this content. To end that, run:");
+    for (size_t i = 0; i < json_array_size(shares); i++) {
+        const json_t *share = json_array_get(shares, i);
+        char line[2 * NAME_SIZE], clean[sizeof line];
+
+        snprintf(line, sizeof line, "firn shares --revoke %.*s    # %s %s",
+                 FILE_HASH_DIGITS, api_str(share, "id"), api_str(share, "kind"),
+                 api_str(share, "name"));
+        term_clean(line, clean, sizeof clean);
+        cli_note(c, "  %s", clean);
+    }
+}
+
 static void note_remainder(struct cli *c, const char *hash, const char *name,
                            const json_t *status)
 {
@@ -146,6 +171,7 @@ static void note_remainder(struct cli *c, const char *hash, const char *name,
                  "`firn ls --why %.10s`.",
                  clean, hash);
     note_names(c, status);
+    note_shares(c, hash);
 }
 
 static enum err remove_one(struct cli *c, const struct opts *o,

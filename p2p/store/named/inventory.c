@@ -74,6 +74,12 @@ static const char documents_sql[] =
     "FROM doc_entries e CROSS JOIN docs d USING (doc) "
     "WHERE e.hash = ?1 AND e.size > 0 GROUP BY e.doc, e.key LIMIT " FOUND_BLOBS;
 
+static const char containers_sql[] =
+    "SELECT hash FROM blobs WHERE hash = ?1 "
+    "UNION SELECT parent FROM children WHERE child = ?1 "
+    "UNION SELECT d.id FROM doc_entries e CROSS JOIN docs d USING (doc) "
+    "WHERE e.hash = ?1 AND e.size > 0 ORDER BY 1";
+
 /* A blob that came from peers counts only when it is flushed. */
 static const char standing_sql[] =
     "SELECT b.owner, b.state = 2 AND (SELECT count(*) >= ?4 AND "
@@ -100,6 +106,7 @@ struct reasons_op {
 
     struct store_inventory *inventory; /* NULL: not a page of the inventory */
     struct hash hash;
+    struct buf *containers;
     uint64_t slack_ms;
     enum store_standing *standings;
 };
@@ -309,6 +316,27 @@ static enum err find_reasons(struct reasons_op *op)
     return e == ERR_NOT_FOUND ? ERR_OK : e;
 }
 
+static enum err read_container(struct reasons_op *op, sqlite3_stmt *st)
+{
+    struct hash id;
+    enum err e = db_column_hash(st, 0, &id);
+
+    return e == ERR_OK ? buf_add(op->containers, &id, sizeof id) : e;
+}
+
+static enum err find_containers(struct reasons_op *op)
+{
+    sqlite3_stmt *st = NULL;
+    enum err e = prepare(op, containers_sql, &st);
+
+    if (e == ERR_OK) {
+        db_bind_hash(st, 1, &op->hash);
+        e = read_rows(op, st, read_container);
+    }
+    sqlite3_finalize(st);
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
 /* ---- the reasons of another node ------------------------------------------*/
 
 static enum store_standing judge(const struct reasons_op *op, sqlite3_stmt *st,
@@ -431,6 +459,16 @@ void store_find_reasons(struct store *s, const struct hash *h,
     start_query(
         s, &(struct reasons_op){
                .query = find_reasons, .hash = *h, .found = done, .arg = arg});
+}
+
+void store_find_containers(struct store *s, const struct hash *h,
+                           struct buf *out, store_done_fn *done, void *arg)
+{
+    start_query(s, &(struct reasons_op){.query = find_containers,
+                                        .hash = *h,
+                                        .containers = out,
+                                        .done = done,
+                                        .arg = arg});
 }
 
 void store_check_reasons(struct store *s, struct store_reason *at, size_t len,

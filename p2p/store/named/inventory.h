@@ -67,6 +67,11 @@ void store_inventory_clear(struct store_inventory *at);
 void store_find_reasons(struct store *s, const struct hash *h,
                         store_reasons_fn *done, void *arg);
 
+/* Append to `out`, as a sorted array of struct hash: the blob itself, the collections that list it, and
+ * the ids of the documents that have it as a value. `out` is borrowed until `done`. */
+void store_find_containers(struct store *s, const struct hash *h,
+                           struct buf *out, store_done_fn *done, void *arg);
+
 /* How this store relates to a reason of another node. */
 enum store_standing {
     STANDING_MISSING, /* store_take_reason() is needed, after a transfer */

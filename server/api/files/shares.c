@@ -13,12 +13,16 @@
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "store/named/inventory.h"
 #include "transfers/transfers.h"
 
 struct shares_job {
     struct http_job job;
     bool shows_documents;
+    bool has_content; /* list only the shares that deliver `content` */
+    struct hash content;
     /* ---- */
+    struct buf containers;    /* of `content` */
     json_t *items;            /* without the metadata of files */
     struct store_file *files; /* for each item */
     size_t len;
@@ -91,6 +95,22 @@ static json_t *json_share(const struct node *n, const struct access_ticket *t,
         "expires", json_time(t->expires_ms), "downloads", downloads);
 }
 
+static int by_hash(const void *a, const void *b)
+{
+    return hash_compare(a, b);
+}
+
+static bool delivers_content(const struct shares_job *s,
+                             const struct access_ticket *t)
+{
+    size_t len = s->containers.len / sizeof t->id;
+
+    return (t->is_doc || t->is_sequence || hash_equal(&t->id, &s->content)) &&
+           len > 0 &&
+           bsearch(&t->id, s->containers.ptr, len, sizeof t->id, by_hash) !=
+               NULL;
+}
+
 static enum err list_shares(struct shares_job *s)
 {
     const struct node *n = s->job.node;
@@ -107,7 +127,8 @@ static enum err list_shares(struct shares_job *s)
         for (size_t i = 0; i < len; i++) {
             const struct access_ticket *t = &n->access.tickets[i];
 
-            if (t->expires_ms <= now_ms || (t->is_doc && !s->shows_documents))
+            if (t->expires_ms <= now_ms || (t->is_doc && !s->shows_documents) ||
+                (s->has_content && !delivers_content(s, t)))
                 continue;
             s->files[s->len++].summary.hash = t->id;
             s->items = json_push(
@@ -130,15 +151,31 @@ static void on_summarized(void *arg)
         job_finish(&s->job, e);
 }
 
+static void start_summaries(enum err e, void *arg)
+{
+    if (e == ERR_OK)
+        summarize_collections(arg, &(struct summarize_scope){0}, on_summarized);
+    else
+        job_finish(arg, e);
+}
+
 static void shares_run(void *arg)
 {
-    summarize_collections(arg, &(struct summarize_scope){0}, on_summarized);
+    struct shares_job *s = arg;
+
+    buf_init(&s->containers, SIZE_MAX);
+    if (s->has_content && s->job.node->access.tickets_len > 0)
+        store_find_containers(s->job.node->store, &s->content, &s->containers,
+                              start_summaries, s);
+    else
+        start_summaries(ERR_OK, s);
 }
 
 static void shares_release(void *arg)
 {
     struct shares_job *s = arg;
 
+    buf_clear(&s->containers);
     files_free(s->files, s->len);
     json_decref(s->items);
 }
@@ -211,9 +248,11 @@ static void shares_answered(struct call *c)
 void handle_share_list(struct call *c)
 {
     struct shares_job *s = call_job(c, sizeof *s, shares_run, shares_release);
+    const char *content = uri_param(&c->uri, "content");
 
-    if (s == NULL)
+    if (s == NULL || (content != NULL && !read_hash(c, content, &s->content)))
         return;
+    s->has_content = content != NULL;
     s->shows_documents = caller_may_read(&c->caller, ACL_DOCUMENT);
     call_run(c, SUBJECT_NODE, shares_answered);
 }

@@ -71,6 +71,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(id: string) => Path<never, null>} invitation
  * @property {() => Path<Rest.Access, null>} access
  * @property {(filter: Query) => Path<Page<Rest.AuditLine> & Pick<Rest.LogLines, 'shipped'>>} audit
+ * @property {(hash: string) => Path<{ holds: Rest.Hold[] }>} fileHolds
  * @property {(hash: string) => Path<Rest.BlobStatus>} blobStatus
  * @property {(hash: string) => Path<never, Rest.Verified>} blobVerify
  * @property {(node: string) => Path<never, Rest.Transfer>} transfersOf of another node; '': of the serving node
@@ -224,6 +225,7 @@ export const routes = /** @type {Routes} */ ({
   invitation: (id) => `${base}/cluster/invitations/${part(id)}`,
   access: () => `${base}/access`,
   audit: (filter) => `${base}/audit${query(filter)}`,
+  fileHolds: (hash) => `${base}/files/${part(hash)}/holds`,
   blobStatus: (hash) => `${base}/blobs/${part(hash)}/status`,
   blobVerify: (hash) => `${base}/blobs/${part(hash)}/verify`,
   transferOf: (node, id) => `${routes.transfersOf(node)}/${part(id)}`,
