@@ -13,7 +13,7 @@ endif()
 set(quick auth/audit blobs/folders browser/proxy cli/status cluster/kv_leaders configs/publish
   docs/values http/socket images/formats import/origin_resume network/identity
   programs/process services/registry status/daily_jobs uploads/protocol)
-set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/swarm browser/uploads
+set(sanitized_in_ci auth/audit blobs/hostile blobs/interop blobs/removal blobs/swarm browser/uploads
   auth/cluster_logins cli/failover cli/many_files cluster/kv_leaders cluster/retire
   configs/faults configs/health configs/publish
   configs/stages docs/contract docs/hostile docs/map http/contract http/malformed http/streams

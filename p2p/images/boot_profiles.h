@@ -1,6 +1,5 @@
 /* Boot profiles: this module records which parts of an image the first VM reads while it boots. It
- * publishes that list in the catalogue, so that other nodes can fetch those parts first. After a VM
- * has read a disk, the node keeps that disk for a day, because the VM may start again.
+ * publishes that list in the catalogue, so that other nodes can fetch those parts first.
  *
  * Thread: the loop. */
 #pragma once

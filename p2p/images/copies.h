@@ -181,10 +181,10 @@ bool copies_find_replica(const struct copies *k, const struct hash *hash,
  * `last_of` has the form "NAME:VERSION" and is valid only during the callback. It is "" unless
  * the result is ERR_CONFLICT. */
 #define COPIES_CONFIRM_MS 3000
-struct name_removal;
+struct name_deletion;
 typedef void copies_deleted_fn(enum err e, const char *last_of, void *arg);
 void copies_delete_blob(struct copies *k, const struct hash *hash,
-                        const struct name_removal *naming,
+                        const struct name_deletion *naming,
                         copies_deleted_fn *done, void *arg);
 
 /* For copies_config.find_tag(): `node` has responded that it has the blob `found` under the tag. */

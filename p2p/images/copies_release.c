@@ -28,7 +28,7 @@ struct removal {
     struct list node;
     struct copies *copies;
     struct hash hash;
-    const struct name_removal *naming;
+    const struct name_deletion *naming;
     size_t pending; /* versions whose query has not finished yet */
     enum err err;
     char last_of[COPIES_REF_SIZE];
@@ -176,7 +176,7 @@ bool copies_find_replica(const struct copies *k, const struct hash *hash,
 }
 
 void copies_delete_blob(struct copies *k, const struct hash *hash,
-                        const struct name_removal *naming,
+                        const struct name_deletion *naming,
                         copies_deleted_fn *done, void *arg)
 {
     struct removal *r = k->own.is_loaded ? malloc(sizeof *r) : NULL;

@@ -45,7 +45,7 @@ struct remove_op {
     const struct superseded_value *value; /* of REMOVE_SUPERSEDED; borrowed */
     bool stays;                           /* it is needed */
     bool becomes_cached;
-    const struct name_removal *naming; /* of REMOVE_NAME; borrowed */
+    const struct name_deletion *naming; /* of REMOVE_NAME; borrowed */
     bool has_files;
     uint64_t number; /* of its note in sweep.h, if is_noted */
     bool is_noted;
@@ -463,7 +463,7 @@ void store_delete(struct store *s, const struct hash *h, bool force,
 }
 
 void store_delete_name(struct store *s, const struct hash *h,
-                       const struct name_removal *how, store_done_fn *done,
+                       const struct name_deletion *how, store_done_fn *done,
                        void *arg)
 {
     struct remove_op *op = new_remove(s, REMOVE_NAME, h, done, arg);

@@ -30,7 +30,7 @@ enum store_hold {
 typedef enum store_hold store_holds_fn(const struct hash *h, void *arg);
 void store_set_holds(struct store *s, store_holds_fn *fn, void *arg);
 
-struct name_removal {
+struct name_deletion {
     const char *name;
     bool force;
     /* Does a forced removal of the last name delete this tag? Runs on the store thread. */
@@ -43,11 +43,12 @@ struct name_removal {
  *   ERR_NOT_FOUND  the blob does not have this name
  *   ERR_BUSY       the blob is being filled, or the holds are unknown */
 void store_delete_name(struct store *s, const struct hash *h,
-                       const struct name_removal *how, store_done_fn *done,
+                       const struct name_deletion *how, store_done_fn *done,
                        void *arg);
 
 /* ---- within the store -----------------------------------------------------*/
 
+/* Call the function of store_set_holds(). */
 enum store_hold remove_find_hold(const struct store *s, const struct hash *h);
 
 enum remove_scope {

@@ -25,7 +25,7 @@ _firn()
         get) kind=sources; options=" --output --peer --owner --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --delete --max-delete --exclude --exclude-from --dry-run --checksum --keep --url --node --json --quiet --verbose --help " ;;
         add) kind=files; options=" --tag --exclude --exclude-from --skip-unreadable --times --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
         ls) kind=things; options=" --state --tag --long --why --url --node --json --quiet --verbose --help " ;;
-        rm) kind=things; options=" --force --url --node --json --quiet --verbose --help " ;;
+        rm) kind=things; options=" --force --name --url --node --json --quiet --verbose --help " ;;
         tag) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
         tags) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         untag) kind=tags; options=" --url --node --json --quiet --verbose --help " ;;
@@ -189,6 +189,7 @@ _firn()
         ls:--state|ls:-s) kind=nothing ;;
         ls:--tag|ls:-t) kind=tags ;;
         ls:--why) kind=things ;;
+        rm:--name) kind=nothing ;;
         providers:--timeout) kind=nothing ;;
         providers:--owner) kind=nodes ;;
         shares:--revoke) kind=things ;;

@@ -93,6 +93,7 @@ complete -c firn -n '__firn_in ls' -l why -x -a '(__firn_ask things)' -d 'show w
 complete -c firn -n '__firn_in ls' -a '(__firn_ask things)'
 complete -c firn -n '__firn_at ' -a rm -d 'remove files and folders from the node'
 complete -c firn -n '__firn_in rm' -l force -s f -d 'also remove tagged files, and their tags'
+complete -c firn -n '__firn_in rm' -l name -x -d 'remove only this name of WHAT'
 complete -c firn -n '__firn_in rm' -a '(__firn_ask things)'
 complete -c firn -n '__firn_at ' -a tag -d 'give a file or folder a name of your choice'
 complete -c firn -n '__firn_in tag' -a '(__firn_ask things)'

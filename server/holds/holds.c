@@ -72,6 +72,10 @@ static void add_reason(struct hold_listing *l, const struct store_reason *r)
                          strcmp(name, r->name) == 0
                      ? name
                      : "");
+        if (l->len > at && kind == HOLD_IMAGE)
+            l->at[at].is_unlisted =
+                catalogue_entry(l->holds->cfg.survey->catalogue, subject.name,
+                                subject.version, &r->hash) == NULL;
         return;
     }
     node_id_hex(&r->doc, id);

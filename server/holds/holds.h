@@ -86,6 +86,7 @@ struct hold_item {
     char arguments[2][HOLD_NAME_SIZE];
     bool
         is_on_version; /* the cluster keeps the version `name`, not this copy */
+    bool is_unlisted;  /* a replica of a version that the catalogue lacks */
     bool is_superseded; /* a value of a document that only a prune releases */
 };
 

@@ -28,7 +28,7 @@ struct blob_delete_job {
     bool is_stored, has_many_names;
     bool has_obstacle;
     struct hold_item obstacle; /* a user's tag only if there is no other one */
-    struct name_removal naming;
+    struct name_deletion naming;
     char name[STORE_NAME_MAX + 1]; /* for the audit log */
 };
 
@@ -149,7 +149,7 @@ static void delete_row(enum err e, const struct store_item *items, size_t len,
     del->is_stored = true;
     del->has_many_names = items->names_len > 1;
     del->naming =
-        (struct name_removal){del->only_name, del->force, is_user_tag};
+        (struct name_deletion){del->only_name, del->force, is_user_tag};
     if (items->names_len > 0)
         snprintf(del->name, sizeof del->name, "%.*s", (int)items->names[0].len,
                  (const char *)items->names[0].ptr);

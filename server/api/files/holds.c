@@ -79,6 +79,11 @@ static json_t *json_command(const struct hold_item *item)
 
     if (item->is_superseded)
         return json_string("firn prune --superseded");
+    /* After a join, the cluster can have other content as this version. */
+    if (item->is_unlisted)
+        return json_sprintf("%s %s%s", hold_kinds[HOLD_TAG].release,
+                            hold_kinds[HOLD_IMAGE].prefix,
+                            shell_word(first).text);
     if (command == NULL || *first == '\0')
         return json_null();
     if ((item->kind == HOLD_FILE || item->kind == HOLD_FOLDER) &&

@@ -77,6 +77,18 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await page.locator('.bulk').waitFor({ state: 'detached' });
   });
 
+  await t.test('deleting a tagged file spares an identical value of a document', async () => {
+    await attic.succeed(['docs', 'new', 'team']);
+    const { hash } = await attic.api('PUT', '/blobs?name=motd&tag=greeting', { body: 'hello' });
+    await attic.succeed(['docs', 'set', 'team', 'greeting', 'hello']);
+    await row(hash).getByRole('checkbox').check();
+    await press('Delete…');
+    assert.match(await page.getByRole('dialog').innerText(), /other holds \(document team\)\. Only its name is removed/);
+    await press('Delete');
+    await row(hash).waitFor({ state: 'detached' });
+    assert.deepEqual((await attic.api('GET', `/files/${hash}/holds`)).holds.map(({ kind }) => kind), ['document']);
+  });
+
   await t.test('the search finds files and nodes', async () => {
     await add('report 2026.odt', 3);
     await page.keyboard.press('/');

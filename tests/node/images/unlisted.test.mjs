@@ -31,6 +31,7 @@ describe('unlisted images', { concurrency: true }, () => {
     const { out, err } = await host.succeed(['cluster', 'join', invitation]);
     assert.equal(out, '');
     assert.deepEqual(err.match(/(?<=^ {2})os:\w+/gm).sort(), ['os:added', 'os:freed', 'os:taken', 'os:twin']);
+    assert.match(await host.output(['ls', '--why', os.taken.hash]), /^image\tos:taken\tfirn untag image:os:taken$/m);
     for (const word of ['add os:added', 'add os:taken', 'image:os:taken', 'image:os:freed', 'image:os:twin'])
       await host.succeed(commandsIn(err, word)[0]);
     await until('prune frees the image', () => host.succeed(['prune']).then(() => !hasFile(host, os.freed)));

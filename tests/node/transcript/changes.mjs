@@ -10,4 +10,6 @@ export const CHANGES = [
   { reason: "A guest's read by author includes the entries of that author's auxiliaries.", steps: {
     'oak: firn docs get reports status --author $atlas_author': ['out.0.0: "first" -> "second"'],
     'oak: firn docs export reports --author $atlas_author': ['out.0.value: "first" -> "second"'] } },
+  { reason: 'Without the name, the command also deleted identical files.', steps: {
+    'ivy: firn ls --why draft': ['out.1.2: "firn rm ed022e30cd" -> "firn rm ed022e30cd --name draft.bak"'] } },
 ];

@@ -121,6 +121,12 @@ async function files({ laptop, birch, hazel, ivy, oak }) {
   await laptop.request('DELETE /blobs/$NUMBERS', { expect: 409 });
   await laptop.run('firn untag nightly && firn rm numbers.txt');
   await laptop.request('GET /blobs/$NUMBERS', { expect: 404 });
+  await ivy.run('echo draft | tee draft.txt >draft.bak; firn add -q --tag draft draft.txt', { save: 'DRAFT' });
+  await ivy.run('firn add draft.bak && firn rm draft.txt', { expect: code.failed });
+  await ivy.run('firn rm --force draft.txt && firn get draft -o -');
+  await ivy.run('firn ls --why draft');
+  await ivy.run('firn rm --force draft.bak && firn tags');
+  await ivy.request('GET /blobs/$DRAFT/status', { expect: 404 });
   await events.until({ event: 'blob_removed', hash: '$NUMBERS' });
   await events.stop();
   await watch(hazel, 'firn events --json --types tag', hazel, 'firn tag daily $REPORT; firn untag daily', 'null');

@@ -41,7 +41,7 @@ struct scene {
     struct hash parent, collection; /* of LAST_COLLECTION and COLLECTION */
     enum store_hold hold;
     struct blob *reader;
-    struct name_removal naming;
+    struct name_deletion naming;
 };
 
 static enum store_hold find_hold(const struct hash *h, void *arg)

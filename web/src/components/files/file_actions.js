@@ -73,16 +73,38 @@ async function readAgain(chosen) {
 /** The API lists at most this many names of one content. */
 const NAMES_LISTED = 64;
 
-/** Identical files share one row, which shows only one of their names. @param {Rest.File[]} files */
-async function readOtherNames(files) {
-  /** @type {(file: Rest.File) => Promise<string[]>} */
-  const read = (file) => call('GET', routes.blobStatus(file.hash)).then(
-    ({ names }) => (names.length > 1 ? names.filter((name) => name !== file.name) : []),
-    (error) => (error.status === 404 ? [] : Promise.reject(error)));
-  const others = [];
-  for (let at = 0; at < files.length; at += 20)
-    others.push(...await Promise.all(files.slice(at, at + 20).map(read)));
-  return others.flat();
+/** These holds do not appear in a file's row. */
+const HIDDEN_HOLDS = ['document', 'base', 'overlay', 'use', 'doubt'];
+
+/**
+ * Identical files share one row, which shows only one of their names. If anything else needs the content,
+ * only the names are removed.
+ * @typedef {{ file: Rest.File, names: string[], needs: Rest.Hold[], keepsContent: boolean }} Deletion
+ * @param {Rest.File} file
+ * @returns {Promise<Deletion>}
+ */
+async function planDeletion(file) {
+  /** @type {(error: { status?: number }) => Promise<never[]> | never[]} */
+  const noneIfAbsent = (error) => (error.status === 404 ? [] : Promise.reject(error));
+  const [names, holds] = await Promise.all([
+    call('GET', routes.blobStatus(file.hash)).then((status) => status.names, noneIfAbsent),
+    call('GET', routes.fileHolds(file.hash)).then((response) => response.holds, noneIfAbsent)]);
+  const needs = holds.filter(({ kind, hash }) => (hash !== file.hash && kind !== 'cache') || HIDDEN_HOLDS.includes(kind));
+  return { file, names, needs, keepsContent: needs.length > 0 && names.length > 0 };
+}
+
+/** @param {Deletion} deletion */
+async function runDeletion({ file, names, keepsContent }) {
+  if (keepsContent) for (const name of names) await call('DELETE', routes.blob(file.hash, { name, force: 'true' }));
+  else await call('DELETE', routes.blob(file.hash, file.tags.length ? { force: 'true' } : {}));
+}
+
+/** @param {Deletion} deletion */
+function describeNeeds({ file, needs, keepsContent }) {
+  const users = needs.slice(0, 3).map(({ kind, name }) => visible(`${kind} ${name ?? ''}`.trim())).join(', ');
+  return html`<p>The content of ${titleOf(file)} has other holds (${users}${needs.length > 3 && ', …'}).${' '}
+    ${keepsContent ? 'Only its name is removed, and its tickets keep working.'
+    : html`<strong>If it is deleted, they lose the content too.</strong>`}</p>`;
 }
 
 /** @param {Rest.File[]} chosen */
@@ -91,7 +113,11 @@ async function deleteFiles(chosen) {
   if (!files.length) return;
   const what = files.length === 1 ? titleOf(files[0]) : count(files.length, 'file');
   const tags = files.flatMap(userTags);
-  const otherNames = await readOtherNames(files);
+  /** @type {Deletion[]} */
+  const deletions = [];
+  for (let at = 0; at < files.length; at += 10) deletions.push(...await Promise.all(files.slice(at, at + 10).map(planDeletion)));
+  const otherNames = deletions.flatMap(({ file, names }) => (names.length > 1 ? names.filter((name) => name !== file.name) : []));
+  const freed = deletions.filter((it) => !it.keepsContent).map((it) => it.file);
   const answer = await confirmLoss({
     title: `Delete ${what}?`, confirm: 'Delete',
     lost: html`
@@ -105,18 +131,19 @@ async function deleteFiles(chosen) {
         <ul class="chosen-list">${otherNames.map((name) => html`<li>${visible(name)}</li>`)}
           ${otherNames.length >= NAMES_LISTED - 1 && html`<li class="muted">and any older names</li>`}</ul>
         <p>To remove only one name, run <code>firn rm NAME</code>.</p>`}
-      <p>${size(files.reduce((sum, file) => sum + file.held_bytes, 0))} will be deleted on this node.
+      ${deletions.filter((it) => it.needs.length > 0).map(describeNeeds)}
+      <p>${size(freed.reduce((sum, file) => sum + file.held_bytes, 0))} will be deleted on this node.
         ${' '}Other nodes keep their copies.
-        ${files.some((file) => file.shared_until) && ' Shared tickets stop working.'}</p>
+        ${freed.some((file) => file.shared_until) && ' Shared tickets stop working.'}</p>
       ${tags.length > 0 && html`<p>These tags are also removed:
         ${tags.map((t) => html` <span class="tag">${visible(t)}</span>`)}</p>`}`,
   });
   if (!answer) return;
   // Leave the file's address first, so that the page does not request the deleted file.
   if (files.some((file) => file.hash === idOn('files'))) go('files');
-  for (const file of files) {
-    await edit(call('DELETE', routes.blob(file.hash, file.tags.length ? { force: 'true' } : {})));
-    chooseFiles([file], false);
+  for (const deletion of deletions) {
+    await edit(runDeletion(deletion));
+    chooseFiles([deletion.file], false);
   }
   say(`${what} ${files.length === 1 ? 'was' : 'were'} deleted`);
 }
