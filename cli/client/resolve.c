@@ -73,7 +73,8 @@ static void describe_match(struct cli *c, const json_t *match,
 }
 
 /* Prints the matches on standard error, before the error message. */
-static void print_matches(struct cli *c, const json_t *matches)
+static void print_matches(struct cli *c, const json_t *matches,
+                          const char *what)
 {
     table_auto_t t = {0};
     const json_t *v;
@@ -89,7 +90,7 @@ static void print_matches(struct cli *c, const json_t *matches)
         table_cell(&t, facts.size);
         table_cell(&t, facts.added);
         table_cell(&t, facts.kind);
-        table_cell(&t, find_name(v));
+        table_cell(&t, api_contains(v, "names", what) ? what : find_name(v));
     }
     (void)!table_print(&t);
 }
@@ -428,7 +429,7 @@ static enum err choose_match(struct cli *c, const json_t *response,
     if (len > 1) {
         *out = (struct resolved){.is_file_name = is_file_name};
         snprintf(out->name, sizeof out->name, "%s", what);
-        print_matches(c, matches);
+        print_matches(c, matches, what);
         err_set(em,
                 "%zu files or folders have this name; choose one by the first "
                 "digits of its hash",

@@ -17,6 +17,14 @@
 /* Bytes of a hold's name in a refusal. Released clients truncate a long message. */
 #define SHOWN_NAME_SIZE 80
 
+/* A refusal names the hold with the highest rank. */
+enum obstacle_rank {
+    RANK_NONE,
+    RANK_TAG,     /* a user's tag on the blob itself */
+    RANK_AT_RISK, /* it would lose its content if the request were forced */
+    RANK_BLOCKING
+};
+
 struct blob_delete_job {
     struct http_job job;
     struct hash hash;
@@ -26,8 +34,8 @@ struct blob_delete_job {
     char image[COPIES_REF_SIZE];         /* that needs it; "": none */
     char configuration[IMAGE_NAME_SIZE]; /* likewise */
     bool is_stored, has_many_names;
-    bool has_obstacle;
-    struct hold_item obstacle; /* a user's tag only if there is no other one */
+    enum obstacle_rank rank;
+    struct hold_item obstacle;
     struct name_deletion naming;
     char name[STORE_NAME_MAX + 1]; /* for the audit log */
 };
@@ -82,13 +90,17 @@ static bool is_own_tag(const struct blob_delete_job *del,
     return item->kind == HOLD_TAG && hash_equal(&item->hash, &del->hash);
 }
 
-/* Does the hold block this request, or would it lose its content if the request were forced? */
-static bool is_obstacle(const struct blob_delete_job *del,
-                        const struct hold_item *item)
+static enum obstacle_rank rank_hold(const struct blob_delete_job *del,
+                                    const struct hold_item *item)
 {
-    return !hash_equal(&item->hash, &del->hash) ||
-           hold_kinds[item->kind].blocks & BLOCKS_RM ||
-           (del->only_name[0] == '\0' && hold_is_for_vm(item->kind));
+    if (is_own_tag(del, item))
+        return RANK_TAG;
+    if (!hash_equal(&item->hash, &del->hash) ||
+        hold_kinds[item->kind].blocks & BLOCKS_RM)
+        return RANK_BLOCKING;
+    return del->only_name[0] == '\0' && hold_is_for_vm(item->kind)
+               ? RANK_AT_RISK
+               : RANK_NONE;
 }
 
 /* The request is refused even if the holds cannot be listed. */
@@ -98,10 +110,9 @@ static void choose_obstacle(enum err e, const struct hold_item *at, size_t len,
     struct blob_delete_job *del = arg;
 
     for (size_t i = 0; e == ERR_OK && job_is_open(&del->job) && i < len; i++)
-        if (is_obstacle(del, &at[i]) &&
-            (!del->has_obstacle || is_own_tag(del, &del->obstacle))) {
+        if (rank_hold(del, &at[i]) > del->rank) {
             del->obstacle = at[i];
-            del->has_obstacle = true;
+            del->rank = rank_hold(del, &at[i]);
         }
     job_finish(&del->job, ERR_CONFLICT);
 }
@@ -256,7 +267,7 @@ static void delete_answered(struct call *c)
                       "This file is a replica of the image %s. `firn ls --why` "
                       "lists all holds.",
                       del->image);
-    else if (del->job.err == ERR_CONFLICT && del->has_obstacle)
+    else if (del->job.err == ERR_CONFLICT && del->rank != RANK_NONE)
         reply_obstacle(c, del);
     else if (del->job.err == ERR_NOT_FOUND && del->is_stored &&
              del->only_name[0] != '\0')

@@ -49,7 +49,7 @@ test('removing one reference', async (t) => {
     const old = await add('app.conf', 'old');
     for (const name of ['app.conf.bak', '-a b']) await add(name, 'old');
     await add('app.conf', 'new');
-    await node.fails(['rm', 'app.conf'], code.usage, /`firn rm HASH --name app\.conf`/);
+    await node.fails(['rm', 'app.conf'], code.usage, /( app\.conf\n[^]*){2}`firn rm HASH --name app\.conf`/);
     const id = old.slice(0, 10);
     assert.deepEqual((await holdsOf(old)).map(({ release }) => release),
       [`firn rm ${id} --name='-a b'`, `firn rm ${id} --name app.conf`, `firn rm ${id} --name app.conf.bak`]);
