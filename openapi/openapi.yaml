@@ -9621,7 +9621,7 @@ components:
       properties:
         used: {$ref: "#/components/schemas/Bytes", description: All blobs together.}
         allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `used` that takes disk space. `quota` limits this value."}
-        free: {$ref: "#/components/schemas/Bytes", description: "Bytes available for new blobs, including the space of cached files."}
+        free: {$ref: "#/components/schemas/Bytes", description: "Bytes available for new blobs, including the space of cached files that are not `in_use`."}
         quota: {$ref: "#/components/schemas/Bytes", description: "`store.quota`; 0: no limit."}
         min_free: {$ref: "#/components/schemas/Bytes", description: Bytes of the disk that blobs leave free.}
         disk: {$ref: "#/components/schemas/Bytes", description: Size of the disk.}
@@ -9647,6 +9647,13 @@ components:
           properties:
             count: {type: integer, format: int64, minimum: 0}
             allocated: {$ref: "#/components/schemas/Bytes", description: The disk space of their received parts.}
+        in_use:
+          type: object
+          description: The disk space of cached files that cannot be evicted, because this node's VMs or overlays use them.
+          required: [cache, partial]
+          properties:
+            cache: {$ref: "#/components/schemas/Bytes", description: "The part in `by.cache`."}
+            partial: {$ref: "#/components/schemas/Bytes", description: "The part in `by.partial`."}
     PruneRequest:
       type: object
       additionalProperties: false

@@ -291,7 +291,7 @@ static const struct advice {
     {"no_space", SHOW,
      "`firn prune` deletes cached files, and `firn rm` deletes the files that "
      "you name. `firn uploads ls` lists unfinished uploads, which also take "
-     "space."},
+     "space. `firn status` shows how much space VMs use."},
     {"storage_failed", SHOW, "Check the disk that holds data_dir."},
 };
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "cli/client/legacy.h"
 #include "cli/client/peer.h"
 #include "cli/cmd/documents.h"
@@ -311,6 +312,9 @@ static void print_storage(const json_t *storage)
     const json_t *by = json_object_get(storage, "by");
     const json_t *cached = json_object_get(by, "cache");
     const json_t *uploads = json_object_get(storage, "uploads");
+    const json_t *in_use = json_object_get(storage, "in_use");
+    uint64_t for_vms =
+        api_u64(in_use, "cache", 0) + api_u64(in_use, "partial", 0);
     uint64_t unfinished = api_u64(uploads, "count", 0);
     /* An older node stores no holes, and reports only the content bytes. */
     uint64_t cache = api_u64(cached, "allocated", api_u64(cached, "bytes", 0));
@@ -320,10 +324,14 @@ static void print_storage(const json_t *storage)
                used);
     human_size(api_u64(storage, "free", 0), free_bytes);
     printf("storage    %s used, %s free\n", used, free_bytes);
+    cache = sub_or_zero(cache, api_u64(in_use, "cache", 0));
     human_size(cache, text);
     if (cache > 0)
         printf("           %s of that is cache, evicted when space is needed\n",
                text);
+    human_size(for_vms, text);
+    if (for_vms > 0)
+        printf("           %s of that is in use by VMs and overlays\n", text);
     human_size(api_u64(uploads, "allocated", 0), text);
     if (unfinished > 0)
         printf("           %s more in %" PRIu64

@@ -989,13 +989,64 @@ struct cache_stats store_get_cache_stats(struct store *s)
     return out;
 }
 
-uint64_t store_get_free(struct store *s)
+uint64_t store_get_free_except(struct store *s, uint64_t in_use)
 {
     uint64_t room = store_room(s);
-    int64_t left = balance(s) + (int64_t)measure_use(s).dead +
-                   (int64_t)store_get_cache_stats(s).allocated;
+    int64_t left =
+        balance(s) + (int64_t)measure_use(s).dead +
+        (int64_t)sub_or_zero(store_get_cache_stats(s).allocated, in_use);
 
     return left > 0 ? min_u64((uint64_t)left, room) : 0;
+}
+
+uint64_t store_get_free(struct store *s)
+{
+    return store_get_free_except(s, 0);
+}
+
+struct sum_request {
+    struct map hashes;
+    struct cache_sum sum;
+    cache_sum_fn *done;
+    void *arg;
+};
+
+static enum err sum_cached_rows(struct db *db, void *arg)
+{
+    struct sum_request *r = arg;
+    const void *key;
+
+    for (size_t it = 0; map_next(&r->hashes, &it, &key) != NULL;) {
+        struct row row;
+        enum err e = row_get(db, key, &row);
+
+        if (e != ERR_OK && e != ERR_NOT_FOUND)
+            return e;
+        if (e == ERR_OK && row.owner == ROW_CACHED)
+            *(row.state == ROW_PARTIAL ? &r->sum.partial : &r->sum.complete) +=
+                row.held_bytes - row.hole_bytes;
+    }
+    return ERR_OK;
+}
+
+static void finish_sum(enum err e, void *arg)
+{
+    struct sum_request *r = arg;
+
+    map_clear(&r->hashes);
+    r->done(e, r->sum, r->arg);
+}
+
+void store_sum_cached(struct store *s, struct map hashes, cache_sum_fn *done,
+                      void *arg)
+{
+    struct sum_request r = {.hashes = hashes, .done = done, .arg = arg};
+
+    if (hashes.len == 0)
+        finish_sum(ERR_OK, &r);
+    else
+        store_step_copy(s, STORE_READ, sum_cached_rows, finish_sum, &r,
+                        sizeof r);
 }
 
 void store_count_request(struct store *s, bool is_hit)

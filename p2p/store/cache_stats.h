@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/map.h"
 
 struct hash;
 struct store;
@@ -24,6 +25,19 @@ struct cache_stats store_get_cache_stats(struct store *s);
 /* [any] The free space to report, in bytes. Whereas store_room() assumes that the files of any
  * collection may be evictable, this figure counts them as store_get_cache_stats() does. */
 uint64_t store_get_free(struct store *s);
+/* [any] The same, if `in_use` bytes of the cache cannot be evicted. */
+uint64_t store_get_free_except(struct store *s, uint64_t in_use);
+
+/* Bytes without holes. */
+struct cache_sum {
+    uint64_t complete, partial;
+};
+typedef void cache_sum_fn(enum err e, struct cache_sum sum, void *arg);
+
+/* [loop] Sum the cached blobs among the keys of `hashes`, which the call takes over. `done` may run
+ * inside this call. ERR_IO, ERR_CORRUPT, ERR_CLOSED, ERR_NOMEM */
+void store_sum_cached(struct store *s, struct map hashes, cache_sum_fn *done,
+                      void *arg);
 
 /* [loop] Count the files of cached collections on a worker, unless the store has hardly changed
  * since the previous count. `done` may be NULL, and may run inside this call.

@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "images/drain.h"
+#include "images/leases.h"
 #include "server/holds/holds_int.h"
 #include "server/node/node.h"
 #include "server/rollout/histories.h"
@@ -220,6 +221,40 @@ enum store_hold holds_find_strongest(const struct holds *h,
     if (blocks & BLOCKS_EVICTION)
         return STORE_HELD;
     return blocks & BLOCKS_PRUNE ? STORE_SPARED : STORE_UNHELD;
+}
+
+static enum err add_if_held(struct holds *h, const struct hash *hash,
+                            struct map *held)
+{
+    return map_get(held, hash) == NULL &&
+                   holds_find_strongest(h, hash) == STORE_HELD
+               ? map_set(held, hash, h)
+               : ERR_OK;
+}
+
+/* The overlays of other nodes hold a cached file only until those nodes have fetched it. */
+void holds_measure_cache(struct holds *h, cache_sum_fn *done, void *arg)
+{
+    const struct overlay_filter own = {.is_own = true};
+    enum err e = h->is_closed ? ERR_CLOSED : ERR_OK;
+    const struct registered_overlay *r;
+    const struct disk_address *a;
+    struct use_report use;
+    struct map held;
+
+    map_init(&held, HASH_SIZE, SIZE_MAX);
+    for (size_t it = 0; e == ERR_OK && (a = leases_next_use(h->cfg.leases, &it,
+                                                            &use)) != NULL;)
+        e = add_if_held(h, &a->hash, &held);
+    for (size_t it = 0; e == ERR_OK && (r = overlays_next(h->cfg.overlays, &own,
+                                                          &it)) != NULL;)
+        e = add_if_held(h, &r->hash, &held);
+    if (e == ERR_OK) {
+        store_sum_cached(h->cfg.node->store, held, done, arg);
+    } else {
+        map_clear(&held);
+        done(e, (struct cache_sum){0}, arg);
+    }
 }
 
 /* A share is no hold, but it shows that a user wants the cached file. */

@@ -14,6 +14,7 @@
 #include "base/err.h"
 #include "images/lifecycle/hold_kinds.h"
 #include "images/overlays.h"
+#include "store/cache_stats.h"
 #include "store/remove.h"
 
 struct config_replicas;
@@ -75,6 +76,9 @@ unsigned holds_query(const struct holds *h, struct hold_query *q);
 /* The same for store_set_holds(). The holds are unknown while `h` is NULL, and after holds_close(). */
 enum store_hold holds_find_strongest(const struct holds *h,
                                      const struct hash *hash);
+
+/* Measure the cached files that VMs and overlays keep from eviction. See store_sum_cached(). */
+void holds_measure_cache(struct holds *h, cache_sum_fn *done, void *arg);
 
 /* One reason for which this node keeps a blob. */
 struct hold_item {

@@ -372,7 +372,8 @@ enum err image_unregister_overlay(struct cli *c, const char *file_or_id,
         e = walk_doubts(c, &p, collect_match, &s, em);
     if (e == ERR_OK && json_array_size(s.found) == 0) {
         err_set(em, "No overlay on this host has this path, and none has this "
-                    "id. See `firn images ls --overlays`.");
+                    "id. See `firn images ls --overlays`. For the base of a "
+                    "deleted overlay, see `firn images ls --doubtful`.");
         e = ERR_NOT_FOUND;
     }
     for (size_t i = 0; i < json_array_size(s.found) && e == ERR_OK; i++) {

@@ -6,6 +6,7 @@
 #include "images/catalogue.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
+#include "server/holds/holds.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/uploads/resumable.h"
@@ -18,6 +19,7 @@ struct storage_job {
     /* ---- */
     struct store_usage usage;
     struct store_stats stats;
+    struct cache_sum in_use;
     uint64_t free, uploads;
 };
 
@@ -32,17 +34,28 @@ struct prune_job {
 
 /* ---- on the loop --------------------------------------------------------*/
 
-static void usage_found(enum err e, const struct store_usage *u, void *arg)
+static void finish_storage(enum err e, struct cache_sum in_use, void *arg)
 {
     struct storage_job *s = arg;
 
     if (e == ERR_OK && job_is_open(&s->job)) {
-        s->usage = *u;
-        s->free = store_get_free(s->job.node->store);
+        s->in_use = in_use;
+        s->free = store_get_free_except(s->job.node->store,
+                                        in_use.complete + in_use.partial);
         store_get_stats(s->job.node->store, &s->stats);
         s->uploads = resumables_unfinished(s->job.daemon->uploads);
     }
     job_finish(&s->job, e);
+}
+
+static void usage_found(enum err e, const struct store_usage *u, void *arg)
+{
+    struct storage_job *s = arg;
+
+    if (job_finish_early(&s->job, e))
+        return;
+    s->usage = *u;
+    holds_measure_cache(s->job.daemon->holds, finish_storage, s);
 }
 
 static void on_measured(enum err e, void *arg)
@@ -159,15 +172,18 @@ static void storage_answered(struct call *c)
     json_t *uploads =
         json_pack("{s:o, s:o}", "count", json_u64(s->uploads), "allocated",
                   json_u64(resumables_allocated(c->daemon->uploads)));
+    json_t *in_use =
+        json_pack("{s:o, s:o}", "cache", json_u64(s->in_use.complete),
+                  "partial", json_u64(s->in_use.partial));
 
-    reply_json(c, 200,
-               json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
-                         "used", json_u64(all.bytes), "allocated",
-                         json_u64(all.allocated), "free", json_u64(s->free),
-                         "quota", json_u64(s->stats.quota), "min_free",
-                         json_u64(s->stats.min_free), "disk",
-                         json_u64(s->stats.disk_total), "blobs",
-                         json_part(&all), "by", by, "uploads", uploads));
+    reply_json(
+        c, 200,
+        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "used",
+                  json_u64(all.bytes), "allocated", json_u64(all.allocated),
+                  "free", json_u64(s->free), "quota", json_u64(s->stats.quota),
+                  "min_free", json_u64(s->stats.min_free), "disk",
+                  json_u64(s->stats.disk_total), "blobs", json_part(&all), "by",
+                  by, "uploads", uploads, "in_use", in_use));
 }
 
 void handle_storage(struct call *c)

@@ -38,6 +38,14 @@ test('a consumer with space for three images', async (t) => {
     await until('the last image is only cached', async () => `${await holdsOf(host, short.at(-1))}` === 'cache');
   });
 
+  await t.test('does not report the disk of the idle VM as free space', async () => {
+    const { in_use: inUse, free, quota } = await host.api('GET', '/storage');
+    assert.deepEqual(inUse, { cache: MIB, partial: 0 });
+    assert.ok(free <= quota - MIB, `${free} bytes are free`);
+    await until('the other disks count as free', async () => (await host.api('GET', '/storage')).free > 2 * MIB);
+    assert.match((await host.cli(['status'])).out, /1\.00? MiB of that is in use by VMs/);
+  });
+
   await t.test('keeps the disks of idle VMs through restarts above its quota', async () => {
     await host.api('GET', `/images/image1/1/disk?hash=${overHttp.hash}`);
     await until('the disk is complete', () => isStored(host, overHttp));

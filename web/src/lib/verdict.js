@@ -39,14 +39,14 @@ const mostNames = 3;
 /**
  * Counts the bytes on disk, which exclude zeros; an older node reports only content bytes.
  * `kept`: the bytes that cannot be evicted. `capacity`: those bytes plus the free space.
- * Cached files count as free space, because the node evicts them on demand.
+ * Cached files that no VM uses count as free space, because the node evicts them on demand.
  * @type {(s: Rest.Storage) => { used: number, cache: number,
  *   kept: number, capacity: number, isFull: boolean }}
  */
 export function storageUsage(s) {
   const used = s.allocated ?? s.used;
   const cache = s.by.cache.allocated ?? s.by.cache.bytes;
-  const kept = used - cache;
+  const kept = used - cache + (s.in_use?.cache ?? 0);
   const capacity = kept + s.free;
   return { used, cache, kept, capacity, isFull: kept > fullShare * capacity };
 }

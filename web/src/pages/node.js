@@ -198,7 +198,7 @@ function CacheFacts({ bytes }) {
       </${Fact}>`}`;
 }
 
-/** `free` includes cached files, because the node evicts them on demand. */
+/** `free` includes unused cached files, because the node evicts them on demand. */
 function StorageCard() {
   useEffect(watchStorage, []);
   const s = storage.value;
