@@ -10,7 +10,7 @@ import { code } from '../lib/cli.mjs';
 import { formCluster } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
-import { untilDeleted } from '../lib/stored.mjs';
+import { sql, untilDeleted } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 test('removing one reference', async (t) => {
@@ -76,13 +76,24 @@ test('removing one reference', async (t) => {
     await untilDeleted(node, [hash]);
   });
 
+  await t.test('the refusal of one name does not advise removing a folder', async () => {
+    const hash = await add('report', 'also in a folder');
+    await addFolder('add', 'project', 'also in a folder');
+    assert.match(await refusalOf(hash, '--name', 'report'), /a folder that contains it .* for project\. `firn ls --why/);
+  });
+
   await t.test('a name does not take a replica or a base with it', async () => {
     const [image, base] = [await node.addImage('listed:1'), await addBase('removed', { isMoved: false })];
     await add('listed.raw', image.bytes);
     await add('base.raw', base.bytes);
     for (const name of ['listed.raw', 'base.raw']) assert.doesNotMatch(await refusalOf(name), /force/);
     assert.match(await refusalOf('--force', 'listed.raw'), /no other node has confirmed/);
+    // The node would soon restore a deleted tag, but with a new time.
+    const tagsOfBase = () => sql(node, 'SELECT value FROM meta WHERE name = ?', `tagged:image-lease:${base.hash}`);
+    await until('the base has its tag', async () => (await tagsOfBase()).length === 1);
+    const tags = await tagsOfBase();
     await node.succeed(['rm', '--force', 'base.raw']);
+    assert.deepEqual(await tagsOfBase(), tags);
     assert.equal(await kindsOf(base.hash), 'overlay,base');
   });
 

@@ -15,7 +15,7 @@ const holdsOf = async (node, { hash }) => (await node.api('GET', `/files/${hash}
 
 test('a consumer with space for three images', async (t) => {
   const dir = tempDir(t);
-  const startHost = (quota) => startWithNbd(t, { dir, cluster: '', args: [`--store.quota=${quota}`] });
+  const startHost = (quota, ...args) => startWithNbd(t, { dir, cluster: '', args: [`--store.quota=${quota}`, ...args] });
   const member = await startWithNbd(t, { cluster: '' });
   let host = await startHost('3584KiB');
   await formCluster([member]);
@@ -29,13 +29,14 @@ test('a consumer with space for three images', async (t) => {
     assert.ok(bytes.equals(await vm.read(0, MIB)), ref);
     return vm;
   };
+  const untilCached = (image) => until('the image is only cached', async () => `${await holdsOf(host, image)}` === 'cache');
   await boot(idle);
 
   await t.test('runs 30 short VMs beside an idle one', async () => {
     for (const image of short) (await boot(image)).send(CMD.disconnect, 0, 0);
     assert.ok(await isStored(host, idle));
     assert.deepEqual(await holdsOf(host, idle), ['use']);
-    await until('the last image is only cached', async () => `${await holdsOf(host, short.at(-1))}` === 'cache');
+    await untilCached(short.at(-1));
   });
 
   await t.test('does not report the disk of the idle VM as free space', async () => {
@@ -46,11 +47,22 @@ test('a consumer with space for three images', async (t) => {
     assert.match((await host.cli(['status'])).out, /1\.00? MiB of that is in use by VMs/);
   });
 
-  await t.test('keeps the disks of idle VMs through restarts above its quota', async () => {
+  await t.test('keeps that disk after another VM has used it under its hash', async () => {
+    const vm = await boot({ ...idle, ref: `${idle.ref}@${idle.hash}` });
+    vm.send(CMD.disconnect, 0, 0);
+    (await boot(short.at(-1))).send(CMD.disconnect, 0, 0);
+    await untilCached(short.at(-1));
+    assert.deepEqual(await holdsOf(host, idle), ['use']);
+  });
+
+  await t.test('keeps the disks of idle VMs through failed starts and restarts above its quota', async () => {
     await host.api('GET', `/images/image1/1/disk?hash=${overHttp.hash}`);
     await until('the disk is complete', () => isStored(host, overHttp));
     await host.stop();
     await member.stop();
+    // The first start fails while the node opens, and the second before the holds are loaded.
+    await assert.rejects(startHost('1MiB', '--p2p.stun=127.0.0.1:port'), /before it was ready/);
+    await assert.rejects(startHost('1MiB', '--nbd.listen=unix:/dev/null/nbd'), /before it was ready/);
     for (const end of ['kill9', 'stop', 'stop']) {
       host = await startHost('1MiB');
       await until('the cache is evicted', async () => !await isStored(host, short.at(-1)));

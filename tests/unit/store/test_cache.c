@@ -607,6 +607,27 @@ static enum store_hold spare_hash(const struct hash *h, void *arg)
     return hash_equal(h, arg) ? STORE_SPARED : STORE_UNHELD;
 }
 
+static enum store_hold spare_after_selection(const struct hash *h, void *arg)
+{
+    static unsigned queries;
+
+    return hash_equal(h, arg) && queries++ > 0 ? STORE_SPARED : STORE_UNHELD;
+}
+
+TEST(cache, a_file_that_becomes_spared_during_its_eviction_stays)
+{
+    struct fixture f;
+    struct hash h[2];
+
+    open_with_quota(&f, QUOTA);
+    for (unsigned i = 0; i < 2; i++)
+        h[i] = add_cached(&f, 4 * MIB, 10 + i);
+    store_set_holds(f.store, spare_after_selection, &h[0]);
+    CHECK_OK(make_room(&f, 5 * MIB));
+    CHECK(is_held(&f, &h[0]) && !is_held(&f, &h[1]));
+    fixture_close(&f);
+}
+
 TEST(cache, a_spared_file_is_evicted_last)
 {
     struct fixture f;

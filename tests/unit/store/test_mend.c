@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "store/blob_check.h"
+#include "store/eviction.h"
+#include "store/remove.h"
 
 #define LEN 100000 /* seven groups */
 
@@ -101,6 +103,25 @@ TEST(mend, wrong_content_is_asked_of_others_once)
     blob_unref(b);
     CHECK_EQ_U64(verify(&f, &h).bad_bytes, 16384);
     CHECK_EQ_U64(lost.len, 2);
+    fixture_close(&f);
+}
+
+TEST(mend, a_damaged_file_is_not_evicted_after_a_failed_download)
+{
+    struct answer a = {0};
+    struct fixture f;
+    struct hash h;
+
+    fixture_open(&f);
+    h = add_made(&f, LEN, 1);
+    damage_file(&f, &h, ".data", 20000);
+    CHECK_EQ_U64(verify(&f, &h).bad_bytes, 16384);
+    fixture_reopen(&f);
+    store_abandon(f.store, &h, false);
+    remove_unneeded(f.store, &h, REMOVE_CACHED, got_done, &a);
+    wait_for(&f, &a);
+    CHECK(a.e != ERR_OK);
+    CHECK_OK(stat_blob(&f, &h, &(struct answer){0}));
     fixture_close(&f);
 }
 

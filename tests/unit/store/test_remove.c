@@ -1,5 +1,6 @@
 /* The gate: every kind of removal against every other reference to the same content. */
 #include "fixture.h"
+#include "store/db.h"
 #include "store/doc_refs.h"
 #include "store/eviction.h"
 #include "store/named/automatic.h"
@@ -294,6 +295,35 @@ TEST(remove, holds_that_are_loaded_during_a_pause_apply)
         s.hold = STORE_HELD;
         store_pause_eviction(f.store, false);
         CHECK(await_result(&s, &a) != 'D');
+    }
+    fixture_close(&f);
+}
+
+/* The store's own functions also change the owner of a tagged blob, which alone would keep it. */
+static enum err reset_tagged_owners(struct db *db, void *arg)
+{
+    return db_exec(
+        db, "UPDATE blobs SET owner = 1 WHERE hash IN (SELECT hash FROM tags)",
+        NULL);
+}
+
+TEST(remove, a_reference_that_is_added_before_a_due_removal_keeps_the_content)
+{
+    struct fixture f;
+    struct scene s;
+
+    fixture_open(&f);
+    for (enum reference r = SYSTEM_TAG; r <= COLLECTION; r++) {
+        struct answer a = {0};
+
+        set_scene(&s, &f, LAST_COLLECTION);
+        store_pause_eviction(f.store, true);
+        CHECK_OK(delete_blob(&f, &s.parent, false));
+        add_reference(&s, r);
+        store_step(f.store, STORE_WRITE, reset_tagged_owners, got_done, &a);
+        wait_for(&f, &a);
+        store_pause_eviction(f.store, false);
+        CHECK(await_result(&s, &a) == 'k');
     }
     fixture_close(&f);
 }
