@@ -370,7 +370,8 @@ FINDING(DOUBTFUL_BASES, "doubtful_bases", SEVERITY_NOTICE, "images",
         "The node keeps removed versions for overlays that may have moved",
         "Register each moved overlay again, before the node needs the space.",
         .cli = "`firn images ls --doubtful` lists the versions. Register each "
-               "moved overlay with `firn images overlay --register`.",
+               "moved overlay with `firn images overlay --register`. Then "
+               "release the base with `firn images overlay --unregister ID`.",
         .page = "images", .scope = SCOPE_IMAGES_READ)
 FINDING(IMAGE_ROLLOUT_STUCK, "image_rollout_stuck", SEVERITY_WARNING,
         "rollouts", "The rollout of an image is stuck",

@@ -185,7 +185,8 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     json_auto_t *after = NULL;
     enum err e = remove_match(c, o, match, name, em);
 
-    if (strcmp(c->problem, "blob_tagged") == 0)
+    /* Removing the folder would not remove the requested name. */
+    if (strcmp(c->problem, "blob_tagged") == 0 && !opts_has(o, "name"))
         explain_in_use(c, match->hash, em);
     else if (e == ERR_NOT_FOUND && opts_has(o, "name"))
         err_set(em,

@@ -100,10 +100,10 @@ async function runDeletion({ file, names, keepsContent }) {
 }
 
 /** @param {Deletion} deletion */
-function describeNeeds({ file, needs, keepsContent }) {
+function describeNeeds({ file, names, needs, keepsContent }) {
   const users = needs.slice(0, 3).map(({ kind, name }) => visible(`${kind} ${name ?? ''}`.trim())).join(', ');
   return html`<p>The content of ${titleOf(file)} has other holds (${users}${needs.length > 3 && ', …'}).${' '}
-    ${keepsContent ? 'Only its name is removed, and its tickets keep working.'
+    ${keepsContent ? `Only its ${names.length > 1 ? `${names.length} names are` : 'name is'} removed, and its tickets keep working.`
     : html`<strong>If it is deleted, they lose the content too.</strong>`}</p>`;
 }
 
@@ -132,7 +132,7 @@ async function deleteFiles(chosen) {
           ${otherNames.length >= NAMES_LISTED - 1 && html`<li class="muted">and any older names</li>`}</ul>
         <p>To remove only one name, run <code>firn rm NAME</code>.</p>`}
       ${deletions.filter((it) => it.needs.length > 0).map(describeNeeds)}
-      <p>${size(freed.reduce((sum, file) => sum + file.held_bytes, 0))} will be deleted on this node.
+      <p>${freed.some((file) => file.kind === 'folder') && 'Up to '}${size(freed.reduce((sum, file) => sum + file.held_bytes, 0))} will be deleted on this node.
         ${' '}Other nodes keep their copies.
         ${freed.some((file) => file.shared_until) && ' Shared tickets stop working.'}</p>
       ${tags.length > 0 && html`<p>These tags are also removed:
@@ -145,7 +145,7 @@ async function deleteFiles(chosen) {
     await edit(runDeletion(deletion));
     chooseFiles([deletion.file], false);
   }
-  say(`${what} ${files.length === 1 ? 'was' : 'were'} deleted`);
+  say(`${what} ${files.length === 1 ? 'was' : 'were'} deleted${otherNames.length ? `, with ${count(otherNames.length, 'identical file')}` : ''}`);
 }
 
 /** @typedef {{ label: string, why: string, run: () => void, danger?: boolean }} Action */

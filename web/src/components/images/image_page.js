@@ -163,7 +163,7 @@ function Users({ im }) {
       <ul class="facts wrap">${few.map((it) => html`<li><a href=${hrefOf('nodes', it.node)}>${nodeName(it)}</a>
         ${it.uses.slice(0, 10).map((use) => html`<p class="hint">${use}</p>`)}
         ${it.uses.length > 10 && html`<p class="hint">and ${it.uses.length - 10} more</p>`}</li>`)}</ul>${toggle}`
-      : html`<p class="muted">${im.in_use ? `No VM has used ${refOf(im)} in the last day.`
+      : html`<p class="muted">${im.in_use ? `No VM has ${refOf(im)} open, and none has read it over HTTP in the last day.`
         : 'This node runs an older version, which does not track the use of images.'}</p>`}
     <//>`;
 }
