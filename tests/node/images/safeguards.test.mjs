@@ -23,6 +23,11 @@ const untilSlots = (node, slots) => until(`the rollout holds [${slots}]`, async 
 /** From now on, the node receives the entries of the catalogue without their values. */
 const withholdValues = (node) => node.api('PUT', '/docs/image-catalogue/policy', { json: { fetch: 'nothing' } });
 
+/** Prolong the state before a write: the node's database rejects the matching rows until allowRows(). */
+const rejectRows = (node, table, column, pattern) => sql(node, `CREATE TRIGGER reject_rows BEFORE INSERT ON ${table}
+  WHEN CAST(new.${column} AS TEXT) LIKE ? BEGIN SELECT RAISE(ABORT, 'rejected by the test'); END`, pattern);
+const allowRows = (node) => sql(node, 'DROP TRIGGER reject_rows');
+
 async function startMembers(t, names) {
   const nodes = await startNodes(t, names, NODE);
   await formCluster(nodes);
@@ -67,6 +72,41 @@ describe('safeguards', { concurrency: 4 }, () => {
     assert.ok(await survivesPrune(cache, base));
     await host.restart({ samePort: true });
     await until('the copy is freed', async () => !await survivesPrune(cache, base));
+  });
+
+  test('a former replica is held as a base before it has that tag', async (t) => {
+    const node = await startNode(t);
+    const base = await node.addImage('os:1');
+    await register(t, node);
+    await rejectRows(node, 'tags', 'name', 'image-lease:%');
+    await node.api('DELETE', '/images/os/1');
+    await until('the replica is released', async () => (await node.api('GET', '/tags')).items.length === 0);
+    await until('the hold refuses the deletion', async () => {
+      const { status, body } = await node.call('DELETE', `/api/v1/blobs/${base.hash}`);
+      assert.equal(status, 409);
+      return body.detail.includes('the hold "base"');
+    });
+    assert.ok(hasFile(node, base));
+  });
+
+  test('the base of a removed member keeps its tag until the doubt is written', async (t) => {
+    const [node, host] = await startMembers(t, 'ab');
+    const base = await node.addImage('os:1');
+    const tag = `/tags/image-lease:${base.hash}`;
+    await register(t, host);
+    await until('the overlay is known', async () => (await node.api('GET', '/overlays')).items[0]?.path);
+    await host.stop();
+    await node.api('DELETE', '/images/os/1');
+    await untilStatus(node, tag, 200);
+    await rejectRows(node, 'doc_entries', 'key', 'doubt/%');
+    await node.api('DELETE', `/cluster/members/${host.id}`);
+    await letRun(node, 1);
+    assert.deepEqual(await doubtsOf(node), []);
+    assert.ok(await survivesPrune(node, base));
+    await allowRows(node);
+    await node.addImage('os:2'); // a change of the catalogue repeats the write
+    await untilStatus(node, tag, 404);
+    assert.ok(await survivesPrune(node, base));
   });
 
   test('all members spare a doubtful base while it has no fit holder', async (t) => {
@@ -164,6 +204,23 @@ describe('safeguards', { concurrency: 4 }, () => {
     await until('the host lacks the entry', async () => (await host.api('GET', '/images')).items.length === 2);
     await letRun(host, 1);
     assert.deepEqual((await host.api('GET', '/tags')).items, items);
+  });
+
+  test('a preloaded copy keeps its tag until it has that of the current version', async (t) => {
+    const { member, host } = await startRollout(t);
+    await member.addImage('os:1');
+    await member.api('PATCH', '/images/os/stable/rollout', { json: { preload: '1' } });
+    await untilSlots(host, 'preload');
+    // The host can neither restore a released tag nor set the next one.
+    await rejectRows(host, 'tags', 'name', 'image-rollout:%');
+    await letRun(host, 1);
+    assert.equal(await slotsOf(host), 'preload');
+    await member.succeed(['images', 'promote', 'os:1', 'stable']);
+    await until('the host fails to set the tag', () => host.log.includes('the download has failed'));
+    await letRun(host, 1);
+    assert.equal(await slotsOf(host), 'preload');
+    await allowRows(host);
+    await untilSlots(host, 'current');
   });
 
   test('a host does not give up its version for one that is too large anyway', async (t) => {
