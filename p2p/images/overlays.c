@@ -822,8 +822,10 @@ static bool yields_local_copy(const struct overlays *o,
     const struct catalogue *c = o->cfg.catalogue;
     const struct catalogue_record *copy = NULL;
     const struct image *im;
+    bool has_vanished = !v->r.is_visible && v->file.may_be_elsewhere;
 
-    if (v->r.is_visible || !v->file.may_be_elsewhere || c->is_guarded)
+    /* After a deletion, the next VM may need the space before MISSING_MS has passed. */
+    if ((!has_vanished && v->missing_ms == 0) || c->is_guarded)
         return false;
     im = catalogue_entry(c, v->r.name, v->r.version, &v->r.hash);
     while (im != NULL && (copy = catalogue_next_copy(c, im, copy)) != NULL)

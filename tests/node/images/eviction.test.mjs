@@ -1,6 +1,8 @@
 // The cache of a hypervisor: a finished VM releases its image at once, and an idle VM keeps its own.
 
 import assert from 'node:assert/strict';
+import { realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { admit, formCluster } from '../lib/cluster.mjs';
@@ -39,6 +41,20 @@ test('a consumer with space for three images', async (t) => {
     await untilCached(short.at(-1));
   });
 
+  await t.test('runs them from overlays that are deleted without being unregistered', async () => {
+    const pool = realpathSync(tempDir(t));
+    for (const image of short.slice(-6)) {
+      const file = join(pool, image.hash);
+      await until('the host knows the replica', async () =>
+        (await host.call('GET', `/api/v1/docs/image-catalogue/entries/copy/${image.ref.replace(':', '/')}/${member.id}/`)).status === 200);
+      writeFileSync(file, 'an overlay');
+      await host.succeed(['images', 'overlay', '--register', '--temporary', image.ref, file]);
+      (await boot(image)).send(CMD.disconnect, 0, 0);
+      rmSync(file);
+    }
+    await untilCached(short.at(-1));
+  });
+
   await t.test('does not report the disk of the idle VM as free space', async () => {
     const { in_use: inUse, free, quota } = await host.api('GET', '/storage');
     assert.deepEqual(inUse, { cache: MIB, partial: 0 });
@@ -58,6 +74,7 @@ test('a consumer with space for three images', async (t) => {
   await t.test('keeps the disks of idle VMs through failed starts and restarts above its quota', async () => {
     await host.api('GET', `/images/image1/1/disk?hash=${overHttp.hash}`);
     await until('the disk is complete', () => isStored(host, overHttp));
+    await until('the registrations end', async () => (await host.api('GET', '/overlays')).items.length === 0);
     await host.stop();
     await member.stop();
     // The first start fails while the node opens, and the second before the holds are loaded.
