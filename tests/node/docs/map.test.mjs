@@ -125,7 +125,8 @@ test(`three writers agree with a map through partitions, restarts and folds (see
     }
     await untilEqual(async () => {
       await sync(writer, { peer: `${iroh.id}@${iroh.addresses[0]}` });
-      return Promise.all(keys.map(async (key) => (await stock.get(key))?.toString()));
+      // iroh does not request a value whose announcement has overtaken its entry.
+      return Promise.all(keys.map((key) => stock.get(key, writer.node).then((value) => value?.toString(), String)));
     }, keys.map((key) => merged[key]));
   }
 

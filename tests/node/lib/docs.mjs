@@ -159,8 +159,10 @@ export class IrohDoc {
     return this.#ask('docDelete', { prefix: Buffer.from(prefix) });
   }
 
-  async get(key) {
-    const value = await this.#ask('docGet', { key: Buffer.from(key) });
+  /** With the Firn node `from`, iroh first downloads a value that it lacks. */
+  async get(key, from) {
+    const provider = from && { nodeId: from.id, addresses: from.p2p };
+    const value = await this.#ask('docGet', { key: Buffer.from(key), provider });
     return value && Buffer.from(value);
   }
 

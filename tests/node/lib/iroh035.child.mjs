@@ -25,7 +25,7 @@ function job(start) {
 }
 
 serve({
-  ...docOps(() => node),
+  ...docOps(() => node, job),
 
   async start({ dir, docs, host = '127.0.0.1' }) {
     const options = {

@@ -3,7 +3,7 @@
 
 import iroh from 'iroh035/index.js';
 
-const { AuthorId, DocTicket, Hash, Query } = iroh;
+const { AuthorId, BlobDownloadOptions, DocTicket, Hash, Query, SetTagOption } = iroh;
 
 const list = (bytes) => Array.from(bytes);
 
@@ -27,7 +27,7 @@ const benchKey = (i) =>
   `config/node${i % 1000}/setting-${String(i).padStart(8, '0')}`;
 
 /** `node` gives the running node. */
-export function docOps(node) {
+export function docOps(node, job) {
   const open = new Map();
 
   function keep(doc) {
@@ -103,10 +103,15 @@ export function docOps(node) {
       return entry && entryOf(entry);
     },
 
-    /** The newest value of a key; undefined: it has none, or not yet. */
-    async docGet({ id, key }) {
+    /** The newest value of a key; undefined: it has none, or not yet. A missing value is
+     * downloaded from `provider`, if that is given. */
+    async docGet({ id, key, provider }) {
       const entry = await open.get(id)
         .getOne(Query.singleLatestPerKeyExact(list(key)));
+      if (entry && provider && !await node().blobs.has(entry.hash)) {
+        const options = new BlobDownloadOptions('Raw', [provider], SetTagOption.auto());
+        await job((done) => node().blobs.download(entry.hash, options, done));
+      }
       if (!entry || !await node().blobs.has(entry.hash)) return undefined;
       return Buffer.from(await node().blobs.readToBytes(entry.hash));
     },
