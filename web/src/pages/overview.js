@@ -6,75 +6,27 @@ import { routes } from '../api/routes.js';
 import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
 import { isUnderWay, pollMs, rolloutName, stateOf } from '../lib/rollouts.js';
-import { summaryOf, issuesOf, isUrgent } from '../lib/verdict.js';
-import { eventLog, lostAt, readEarlier } from '../state/events.js';
-import { onEvents, useLoad } from '../state/loading.js';
+import { eventLog, readEarlier } from '../state/events.js';
+import { useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
 import { expected, machines, watchMachines } from '../state/nodes.js';
-import {
-  findings, healthChanged, healthProblem, isOlderNode, loadNode, node, nodeProblem, now, switchP2p,
-  watchFindings, watchNode,
-} from '../state/node.js';
+import { isOlderNode, loadNode, node, nodeProblem, now, watchNode } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf, peers, watchPeers } from '../state/peers.js';
 import { readRules, rolloutEvents, withTargets } from '../state/rollouts.js';
-import { storage, watchStorage } from '../state/storage.js';
-import { nodes, topologyProblem } from '../state/topology.js';
-import { dismiss, dismissed, inState, transfers, uploadsTo, watchUploadsTo } from '../state/transfers.js';
+import { watchStorage } from '../state/storage.js';
+import { transfers, uploadsTo, watchUploadsTo } from '../state/transfers.js';
 import { rollBackConfig } from '../components/config_page.js';
-import { Advice, Badge, Bar, Button, Command, Icon, ProblemBox } from '../components/controls.js';
+import { Badge, Bar, Button, Icon, ProblemBox } from '../components/controls.js';
 import { useFew } from '../components/lists.js';
 import { Card, Denied, Empty, Page } from '../components/page.js';
 import { rollBackImage, RolloutCard } from '../components/rollouts.js';
 import { Tiles } from '../components/tiles.js';
 import { LiveTopology } from '../components/map/map_live.js';
 import { TransferForm } from '../components/transfer_form.js';
-import { again, PauseAll, TransferList } from '../components/transfers.js';
+import { PauseAll, TransferList } from '../components/transfers.js';
 import { UploadButtons, UploadList } from '../components/uploads.js';
-/** @import { Issue, Known } from '../lib/verdict.js' */
-
-// ---- health -----------------------------------------------------------------
-
-/**
- * The page claims health only when it has all data that could show a problem.
- * @param {{ known: Known | null, issues: Pick<Issue, 'tone' | 'text'>[] }} props
- */
-function Verdict({ known, issues: [worst, ...others] }) {
-  if (lostAt.value || nodeProblem.value || (healthProblem.value && !worst))
-    return html`<span class="verdict">Status unknown</span>`;
-  if (worst)
-    return html`<span class="verdict" data-tone=${others.some((it) => it.tone === 'bad') ? 'bad' : worst.tone}><${Icon} name="warn" />
-      <strong>Needs attention:</strong> ${others.length ? `${worst.text.slice(0, -1)}, and there ${
-        others.length > 1 ? 'are' : 'is'} ${count(others.length, 'more problem')}.` : worst.text}</span>`;
-  // Without a cluster, only the map shows which nodes are offline.
-  const awaitsMap = known?.node.cluster?.state === 'none' && peers.value?.length !== 0 &&
-    !nodes.value.length && !topologyProblem.value;
-  return known?.findings && known.machines && !awaitsMap ? html`
-    <span class="verdict" data-tone="good"><${Icon} name="check" />
-      <strong>Healthy:</strong> ${summaryOf(known, nodes.value)}</span>` : 'Loading…';
-}
-
-/** @param {{ issue: Issue, isOpen: boolean }} props */
-const IssueRow = ({ issue: { tone, text, found, remedy, details, command, run, action, href, failures }, isOpen }) => html`
-  <li class="issue">
-    <details open=${isOpen}>
-      <summary><h2 data-tone=${tone}><${Icon} name="warn" />${text}</h2></summary>
-      ${found?.map((it) => html`<p>${it}</p>`)}
-      <${Advice} of=${{ hint: remedy, details }} />
-      ${command && html`<${Command} text=${command} />`}
-    </details>
-    <div class="action-row">
-      ${run === 'startP2p' ? html`<${Button} kind="small primary" scope="node:write"
-        doing="Starting p2p" onClick=${() => switchP2p(true)}>Start p2p</${Button}>`
-        : run && html`<${Button} kind="small primary" scope="blobs:write"
-          onClick=${() => again(run)}>Try again</${Button}>`}
-      ${failures && html`<${Button} kind="small" onClick=${() => {
-        dismiss(failures);
-        document.getElementById('main')?.focus();
-      }}>Dismiss</${Button}>`}
-      <${Button} kind="small" href=${href}>${action}</${Button}>
-    </div>
-  </li>`;
+import { Notices, ProblemList, Verdict } from '../components/verdict.js';
 
 // ---- cards ------------------------------------------------------------------
 
@@ -137,11 +89,6 @@ async function readNewestFiles() {
   return isOlderNode() ? call('GET', routes.blobs(filter)) : call('GET', routes.files(filter));
 }
 
-/** The files that failed transfers wanted; they may have arrived since. @param {string} hashes */
-const readFailedFiles = async (hashes) => (hashes ? (await call('GET', routes.files({ hashes }))).items : []);
-
-const mostHashes = 100; // in one request
-
 const readImages = async () => (whyNot('images:read') ? [] : callAll(routes.images));
 
 const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
@@ -152,13 +99,11 @@ async function readUnderWay(configs) {
   return (await withTargets([...configs, ...rules])).filter(isUnderWay);
 }
 
-const mostOpen = 2; // of more problems, only the first shows its remedy at once
 const mostBeside = 4; // the topology of more nodes needs the full width
 
 export function Overview() {
-  for (const watch of [watchFindings, watchNode, watchStorage, watchMachines, watchPeers])
+  for (const watch of [watchNode, watchStorage, watchMachines, watchPeers])
     useEffect(watch, []);
-  useEffect(() => onEvents(['image', 'config', 'rollout'], healthChanged), []);
   const { data: images } = useLoad(readImages, { on: ['peer', 'tag', 'image', 'replicas'] });
   const { data: configs } = useLoad(readConfigs, { on: ['config', 'rollout'], keys: [!node.value] });
   const open = configs?.filter((it) => it.staged || /running|halted/.test(it.release?.state ?? '')) ?? [];
@@ -167,36 +112,19 @@ export function Overview() {
   const { few, toggle } = useFew(underWay, 3);
   // The card shows a halt, so the problems do not repeat it.
   const halts = few.filter((it) => stateOf(it) === 'halted');
-  const halted = halts.map(rolloutName);
   const { data: files } = useLoad(readNewestFiles,
     { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], keys: [!node.value] });
-  const failedHashes = isOlderNode() ? ''
-    : inState(['failed']).filter((t) => !t.import).slice(0, mostHashes).map((t) => t.hash).join();
-  const { data: failedFiles } = useLoad(() => readFailedFiles(failedHashes),
-    { on: ['blob_added', 'blob_state'], keys: [failedHashes] });
-  const known = node.value && {
-    node: node.value, storage: storage.value, machines: expected.value, images,
-    transfers: transfers.value, files: failedFiles, dismissed: dismissed.value, now: now.value,
-    host: location.hostname, drawn: nodes.value,
-    findings: findings.value && findings.value.filter((it) =>
-      !(/rollout_stuck|follower_failed/.test(it.code) && halted.includes(it.subject ?? ''))),
-  };
-  const all = known && !lostAt.value ? issuesOf(known) : [];
-  const [issues, notes] = [false, true].map((isNote) => all.filter((it) => (it.tone === 'note') === isNote));
   const isAlone = expected.value?.length === 1 && !peers.value?.length;
   return html`
     <${Page} title="Overview" className="overview" actions=${html`<${UploadButtons} />`}
-      about=${html`<${Verdict} known=${known} issues=${[...issues.filter(isUrgent),
-        ...halted.map((name) => ({ tone: 'warn', text: `The rollout of ${name} awaits a decision.` })), ...issues.filter((it) => !isUrgent(it))]} />`}>
-      ${!known && nodeProblem.value && html`
+      about=${html`<${Verdict} />`}>
+      ${!node.value && nodeProblem.value && html`
         <${ProblemBox} problem=${nodeProblem.value} doing="Loading the node" onRetry=${loadNode} />`}
       ${few.map((it) => html`
         <${RolloutCard} key=${rolloutName(it)} of=${it} onRollBack=${it.channel ? rollBackImage : rollBackConfig} />`)}
       ${toggle}
       <${UploadList} />
-      ${issues.length > 0 && html`<ul class="card troubles" aria-label="Problems">
-        ${issues.map((issue, i) => html`
-          <${IssueRow} key=${issue.text} issue=${issue} isOpen=${!i || issues.length <= mostOpen} />`)}</ul>`}
+      <${ProblemList} shownHalts=${halts.map(rolloutName)} />
       <${Tiles} images=${images} total=${files?.total} />
       <div class=${`overview-row ${(expected.value?.length ?? 0) > mostBeside ? 'large' : ''}`}>
         ${isAlone ? html`<${FirstSteps} hasImages=${images?.length} hasFiles=${files?.items.length} />`
@@ -210,7 +138,6 @@ export function Overview() {
             : html`<${TransferList} /><${TransferForm} isBare />`}
         </${Card}>
       </div>
-      ${notes.length > 0 && html`<details class="card"><summary>${count(notes.length, 'notice')}</summary>
-        ${notes.map((it) => html`<p key=${it.text}>${it.text} <span class="muted">${it.remedy}</span></p>`)}</details>`}
+      <${Notices} />
     </${Page}>`;
 }
