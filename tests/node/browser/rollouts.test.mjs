@@ -196,7 +196,7 @@ test('rollouts', { skip: missing }, async (t) => {
     await assertFits('configuration');
 
     await card.getByRole('link', { name: 'Watch' }).click();
-    await shows(page.locator('.map-problems'), /failed, stage 1/);
+    await page.locator('.map-labels', { hasText: 'failed, stage 1' }).waitFor();
     await shows(page.locator('.legend'), /in a later stage on 1 node/);
     await assertFits('stages');
 

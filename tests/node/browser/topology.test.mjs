@@ -80,8 +80,8 @@ test('the map', { skip: missing }, async (t) => {
     await shows(page.locator('.map-flows li').first(), new RegExp(`^${from.name} → ${to.name} [\\d.]+ MiB/s$`));
     assert.equal(await strokes(page, '.map-strokes .map-head'), 5);
     assert.equal(await strokes(page, '.map-strokes .relayed'), 1);
-    assert.match(await textOf(page.locator('.map-problems')), /lisbon-03: offline.* berlin-01 – lisbon-02: no direct path/);
-    assert.match(await textOf(page.locator('.map-sentence')), /^lisbon-03: offline.* other problems?\)\. The total traffic/);
+    assert.match(await textOf(page.locator('.map-labels')), /lisbon-03offline.*relayed/);
+    assert.match(await textOf(page.locator('.map-sentence')), /^The total traffic/);
 
     const middle = await page.locator('.map-strokes .map-flow path').first().evaluate((path) => {
       const { x, y } = path.getPointAtLength(40).matrixTransform(path.getScreenCTM());

@@ -5,14 +5,14 @@ import { count } from '../../lib/format.js';
 import { isOffline } from '../../lib/graph.js';
 import { trafficText } from '../../lib/map/flows.js';
 import { layOut } from '../../lib/map/layout.js';
-import { mapLinks, mapNode, problemsOf, problemsText } from '../../lib/map/model.js';
+import { mapLinks, mapNode } from '../../lib/map/model.js';
 import { clusterStrokes } from '../../lib/map/scene.js';
 import { now } from '../../state/node.js';
 import { rowOf, rows } from '../../state/node_rows.js';
 import { idOn, units } from '../../state/page.js';
 import { flows, flowSource, isFrozen, links, matches, nodes, setMapVisible } from '../../state/topology.js';
 import { Button } from '../controls.js';
-import { Flows, Legend, Problems } from './map_notes.js';
+import { Flows, Legend } from './map_notes.js';
 import { MapPicture } from './map_picture.js';
 /** @import { Status } from '../../lib/node_status.js' */
 
@@ -88,16 +88,14 @@ export function TopologyMap({ search, statusOf, quantity, rollout }) {
   const strokes = useMemo(() => width > 0 && all.length > 0 && clusterStrokes(input), [layout, lines, traffic, inBits]);
   const source = flowSource.value;
   const sentence = useMemo(() => trafficText(traffic, byId, { inBits, source, rollout }), [traffic, byId, inBits, source, rollout]);
-  const problems = useMemo(() => problemsOf(byId, lines), [byId, lines]);
   const notes = useMemo(() => strokes && html`
     <div class="map-notes">
-      <${Problems} problems=${problems} /><${Flows} input=${input} />
+      <${Flows} input=${input} />
       <${Legend} input=${input} strokes=${strokes} quantity=${statusOf ? quantity : ''} />
     </div>`, [input, strokes, quantity]);
   return html`
     <div class="map-view" ref=${useFlows()}>
-      <p class="map-sentence">
-        ${problems.length > 0 && html`<span data-tone=${problems[0].tone}>${problemsText(problems)} </span>`}${strokes && sentence}</p>
+      <p class="map-sentence">${strokes && sentence}</p>
       <figure class=${`map ${isFrozen.value ? 'paused' : ''}`} ref=${ref}
         aria-label=${`${count(all.length, 'node')}, ${count(links.value.length, 'link')}; ${all.filter(isOffline).length} offline`}>
         ${strokes && html`

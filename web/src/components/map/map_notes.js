@@ -1,27 +1,16 @@
-// The text beside the map: its problems, its largest flows, and the legend.
+// The text beside the map: its largest flows, and the legend.
 import { html } from 'htm/preact';
 import { count, rate } from '../../lib/format.js';
 import { siteName } from '../../lib/graph.js';
 import { sumBy } from '../../lib/map/flows.js';
 import { placeOf } from '../../lib/map/scene.js';
-import { Icon } from '../controls.js';
 import { useFew } from '../lists.js';
 import { nodeMark } from './map_marks.js';
 /** @import { Flow } from '../../lib/map/flows.js' */
-/** @import { MapProblem } from '../../lib/map/model.js' */
 /** @import { Input, Strokes } from '../../lib/map/scene.js' */
 /** @import { Look } from './map_marks.js' */
 
 const mostRows = 6;
-
-/** @param {{ problems: MapProblem[] }} props */
-export function Problems({ problems }) {
-  const { few, toggle } = useFew(problems, mostRows);
-  return few.length > 0 && html`
-    <div class="map-problems"><h3>Problems</h3>
-      <ul>${few.map(({ tone, who, text }) => html`
-        <li data-tone=${tone}><${Icon} name="warn" /><span><b>${who}</b>: ${text}</span></li>`)}</ul>${toggle}</div>`;
-}
 
 /** @param {{ title: string, flows: Flow[], nameOf: (end: string) => string | undefined, inBits: boolean }} props */
 export function FlowList({ title, flows, nameOf, inBits }) {
