@@ -121,6 +121,32 @@ test('the panels of the dashboard fill its grid without gaps or overlaps', () =>
   assert.equal(new Set(PANELS.map(({ id }) => id)).size, PANELS.length);
 });
 
+test('the figures distinguish a node without a cluster from a fault, and name stuck rollouts', { skip }, (t) => {
+  const members = (instance, online, offline) => Object.entries({ online, offline })
+    .map(([state, value]) => [`firn_cluster_members{instance="${instance}", state="${state}"}`, value]);
+  const rollouts = (instance, running) => [`firn_rollouts{instance="${instance}", state="running"}`, running];
+  const cluster = ['Members online', 'Members offline', 'Majority', 'Leader'];
+  const cases = [
+    [[...members('lone', 0, 0), rollouts('lone', 0)], {
+      ...Object.fromEntries(cluster.map((title) => [title, { '{}': -1 }])), Leader: { '{instance="No cluster"}': -1 },
+      'Stuck rollouts': { '{rollout="None"}': 0 } }],
+    [[...members('lone', 0, 0), ...members('a', 1, 2), ['firn_keys_ready{instance="a"}', 0], rollouts('a', 2), rollouts('b', 2),
+      ['firn_rollout_stuck{instance="a", rollout="web:stable"}', 1]], {
+      'Members online': { '{}': 1 }, 'Members offline': { '{}': 2 }, Majority: { '{}': 0 }, Leader: {},
+      'Unfinished rollouts': { '{state="running"}': 2 }, 'Stuck rollouts': { '{rollout="web:stable"}': 1 } }],
+    [[], Object.fromEntries([...cluster, 'Stuck rollouts'].map((title) => [title, {}]))], // all nodes are down
+  ];
+  const panel = (title) => PANELS.find((it) => it.title === title);
+  const path = join(tempDir(t), 'panels.yml');
+  writeFileSync(path, JSON.stringify({ tests: cases.map(([series, shown]) => ({
+    interval: '1m', input_series: series.map(([name, value]) => ({ series: name, values: `${value}` })),
+    promql_expr_test: Object.entries(shown).map(([title, samples]) => ({ expr: panel(title).targets[0].expr,
+      exp_samples: Object.entries(samples).map(([labels, value]) => ({ labels, value })) })),
+  })) }));
+  execFileSync('promtool', ['test', 'rules', path]);
+  for (const title of cluster) assert.equal(panel(title).fieldConfig.defaults.mappings[0].options[-1].text, 'No cluster');
+});
+
 const get = async (path) => {
   const answer = await fetch(`${PROMETHEUS}/api/v1${path}`)
     .then((r) => r.ok && r.json(), () => null);
