@@ -34,11 +34,21 @@ info:
 servers:
   - url: "."
     description: This node, relative to the path of this document
+# The API explorer lists the tags in this order. It asks for confirmation before it sends a DELETE, or an
+# operation that has `x-destructive: true`.
 tags:
-  - name: node
-    description: Identity, health, settings and metrics
   - name: blobs
     description: Content addressed by hash
+  - name: docs
+    x-displayName: Documents
+    description: Documents, which are sets of keys replicated among nodes
+  - name: transfers
+    description: Fetching blobs from other nodes
+  - name: peers
+    description: Other nodes, their discovery, and the quality of connections
+  - name: node
+    x-displayName: This node
+    description: Identity, health, settings and metrics
   - name: uploads
     description: Resumable uploads of blobs and images (tus 1.0)
   - name: collections
@@ -48,18 +58,14 @@ tags:
   - name: images
     description: VM disks and other large files, with versions and replicas
   - name: configs
+    x-displayName: Configurations
     description: Files and folders that followers keep current on other machines
   - name: rollouts
-    description: Delivering a channel or a revision to its hosts, and waiting for them.
-  - name: docs
-    description: Documents, which are sets of keys replicated among nodes
-  - name: transfers
-    description: Fetching blobs from other nodes
+    description: Delivering a channel or a revision to its hosts, and waiting for them
   - name: limits
     description: Speed limits for blobs
-  - name: peers
-    description: Other nodes, their discovery, and the quality of connections
   - name: diag
+    x-displayName: Diagnostics
     description: The log, background tasks and their errors, and a diagnostic report
   - name: events
     description: Change notifications
@@ -68,8 +74,10 @@ tags:
   - name: cluster
     description: Membership, invitations, consistent keys, cluster-wide settings and read access
   - name: audit
+    x-displayName: Audit log
     description: The audit log
   - name: nodes
+    x-displayName: Other members
     description: Requests forwarded to other members of the cluster
   - name: services
     description: Local programs that other members can call
@@ -381,6 +389,7 @@ paths:
       operationId: stopP2p
       security: [{token: ["node:write"]}]
       tags: [node]
+      x-destructive: true
       summary: Stop peer-to-peer networking
       description: |
         Closes all connections and the UDP sockets, then responds. Running transfers become
@@ -1958,6 +1967,7 @@ paths:
       operationId: pruneStorage
       security: [{token: ["blobs:write"]}]
       tags: [blobs]
+      x-destructive: true
       summary: Delete unneeded blobs
       description: |
         Deletes all cached files. With `untagged`, also deletes every untagged blob that is not
@@ -2671,6 +2681,7 @@ paths:
           required: true
           description: The content, as for the disk of the image.
           schema: {$ref: "#/components/schemas/Hash"}
+          example: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262
         - name: offset
           in: query
           description: The first byte to cover.
@@ -2734,6 +2745,7 @@ paths:
           required: true
           description: The content of the parent, as for its disk.
           schema: {$ref: "#/components/schemas/Hash"}
+          example: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
@@ -2774,6 +2786,7 @@ paths:
           required: true
           description: The content of the version.
           schema: {$ref: "#/components/schemas/Hash"}
+          example: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262
       responses:
         "200":
           description: The statement and its fields.
@@ -2811,11 +2824,13 @@ paths:
           required: true
           description: The content, as for `getImageDisk`.
           schema: {$ref: "#/components/schemas/Hash"}
+          example: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262
         - name: client
           in: query
           required: true
           description: Any string that tells this client from the others on the node.
           schema: {type: string, minLength: 1, maxLength: 64}
+          example: mount-1
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -2832,11 +2847,13 @@ paths:
           required: true
           description: The content, as for `getImageDisk`.
           schema: {$ref: "#/components/schemas/Hash"}
+          example: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262
         - name: client
           in: query
           required: true
           description: Any string that tells this client from the others on the node.
           schema: {type: string, minLength: 1, maxLength: 64}
+          example: mount-1
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3027,7 +3044,9 @@ paths:
       requestBody:
         required: true
         content:
-          application/json: {schema: {$ref: "#/components/schemas/ImageImport"}}
+          application/json:
+            schema: {$ref: "#/components/schemas/ImageImport"}
+            example: {url: "https://images.example/debian-12.qcow2"}
       responses:
         "200": {$ref: "#/components/responses/CompletedTransfer"}
         "202":
@@ -3557,7 +3576,7 @@ paths:
       tags: [configs]
       summary: Remove a follower from the list, and skip it in the open release
       parameters:
-        - {name: node, in: query, required: true, description: Name or id of the node., schema: {type: string}}
+        - {name: node, in: query, required: true, description: Name or id of the node., schema: {type: string}, example: hazel}
         - {name: path, in: query, description: The default is all paths of the node., schema: {type: string}}
       responses:
         "204": {$ref: "#/components/responses/Done"}
@@ -4069,6 +4088,7 @@ paths:
       operationId: writeDocEntries
       security: [{token: ["docs:write"]}]
       tags: [docs]
+      x-destructive: true
       summary: Write many entries, one for each line
       description: |
         Each line of the body is a JSON object:
@@ -4209,7 +4229,7 @@ paths:
           The bytes of the value. Any media type except that of a form (`multipart/form-data`),
           whose framing would become part of the value.
         content:
-          application/octet-stream: {schema: {type: string, format: binary}}
+          application/octet-stream: {schema: {type: string, format: binary}, example: hello}
       responses:
         "200": {$ref: "#/components/responses/DocPut"}
         "201": {$ref: "#/components/responses/DocPut"}
@@ -4518,6 +4538,7 @@ paths:
       operationId: putSchedules
       security: [{token: ["node:write"]}]
       tags: [limits]
+      x-destructive: true
       summary: Replace the schedule
       description: |
         While an entry is active, its two limits replace the total limits of the node. If
@@ -4623,6 +4644,10 @@ paths:
           application/json:
             schema: {$ref: "#/components/schemas/TransferStart"}
             examples:
+              hash, with a limit:
+                value:
+                  hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262
+                  max_bps: 1000000
               ticket: {value: {ticket: blobadvvq..., tag: base}}
               peers:
                 value:
@@ -4668,7 +4693,9 @@ paths:
       requestBody:
         required: true
         content:
-          application/json: {schema: {$ref: "#/components/schemas/FileImport"}}
+          application/json:
+            schema: {$ref: "#/components/schemas/FileImport"}
+            example: {url: "https://images.example/debian-12.qcow2"}
       responses:
         "200": {$ref: "#/components/responses/CompletedTransfer"}
         "202":
@@ -5154,6 +5181,7 @@ paths:
       operationId: banPeer
       security: [{token: ["node:write"]}]
       tags: [peers]
+      x-destructive: true
       summary: Disconnect from a peer and ban it
       description: The ban survives a restart. To ban an unknown node, give its full id.
       responses:
@@ -5527,7 +5555,7 @@ paths:
       tags: [diag]
       summary: The problems of the node and its cluster, each with its remedy
       description: |
-        `firn doctor`, `firn status` and the dashboard show this list; docs/troubleshooting.md explains
+        `firn doctor`, `firn status` and the dashboard show this list; `docs/troubleshooting.md` explains
         each code. A caller that may not read images, configurations or trust receives only the title of
         such a finding. The node responds within five seconds.
       parameters:
@@ -5669,6 +5697,7 @@ paths:
       operationId: revokeCredentials
       security: [{token: ["admin"]}]
       tags: [tokens]
+      x-destructive: true
       summary: Revoke a token or invitation on any full member, or all that a user has created
       description: |
         With `created_by`, the user need not exist any more. Repeat the request until the response
@@ -5885,6 +5914,7 @@ paths:
       operationId: joinCluster
       security: [{token: ["admin"]}]
       tags: [cluster]
+      x-destructive: true
       summary: Join a cluster with an invitation
       description: |
         If the cluster rejects the invitation, the response is `403` with the reason.
@@ -5994,6 +6024,7 @@ paths:
       operationId: demoteMember
       security: [{token: ["admin"]}]
       tags: [cluster]
+      x-destructive: true
       summary: Turn a member into a consumer
       description: |
         The member stays a consumer until its membership ends. The reusable invitations that admit
@@ -6200,6 +6231,7 @@ paths:
       operationId: transactKeys
       security: [{token: ["docs:write"]}]
       tags: [cluster]
+      x-destructive: true
       summary: Change several keys atomically
       description: |
         If all conditions hold, applies the deletions and then the writes. Otherwise nothing
@@ -6278,7 +6310,7 @@ paths:
         description: The value, at most 64 KiB.
         required: false
         content:
-          application/octet-stream: {schema: {type: string, format: binary}}
+          application/octet-stream: {schema: {type: string, format: binary}, example: v43}
       responses:
         "200":
           description: The key was written.
@@ -6457,6 +6489,7 @@ paths:
       operationId: recoverKeys
       security: [{token: ["admin"]}]
       tags: [cluster]
+      x-destructive: true
       summary: Recover the keys after a restore, or after a majority of the voters is permanently lost
       description: |
         The cluster continues from the newest keys that this node has, or a member that responds
@@ -6541,6 +6574,7 @@ paths:
       operationId: setAccess
       security: [{token: ["admin"]}]
       tags: [cluster]
+      x-destructive: true
       summary: Change the read access rule
       description: |
         The change takes effect immediately, also on open connections, and persists across
@@ -6700,6 +6734,7 @@ paths:
       operationId: postToNode
       security: [{token: ["node:read"]}]
       tags: [nodes]
+      x-destructive: true
       summary: Forward a POST request to another member
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}
@@ -6721,6 +6756,7 @@ paths:
       operationId: putToNode
       security: [{token: ["node:read"]}]
       tags: [nodes]
+      x-destructive: true
       summary: Forward a PUT request to another member
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}
@@ -6741,6 +6777,7 @@ paths:
       operationId: patchAtNode
       security: [{token: ["node:read"]}]
       tags: [nodes]
+      x-destructive: true
       summary: Forward a PATCH request to another member
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}
@@ -6995,7 +7032,7 @@ paths:
       tags: [users]
       summary: Identify the caller and the available login method
       parameters:
-        - {name: token_id, in: query, schema: {type: string}, description: "Requests `token_proof` for this token of the cluster; see docs/protocol.md."}
+        - {name: token_id, in: query, schema: {type: string}, description: "Requests `token_proof` for this token of the cluster; see `docs/protocol.md`."}
       responses:
         "200":
           description: The login of this request.
@@ -7255,6 +7292,7 @@ paths:
       operationId: putUser
       security: [{token: ["admin"]}]
       tags: [users]
+      x-destructive: true
       summary: Set the password or the role of a user
       description: |
         Ends all logins of this user. This operation is not available through local access
