@@ -37,6 +37,23 @@ const onlyLoad = {
   },
 };
 
+/**
+ * Only the lexer of marked. Its module ends by creating a default instance, which would keep the
+ * HTML renderer too.
+ * @type {import('esbuild').Plugin}
+ */
+const onlyLexer = {
+  name: 'only-lexer',
+  setup(of) {
+    of.onLoad({ filter: /marked\.esm\.js$/ }, async ({ path: file }) => {
+      const source = await readFile(file, 'utf8');
+      const instance = /var ([\w$]+)=new [\w$]+;function [^{]+\{return \1\.parse\(.*?([\w$]+ as Lexer).*/s;
+      if (!instance.test(source)) throw new Error('The module of marked has changed; update onlyLexer in build.mjs.');
+      return { contents: source.replace(instance, 'export{$2}') };
+    });
+  },
+};
+
 async function bundle() {
   const result = await build({
     absWorkingDir: here,
@@ -50,7 +67,7 @@ async function bundle() {
     target: ['es2022'],
     charset: 'utf8',
     legalComments: 'none',
-    plugins: [templates, onlyLoad],
+    plugins: [templates, onlyLoad, onlyLexer],
     write: false,
   });
   const files = new Map();
@@ -71,7 +88,7 @@ async function bundle() {
 async function notices() {
   const lines = [];
   for (const name of [
-    'preact', '@preact/signals', '@preact/signals-core', 'lean-qr', 'js-yaml',
+    'preact', '@preact/signals', '@preact/signals-core', 'lean-qr', 'js-yaml', 'marked',
   ]) {
     const from = path.join(here, 'node_modules', name, 'package.json');
     const { version, license } = JSON.parse(await readFile(from, 'utf8'));
@@ -80,7 +97,7 @@ async function notices() {
   return `/* firn web; Apache-2.0. Contains ${lines.join(', ')}.\n` +
     'MIT parts: Copyright (c) 2015-present Jason Miller; ' +
     '(c) 2022-present Preact Team; (c) 2021-2025 David Evans; ' +
-    '(C) 2011-2015 Vitaly Puzrin. */';
+    '(C) 2011-2015 Vitaly Puzrin; (c) 2018+ MarkedJS; (c) 2011-2018 Christopher Jeffrey. */';
 }
 
 /** @type {(dir: string, base?: string) => Promise<string[]>} */

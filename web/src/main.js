@@ -11,6 +11,7 @@ import './styles/pages.css';
 import './styles/images.css';
 import './styles/overview.css';
 import './styles/files.css';
+import './styles/explorer.css';
 import { effect, untracked } from '@preact/signals';
 import { render } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';

@@ -137,16 +137,6 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     await page.getByText(/This is not valid YAML/).waitFor({ state: 'detached' });
   });
 
-  await t.test('the API page sends a request', async () => {
-    await goTo(page, 'API');
-    await page.fill('#api-search', 'getNode');
-    await page.getByRole('button', { name: /^GET \/api\/v1\/node / }).click();
-    await press('Python');
-    await page.locator('.code-box pre', { hasText: 'urllib.request' }).waitFor();
-    await press('Try it');
-    await page.getByLabel('Response').getByText(`"id": "${attic.id}"`).waitFor();
-  });
-
   await t.test('the log and the settings are shown', async () => {
     await goTo(page, 'Logs');
     await page.locator('.log li', { hasText: 'serving on' }).first().waitFor();

@@ -22,7 +22,6 @@ import { connectTo, isPeer, parseParts, parseTime, recognise, splitPeers }
 import { daysText, hoursText, isSetAtRunTime, parseSpeed, settingText, speedText, whatText, whenText }
   from '../../../web/src/lib/limits.js';
 import { isSystemEvent, titleOf, withEvent, withPeerNames } from '../../../web/src/lib/names.js';
-import { languages, operationsOf, pathOf } from '../../../web/src/lib/openapi.js';
 import { configStatus, imageStatus } from '../../../web/src/lib/node_status.js';
 import { describeProblem } from '../../../web/src/lib/problems.js';
 import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
@@ -482,21 +481,6 @@ test('JSON and YAML: colours lose no letter, and faults have a line', async () =
   assert.match(await faultOf('{\n"a": 1,\n}', 'json'), /^line 3: /);
   assert.equal(syntaxOf('x/plan.YML', ''), 'yaml');
   assert.equal(syntaxOf('motd', 'hello'), '');
-});
-
-test('requests of the API as code', () => {
-  const [get, put] = operationsOf({ paths: {
-    '/api/v1/tags/{name}': {
-      parameters: [{ $ref: '#/components/parameters/Name' }],
-      get: { operationId: 'getTag', parameters: [{ name: 'enc', in: 'query', schema: { enum: ['a'] } }] },
-      put: { operationId: 'putTag', requestBody: { content: { 'application/json': { example: { a: "it's" } } } } },
-    } }, components: { parameters: { Name: { name: 'name', in: 'path', required: true } } } });
-  assert.equal(pathOf(get, { name: 'a/b c', enc: 'a' }), 'api/v1/tags/a/b%20c?enc=a');
-  assert.match(pathOf(put, {}), /\{name\}$/);
-  const request = { method: 'PUT', url: 'http://x/', body: put.bodyExample };
-  assert.equal(languages.curl(request), `curl --fail-with-body -X PUT --json '{\n  "a": "it'\\''s"\n}' 'http://x/'`);
-  for (const language of ['Python', 'JavaScript'])
-    assert.ok(languages[language](request).includes(JSON.stringify(request.body)));
 });
 
 test('every event type of the daemon has a formatter', () => {

@@ -39,7 +39,7 @@ const noAnswer = () => localProblem('unreachable', 'The node is not responding.'
 export const stopped = () => localProblem('cancelled', 'Stopped.');
 
 // Pages of other sites cannot send it: with the cookie alone a node changes nothing.
-const ownPage = { 'X-Firn-Page': '1' };
+export const ownPage = { 'X-Firn-Page': '1' };
 
 let whenLoggedOut = () => Promise.resolve(false);
 
@@ -200,27 +200,6 @@ export async function callText(path) {
   const problem = await problemOf(response);
   if (await waitForLogin(problem)) return callText(path);
   throw problem;
-}
-
-/**
- * Any request, with whatever comes back as text; status 0: nothing does.
- * @type {(method: string, path: string, body: string) => Promise<{ status: number, text: string }>}
- */
-export async function trial(method, path, body) {
-  try {
-    const response = await fetch(path, {
-      method, ...(body && method !== 'GET' && { body }),
-      headers: { ...ownPage, ...(body && { 'Content-Type': 'application/json' }) },
-    });
-    const text = await response.text();
-    try {
-      return { status: response.status, text: JSON.stringify(JSON.parse(text), null, 2) };
-    } catch {
-      return { status: response.status, text: text.slice(0, 100_000) };
-    }
-  } catch {
-    return { status: 0, text: noAnswer().message };
-  }
 }
 
 /**

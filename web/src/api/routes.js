@@ -1,5 +1,5 @@
-// The routes of the REST interface that the dashboard uses, and curl commands for
-// them. Addresses are relative to the page, since a proxy may serve it below a path.
+// The routes of the REST interface that the dashboard uses. Addresses are relative to the page,
+// since a proxy may serve it below a path.
 import { keyBase64 } from '../lib/documents.js';
 import { machinePath } from '../lib/machine.js';
 /** @import { Share } from '../lib/share.js' */
@@ -293,29 +293,3 @@ export const routes = /** @type {Routes} */ ({
   transferStats: () => `${base}/transfers/stats`,
   transfer: (id) => `${base}/transfers/${part(id)}`,
 });
-
-// ---- curl -------------------------------------------------------------------
-
-/** One word for a POSIX shell. @type {(text: string) => string} */
-export const quote = (text) =>
-  /^[\w./:=@%?&+,-]+$/.test(text) && !/[?&]/.test(text)
-    ? text
-    : `'${text.replaceAll("'", "'\\''")}'`;
-
-/**
- * The request as a command for a shell.
- * @param {string} method
- * @param {string} path
- * @param {{ body?: unknown, file?: string, output?: string }} [options]
- */
-export function curl(method, path, { body, file, output } = {}) {
-  // The body of an error is worth printing, but must not be saved as the file.
-  const words = ['curl', output ? '-f' : '--fail-with-body'];
-  if (method !== 'GET' && !file && !(method === 'POST' && body))
-    words.push('-X', method);
-  if (body) words.push('--json', quote(JSON.stringify(body)));
-  if (file) words.push('-T', quote(file));
-  if (output) words.push('-o', quote(output));
-  words.push(quote(new URL(path, location.href).href));
-  return words.join(' ');
-}

@@ -6,7 +6,8 @@ import { ago, exact, milliseconds, numberText, shortHash, size, visible } from '
 import { shareText } from '../lib/share.js';
 import { changedElsewhere } from '../lib/problems.js';
 import { asProblem } from '../api/client.js';
-import { curl, routes } from '../api/routes.js';
+import { routes } from '../api/routes.js';
+import { curl } from '../state/curl.js';
 import {
   deleteKey, docPeers, forgetDoc, loadPolicy, policy,
   policyProblem, putPolicy, putValue, shareDoc, syncNow,

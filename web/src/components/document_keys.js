@@ -1,7 +1,8 @@
 // The keys of a document, and the value of the chosen one.
 import { html } from 'htm/preact';
 import { ago, exact, shortHash, size, visible } from '../lib/format.js';
-import { curl, routes } from '../api/routes.js';
+import { routes } from '../api/routes.js';
+import { curl } from '../state/curl.js';
 import {
   authorOf, chooseKey, chosenKey, chosenValue, docPeers, freshKeys, isEditing, keyPrefix, keys,
   keyVersions, loadValue, setPrefix, shownAuthor, shownDoc, switchKey, valueProblem,

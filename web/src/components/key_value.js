@@ -5,7 +5,7 @@ import { hexLines, indented, keyBase64, keyText, readable, textOf } from '../lib
 import { exact, size } from '../lib/format.js';
 import { coloured, faultOf, syntaxOf } from '../lib/syntax.js';
 import { Problem, asProblem } from '../api/client.js';
-import { curl } from '../api/routes.js';
+import { curl } from '../state/curl.js';
 import { shownBytes } from '../state/documents.js';
 import { lostAt } from '../state/events.js';
 import { confirmDiscard, say } from '../state/page.js';
@@ -58,7 +58,7 @@ function useFault(key, text) {
 }
 
 /** @param {{ text: string, name: string }} props */
-function Coloured({ text, name }) {
+export function Coloured({ text, name }) {
   return coloured(text, syntaxOf(name, text)).map(([kind, piece]) =>
     (kind ? html`<span class=${`code-${kind}`}>${piece}</span>` : piece));
 }

@@ -1,8 +1,9 @@
 // Actions that need a signature. The dashboard has no key, so it shows their commands.
 import { html } from 'htm/preact';
+import { quote } from '../lib/curl.js';
 import { isProtected } from '../lib/images.js';
 import { call } from '../api/client.js';
-import { quote, routes } from '../api/routes.js';
+import { routes } from '../api/routes.js';
 import { Command } from './controls.js';
 
 /** An older node lacks the route. */

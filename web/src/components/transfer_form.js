@@ -6,7 +6,8 @@ import {
 } from '../lib/input.js';
 import { parseSpeed, speedHint } from '../lib/limits.js';
 import { asProblem, call } from '../api/client.js';
-import { curl, routes } from '../api/routes.js';
+import { routes } from '../api/routes.js';
+import { curl } from '../state/curl.js';
 import { requestForName } from '../state/offers.js';
 import { transferChanged } from '../state/transfers.js';
 import { Button, copy, FormErrorText, SpeedField, withText } from './controls.js';

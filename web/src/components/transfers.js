@@ -8,7 +8,8 @@ import { parseSpeed, speedHint, speedText } from '../lib/limits.js';
 import { holdOf, titleOf } from '../lib/names.js';
 import { reasonOf } from '../lib/verdict.js';
 import { call } from '../api/client.js';
-import { curl, routes } from '../api/routes.js';
+import { routes } from '../api/routes.js';
+import { curl } from '../state/curl.js';
 import { whyNot } from '../state/login.js';
 import { now } from '../state/node.js';
 import { complain, curlButtons, go, hrefOf, say, units } from '../state/page.js';
@@ -172,8 +173,7 @@ const transferActions = (t) => [
   ...(hasHash(t) ? [{ label: 'Copy hash', run: () => copy(t.hash, 'Hash') }] : []),
   ...(curlButtons.value === 'hidden' ? [] : [{
     label: 'Copy curl: watch',
-    run: () => copy(curl('GET', `${routes.transfer(t.id)}/events`)
-      .replace('curl ', 'curl -N '), 'Curl command'),
+    run: () => copy(curl('GET', `${routes.transfer(t.id)}/events`, { isStream: true }), 'Curl command'),
   }]),
   ...(isOver(t) ? [] : [restrict({ label: 'Cancel', danger: true, run: () => cancel(t) })]),
 ];

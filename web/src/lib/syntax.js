@@ -16,22 +16,32 @@ export function syntaxOf(key, text) {
 /** "line 3: …" @type {(text: string, at: number) => string} */
 const lineAt = (text, at) => `line ${text.slice(0, at).split('\n').length}`;
 
+/** Returns the syntax error, or '' if the text is JSON. @type {(text: string) => string} */
+export function jsonFault(text) {
+  try {
+    JSON.parse(text);
+    return '';
+  } catch (error) {
+    const { message } = Object(error);
+    const at = /position (\d+)/.exec(message)?.[1];
+    return at ? `${lineAt(text, Number(at))}: ${message.replace(/ (in JSON )?at position .*/s, '')}`
+      : String(message);
+  }
+}
+
 /**
  * Returns the syntax error, or '' if the text is well formed. The YAML parser is loaded on
  * first use.
  * @type {(text: string, syntax: Syntax) => Promise<string>}
  */
 export async function faultOf(text, syntax) {
+  if (syntax === 'json') return jsonFault(text);
   try {
-    if (syntax === 'json') JSON.parse(text);
     if (syntax === 'yaml') (await import('./yaml.js')).load(text);
     return '';
   } catch (error) {
     const { message, mark, reason } = Object(error);
-    if (mark) return `line ${mark.line + 1}: ${reason}`;
-    const at = /position (\d+)/.exec(message)?.[1];
-    return at ? `${lineAt(text, Number(at))}: ${message.replace(/ (in JSON )?at position .*/s, '')}`
-      : String(message);
+    return mark ? `line ${mark.line + 1}: ${reason}` : String(message);
   }
 }
 

@@ -4,7 +4,8 @@ import { html } from 'htm/preact';
 import { totalsOf } from '../lib/documents.js';
 import { ago, numberText } from '../lib/format.js';
 import { formerName } from '../lib/names.js';
-import { curl, routes } from '../api/routes.js';
+import { routes } from '../api/routes.js';
+import { curl } from '../state/curl.js';
 import {
   addDoc, chooseKey, docProblem, docs, docsProblem, isDocsCut, listenToDoc, loadAuthors, loadDoc,
   loadDocs, shownDoc, switchKey, watchDoc, watchDocs,

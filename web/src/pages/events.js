@@ -3,7 +3,8 @@ import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { eventTexts, eventTypes } from '../lib/event_texts.js';
 import { clock, shortHash, visible } from '../lib/format.js';
-import { curl, routes } from '../api/routes.js';
+import { routes } from '../api/routes.js';
+import { curl } from '../state/curl.js';
 import {
   clearLog, eventLog, isLogHeld, loadEarlier, setLogHeld, shownEvents, showsSystem, typeFilter,
 } from '../state/events.js';
@@ -42,8 +43,7 @@ const EventList = () => (shownEvents.value.length
       ${shownEvents.value.map((e) => html`<${EventRow} key=${e.n} e=${e} />`)}</ol>`
   : html`<${Empty} icon="logs" title="No matching events yet.">New events appear automatically.</${Empty}>`);
 
-const curlLine = () => curl('GET', routes.events({ types: typeFilter.value }))
-  .replace('curl ', 'curl -N ');
+const curlLine = () => curl('GET', routes.events({ types: typeFilter.value }), { isStream: true });
 
 export function Events() {
   useEffect(watchPeers, []);

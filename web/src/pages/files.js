@@ -5,10 +5,11 @@ import { count, exact, percent, size, visible } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
 import { configOf, holdsText, titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
-import { curl, routes } from '../api/routes.js';
+import { routes } from '../api/routes.js';
 import {
   chooseFiles, chosenFiles, fileEvents, fileFilter, fileSorting, setFilter, sortFiles,
 } from '../state/blobs.js';
+import { curl } from '../state/curl.js';
 import { usePaged } from '../state/lists.js';
 import { onEvents, useLoad } from '../state/loading.js';
 import { machines, watchMachines } from '../state/nodes.js';

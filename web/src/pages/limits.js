@@ -6,7 +6,8 @@ import {
 } from '../lib/limits.js';
 import { changedElsewhere } from '../lib/problems.js';
 import { asProblem } from '../api/client.js';
-import { curl, routes } from '../api/routes.js';
+import { routes } from '../api/routes.js';
+import { curl } from '../state/curl.js';
 import {
   limits, limitsProblem, loadLimits, loadSchedule, patchLimits, putSchedule,
   schedule, scheduleProblem, watchLimits,

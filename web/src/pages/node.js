@@ -3,7 +3,8 @@ import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, duration, exact, percent, size, visible } from '../lib/format.js';
 import { storageUsage } from '../lib/verdict.js';
-import { curl, routes } from '../api/routes.js';
+import { routes } from '../api/routes.js';
+import { curl } from '../state/curl.js';
 import { lostAt } from '../state/events.js';
 import {
   healthProblem, loadNode, node, nodeProblem, parts, switchP2p, uptime, watchHealth, watchNode,

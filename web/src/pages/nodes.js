@@ -2,7 +2,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, visible } from '../lib/format.js';
-import { curl, routes } from '../api/routes.js';
+import { routes } from '../api/routes.js';
+import { curl } from '../state/curl.js';
 import { whyNot } from '../state/login.js';
 import { hasMemberList, machines } from '../state/nodes.js';
 import { node, watchNode } from '../state/node.js';

@@ -105,7 +105,7 @@ export function go(page, ...parts) {
  * @param {Value[]} allowed
  * @returns {Signal<Value>}
  */
-function remembered(key, allowed) {
+export function remembered(key, allowed) {
   let start = allowed[0];
   try {
     const value = localStorage.getItem(key);

@@ -3,6 +3,7 @@ import { html } from 'htm/preact';
 import { visible } from '../../lib/format.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
+import { curl } from '../../state/curl.js';
 import { edit } from '../../state/lists.js';
 import { session } from '../../state/login.js';
 import { now } from '../../state/node.js';
@@ -47,10 +48,7 @@ function exampleOf(token, scopes, urls) {
   const url = new URL('.', location.href).href;
   if (scopes.includes('node:read') && scopes.includes('blobs:read'))
     return `FIRN_URL=${urls?.join() || url.slice(0, -1)} FIRN_TOKEN=${token} firn status`;
-  // curl verifies a self-signed certificate by its key.
-  const pin = session.value?.fingerprint;
-  return `curl --fail-with-body ${pin ? `-k --pinnedpubkey sha256//${pin} ` : ''}--oauth2-bearer ${token} ${url}${
-    scopes.includes('metrics:read') ? 'metrics' : 'api/v1/session'}`;
+  return curl('GET', scopes.includes('metrics:read') ? 'metrics' : routes.session(), { token });
 }
 
 /** @param {Rest.Token[]} tokens */

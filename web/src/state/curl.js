@@ -1,0 +1,48 @@
+// curl commands that reach the node in the same way as this browser does. A command names the
+// variable FIRN_TOKEN; the secret of the session is in a cookie that scripts cannot read.
+import { computed, signal } from '@preact/signals';
+import { call } from '../api/client.js';
+import { routes } from '../api/routes.js';
+import { curlCommand } from '../lib/curl.js';
+import { machine } from '../lib/machine.js';
+import { session } from './login.js';
+import { remembered } from './page.js';
+/** @import { Signal } from '@preact/signals' */
+/** @import { CurlOptions } from '../lib/curl.js' */
+
+/** The login at the serving node, while the page shows another. @type {Signal<Rest.Session | null>} */
+const entrySession = signal(null);
+if (machine) {
+  session.subscribe(async (shown) => {
+    if (shown) entrySession.value = await call('GET', routes.session()).catch(() => entrySession.value);
+  });
+}
+
+/**
+ * The fingerprint of the serving node's self-signed certificate, or '' if this browser cannot have
+ * received that certificate. Only a proxy that ends TLS can add a path.
+ */
+export const fingerprint = computed(() => (location.protocol === 'https:' && location.pathname === '/' &&
+  (machine ? entrySession : session).value?.fingerprint) || '');
+
+/**
+ * Whose certificate the browser receives. A script cannot read it, so the user must say if a
+ * balancer presents its own.
+ * @type {Signal<'node' | 'proxy'>}
+ */
+export const certificateOwner = remembered('firn.certificate', ['node', 'proxy']);
+
+/** Requests to other nodes need a login even where this node needs none. @param {string} path */
+export const needsToken = (path) => session.value?.kind !== 'local' ||
+  /^(api\/v1\/(nodes\/|services\/[^/]+\/call\/)|prometheus\/metrics\/)/.test(path);
+
+/**
+ * `path` is relative to the page, and `body` is sent as JSON.
+ * @type {(method: string, path: string, options?: CurlOptions & { body?: unknown }) => string}
+ */
+export const curl = (method, path, { body, ...options } = {}) => curlCommand(method, new URL(path, location.href).href, {
+  json: JSON.stringify(body),
+  token: needsToken(path) ? '"$FIRN_TOKEN"' : '',
+  fingerprint: certificateOwner.value === 'node' ? fingerprint.value : '',
+  ...options,
+});
