@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { assertCalm, goTo, missing, openBrowser, openContext, openPage, overflow,
-  poorContrast } from '../lib/browser.mjs';
+  poorContrast, setHidden } from '../lib/browser.mjs';
 import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
 import { nodeNetwork as network, readyz } from '../lib/fake_network.mjs';
 import { until } from '../lib/wait.mjs';
@@ -222,6 +222,36 @@ test('the page', { skip: missing }, async (t) => {
     await two.waitForSelector(`.transfer[data-hash="${byte(8)}"]`);
     assertCalm(two);
   });
+
+  // Plain HTTP from another host has no locks.
+  for (const hasLocks of [true, false])
+    await t.test(`a hidden tab frees its stream, and reloads on return, ${hasLocks ? 'with' : 'without'} locks`, async (tt) => {
+      const items = [];
+      const it = await fake(tt, { 'GET /api/v1/transfers': { json: { items, next: null } } });
+      const context = await openContext(tt, browser);
+      if (!hasLocks) await context.addInitScript(() => delete Navigator.prototype.locks);
+      const [one, two] = [await openPage(context, it.url), await openPage(context, it.url)];
+      const listening = (count) => until(`${count} tabs listen`, () => it.streams.size === count);
+      const shows = (page, n) => page.waitForSelector(`.transfer[data-hash="${byte(n)}"]`);
+      await listening(hasLocks ? 1 : 2);
+      await setHidden(one, true);
+      await until('only the visible tab listens', () => it.count('GET /api/v1/events') === 2 && it.streams.size === 1);
+      items.push(transfer(7, 'running'));
+      it.send('transfer', items[0]);
+      await shows(two, 7);
+      await setHidden(two, true);
+      await listening(0);
+      assert.doesNotMatch(await two.title(), /↓/, 'the number of transfers is unknown');
+
+      items.push(transfer(8, 'running'));
+      for (const page of [one, two]) {
+        await setHidden(page, false);
+        await shows(page, 8);
+        await page.waitForSelector('.pill.good');
+        assertCalm(page);
+      }
+      await listening(hasLocks ? 1 : 2);
+    });
 
   await t.test('menus and questions work by keyboard', async (tt) => {
     const page = await open(tt, await fake(tt));

@@ -4,6 +4,8 @@ import { existsSync, readFileSync } from 'node:fs';
 
 import { chromium } from 'playwright-core';
 
+import { until } from './wait.mjs';
+
 // The headless shell is Chromium without its window, which costs a second of CPU for each context.
 const program = process.env.CHROMIUM ??
   ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']
@@ -65,15 +67,14 @@ export async function goTo(page, title) {
   return page.getByRole('menuitem', { name: title }).click();
 }
 
-/** Fails if axe-core finds a serious or critical violation in what the page shows now. */
+/** Fails if axe-core finds any violation in what the page shows now. */
 export async function assertAccessible(page) {
   // evaluate() is exempt from the content security policy; a script element is not.
   if (!await page.evaluate(() => 'axe' in window))
     await page.evaluate(readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8'));
   const { violations } = await page.evaluate(() =>
     window.axe.run({ resultTypes: ['violations'], preload: false }));
-  assert.deepEqual(violations.filter(({ impact }) => ['serious', 'critical'].includes(impact))
-    .flatMap(({ id, nodes }) => nodes.map((it) => `${id}: ${it.html} ${it.failureSummary}`)), []);
+  assert.deepEqual(violations.flatMap(({ id, nodes }) => nodes.map((it) => `${id}: ${it.html} ${it.failureSummary}`)), []);
 }
 
 export const assertCalm = (page) => assert.deepEqual(page.complaints, []);
@@ -127,6 +128,26 @@ export const poorContrast = (page) => page.evaluate(() => {
 /** How much wider the page is than its window. */
 export const overflow = (page) => page.evaluate(() =>
   document.documentElement.scrollWidth - document.documentElement.clientWidth);
+
+/** The window in which Overview must need no scrolling. */
+export const FIRST_SCREEN = { width: 1440, height: 860 };
+
+/** Fails unless the window contains the verdict, the map with its legend, the first problem and the first rollout. */
+export async function assertFirstScreen(page) {
+  const outside = () => page.evaluate(() => ['.verdict', '.map-view', '.issue summary', '.rollout'].filter((selector) => {
+    const box = document.querySelector(selector)?.getBoundingClientRect();
+    return box ? box.bottom + scrollY > innerHeight || box.right > innerWidth : /verdict|map/.test(selector);
+  }));
+  await page.locator('.map-node').first().waitFor();
+  // The map follows a new window size in a later frame.
+  await until('the first screen fits', async () => !(await outside()).length).catch(async () => assert.deepEqual(await outside(), []));
+}
+
+/** Headless Chromium has no hidden tabs, so this simulates one. */
+export const setHidden = (page, isHidden) => page.evaluate((value) => {
+  Object.defineProperty(document, 'hidden', { value, configurable: true });
+  document.dispatchEvent(new Event('visibilitychange'));
+}, isHidden);
 
 export const press = (within, name) => within.getByRole('button', { name, exact: true }).click();
 

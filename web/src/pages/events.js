@@ -8,6 +8,7 @@ import { curl } from '../state/curl.js';
 import {
   clearLog, eventLog, isLogHeld, loadEarlier, setLogHeld, shownEvents, showsSystem, typeFilter,
 } from '../state/events.js';
+import { onEvents } from '../state/loading.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf, watchPeers } from '../state/peers.js';
 import { Button, CopyButton, withText } from '../components/controls.js';
@@ -49,6 +50,7 @@ export function Events() {
   useEffect(watchPeers, []);
   useEffect(() => {
     loadEarlier();
+    return onEvents([], loadEarlier);
   }, []);
   return html`
     <${Page} title="Events" about="What this node reports to the clients of its API, newest first."

@@ -1,9 +1,10 @@
 // Events of the node, and the last of them as a list.
 //
-// All tabs of a browser that show one machine share one stream, since a browser allows six connections to
-// a node over HTTP/1.1. The tab that holds a lock listens to the node and passes
-// events on to the others; when it is closed, the next tab gets the lock. Browsers
-// have no locks on pages of plain HTTP from another node: there each tab listens.
+// The visible tabs of a browser that show one node share one stream, since a browser allows six connections to
+// a node over HTTP/1.1. The tab that holds a lock listens to the node and forwards the
+// events to the others; when it is hidden or closed, the next tab gets the lock. Browsers
+// have no locks on pages of plain HTTP from another host: there each visible tab listens.
+// A hidden tab receives nothing, and reloads its lists when it is shown again.
 import { computed, signal } from '@preact/signals';
 import { answers, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -11,6 +12,7 @@ import { eventTypes } from '../lib/event_texts.js';
 import { machine } from '../lib/machine.js';
 import { isSystemEvent } from '../lib/names.js';
 import { wantedLogin } from './login.js';
+import { whileVisible } from './stream.js';
 /** @import { Signal } from '@preact/signals' */
 
 /** @typedef {'waiting' | 'live' | 'lost'} Connection */
@@ -22,7 +24,7 @@ import { wantedLogin } from './login.js';
  */
 
 /** @type {Signal<Connection>} */
-export const connection = signal('waiting'); // before the first contact
+export const connection = signal('waiting'); // before the first contact, and in a hidden tab
 
 // The node responds, but reports that it may be missing changes of its cluster.
 export const isStale = signal(false);
@@ -32,6 +34,7 @@ export const isStale = signal(false);
 export const lostAt = signal(0);
 const patienceMs = 1000;
 let lostTimer = 0;
+let wasHidden = document.hidden; // since the latest contact
 
 /** @type {OnEvent} */
 let deliver = () => {};
@@ -51,7 +54,8 @@ function setConnection(value) {
     lostAt.value = 0;
   }
   // Events were missed: all lists must be read again.
-  if (value === 'live' && before === 'lost') deliver('reset', {});
+  if (value === 'live' && (before === 'lost' || wasHidden)) deliver('reset', wasHidden ? { reason: 'hidden' } : {});
+  if (value === 'live') wasHidden = false;
 }
 
 /** @param {Message} message */
@@ -72,13 +76,14 @@ function receive(message) {
 const silentMs = 5000;
 const answerMs = 5000; // the node may be busy
 
-function listen() {
+/** Holds the stream until `stop` is aborted. @param {AbortSignal} stop */
+function listen(stop) {
   let heardAt = 0; // or tried to connect
   /** @type {EventSource | null} */
   let source = null;
   const open = (wantsStatus = true) => {
     source?.close();
-    if (wantedLogin.value) return;
+    if (wantedLogin.value || stop.aborted) return;
     heardAt = Date.now();
     source = new EventSource(routes.events(wantsStatus ? { status: 'true' } : {}));
     source.onopen = () => {
@@ -108,37 +113,52 @@ function listen() {
         }
       });
   };
-  wantedLogin.subscribe(() => {
+  const unsubscribe = wantedLogin.subscribe(() => {
     // Events may be lost between the tab that listened before and this one, or between two logins.
     if (connection.value === 'live') publish({ connection: 'lost' });
     open();
   });
-  setInterval(async () => {
-    const isLive = connection.value === 'live';
+  const timer = setInterval(async () => {
+    const before = connection.value;
     if (Date.now() - heardAt < silentMs) return;
-    if (await answers(routes.livez(), answerMs) === isLive) return;
-    if (isLive) publish({ connection: 'lost' });
+    const isUp = await answers(routes.livez(), answerMs);
+    if (stop.aborted || before === (isUp ? 'live' : 'lost')) return;
+    if (!isUp) publish({ connection: 'lost' });
     open();
   }, silentMs);
   // A new tab asks for the state of the connection.
   channel?.addEventListener('message', ({ data }) => {
     if (data.ask) channel.postMessage({ connection: connection.value, isStale: isStale.value });
+  }, { signal: stop });
+  stop.addEventListener('abort', () => {
+    unsubscribe();
+    clearInterval(timer);
+    source?.close();
   });
+}
+
+/** Receives events from the node or from another tab, until `stop` is aborted. @param {AbortSignal} stop */
+function connect(stop) {
+  stop.addEventListener('abort', () => {
+    wasHidden = true;
+    if (!lostAt.value) setConnection('waiting');
+  });
+  if (!channel || !navigator.locks) {
+    listen(stop);
+    return;
+  }
+  channel.addEventListener('message', ({ data }) => receive(data), { signal: stop });
+  channel.postMessage({ ask: true });
+  navigator.locks.request(shared, { signal: stop }, () => stop.aborted || new Promise((release) => {
+    stop.addEventListener('abort', release);
+    listen(stop);
+  })).catch(() => stop.aborted || listen(stop)); // a browser that blocks storage also refuses locks
 }
 
 /** @param {OnEvent} onEvent */
 export function startEvents(onEvent) {
   deliver = onEvent;
-  if (!channel || !navigator.locks) {
-    listen();
-    return;
-  }
-  channel.addEventListener('message', ({ data }) => receive(data));
-  channel.postMessage({ ask: true });
-  navigator.locks.request(shared, () => {
-    listen();
-    return new Promise(() => {}); // keeps the lock until the tab is closed
-  });
+  whileVisible(connect);
 }
 
 // ---- the list ---------------------------------------------------------------
@@ -158,6 +178,7 @@ export const showsSystem = signal(false);
 export const isLogHeld = signal(false); // new events wait while the list is read
 
 let nextNumber = 1;
+let isLoaded = false; // the list has the node's earlier events
 /** @type {LoggedEvent[]} */
 let heldBack = [];
 
@@ -172,6 +193,12 @@ const withEvent = (list, event) => [event, ...list.filter(({ type, data }) =>
 
 /** @type {OnEvent} */
 export function logEvent(type, data, id) {
+  if (type === 'reset' && data.reason === 'hidden' && !isLogHeld.value) {
+    // The list would have a gap, so it is read again.
+    clearLog();
+    isLoaded = false;
+    return;
+  }
   const event = { n: nextNumber++, at: Date.now(), type, data, id };
   if (isLogHeld.value) heldBack = withEvent(heldBack, event);
   else eventLog.value = withEvent(eventLog.value, event);
@@ -216,8 +243,6 @@ export async function readEarlier(types) {
   }
   return [];
 }
-
-let isLoaded = false;
 
 /** Adds those events to the list, once. */
 export async function loadEarlier() {

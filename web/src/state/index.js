@@ -53,13 +53,13 @@ function onEvent(type, data, id) {
   }
 }
 
-// "2 ↓ attic · Firn": the number of active transfers and the name of the node.
+// "2 ↓ attic · Firn": the number of active transfers and the name of the node. A hidden tab does not know that number.
 function showTitle() {
   if (wantedLogin.value) {
     document.title = 'Log in · Firn';
     return;
   }
-  const busy = (transfers.value ?? []).filter((t) => !isOver(t)).length;
+  const busy = connection.value !== 'waiting' && (transfers.value ?? []).filter((t) => !isOver(t)).length;
   const name = visible(node.value?.name);
   const state = lostAt.value ? 'No contact · ' : busy ? `${busy} ↓ ` : '';
   document.title = `${state}${name ? `${name} · ` : ''}Firn`;
@@ -80,6 +80,6 @@ export function startState() {
   // The event stream notices when contact with the node is lost. Until there was
   // contact, everything is read again every few seconds.
   setInterval(() => {
-    if (nodeProblem.value && connection.value !== 'live' && !wantedLogin.value) loadAll();
+    if (nodeProblem.value && connection.value !== 'live' && !wantedLogin.value && !document.hidden) loadAll();
   }, 3000);
 }
