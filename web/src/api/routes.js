@@ -29,6 +29,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<Rest.Storage>} storage
  * @property {(span: Rest.History['span']) => Path<Rest.History>} history
  * @property {(time: number) => Path<Page<Rest.Finding>>} findings
+ * @property {() => string} metrics
  * @property {() => string} livez
  * @property {() => string} readyz
  * @property {() => Path<never, Rest.P2p>} p2pStart
@@ -185,6 +186,7 @@ export const routes = /** @type {Routes} */ ({
   storage: () => `${base}/storage`,
   history: (span) => `${base}/history${query({ span })}`,
   findings: (time) => `${base}/findings${query({ time })}`,
+  metrics: () => `${machinePath}metrics`,
   livez: () => `${machinePath}livez`,
   readyz: () => `${machinePath}readyz?verbose`,
   p2pStart: () => `${base}/p2p/start`,

@@ -2,9 +2,11 @@
 import { signal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { html } from 'htm/preact';
+import { routes } from '../api/routes.js';
 import { clock, visible } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
 import { connection, isStale, lostAt } from '../state/events.js';
+import { whyNot } from '../state/login.js';
 import { node } from '../state/node.js';
 import {
   curlButtons, dismiss, go, hrefOf, morePages, notices, pages, route, theme, units,
@@ -70,6 +72,9 @@ function Navigation() {
         <a key=${name} href=${hrefOf(name)} onClick=${closeDrawer}
           aria-current=${name === (page.of ?? page.name) ? 'page' : undefined}>
           <${Icon} name=${icons[name] ?? name} />${title}</a>`)}
+      ${!whyNot('metrics:read') && html`
+        <a href=${routes.metrics()} target="_blank" title="For Prometheus; opens in a new tab" onClick=${closeDrawer}>
+          <${Icon} name="metrics" />Metrics<${Icon} name="outside" /></a>`}
     </nav>`;
 }
 

@@ -16,7 +16,7 @@ import { asProblem } from '../api/client.js';
 
 /** The pages of the sidebar. @type {Page[]} */
 export const pages = ['Overview', 'Nodes', 'Images', 'Files', 'Transfers', 'Keys', 'Documents',
-  'Configurations', 'Services', 'Access', 'Settings', 'Logs']
+  'Configurations', 'Services', 'Access', 'Settings', 'Logs', 'API']
   .map((title) => ({ name: title === 'Documents' ? 'docs' : title.toLowerCase(), title }));
 
 /** `of` is the page of the sidebar that each belongs to. @type {Page[]} */
@@ -24,7 +24,6 @@ export const morePages = [
   { name: 'node', title: 'This node', of: 'settings' },
   { name: 'limits', title: 'Limits and schedule', of: 'transfers' },
   { name: 'events', title: 'Events', of: 'logs' },
-  { name: 'api', title: 'API' },
 ];
 
 /** The names of pages in released versions, and titles that differ from the name. */
