@@ -148,6 +148,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     assert.equal(await page.getByRole('link', { name: /node-state|catalogue|config-/ }).count(), 0);
     await page.getByLabel('Show system documents').check();
     await page.getByRole('link', { name: 'node-state', exact: true }).waitFor();
+    assert.equal(await page.getByRole('link', { name: /^(cluster-config|metadata)-/ }).count(), 0, 'empty documents of a former cluster');
   });
 
   const row = (name) => page.locator('.settings tr', { has: button(`Change ${name}`) });

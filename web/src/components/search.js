@@ -5,7 +5,7 @@ import { html } from 'htm/preact';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { shortHash, visible } from '../lib/format.js';
-import { holdsText, titleOf } from '../lib/names.js';
+import { holdsText, isEmptyFormer, titleOf } from '../lib/names.js';
 import { setFilter } from '../state/blobs.js';
 import { isOlderNode, node } from '../state/node.js';
 import { findOffers, mayListOthers } from '../state/offers.js';
@@ -67,7 +67,7 @@ async function find(text) {
       kind: it.kind === 'folder' ? 'Folder' : 'File', text: titleOf(it) })),
     [...new Set(keys.flat().map((it) => it.key))].filter((key) => key.toLowerCase().includes(low))
       .map((key) => ({ href: hrefOf('keys', 'key', key), kind: 'Key', text: visible(key) })),
-    named(docs, 'docs', 'Document'),
+    named(docs.filter((it) => !isEmptyFormer(it)), 'docs', 'Document'),
     configs.map((name) => ({ href: hrefOf('configurations', name), kind: 'Configuration', text: name })),
     services.map((name) => ({ href: hrefOf('services', name), kind: 'Service', text: name })),
   ].flatMap((hits) => hits.slice(0, mostHits));

@@ -82,6 +82,9 @@ export const withPeerNames = (text, names) => visible(text).replace(/\b[0-9a-f]{
 // A node that changes its cluster keeps the old cluster's documents, with a suffix in their names.
 export const formerName = /^(cluster-config|metadata|node-state|image-catalogue)-[0-9a-f]{10}$/;
 
+/** Each node has such documents from before its cluster was created. @type {(doc: Rest.Doc) => boolean} */
+export const isEmptyFormer = ({ name, keys, entries }) => formerName.test(name ?? '') && !(keys ?? entries);
+
 /** The event is about a document that the cluster maintains. @type {(event: { type: string, data: any }) => boolean} */
 export const isSystemEvent = ({ type, data }) => type === 'doc' &&
   /^(cluster-config|metadata|node-state|image-catalogue)(-[0-9a-f]{10})?$/.test(data.name ?? '');

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { totalsOf } from '../lib/documents.js';
 import { ago, numberText } from '../lib/format.js';
-import { formerName } from '../lib/names.js';
+import { formerName, isEmptyFormer } from '../lib/names.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
 import {
@@ -66,7 +66,7 @@ const openDocForm = (isJoin) => ask({
 function AllDocs() {
   useEffect(watchDocs, []);
   const [showsSystem, setShowsSystem] = useState(false);
-  const list = docs.value?.filter((doc) => showsSystem || !isSystem(doc));
+  const list = docs.value?.filter((doc) => !isEmptyFormer(doc) && (showsSystem || !isSystem(doc)));
   return html`
     <${Page} title="Documents"
       about="A document holds replicated keys, which nodes can write even while disconnected."
