@@ -26,7 +26,7 @@ const statusOf = (kind, word, more, reason) => ({ kind, word, text: more ? `${wo
 
 /** @type {(done: number, sources: string[], word: string, remark: string) => Status} */
 const arriving = (done, sources, word, remark) => ({
-  kind: 'arriving', word: 'arriving', done, text: `${done} % done, ${sources.length ? `receiving from ${someOf(sources, 2)}` : word}`, reason: remark,
+  kind: 'arriving', word: 'downloading', done, text: `${done} % done, ${sources.length ? `receiving from ${someOf(sources, 2)}` : word}`, reason: remark,
 });
 
 /**
@@ -53,14 +53,14 @@ export function imageStatus(im, placement, nameOf, rollouts = []) {
     if (target?.state === 'failed') return statusOf('failed', 'failed', '', reason);
     if (target?.paused) return statusOf('waiting', 'paused');
     // After the names of the sources, "it" would seem to be one of them.
-    if (target) return arriving(percent(target.bytes_done ?? 0, im.size) ?? 0, target.sources.map(nameOf), 'arriving',
+    if (target) return arriving(percent(target.bytes_done ?? 0, im.size) ?? 0, target.sources.map(nameOf), 'downloading',
       reason.replace(/^it /, () => `${nameOf(id)} `));
     if (it?.refused) return statusOf('refused', 'refused', 'untrusted image', reason);
     if (it?.words === 'failed') return statusOf('failed', 'failed', 'will retry', reason);
     if (it?.tone === 'bad') return statusOf('missing', 'missing', use || (it.full ? 'no space' : 'no source'), reason);
     // The placement omits consumers and nodes without the required labels. They may have a cached copy.
     if (it?.state !== 'wanted') return statusOf('none', 'no replica', use, reason || 'this node is not eligible for a replica');
-    return arriving(it.done, it.progress?.sources?.map(nameOf) ?? [], /^[pq]/.test(it.words) ? it.words : 'arriving', use);
+    return arriving(it.done, it.progress?.sources?.map(nameOf) ?? [], /^[pq]/.test(it.words) ? it.words : 'downloading', use);
   };
 }
 
@@ -88,7 +88,9 @@ export function configStatus(followers) {
 /** As imageStatus(), for the targets of a rollout alone. @type {(rollout: Rest.Rollout) => (id: string) => Status} */
 export function rolloutStatus(rollout) {
   /** @type {Record<string, Status['kind']>} */
-  const kinds = { done: 'complete', pending: 'arriving', testing: 'arriving', waiting: 'waiting', failed: 'failed', offline: 'offline' };
+  const kinds = {
+    done: 'complete', downloading: 'arriving', pending: 'arriving', testing: 'arriving', waiting: 'waiting', failed: 'failed', offline: 'offline',
+  };
   const hosts = new Map(hostsOf(rollout).map((it) => [it.node, it]));
   return (id) => {
     const host = hosts.get(id);

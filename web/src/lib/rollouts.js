@@ -66,7 +66,7 @@ export function bytesOf({ targets, counts, hash, size: bytes }) {
 /** The tone and icon of each state of a host, the most urgent first. @type {Record<string, [string, string]>} */
 export const hostStates = {
   failed: ['bad', 'close'], stalled: ['warn', 'warn'], offline: ['warn', 'offline'], skipped: ['warn', 'minus'],
-  pending: ['busy', 'download'], testing: ['busy', 'search'], waiting: ['', 'dot'], done: ['good', 'check'],
+  downloading: ['busy', 'download'], pending: ['busy', 'download'], testing: ['busy', 'search'], waiting: ['', 'dot'], done: ['good', 'check'],
 };
 
 /** @type {(it: Target, of: Rest.Rollout) => string} */
@@ -75,7 +75,9 @@ function targetState(it, of) {
   if (it.state !== 'pending') return it.state;
   if (it.stalled) return 'stalled';
   if (of.staged ? !it.stage : of.paused) return 'waiting';
-  return it.trial ? 'testing' : 'pending';
+  if (it.trial) return 'testing';
+  // A follower does not report whether it is fetching or applying its revision.
+  return of.channel || it.bytes_done ? 'downloading' : 'pending';
 }
 
 /**
@@ -90,7 +92,7 @@ export function hostsOf(of) {
   for (const it of of.targets ?? []) {
     const other = hosts.get(it.node);
     const state = targetState(it, of);
-    const done = (state === 'pending' && it.bytes_done && percent(it.bytes_done, of.size)) || 0;
+    const done = (state === 'downloading' && it.bytes_done && percent(it.bytes_done, of.size)) || 0;
     const text = visible([state, done && `${done} %`, it.path, /^(up|down)/.test(it.health ?? '') && it.online && `service ${it.health}`,
       it.reason !== `it is ${state}` && it.reason?.trim().replace(/\s+/g, ' ')].filter(Boolean).join(' · '));
     hosts.set(it.node, {
