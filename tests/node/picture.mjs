@@ -1,4 +1,4 @@
-// Pictures of the map; see `picture`.
+// Pictures of the map on Overview and Nodes; see `picture`.
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,18 +6,18 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
 import { quality } from '../../web/src/lib/health.js';
-import { openBrowser, openContext, openPage, overflow } from './lib/browser.mjs';
+import { assertAccessible, assertFirstScreen, FIRST_SCREEN, openBrowser, openContext, openPage, overflow } from './lib/browser.mjs';
 import { start } from './lib/cli.mjs';
 import { settle } from './lib/pictures.mjs';
 import { serveRecording } from './lib/recording.mjs';
 import { ROLLOUT, scenes, startCluster } from './lib/scenes.mjs';
 import { scoped } from './lib/scope.mjs';
 
-const WIDE = { width: 1440, height: 900 };
-const VIEWS = [['light', WIDE, 'light'], ['dark', WIDE, 'dark'], ['phone', { width: 390, height: 1300 }, 'light']];
-// The routes that the Nodes page reads, with the most volatile first.
+const VIEWS = [['light', FIRST_SCREEN, 'light'], ['dark', FIRST_SCREEN, 'dark'], ['phone', { width: 390, height: 1300 }, 'light']];
+// The routes that Overview and Nodes read, with the most volatile first.
 const PATHS = ['/topology', ROLLOUT, '/nodes', '/rollouts', '/images/web/42', '/images/web/42/placement', '/images', '/configs',
-  '/node', '/peers', '/session', '/transfers', '/findings', '/storage', '/events', '/events?wait=0'];
+  '/node', '/peers', '/session', '/transfers', '/findings', '/storage', '/events', '/events?wait=0', '/files', '/discovery',
+  '/transfers/stats', '/transfers?direction=upload&limit=50'];
 
 const { values: options } = parseArgs({
   options: {
@@ -81,34 +81,39 @@ const recordScenes = (count, prefixes) => scoped(async (scope) => {
 
 const capture = (context, prefix) => scoped(async (scope) => {
   const { address, responses } = JSON.parse(readFileSync(`${prefix}.json`, 'utf8'));
-  const page = await openPage(context, `${(await serveRecording(scope, { responses })).url}/#${address}`);
+  const { url } = await serveRecording(scope, { responses });
+  const page = await openPage(context, `${url}/#${address}`);
   scope.after(() => page.close());
-  await page.locator('.map-sentence', { hasText: /\.$/ }).waitFor();
-  if (address !== '/nodes') await page.locator('.map-summary a').waitFor();
-  for (const [name, viewport, colorScheme] of VIEWS) {
-    await page.setViewportSize(viewport);
-    await page.emulateMedia({ colorScheme });
-    await settle(page);
-    if (await overflow(page) > 0) page.complaints.push(`wider than ${viewport.width} px`);
-    await page.screenshot({ path: `${prefix}-${name}.png` });
+  for (const [title, hash] of [['nodes', address], ['overview', '/']]) {
+    await page.goto(`${url}/#${hash}`);
+    await page.getByRole('heading', { name: title, level: 1 }).waitFor();
+    await page.locator('.map-sentence:text-matches("\\\\.$"), .map-lone').first().waitFor();
+    if (hash.startsWith('/nodes/')) await page.locator('.map-summary a').waitFor();
+    for (const [name, viewport, colorScheme] of VIEWS) {
+      await page.setViewportSize(viewport);
+      await page.emulateMedia({ colorScheme });
+      await settle(page);
+      if (await overflow(page) > 0) page.complaints.push(`wider than ${viewport.width} px`);
+      await page.screenshot({ path: `${prefix}-${title}-${name}.png` });
+      await assertAccessible(page).catch((error) => page.complaints.push(...error.actual.slice(0, 5)));
+    }
   }
   console.log([`${prefix}-*.png`, ...new Set(page.complaints)].join('\n  '));
 });
 
-/** Writes the picture of the README. */
+/** Writes the picture of the README: the page on which `firn demo` opens. */
 async function captureDemo(scope, context) {
   const demo = start(['demo', '--json']);
   scope.after(() => demo.kill('SIGINT') && demo.done);
   const [line] = await Promise.race([once(demo.stdout, 'data'), demo.done.then(({ err }) => { throw new Error(err); })]);
   const page = await openPage(context, JSON.parse(line).urls[0]);
-  await page.setViewportSize({ width: 1520, height: 845 });
-  await page.getByRole('link', { name: 'Watch', exact: true }).click({ timeout: 120_000 });
   await page.locator('.map').getByText(/^[6-8]\d%$/).first().waitFor({ timeout: 120_000 }); // the hosts' progress differs by then
+  await assertFirstScreen(page);
   await page.screenshot({ path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)) });
 }
 
 const withBrowser = (run) => scoped(async (scope) =>
-  run(scope, await openContext(scope, await openBrowser(scope), { viewport: WIDE, reducedMotion: 'reduce' })));
+  run(scope, await openContext(scope, await openBrowser(scope), { viewport: FIRST_SCREEN, reducedMotion: 'reduce' })));
 
 if (options.out) {
   mkdirSync(options.out, { recursive: true });

@@ -109,8 +109,7 @@ const App = () => wantedLogin.value && !canResume() ? null : html`
     <${Banners} />
     ${session.value !== undefined && html`<${ShownPage} />`}
   </div>
-  <${Reason} />
-  <${Notices} />
+  <aside aria-label="Messages"><${Reason} /><${Notices} /></aside>
   <${Dialog} />
   ${!wantedLogin.value && html`<${DropZone} />`}`;
 

@@ -414,6 +414,13 @@ test('what happened is told once, the latest first, and without small reads', ()
       'garage read 1.00 MiB of b.iso from this node (content size, including holes)', '3.bin was added']);
 });
 
+test('the reads of a rollout are one recent event', () => {
+  const uploads = ['elm', 'oak', 'fir'].map((id, i) =>
+    ({ id, peer: id, name: 'web:2', state: 'completed', bytes: 2 ** 20, ended: `2026-12-24T10:00:0${i}Z` }));
+  assert.deepEqual(happenings({ transfers: [], uploads, peers: [], blobs: [], nameOf: (id) => id }, 9)
+    .map((it) => `${it.who} ${it.text}`), ['fir and others read web:2 from this node']);
+});
+
 test('recent events include the publications and rollbacks of configurations', () => {
   const configs = [{ name: 'web', revision: 3, rollback_of: 1, published: '2026-12-24T10:00:00Z' },
     { name: 'dns', revision: 7, rollback_of: null, published: '2026-12-24T09:00:00Z' }];

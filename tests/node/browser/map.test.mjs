@@ -9,13 +9,14 @@ import { boxOf, overlap } from '../../../web/src/lib/map/labels.js';
 import { layOut } from '../../../web/src/lib/map/layout.js';
 import { mapLinks, mapNode, problemsOf } from '../../../web/src/lib/map/model.js';
 import { arrowAt, captionsOf, clusterStrokes, nodeStrokes } from '../../../web/src/lib/map/scene.js';
+import { peerSearch } from '../../../web/src/lib/peer_search.js';
 import { siteLinks } from '../../../web/src/lib/site_links.js';
 import { SimulatedCluster } from '../lib/fake_cluster.mjs';
 
 const pairsOf = (list) => list.flatMap((a, i) => list.slice(0, i).map((b) => [a, b]));
 
 /** The input of the scene for a SimulatedCluster. `change` may edit its topology. */
-function inputOf(options, { width = 860, site, change } = {}) {
+function inputOf(options, { width = 860, mostHeight, site, change } = {}) {
   const cluster = new SimulatedCluster(options);
   const topology = cluster.topology();
   change?.(topology);
@@ -23,7 +24,7 @@ function inputOf(options, { width = 860, site, change } = {}) {
   updateGraph(graph, topology, 0);
   const nodes = new Map(cluster.members.map(({ id, consumer, state }) =>
     [id, mapNode(graph.nodes.get(id), { marks: consumer ? ['consumer'] : [], state, isMember: true }, undefined, 0)]));
-  return { cluster, graph, nodes, layout: layOut([...nodes.values()], width, site), links: mapLinks([...graph.links.values()], nodes),
+  return { cluster, graph, nodes, layout: layOut([...nodes.values()], width, site, mostHeight), links: mapLinks([...graph.links.values()], nodes),
     flows: flowsOf(topology, () => true), inBits: false, measure: (text) => 7 * text.length };
 }
 
@@ -40,11 +41,12 @@ test('full members are inside, each site is a sector, and the order of the respo
 });
 
 test('nodes stay apart and on the map, for any mix of roles and sites', () => {
-  for (const width of [304, 860]) for (const length of [1, 2, 3, 4, 6, 9, 16, 17, 40])
+  for (const [width, mostHeight] of [[304], [860], [740, 532], [460, 416]]) for (const length of [1, 2, 3, 4, 6, 9, 16, 17, 40])
     for (const members of [0, 1, 3, 7, length]) for (const sites of [1, 2, 5]) {
       const what = JSON.stringify({ width, length, members, sites });
       const { places, discs, height } = layOut(Array.from({ length }, (_, n) =>
-        ({ id: `${n}`, name: `n${n}`, site: `s${n % sites}`, role: n < members ? 'member' : 'consumer' })), width);
+        ({ id: `${n}`, name: `n${n}`, site: `s${n % sites}`, role: n < members ? 'member' : 'consumer' })), width, null, mostHeight);
+      assert.ok(height <= (mostHeight ?? Infinity), what);
       assert.equal(places.size, length);
       assert.ok([...places.values()].every(({ x, y, radius }) => Math.min(x, y, width - x, height - y) >= radius), what);
       assert.ok(pairsOf(discs).every(([a, b]) => distance(a, b) > a.radius + b.radius), what);
@@ -82,8 +84,8 @@ test('a large map sums the flows between sites, away from the full members', () 
 
 for (const [nodes, sites, flows] of [[3, 0, null], [6, 2, 6], [12, 3, 20], [30, 0, 90], [30, 3, 90], [60, 12, null], [300, 5, 1800]])
   test(`no label overlaps with ${nodes} nodes in ${sites} sites, and the dead node has one`, () => {
-    for (const width of [860, 660, 334]) {
-      const input = inputOf({ nodes, sites, flows }, { width });
+    for (const [width, mostHeight] of [[860], [660], [334], [740, 532]]) {
+      const input = inputOf({ nodes, sites, flows }, { width, mostHeight });
       const strokes = clusterStrokes(input);
       const captions = captionsOf(input, strokes, []);
       const marks = [...input.layout.places.values()].map(boxOf);
@@ -149,4 +151,23 @@ test('the sentence gives the share that the consumers send each other, and claim
 test('a crowded map keeps the main source of each node, and the origin', () => {
   const flows = ['ab', 'bc', 'ca', 'ba', 'ma'].map(([from, to], i) => ({ from, to, bps: 9 - i }));
   assert.deepEqual(mainSources(flows, 1).map((it) => it.from + it.to), ['ab', 'bc', 'ca', 'ma']);
+});
+
+test('a lone node claims to look for peers only if a source can find one', () => {
+  const local = 'Looking for peers on the local network';
+  const only = 'This is the only node';
+  for (const [cluster, p2p, sources, title, advice] of [
+    ['none', 'running', { mdns: 'off', lan: 'running' }, local, /^Start firnd on .* create a cluster/],
+    ['secret', 'running', { mdns: 'running' }, local, /same cluster\.secret/],
+    ['none', 'running', { static: 'running' }, 'Looking for the peers in discovery.static', /create a cluster/],
+    ['none', 'running', { lan: 'failed', dns: 'running', dht: 'running', exchange: 'running' }, only, /^Discovery is not running/],
+    ['none', 'running', null, only, /^To add a node/],
+    ['none', 'stopped', { lan: 'running' }, only, /networking/],
+    ['member', 'running', { lan: 'running' }, only, /invitation/],
+  ]) {
+    const got = peerSearch({ p2p: { state: p2p }, cluster: { state: cluster } },
+      sources && Object.entries(sources).map(([name, state]) => ({ name, state })));
+    assert.deepEqual([got.title, got.isSearching], [title, title !== only]);
+    assert.match(got.advice, advice);
+  }
 });

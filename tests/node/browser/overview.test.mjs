@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import {
-  assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow,
+  assertAccessible, assertCalm, assertFirstScreen, FIRST_SCREEN, goTo, missing, openBrowser, openPage, overflow, setHidden,
 } from '../lib/browser.mjs';
 import { code, lines } from '../lib/cli.mjs';
 import { admit, formCluster, keysOf, startNode, untilVoters } from '../lib/cluster.mjs';
@@ -28,7 +28,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     startNode(t, { discovery: ['exchange'], name,
       args: name === HOSTILE ? [`--trust.publishers=${newPublisher(t).entry('guarded')}`] : [] })));
   const browser = await openBrowser(t);
-  const page = await openPage(await browser.newContext(), atlas.url('/'));
+  const page = await openPage(await browser.newContext({ viewport: FIRST_SCREEN }), atlas.url('/'));
   const card = (text, on = page) => on.locator('.issue', { hasText: text });
   const tile = (name, text) =>
     page.getByRole('region', { name, exact: true }).filter({ hasText: text }).waitFor();
@@ -36,7 +36,38 @@ test('the frame and the overview', { skip: missing }, async (t) => {
   await t.test('a fresh node is healthy, and offers the first steps', async () => {
     await page.locator('.verdict', { hasText: /Healthy: 1 node/ }).waitFor();
     await page.getByRole('link', { name: 'Set up the cluster' }).waitFor();
+    await page.getByText('Discovery is not running on the local network').waitFor();
+    await assertFirstScreen(page);
     await assertAccessible(page);
+  });
+
+  await t.test('the navigation has the API and the metrics', async () => {
+    const pages = page.getByRole('navigation', { name: 'Pages' });
+    assert.equal(await pages.getByRole('link', { name: 'API' }).getAttribute('href'), '#/api');
+    const [tab] = await Promise.all([page.context().waitForEvent('page'), pages.getByRole('link', { name: 'Metrics' }).click()]);
+    await tab.getByText('firn_build_info').waitFor();
+    await tab.close();
+  });
+
+  await t.test('a hidden tab continues an upload without a stream, and lists the missed events on return', async () => {
+    await goTo(page, 'Events');
+    await page.getByRole('heading', { name: 'Events' }).waitFor();
+    const events = page.locator('.event[data-type=blob_added]');
+    await setHidden(page, true);
+    await until('the stream has ended', async () => await atlas.metric('firn_http_sse_clients') === 0);
+    await atlas.addBytes(pattern(100));
+    await setHidden(page, false);
+    await events.waitFor();
+    await goTo(page, 'Overview');
+    await page.route('**/api/v1/blobs?*', async (route) => {
+      await setHidden(page, true);
+      await route.continue();
+    }, { times: 1 });
+    await page.locator('input[type=file]:not([webkitdirectory])').first().setInputFiles({ name: 'late', mimeType: 'text/plain', buffer: pattern(200) });
+    await until('the upload has arrived', async () => (await atlas.blobs()).items.length === 2);
+    assert.ok(await page.evaluate(() => document.hidden));
+    for (const it of (await atlas.blobs()).items) await atlas.remove(it.hash, { force: true });
+    await setHidden(page, false);
   });
 
   await t.test('the tiles count the files of a folder, with their true size', async () => {
@@ -64,7 +95,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await goTo(page, 'Images');
     await page.getByRole('heading', { name: 'Images', level: 1 }).waitFor();
     await pages.waitFor({ state: 'hidden' });
-    await page.setViewportSize({ width: 1440, height: 900 });
+    await page.setViewportSize(FIRST_SCREEN);
   });
 
   await t.test('the addresses of released versions lead to their pages', async () => {
@@ -140,6 +171,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
       { hasText: /birch.*Start the offline voters.*firn cluster recover/s }).waitFor();
     await card(/Members are offline: .*birch/).getByRole('link', { name: 'View nodes' }).waitFor();
     await tile('Nodes', '1 of 3');
+    await assertFirstScreen(page);
     await page.emulateMedia({ colorScheme: 'dark' });
     await assertAccessible(page);
   });

@@ -73,7 +73,7 @@ test('rollouts', { skip: missing }, async (t) => {
     await slow.quiet('limits', '--download', '50kB/s');
     await open('');
     await atlas.quiet('images', 'promote', 'web:2', 'stable');
-    await shows(page.locator('main > .card').first(), progress);
+    await shows(card, progress);
     await shows(page.locator('.happened'), /web:stable rollout of version 2 started/);
     await assertFits('overview');
 
@@ -88,7 +88,7 @@ test('rollouts', { skip: missing }, async (t) => {
     await open('images/web');
     await shows(card, progress);
     await card.getByRole('radio', { name: /^slow/ }).click();
-    await shows(card.getByRole('status'), /slow: pending · \d+ % · /);
+    await shows(card.getByRole('status'), /slow: downloading · \d+ % · /);
     await assertAccessible(page);
     await assertFits('image');
   });

@@ -1,9 +1,10 @@
-// The map of the Nodes page during a rollout, with a simulated cluster.
+// The map of Overview and Nodes during a rollout, with a simulated cluster.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { assertAccessible, assertCalm, missing, openBrowser, openContext, openPage, overflow, poorContrast }
-  from '../lib/browser.mjs';
+import {
+  assertAccessible, assertCalm, assertFirstScreen, FIRST_SCREEN, missing, openBrowser, openContext, openPage, overflow, poorContrast,
+} from '../lib/browser.mjs';
 import { fakeCluster, SimulatedCluster } from '../lib/fake_cluster.mjs';
 import { node, nodeId, peer, peerDetail } from '../lib/fake_network.mjs';
 import { problem } from '../lib/fake_node.mjs';
@@ -24,14 +25,30 @@ const strokes = (page, selector) => page.locator(selector).evaluateAll((all) => 
 
 const reload = (page) => page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
 
+/** A cluster of any size with three rollouts, of which only the last is running. `problems.length` findings are reported. */
+async function releasingCluster(scope, count, problems) {
+  const routes = { 'GET /api/v1/findings': (_, to) => fake.answer(to, { json: { items: problems, next: null } }) };
+  const rollouts = Object.entries({ old: 'waiting', next: 'paused', stable: 'running' }).map(([channel, state]) => ({
+    kind: 'image', name: 'debian', channel, version: '13', state, size: 1000, where: {}, preloading: true, remaining_s: 4000,
+    summary: `1 of ${count} targets have debian:13.`, bytes_fetched: 1000, bytes_from_consumers: 600,
+    targets: Array.from({ length: count }, (_, n) =>
+      ({ node: nodeId(n), state: n === 1 ? 'done' : 'pending', bytes_done: state === 'running' ? 440 : 0, sources: [] })),
+  }));
+  routes['GET /api/v1/rollouts'] = { json: { items: rollouts, next: null } };
+  for (const json of rollouts) routes[`GET /api/v1/images/debian/${json.channel}/rollout`] = { json };
+  const fake = await fakeCluster(scope, { nodes: Math.max(3, count), sites: count > 2 ? 3 : 0, flows: 5 * count }, routes);
+  fake.cluster.shrink(count);
+  return fake;
+}
+
 test('the map', { skip: missing }, async (t) => {
   const browser = await openBrowser(t);
   const context = await openContext(t, browser, { viewport: { width: 1440, height: 900 }, reducedMotion: 'reduce' });
   const open = async (tt, fake, address) => {
     const page = await openPage(context, `${fake.url}/#${address}`);
     tt.after(() => page.close());
-    await page.getByRole('figure', { name: new RegExp(`^${fake.cluster.members.length} nodes`) }).waitFor();
-    if (address !== '/nodes') await page.locator('.map-summary a').waitFor();
+    await page.getByRole('figure', { name: new RegExp(`^${fake.cluster.members.length} node`) }).waitFor();
+    if (address.startsWith('/nodes/')) await page.locator('.map-summary a').waitFor();
     return page;
   };
 
@@ -166,6 +183,68 @@ test('the map', { skip: missing }, async (t) => {
     await page.keyboard.press('Escape');
     await page.waitForURL('**/#/nodes/configuration/nginx');
     assertCalm(page);
+  });
+
+  for (const count of [1, 2, 9, 25])
+    await t.test(`fits on the first screen in a cluster of ${count}, beside a rollout and any number of problems`, async (tt) => {
+      const problems = [];
+      const fake = await releasingCluster(tt, count, problems);
+      const page = await open(tt, fake, '/');
+      await page.setViewportSize(FIRST_SCREEN);
+      await shows(page.locator('.rollout').first(), /debian:stable Running .* \d+ downloading/);
+      await shows(mark(page, fake.cluster.members[0]), /downloading.*44%/);
+      await assertFirstScreen(page);
+      const before = await page.locator('.map').boundingBox();
+
+      problems.push(...Array.from({ length: 9 }, (_, n) => ({ code: `code_${n}`, severity: 'warning', title: `Problem ${n}`,
+        subject: null, text: 'A long description. '.repeat(10), remedy: 'A long remedy. '.repeat(10), command: 'firn doctor' })));
+      await reload(page);
+      await page.getByRole('heading', { name: 'Problem 8' }).waitFor();
+      await assertFirstScreen(page);
+      assert.deepEqual(await page.locator('.map').boundingBox(), before);
+      assert.equal(await page.getByText('Problem 0').count(), 1);
+      await assertAccessible(page);
+      assertCalm(page);
+    });
+
+  await t.test('selects the running rollout, unless the address names the disks', async (tt) => {
+    const fake = await releasingCluster(tt, 9, []);
+    const page = await open(tt, fake, '/nodes');
+    await shows(page.locator('.map-summary'), /^debian:stable · Running/);
+    await page.getByLabel('Show', { exact: true }).selectOption('Disk usage');
+    await page.getByRole('link', { name: /^Links/ }).click();
+    await page.waitForURL('**/#/nodes/links/disks');
+    await shows(page.locator('.legend'), /storage in use/);
+  });
+
+  await t.test('gets the focus back from a closed drawer', async (tt) => {
+    const fake = await fakeCluster(tt, { nodes: 3, sites: 0 });
+    const [own, other] = fake.cluster.members;
+    const page = await open(tt, fake, '/nodes');
+    const drawer = page.locator('.drawer');
+    const link = (member) => row(page, member).getByRole('link');
+    const select = async (opener, { id }) => {
+      await opener.press('Enter');
+      await page.locator(`.drawer:focus [data-id="${id}"]`).waitFor();
+    };
+    const returnsTo = async (locator, close) => {
+      await close();
+      await drawer.waitFor({ state: 'detached' });
+      await locator.and(page.locator(':focus')).waitFor();
+    };
+    for (const close of [() => page.keyboard.press('Escape'), () => drawer.getByRole('link', { name: 'Close' }).click(), () => page.goBack()]) {
+      await select(mark(page, own), own);
+      await returnsTo(mark(page, own), close);
+    }
+    await select(link(own), own);
+    await select(link(other), other);
+    await returnsTo(link(other), () => page.keyboard.press('Escape'));
+    for (const [id, target] of [[own.id, link(own)], [nodeId(77), page.locator('main')]]) {
+      await page.goto(`${fake.url}/#/nodes/${id}`);
+      await page.reload();
+      await link(own).waitFor();
+      await returnsTo(target, () => drawer.press('Escape'));
+    }
   });
 
   await t.test('shows hostile names as text', async (tt) => {

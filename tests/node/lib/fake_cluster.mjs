@@ -110,6 +110,12 @@ export class SimulatedCluster {
     return full.flatMap((a) => online.filter((b) => b > a || !full.includes(b)).map((b) => [a, b]));
   }
 
+  /** Keeps the first `count` nodes, which may be fewer than the constructor allows. */
+  shrink(count) {
+    this.members.length = count;
+    this.#pairs = this.#pairs.filter((pair) => Math.max(...pair) < count);
+  }
+
   /** Most flows stay within a site. */
   #flows() {
     const all = [...this.members.keys()];

@@ -120,7 +120,7 @@ export function serveRecording(scope, { node, token, members, responses, copies 
         return undefined;
       }
       if (!responses[key] && Number(url.searchParams.get('wait'))) return undefined; // a long poll
-      const shape = (text) => text.replace(ID, '').split('?')[0];
+      const shape = (text) => text.replace(ID, '').split('?')[0] + /[?&]wait=/.test(text); // a poll is no stream
       const found = responses[key] ??
         responses[Object.keys(responses).find((it) => shape(it) === shape(key))];
       return found ? play(response, found, source) : problem(404, 'not_recorded', key);

@@ -15,6 +15,16 @@ const mostProblems = 3; // described until a host is selected
 const cell = (state, content) => html`
   <span class=${`host ${hostStates[state][0]}`}><${Icon} name=${hostStates[state][1]} />${content}</span>`;
 
+/** @param {{ of: Rest.Rollout }} props */
+export function HostCounts({ of }) {
+  const hosts = hostsOf(of);
+  return hosts.length > 0 && html`
+    <ul class="host-counts" aria-label="Hosts">${Object.keys(hostStates).map((state) => {
+      const { length } = hosts.filter((it) => it.state === state);
+      return length > 0 && html`<li key=${state}>${cell(state)}${length} ${state}</li>`;
+    })}</ul>`;
+}
+
 /** The cells are radio buttons, so that they are one tab stop with arrow keys. @param {{ of: Rest.Rollout }} props */
 export function Release({ of }) {
   const id = useId();

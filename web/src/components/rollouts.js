@@ -13,7 +13,7 @@ import { ask, Badge, Bar, Button, confirmLoss, Field, Menu } from './controls.js
 import { endPreload, pairsOf, rollBack } from './images/image_actions.js';
 import { word } from './images/image_add.js';
 import { Card, Table } from './page.js';
-import { Release } from './release.js';
+import { HostCounts, Release } from './release.js';
 /** @import { Columns } from './lists.js' */
 
 const scope = 'images:write';
@@ -91,26 +91,32 @@ export function Rules() {
 /** @param {Rest.Rollout} it */
 export const rollBackImage = (it) => rollBack(it.name, it.channel ?? '');
 
-/** `why` disables the rollback. @param {{ of: Rest.Rollout, onRollBack: (it: Rest.Rollout) => unknown, why?: string }} props */
-export function RolloutCard({ of, onRollBack, why }) {
+/**
+ * `why` disables the rollback. A brief card counts the hosts instead of showing each, because it stands beside the map.
+ * @param {{ of: Rest.Rollout, onRollBack: (it: Rest.Rollout) => unknown, why?: string, isBrief?: boolean }} props
+ */
+export function RolloutCard({ of, onRollBack, why, isBrief }) {
   const { name, channel } = of;
   const bytes = bytesOf(of);
   const title = `Rollout of ${rolloutName(of)}`;
+  const actions = html`
+    <div class="action-row">
+      ${of.state !== 'idle' && html`<${Button} kind="small"
+        href=${hrefOf('nodes', channel ? 'image' : 'configuration', name, channel)}>Watch<//>`}
+      ${(channel || of.staged) && pauseButton(of)}
+      <${Button} kind="small" scope=${channel ? scope : 'configs:publish'} doing="The rollback"
+        why=${of.version === null ? 'The channel has no version.' : why} onClick=${() => onRollBack(of)}>Roll back<//>
+      ${channel && ruleMenu(of)}</div>`;
   return html`
-    <${Card} title=${html`<a href=${hrefOf(channel ? 'images' : 'configurations', name)}>${title}</a>`} className="rollout" actions=${html`
-      <div class="action-row">
-        ${of.state !== 'idle' && html`<${Button} kind="small"
-          href=${hrefOf('nodes', channel ? 'image' : 'configuration', name, channel)}>Watch<//>`}
-        ${(channel || of.staged) && pauseButton(of)}
-        <${Button} kind="small" scope=${channel ? scope : 'configs:publish'} doing="The rollback"
-          why=${of.version === null ? 'The channel has no version.' : why} onClick=${() => onRollBack(of)}>Roll back<//>
-        ${channel && ruleMenu(of)}</div>`}>
-      <p class="wrap">${rolloutBadges(of)} <strong>${progressText(of)}</strong>
-        ${channel && html` <span class="muted">Targets: ${targetsText(of)}.</span>`}</p>
+    <${Card} title=${html`<a href=${hrefOf(channel ? 'images' : 'configurations', name)}>${title}</a>`} className="rollout"
+      actions=${!isBrief && actions}>
+      <p class="wrap">${rolloutBadges(of)} ${progressText(of)}
+        ${channel && !isBrief && html` <span class="muted">Targets: ${targetsText(of)}.</span>`}</p>
       ${!of.cut_off && html`<div><${Bar} percent=${bytes.percent} label=${title} tone=${rolloutTones[stateOf(of)] === 'bad' ? 'bad' : ''} />
         <span class="hint num">${bytes.text}</span></div>`}
       ${of.warnings?.map((it) => html`<p class="note warn">${
         visible(it.text).split('`').map((part, i) => (i % 2 ? html`<code>${part}</code>` : part))}</p>`)}
-      ${!of.cut_off && html`<${Release} of=${of} />`}
+      ${!of.cut_off && html`<${isBrief ? HostCounts : Release} of=${of} />`}
+      ${isBrief && actions}
     <//>`;
 }

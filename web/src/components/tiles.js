@@ -21,7 +21,7 @@ import { Bar, Icon } from './controls.js';
  *   children?: ComponentChildren }} props
  */
 const Tile = ({ name, page, icon, figure, unit, children }) => html`
-  <section class="card tile" aria-label=${name}>
+  <section class="tile" aria-label=${name}>
     <h2><${Icon} name=${icon} /><a href=${hrefOf(page)}>${name}</a></h2>
     <p class="figure"><strong class="num">${figure ?? '–'}</strong> ${figure && unit}</p>
     <div class="muted">${figure && children}</div>
@@ -73,7 +73,7 @@ function NetworkTile() {
 
 /** @param {{ images: Rest.Image[] | null, total?: Rest.FileTotal }} props */
 export const Tiles = ({ images, total }) => html`
-  <div class="tiles">
+  <div class="card tiles">
     <${NodesTile} /><${ImagesTile} images=${images} />
     <${FilesTile} total=${total} isOlder=${node.value && isOlderNode()} />
     <${StorageTile} /><${NetworkTile} />

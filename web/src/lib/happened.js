@@ -7,8 +7,9 @@ import { newsOf, rolloutName } from './rollouts.js';
 import { reasonOf } from './verdict.js';
 
 /**
+ * `burst` replaces the text if several nodes did the same.
  * @typedef {{ key: string, at: number, tone: '' | 'good' | 'bad', who: string, text: string,
- *   href: string }} Happening
+ *   href: string, burst?: string }} Happening
  */
 
 /** @typedef {{ n: number, at: number, type: string, data: any }} ChannelEvent */
@@ -36,7 +37,7 @@ function ofTransfer(t) {
 const ofUpload = (u, nameOf) => ({
   key: u.id, at: ms(u.ended), tone: '', who: visible(nameOf(u.peer)) || shortHash(u.peer),
   text: `read ${size(u.bytes)} of ${titleOf(u)} from this node (content size, including holes)`,
-  href: `#/nodes/${u.peer}`,
+  href: `#/nodes/${u.peer}`, burst: `and others read ${titleOf(u)} from this node`,
 });
 
 /**
@@ -49,7 +50,7 @@ function ofPeer(p, member) {
   // A member that is online without a link to this node has no `last_seen`, and gets no line.
   const seen = member?.state ? member.last_seen : p.last_heard;
   return {
-    key: p.id, at: ms(isOn ? p.since : seen), tone: isOn ? '' : 'bad',
+    key: p.id, at: ms(isOn ? p.since : seen), tone: '',
     who: visible(p.name) || shortHash(p.id), text: isOn ? 'connected' : 'went offline',
     href: `#/nodes/${p.id}`,
   };
@@ -117,6 +118,8 @@ const togetherMs = 600_000;
  */
 function gather(list, it) {
   const last = list.at(-1);
+  if (it.burst && last?.burst === it.burst && last.who !== it.who && last.at - it.at <= togetherMs)
+    return [...list.slice(0, -1), { ...last, text: it.burst }];
   const texts = together.find(([one]) => one === it.text) ?? [];
   const n = texts.indexOf(last?.text ?? '');
   if (!last || n < 0 || last.at - it.at > togetherMs) return [...list, it];

@@ -108,7 +108,8 @@ export function Nodes() {
     <${Page} title="Nodes" about=${summary()} actions=${actions} className="machines-page">
       ${isOutside && html`<${ClusterStart} />`}
       ${state !== 'removed' && !(isOutside && rows.value.length < 2) && html`
-        <section class="card map-card" aria-label="Topology"><${MapTools} /><${LiveTopology} search=${needle.value} /></section>`}
+        <section class="card map-card" aria-label="Topology">
+          <h2 class="offscreen">Topology</h2><${MapTools} /><${LiveTopology} search=${needle.value} /></section>`}
       <${Tables} />
       ${route.value.id && html`<${NodeDrawer} id=${route.value.id} />`}
     </${Page}>`;

@@ -17,9 +17,9 @@ import { readRules, rolloutEvents, withTargets } from '../state/rollouts.js';
 import { watchStorage } from '../state/storage.js';
 import { transfers, uploadsTo, watchUploadsTo } from '../state/transfers.js';
 import { rollBackConfig } from '../components/config_page.js';
-import { Badge, Bar, Button, Icon, ProblemBox } from '../components/controls.js';
+import { Badge, Bar, Icon, ProblemBox } from '../components/controls.js';
 import { useFew } from '../components/lists.js';
-import { Card, Denied, Empty, Page } from '../components/page.js';
+import { Card, Denied, Page } from '../components/page.js';
 import { rollBackImage, RolloutCard } from '../components/rollouts.js';
 import { Tiles } from '../components/tiles.js';
 import { LiveTopology } from '../components/map/map_live.js';
@@ -30,20 +30,17 @@ import { Notices, ProblemList, Verdict } from '../components/verdict.js';
 
 // ---- cards ------------------------------------------------------------------
 
-/** Replaces the topology while the node is alone. @param {{ hasImages: boolean, hasFiles: boolean }} props */
+/** Stands beside the map while the node is alone. @param {{ hasImages: boolean, hasFiles: boolean }} props */
 const FirstSteps = ({ hasImages, hasFiles }) => html`
   <${Card} title="Get started">
     <ol class="steps">${[
-      { icon: 'nodes', title: 'Connect nodes', action: 'Set up the cluster', href: hrefOf('nodes', 'add'),
-        text: 'The nodes of a cluster share images, files and keys.' },
-      { icon: 'images', title: 'Publish an image', action: 'Go to Images', href: hrefOf('images'),
+      { icon: 'images', title: 'Publish an image', href: hrefOf('images'),
         text: 'Upload a VM disk or import it from a URL, and boot it on any node.', isDone: hasImages },
-      { icon: 'folder', title: 'Add a file', action: 'Go to Files', href: hrefOf('files'),
+      { icon: 'folder', title: 'Add a file', href: hrefOf('files'),
         text: 'Drop files or folders on this page, then share them or send them to a node.', isDone: hasFiles },
-    ].map(({ icon, title, text, action, href, isDone }) => html`
-      <li><${Icon} name=${icon} /><div><h3>${title}</h3><p class="muted">${text}</p></div>
-        ${isDone ? html`<${Badge} tone="good">Done</${Badge}>`
-          : html`<${Button} href=${href}>${action}</${Button}>`}</li>`)}
+    ].map(({ icon, title, text, href, isDone }) => html`
+      <li><${Icon} name=${icon} />
+        <div><h3><a href=${href}>${title}</a> ${isDone && html`<${Badge} tone="good">Done</${Badge}>`}</h3><p class="muted">${text}</p></div></li>`)}
     </ol>
   </${Card}>`;
 
@@ -60,14 +57,13 @@ function Happened({ files, images, configs, halted }) {
     events: [...eventLog.value, ...earlier], halted,
   }, mostHappenings);
   return html`
-    <${Card} title="Recent events" actions=${html`<a href=${hrefOf('events')}>All events</a>`}>
+    <${Card} title="Recent events" className="events-card" actions=${html`<a href=${hrefOf('events')}>All events</a>`}>
       ${list.length ? html`
         <ol class="happened">${list.map((it) => html`
           <li key=${it.key} class=${it.tone}>
             <span class="happened-text"><a href=${it.href}>${it.who}</a> ${it.text}</span>
             <span class="muted">${it.at ? ago(new Date(it.at).toISOString(), now.value) : 'earlier'}</span></li>`)}</ol>`
-        : html`<${Empty} icon="logs" title="No events yet.">
-          Transfers, new files and node connections appear here.</${Empty}>`}
+        : html`<p class="muted">No events yet. Transfers, new files and node connections appear here.</p>`}
     </${Card}>`;
 }
 
@@ -93,13 +89,14 @@ const readImages = async () => (whyNot('images:read') ? [] : callAll(routes.imag
 
 const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
 
-/** Rollouts that only wait for offline targets come last. @param {Rest.Configuration[]} configs */
-async function readUnderWay(configs) {
-  const rules = (await readRules()).filter(isUnderWay).sort((a, b) => Number(a.state === 'waiting') - Number(b.state === 'waiting'));
-  return (await withTargets([...configs, ...rules])).filter(isUnderWay);
-}
+/** The map shows the first rollout. Those that only wait for offline targets come last. @type {(it: Rest.Rollout) => number} */
+const rankOf = ({ state }) => (state === 'running' ? 0 : state === 'waiting' ? 2 : 1);
 
-const mostBeside = 4; // the topology of more nodes needs the full width
+/** @type {(rollouts: Rest.Rollout[]) => Rest.Rollout[]} */
+const ranked = (rollouts) => rollouts.filter(isUnderWay).sort((a, b) => rankOf(a) - rankOf(b));
+
+/** @param {Rest.Configuration[]} configs */
+const readUnderWay = async (configs) => ranked(await withTargets([...configs, ...ranked(await readRules())]));
 
 export function Overview() {
   for (const watch of [watchNode, watchStorage, watchMachines, watchPeers])
@@ -120,24 +117,26 @@ export function Overview() {
       about=${html`<${Verdict} />`}>
       ${!node.value && nodeProblem.value && html`
         <${ProblemBox} problem=${nodeProblem.value} doing="Loading the node" onRetry=${loadNode} />`}
-      ${few.map((it) => html`
-        <${RolloutCard} key=${rolloutName(it)} of=${it} onRollBack=${it.channel ? rollBackImage : rollBackConfig} />`)}
-      ${toggle}
-      <${UploadList} />
-      <${ProblemList} shownHalts=${halts.map(rolloutName)} />
-      <${Tiles} images=${images} total=${files?.total} />
-      <div class=${`overview-row ${(expected.value?.length ?? 0) > mostBeside ? 'large' : ''}`}>
-        ${isAlone ? html`<${FirstSteps} hasImages=${images?.length} hasFiles=${files?.items.length} />`
-          : html`<${Card} title="Topology" actions=${html`<a href=${hrefOf('nodes')}>All nodes</a>`}>
-            ${expected.value && html`<${LiveTopology} rollout=${underWay[0]} />`}</${Card}>`}
+      <div class="first-screen">
+        <div class="side">
+          <${UploadList} />
+          <${ProblemList} shownHalts=${halts.map(rolloutName)} />
+          ${few.map((it) => html`
+            <${RolloutCard} key=${rolloutName(it)} of=${it} onRollBack=${it.channel ? rollBackImage : rollBackConfig} isBrief />`)}
+          ${toggle}
+          ${isAlone && !few.length && html`<${FirstSteps} hasImages=${Boolean(images?.length)} hasFiles=${Boolean(files?.items.length)} />`}
+        </div>
+        <${Card} title="Topology" className="topology-card" actions=${html`<a href=${hrefOf('nodes')}>All nodes</a>`}>
+          ${expected.value && html`<${LiveTopology} rollout=${underWay[0]} isBrief />`}</${Card}>
+        <${Tiles} images=${images} total=${files?.total} />
         <${Happened} files=${files?.items ?? []} images=${images ?? []} configs=${configs ?? []} halted=${halts} />
-        <${Card} title="Active transfers" className="transfers-card"
-          actions=${html`<${PauseAll} /><a href=${hrefOf('transfers')}>All transfers</a>`}>
-          <${Replications} images=${images ?? []} />
-          ${whyNot('blobs:read') ? html`<${Denied} what="transfers" why=${whyNot('blobs:read')} />`
-            : html`<${TransferList} /><${TransferForm} isBare />`}
-        </${Card}>
       </div>
+      <${Card} title="Active transfers" className="transfers-card"
+        actions=${html`<${PauseAll} /><a href=${hrefOf('transfers')}>All transfers</a>`}>
+        <${Replications} images=${images ?? []} />
+        ${whyNot('blobs:read') ? html`<${Denied} what="transfers" why=${whyNot('blobs:read')} />`
+          : html`<${TransferList} /><${TransferForm} isBare />`}
+      </${Card}>
       <${Notices} />
     </${Page}>`;
 }

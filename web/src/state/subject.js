@@ -1,7 +1,7 @@
 // The image version or configuration whose state the Nodes page shows. The address names it, after
 // the optional tab or selected node:
 //
-//     #/nodes/image/debian/13  #/nodes/links/configuration/nginx  #/nodes/ID/image/debian/13
+//     #/nodes/image/debian/13  #/nodes/links/configuration/nginx  #/nodes/ID/image/debian/13  #/nodes/disks
 import { computed, effect, signal } from '@preact/signals';
 import { asProblem, call, callAll } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -18,15 +18,24 @@ import { graph, isFrozen } from './topology.js';
 /** @import { Problem } from '../api/client.js' */
 /** @import { Status } from '../lib/node_status.js' */
 
+/** The end of an address that selects the disk usage, even during a rollout. */
+export const disks = 'disks';
+
 /** The end of the address, such as "image/debian/13"; '' without a subject. No name contains "/". */
-export const subject = computed(() => (route.value.page.name === 'nodes' &&
-  /^(?:\w+\/)??(image\/[^/]+\/[^/]+|configuration\/[^/]+)$/.exec(route.value.parts.join('/'))?.[1]) || '');
+const named = computed(() => (route.value.page.name === 'nodes' &&
+  /^(?:\w+\/)??(image\/[^/]+\/[^/]+|configuration\/[^/]+|disks)$/.exec(route.value.parts.join('/'))?.[1]) || '');
+
+/** The subject of an address that names none: a running rollout, or ''. */
+export const defaultSubject = signal('');
+
+/** '' for the disk usage. */
+export const subject = computed(() => (named.value === disks || route.value.page.name !== 'nodes' ? '' : named.value || defaultSubject.value));
 
 /** "debian:13" or "nginx". @param {string} path */
 export const titleOf = (path) => path.split('/').slice(1).join(':');
 
 /** The address of a tab or node that keeps the subject. @type {(part?: string, path?: string) => string} */
-export const nodesHref = (part, path = subject.value) => hrefOf('nodes', part, ...path.split('/'));
+export const nodesHref = (part, path = named.value) => hrefOf('nodes', part, ...path.split('/'));
 
 /** @param {{ id: string }} node */
 export const selectNode = ({ id }) => { location.hash = nodesHref(id); };

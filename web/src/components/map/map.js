@@ -12,6 +12,7 @@ import { rowOf, rows } from '../../state/node_rows.js';
 import { idOn, units } from '../../state/page.js';
 import { flows, flowSource, isFrozen, links, matches, nodes, setMapVisible } from '../../state/topology.js';
 import { Button } from '../controls.js';
+import { LoneNode } from './map_lone.js';
 import { Flows, Legend } from './map_notes.js';
 import { MapPicture } from './map_picture.js';
 /** @import { Status } from '../../lib/node_status.js' */
@@ -32,21 +33,32 @@ const useStable = (value) => useMemo(() => value, [useMemo(() => JSON.stringify(
 
 const leastZoom = 0.8;
 
-/** Follows the width of an element. Beside the details of a node, the picture shrinks a little instead of changing its layout. */
-function useWidth() {
+/**
+ * Follows the width and the `max-height` of an element. Beside the details of a node, the picture shrinks a little
+ * instead of changing its layout.
+ */
+function useSpace() {
   const ref = useRef(/** @type {HTMLElement | null} */ (null));
   const [width, setWidth] = useState(0);
+  const [mostHeight, setMostHeight] = useState(Infinity);
   useLayoutEffect(() => {
     const element = /** @type {HTMLElement} */ (ref.current);
-    const update = () => setWidth((old) =>
-      (idOn('nodes') && element.clientWidth < old && element.clientWidth > leastZoom * old ? old : element.clientWidth));
+    const update = () => {
+      setWidth((old) =>
+        (idOn('nodes') && element.clientWidth < old && element.clientWidth > leastZoom * old ? old : element.clientWidth));
+      setMostHeight(parseInt(getComputedStyle(element).maxHeight, 10) || Infinity);
+    };
     // The height follows the width, and must not change inside the observer's callback.
     const observer = new ResizeObserver(() => requestAnimationFrame(update));
     observer.observe(element);
+    addEventListener('resize', update);
     update();
-    return () => observer.disconnect();
+    return () => {
+      observer.disconnect();
+      removeEventListener('resize', update);
+    };
   }, []);
-  return { ref, width };
+  return { ref, width, mostHeight };
 }
 
 /** Requests the flows while the element of the returned reference is in the window. */
@@ -69,11 +81,12 @@ function useFlows() {
  * @property {(id: string, isOffline: boolean) => Status} [statusOf] without it, the nodes show their disks
  * @property {string} [quantity] names what `statusOf` describes
  * @property {Rest.Rollout} [rollout]
+ * @property {boolean} [isBrief] omits the list of flows
  */
 
 /** @param {MapProps} props */
-export function TopologyMap({ search, statusOf, quantity, rollout }) {
-  const { ref, width } = useWidth();
+export function TopologyMap({ search, statusOf, quantity, rollout, isBrief }) {
+  const { ref, width, mostHeight } = useSpace();
   const [site, setSite] = useState(/** @type {string | null} */ (null));
   const all = nodes.value;
   const inBits = units.value === 'bits';
@@ -81,7 +94,7 @@ export function TopologyMap({ search, statusOf, quantity, rollout }) {
     all.map((it) => mapNode(it, rowOf(it.id), statusOf?.(it.id, isOffline(it)), now.peek())), [all, rows.value, statusOf]));
   const byId = useMemo(() => new Map(list.map((it) => [it.id, it])), [list]);
   const identities = useStable(useMemo(() => list.map((it) => ({ id: it.id, name: it.name, site: it.site, role: it.role })), [list]));
-  const layout = useMemo(() => layOut(identities, width, site), [identities, width, site]);
+  const layout = useMemo(() => layOut(identities, width, site, mostHeight), [identities, width, site, mostHeight]);
   const lines = useStable(useMemo(() => mapLinks(links.value, byId), [all, byId]));
   const traffic = useStable(flows.value);
   const input = useMemo(() => ({ layout, nodes: byId, links: lines, flows: traffic, inBits, measure }), [layout, byId, lines, traffic, inBits]);
@@ -90,7 +103,7 @@ export function TopologyMap({ search, statusOf, quantity, rollout }) {
   const sentence = useMemo(() => trafficText(traffic, byId, { inBits, source, rollout }), [traffic, byId, inBits, source, rollout]);
   const notes = useMemo(() => strokes && html`
     <div class="map-notes">
-      <${Flows} input=${input} />
+      ${!isBrief && html`<${Flows} input=${input} />`}
       <${Legend} input=${input} strokes=${strokes} quantity=${statusOf ? quantity : ''} />
     </div>`, [input, strokes, quantity]);
   return html`
@@ -104,6 +117,6 @@ export function TopologyMap({ search, statusOf, quantity, rollout }) {
             onSite=${(/** @type {string} */ name) => setSite(name === site ? null : name)} />`}
         ${layout.openSite != null && html`<${Button} kind="small" onClick=${() => setSite(null)}>All sites</${Button}>`}
       </figure>
-      ${notes}
+      ${all.length === 1 ? html`<${LoneNode} />` : notes}
     </div>`;
 }

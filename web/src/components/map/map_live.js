@@ -11,7 +11,8 @@ import { whyNot } from '../../state/login.js';
 import { isOlderNode, node } from '../../state/node.js';
 import { drainPoll } from '../../state/node_rows.js';
 import { hrefOf, route } from '../../state/page.js';
-import { loadSubject, nodesHref, shown, subject, titleOf, watchSubject } from '../../state/subject.js';
+import { readRules } from '../../state/rollouts.js';
+import { defaultSubject, disks, loadSubject, nodesHref, shown, subject, titleOf, watchSubject } from '../../state/subject.js';
 import { isFrozen, loadTopology, nodes, setFrozen, topologyProblem, watchTopology } from '../../state/topology.js';
 import { Button, withText } from '../controls.js';
 import { Pending } from '../page.js';
@@ -20,30 +21,41 @@ import { TopologyMap } from './map.js';
 
 const mostVersions = 5; // of one image, beside those with a channel or a running rollout
 
-/** The subjects that the user may read. */
+/** The subjects that the user may read, and that of a running rollout. */
 async function readSubjects() {
-  const [images, configs] = await Promise.all([whyNot('images:read') ? [] : callAll(routes.images),
-    !node.value || isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations)]);
-  return [...images.filter((im, i) => im.channels.length || im.replicas?.fetching || im.replicas?.refused ||
-    images[i + mostVersions]?.name !== im.name)
-    .flatMap((im) => [im.version, ...im.channels].map((word) => `image/${im.name}/${word}`)), ...configs.map((it) => `configuration/${it.name}`)];
+  const [images, configs, rules] = await Promise.all([whyNot('images:read') ? [] : callAll(routes.images),
+    !node.value || isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations), readRules()]);
+  const rule = rules.find((it) => it.state === 'running');
+  const config = configs.find((it) => it.release?.state === 'running');
+  return {
+    paths: [...images.filter((im, i) => im.channels.length || im.replicas?.fetching || im.replicas?.refused ||
+      images[i + mostVersions]?.name !== im.name)
+      .flatMap((im) => [im.version, ...im.channels].map((word) => `image/${im.name}/${word}`)), ...configs.map((it) => `configuration/${it.name}`)],
+    running: rule ? `image/${rule.name}/${rule.channel}` : config && `configuration/${config.name}`,
+  };
 }
 
 /** Selects the image version or configuration that the map shows, and sums up its state. */
 export function MapTools() {
   useEffect(watchSubject, []);
-  const { data } = useLoad(readSubjects, { on: ['image', 'config'], everyMs: 60_000, keys: [!node.value] });
+  const { data } = useLoad(readSubjects, { on: ['image', 'config', 'rollout'], everyMs: 60_000, keys: [!node.value] });
+  // A rollout stays selected after its end, so that the map shows the result.
+  useEffect(() => {
+    const isKept = data?.paths.includes(defaultSubject.value);
+    defaultSubject.value = data?.running ?? (isKept ? defaultSubject.value : '');
+  }, [data]);
+  useEffect(() => () => { defaultSubject.value = ''; }, []);
   const path = subject.value;
-  const paths = [...new Set([...data ?? [], path])];
+  const paths = [...new Set([...data?.paths ?? [], path])];
   const { summary, rollouts, problem } = shown.value;
   const [kind, ...names] = path.split('/');
   const { part } = route.value;
   return html`
     <div class="nodes-tools">
       <label for="map-subject">Show</label>
-      <select id="map-subject" class="narrow" value=${path}
-        onChange=${withText((text) => { location.hash = nodesHref(part === kind ? '' : part, text); })}>
-        <option value="">Disk usage</option>
+      <select id="map-subject" class="narrow" value=${path || disks}
+        onChange=${withText((text) => { location.hash = nodesHref([kind, disks].includes(part) ? '' : part, text); })}>
+        <option value=${disks}>Disk usage</option>
         ${[['Images', 'image'], ['Configurations', 'configuration']].map(([label, start]) => html`
           <optgroup label=${label}>${paths.map((it) => it.startsWith(start) && html`
             <option value=${it}>${visible(titleOf(it))}</option>`)}</optgroup>`)}
@@ -56,10 +68,10 @@ export function MapTools() {
 }
 
 /**
- * The nodes show their progress in `rollout`, or else the subject of the address. The caller supplies the surrounding card.
- * @param {{ search?: string, rollout?: Rest.Rollout }} props
+ * The nodes show their progress in `rollout`, or else the subject of the Nodes page. The caller supplies the surrounding card.
+ * @param {{ search?: string, rollout?: Rest.Rollout, isBrief?: boolean }} props
  */
-export function LiveTopology({ search, rollout }) {
+export function LiveTopology({ search, rollout, isBrief }) {
   useEffect(watchTopology, []);
   useEffect(drainPoll.watch, []);
   const problem = topologyProblem.value;
@@ -69,5 +81,6 @@ export function LiveTopology({ search, rollout }) {
   return html`
     ${problem && html`<${Pending} of=${{ problem, reload: loadTopology }} what="the topology" />`}
     ${(!problem || nodes.value.length > 0) && html`
-      <div class="map-frame"><${TopologyMap} search=${search} statusOf=${statusOf} quantity=${visible(quantity)} rollout=${release} /></div>`}`;
+      <div class=${`map-frame ${isBrief ? 'brief' : ''}`}>
+        <${TopologyMap} search=${search} statusOf=${statusOf} quantity=${visible(quantity)} rollout=${release} isBrief=${isBrief} /></div>`}`;
 }

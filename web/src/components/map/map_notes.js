@@ -66,21 +66,19 @@ export function Legend({ input, strokes: { lines, arrows, isThinned }, quantity 
   const [members, consumers] = ['member', 'consumer'].map((role) => all.filter((it) => it.role === role));
   const isBar = hasBars(all);
   return html`
-    <div class="legend">
-      <ul aria-label="Legend">
-        ${members.length > 0 && entry(nodeSign({ role: 'member' }, hasBars(members)), 'full member')}
-        ${consumers.length > 0 && entry(nodeSign({}, hasBars(consumers)), 'consumer')}
-        ${!quantity ? entry(nodeSign({ done: 35 }, isBar), 'storage in use') : /** @type {const} */ (['arriving', 'waiting', 'complete', 'used']).map((kind) => {
-          const same = all.filter((it) => it.kind === kind);
-          return same.length > 0 && entry(nodeSign({ kind, done: kind === 'arriving' ? 60 : same[0].done }, isBar),
-            `${same[0].word} on ${count(same.length, 'node')}`);
-        })}
-        ${arrows.some((it) => !it.isSum) && entry(arrowSign('', 3), isThinned ? 'data from a node’s main sources' : 'data; wider is faster')}
-        ${arrows.some((it) => it.isSum) && entry(arrowSign('sum', 2), 'all data from site to site')}
-        ${['direct', 'relayed', 'poor', 'lost'].map((kind) => lines.some((it) => it.kind === kind) &&
-          entry(html`<path class=${`map-link ${kind}`} d="M1 9H26" />`, linkText(input, kind, lines.filter((it) => it.kind === kind).length)))}
-      </ul>
-      ${quantity && html`<p>The ${isBar ? 'bars' : 'rings'} show ${quantity}.</p>`}
-      ${layout.isSummed && html`<p>Select a site or a node for its details.</p>`}
-    </div>`;
+    <ul class="legend" aria-label="Legend">
+      ${members.length > 0 && entry(nodeSign({ role: 'member' }, hasBars(members)), 'full member')}
+      ${consumers.length > 0 && entry(nodeSign({}, hasBars(consumers)), 'consumer')}
+      ${!quantity ? entry(nodeSign({ done: 35 }, isBar), 'storage in use') : /** @type {const} */ (['arriving', 'waiting', 'complete', 'used']).map((kind) => {
+        const same = all.filter((it) => it.kind === kind);
+        return same.length > 0 && entry(nodeSign({ kind, done: kind === 'arriving' ? 60 : same[0].done }, isBar),
+          `${same[0].word} on ${count(same.length, 'node')}`);
+      })}
+      ${arrows.some((it) => !it.isSum) && entry(arrowSign('', 3), isThinned ? 'data from a node’s main sources' : 'data; wider is faster')}
+      ${arrows.some((it) => it.isSum) && entry(arrowSign('sum', 2), 'all data from site to site')}
+      ${['direct', 'relayed', 'poor', 'lost'].map((kind) => lines.some((it) => it.kind === kind) &&
+        entry(html`<path class=${`map-link ${kind}`} d="M1 9H26" />`, linkText(input, kind, lines.filter((it) => it.kind === kind).length)))}
+      ${quantity && html`<li>The ${isBar ? 'bars' : 'rings'} show ${quantity}.</li>`}
+      ${layout.isSummed && html`<li>Select a site or a node for its details.</li>`}
+    </ul>`;
 }

@@ -5,7 +5,7 @@ import { html } from 'htm/preact';
 import { siteName } from '../../lib/graph.js';
 import { labeller, onCurve } from '../../lib/map/labels.js';
 import { arrowAt, captionsOf, hasRadialName, nodeStrokes, placeOf } from '../../lib/map/scene.js';
-import { nodesHref, subject } from '../../state/subject.js';
+import { nodesHref } from '../../state/subject.js';
 import { arrowMarks, captionMark, keyOf, lineMarks, motionMarks, nodeMark, radialName, sectorMark } from './map_marks.js';
 /** @import { Layout } from '../../lib/map/layout.js' */
 /** @import { MapNode } from '../../lib/map/model.js' */
@@ -121,7 +121,7 @@ export function MapPicture({ input, strokes, selected, found, onSite }) {
   const arrow = !focus && !found && strokes.arrows.find((it) => keyOf(it) === pointed);
   // Preact skips the elements that it has already rendered.
   const lower = useMemo(() => strokeLayers(input.layout, strokes), [strokes]);
-  const marks = useMemo(() => nodeLayer(input), [input.nodes, input.layout, subject.value]);
+  const marks = useMemo(() => nodeLayer(input), [input.nodes, input.layout, nodesHref()]);
   const labels = useMemo(() => labelLayer(input, strokes), [input, strokes]);
   const { width, height, isLarge, canOpen } = input.layout;
   return html`

@@ -81,7 +81,7 @@ function shareText(flows, consumers, rollout) {
 /** @type {(flows: Flow[], nodes: Map<string, Identity>, options: { inBits: boolean, source: FlowSource, rollout?: Rest.Rollout }) => string} */
 export function trafficText(flows, nodes, { inBits, source, rollout }) {
   const consumers = new Set([...nodes.values()].filter((it) => it.role === 'consumer').map((it) => it.id));
-  if (nodes.size < 2) return 'This is the only node.';
+  if (nodes.size < 2) return '';
   if (source === 'none') return 'Measuring the traffic…';
   if (source === 'links' && consumers.size > 1) return 'This node’s version does not report the traffic between consumers.';
   return (flows.length ? ratesText(flows, nodes, inBits) : 'No data is moving.') + shareText(flows, consumers, rollout);

@@ -36,13 +36,13 @@ function bySite(nodes) {
   return [...sites].map(([name, rings]) => ({ name, rings }));
 }
 
-/** The margins hold the names. @type {(count: number, width: number, isOpen: boolean) => { height: number, ring: ReturnType<typeof ellipse> }} */
-function frameOf(count, width, isOpen) {
+/** The margins hold the names. @type {(count: number, width: number, isOpen: boolean, mostHeight: number) => { height: number, ring: ReturnType<typeof ellipse> }} */
+function frameOf(count, width, isOpen, mostHeight) {
   const isNarrow = width < narrow;
   const [marginX, marginY] = isNarrow ? [count > mostSmall ? 24 : 44, 78] : [112, isOpen ? 96 : count < 5 ? 78 : 66];
   const mostY = count < 3 ? 40 : count < 5 ? 150 : count < 9 ? 225 : 262;
   const rx = clamp(width / 2 - marginX, 40, Math.max(170, 1.3 * mostY));
-  const ry = Math.min(mostY, (isNarrow ? 1.5 : 1.15) * rx);
+  const ry = Math.min(mostY, (isNarrow ? 1.5 : 1.15) * rx, mostHeight / 2 - marginY);
   return { height: 2 * (ry + marginY), ring: ellipse({ x: width / 2, y: ry + marginY }, rx, ry) };
 }
 
@@ -63,15 +63,16 @@ function divide(weights) {
  * @param {Identity[]} nodes
  * @param {number} width
  * @param {string | null} [wanted] the site to open, which gets most of the ring
+ * @param {number} [mostHeight] flattens the ring
  */
-export function layOut(nodes, width, wanted = null) {
+export function layOut(nodes, width, wanted = null, mostHeight = Infinity) {
   const sites = bySite(nodes);
   const isLarge = nodes.length > mostSmall;
   const hasSectors = sites.length > 1;
   const canOpen = isLarge && hasSectors;
   const openIndex = canOpen ? sites.findIndex((it) => it.name === wanted) : -1;
   const isSummed = canOpen && openIndex < 0;
-  const { height, ring } = frameOf(nodes.length + Number(hasSectors && nodes.length === 2), width, openIndex >= 0);
+  const { height, ring } = frameOf(nodes.length + Number(hasSectors && nodes.length === 2), width, openIndex >= 0, mostHeight);
   const inside = sum(sites.map((it) => it.rings[1].length));
   const scales = [1, inside > 6 || openIndex >= 0 || (isSummed && width < narrow) ? 0.6 : isSummed ? 0.51 : inside > 1 || hasSectors ? 0.42 : Number(nodes.length === 2)];
 
