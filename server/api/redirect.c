@@ -1,5 +1,6 @@
 #include "server/api/redirect.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +17,8 @@ struct begun_download {
     struct list node; /* in daemon->downloads, oldest first */
     struct hash id;
     uint64_t begun_ms;
+    bool
+        is_outdated; /* the client's latest HEAD was redirected to another target */
     char target[REDIRECT_TARGET_SIZE];
 };
 
@@ -66,13 +69,22 @@ static struct begun_download *find_download(const struct redirect_job *r,
     return found;
 }
 
+static bool continues_download(const struct redirect_job *r,
+                               const struct begun_download *d)
+{
+    return r->role == REDIRECT_RESUMES ||
+           (r->role == REDIRECT_READS_PART && !d->is_outdated);
+}
+
 static enum err follow_download(struct redirect_job *r)
 {
     struct daemon *daemon = r->job.daemon;
     size_t len;
     struct begun_download *d = find_download(r, &len);
 
-    if (r->role == REDIRECT_CONTINUES && d != NULL)
+    if (d != NULL && r->role == REDIRECT_INSPECTS)
+        d->is_outdated = strcmp(d->target, r->target) != 0;
+    if (d != NULL && continues_download(r, d))
         memcpy(r->target, d->target, sizeof r->target);
     if (r->role != REDIRECT_BEGINS)
         return ERR_OK;
@@ -105,13 +117,21 @@ void redirect_finish(struct redirect_job *r, const char *fmt, ...)
 
 /* ---- http ---------------------------------------------------------------*/
 
-static bool skips_first_byte(const struct call *c)
+static enum redirect_role role_of(const struct call *c)
 {
+    const char *range = call_header(c, "Range");
     struct byte_ranges r;
 
-    return byte_ranges_parse(call_header(c, "Range"), INT64_MAX, &r) ==
-               BYTE_RANGES_SOME &&
-           r.at[0].begin > 0;
+    if (c->is_head)
+        return REDIRECT_INSPECTS;
+    if (call_header(c, "If-Range") != NULL)
+        return REDIRECT_VALIDATES;
+    if (byte_ranges_parse(range, INT64_MAX, &r) != BYTE_RANGES_SOME ||
+        r.at[0].begin == 0)
+        return REDIRECT_BEGINS;
+    /* The parsed form does not distinguish "N-" from the suffix "-N". */
+    return isdigit((unsigned char)strrchr(range, '-')[1]) ? REDIRECT_READS_PART
+                                                          : REDIRECT_RESUMES;
 }
 
 static void identify_download(const struct call *c, struct hash *out)
@@ -130,10 +150,9 @@ void *redirect_job_new(struct call *c, size_t size, job_fn *run)
 {
     struct redirect_job *r = call_job(c, size, run, NULL);
 
-    /* With If-Range, the target itself detects that the content is another. */
-    if (r == NULL || c->is_head || call_header(c, "If-Range") != NULL)
-        return r;
-    r->role = skips_first_byte(c) ? REDIRECT_CONTINUES : REDIRECT_BEGINS;
+    if (r == NULL)
+        return NULL;
+    r->role = role_of(c);
     identify_download(c, &r->download);
     return r;
 }

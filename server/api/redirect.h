@@ -5,6 +5,10 @@
  * node therefore remembers the target of each client's latest download from the first byte, and
  * sends that client's requests for later bytes to the same target.
  *
+ * qemu-img and rclone begin a new download with HEAD, and then request ranges with an end, in any
+ * order. After a HEAD that saw another target, such ranges therefore get the current one. The
+ * remembered download stays for open ranges, because `curl -I` can precede `curl -C -`.
+ *
  * Thread: as each function says. */
 #pragma once
 
@@ -19,11 +23,19 @@
 #define REDIRECT_DOWNLOADS_MAX 1024
 #define REDIRECT_TARGET_SIZE 320
 
+enum redirect_role {
+    REDIRECT_VALIDATES,  /* with If-Range, the target detects other content */
+    REDIRECT_INSPECTS,   /* HEAD */
+    REDIRECT_BEGINS,     /* requests the first byte */
+    REDIRECT_READS_PART, /* a later range with an end, or a suffix */
+    REDIRECT_RESUMES     /* a later range without an end */
+};
+
 /* Begins the struct of a handler's job. */
 struct redirect_job {
     struct http_job job;
     struct hash download; /* identifies the client and the requested path */
-    enum { REDIRECT_READS, REDIRECT_BEGINS, REDIRECT_CONTINUES } role;
+    enum redirect_role role;
     /* ---- */
     /* Below /api/v1/, encoded, and possibly with a query: "blobs/HASH". */
     char target[REDIRECT_TARGET_SIZE];
