@@ -598,8 +598,8 @@ static void begin(struct call *c, const char *method, const char *version)
  *
  * libmicrohttpd can respond after the headers or after the body, but not in between. If
  * it closes a connection with unread bytes, the kernel's reset can overtake the
- * response. A refusal during an upload is therefore written directly to the socket. The
- * rest of the body is then discarded until the client closes or a limit is reached. */
+ * response. A refusal during an upload is therefore written directly to the connection.
+ * The rest of the body is then discarded until the client closes or a limit is reached. */
 
 static enum MHD_Result add_header(void *cls, enum MHD_ValueKind kind,
                                   const char *name, const char *value)
@@ -628,30 +628,34 @@ static enum err make_head(struct call *c, struct buf *head)
     return e;
 }
 
-/* Send the reply while the client is still sending. A TLS connection cannot be written
- * directly, so its response follows the body. */
+/* The complete response, for a connection that closes after it. */
+static enum err format_response(struct call *c, struct buf *out)
+{
+    enum err e = make_head(c, out);
+
+    return e == ERR_OK && !c->is_head ? buf_add(out, c->text, c->text_len) : e;
+}
+
+/* Send the reply while the client is still sending. The empty send buffer has space for it, so
+ * the write fails only if the client has disconnected. */
 static void linger_start(struct call *c)
 {
     int fd = call_socket(c);
-    struct buf head;
+    struct buf out;
 
     hooks_of(c)->audit(c);
     c->linger_until_ns = clock_mono_ns() + LINGER_NS;
-    if (api_is_guarded(c->api, c->listen))
-        return;
     c->is_answered_raw = true;
     if (fd < 0)
         return;
-    buf_init(&head, HEAD_MAX);
-    /* The empty send buffer has space for the response, so a write fails only if the
-     * client has disconnected. */
-    if (make_head(c, &head) == ERR_OK) {
-        (void)!send(fd, head.ptr, head.len,
-                    MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE);
-        if (!c->is_head)
-            (void)!send(fd, c->text, c->text_len, MSG_DONTWAIT | MSG_NOSIGNAL);
+    buf_init(&out, HEAD_MAX + c->text_len);
+    if (format_response(c, &out) == ERR_OK) {
+        if (api_is_guarded(c->api, c->listen))
+            http_tls_send_last(c->conn, out.ptr, out.len);
+        else
+            (void)!send(fd, out.ptr, out.len, MSG_DONTWAIT | MSG_NOSIGNAL);
     }
-    buf_clear(&head);
+    buf_clear(&out);
     shutdown(fd, SHUT_WR);
 }
 
@@ -769,8 +773,7 @@ static enum MHD_Result send_with_descriptor(struct call *c)
     struct buf out;
 
     buf_init(&out, HEAD_MAX);
-    if (make_head(c, &out) == ERR_OK &&
-        buf_add(&out, c->text, c->is_head ? 0 : c->text_len) == ERR_OK)
+    if (format_response(c, &out) == ERR_OK)
         (void)fd_pass_send(call_socket(c), out.ptr, out.len, c->descriptor);
     buf_clear(&out);
     shutdown(call_socket(c), SHUT_WR);
@@ -798,10 +801,6 @@ static enum MHD_Result send_early_reply(struct call *c)
 {
     bool has_body = c->is_chunked || c->body_len > 0;
 
-    if (c->closes && api_is_guarded(c->api, c->listen)) {
-        reply_header(c, "Connection", "close");
-        return send_reply(c);
-    }
     if (c->closes) {
         add_common_headers(c);
         linger_close(c);
@@ -854,10 +853,8 @@ static enum MHD_Result take_body(struct call *c, const char *data, size_t *len)
     if (c->is_waiting)
         resume_after_job(c);
     if (c->discards) {
-        bool continues = c->linger_until_ns == 0 || linger_continues(c, *len);
-
         *len = 0;
-        return continues ? MHD_YES : MHD_NO;
+        return MHD_YES;
     }
     if (c->response == NULL)
         left = *len - body_take(c, data, *len);

@@ -238,6 +238,16 @@ const char *http_tls_pin(const struct http_tls *t);
 #define HTTP_PIN_SIZE 44
 void http_tls_current_pin(struct http_tls *t, char out[static HTTP_PIN_SIZE]);
 
+/* The SHA-256 hash of the whole certificate in hexadecimal, as browsers show it, or "" if the
+ * certificate comes from http.tls_cert. */
+const char *http_tls_digest(const struct http_tls *t);
+
+/* [http] Send bytes and then the alert that ends the output of a TLS connection, bypassing
+ * libmicrohttpd. The function does not block: it drops what the socket cannot take. The connection
+ * can still receive. */
+void http_tls_send_last(struct MHD_Connection *conn, const uint8_t *bytes,
+                        size_t len);
+
 /* Get the expiry time (wall clock) and the error of the latest reload, or "". */
 void http_tls_state(struct http_tls *t, uint64_t *expires_ms,
                     struct errmsg *problem);

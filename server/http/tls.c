@@ -16,6 +16,7 @@
 #include "base/io.h"
 #include "base/log.h"
 #include "crypto/cert.h"
+#include "crypto/hash.h"
 #include "server/config/config.h"
 
 #define PEM_MAX (256u * 1024)
@@ -49,7 +50,7 @@ struct tls_files {
 
 struct http_tls {
     const struct config *config;
-    char pin[HTTP_PIN_SIZE];
+    char pin[HTTP_PIN_SIZE], digest[HASH_TEXT_SIZE];
     pthread_mutex_t lock; /* protects the fields below */
     struct tls_keys *keys;
     struct tls_files files;   /* the source of `keys` */
@@ -316,6 +317,18 @@ static void reload_if_changed(struct http_tls *t)
 
 /* ---- for the listeners ----------------------------------------------------*/
 
+static enum err format_digest(const gnutls_pcert_st *cert,
+                              char out[static HASH_TEXT_SIZE])
+{
+    struct hash digest;
+    size_t len = sizeof digest.b;
+
+    if (gnutls_fingerprint(GNUTLS_DIG_SHA256, &cert->cert, digest.b, &len) != 0)
+        return ERR_INTERNAL;
+    hash_format(&digest, out);
+    return ERR_OK;
+}
+
 static enum err open_identity(struct http_tls *t, const char *data_dir,
                               struct errmsg *em)
 {
@@ -328,6 +341,8 @@ static enum err open_identity(struct http_tls *t, const char *data_dir,
         e = cert_fingerprint(id.cert, t->pin);
     if (e == ERR_OK)
         e = use_identity(t, &id, em);
+    if (e == ERR_OK)
+        e = format_digest(&t->keys->certs[0], t->digest);
     clear_identity(&id);
     return e;
 }
@@ -373,6 +388,11 @@ const char *http_tls_pin(const struct http_tls *t)
     return t->pin;
 }
 
+const char *http_tls_digest(const struct http_tls *t)
+{
+    return t->digest;
+}
+
 void http_tls_current_pin(struct http_tls *t, char out[static HTTP_PIN_SIZE])
 {
     pthread_mutex_lock(&t->lock);
@@ -414,4 +434,24 @@ void *http_tls_callback(void)
     gnutls_certificate_retrieve_function2 *fn = on_hello;
 
     return (void *)(uintptr_t)fn;
+}
+
+void http_tls_send_last(struct MHD_Connection *conn, const uint8_t *bytes,
+                        size_t len)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(conn, MHD_CONNECTION_INFO_GNUTLS_SESSION);
+
+    if (info == NULL)
+        return;
+    /* Each call sends at most one record. */
+    while (len > 0) {
+        ssize_t sent = gnutls_record_send(info->tls_session, bytes, len);
+
+        if (sent <= 0)
+            return;
+        bytes += sent;
+        len -= (size_t)sent;
+    }
+    (void)gnutls_bye(info->tls_session, GNUTLS_SHUT_WR);
 }

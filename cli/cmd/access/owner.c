@@ -130,15 +130,21 @@ static void note_next_step(const struct cli *c, const json_t *remote)
     const char *url =
         json_string_value(json_array_get(json_object_get(remote, "urls"), 0));
     const char *pin = api_str(remote, "fingerprint");
+    char curl_pin[64];
 
-    if (url == NULL)
+    if (url == NULL) {
         cli_note(c, "\nThis machine has no network address yet.");
-    else
-        cli_note(c,
-                 "\nOpen the address in a browser, or run on another "
-                 "machine:\n  firn login --default %s%s%s",
-                 shell_word(url).text, *pin != '\0' ? " --fingerprint=" : "",
-                 pin);
+        return;
+    }
+    cli_note(c,
+             "\nOpen the address in a browser, or run on another "
+             "machine:\n  firn login --default %s%s%s",
+             shell_word(url).text, *pin != '\0' ? " --fingerprint=" : "", pin);
+    if (*pin != '\0' && login_pin(pin, curl_pin) == ERR_OK)
+        cli_note(
+            c,
+            "curl verifies this node with the options:\n  -k --pinnedpubkey %s",
+            curl_pin);
 }
 
 static enum err print_remote(const struct cli *c, const json_t *remote)
@@ -155,8 +161,10 @@ static enum err print_remote(const struct cli *c, const json_t *remote)
     {
         print_field("Address", json_string_value(url));
     }
-    if (is_enabled)
+    if (is_enabled) {
         print_field("Fingerprint", api_str(remote, "fingerprint"));
+        print_field("SHA-256", api_str(remote, "certificate_sha256"));
+    }
     print_field("Problem", api_str(remote, "problem"));
     if (json_object_get(remote, "cluster") != NULL) {
         print_field("Cluster", cluster_logins_have(remote, "remote")
@@ -338,8 +346,10 @@ static const struct cmd remote_subcommands[] = {
     {.name = "remote status",
      .synopsis = "",
      .summary = "show the address and the fingerprint",
-     .help = "Show whether other machines can log in, at which addresses, and\n"
-             "the fingerprint of the node's self-signed certificate.",
+     .help =
+         "Show whether other machines can log in, at which addresses, and\n"
+         "the fingerprint of the node's self-signed certificate. `firn login`\n"
+         "shows the line Fingerprint, and a browser shows the line SHA-256.",
      .options = cluster_options,
      .exec = cmd_remote_status},
     {.name = "remote disable",

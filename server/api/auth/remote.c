@@ -79,12 +79,14 @@ static void reply_remote_with(struct call *c,
         urls = push_urls(c->api, urls, &configured[i]);
     reply_json(
         c, 200,
-        json_merge(json_pack("{s:b, s:o, s:o, s:o, s:o, s:o}", "enabled",
+        json_merge(json_pack("{s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "enabled",
                              is_open || len > 0, "listen",
                              is_open ? json_address(&opened) : json_null(),
                              "configured", json_addresses(configured, len),
                              "urls", urls, "fingerprint",
                              json_text(tls != NULL ? http_tls_pin(tls) : ""),
+                             "certificate_sha256",
+                             json_text(tls != NULL ? http_tls_digest(tls) : ""),
                              "problem", json_text(problem.text)),
                    more));
     remote_etag(is_open ? &opened : NULL, etag);

@@ -8,12 +8,13 @@ import { Agent, request } from 'node:https';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { connect as connectTls } from 'node:tls';
 
 import { firn } from '../lib/cli.mjs';
 import { formCluster, startNode } from '../lib/cluster.mjs';
 import { HOST, LISTEN, noHost as skip } from '../lib/login.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
-import { until } from '../lib/wait.mjs';
+import { STEP_MS, until, within } from '../lib/wait.mjs';
 
 /** Starts a node that other machines can reach. Returns the node and a token. */
 async function open(t, scope, args = []) {
@@ -59,6 +60,29 @@ test('the HTTP threads sleep while a client delays its handshake', { skip }, asy
     return /^S MHD-/m.test(threads) && !/^[^S] MHD-/m.test(threads);
   });
   assert.equal(silent.readyState, 'open');
+});
+
+test('a refusal arrives while the client is still sending', { skip }, async (t) => {
+  const { node, token } = await open(t, 'operator', ['--store.quota=4MiB']);
+  const login = `Authorization: Bearer ${token}\r\n`;
+  const chunk = `10000\r\n${'x'.repeat(0x10000)}\r\n`;
+  for (const [headers, body, code] of [
+    [`${login}Content-Length: 100000000`, 'x', 'no_space'],
+    [`${login}Transfer-Encoding: chunked`, chunk.repeat(200), 'no_space'],
+    ['Content-Length: 100000000', 'x', 'token_required'],
+    [`${login}Content-Length: 9\r\nTransfer-Encoding: chunked`, '', 'bad_request'],
+  ]) {
+    const socket = connectTls({ host: HOST, port: 8420, rejectUnauthorized: false, allowHalfOpen: true });
+    t.after(() => socket.destroy());
+    let response = '';
+    socket.on('data', (bytes) => { response += bytes; }).write(`PUT /api/v1/blobs HTTP/1.1\r\nHost: ${HOST}\r\n${headers}\r\n\r\n${body}`);
+    await within(STEP_MS, 'the response ends', once(socket, 'end'));
+    assert.equal(JSON.parse(response.split('\r\n\r\n')[1]).code, code);
+
+    const shown = socket.getPeerCertificate().fingerprint256.replaceAll(':', '').toLowerCase();
+    assert.equal((await node.api('GET', '/remote')).certificate_sha256, shown, 'the form that browsers show');
+    socket.destroy();
+  }
 });
 
 test('a new certificate is used without a restart, and an invalid one is reported', { skip }, async (t) => {
