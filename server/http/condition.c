@@ -93,6 +93,19 @@ bool etag_list_has(const char *list, const char *etag, bool is_weak)
     return false;
 }
 
+void etag_list_strip_codings(char *list)
+{
+    static const char *const endings[] = {"-gzip\"", "-zstd\"", "-br\"",
+                                          "-deflate\""};
+
+    for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
+        size_t len = strlen(endings[i]) - 1; /* without the quote */
+
+        for (char *p = list; (p = strstr(p, endings[i])) != NULL;)
+            memmove(p, p + len, strlen(p + len) + 1);
+    }
+}
+
 /* ---- conditions -----------------------------------------------------------*/
 
 bool condition_is_set(const struct condition *k)
@@ -106,6 +119,13 @@ bool condition_holds(const struct condition *k, const char *etag)
         return k->match == NULL;
     return (k->match == NULL || etag_list_has(k->match, etag, false)) &&
            (k->none_match == NULL || !etag_list_has(k->none_match, etag, true));
+}
+
+bool condition_is_only_weak(const struct condition *k, const char *etag)
+{
+    return etag != NULL && k->match != NULL &&
+           etag_list_has(k->match, etag, true) &&
+           !etag_list_has(k->match, etag, false);
 }
 
 static bool copy_list(char **to, const char *from)
@@ -145,13 +165,22 @@ void reply_etag(struct call *c, const char *etag, enum etag_cover cover)
     c->has_complete_etag = cover == ETAG_COMPLETE;
 }
 
+static const char *describe_failure(const struct condition *k, const char *etag)
+{
+    if (etag == NULL)
+        return "it does not exist";
+    if (k->match == NULL)
+        return "it exists already";
+    if (condition_is_only_weak(k, etag))
+        return "If-Match needs the ETag without W/, which a compressing proxy "
+               "may have added";
+    return "it has changed since it was read";
+}
+
 void reply_condition_failed(struct call *c, const char *etag)
 {
     reply_problem(c, PROBLEM_PRECONDITION_FAILED, "%s",
-                  etag == NULL ? "it does not exist"
-                  : c->condition.match != NULL
-                      ? "it has changed since it was read"
-                      : "it exists already");
+                  describe_failure(&c->condition, etag));
     if (etag != NULL)
         reply_header(c, "ETag", etag);
 }
@@ -222,14 +251,22 @@ static bool check_write(struct call *c)
 
 bool condition_read(struct call *c)
 {
-    struct header_search s = {.out = &c->condition};
+    struct condition *k = &c->condition;
+    struct header_search s = {.out = k};
 
     MHD_get_connection_values(c->conn, MHD_HEADER_KIND, on_header, &s);
     if (s.has_failed) {
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
         return false;
     }
-    return !route_is_write(c->route) || check_write(c);
+    /* The condition of a read stays exact: it can protect a range of the compressed bytes. */
+    if (!route_is_write(c->route))
+        return true;
+    if (!check_write(c))
+        return false;
+    if (condition_is_set(k))
+        etag_list_strip_codings(k->match != NULL ? k->match : k->none_match);
+    return true;
 }
 
 static void end_read(struct call *c)

@@ -33,6 +33,10 @@ bool etag_list_is_valid(const char *list);
  * search ends at the first malformed element. */
 bool etag_list_has(const char *list, const char *etag, bool is_weak);
 
+/* A proxy that compresses a response may extend its ETag, as in "7-gzip". Remove such endings
+ * from `list`, in place. No ETag of this node has one. */
+void etag_list_strip_codings(char *list);
+
 /* ---- conditions -----------------------------------------------------------*/
 
 /* The values of the two headers; NULL if absent. A write has at most one of them. */
@@ -43,6 +47,8 @@ struct condition {
 bool condition_is_set(const struct condition *k);
 /* `etag` is the resource's current ETag, or NULL if the resource does not exist. */
 bool condition_holds(const struct condition *k, const char *etag);
+/* Does If-Match fail only because it has `etag` with the prefix W/? */
+bool condition_is_only_weak(const struct condition *k, const char *etag);
 /* ERR_NOMEM; `to` must be cleared in any case. */
 ERR_RESULT enum err condition_copy(struct condition *to,
                                    const struct condition *from);

@@ -1,6 +1,7 @@
 /* links: firn_server_api */
 /* The values of If-Match and If-None-Match: a strong match is also a weak match, and an
- * ETag that is appended to a valid list is found. */
+ * ETag that is appended to a valid list is found. A list stays valid without the endings
+ * that proxies add. */
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -14,6 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     char *list = strndup((const char *)data, len), *longer;
+    bool is_valid;
 
     if (list == NULL)
         return 0;
@@ -26,6 +28,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
             abort();
         free(longer);
     }
+    is_valid = etag_list_is_valid(list);
+    etag_list_strip_codings(list);
+    if (is_valid && !etag_list_is_valid(list))
+        abort();
     free(list);
     return 0;
 }

@@ -351,6 +351,11 @@ static void reply_write(struct call *c)
         put_revision(c, revision);
         break;
     case ERR_CONFLICT:
+        if (condition_is_only_weak(&c->condition,
+                                   revision_etag(revision, etag))) {
+            reply_condition_failed(c, etag);
+            break;
+        }
         reply_problem(c, PROBLEM_PRECONDITION_FAILED,
                       revision == 0 ? "the key does not exist"
                                     : "the key has revision %" PRIu64,

@@ -58,6 +58,9 @@ async function checkResource(node, method, path, bodies) {
   }
   await expect(412, get(node, path, match(STALE)), path);
   assert.equal((await expect(200, get(node, path, match(etag)), path)).etag, etag, path);
+  const compressed = etag.replace(/"$/, '-gzip"');
+  await expect(412, get(node, path, match(compressed)), path);
+  await expect(412, send(node, method, path, bodies[0], noneMatch(compressed)), path);
   const won = await race(`${STALE}, "a,b", ${etag}`, bodies.map((body) => [node, method, path, body]));
   assert.notEqual(won.etag, etag, path);
   await expect(412, send(node, method, path, bodies[0], noneMatch('*')), path);
@@ -68,7 +71,8 @@ async function checkResource(node, method, path, bodies) {
 async function checkDeletion(node, path) {
   const { etag } = await get(node, path);
   assert.equal((await expect(412, send(node, 'DELETE', path, undefined, match(STALE)), path)).etag, etag);
-  const { status } = await send(node, 'DELETE', path, undefined, match(etag));
+  assert.match((await expect(412, send(node, 'DELETE', path, undefined, match(`W/${etag}`)), path)).json.detail, /without W\//);
+  const { status } = await send(node, 'DELETE', path, undefined, match(etag.replace(/"$/, '-zstd"')));
   assert.ok(status < 300, `${path}: ${status}`);
 }
 
