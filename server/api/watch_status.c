@@ -70,7 +70,7 @@ static bool is_watch(const struct call *c)
     if (strcmp(c->route->query, "*") == 0)
         return false;
     return uri_param(&c->uri, "wait") != NULL ||
-           (type != NULL && strcmp(type, "text/event-stream") == 0);
+           (type != NULL && strcmp(type, EVENT_STREAM_TYPE) == 0);
 }
 
 void watch_status_add_header(struct call *c)

@@ -8,6 +8,9 @@
 #include "crypto/hash.h"
 #include "server/http/call.h"
 
+/* Without the charset, some clients decode a stream as Latin-1. */
+#define EVENT_STREAM_TYPE "text/event-stream; charset=utf-8"
+
 /* Takes over `doc`; NULL means that memory ran out. */
 void reply_json(struct call *c, unsigned status, json_t *doc);
 void reply_empty(struct call *c, unsigned status);

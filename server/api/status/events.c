@@ -836,7 +836,7 @@ static void listen_answered(struct call *c)
     if (r == NULL)
         return;
     c->state_free = NULL;
-    reply_header(c, "Content-Type", "text/event-stream");
+    reply_header(c, "Content-Type", EVENT_STREAM_TYPE);
     reply_header(c, "Cache-Control", "no-store");
     reply_header(c, "X-Accel-Buffering", "no");
 }

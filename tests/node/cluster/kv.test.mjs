@@ -426,7 +426,7 @@ test('a stream of changes resumes where it was interrupted', async (t) => {
     const answer = await fetch(b.url(`/api/v1/cluster/changes?prefix=s/`), {
       signal: gone.signal, headers: since ? { 'last-event-id': since } : {},
     });
-    assert.equal(answer.headers.get('content-type'), 'text/event-stream');
+    assert.equal(answer.headers.get('content-type'), 'text/event-stream; charset=utf-8');
     const events = sseEvents(answer.body);
     return { gone, next: async () => (await events.next()).value };
   };

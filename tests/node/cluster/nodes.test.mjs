@@ -114,7 +114,7 @@ test('a member forwards API calls to another member', async (t) => {
     const events = await fetch(
       entry.url(`/api/v1/nodes/birch/api/v1/transfers/${started.body.id}/events`),
       { headers: { authorization: `Bearer ${tokens.viewer}` } });
-    assert.equal(events.headers.get('content-type'), 'text/event-stream');
+    assert.equal(events.headers.get('content-type'), 'text/event-stream; charset=utf-8');
     let last;
     for await (last of sseEvents(events.body));
     assert.equal(last.type, 'completed');
