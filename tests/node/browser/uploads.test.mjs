@@ -42,9 +42,23 @@ test('an interrupted upload continues, also in a new page, and Stop deletes it',
     await refused.getByLabel('Add files').setInputFiles(path);
     await refused.locator('.upload[data-state=failed]').nth(i).waitFor();
   }
+  // The node responds, but stores nothing.
+  const refusals = [[{ status: 507, json: { code: 'no_space', title: 'No space is left' } }, /space/], [null, /each attempt to send the file fails/]];
+  for (const [i, [refusal, text]] of refusals.entries()) {
+    await refused.route('**/uploads/*', (route) => {
+      if (route.request().method() !== 'PATCH') return route.continue();
+      return refusal ? route.fulfill(refusal) : route.abort();
+    });
+    await refused.getByLabel('Add files').setInputFiles(path);
+    await refused.locator('.upload[data-state=failed]').nth(3 + i).waitFor();
+    assert.equal(await refused.locator('.upload[data-state=failed]').filter({ hasText: text }).count(), 1);
+  }
   await refused.close();
   const page = await open();
+  const offsets = [];
+  page.on('request', (request) => request.method() === 'PATCH' && offsets.push(Number(request.headers()['upload-offset'])));
   await interrupt(page, 19 * MiB);
+  assert.equal(offsets[1] - offsets[0], 64 << 10, 'a resumed upload begins with a part that cannot lose its refusal');
   proxy.isDown = false;
   await page.locator('.upload[data-state=done]').waitFor();
   assert.ok(proxy.sent < 44 * MiB, `${proxy.sent} bytes`);

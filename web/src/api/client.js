@@ -150,6 +150,12 @@ export async function callAll(route) {
 }
 
 /**
+ * The node's ETags are strong, but a proxy that compresses a response may mark them as weak.
+ * @type {(response: Response) => string}
+ */
+const versionOf = (response) => response.headers.get('ETag')?.replace(/^W\//, '') ?? '';
+
+/**
  * The first `most` bytes of a resource, its size and its version. The browser's
  * cache is not used: it joins parts of an old value with parts of a new one.
  * @param {string} path
@@ -162,7 +168,7 @@ export async function callBytes(path, most) {
   const range = /\/(\d+)$/.exec(response.headers.get('Content-Range') ?? '');
   return {
     bytes, total: range ? Number(range[1]) : bytes.length,
-    version: response.headers.get('ETag') ?? '',
+    version: versionOf(response),
   };
 }
 
@@ -179,7 +185,7 @@ export async function callBytes(path, most) {
 export async function callVersion(method, path, body, version) {
   const response = await send(method, path, body, version ? { 'If-Match': version } : {});
   return {
-    json: await jsonOf(response), version: response.headers.get('ETag') ?? '',
+    json: await jsonOf(response), version: versionOf(response),
   };
 }
 

@@ -4,8 +4,12 @@ import { asProblem, call, send, stopped, upload } from './client.js';
 import { routes } from './routes.js';
 /** @import { Query } from './routes.js' */
 
-const resumableMin = 32 << 20; // bytes
+// Over TLS, Chromium does not read a refusal if the node closes the connection during the body. It sends the
+// body again instead. A small request must therefore precede a long one: the creation of the upload, or a probe.
+const resumableMin = location.protocol === 'https:' ? 1 << 20 : 32 << 20; // bytes
+const probeBytes = 64 << 10;
 const stallMs = 60_000; // without progress; then the connection is presumed dead
+const mostStalls = 5; // consecutive attempts that reach the node, but store at most the probe
 const tus = { 'Tus-Resumable': '1.0.0' };
 
 /** A proxy, or a node that forwards, reports a broken connection as 502, 503 or 504.
@@ -16,6 +20,13 @@ const isTransient = ({ code, status }) =>
 /** The upload is kept after a full disk, a timeout, a rate limit or an expired login.
  * @type {(problem: { status: number }) => boolean} */
 const isFinal = ({ status }) => status < 500 && ![401, 408, 429].includes(status);
+
+/** An older node or a proxy does not support tus, or the node has too many unfinished uploads.
+ * @type {(problem: { code: string, status: number }) => boolean} */
+const needsPlainUpload = ({ code, status }) => ['', 'too_many_uploads'].includes(code) || [400, 404, 405].includes(status);
+
+const stalled = () => asProblem({ message: 'The node responds, but each attempt to send the file fails.',
+  hint: 'Check the free space on the node, and the limits of any proxy. The upload resumes when you try again.' });
 
 /** @typedef {(bytes: number, isInterrupted?: boolean) => void} OnProgress */
 /** @typedef {ReturnType<typeof upload>} Running */
@@ -40,19 +51,26 @@ function uploadTo(method, plain, list, creation, file, onProgress) {
   const metadata = `stamp ${btoa(encodeURIComponent(`${creation} ${file.size} ${file.lastModified}`))}`;
   let address = '';
   let sent = 0;
+  let stored = -Infinity; // the offset at which the previous attempt began
+  let stalls = 0;
+  let isNew = false; // the node has just accepted the upload's size
   let isAborted = false;
   let stop = () => {};
 
   async function open() {
     const { items } = await call('GET', list);
-    const id = items.find((one) => one.own && one.metadata === metadata)?.id ??
+    const earlier = items.find((one) => one.own && one.metadata === metadata);
+    isNew = !earlier;
+    const id = earlier?.id ??
       (await send('POST', creation, undefined,
         { ...tus, 'Upload-Length': `${file.size}`, 'Upload-Metadata': metadata }))
         .headers.get('Location')?.split('/').pop();
     address = `${list}/${id}`;
   }
-  /** @param {number} offset */
-  async function sendRest(offset) {
+  /** @param {number} offset @param {number} end */
+  async function sendPart(offset, end) {
+    if (isAborted) throw stopped();
+    if (offset === end) return;
     let timer = 0;
     /** @param {number} bytes */
     const count = (bytes) => {
@@ -60,7 +78,7 @@ function uploadTo(method, plain, list, creation, file, onProgress) {
       timer = setTimeout(stop, stallMs);
       onProgress(sent = offset + bytes);
     };
-    const part = upload(address, file.slice(offset), count, 'PATCH',
+    const part = upload(address, file.slice(offset, end), count, 'PATCH',
       { ...tus, 'Upload-Offset': `${offset}`, 'Content-Type': 'application/offset+octet-stream' });
     stop = part.abort;
     count(0);
@@ -73,13 +91,18 @@ function uploadTo(method, plain, list, creation, file, onProgress) {
       throw error;
     });
     const offset = Number(response.headers.get('Upload-Offset'));
-    if (isAborted) throw stopped();
-    if (offset < file.size) await sendRest(offset);
+    const probeEnd = isNew ? offset : Math.min(offset + probeBytes, file.size);
+    stalls = offset - stored <= probeBytes ? stalls + 1 : 0;
+    stored = offset;
+    isNew = false;
+    await sendPart(offset, probeEnd);
+    await sendPart(probeEnd, file.size);
     return (await (await send('GET', address)).json()).result;
   }
   async function run() {
-    // A plain upload reports the same error, or works with a released node.
-    await open().catch(() => {});
+    await open().catch((error) => {
+      if (!isAborted && !needsPlainUpload(asProblem(error))) throw error;
+    });
     if (!address && !isAborted) {
       const whole = upload(plain, file, onProgress, method);
       stop = whole.abort;
@@ -95,6 +118,7 @@ function uploadTo(method, plain, list, creation, file, onProgress) {
           if (address && (isAborted || isFinal(problem))) send('DELETE', address).catch(() => {});
           throw isAborted ? stopped() : problem;
         }
+        if (stalls >= mostStalls) throw stalled();
       }
       onProgress(sent, true);
       await new Promise((resolve) => { setTimeout(resolve, pauseMs); });
