@@ -7451,6 +7451,7 @@ components:
       description: |
         Fail with 412 unless the resource has one of these ETags, separated by commas. `*` requires
         that the resource exists. A write without this parameter refuses the header with 400.
+        A write ignores the endings that compressing proxies add to an ETag, such as `-gzip`.
       schema: {type: string}
       example: "*"
     IfNoneMatch:
@@ -7731,7 +7732,8 @@ components:
         The immutable address of the content, with the query of the request. A request whose `Range`
         begins after the first byte, and that has no `If-Range`, gets the address that the same client
         got for its latest download from the first byte. The node remembers 1,024 such downloads for
-        24 hours, or until it restarts.
+        24 hours, or until it restarts. After a `HEAD` that got another address, only a range without
+        an end gets the remembered one. A client that reads in parts should keep the immutable address.
       headers:
         X-Request-Id: {$ref: "#/components/headers/RequestId"}
         Location: {description: May be relative to the requested address., required: true, schema: {type: string}}
@@ -8338,6 +8340,7 @@ components:
         configured: {type: array, items: {type: string}, description: The external addresses in `http.listen`., readOnly: true}
         urls: {type: array, items: {type: string}, description: Where other machines reach the node., readOnly: true}
         fingerprint: {type: [string, "null"], description: "As in `Session`; null with `http.tls_cert`.", readOnly: true}
+        certificate_sha256: {type: [string, "null"], description: "The SHA-256 of the certificate in hexadecimal, as browsers show it; null with `http.tls_cert`.", readOnly: true}
         problem: {type: [string, "null"], description: Why the stored address could not be opened at startup., readOnly: true}
         cluster: {$ref: "#/components/schemas/ClusterAccess"}
         changed: {type: boolean, description: The request has changed the cluster. Only beside `cluster`., readOnly: true}

@@ -74,19 +74,23 @@ class Shell {
     }
   }
 
-  /** @param {string} page */
-  async follow(page) {
-    const commands = commandsOfPage(readFileSync(new URL(`../../../${page}`, import.meta.url), 'utf8'));
+  /** @param {string} markdown */
+  async follow(markdown) {
+    const commands = commandsOfPage(markdown);
     assert.ok(commands.some(({ text }) => text.startsWith('firnd ')), 'the tour starts a node');
     for (const { text, shown } of commands) await this.expect(text, shown);
   }
 }
 
+const read = (page) => readFileSync(new URL(`../../../${page}`, import.meta.url), 'utf8');
+const README = read('README.md');
+const [ONE_MACHINE, SECOND_MACHINE] = read('docs/rest.md').split('## Use a second machine');
+
 const skip = Object.keys(networkInterfaces()).join() !== 'lo' && 'needs the network namespace of tests/node/isolated';
 
 describe('the tour', { concurrency: true, skip }, () => {
   test('of README.md works without avahi-daemon, and without a network', async (t) => {
-    await (await Shell.start(t)).follow('README.md');
+    await (await Shell.start(t)).follow(README);
   });
 
   test('of README.md works with Avahi as the only discovery', { skip: netnsMissing({ avahi: true }) }, async (t) => {
@@ -94,17 +98,41 @@ describe('the tour', { concurrency: true, skip }, () => {
     await ns.startBus();
     await ns.startAvahi();
     const shell = await Shell.start(t, ns.command('bash', ['--norc']), { ...ns.env, FIRN_DISCOVERY_LAN_ENABLED: 'false' });
-    await shell.follow('README.md');
+    await shell.follow(README);
   });
 
   test('of docs/rest.md works, and the hint for a name on a peer leads to it', async (t) => {
     const shell = await Shell.start(t);
-    await shell.follow('docs/rest.md');
+    await shell.follow(ONE_MACHINE);
 
     const hint = (query) => shell.expect(`curl -sS "$A/tags/absent/content${query}" | jq -er .hint`);
     assert.match(await hint('?fetch=peers'), /resolve\?what=NAME&peers=true/);
     assert.doesNotMatch(await hint(''), /resolve/);
     await shell.expect('firn cluster new');
     assert.doesNotMatch(await hint('?fetch=peers'), /Without a cluster/);
+  });
+
+  test('of docs/rest.md continues on a second machine, which discovers no peer', { skip: netnsMissing() }, async (t) => {
+    const hosts = await Netns.pair(t);
+    const [first, second] = await Promise.all(hosts.map((ns) =>
+      Shell.start(t, ns.command('bash', ['--norc']), { ...ns.env, FIRN_DISCOVERY_LAN_ENABLED: 'false' })));
+    const local = 'http://127.0.0.1:8420/api/v1';
+    const { hash } = JSON.parse(await first.expect(`PATH=$PWD/build/run:$PATH; echo figures | curl -fsS -T - ${local}/blobs?tag=report.bin`));
+
+    // The ticket of the tour's command must work on another host, although curl requests it on loopback.
+    const [{ text: connect }] = commandsOfPage(ONE_MACHINE).filter(({ text }) => text.includes('{ticket}'));
+    const { ticket } = JSON.parse(await second.expect(`B=${local}; ${connect.split(' | ')[0]}`));
+    await first.expect(`curl -fsS --json '${JSON.stringify({ ticket })}' ${local}/peers | jq -r .state`, ['connected']);
+
+    // The reader types a password, and copies each value that the page abbreviates.
+    const [enable, newToken, ...others] = commandsOfPage(SECOND_MACHINE);
+    const printed = await first.expect(`echo 'correct horse' | ${enable.text}`, enable.shown) + await first.expect(newToken.text, newToken.shown);
+    const copy = (_, start) => new RegExp(`${start}\\S+`).exec(printed)[0];
+    for (const { text, shown } of others)
+      await second.expect(text.replace('192.0.2.7', hosts[0].address).replace(/(sha256\/\/|firn_)…/g, copy), shown);
+
+    await second.expect(`cat report.bin; curl -fsS ${local}/tags/report.bin/content -L`, ['figures', 'figures']);
+    assert.match(await second.expect(`! remote $A/blobs/${hash}`), /error: 404/);
+    await second.expect(`(PIN=sha256//${'A'.repeat(43)}=; remote $A/node; test $? = 90)`);
   });
 });
