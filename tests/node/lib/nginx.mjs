@@ -10,8 +10,9 @@ import { accepts } from './server.mjs';
 import { until } from './wait.mjs';
 
 /** Run nginx in the folder `home` with `http` in its http block, and wait until it listens at
- * `host` and `port`, or at `socket`. With `reloads`, nginx has a worker process. Returns a function that stops it. */
-export async function runNginx(scope, { home, host, port, socket, reloads = false }, http) {
+ * `host` and `port`, or at `socket`. With `reloads`, nginx has a worker process. `ns` is its network namespace.
+ * Returns a function that stops it. */
+export async function runNginx(scope, { home, host, port, socket, reloads = false, ns }, http) {
   const temp = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
     .map((name) => `${name}_temp_path ${home}/${name};`).join('\n');
   writeFileSync(join(home, 'conf'), `
@@ -21,8 +22,8 @@ export async function runNginx(scope, { home, host, port, socket, reloads = fals
     pid ${home}/pid;
     events {}
     http { ${temp} ${http} }`);
-  const child = guard(spawn('/usr/sbin/nginx',
-    ['-p', home, '-c', join(home, 'conf'), '-e', join(home, 'error.log')], { stdio: 'ignore' }));
+  const command = ['/usr/sbin/nginx', ['-p', home, '-c', join(home, 'conf'), '-e', join(home, 'error.log')]];
+  const child = guard(spawn(...ns?.enter(...command) ?? command, { stdio: 'ignore' }));
   const ended = once(child, 'exit');
   const stop = async () => {
     child.kill('SIGTERM');
