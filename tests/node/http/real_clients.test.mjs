@@ -163,7 +163,7 @@ async function checkChromium(t, { node, promote, valueOf, tooLarge }, base, brow
     for (const version of ['1', '2']) await promote(version);
     const download = async () => {
       const [file] = await Promise.all([page.waitForEvent('download'),
-        page.evaluate(() => { location.href = 'api/v1/images/web/stable/content?download=web.raw'; })]);
+        page.evaluate(() => { globalThis.location.href = 'api/v1/images/web/stable/content?download=web.raw'; })]);
       return versionOf(readFileSync(await file.path()));
     };
     assert.equal(await download(), '2');

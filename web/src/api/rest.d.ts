@@ -32,7 +32,7 @@ declare namespace Rest {
   type Session = { "kind": "local" | "owner" | "token" | "session" | "member" | "nobody"; "name": string | null; "scopes": (Scope)[]; "rules"?: NameRules; "login": "password" | "code" | null; "fingerprint": string | null; "may_forward"?: boolean; "may_set_passwords"?: boolean; "cluster_login"?: "accepted" | "elsewhere"; "token_proof"?: { "proof": string; "fingerprint": string; "node"?: NodeId } };
   type ClusterAccess = { "login_required": boolean; "has_users": boolean; "remote": boolean; "urls": (string)[]; "nodes": ({ "id": string; "name": string; "has_logins": boolean; "current": boolean; "open": boolean | null; "url": string | null; "tokens_to_review": string | null })[] };
   type ClusterAccessChange = { "changed": boolean; "cluster": ClusterAccess };
-  type Remote = { "enabled": boolean; "listen": string | null; "configured": (string)[]; "urls": (string)[]; "fingerprint": string | null; "problem": string | null; "cluster"?: ClusterAccess; "changed"?: boolean };
+  type Remote = { "enabled": boolean; "listen": string | null; "configured": (string)[]; "urls": (string)[]; "fingerprint": string | null; "certificate_sha256"?: string | null; "problem": string | null; "cluster"?: ClusterAccess; "changed"?: boolean };
   type Login = { "user"?: string; "password": string; "new_password"?: string; "code"?: string; "machine"?: string };
   type User = { "name": string; "role": Role; "rules"?: NameRules; "changed": Time; "cluster"?: boolean };
   type Role = "limited" | "viewer" | "operator" | "admin";
