@@ -116,6 +116,7 @@ struct core_peer {
     bool is_handover; /* the greeted connection was replaced by another one,
                          whose HELLO is on its way */
     enum peer_parting parting;
+    uint64_t vanished_ms; /* see core_has_vanished(); 0: it has not */
     uint64_t dial_end_ms;
     struct core_reach reach;
     uint64_t connected_ms, lost_ms, resolve_ms, unwanted_ms, reputation_ms;
@@ -187,6 +188,7 @@ struct core {
     char site[NODE_NAME_MAX + 1];
     struct buf services; /* see struct record_links */
     uint64_t told_bytes; /* as our last link record says */
+    size_t lossy_links;  /* in that record */
     uint64_t started_ms; /* core's time; for uptime */
 
     struct map by_id; /* id: struct core_peer */
@@ -532,7 +534,7 @@ void core_count_nodes(struct core *c);
 void core_links_changed(struct core *c);
 void core_leaves_changed(struct core *c);
 void core_addresses_changed(struct core *c);
-/* Links were measured: busy ones are published more often. */
+/* Links were measured: busy ones, and the end of a link's loss, are published sooner. */
 void core_links_measured(struct core *c);
 /* Sign a record of this node, and offer it to the neighbours. */
 void core_publish(struct core *c, uint8_t kind, const struct buf *body,

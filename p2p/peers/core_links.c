@@ -93,6 +93,7 @@ static void on_connected(struct core *c, struct core_peer *cp)
     cp->is_asked = false;
     cp->has_left = false;
     cp->parting = PARTING_UNKNOWN;
+    cp->vanished_ms = 0;
     records_set_proven(c->records, &p->id);
     if (is_first || p->conn != 0)
         core_save(c, cp);
@@ -294,6 +295,15 @@ enum peer_parting core_parting(const struct core *c, const struct node_id *id)
     return cp != NULL ? cp->parting : PARTING_UNKNOWN;
 }
 
+bool core_has_vanished(const struct core *c, const struct node_id *id)
+{
+    const struct core_peer *cp = core_find(c, id);
+
+    return cp != NULL && cp->vanished_ms != 0 &&
+           c->now - cp->vanished_ms < PARTING_VANISHED_MS && !cp->p.is_banned &&
+           !core_is_reachable(c, id);
+}
+
 /* A connection ended that should not have ended. */
 static void lose_peer(struct core *c, struct core_peer *cp, enum err e,
                       const char *text)
@@ -301,6 +311,8 @@ static void lose_peer(struct core *c, struct core_peer *cp, enum err e,
     bool was_connected = cp->p.state == PEER_CONNECTED;
 
     note_parting(cp, PARTING_LOST);
+    if (cp->has_proof && (cp->is_listed || cp->is_own_leaf))
+        cp->vanished_ms = c->now;
     core_set_error(cp, e, text);
     cp->is_failed = true;
     if (!was_connected && cp->p.failures < UINT32_MAX)
@@ -784,6 +796,7 @@ void core_on_hello(struct core *c, struct core_conn *conn,
     c->links_len++;
     cp->p.conn = conn->number;
     cp->parting = PARTING_UNKNOWN;
+    cp->vanished_ms = 0;
     cp->is_handover = false;
     core_forget_refusal(cp);
     set_present(cp, conn);

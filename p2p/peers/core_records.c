@@ -58,6 +58,7 @@
 #define LINKS_PER_NODE_MS 250
 #define QUIET_PER_NODE_MS 3000
 #define BUSY_BPS (1u << 20)
+#define LOSSY_SHARE 0.02 /* above it, the dashboard marks a link */
 #define GAP_MS 1000
 #define GAP_PER_NODE_MS 25
 #define SETTLE_MS 300
@@ -594,6 +595,16 @@ static uint64_t sum_facts(const struct core *c, const struct record_key *key)
     return sum;
 }
 
+/* A vanished neighbour may return without a link to this node. That it seems reachable is no proof,
+ * because the old record of another returning node can still name it. */
+static void note_origin_alive(struct core *c, const struct records_entry *r)
+{
+    struct core_peer *cp = core_find(c, &r->key.origin);
+
+    if (cp != NULL && r->made_ms > cp->vanished_ms)
+        cp->vanished_ms = 0;
+}
+
 static void take_record(struct core *c, struct core_conn *conn,
                         struct core_ask *ask, const uint8_t *bytes, size_t len,
                         uint64_t age_ms)
@@ -607,6 +618,7 @@ static void take_record(struct core *c, struct core_conn *conn,
                              is_proven(c, &ask->key.origin), &r);
 
     if (e == ERR_OK) {
+        note_origin_alive(c, r);
         ask->is_repeat = before == sum_facts(c, &ask->key);
         c->is_reachable_stale |= !ask->is_repeat &&
                                  r->key.kind != RECORD_ADDRESSES &&
@@ -778,10 +790,20 @@ static bool has_busy_link(const struct core *c)
     return false;
 }
 
-static uint64_t links_interval(const struct core *c)
+static size_t count_lossy_links(const struct core *c)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < c->table_len; i++)
+        count +=
+            c->table[i]->is_listed && c->table[i]->p.quality.loss > LOSSY_SHARE;
+    return count;
+}
+
+static uint64_t links_interval(const struct core *c, bool is_busy)
 {
     uint64_t interval =
-        c->nodes * (has_busy_link(c) ? LINKS_PER_NODE_MS : QUIET_PER_NODE_MS);
+        c->nodes * (is_busy ? LINKS_PER_NODE_MS : QUIET_PER_NODE_MS);
 
     if (interval < c->cfg.links_ms)
         interval = c->cfg.links_ms;
@@ -792,7 +814,7 @@ static uint64_t links_interval(const struct core *c)
 
 static void publish_links(struct core *c)
 {
-    uint64_t interval = links_interval(c);
+    uint64_t interval = links_interval(c, has_busy_link(c));
     uint32_t interval_s;
 
     interval_s = (uint32_t)((interval + 999) / 1000);
@@ -800,6 +822,7 @@ static void publish_links(struct core *c)
     c->own[RECORD_LINKS].due_ms =
         c->now + interval - core_random(c, interval / 4 + 1);
     gather_links(c, c->links_body);
+    c->lossy_links = count_lossy_links(c);
     c->links_body->interval_s = interval_s;
     c->body.len = 0;
     if (record_write_links(&c->body, c->links_body) == ERR_OK &&
@@ -883,9 +906,11 @@ void core_set_site(struct core *c, const char *site)
 void core_links_measured(struct core *c)
 {
     struct core_own *own = &c->own[RECORD_LINKS];
+    /* The record of a quiet node would show the congestion of a past transfer for minutes. */
+    bool is_urgent = has_busy_link(c) || count_lossy_links(c) < c->lossy_links;
 
     if (own->seq != 0)
-        publish_by(own, own->last_ms + links_interval(c));
+        publish_by(own, own->last_ms + links_interval(c, is_urgent));
 }
 
 void core_addresses_changed(struct core *c)

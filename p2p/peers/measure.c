@@ -30,6 +30,7 @@
 #define SAMPLE_MS 900
 /* An entry may be this much younger than the window that it begins. */
 #define EARLY_MS 50
+#define LOSS_WINDOW_MS 60000
 
 /* A young connection has few measurements, so it is pinged PING_FACTOR times as
  * often. The side that accepted waits longer by a fraction of the interval. */
@@ -138,31 +139,19 @@ static void add_entry(struct quality *q, uint64_t now_ms, uint64_t rx_bytes,
         q->len++;
 }
 
-/* An average, weighted by the number of packets. A loss counts when the next
- * packet is sent. */
-static void measure_loss(struct quality *q, uint64_t packets, uint64_t lost)
+static double measure_loss(const struct quality *q, uint64_t now_ms)
 {
-    uint64_t sent = packets - q->packets;
-    double share, weight;
+    uint64_t sent = q->packets, lost = q->lost;
+    unsigned k = find_entry(q, now_ms, LOSS_WINDOW_MS);
+    bool is_young = q->len < QUALITY_SECONDS &&
+                    now_ms - q->at_ms[k] < LOSS_WINDOW_MS - EARLY_MS;
 
-    if (sent == 0)
-        return;
-    share = (double)(lost - q->lost) / (double)sent;
-    weight = (double)sent / QUALITY_LOSS_PACKETS;
-    q->loss += (weight < 1 ? weight : 1) * ((share < 1 ? share : 1) - q->loss);
-    q->packets = packets;
-    q->lost = lost;
-}
-
-static double loss_now(const struct quality *q)
-{
-    unsigned oldest = entry_at(q, q->len > 0 ? q->len - 1 : 0);
-    uint64_t sent = q->packets - q->sent[oldest];
-    uint64_t gone = q->lost - q->gone[oldest];
-
-    if (q->len == 0 || sent < QUALITY_LOSS_PACKETS)
-        return q->loss;
-    return gone < sent ? (double)gone / (double)sent : 1;
+    if (q->len > 0 && !is_young) {
+        sent -= q->sent[k];
+        lost -= q->gone[k];
+    }
+    sent = max_u64(sent, QUALITY_LOSS_PACKETS);
+    return lost < sent ? (double)lost / (double)sent : 1;
 }
 
 void quality_feed(struct quality *q, uint64_t now_ms, uint64_t rx_bytes,
@@ -170,10 +159,11 @@ void quality_feed(struct quality *q, uint64_t now_ms, uint64_t rx_bytes,
                   struct peer_quality *out)
 {
     assert(packets_tx >= q->packets && packets_lost >= q->lost);
-    measure_loss(q, packets_tx, packets_lost);
+    q->packets = packets_tx;
+    q->lost = packets_lost;
+    out->loss = measure_loss(q, now_ms);
     measure_rates(q, now_ms, rx_bytes, tx_bytes, out);
     add_entry(q, now_ms, rx_bytes, tx_bytes);
-    out->loss = loss_now(q);
     out->rx_bytes = rx_bytes;
     out->tx_bytes = tx_bytes;
 }

@@ -84,7 +84,7 @@ int peer_deed_points(enum peer_deed d); /* added to the reputation */
  * are those of the control connection. */
 struct peer_quality {
     uint64_t rtt_us, rtt_var_us;   /* 0: not measured */
-    double loss;                   /* part of the packets sent lately, 0..1 */
+    double loss;                   /* of the last minute's packets, 0..1 */
     uint64_t cwnd;                 /* bytes */
     uint64_t rx_bps[3], tx_bps[3]; /* bytes per second over 1, 10, 60 s */
     uint64_t rx_bytes, tx_bytes;   /* UDP payload in all since the start */

@@ -311,9 +311,8 @@ void dials_drop(struct peers *p);
 /* ---- measure.c ----------------------------------------------------------*/
 
 /* Rates and packet loss of a peer. Rates are over three windows. Loss is over
- * the last minute, or over about the last QUALITY_LOSS_PACKETS packets if fewer
- * were sent, so that a burst of losses neither dominates nor disappears at
- * once. Pure: time is a parameter. */
+ * the last minute, in which at least QUALITY_LOSS_PACKETS packets count as sent,
+ * so that one lost ping does not mark an idle link. Pure: time is a parameter. */
 #define QUALITY_SECONDS 61
 #define QUALITY_LOSS_PACKETS 256
 
@@ -323,7 +322,6 @@ struct quality {
     uint64_t sent[QUALITY_SECONDS], gone[QUALITY_SECONDS]; /* packets */
     unsigned next, len;
     uint64_t packets, lost; /* at the last call of quality_feed() */
-    double loss;            /* of about the last QUALITY_LOSS_PACKETS */
 };
 
 void quality_init(struct quality *q);

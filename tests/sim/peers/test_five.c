@@ -1,5 +1,6 @@
 /* Five nodes: found through one seed, restarted, killed, parted. Virtual time,
  * several seeds. */
+#include "peers/parting.h"
 #include "world.inc.h"
 
 #define N 5
@@ -142,6 +143,90 @@ TEST(five, a_killed_one_is_gone_from_all_and_is_back_when_restarted)
                "%u ms\n",
                (unsigned)seed, (unsigned)gone_ms, (unsigned)links_ms,
                (unsigned)back_ms);
+        world_free(w);
+    }
+}
+
+static bool has_vanished(const struct world *w, size_t i, size_t peer)
+{
+    return core_has_vanished(w->node[i].core, &w->node[peer].key.id);
+}
+
+TEST(five, a_crash_is_remembered_for_ten_minutes_or_until_the_node_returns)
+{
+    struct world *w = five(1);
+
+    world_run(w, 20000);
+    world_kill(w, 3);
+    world_kill(w, 4);
+    world_run(w, 20000);
+    CHECK(has_vanished(w, 0, 3) && has_vanished(w, 0, 4));
+    CHECK(!has_vanished(w, 0, 1));
+    world_start(w, 3);
+    world_run(w, PARTING_VANISHED_MS - 20000);
+    CHECK(!has_vanished(w, 0, 3) && has_vanished(w, 0, 4));
+    world_run(w, 20000);
+    CHECK(!has_vanished(w, 0, 4));
+    world_free(w);
+}
+
+TEST(five, a_crash_is_forgotten_when_the_node_returns_through_another_node)
+{
+    struct world *w = world_new(1);
+
+    w->is_exchange_off = true;
+    for (size_t i = 0; i < 3; i++)
+        world_start(w, world_node(w));
+    world_see(w, 1, 0);
+    world_see(w, 2, 0);
+    world_run(w, 20000);
+    world_kill(w, 2);
+    addr_set_port(&w->node[2].addr, 9999);
+    world_run(w, 20000);
+    CHECK(has_vanished(w, 0, 2));
+
+    /* It returns at its new address, and knows only node 1. */
+    free(w->node[2].rows[0]);
+    w->node[2].rows[0] = NULL;
+    world_start(w, 2);
+    world_see(w, 2, 1);
+    world_run(w, 20000);
+    CHECK(world_state(w, 0, 2) != PEER_CONNECTED);
+    world_kill(w, 2);
+    world_run(w, 20000);
+    CHECK(!has_vanished(w, 0, 2) && has_vanished(w, 1, 2));
+    world_free(w);
+}
+
+static uint32_t worst_loss_ppm(const struct world *w)
+{
+    struct topology *t;
+    uint32_t worst = 0;
+
+    CHECK_OK(topology_make(core_records(w->node[0].core), &w->node[0].key.id,
+                           w->now, &t));
+    for (size_t i = 0; i < t->links_len; i++)
+        worst = t->links[i].loss_ppm > worst ? t->links[i].loss_ppm : worst;
+    topology_free(t);
+    return worst;
+}
+
+/* The regular record of these quiet nodes can take 15 seconds. */
+TEST(five, the_end_of_loss_is_published_before_the_next_regular_record)
+{
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct world *w = five(seed);
+
+        w->measured_loss = 0.1;
+        world_run(w, 30000);
+        CHECK(worst_loss_ppm(w) > 90000);
+        w->measured_loss = 0;
+        for (unsigned s = 0; s < 7; s++) {
+            for (size_t i = 0; i < N; i++)
+                world_step(w, i, &(struct core_event){.kind = CORE_OWN});
+            world_run(w, 1000);
+        }
+        CHECK_EQ_U64(worst_loss_ppm(w), 0);
         world_free(w);
     }
 }

@@ -86,7 +86,8 @@ struct world {
     uint64_t steps, temporary_dials;
     /* Receives the actions that the world does not carry out. May be NULL. */
     void (*on_action)(struct world *w, size_t i, const struct core_action *a);
-    peer_may_fn *may; /* receives the struct sim_node. May be NULL. */
+    peer_may_fn *may;     /* receives the struct sim_node. May be NULL. */
+    double measured_loss; /* what every sample reports */
 };
 
 static void world_step(struct world *w, size_t i, struct core_event *e);
@@ -553,7 +554,8 @@ static void on_sample(struct world *w, const struct ev *ev)
 {
     struct pipe *p = w->pipes[ev->conn - 1];
     int end = (int)ev->token;
-    struct peer_quality q = {.rtt_us = 2000 * w->delay_ms};
+    struct peer_quality q = {.rtt_us = 2000 * w->delay_ms,
+                             .loss = w->measured_loss};
     struct core_event e = {
         .kind = CORE_SAMPLE, .conn = ev->conn, .quality = &q};
 

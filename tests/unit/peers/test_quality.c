@@ -95,15 +95,35 @@ TEST(quality, loss_is_that_of_the_last_minute)
     CHECK(out.loss == 0.0);
 }
 
-TEST(quality, where_little_is_sent_loss_is_that_of_the_last_few_hundred_packets)
+TEST(quality, an_idle_link_forgets_a_burst_of_losses_after_a_minute)
 {
     begin();
-    for (unsigned s = 0; s < 1000; s++) {
-        packets += 2;
-        lost += s % 25 == 0;
+    feed(0);
+    packets += 5000;
+    lost += 500;
+    for (unsigned s = 1; s <= 62; s++) {
+        packets += s % 4 == 0;
+        feed(1000 * s);
+        CHECK(s > 59 || out.loss > 0.09);
+    }
+    CHECK(out.loss == 0.0);
+}
+
+TEST(quality, one_lost_ping_does_not_mark_an_idle_link_but_many_do)
+{
+    begin();
+    for (unsigned s = 0; s < 200; s++) {
+        packets += s % 4 == 0;
+        lost += s == 4 || s == 100;
+        feed(1000 * s);
+        CHECK(out.loss < 0.005);
+    }
+    for (unsigned s = 200; s < 260; s++) {
+        packets += s % 2 == 0;
+        lost += s % 6 == 0;
         feed(1000 * s);
     }
-    CHECK(out.loss > 0.01 && out.loss < 0.03);
+    CHECK(out.loss > 0.02);
 }
 
 TEST(quality, loss_never_leaves_its_range)
