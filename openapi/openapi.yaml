@@ -5555,7 +5555,7 @@ paths:
       tags: [diag]
       summary: The problems of the node and its cluster, each with its remedy
       description: |
-        `firn doctor`, `firn status` and the dashboard show this list; `docs/troubleshooting.md` explains
+        `firn doctor`, `firn status` and the dashboard show the `verdict`; `docs/troubleshooting.md` explains
         each code. A caller that may not read images, configurations or trust receives only the title of
         such a finding. The node responds within five seconds.
       parameters:
@@ -5576,12 +5576,19 @@ paths:
                   items: {type: array, items: {$ref: "#/components/schemas/Finding"}}
                   omitted: {type: integer, format: int64, minimum: 0, description: The findings beyond the first 100 of each code.}
                   complete: {type: boolean, description: False if a check did not finish in time.}
+                  verdict: {$ref: "#/components/schemas/Verdict"}
                   next: {$ref: "#/components/schemas/Next"}
               example:
                 items:
                   - {code: quota_low, severity: warning, check: quota, subject: null, text: 12.0 MiB of store.quota (1.00 GiB) is free, remedy: "Delete files or old images, or raise store.quota."}
                 omitted: 0
                 complete: true
+                verdict:
+                  state: needs_attention
+                  reason: null
+                  problems:
+                    - {code: quota_low, severity: warning, check: quota, subject: null, title: The quota is almost used up, text: 12.0 MiB of store.quota (1.00 GiB) is free, remedy: "Delete files or old images, or raise store.quota.", subjects: [], texts: [12.0 MiB of store.quota (1.00 GiB) is free]}
+                  notices: []
                 next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -8829,7 +8836,7 @@ components:
         forbidden: {type: boolean, description: "Present in the list if `p2p.networks` forbids the address of `data_path`, or of `path` if `data_path` is null."}
         rtt_ms: {type: [number, "null"], minimum: 0, description: Null if not measured.}
         rtt_var_ms: {type: [number, "null"], minimum: 0}
-        loss: {type: [number, "null"], minimum: 0, maximum: 1, description: Fraction of recently sent packets that were lost; null if not connected.}
+        loss: {type: [number, "null"], minimum: 0, maximum: 1, description: "Fraction of the packets of the last minute that were lost, of at least 256 packets; null if not connected."}
         rx_bps: {type: integer, format: int64, minimum: 0, description: "Bytes received per second, mean of 10 seconds."}
         tx_bps: {type: integer, format: int64, minimum: 0, description: "Bytes sent per second, mean of 10 seconds."}
         score:
@@ -8866,7 +8873,7 @@ components:
         data_path: {$ref: "#/components/schemas/PeerDataPath"}
         rtt_ms: {type: [number, "null"], minimum: 0, description: Null if not measured.}
         rtt_var_ms: {type: [number, "null"], minimum: 0}
-        loss: {type: [number, "null"], minimum: 0, maximum: 1, description: Fraction of recently sent packets that were lost; null if not connected.}
+        loss: {type: [number, "null"], minimum: 0, maximum: 1, description: "Fraction of the packets of the last minute that were lost, of at least 256 packets; null if not connected."}
         rx_bps: {type: integer, format: int64, minimum: 0, description: "Bytes received per second, mean of 10 seconds."}
         tx_bps: {type: integer, format: int64, minimum: 0, description: "Bytes sent per second, mean of 10 seconds."}
         score:
@@ -9029,7 +9036,8 @@ components:
         state:
           type: string
           enum: [self, connected, reachable, lost]
-          description: "`connected`: to this node. `reachable`: only to other nodes. `lost`: it has no links, or no longer publishes them; it is removed after a minute."
+          description: "`connected`: to this node. `reachable`: only to other nodes. `lost`: it has no links, or no longer publishes them; it is removed after about a minute, or ten minutes after an unannounced departure."
+        departure: {type: [string, "null"], enum: [announced, unannounced, null], description: "How the link between this node and a `lost` node has ended. `announced`: with a goodbye, as in a clean stop. `unannounced`: by a crash or a network failure. Null if this node does not know, and for all other nodes."}
         version: {type: [string, "null"], description: "Program and version, such as `firn/0.1.0`."}
         uptime_s: {type: [integer, "null"], format: int64, minimum: 0}
         blobs: {type: [integer, "null"], format: int64, minimum: 0}
@@ -9053,7 +9061,7 @@ components:
         from: {$ref: "#/components/schemas/NodeId"}
         to: {$ref: "#/components/schemas/NodeId"}
         rtt_ms: {type: [number, "null"], minimum: 0}
-        loss: {type: number, minimum: 0, maximum: 1, description: The higher value of both directions.}
+        loss: {type: number, minimum: 0, maximum: 1, description: "The loss of the last minute, in the worse direction."}
         rx_bps: {type: integer, format: int64, minimum: 0, description: "Bytes per second, measured by `from`."}
         tx_bps: {type: integer, format: int64, minimum: 0}
         path: {$ref: "#/components/schemas/PathKind"}
@@ -9240,6 +9248,31 @@ components:
         problem: {type: string, description: "The text of that component in `/readyz?verbose`."}
         ready: {type: boolean, description: "False if the component has failed, so that `/readyz` responds with 503."}
         versions: {type: array, items: {type: string}, description: "Up to 100 unreadable versions, if `text` cannot name all."}
+    Verdict:
+      type: object
+      description: |
+        The node's judgement of its health, which covers the findings of all pages. It does not affect
+        `/readyz` or the metrics. A node before 0.8.0 sends none.
+      required: [state, reason, problems, notices]
+      properties:
+        state: {type: string, enum: [healthy, needs_attention, unknown], description: "`needs_attention` if there is a problem. `unknown` if there is none, but the node could not check everything."}
+        reason: {type: [string, "null"], description: Why the state is `unknown`. The wording may change.}
+        problems:
+          type: array
+          description: |
+            The findings above a notice, causes first. The code `neighbours_lost` is not a finding: for ten
+            minutes, it names the nodes whose link to this node has ended without a goodbye.
+          items: {$ref: "#/components/schemas/VerdictEntry"}
+        notices: {type: array, description: The findings of the severity `notice`., items: {$ref: "#/components/schemas/VerdictEntry"}}
+    VerdictEntry:
+      description: The first finding of a code, with the subjects and texts of all findings of that code.
+      allOf:
+        - {$ref: "#/components/schemas/Finding"}
+        - type: object
+          required: [subjects, texts]
+          properties:
+            subjects: {type: array, items: {type: string}}
+            texts: {type: array, items: {type: string}}
     DiagTask:
       type: object
       required: [name, runs, errors, last_run, last_error, last_error_at]

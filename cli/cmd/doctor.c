@@ -27,13 +27,15 @@
 #include "cli/client/peer.h"
 #include "cli/cmd/doctor.h"
 #include "cli/cmd/legacy.h"
+#include "cli/cmd/verdict.h"
 #include "cli/util/firewall.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 
 enum { CHECK_COLUMN = 6, TEXT_COLUMN = 17, STALL_S = 15 };
 
-static const char *const verdicts[DOCTOR_VERDICTS] = {"ok", "warn", "fail"};
+static const char *const verdicts[DOCTOR_VERDICTS] = {"ok", "note", "warn",
+                                                      "fail"};
 
 /* ---- findings ---- */
 
@@ -76,7 +78,7 @@ void doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
     d->counts[v]++;
     if (hint == NULL)
         hint = "";
-    if (d->c->quiet && v == DOCTOR_OK)
+    if (d->c->quiet && v < DOCTOR_WARN)
         return;
     if (d->c->json)
         say_json(d, v, check, hint, clean);
@@ -184,6 +186,7 @@ static enum err ask_all(struct doctor *d, struct errmsg *em)
 static void clear_doctor(struct doctor *d)
 {
     json_decref(d->node);
+    json_decref(d->findings);
     json_decref(d->settings);
 }
 
@@ -819,10 +822,13 @@ static bool is_running_rollout(const struct doctor *d, const json_t *f)
 }
 
 /* Each deleted VM can leave a doubtful base, so that notice must not fail --strict. */
-static enum doctor_verdict rate_finding(const json_t *f)
+static enum doctor_verdict rate_finding(const struct doctor *d, const json_t *f)
 {
     if (has(f, "severity", "ok") || has(f, "code", "doubtful_bases"))
         return DOCTOR_OK;
+    if (has(f, "severity", "notice") && !opts_has(d->o, "strict") &&
+        verdict_for_terminal(d->c, d->findings) != NULL)
+        return DOCTOR_NOTE;
     return has(f, "severity", "critical") ? DOCTOR_FAIL : DOCTOR_WARN;
 }
 
@@ -851,7 +857,7 @@ static void say_finding(struct doctor *d, const json_t *f)
     if (!has(f, "check", "health") &&
         !(d->has_broken_service && has(f, "check", "services") &&
           has(f, "severity", "ok")))
-        doctor_say(d, rate_finding(f), api_str(f, "check"),
+        doctor_say(d, rate_finding(d, f), api_str(f, "check"),
                    api_str(f, "cli_remedy"), "%s", api_str(f, "text"));
     json_array_foreach(json_object_get(f, "versions"), i, version)
     {
@@ -863,10 +869,9 @@ static void say_finding(struct doctor *d, const json_t *f)
 
 static void say_findings(struct doctor *d)
 {
-    json_auto_t *v = NULL;
     struct errmsg why = {0};
     bool is_degraded = false;
-    const json_t *finding;
+    const json_t *finding, *v;
     char path[80];
     size_t i;
 
@@ -875,7 +880,7 @@ static void say_findings(struct doctor *d)
                               &(struct errmsg){0});
     snprintf(path, sizeof path, "/api/v1/findings?passed=true&time=%" PRIu64,
              clock_wall_ms());
-    if (api_call(d->c, "GET", path, NULL, &v, &why) != ERR_OK) {
+    if (api_call(d->c, "GET", path, NULL, &d->findings, &why) != ERR_OK) {
         if (legacy_lacks_route(d->c))
             legacy_run_checks(d);
         else
@@ -885,6 +890,7 @@ static void say_findings(struct doctor *d)
                        (int)strcspn(why.text, "\n"), why.text);
         return;
     }
+    v = d->findings;
     json_array_foreach(json_object_get(v, "items"), i, finding)
     {
         /* The checks of the machine read the data directory, and would hang. */
@@ -905,6 +911,64 @@ static void say_findings(struct doctor *d)
         doctor_say(d, DOCTOR_WARN, "findings",
                    "Fix the listed problems, and run the command again.",
                    "the list is incomplete");
+}
+
+/* ---- the verdict ---- */
+
+static bool is_finding(const struct doctor *d, const json_t *problem)
+{
+    const json_t *finding;
+    size_t i;
+
+    json_array_foreach(json_object_get(d->findings, "items"), i, finding)
+    {
+        if (has(finding, "code", api_str(problem, "code")))
+            return true;
+    }
+    return false;
+}
+
+/* A problem that is not a finding is not counted either, so it cannot change the exit code. */
+static void say_verdict(const struct doctor *d, const json_t *verdict)
+{
+    const json_t *problem;
+    size_t i;
+
+    if (verdict_is_healthy(verdict) && d->c->quiet)
+        return;
+    if (verdict_is_healthy(verdict) &&
+        d->counts[DOCTOR_WARN] + d->counts[DOCTOR_FAIL] > 0) {
+        term_put(stdout, api_str(d->node, "name"));
+        puts(" itself reports no problem, but some checks above have not "
+             "passed");
+        return;
+    }
+    verdict_print_state(verdict, api_str(d->node, "name"));
+    putchar('\n');
+    json_array_foreach(json_object_get(verdict, "problems"), i, problem)
+    {
+        if (is_finding(d, problem))
+            continue;
+        fputs("  ", stdout);
+        term_line(stdout, api_str(problem, "text"));
+        fputs("  ", stdout);
+        term_line(stdout, api_str(problem, "cli_remedy"));
+    }
+}
+
+static void say_summary(const struct doctor *d)
+{
+    const json_t *verdict = verdict_for_terminal(d->c, d->findings);
+    char notes[40] = "";
+
+    if (d->counts[DOCTOR_NOTE] > 0)
+        snprintf(notes, sizeof notes, "%zu with notes, ",
+                 d->counts[DOCTOR_NOTE]);
+    cli_note(d->c, "%zu ok, %s%zu with warnings, %zu failed",
+             d->counts[DOCTOR_OK], notes, d->counts[DOCTOR_WARN],
+             d->counts[DOCTOR_FAIL]);
+    if (verdict != NULL)
+        say_verdict(d, verdict);
 }
 
 /* ---- the command ---- */
@@ -1015,8 +1079,7 @@ static enum err cmd_doctor(struct cli *c, const struct opts *o,
     }
     if (d.is_here && !d.is_refused)
         run(&d, of_machine, sizeof of_machine / sizeof *of_machine);
-    cli_note(c, "%zu ok, %zu with warnings, %zu failed", d.counts[DOCTOR_OK],
-             d.counts[DOCTOR_WARN], d.counts[DOCTOR_FAIL]);
+    say_summary(&d);
     e = d.failed;
     /* The problems are already printed; this sets the exit code. */
     if (e == ERR_OK && (d.counts[DOCTOR_FAIL] > 0 ||
@@ -1047,6 +1110,9 @@ const struct cmd doctor_commands[] = {
          "peers, clock, disk, limits and background tasks. As root, the\n"
          "command also checks whether firewalld, ufw or nftables blocks a "
          "port.\n"
+         "\n"
+         "On a terminal, the output ends with the node's verdict, as in the\n"
+         "dashboard. A notice is then printed as note, except with --strict.\n"
          "\n"
          "If the node requires a login that you lack, the command checks only\n"
          "whether the node is ready.\n"

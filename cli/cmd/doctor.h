@@ -6,7 +6,14 @@
 #include "base/addr.h"
 #include "cli/cmd/cmd.h"
 
-enum doctor_verdict { DOCTOR_OK, DOCTOR_WARN, DOCTOR_FAIL, DOCTOR_VERDICTS };
+/* DOCTOR_NOTE occurs only on a terminal without --strict; otherwise a notice is a warning. */
+enum doctor_verdict {
+    DOCTOR_OK,
+    DOCTOR_NOTE,
+    DOCTOR_WARN,
+    DOCTOR_FAIL,
+    DOCTOR_VERDICTS
+};
 
 struct doctor {
     struct cli *c;
@@ -17,6 +24,7 @@ struct doctor {
     enum err answer;      /* why not */
     bool is_refused;      /* a node responds, but not to this caller */
     json_t *settings;     /* name: setting; NULL: not known */
+    json_t *findings;     /* GET /api/v1/findings; NULL: not known */
     char *metrics;        /* of an older node; NULL: not known */
     uint64_t asked_ms;    /* wall clock before and after the node said */
     uint64_t answered_ms; /* its own time, `date` */

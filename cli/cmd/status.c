@@ -14,33 +14,25 @@
 #include "cli/cmd/legacy.h"
 #include "cli/cmd/nodes.h"
 #include "cli/cmd/transfers.h"
+#include "cli/cmd/verdict.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 
 /* ---- health ---------------------------------------------------------------*/
 
-/* On a terminal, a cause that is not itself the problem of a component precedes those problems. */
-static void print_cause(const json_t *findings)
+static void print_verdict(const char *name, const json_t *verdict)
 {
-    const json_t *first = NULL, *item;
-    size_t i;
+    bool has_problems =
+        json_array_size(json_object_get(verdict, "problems")) > 0;
 
-    json_array_foreach(json_object_get(findings, "items"), i, item)
-    {
-        if (api_u64(item, "rank", UINT64_MAX) <
-            api_u64(first, "rank", UINT64_MAX))
-            first = item;
-    }
-    if (!term_is_tty(stdout) || !api_flag(first, "cause") ||
-        *api_str(first, "component") != '\0')
-        return;
-    term_put(stdout, api_str(first, "text"));
-    fputs("; ", stdout);
+    verdict_print_state(verdict, name);
+    puts(has_problems ? " (`firn doctor` says what to do)" : "");
+    verdict_print_problems(verdict);
 }
 
-static void print_health(const char *name, const json_t *problems,
-                         const json_t *findings)
+/* The first line in a pipe, and for a node without a verdict. */
+static void print_components(const char *name, const json_t *problems)
 {
     size_t len = json_array_size(problems), i;
     bool works = true;
@@ -52,8 +44,6 @@ static void print_health(const char *name, const json_t *problems,
     json_array_foreach(problems, i, v)
     {
         fputs(i == 0 ? ": " : "; ", stdout);
-        if (i == 0)
-            print_cause(findings);
         term_put(stdout, api_str(v, "component"));
         fputs(": ", stdout);
         term_put(stdout, api_str(v, "problem"));
@@ -151,10 +141,16 @@ static enum err read_problems(struct cli *c, struct status *s,
                               struct errmsg *em)
 {
     bool is_tty = term_is_tty(stdout) && !c->json;
+    char path[64] = "/api/v1/findings";
     json_t *f;
     size_t i;
-    enum err e = api_call(c, "GET", "/api/v1/findings", NULL, &s->findings, em);
+    enum err e;
 
+    /* The verdict covers the client's clock, as it does for `firn doctor` and the dashboard. */
+    if (is_tty)
+        snprintf(path, sizeof path, "/api/v1/findings?time=%" PRIu64,
+                 clock_wall_ms());
+    e = api_call(c, "GET", path, NULL, &s->findings, em);
     if (legacy_lacks_route(c)) {
         *em = (struct errmsg){0};
         return legacy_read_problems(c, s->node, &s->problems,
@@ -178,7 +174,7 @@ static enum err read_problems(struct cli *c, struct status *s,
     return ERR_OK;
 }
 
-/* Prints the problems that the first line omits. */
+/* Prints the problems that the first line omits, for a node without a verdict. */
 static void print_findings(const json_t *findings)
 {
     size_t i, shown = 0;
@@ -375,7 +371,7 @@ static enum err print_json(const struct status *s)
 {
     json_auto_t *v = json_pack(
         "{s:O, s:O, s:O, s:O?, s:O, s:{s:I, s:I, s:I, s:O?}, s:O?, s:O?, s:O?, "
-        "s:O?}",
+        "s:O?, s:O?}",
         "name", json_object_get(s->node, "name"), "id",
         json_object_get(s->node, "id"), "problems", s->problems, "storage",
         s->storage, "peers", json_object_get(s->node, "peers"), "transfers",
@@ -385,7 +381,8 @@ static enum err print_json(const struct status *s)
         json_object_get(s->stats, "rates"), "cluster",
         json_object_get(s->node, "cluster"), "nodes",
         json_object_get(s->members, "items"), "cache", s->cache, "findings",
-        json_object_get(s->findings, "items"));
+        json_object_get(s->findings, "items"), "verdict",
+        json_object_get(s->findings, "verdict"));
     enum err e = v != NULL ? cli_print_json(v) : ERR_PROTO;
 
     return e;
@@ -459,16 +456,20 @@ static void print_cluster(const json_t *cluster)
 static enum err print_status(const struct cli *c, const struct status *s)
 {
     const json_t *peers = json_object_get(s->node, "peers");
+    const json_t *verdict = verdict_for_terminal(c, s->findings);
 
     if (c->json)
         return print_json(s);
-    print_health(api_str(s->node, "name"), s->problems, s->findings);
+    if (verdict != NULL)
+        print_verdict(api_str(s->node, "name"), verdict);
+    else
+        print_components(api_str(s->node, "name"), s->problems);
     if (c->quiet)
         return ERR_OK;
-    if (term_is_tty(stdout))
-        print_findings(s->findings);
-    else
+    if (!term_is_tty(stdout))
         warn_of_full_disk(s->findings);
+    else if (verdict == NULL)
+        print_findings(s->findings);
     print_files(json_object_get(s->files, "total"));
     if (s->storage != NULL)
         print_storage(s->storage);
@@ -779,6 +780,10 @@ const struct cmd status_commands[] = {
          "Show the health, storage, peers and transfers of the node, and the\n"
          "members of its cluster that are offline. On a terminal, also show\n"
          "the hits and misses of the cache.\n"
+         "\n"
+         "On a terminal, the first line is the node's verdict, as in the\n"
+         "dashboard. In a pipe, it covers only the components of /readyz; a\n"
+         "script finds the verdict in the output of --json.\n"
          "\n"
          "With --all, print one line for each node that shares settings with\n"
          "this node, with its state and the figures that it last reported. In "

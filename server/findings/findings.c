@@ -12,6 +12,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "server/daemon.h"
+#include "server/findings/verdict.h"
 #include "server/http/json.h"
 #include "server/rollout/monitor.h"
 #include "server/rollout/rollouts.h"
@@ -191,7 +192,8 @@ void findings_run(void *arg)
                   {check_discovery},
                   {check_peers, FINDINGS_SCRAPE},
                   {check_node, FINDINGS_SCRAPE},
-                  {check_content, FINDINGS_SCRAPE}};
+                  {check_content, FINDINGS_SCRAPE},
+                  {verdict_note_vanished, FINDINGS_ALL}};
     struct findings *f = arg;
     enum err e = stats_read(&f->stats);
 
@@ -236,6 +238,7 @@ void findings_release(void *arg)
     struct findings *f = arg;
 
     json_decref(f->items);
+    json_decref(f->vanished);
     json_decref(f->followers);
     stats_release(&f->stats);
 }

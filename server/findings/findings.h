@@ -54,6 +54,7 @@ struct findings {
     /* ---- */
     json_t *items; /* schema Finding; NULL until the job has run */
     uint64_t counts[FINDING_CODES], omitted;
+    json_t *vanished; /* like an item, but only for the verdict; NULL: none */
     bool is_starting; /* members may still be connecting, and none was lost */
     unsigned pending; /* see findings_resume() */
     struct follower_walk walk;

@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "base/clock.h"
 #include "peers/flows.h"
+#include "peers/parting.h"
 #include "peers/peers.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
@@ -15,6 +16,9 @@
 struct shown_node {
     struct topology_node is;
     const char *role; /* NULL: it is not on the member list */
+    const char *
+        departure; /* NULL: it is not lost, or this node has not seen it leave */
+    bool has_figures;
 };
 
 struct topology_job {
@@ -41,12 +45,23 @@ static bool is_in_graph(const struct topology *graph, const struct node_id *id)
                    compare_ids) != NULL;
 }
 
+static const char *describe_departure(const struct core *core,
+                                      const struct node_id *id)
+{
+    if (core_has_vanished(core, id))
+        return "unannounced";
+    return core_parting(core, id) == PARTING_GOODBYE ? "announced" : NULL;
+}
+
 static enum err add_node(struct topology_job *t,
-                         const struct topology_node *node)
+                         const struct topology_node *node, bool has_figures)
 {
     struct host h = hosts_get(t->job.daemon->hosts, &node->id);
-    struct shown_node shown = {.is = *node};
+    struct shown_node shown = {.is = *node, .has_figures = has_figures};
 
+    if (node->state == TOPOLOGY_LOST)
+        shown.departure =
+            describe_departure(peers_core(t->job.node->peers), &node->id);
     if (h.role != HOST_UNLISTED) {
         shown.role = h.role == HOST_CONSUMER ? "consumer" : "member";
         memcpy(shown.is.name, h.name, sizeof h.name);
@@ -60,6 +75,28 @@ static enum err add_node(struct topology_job *t,
     return ERR_OK;
 }
 
+/* The graph forgets a node soon after its last record, but a crash must stay visible for longer. */
+static enum err add_vanished_nodes(struct topology_job *t)
+{
+    struct peers *peers = t->job.node->peers;
+    const struct peer *p;
+    enum err e = ERR_OK;
+
+    for (size_t it = 0; e == ERR_OK && (p = peers_next(peers, &it)) != NULL;) {
+        struct topology_node node = {
+            .id = p->id, .state = TOPOLOGY_LOST, .is_firn = true};
+
+        if (!core_has_vanished(peers_core(peers), &p->id) ||
+            is_in_graph(t->graph, &p->id))
+            continue;
+        memcpy(node.name, p->name, sizeof node.name);
+        memcpy(node.version, p->agent, sizeof node.version);
+        e = add_node(t, &node, false);
+    }
+    qsort(t->nodes, t->nodes_len, sizeof *t->nodes, compare_ids);
+    return e;
+}
+
 static void topology_run(void *arg)
 {
     struct topology_job *t = arg;
@@ -68,7 +105,9 @@ static void topology_run(void *arg)
 
     t->wall_ms = clock_wall_ms();
     for (size_t i = 0; e == ERR_OK && i < t->graph->nodes_len; i++)
-        e = add_node(t, &t->graph->nodes[i]);
+        e = add_node(t, &t->graph->nodes[i], t->graph->nodes[i].is_firn);
+    if (e == ERR_OK)
+        e = add_vanished_nodes(t);
     if (e == ERR_OK && t->job.needs_flows)
         e = flows_collect(core_records(peers_core(peers)), &t->flows);
     job_finish(&t->job, e);
@@ -95,16 +134,16 @@ static json_t *topology_node(const struct shown_node *shown)
     const struct topology_node *n = &shown->is;
 
     return json_pack(
-        "{s:o, s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s?}", "id",
-        json_node_id(&n->id), "name", json_text(n->name), "kind",
+        "{s:o, s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s?, s:s?}",
+        "id", json_node_id(&n->id), "name", json_text(n->name), "kind",
         n->is_firn ? "firn" : "iroh", "state",
         topology_node_state_name(n->state), "version", json_text(n->version),
-        "uptime_s", json_figure(n->is_firn, n->uptime_s), "blobs",
-        json_figure(n->is_firn, n->blobs), "bytes",
-        json_figure(n->is_firn, n->bytes), "free",
+        "uptime_s", json_figure(shown->has_figures, n->uptime_s), "blobs",
+        json_figure(shown->has_figures, n->blobs), "bytes",
+        json_figure(shown->has_figures, n->bytes), "free",
         json_figure(n->has_room, n->room), "used",
         json_figure(n->has_used, n->used), "site", json_text(n->site), "role",
-        shown->role);
+        shown->role, "departure", shown->departure);
 }
 
 static json_t *topology_link(const struct topology_link *l, uint64_t wall_ms)

@@ -49,7 +49,7 @@ test('a member shows the rollout on a member to which it has no link', async (t)
       /^near is degraded: .*os:1 has 2 of 3/.test((await near.succeed(['status'])).out));
     const shown = async (command) => (await near.terminal([command])).screen;
     await until('status on a terminal reports a rollout', async () =>
-      /^near works\r\n.*^rollout +os:1 has 2 of 3/ms.test(await shown('status')));
+      /^near is healthy\r\n.*^rollout +os:1 has 2 of 3/ms.test(await shown('status')));
     assert.match(await shown('doctor'), /a rollout is running/);
 
     await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
@@ -91,7 +91,7 @@ test('a member shows the rollout on a member to which it has no link', async (t)
   await t.test('a shortage that no rollout can end is degraded on a terminal too', async () => {
     await hub.api('PUT', '/images/os/1/placement', { json: { replicas: 4 } });
     await until('status reports the shortage', async () =>
-      /^hub is degraded: images: /.test((await hub.terminal(['status'])).screen));
+      /^hub needs attention: .* images: /s.test((await hub.terminal(['status'])).screen));
   });
 
   await t.test('a failed download has a reason', async () => {

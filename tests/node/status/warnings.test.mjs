@@ -1,5 +1,5 @@
-// The log warnings for an unclean start, a lost member and a failed follower, and the ordinary
-// events that must cause none.
+// The log warnings for an unclean start, a lost member and a failed follower, the verdict after a
+// neighbour's crash, and the ordinary events that must cause neither.
 
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
@@ -70,6 +70,15 @@ async function dirWithRank(t, members, position) {
     return dir;
   }
 }
+
+/** @param {Firnd} node */
+const verdictOf = async (node) => (await node.api('GET', '/findings')).verdict;
+
+/** Waits for a problem, and returns all problems as "CODE: SUBJECT". @param {Firnd} node */
+const untilProblems = (node) => until('the node has a problem', async () => {
+  const { problems } = await verdictOf(node);
+  return problems.length > 0 && problems.map(({ code: name, subjects }) => `${name}: ${subjects}`);
+});
 
 // The tests mostly wait for peers.dead_after, whose default also holds on a busy machine.
 describe('warnings', { concurrency: true }, () => {
@@ -159,6 +168,52 @@ describe('warnings', { concurrency: true }, () => {
     await crashes.kill9();
     await leader.untilLogged(/lost contact with crashes/);
     await assertWarnings(leader, LOST, ['atlas: crashes']);
+  });
+
+  test('a crashed neighbour outlasts its records in the verdict and the topology, and a goodbye is quiet', async (t) => {
+    const [atlas, crashes, stops] = await startNodes(t, ['atlas', 'crashes', 'stops'], NODE);
+    // The pin of a connection is on the side that requests it.
+    for (const node of [crashes, stops]) await node.connect(atlas.peer);
+    const drawn = async ({ id }) => (await atlas.topology()).nodes.find((it) => it.id === id);
+    await until('atlas has their records', async () => (await drawn(crashes))?.free != null && (await drawn(stops))?.free != null);
+
+    await stops.stop();
+    await until('the stop is known', async () => (await drawn(stops)).departure === 'announced');
+    assert.equal((await verdictOf(atlas)).state, 'healthy');
+    assert.match((await atlas.terminal(['status'])).screen, /^atlas is healthy\r\n/);
+    assert.match((await atlas.terminal(['doctor'])).screen, /^note +cluster +this node is not in a cluster/m);
+
+    await crashes.kill9();
+    assert.deepEqual(await untilProblems(atlas), ['neighbours_lost: crashes']);
+    assert.match((await atlas.terminal(['status'])).screen, /^atlas needs attention: 1 problem.*\s+problems +peers: lost contact with crashes,/);
+    assert.match((await atlas.terminal(['doctor'])).screen, /^atlas needs attention: 1 problem\s+lost contact with crashes,.*\s+Check its machine/m);
+    assert.equal(lines(await atlas.output(['status', '--json']))[0].verdict.state, 'needs_attention');
+
+    // Programs see no new problem.
+    assert.match(await atlas.output(['status']), /^atlas works\n/);
+    const doctor = await atlas.cli(['doctor']);
+    assert.equal(doctor.code, code.ok, doctor.out);
+    assert.doesNotMatch(doctor.out, /^note|attention|lost contact/m);
+    assert.deepEqual((await atlas.api('GET', '/findings')).items.filter((it) => it.severity !== 'notice'), []);
+    assert.equal((await atlas.call('GET', '/readyz')).status, 200);
+
+    await until('the records have aged out', async () => !await drawn(stops) && (await drawn(crashes)).uptime_s === null, 120_000);
+    const { name, state, departure } = await drawn(crashes);
+    assert.deepEqual([name, state, departure, (await verdictOf(atlas)).state], ['crashes', 'lost', 'unannounced', 'needs_attention']);
+    await crashes.restart({ samePort: true });
+    await until('the return ends the problem', async () => (await verdictOf(atlas)).state === 'healthy');
+  });
+
+  test('the crash of an ephemeral consumer is a problem, unless a finding already names it', async (t) => {
+    const [atlas, permanent, crashes, stops] = await startNodes(t, ['atlas', 'permanent', 'crashes', 'stops'], NODE);
+    await formCluster([atlas]);
+    await admit(atlas, permanent, '--consumer');
+    for (const host of [crashes, stops]) await admit(atlas, host, '--consumer', '--ephemeral');
+    await untilLinked(atlas, permanent, crashes, stops);
+    await Promise.all([stops.stop(), crashes.kill9()]);
+    assert.deepEqual(await untilProblems(atlas), ['neighbours_lost: crashes']);
+    await permanent.stop();
+    await until('the finding replaces it', async () => /^members_offline: [^:]*crashes[^:]*$/.test(await untilProblems(atlas)));
   });
 
   test('a failed reload is shipped once for each revision, without the output of the command', async (t) => {

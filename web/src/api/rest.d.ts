@@ -96,7 +96,7 @@ declare namespace Rest {
   type DiscoveryName = "static" | "mdns" | "lan" | "dns" | "dht" | "exchange";
   type DiscoveryState = "off" | "starting" | "running" | "failed";
   type DiscoverySource = { "name": DiscoveryName; "enabled": boolean; "state": DiscoveryState; "since": string | null; "error": string | null; "announced": boolean; "runs": number; "discovered": number; "faults": Record<string, number>; "sightings": (Sighting)[] };
-  type TopologyNode = { "id": NodeId; "name": string | null; "kind": PeerKind; "state": "self" | "connected" | "reachable" | "lost"; "version": string | null; "uptime_s": number | null; "blobs": number | null; "bytes": number | null; "free": number | null; "used"?: number | null; "site": string | null; "role"?: "member" | "consumer" | null };
+  type TopologyNode = { "id": NodeId; "name": string | null; "kind": PeerKind; "state": "self" | "connected" | "reachable" | "lost"; "departure"?: "announced" | "unannounced" | null; "version": string | null; "uptime_s": number | null; "blobs": number | null; "bytes": number | null; "free": number | null; "used"?: number | null; "site": string | null; "role"?: "member" | "consumer" | null };
   type TopologyFlow = { "from": NodeId; "to": NodeId; "bps": number };
   type TopologyLink = { "from": NodeId; "to": NodeId; "rtt_ms": number | null; "loss": number; "rx_bps": number; "tx_bps": number; "path": PathKind; "since": Time };
   type Topology = { "nodes": (TopologyNode)[]; "links": (TopologyLink)[]; "flows"?: (TopologyFlow)[]; "generated_at": Time };
@@ -111,6 +111,8 @@ declare namespace Rest {
   type BandwidthRequest = { "peer": string; "seconds"?: number };
   type Bandwidth = { "peer": NodeId; "path": PeerPath; "rtt_ms": number | null; "seconds": number; "download_bytes_per_s": number; "upload_bytes_per_s": number };
   type Finding = { "code": string; "severity": "critical" | "error" | "warning" | "notice" | "ok"; "check": string; "subject": string | null; "title"?: string; "text": string; "remedy": string; "cause"?: boolean; "rank"?: number; "cli_remedy"?: string; "command"?: string; "page"?: string; "component"?: string; "problem"?: string; "ready"?: boolean; "versions"?: (string)[] };
+  type Verdict = { "state": "healthy" | "needs_attention" | "unknown"; "reason": string | null; "problems": (VerdictEntry)[]; "notices": (VerdictEntry)[] };
+  type VerdictEntry = Finding & { "subjects": (string)[]; "texts": (string)[] };
   type DiagTask = { "name": string; "runs": number; "errors": number; "last_run": string | null; "last_error": string | null; "last_error_at": string | null };
   type DiagError = { "seq": number; "time": Time; "task": string; "text": string };
   type DiagServices = { "protocol": string; "items": ({ "type": number; "name": string; "rx": number; "tx": number })[]; "next": Next; "unknown": number; "malformed": number; "limited": number; "services"?: ({ "name": ServiceName; "delivered": number; "not_delivered": number })[] };

@@ -1,0 +1,62 @@
+#include "cli/cmd/verdict.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/util/table.h"
+
+enum { PROBLEMS_MAX = 8 };
+
+const json_t *verdict_for_terminal(const struct cli *c, const json_t *findings)
+{
+    return term_is_tty(stdout) && !c->json
+               ? json_object_get(findings, "verdict")
+               : NULL;
+}
+
+bool verdict_is_healthy(const json_t *verdict)
+{
+    return strcmp(api_str(verdict, "state"), "healthy") == 0;
+}
+
+void verdict_print_state(const json_t *verdict, const char *name)
+{
+    size_t len = json_array_size(json_object_get(verdict, "problems"));
+
+    term_put(stdout, name);
+    if (verdict_is_healthy(verdict)) {
+        fputs(" is healthy", stdout);
+    } else if (strcmp(api_str(verdict, "state"), "needs_attention") == 0) {
+        printf(" needs attention: %zu problem%s", len, len == 1 ? "" : "s");
+    } else {
+        fputs(" has an unknown status: ", stdout);
+        term_put(stdout, api_str(verdict, "reason"));
+    }
+}
+
+static void print_problem(const json_t *problem)
+{
+    size_t len = json_array_size(json_object_get(problem, "texts"));
+    const char *component = api_str(problem, "component");
+
+    term_put(stdout,
+             *component != '\0' ? component : api_str(problem, "check"));
+    fputs(": ", stdout);
+    term_put(stdout, api_str(problem, "text"));
+    if (len > 1)
+        printf(" (and %zu similar)", len - 1);
+    putchar('\n');
+}
+
+void verdict_print_problems(const json_t *verdict)
+{
+    const json_t *problems = json_object_get(verdict, "problems");
+    size_t len = json_array_size(problems);
+
+    for (size_t i = 0; i < len && i < PROBLEMS_MAX; i++) {
+        printf("%-11s", i == 0 ? "problems" : "");
+        print_problem(json_array_get(problems, i));
+    }
+    if (len > PROBLEMS_MAX)
+        printf("           and %zu more\n", len - PROBLEMS_MAX);
+}

@@ -1,0 +1,18 @@
+/* The node's verdict, as `firn status` and `firn doctor` print it on a terminal.
+ *
+ * Thread: the main thread. */
+#pragma once
+
+#include "cli/cmd/cmd.h"
+
+/* Returns the borrowed verdict of a response of GET /findings. Returns NULL if the node is too old to
+ * send one, or if the output is for a program, whose lines are fixed. */
+const json_t *verdict_for_terminal(const struct cli *c, const json_t *findings);
+
+bool verdict_is_healthy(const json_t *verdict);
+
+/* Print "atlas is healthy" or "atlas needs attention: 2 problems", without a newline. */
+void verdict_print_state(const json_t *verdict, const char *name);
+
+/* Print the block "problems", which is empty for a healthy node. */
+void verdict_print_problems(const json_t *verdict);
