@@ -137,7 +137,7 @@ test('a cluster of twelve nodes', { skip: missing }, async (t) => {
   await t.test('an offline node is listed first, by name', async () => {
     await nodes[2].stop();
     await press(page, 'Overview');
-    await page.locator('.verdict', { hasText: 'Pinned peers are offline: m3.' }).waitFor();
+    await page.locator('.issue', { hasText: 'Pinned peers are offline: m3.' }).waitFor();
     await press(page, 'View nodes');
     await page.locator('.drawer .problem', { hasText: /m3 .*Check that it is running/s }).waitFor();
     await page.keyboard.press('Escape');

@@ -25,7 +25,8 @@ import { isSystemEvent, titleOf, withEvent, withPeerNames } from '../../../web/s
 import { configStatus, imageStatus } from '../../../web/src/lib/node_status.js';
 import { describeProblem } from '../../../web/src/lib/problems.js';
 import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
-import { findingsOfParts, summaryOf, issuesOf, nodeCounts } from '../../../web/src/lib/verdict.js';
+import { isSuperseded } from '../../../web/src/lib/failures.js';
+import { findingsOfParts, headingOf, linkOf, nodeCounts, summaryOf, verdictOfOlderNode } from '../../../web/src/lib/verdict.js';
 import { awayPeer, killed, mesh, nodeId, peer, topologyLink, topologyNode }
   from '../lib/fake_network.mjs';
 
@@ -315,56 +316,43 @@ test('every path that the page calls is in the description of the interface', ()
 });
 
 const well = {
-  node: { p2p_state: 'running', p2p: {} }, findings: [], now: Date.parse('2026-12-24T10:00:00Z'),
+  node: { p2p_state: 'running', p2p: {} },
   storage: { used: 10, free: 90 * 2 ** 30, quota: 0, by: { cache: { bytes: 0 } } },
   machines: [{ id: 'a', name: 'attic', self: true, connected: true },
     { id: 'b', name: 'barn', self: false, connected: true }],
   transfers: [{ state: 'running' }],
 };
 
-test('the first line says that all is well, or the worst first', () => {
-  assert.deepEqual(issuesOf(well), []);
+test('a problem names its subjects, and links to the only one or to their list', () => {
   assert.equal(summaryOf(well), '2 nodes, 1 transfer, 90.0 GiB free');
-  const failed = { state: 'failed', hash: 'ab'.repeat(32), name: 'x.iso', ended: '2026-12-24T09:30:00Z',
-    error: { code: 'unreachable', detail: 'peer 1 says no; peer 2 says no' } };
-  const conflict = (version) => ({ code: 'image_conflict', severity: 'warning', title: 'A conflict',
-    subject: `x:${version}`, page: `images/x/${version}` });
-  const shown = (...findings) => issuesOf({ ...well, transfers: [failed], findings }).map(({ text, href }) => [text, href]);
-  assert.deepEqual(shown(conflict(1), ...findingsOfParts(parseReadyz('[+]loop ok\n[-]store failed: disk full'))), [
-    ['The component store is failing.', '#/logs'], ['A conflict: x:1.', '#/images/x/1'],
-    ['x.iso could not be fetched: no node with the file is reachable.', '#/transfers/failed']]);
-  assert.deepEqual(shown(conflict(1), conflict(2))[0], ['A conflict: x:1 and x:2.', '#/images']);
-  assert.equal(issuesOf({ ...well, transfers: [{ ...failed, ended: '2026-12-24T08:00:00Z' }] }).length, 0);
-  const [first, second] = ['2026-12-24T09:00:00Z', '2026-12-24T09:40:00Z'];
-  assert.deepEqual(issuesOf({ ...well, transfers: [{ ...failed, created: first },
-    { hash: failed.hash, state: 'running', created: second }] }), [], 'it is fetched again');
-  const toneAt = (host) => issuesOf({ ...well, host, findings: [{ code: 'http_open', severity: 'warning' }] })[0].tone;
-  assert.deepEqual(['nas.lan', 'localhost', '127.0.0.1', '[::1]'].map(toneAt), ['warn', 'note', 'note', 'note']);
+  const shown = (...subjects) => {
+    const problem = { code: 'image_conflict', title: 'A conflict', page: 'images/x/1', subjects, texts: subjects };
+    return [headingOf(problem), linkOf(problem).href];
+  };
+  assert.deepEqual(shown('x:1'), ['A conflict: x:1.', '#/images/x/1']);
+  assert.deepEqual(shown('x:1', 'x:2'), ['A conflict: x:1 and x:2.', '#/images']);
 });
 
-test('a failed transfer is no problem after its content has arrived', () => {
+test('a node without a verdict shows its findings, and is never called healthy', () => {
+  const [notice, symptom, cause] = [['notice'], ['warning'], ['warning', 3]].map(([severity, rank], i) => ({ title: `T${i}`, severity, rank }));
+  assert.equal(verdictOfOlderNode([notice]).state, 'no_findings');
+  const { state, problems, notices } = verdictOfOlderNode([notice, symptom, cause]);
+  assert.deepEqual([state, problems.map(headingOf), notices.map(headingOf)], ['needs_attention', ['T2.', 'T1.'], ['T0.']]);
+  assert.deepEqual(verdictOfOlderNode(findingsOfParts(parseReadyz('[+]loop ok\n[-]store failed: disk full'))).problems.map(headingOf),
+    ['The component store is failing.']);
+});
+
+test('a failed import no longer matters after its version has arrived', () => {
   const [created, ended, later] = ['10', '20', '30'].map((minute) => `2026-12-24T09:${minute}:00Z`);
-  const fetched = { id: 't', state: 'failed', hash: 'ab'.repeat(32), created, ended,
+  const imported = { id: 't', state: 'failed', hash: '0'.repeat(64), created, ended, import: { image: 'deb:1.1', url: 'http://example.org/typo' },
     error: { code: 'timeout', detail: 'example.org did not respond' } };
-  const imported = { ...fetched, hash: '0'.repeat(64), import: { image: 'deb:1.1', url: 'http://example.org/typo' } };
   const retry = (image) =>
     ({ ...imported, id: 'u', state: 'completed', created: later, import: { image, url: 'http://example.org/deb' } });
-  const problems = (transfers, more) => issuesOf({ ...well, transfers, ...more }).length;
-  assert.equal(problems([imported, retry('deb:1.1')]), 0);
-  assert.equal(problems([imported, retry('deb:1.2')]), 1);
-  assert.equal(problems([imported], { images: [{ name: 'deb', version: '1.1', added: later }] }), 0);
-  assert.equal(problems([imported], { dismissed: ['t'] }), 0);
-  assert.equal(problems([fetched], { files: [{ hash: fetched.hash, state: 'complete' }] }), 0);
-  assert.equal(problems([fetched], { files: [{ hash: fetched.hash, state: 'partial' }] }), 1);
+  assert.equal(isSuperseded(imported, { transfers: [imported, retry('deb:1.1')], images: [] }), true);
+  assert.equal(isSuperseded(imported, { transfers: [imported, retry('deb:1.2')], images: [] }), false);
+  assert.equal(isSuperseded(imported, { transfers: [imported], images: [{ name: 'deb', version: '1.1', added: later }] }), true);
   assert.equal(happenings({ transfers: [imported], uploads: [], peers: [], blobs: [], nameOf: () => '' }, 9)[0].text,
     'could not be imported: example.org did not respond');
-});
-
-test('a request for missing content is no problem, but a full disk is', () => {
-  const problems = (code, more) => issuesOf({ ...well,
-    transfers: [{ state: 'failed', hash: 'ab'.repeat(32), ended: '2026-12-24T09:30:00Z', error: { code }, ...more }] }).length;
-  assert.equal(problems('not_found', { import: { url: 'http://example.org/typo' } }), 0);
-  assert.deepEqual(['not_found', 'unreachable', 'no_space'].map((code) => problems(code, { keep: 'cache' })), [0, 0, 1]);
 });
 
 test('the names that a node gives to held content are shown in words', () => {

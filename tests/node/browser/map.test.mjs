@@ -7,7 +7,7 @@ import { flowsOf, mainSources, smoothed, totalOf, trafficText } from '../../../w
 import { along, distance, distanceTo } from '../../../web/src/lib/map/geometry.js';
 import { boxOf, overlap } from '../../../web/src/lib/map/labels.js';
 import { layOut } from '../../../web/src/lib/map/layout.js';
-import { mapLinks, mapNode, problemsOf } from '../../../web/src/lib/map/model.js';
+import { mapLinks, mapNode } from '../../../web/src/lib/map/model.js';
 import { arrowAt, captionsOf, clusterStrokes, nodeStrokes } from '../../../web/src/lib/map/scene.js';
 import { peerSearch } from '../../../web/src/lib/peer_search.js';
 import { siteLinks } from '../../../web/src/lib/site_links.js';
@@ -95,18 +95,17 @@ for (const [nodes, sites, flows] of [[3, 0, null], [6, 2, 6], [12, 3, 20], [30, 
     }
   });
 
-test('the problems name the dead node and each relayed or lossy link', () => {
+test('the map marks the dead node and each relayed or lossy link', () => {
   const { nodes, links, graph } = inputOf({ nodes: 9, sites: 2, flows: 0 }, { change(topology) { topology.links[0].loss = 0.3; } });
-  assert.deepEqual(problemsOf(nodes, links).map(({ who, text }) => `${who}: ${text}`),
-    ['lisbon-03: offline', 'berlin-01 – lisbon-02: no direct path, relayed', 'berlin-01 – berlin-02: 30 % loss']);
+  assert.deepEqual([...nodes.values()].filter((it) => it.tone).map((it) => [it.name, it.note]), [['lisbon-03', 'offline']]);
+  assert.deepEqual(links.filter((it) => /relayed|poor/.test(it.kind)).map((it) => it.text), ['30 % loss', 'relayed']);
   assert.deepEqual(siteLinks([...graph.links.values()]).map((it) => [it.sites, it.word]), [['berlin – lisbon', 'slow']]);
 });
 
-test('many slow links are one problem with their common node, and the worst are drawn', () => {
+test('of many slow links, the worst are drawn', () => {
   const input = inputOf({ nodes: 30, sites: 3, flows: 0 }, { change({ nodes: [{ id }], links }) {
     for (const [i, link] of links.filter((it) => [it.from, it.to].includes(id)).slice(0, 5).entries()) link.rtt_ms = 500 + i;
   } });
-  assert.deepEqual(problemsOf(input.nodes, input.links).at(-1), { tone: 'warn', who: '5 slow links', text: 'all of them end at berlin-01' });
   assert.deepEqual(clusterStrokes(input).lines.filter((it) => it.kind === 'poor').map((it) => /\d+/.exec(it.text)[0]), ['504', '503', '502']);
 });
 

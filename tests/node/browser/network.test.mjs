@@ -105,14 +105,15 @@ test('the network on the page', { skip: missing }, async (t) => {
     return page;
   };
 
-  await t.test('overview: an offline node is a problem without a cluster too', async (tt) => {
-    const notice = { code: 'peers_unreachable', severity: 'notice', check: 'peers', subject: 'garage-2',
-      title: 'Peers are unreachable', text: 'timed out', remedy: 'Start them.' };
-    const it = await fake(tt, { 'GET /api/v1/findings': { json: { items: [notice], next: null } } });
+  await t.test('overview: a node without a verdict is not called healthy, and neither is one whose findings fail', async (tt) => {
+    let response = { json: { items: [], next: null } };
+    const it = await fake(tt, { 'GET /api/v1/findings': (_, to) => it.answer(to, response) });
     Object.assign(it, { node: { ...node, cluster: { state: 'none' } }, peers: [peers[0]], topology: killed(mesh(4), 2) });
     const page = await open(tt, it, 'Overview');
-    await page.locator('.tile', { hasText: '3 of 4' }).waitFor();
-    assert.match(await page.textContent('.verdict'), /Needs attention: Nodes are offline: garage-2\./);
+    await page.locator('.verdict', { hasText: 'No findings: 3 nodes' }).waitFor();
+    response = { status: 502, type: 'text/plain', text: 'Bad Gateway' };
+    await page.reload();
+    await page.locator('.verdict', { hasText: 'Status unknown' }).waitFor();
   });
 
   await t.test('nodes: all of them in a picture, their links also as a table', async (tt) => {

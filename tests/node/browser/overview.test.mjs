@@ -166,9 +166,9 @@ test('the frame and the overview', { skip: missing }, async (t) => {
 
   await t.test('without a majority, the first problem names the voters to start', async () => {
     await Promise.all(others.map((node) => node.stop()));
-    await page.locator('.verdict', { hasText: 'The cluster has no majority' }).waitFor();
+    await page.locator('.verdict[data-tone=bad]', { hasText: /Needs attention: \d problems/ }).waitFor();
     await page.locator('.issue:first-child',
-      { hasText: /birch.*Start the offline voters.*firn cluster recover/s }).waitFor();
+      { hasText: /The cluster has no majority.*birch.*Start the offline voters.*firn cluster recover/s }).waitFor();
     await card(/Members are offline: .*birch/).getByRole('link', { name: 'View nodes' }).waitFor();
     await tile('Nodes', '1 of 3');
     await assertFirstScreen(page);
@@ -286,7 +286,7 @@ test('doctor, the page, the gauge and the route report the same findings', { ski
 
   await t.test('status and the gauge agree, and the node stays ready', async () => {
     assert.deepEqual(lines(await atlas.output(['status', '--json']))[0].findings.filter(isStaged).map(withoutSpace), findings);
-    assert.match((await atlas.terminal(['status'])).screen, /^problems .*^ +1 of 4 members is offline: cedar/ms);
+    assert.match((await atlas.terminal(['status'])).screen, /^problems .*^ +cluster: 1 of 4 members is offline: cedar/ms);
     for (const { code: name, severity } of findings) {
       const counts = await Promise.all([atlas, birch].map((node) =>
         node.metric(`firn_findings{code="${name}",severity="${severity}"}`)));

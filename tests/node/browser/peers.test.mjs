@@ -3,13 +3,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 
 // The nodes are connected by hand: other nodes on this node do not matter.
 const args = ['mdns', 'lan'].map((source) => `--discovery.${source}.enabled=false`);
 
 test('the network of real nodes', { skip: missing }, async (t) => {
-  const [a, b, c] = await Promise.all([1, 2, 3].map(() => Firnd.start(t, { args })));
+  const [b, c] = await Promise.all([1, 2].map(() => Firnd.start(t, { args })));
+  const [a, crashes, stops] = await startWithSecret(t, { args }, { args }, { args });
   const browser = await openBrowser(t);
   const page = await openPage(await browser.newContext(), a.url('/'));
   const go = (name) => goTo(page, name);
@@ -40,13 +42,24 @@ test('the network of real nodes', { skip: missing }, async (t) => {
     await page.keyboard.press('Escape');
   });
 
-  await t.test('draws every node, and marks one that was killed', async () => {
+  await t.test('draws every node, drops one that has stopped, and marks those that were killed', async () => {
     await page.getByRole('figure', { name: /^3 nodes, 2 links/ }).waitFor();
     assert.match(await row(a).innerText(), /This node/);
-    await c.kill9();
-    await page.getByRole('figure', { name: /1 offline/ }).waitFor();
+    await Promise.all([crashes, stops].map((node) => node.connect(a.peer)));
+    await page.getByRole('figure', { name: /^5 nodes/ }).waitFor();
+    await stops.stop();
+    await page.getByRole('figure', { name: /^4 nodes, .* 0 offline/ }).waitFor();
+    await Promise.all([c.kill9(), crashes.kill9()]);
+    await page.getByRole('figure', { name: /2 offline/ }).waitFor();
     await page.locator('.map-link.lost').first().waitFor({ state: 'attached' });
     await row(b).getByText('Connected').waitFor();
+  });
+
+  await t.test('the overview lists the pinned peer and the crashed neighbour once each', async () => {
+    await go('Overview');
+    await page.locator('.verdict', { hasText: 'Needs attention: 2 problems' }).waitFor();
+    const links = await page.locator('.issue').getByRole('link').all();
+    assert.deepEqual(await Promise.all(links.map((it) => it.getAttribute('href'))), [c, crashes].map(({ id }) => `#/nodes/${id}`));
   });
 
   await t.test('tells of it among the events', async () => {

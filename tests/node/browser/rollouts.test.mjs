@@ -201,11 +201,11 @@ test('rollouts', { skip: missing }, async (t) => {
     await assertFits('stages');
 
     await open('');
-    await shows(page.locator('.verdict'), /The rollout of nginx awaits a decision/);
+    await shows(page.locator('.verdict'), /Needs attention: 1 problem/);
     await page.reload();
     await card.waitFor();
     await shows(page.locator('.happened'), /nginx rollout of revision 2 halted (?!earlier)/);
-    await shows(page.locator('.verdict'), /awaits a decision/);
+    await shows(page.locator('.verdict'), /Needs attention: 1 problem/);
     assert.deepEqual((await page.locator('main').innerText()).match(/halted|stuck|could not apply|revision 2 failed/gi), ['Halted', 'halted']);
     await shows(page.locator('.tiles'), /Files 5/);
     assert.doesNotMatch(await page.locator('.happened').innerText(), /was added|read \d+ B/);

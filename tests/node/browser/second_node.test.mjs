@@ -129,9 +129,10 @@ test('the second node', { skip: missing }, async (t) => {
     await until('the image is unreadable', async () =>
       (await birch.api('GET', '/findings')).items.some((it) => it.code === 'images_unreadable'));
     await open(birch, '', operator);
-    await shows('.verdict', /Members are offline: atlas, and there/);
+    await shows('.issue:first-child', /Members are offline: atlas\./);
     await capture('offline');
-    assert.match((await birch.terminal(['status'])).screen, /birch is degraded: 1 of 3 members is offline: atlas; images/);
+    assert.match((await birch.terminal(['status'])).screen,
+      /birch needs attention: 2 problems.*\s+problems +cluster: 1 of 3 members is offline: atlas\s+images: /);
     await goTo(page, 'Files');
     await shows('.offers', 'The files of atlas could not be listed.');
   });

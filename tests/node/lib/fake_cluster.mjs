@@ -274,6 +274,14 @@ export class SimulatedCluster {
     }) : []));
   }
 
+  #findings() {
+    const subject = this.members.filter((it) => it.state === 'offline').map((it) => it.name).join(', ');
+    const items = subject ? [{ code: 'members_offline', severity: 'warning', check: 'cluster', title: 'Members are offline', subject,
+      text: `offline: ${subject}`, remedy: 'Check the network, and start firnd there.', page: 'nodes' }] : [];
+    const problems = items.map((it) => ({ ...it, subjects: [subject], texts: [it.text] }));
+    return { items, next: null, verdict: { state: subject ? 'needs_attention' : 'healthy', reason: null, problems, notices: [] } };
+  }
+
   /** For each path below /api/v1, a function that returns the body of GET. */
   responses() {
     const list = (items) => ({ items, next: null });
@@ -281,6 +289,7 @@ export class SimulatedCluster {
     return {
       '/node': () => ({ ...node, name: this.members[0].name, version: this.flowCount == null ? VERSION : '0.7.0', cluster: this.#cluster(),
         peers: { connected: this.#peers().length, known: this.members.length - 1 } }),
+      '/findings': () => this.#findings(),
       '/nodes': () => list(this.members),
       '/cluster': () => this.#cluster(),
       '/peers': () => list(this.#peers()),
@@ -306,7 +315,6 @@ export async function fakeCluster(scope, options, routes) {
   const fake = await fakeNode(scope, {
     ...Object.fromEntries(Object.entries(cluster.responses()).map(([path, body]) =>
       [`GET /api/v1${path}`, (_, response) => fake.answer(response, { json: body() })])),
-    'GET /api/v1/findings': { json: { items: [], next: null } },
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz.replace(/\[!\].*\n/, '') },
     'GET /api/v1/events': (_, response, url) => (url.searchParams.has('wait')
       ? fake.answer(response, { json: { events: [], next: 'abcdef-1', reset: false } }) : eventStream(response)),

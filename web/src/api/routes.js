@@ -28,7 +28,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<Rest.Cache>} cache
  * @property {() => Path<Rest.Storage>} storage
  * @property {(span: Rest.History['span']) => Path<Rest.History>} history
- * @property {(time: number) => Path<Page<Rest.Finding>>} findings
+ * @property {(time: number) => Path<Page<Rest.Finding> & { verdict?: Rest.Verdict }>} findings
  * @property {() => string} metrics
  * @property {() => string} livez
  * @property {() => string} readyz

@@ -6,7 +6,7 @@ import {
 } from '../lib/format.js';
 import { parseSpeed, speedHint, speedText } from '../lib/limits.js';
 import { holdOf, titleOf } from '../lib/names.js';
-import { reasonOf } from '../lib/verdict.js';
+import { reasonOf } from '../lib/failures.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { curl } from '../state/curl.js';
@@ -61,7 +61,7 @@ const mostPeers = 32; // of a request
  * Fetches what failed or was cancelled anew. Parts that are here stay.
  * @param {Rest.Transfer} t
  */
-export async function again(t) {
+async function again(t) {
   const { hash, format, tag, keep, priority, max_bps, base } = t;
   const peers = t.sources.slice(0, mostPeers).map((s) => s.peer);
   // Of the tags of holds, a client may set only a pin. The node sets the others when the content arrives.

@@ -2,7 +2,7 @@
 import { percent, shortHash, size, visible } from './format.js';
 import { holdOf, taskArea, titleOf } from './names.js';
 import { newsOf, rolloutName } from './rollouts.js';
-import { reasonOf } from './verdict.js';
+import { reasonOf } from './failures.js';
 
 /** @typedef {(d: any, peerName: (id: string) => string) => string} Formatter */
 

@@ -4,7 +4,7 @@
 import { shortHash, size, visible } from './format.js';
 import { holdsText, titleOf } from './names.js';
 import { newsOf, rolloutName } from './rollouts.js';
-import { reasonOf } from './verdict.js';
+import { reasonOf } from './failures.js';
 
 /**
  * `burst` replaces the text if several nodes did the same.

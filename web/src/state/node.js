@@ -3,13 +3,14 @@ import { signal } from '@preact/signals';
 import { asProblem, call, callText } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { parseReadyz } from '../lib/health.js';
-import { findingsOfParts } from '../lib/verdict.js';
+import { findingsOfParts, verdictOfOlderNode } from '../lib/verdict.js';
 import { lostAt } from './events.js';
 import { poll } from './loading.js';
 import { isConsumer } from './login.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 /** @import { Part } from '../lib/health.js' */
+/** @import { Verdict } from '../lib/verdict.js' */
 
 /** @type {Signal<Rest.Node | null>} */
 export const node = signal(null);
@@ -61,25 +62,30 @@ async function readHealth() {
 const polledHealth = poll(readHealth, 10_000);
 export const watchHealth = polledHealth.watch;
 
-/** @type {Signal<Rest.Finding[] | null>} */
-export const findings = signal(null); // null until loaded
+/** @type {Signal<Verdict | null>} */
+export const verdict = signal(null); // null until loaded
 
-async function readFindings() {
+/** @type {Verdict} */
+const noVerdict = { state: 'unknown', reason: 'the node has not sent its findings', problems: [], notices: [] };
+
+async function readVerdict() {
   try {
-    findings.value = (await call('GET', routes.findings(Date.now()))).items;
-    healthProblem.value = null;
-  } catch {
-    await readHealth();
-    findings.value = parts.value && findingsOfParts(parts.value);
+    const response = await call('GET', routes.findings(Date.now()));
+    verdict.value = response.verdict ?? verdictOfOlderNode(response.items);
+  } catch (error) {
+    // A node up to 0.4.0 lacks the route.
+    const lacksRoute = asProblem(error).status === 404;
+    if (lacksRoute) await readHealth();
+    verdict.value = lacksRoute && parts.value && !healthProblem.value ? verdictOfOlderNode(findingsOfParts(parts.value)) : noVerdict;
   }
 }
 
-const polledFindings = poll(readFindings, 5000);
-export const watchFindings = polledFindings.watch;
+const polledVerdict = poll(readVerdict, 5000);
+export const watchVerdict = polledVerdict.watch;
 
 export function healthChanged() {
   polledHealth.changed();
-  polledFindings.changed();
+  polledVerdict.changed();
 }
 
 /** @param {boolean} isOn */

@@ -50,8 +50,10 @@ function show(topology) {
     .map(({ id, name }) => ({ id, name: name ?? '', state: /** @type {const} */ ('offline') }));
   const others = onlyMembers ? 'drop' : members.length && node.peek()?.cluster?.state === 'secret' ? 'mark' : 'keep';
   updateGraph(graph, withMembers(topology, [...missing, ...members], others), Date.now());
-  // A removed member has not failed, so it disappears at once.
-  for (const it of graph.nodes.values()) if (onlyMembers && it.goneAt) it.goneAt = 1;
+  // A removed member has not failed, so it disappears at once. So does a neighbour that has said goodbye, unless it is pinned.
+  for (const it of graph.nodes.values())
+    if (onlyMembers ? it.goneAt : it.data.departure === 'announced' && !peers.value?.find((peer) => peer.id === it.id)?.pinned)
+      it.goneAt = 1;
   expireGraph(graph, Date.now());
   picture.value++;
   sweepGhosts();

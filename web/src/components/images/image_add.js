@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { percent, size, visible } from '../../lib/format.js';
 import { isProtected, nextVersion, refOf, wordPattern } from '../../lib/images.js';
-import { isSuperseded } from '../../lib/verdict.js';
+import { isSuperseded } from '../../lib/failures.js';
 import { asProblem, call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { dropUpload, imageChanges, imageUploads, ownImports, startUpload } from '../../state/images.js';

@@ -1,8 +1,8 @@
-// The facts about each node and link of the map, without positions.
-import { ago, count, indirectPaths, milliseconds, share, size } from '../format.js';
+// The facts about each node and link of the map, without positions. These are marks; only the
+// node's verdict calls something a problem.
+import { ago, indirectPaths, milliseconds, share, size } from '../format.js';
 import { fullness, isLost, isOffline, nodeName } from '../graph.js';
 import { excessOf, quality } from '../health.js';
-import { someOf } from '../images.js';
 import { marks, statusTones } from '../node_status.js';
 /** @import { GraphLink, GraphNode } from '../graph.js' */
 /** @import { Status } from '../node_status.js' */
@@ -13,14 +13,13 @@ import { marks, statusTones } from '../node_status.js';
  * @property {Status['kind'] | 'online'} kind
  * @property {string} word names the kind
  * @property {number} done the percentage that the ring or bar shows
- * @property {'' | 'warn' | 'bad'} tone set if `note` is a problem
+ * @property {'' | 'warn' | 'bad'} tone set if the node is highlighted for its `note`
  * @property {string} note the line below the name
  * @property {string} description all that is known, for the pointer and for screen readers
  * @property {boolean} isOwn
  */
 /** @typedef {Identity & NodeState} MapNode */
 /** @typedef {{ from: string, to: string, kind: 'direct' | 'relayed' | 'poor' | 'lost', text: string, flaw?: 'slow' | 'lossy' }} MapLink */
-/** @typedef {{ tone: string, who: string, text: string }} MapProblem */
 
 /**
  * @param {GraphNode} node
@@ -39,11 +38,11 @@ export function mapNode(node, row, status, now) {
   const since = row?.lastSeen && /^(.+) ago/.exec(ago(row.lastSeen, now))?.[1];
   const remark = data.state === 'self' ? 'this node' : data.isOutsider ? 'not a member' : '';
   const use = kind === 'used' ? 'in use' : kind === 'none' && status?.done === 100 && 'has a copy';
-  const problems = [
+  const highlights = [
     isUnknown && ['warn', 'status unknown'], kind === 'offline' && ['bad', since ? `offline for ${since}` : 'offline'],
     ...own.map((mark, i) => [marks[mark], words[i]]), status && [statusTones[status.kind], status.text],
   ].filter((it) => Array.isArray(it));
-  const [tone, note] = (isUnknown ? problems[0] : problems.find(([it]) => it === 'bad') ?? problems.find(([it]) => it === 'warn')) ??
+  const [tone, note] = (isUnknown ? highlights[0] : highlights.find(([it]) => it === 'bad') ?? highlights.find(([it]) => it === 'warn')) ??
     ['', use || remark || (own.includes('old version') ? 'old version' : '')];
   return {
     id, name: nodeName(node), site: data.site ?? '', isOwn: data.state === 'self',
@@ -82,34 +81,3 @@ export function mapLinks(links, nodes) {
       known.push({ from: own.id, to: id, kind: 'lost', text: '' });
   return known;
 }
-
-const mostSingle = 3; // more problems of one kind share an entry
-
-/** Names the node that most of these links share, which is the likely cause. @type {(links: string[][]) => string | undefined} */
-function commonEnd(links) {
-  const counts = new Map();
-  for (const name of links.flat()) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const [name, most] = [...counts].sort((a, b) => b[1] - a[1])[0];
-  return 2 * most > links.length ? `${most === links.length ? 'all' : most} of them end at ${name}` : undefined;
-}
-
-/** The problems in words: failures before warnings, and nodes before links. @type {(nodes: Map<string, MapNode>, links: MapLink[]) => MapProblem[]} */
-export function problemsOf(nodes, links) {
-  const all = [
-    ...[...nodes.values()].filter((it) => it.tone).map(({ tone, name, kind, note }) =>
-      ({ tone, names: [name], text: note, group: `nodes ${kind === 'offline' ? kind : note}` })),
-    ...links.filter(({ from, to, kind }) => kind !== 'direct' && [from, to].every((id) => nodes.get(id)?.kind !== 'offline'))
-      .sort((a, b) => Number(a.kind === 'poor') - Number(b.kind === 'poor'))
-      .map(({ from, to, kind, text, flaw }) => ({ tone: kind === 'lost' ? 'bad' : 'warn', group: `${kind === 'lost' ? 'failed' : flaw ?? kind} links`,
-        names: [from, to].map((id) => nodes.get(id)?.name ?? '').sort(), text: kind === 'relayed' ? `no direct path, ${text}` : text })),
-  ].sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
-  return [...new Set(all.map((it) => it.group))].flatMap((group) => {
-    const same = all.filter((it) => it.group === group);
-    const single = same.map(({ tone, names, text }) => ({ tone, who: names.join(' – '), text }));
-    return same.length <= mostSingle ? single : { tone: same[0].tone, who: `${same.length} ${group}`,
-      text: (same[0].names.length > 1 && commonEnd(same.map((it) => it.names))) || someOf(single.map((it) => it.who)) };
-  });
-}
-
-/** The headline for at least one problem. @type {(problems: MapProblem[]) => string} */
-export const problemsText = ([{ who, text }, ...others]) => `${who}: ${text}${others.length ? ` (and ${count(others.length, 'other problem')})` : ''}.`;
