@@ -60,9 +60,9 @@ test('a shell and curl deliver awkward values unchanged', async (t) => {
   const shell = (command) => promisify(execFile)('sh', ['-c', command], { cwd, env: { PATH: process.env.PATH } });
   const run = async (id, given, draft = {}) => {
     const request = requestWith(id, given, draft);
-    await shell(curlCommand(request.method, `${url}/${request.path}`, curlOptionsOf(byId(id), request, draft.isFile)));
+    const { stdout } = await shell(curlCommand(request.method, `${url}/${request.path}`, curlOptionsOf(byId(id), request, draft.isFile)));
     assert.deepEqual([received.at(-1).method, received.at(-1).url], [request.method, `/${request.path}`]);
-    return received.at(-1);
+    return { ...received.at(-1), stdout };
   };
 
   const awkward = '@it\'s "$HOME" `id` \\ [1-2] {a,b} #1 * ü\n';
@@ -77,6 +77,7 @@ test('a shell and curl deliver awkward values unchanged', async (t) => {
   }
   await run('putKey', { key: 'folder/' }, { isFile: true, file: { name: '-' } });
   await run('getBlob', { hash: 'present' });
+  assert.match((await run('createUpload', {})).stdout, /^HTTP\/1.1 200/);
   await assert.rejects(run('getBlob', { hash: 'missing' }), { code: 22 });
   assert.equal(readFileSync(join(cwd, 'response.bin'), 'utf8'), 'response');
   await assert.rejects(run('getTransfer', { id: 'missing' }), { code: 22, stdout: 'response' });

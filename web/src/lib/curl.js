@@ -10,6 +10,7 @@ export const quote = (text) => (/^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.
  * @property {string} [text] the body, as text of the type in `headers`
  * @property {string} [file] the name of the file that is the body
  * @property {string} [output] the name of the file that receives the response
+ * @property {boolean} [showsHeaders]
  * @property {boolean} [isStream]
  * @property {boolean} [mayRedirect]
  * @property {boolean} [isMultiline]
@@ -25,11 +26,12 @@ const pinOf = (fingerprint) => `sha256//${fingerprint.replaceAll('-', '+').repla
 
 /** @type {(method: string, url: string, options?: CurlOptions) => string} */
 export function curlCommand(method, url, options = {}) {
-  const { headers = {}, json, text, file, output, isStream, mayRedirect, token, fingerprint } = options;
+  const { headers = {}, json, text, file, output, showsHeaders, isStream, mayRedirect, token, fingerprint } = options;
   const impliedMethod = file ? 'PUT' : (json ?? text) === undefined ? 'GET' : 'POST';
   const lines = [[
     // The body of an error is worth printing, but must not be saved as the file.
     `curl ${output ? '-f' : '--fail-with-body'}`,
+    showsHeaders && '-i',
     isStream && '-N',
     mayRedirect && '-L',
     /[[\]{}#]/.test(`${file}${output}`) && '--globoff',

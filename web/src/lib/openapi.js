@@ -223,6 +223,7 @@ export function curlOptionsOf({ results }, { path, headers, body }, isFile, isBi
     text: !json && typeof body === 'string' ? body : undefined,
     file: isFile ? /** @type {File | undefined} */ (body)?.name ?? 'FILE' : undefined,
     output: isDownload ? 'response.bin' : undefined,
+    showsHeaders: !types.length && !mayRedirect, // such as the Location of a new upload
     isStream: types.some((it) => /event-stream|ndjson|\*/.test(it)),
   };
 }

@@ -137,7 +137,7 @@ export function ResponseCard({ of }) {
         ${response?.redirected && html`<p class="muted wrap">Redirected to <code>${response.url}</code></p>`}
         ${messages ? html`<${Messages} messages=${messages} />`
           : bytes && bytes.length > 0 && html`<${Body} source=${of} of=${exchange} bytes=${bytes} />`}
-        ${response && html`<${Fold} summary=${count(headers.length, 'header')}>
+        ${response && html`<${Fold} summary=${count(headers.length, 'header')} startsOpen=${!exchange.type}>
           <${Code} text=${headers.map((pair) => pair.join(': ')).join('\n')} label="Response headers" /><//>`}
       <//>`;
   }, [exchange]);
