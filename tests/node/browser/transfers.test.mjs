@@ -475,7 +475,8 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
       download_bytes_per_s: 0,
     });
     await press(page, 'Earlier: Wed, 23:30 to midnight');
-    await until('second', () => it.schedule[1].days.join() === 'wed');
+    await entries.nth(1).filter({ hasText: 'Wed, 23:30' }).waitFor(); // the page must have the new version
+    assert.deepEqual(it.schedule[1].days, ['wed']);
     await press(page, 'Remove: Wed, 23:30 to midnight');
     await press(page.locator('dialog'), 'Remove');
     await until('two', async () => (await entries.count()) === 2);
