@@ -82,7 +82,7 @@ test('a large map sums the flows between sites, away from the full members', () 
   assert.equal(nodeStrokes(input, id).arrows.length, flows.filter((it) => it.from === id || it.to === id).length);
 });
 
-for (const [nodes, sites, flows] of [[3, 0, null], [6, 2, 6], [12, 3, 20], [30, 0, 90], [30, 3, 90], [60, 12, null], [300, 5, 1800]])
+for (const [nodes, sites, flows] of [[3, 0, null], [6, 2, 6], [9, 2, 40], [12, 3, 20], [30, 0, 90], [30, 3, 90], [60, 12, null], [300, 5, 1800]])
   test(`no label overlaps with ${nodes} nodes in ${sites} sites, and the dead node has one`, () => {
     for (const [width, mostHeight] of [[860], [660], [334], [740, 532]]) {
       const input = inputOf({ nodes, sites, flows }, { width, mostHeight });
@@ -91,6 +91,7 @@ for (const [nodes, sites, flows] of [[3, 0, null], [6, 2, 6], [12, 3, 20], [30, 
       const marks = [...input.layout.places.values()].map(boxOf);
       assert.deepEqual(captions.filter((a) => [...captions, ...marks].some((b) => a !== b && overlap(a, b))).map((it) => it.lines), [], `at ${width}`);
       assert.ok(captions.some((it) => it.lines[0] === input.cluster.special.dead.name), `at ${width}`);
+      assert.ok(strokes.arrows.every((it) => it.curve.every(({ x }) => x > 0 && x < width)), `an arrow leaves the map at ${width}`);
       assert.ok(!strokes.arrows.some((it) => /NaN/.test(it.shaft + it.head)));
     }
   });

@@ -171,6 +171,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
       { hasText: /The cluster has no majority.*birch.*Start the offline voters.*firn cluster recover/s }).waitFor();
     await card(/Members are offline: .*birch/).getByRole('link', { name: 'View nodes' }).waitFor();
     await tile('Nodes', '1 of 3');
+    assert.doesNotMatch(await page.locator('.happened').innerText(), /went offline/, 'the problems already say so');
     await assertFirstScreen(page);
     await page.emulateMedia({ colorScheme: 'dark' });
     await assertAccessible(page);

@@ -205,6 +205,7 @@ test('the map', { skip: missing }, async (t) => {
       assert.equal(await page.getByText('Problem 0').count(), 1);
       await assertAccessible(page);
       assertCalm(page);
+      if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/overview-${count}.png` });
     });
 
   await t.test('selects the running rollout, unless the address names the disks', async (tt) => {

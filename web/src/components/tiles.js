@@ -34,8 +34,7 @@ function NodesTile() {
   return html`
     <${Tile} name="Nodes" page="nodes" icon="nodes" unit="online"
       figure=${all && !lostAt.value ? `${online} of ${total}` : null}>
-      ${sites ? count(sites, 'site') : total === 1 ? 'No other nodes' : 'No site labels'}${
-        hasNoCluster && total > 1 && ', no cluster'}</${Tile}>`;
+      ${total === 1 ? 'No other nodes' : hasNoCluster ? 'No cluster' : sites ? count(sites, 'site') : 'No site labels'}</${Tile}>`;
 }
 
 /** @param {{ images: Rest.Image[] | null }} props */

@@ -10,7 +10,7 @@ import { eventLog, readEarlier } from '../state/events.js';
 import { useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
 import { expected, machines, watchMachines } from '../state/nodes.js';
-import { isOlderNode, loadNode, node, nodeProblem, now, watchNode } from '../state/node.js';
+import { isOlderNode, loadNode, node, nodeProblem, now, verdict, watchNode } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf, peers, watchPeers } from '../state/peers.js';
 import { readRules, rolloutEvents, withTargets } from '../state/rollouts.js';
@@ -51,8 +51,11 @@ function Happened({ files, images, configs, halted }) {
   useEffect(watchUploadsTo, []);
   const earlier = useLoad(async () => (isOlderNode() ? [] : readEarlier('channel,rollout')),
     { everyMs: 60_000, keys: [!node.value] }).data ?? [];
+  // An offline node that the problems name needs no second line.
+  const named = verdict.value?.problems.flatMap((it) => it.subjects.join(', ').split(', ')) ?? [];
   const list = happenings({
-    transfers: transfers.value ?? [], uploads: uploadsTo.value ?? [], peers: peers.value ?? [],
+    transfers: transfers.value ?? [], uploads: uploadsTo.value ?? [],
+    peers: peers.value?.filter((it) => it.state === 'connected' || !named.includes(it.name ?? '')) ?? [],
     members: machines.value ?? [], blobs: files, images, configs, nameOf,
     events: [...eventLog.value, ...earlier], halted,
   }, mostHappenings);

@@ -75,7 +75,7 @@ function shareText(flows, consumers, rollout) {
       visible(`${rollout.name}:${rollout.version}`)}.`;
   const hosts = consumers.size > 1 ? consumers : new Set(flows.map((it) => it.to));
   const mutual = totalOf(flows.filter((it) => hosts.has(it.from) && hosts.has(it.to)));
-  return mutual ? ` The hosts send each other ${percent(mutual, totalOf(flows))}\u00a0% of it.` : '';
+  return mutual && mutual < totalOf(flows) ? ` The hosts send each other ${percent(mutual, totalOf(flows))}\u00a0% of it.` : '';
 }
 
 /** @type {(flows: Flow[], nodes: Map<string, Identity>, options: { inBits: boolean, source: FlowSource, rollout?: Rest.Rollout }) => string} */

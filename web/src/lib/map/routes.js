@@ -21,8 +21,11 @@ function bendAround(layout, a, b) {
   const outwards = isOuter ? -0.14 * distance(a, b) * Math.sign(Math.sin(2 * Math.PI * (b.turn - a.turn))) : 0;
   for (const bend of bends.map((it) => it + outwards)) {
     let space = Infinity;
-    for (const point of bow(a, b, bend))
+    for (const point of bow(a, b, bend)) {
+      // The outer lane must stay within the sides of a narrow map.
+      space = Math.min(space, Math.min(point.x, layout.width - point.x) - laneWidth);
       for (const other of others) space = Math.min(space, distance(point, other) - other.radius);
+    }
     if (space > best.space) best = { bend, space };
     if (space >= clearance + laneWidth) break;
   }
