@@ -5587,7 +5587,7 @@ paths:
                   state: needs_attention
                   reason: null
                   problems:
-                    - {code: quota_low, severity: warning, check: quota, subject: null, title: The quota is almost used up, text: 12.0 MiB of store.quota (1.00 GiB) is free, remedy: "Delete files or old images, or raise store.quota.", subjects: [], texts: [12.0 MiB of store.quota (1.00 GiB) is free]}
+                    - {code: quota_low, severity: warning, check: quota, title: The quota is almost used up, remedy: "Delete files or old images, or raise store.quota.", subjects: [], texts: [12.0 MiB of store.quota (1.00 GiB) is free]}
                   notices: []
                 next: null
         "400": {$ref: "#/components/responses/Problem"}
@@ -9265,14 +9265,22 @@ components:
           items: {$ref: "#/components/schemas/VerdictEntry"}
         notices: {type: array, description: The findings of the severity `notice`., items: {$ref: "#/components/schemas/VerdictEntry"}}
     VerdictEntry:
-      description: The first finding of a code, with the subjects and texts of all findings of that code.
-      allOf:
-        - {$ref: "#/components/schemas/Finding"}
-        - type: object
-          required: [subjects, texts]
-          properties:
-            subjects: {type: array, items: {type: string}}
-            texts: {type: array, items: {type: string}}
+      type: object
+      description: All findings of one code. The fields other than `subjects` and `texts` are those of the first finding.
+      required: [code, severity, check, title, remedy, subjects, texts]
+      properties:
+        code: {type: string, description: Stable; later versions add codes.}
+        severity: {type: string, enum: [critical, error, warning, notice]}
+        rank: {type: integer, format: int64, minimum: 0, description: The entries are already sorted by it.}
+        check: {type: string, description: The name that `firn doctor` prints.}
+        component: {type: string, description: The component of `/readyz` that is affected.}
+        title: {type: string, description: The meaning of the code.}
+        subjects: {type: array, items: {type: string}, description: "The names of the nodes, versions or other objects concerned."}
+        texts: {type: array, items: {type: string}, description: What the node found. The wording may change.}
+        remedy: {type: string, description: "What to do, in any client."}
+        cli_remedy: {type: string, description: What to do on the command line.}
+        command: {type: string, description: A shell command that completes `remedy`.}
+        page: {type: string, description: "The page of the dashboard, such as `images/debian/12`."}
     DiagTask:
       type: object
       required: [name, runs, errors, last_run, last_error, last_error_at]

@@ -950,7 +950,7 @@ static void say_verdict(const struct doctor *d, const json_t *verdict)
         if (is_finding(d, problem))
             continue;
         fputs("  ", stdout);
-        term_line(stdout, api_str(problem, "text"));
+        term_line(stdout, verdict_problem_text(problem));
         fputs("  ", stdout);
         term_line(stdout, api_str(problem, "cli_remedy"));
     }

@@ -19,6 +19,14 @@ bool verdict_is_healthy(const json_t *verdict)
     return strcmp(api_str(verdict, "state"), "healthy") == 0;
 }
 
+const char *verdict_problem_text(const json_t *problem)
+{
+    const char *text =
+        json_string_value(json_array_get(json_object_get(problem, "texts"), 0));
+
+    return text != NULL ? text : "";
+}
+
 void verdict_print_state(const json_t *verdict, const char *name)
 {
     size_t len = json_array_size(json_object_get(verdict, "problems"));
@@ -42,7 +50,7 @@ static void print_problem(const json_t *problem)
     term_put(stdout,
              *component != '\0' ? component : api_str(problem, "check"));
     fputs(": ", stdout);
-    term_put(stdout, api_str(problem, "text"));
+    term_put(stdout, verdict_problem_text(problem));
     if (len > 1)
         printf(" (and %zu similar)", len - 1);
     putchar('\n');

@@ -11,6 +11,9 @@ const json_t *verdict_for_terminal(const struct cli *c, const json_t *findings);
 
 bool verdict_is_healthy(const json_t *verdict);
 
+/* The first text of a problem; borrowed, and "" if there is none. */
+const char *verdict_problem_text(const json_t *problem);
+
 /* Print "atlas is healthy" or "atlas needs attention: 2 problems", without a newline. */
 void verdict_print_state(const json_t *verdict, const char *name);
 

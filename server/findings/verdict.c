@@ -98,6 +98,23 @@ static bool repeats_halt(const json_t *items, const json_t *item)
     return false;
 }
 
+/* Returns NULL without memory. */
+static json_t *new_entry(const json_t *item)
+{
+    static const char *const fields[] = {
+        "code",  "severity", "rank",       "check",   "component",
+        "title", "remedy",   "cli_remedy", "command", "page"};
+    json_t *entry = json_object();
+
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        const json_t *value = json_object_get(item, fields[i]);
+
+        if (value != NULL)
+            entry = json_put(entry, fields[i], json_deep_copy(value));
+    }
+    return json_merge(entry, json_pack("{s:[], s:[]}", "subjects", "texts"));
+}
+
 /* `list` has one entry for each code, in the order of the ranks. Returns the borrowed entry for the
  * code of `item`, or NULL without memory. */
 static json_t *find_or_add_entry(json_t *list, const json_t *item)
@@ -110,8 +127,7 @@ static json_t *find_or_add_entry(json_t *list, const json_t *item)
          at++)
         if (has_same(entry, item, "code"))
             return entry;
-    entry = json_merge(json_deep_copy(item),
-                       json_pack("{s:[], s:[]}", "subjects", "texts"));
+    entry = new_entry(item);
     return json_array_insert_new(list, at, entry) == 0 ? entry : NULL;
 }
 

@@ -304,15 +304,14 @@ test('the page Images', { skip: missing }, async (t) => {
 
   await t.test('a failed import is no longer reported after a retry from another URL', async () => {
     const [, , name, version] = new URL(page.url()).hash.split('/');
-    await goTo(page, 'Overview');
-    await page.getByRole('heading', { name: /could not be imported/ }).waitFor();
     const retry = await attic.api('POST', `/images/${name}/${version}/import`,
       { json: { url: origin.serve('/other.raw', file(first)) } });
-    await page.getByRole('heading', { name: /could not be imported/ }).waitFor({ state: 'detached' });
+    await page.getByText('The import failed').waitFor({ state: 'detached' });
     assert.deepEqual(await contentOf(attic, retry), first);
   });
 
   await t.test('Overview names the download of a replica', async () => {
+    await goTo(page, 'Overview');
     await attic.api('PATCH', '/limits', { json: { download_bytes_per_s: 20_000 } });
     await barn.api('PUT', '/images/web/1', { body: randomBytes(4 * MIB) });
     await barn.api('PUT', '/images/web/1/placement', { json: { replicas: 'all' } });

@@ -112,7 +112,7 @@ declare namespace Rest {
   type Bandwidth = { "peer": NodeId; "path": PeerPath; "rtt_ms": number | null; "seconds": number; "download_bytes_per_s": number; "upload_bytes_per_s": number };
   type Finding = { "code": string; "severity": "critical" | "error" | "warning" | "notice" | "ok"; "check": string; "subject": string | null; "title"?: string; "text": string; "remedy": string; "cause"?: boolean; "rank"?: number; "cli_remedy"?: string; "command"?: string; "page"?: string; "component"?: string; "problem"?: string; "ready"?: boolean; "versions"?: (string)[] };
   type Verdict = { "state": "healthy" | "needs_attention" | "unknown"; "reason": string | null; "problems": (VerdictEntry)[]; "notices": (VerdictEntry)[] };
-  type VerdictEntry = Finding & { "subjects": (string)[]; "texts": (string)[] };
+  type VerdictEntry = { "code": string; "severity": "critical" | "error" | "warning" | "notice"; "rank"?: number; "check": string; "component"?: string; "title": string; "subjects": (string)[]; "texts": (string)[]; "remedy": string; "cli_remedy"?: string; "command"?: string; "page"?: string };
   type DiagTask = { "name": string; "runs": number; "errors": number; "last_run": string | null; "last_error": string | null; "last_error_at": string | null };
   type DiagError = { "seq": number; "time": Time; "task": string; "text": string };
   type DiagServices = { "protocol": string; "items": ({ "type": number; "name": string; "rx": number; "tx": number })[]; "next": Next; "unknown": number; "malformed": number; "limited": number; "services"?: ({ "name": ServiceName; "delivered": number; "not_delivered": number })[] };

@@ -63,7 +63,7 @@ export const findingsOfParts = (parts) => parts.filter((it) => it.state !== 'wel
  * @type {(findings: Rest.Finding[]) => Verdict}
  */
 export function verdictOfOlderNode(findings) {
-  const entries = findings.map((it) => ({ ...it, subjects: it.subject ? [it.subject] : [], texts: [it.text] }))
+  const entries = findings.map((it) => /** @type {Rest.VerdictEntry} */ ({ ...it, subjects: it.subject ? [it.subject] : [], texts: [it.text] }))
     .sort((a, b) => (a.rank ?? Number.MAX_SAFE_INTEGER) - (b.rank ?? Number.MAX_SAFE_INTEGER));
   const problems = entries.filter((it) => it.severity !== 'notice');
   return { state: problems.length ? 'needs_attention' : 'no_findings', reason: null, problems,
