@@ -44,9 +44,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
   await t.test('the navigation has the API and the metrics', async () => {
     const pages = page.getByRole('navigation', { name: 'Pages' });
     assert.equal(await pages.getByRole('link', { name: 'API' }).getAttribute('href'), '#/api');
-    const [tab] = await Promise.all([page.context().waitForEvent('page'), pages.getByRole('link', { name: 'Metrics' }).click()]);
-    await tab.getByText('firn_build_info').waitFor();
-    await tab.close();
+    assert.equal(await pages.getByRole('link', { name: 'Metrics' }).getAttribute('href'), 'metrics');
   });
 
   await t.test('a hidden tab continues an upload without a stream, and lists the missed events on return', async () => {

@@ -220,6 +220,12 @@ test('rollouts', { skip: missing }, async (t) => {
     await shows(page.locator('main'), /0 paths differ/);
   });
 
+  await t.test('the login also opens the metrics', async () => {
+    const [tab] = await Promise.all([context.waitForEvent('page'), page.getByRole('link', { name: 'Metrics' }).click()]);
+    await tab.getByText('firn_rollouts{state="completed"}').waitFor();
+    await tab.close();
+  });
+
   await t.test('the audit log names the changes', async () => {
     await open('access/audit');
     for (const text of [/changed the labels of slow/, /paused the rollout of web:stable/, /preloaded version 3 for web:stable/,
