@@ -821,9 +821,39 @@ static bool is_running_rollout(const struct doctor *d, const json_t *f)
            !d->c->json;
 }
 
+static bool is_finding(const struct doctor *d, const json_t *problem)
+{
+    const json_t *finding;
+    size_t i;
+
+    json_array_foreach(json_object_get(d->findings, "items"), i, finding)
+    {
+        if (has(finding, "code", api_str(problem, "code")))
+            return true;
+    }
+    return false;
+}
+
+/* On a terminal, a check must not pass above a problem of its own that only the verdict has. */
+static bool has_problem_in_verdict(const struct doctor *d, const char *check)
+{
+    const json_t *verdict = verdict_for_terminal(d->c, d->findings), *problem;
+    size_t i;
+
+    json_array_foreach(json_object_get(verdict, "problems"), i, problem)
+    {
+        if (has(problem, "check", check) && !is_finding(d, problem))
+            return true;
+    }
+    return false;
+}
+
 /* Each deleted VM can leave a doubtful base, so that notice must not fail --strict. */
 static enum doctor_verdict rate_finding(const struct doctor *d, const json_t *f)
 {
+    if (has(f, "severity", "ok") &&
+        has_problem_in_verdict(d, api_str(f, "check")))
+        return DOCTOR_NOTE;
     if (has(f, "severity", "ok") || has(f, "code", "doubtful_bases"))
         return DOCTOR_OK;
     if (has(f, "severity", "notice") && !opts_has(d->o, "strict") &&
@@ -914,19 +944,6 @@ static void say_findings(struct doctor *d)
 }
 
 /* ---- the verdict ---- */
-
-static bool is_finding(const struct doctor *d, const json_t *problem)
-{
-    const json_t *finding;
-    size_t i;
-
-    json_array_foreach(json_object_get(d->findings, "items"), i, finding)
-    {
-        if (has(finding, "code", api_str(problem, "code")))
-            return true;
-    }
-    return false;
-}
 
 /* A problem that is not a finding is not counted either, so it cannot change the exit code. */
 static void say_verdict(const struct doctor *d, const json_t *verdict)
