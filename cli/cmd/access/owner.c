@@ -38,12 +38,13 @@ static enum err refuse_non_owner(struct http *h, const char *command,
                 "Unset FIRN_TOKEN and FIRN_TOKEN_FILE, and run `sudo firn %s`.",
                 command);
     else
-        err_set(em,
-                "This command needs the owner token from the node's data "
-                "directory.\n"
-                "Run `sudo firn %s`. As root or the node's account, set "
-                "FIRN_DATA_DIR to that directory instead.",
-                command);
+        err_set(
+            em,
+            "This command needs the owner token from the node's data "
+            "directory.\n"
+            "Run `sudo firn %s`. If the node has its own data_dir, also set "
+            "FIRN_DATA_DIR to that directory.",
+            command);
     return ERR_REFUSED;
 }
 

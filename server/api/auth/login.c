@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/clock.h"
 #include "server/api/auth/name_rules.h"
@@ -228,6 +229,9 @@ static void refuse_anonymous(struct call *c)
     if (given == NULL)
         reply_problem(c, PROBLEM_TOKEN_REQUIRED,
                       "the request has no token or session");
+    else if (strcasecmp(given, "Bearer") == 0 ||
+             strcasecmp(given, "Bearer ") == 0)
+        reply_problem(c, PROBLEM_TOKEN_REQUIRED, "the token is empty");
     else if (c->caller.name[0] != '\0')
         reply_problem(c, PROBLEM_TOKEN_REQUIRED, "the token \"%s\" has expired",
                       c->caller.name);

@@ -69,7 +69,7 @@ test('a refusal arrives while the client is still sending', { skip }, async (t) 
   for (const [headers, body, code] of [
     [`${login}Content-Length: 100000000`, 'x', 'no_space'],
     [`${login}Transfer-Encoding: chunked`, chunk.repeat(200), 'no_space'],
-    ['Content-Length: 100000000', 'x', 'token_required'],
+    ['Authorization: Bearer \r\nContent-Length: 100000000', 'x', 'token_required: the token is empty'],
     [`${login}Content-Length: 9\r\nTransfer-Encoding: chunked`, '', 'bad_request'],
   ]) {
     const socket = connectTls({ host: HOST, port: 8420, rejectUnauthorized: false, allowHalfOpen: true });
@@ -77,7 +77,8 @@ test('a refusal arrives while the client is still sending', { skip }, async (t) 
     let response = '';
     socket.on('data', (bytes) => { response += bytes; }).write(`PUT /api/v1/blobs HTTP/1.1\r\nHost: ${HOST}\r\n${headers}\r\n\r\n${body}`);
     await within(STEP_MS, 'the response ends', once(socket, 'end'));
-    assert.equal(JSON.parse(response.split('\r\n\r\n')[1]).code, code);
+    const problem = JSON.parse(response.split('\r\n\r\n')[1]);
+    assert.ok(`${problem.code}: ${problem.detail}`.startsWith(code), response);
 
     const shown = socket.getPeerCertificate().fingerprint256.replaceAll(':', '').toLowerCase();
     assert.equal((await node.api('GET', '/remote')).certificate_sha256, shown, 'the form that browsers show');
