@@ -224,7 +224,7 @@ test('the page Images', { skip: missing }, async (t) => {
 
     await choose('debian:12', 'Delete…');
     await dialog.getByText(/together with the channel stable/).waitFor();
-    await dialog.getByText('Deleting frees nothing. VMs or overlays keep debian:12.').waitFor();
+    await dialog.getByText('Deleting frees nothing. A VM or a recent download keeps debian:12.').waitFor();
     await dialog.getByText(/read it in\s+the last day on attic/).waitFor();
     await confirm('Delete');
     await page.getByText('debian:12 was deleted, with the channel stable').waitFor();

@@ -153,7 +153,7 @@ async function checkChromium(t, { node, promote, valueOf, tooLarge }, base, brow
     page.on('request', (request) => request.method() !== 'GET' && requests.push(new URL(request.url()).pathname.split('/').at(-1)));
     await page.goto(`${base}/#/files`);
     await page.getByLabel('Add files').setInputFiles(tooLarge);
-    assert.match(await page.locator('.upload[data-state=failed]').textContent(), /space/);
+    assert.match(await page.locator('.upload[data-state=failed]').innerText(), /within store\.quota/);
     assert.deepEqual(requests, ['uploads']);
   });
 
@@ -179,6 +179,9 @@ async function checkChromium(t, { node, promote, valueOf, tooLarge }, base, brow
       `api/v1/cluster/kv/${encodeURIComponent(key)}`, { method: 'PUT', headers: { 'X-Firn-Page': '1' }, body: `page ${key}` })).ok)), KEYS);
     assert.ok(statuses.every(Boolean));
     for (const key of KEYS) assert.equal(await valueOf(key), `page ${key}`);
+    await page.goto(`${base}/#/keys`);
+    await page.getByRole('navigation', { name: 'Key prefixes' }).getByRole('button', { name: '/', exact: true }).click();
+    await page.getByRole('button', { name: '/app/port', exact: true }).waitFor();
   });
 }
 

@@ -112,8 +112,9 @@ export function Reason() {
       const control = type !== 'keydown' && target instanceof Element &&
         target.closest('[aria-disabled][aria-description]');
       const box = tip.current;
-      box?.togglePopover?.(false);
-      if (!box || !control) return;
+      if (!box?.isConnected) return; // the login form keeps the page outside the document
+      box.togglePopover?.(false);
+      if (!control) return;
       box.textContent = control.getAttribute('aria-description');
       box.togglePopover?.(true); // a popover lies above dialogs, and no table clips it
       const { left, top, bottom } = control.getBoundingClientRect();

@@ -53,7 +53,7 @@ function Folders({ items, prefix, onPrefix }) {
   const below = foldersOf(items, prefix);
   if (above.length === 1 && !below.length) return null;
   /** @param {string} path */
-  const last = (path) => visible(path.slice(path.lastIndexOf('/', path.length - 2) + 1));
+  const last = (path) => visible(path.slice(path.slice(0, -1).lastIndexOf('/') + 1));
   return html`
     <nav class="folders" aria-label="Key prefixes">
       ${above.map((path) => html`

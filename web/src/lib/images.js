@@ -148,7 +148,7 @@ export function freedText(doomed, all, places) {
     const kept = nodesOf(others, isHolder);
     const used = same.filter((it) => usersOf(it).length);
     if (used.length) {
-      reasons.push(used.includes(im) ? `VMs or overlays keep ${refOf(im)}.`
+      reasons.push(used.includes(im) ? `${im.overlays?.length ? 'VMs or overlays keep' : 'A VM or a recent download keeps'} ${refOf(im)}.`
         : `${refOf(im)} has the same content as ${someOf(used.map(refOf))}, which VMs or overlays use.`);
       continue;
     }

@@ -28,7 +28,7 @@ const advice = {
   last_replica: 'Delete the image instead.',
   login_ends_here: 'Run “sudo firn dashboard” on this node and open the link.',
   no_cluster: 'Run “firn cluster new” to create one.',
-  no_space: 'Delete files, or free space on the node’s disk. If store.quota is set, check that limit too.',
+  no_space: 'Delete files, raise store.quota if it is the limit, or free space on the node’s disk.',
   node_unreachable: checkNode,
   only_here: 'Open the dashboard of that node directly.',
   origin_not_allowed: 'Add the origin to the setting http.allowed_origins.',
@@ -48,7 +48,7 @@ const advice = {
 };
 
 /** Codes whose title alone is too general: the user needs `detail` to correct the input. */
-const needsDetail = /^(invalid_request|too_large|(image|cluster|rollout)_refused|p2p_cannot_start)$/;
+const needsDetail = /^(invalid_request|too_large|no_space|(image|cluster|rollout)_refused|p2p_cannot_start)$/;
 
 /**
  * `message` states what failed, `hint` what to do, and `details` is the technical cause.

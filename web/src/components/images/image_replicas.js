@@ -70,6 +70,7 @@ export function Replicas({ im, of }) {
         ${' '}<span class="muted">${of.replicas == null ? 'No policy is set, so a lost replica is not replaced.'
           : `Wanted: ${policyText(of)}`}${of.replicas != null && consumers.length > 0 &&
           ` Only a rollout reaches consumers, so the policy leaves out ${someOf(consumers)}.`}</span></p>
+      ${shown.some((it) => !it.tone) && html`<p class="muted">A copy from a rollout or in a cache does not count as a replica.</p>`}
       ${of.later && html`<p>Later versions get ${policyText(of.later)}${' '}
         <${Button} kind="small" scope="images:write" aria-label="Change the policy for later versions"
           onClick=${() => changePlacement(im, { ...of, ...of.later }, true)}>Change<//></p>`}
