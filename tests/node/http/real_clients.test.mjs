@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { test } from 'node:test';
 
 import { missing, openBrowser, openContext, openPage, press } from '../lib/browser.mjs';
@@ -144,7 +144,7 @@ async function checkPrograms(t, { node, token, promote, valueOf, newFile, tooLar
   });
 }
 
-async function checkChromium(t, { node, promote, valueOf, tooLarge }, base, browser) {
+async function checkChromium(t, { node, promote, valueOf, newFile, tooLarge }, base, browser) {
   const context = await openContext(t, browser, { ignoreHTTPSErrors: true });
   const page = await openPage(context, base, PASSWORD); // a proxy must add the final slash
 
@@ -155,6 +155,20 @@ async function checkChromium(t, { node, promote, valueOf, tooLarge }, base, brow
     await page.getByLabel('Add files').setInputFiles(tooLarge);
     assert.match(await page.locator('.upload[data-state=failed]').innerText(), /within store\.quota/);
     assert.deepEqual(requests, ['uploads']);
+  });
+
+  await t.test('Chromium: files with the same name, size and time keep their own content', async () => {
+    const folder = newFile();
+    const contents = Array.from({ length: 7 }, (_, i) => Buffer.alloc(MIB, i + 1));
+    for (const [i, content] of contents.entries()) {
+      mkdirSync(`${folder}/${i}`, { recursive: true });
+      writeFileSync(`${folder}/${i}/data`, content);
+      utimesSync(`${folder}/${i}/data`, 1, 1);
+    }
+    const [response] = await Promise.all([page.waitForResponse(/\/collections/), page.locator('input[webkitdirectory]').setInputFiles(folder)]);
+    const { hash } = await response.json();
+    for (const [i, content] of contents.entries())
+      assert.ok(content.equals(await node.api('GET', `/collections/${hash}/${basename(folder)}/${i}/data`)), `file ${i}`);
   });
 
   await t.test('Chromium: Roll back moves the channel, and a download follows it', async () => {

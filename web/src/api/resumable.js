@@ -31,9 +31,24 @@ const stalled = () => asProblem({ message: 'The node responds, but each attempt 
 /** @typedef {(bytes: number, isInterrupted?: boolean) => void} OnProgress */
 /** @typedef {ReturnType<typeof upload>} Running */
 
-/** @type {(query: Query, file: File, onProgress: OnProgress) => Running} */
-export const uploadFile = (query, file, onProgress) => uploadTo('POST', routes.blobs(query),
-  routes.resumableUploads(), routes.resumableUploads(query), file, onProgress);
+/** The stamps of this page's running uploads. @type {Set<string>} */
+const runningStamps = new Set();
+
+/**
+ * A stamp identifies the file of an unfinished upload. Different files can have the same name, size and time,
+ * so the stamp includes the path within a folder, and no two running uploads share a stamp.
+ * @type {(creation: string, file: File, path: string) => string}
+ */
+function reserveStamp(creation, file, path) {
+  let stamp = `${creation} ${file.size} ${file.lastModified}${path && ` ${path}`}`;
+  if (runningStamps.has(stamp)) stamp += ` ${Math.random()}`;
+  runningStamps.add(stamp);
+  return stamp;
+}
+
+/** `path` is that of a file within a folder. @type {(query: Query, file: File, onProgress: OnProgress, path?: string) => Running} */
+export const uploadFile = (query, file, onProgress, path) => uploadTo('POST', routes.blobs(query),
+  routes.resumableUploads(), routes.resumableUploads(query), file, onProgress, path);
 
 /** @type {(image: string, version: string, query: Query, file: File, onProgress: OnProgress) => Running} */
 export const uploadImage = (image, version, query, file, onProgress) =>
@@ -44,11 +59,12 @@ export const uploadImage = (image, version, query, file, onProgress) =>
  * `method` and `plain` form the request for a small file. A resumable upload is created at
  * `creation`, and is listed at `list`.
  * @type {(method: string, plain: string, list: ReturnType<typeof routes.resumableUploads>,
- *   creation: string, file: File, onProgress: OnProgress) => Running}
+ *   creation: string, file: File, onProgress: OnProgress, path?: string) => Running}
  */
-function uploadTo(method, plain, list, creation, file, onProgress) {
+function uploadTo(method, plain, list, creation, file, onProgress, path = '') {
   if (file.size < resumableMin) return upload(plain, file, onProgress, method);
-  const metadata = `stamp ${btoa(encodeURIComponent(`${creation} ${file.size} ${file.lastModified}`))}`;
+  const stamp = reserveStamp(creation, file, path);
+  const metadata = `stamp ${btoa(encodeURIComponent(stamp))}`;
   let address = '';
   let sent = 0;
   let stored = -Infinity; // the offset at which the previous attempt began
@@ -95,6 +111,7 @@ function uploadTo(method, plain, list, creation, file, onProgress) {
     stalls = offset - stored <= probeBytes ? stalls + 1 : 0;
     stored = offset;
     isNew = false;
+    if (stalls >= mostStalls && offset < file.size) throw stalled();
     await sendPart(offset, probeEnd);
     await sendPart(probeEnd, file.size);
     return (await (await send('GET', address)).json()).result;
@@ -115,17 +132,16 @@ function uploadTo(method, plain, list, creation, file, onProgress) {
       } catch (error) {
         const problem = asProblem(error);
         if (isAborted || !isTransient(problem)) {
-          if (address && (isAborted || isFinal(problem))) send('DELETE', address).catch(() => {});
+          if (address && (isAborted || (isFinal(problem) && stalls < mostStalls))) send('DELETE', address).catch(() => {});
           throw isAborted ? stopped() : problem;
         }
-        if (stalls >= mostStalls) throw stalled();
       }
       onProgress(sent, true);
       await new Promise((resolve) => { setTimeout(resolve, pauseMs); });
     }
   }
   return {
-    done: run(),
+    done: run().finally(() => runningStamps.delete(stamp)),
     abort() {
       isAborted = true;
       stop();

@@ -1,4 +1,4 @@
-// What a node without peers does to find some, and what its operator can do.
+// The discovery state of a node without peers, and the advice for its operator.
 
 const toCluster = 'create a cluster and invite the other machine, or join an existing cluster.';
 

@@ -92,7 +92,7 @@ const readImages = async () => (whyNot('images:read') ? [] : callAll(routes.imag
 
 const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
 
-/** The map shows the first rollout. Those that only wait for offline targets come last. @type {(it: Rest.Rollout) => number} */
+/** The map shows the first rollout. Rollouts that only wait for offline targets come last. @type {(it: Rest.Rollout) => number} */
 const rankOf = ({ state }) => (state === 'running' ? 0 : state === 'waiting' ? 2 : 1);
 
 /** @type {(rollouts: Rest.Rollout[]) => Rest.Rollout[]} */

@@ -26,8 +26,8 @@ export const fingerprint = computed(() => (location.protocol === 'https:' && loc
   (machine ? entrySession : session).value?.fingerprint) || '');
 
 /**
- * Whose certificate the browser receives. A script cannot read it, so the user must say if a
- * balancer presents its own.
+ * The owner of the certificate that the browser receives. A script cannot read the certificate, so the
+ * user must say if a balancer presents its own.
  * @type {Signal<'node' | 'proxy'>}
  */
 export const certificateOwner = remembered('firn.certificate', ['node', 'proxy']);

@@ -239,7 +239,7 @@ function sendFolder(u, onProgress) {
   async function sendSingle({ path, file }) {
     try {
       const query = { name: file.name, keep: 'cache' };
-      addEntry(path, (await send((count) => uploadFile(query, file, count), file.size)).hash);
+      addEntry(path, (await send((count) => uploadFile(query, file, count, path), file.size)).hash);
     } catch (error) {
       if (asProblem(error).code !== 'unreadable') throw error;
       skipped.add(path);

@@ -1,4 +1,4 @@
-// What an operation accepts and returns: its parameters, and the fields of its body and responses.
+// The reference of an operation: its parameters, and the fields of its body and responses.
 import { html } from 'htm/preact';
 import { count } from '../../lib/format.js';
 import { isJson, jsonText } from '../../lib/openapi.js';

@@ -64,7 +64,7 @@ function BodyFields({ of }) {
       onInput=${withText((edited) => changeDraft(of, { text: edited }))} />`}`;
 }
 
-/** What the command needs on the user's machine. @param {{ scope?: string, path: string }} props */
+/** The notes about the token and the certificate of a copied command. @param {{ scope?: string, path: string }} props */
 function CurlHelp({ scope = 'node:read', path }) {
   // A role serves the next operations too, but only admin includes the other scopes.
   const rights = /^(metrics|node|blobs|docs|images):/.test(scope) ? 'operator' : scope;
