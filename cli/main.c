@@ -13,6 +13,7 @@
 
 #include "base/shell.h"
 #include "base/units.h"
+#include "cli/client/doubt.h"
 #include "cli/client/failover.h"
 #include "cli/client/logins.h"
 #include "cli/client/summary.h"
@@ -151,8 +152,10 @@ static void report_doubt(struct cli *c, enum err e, struct errmsg *em)
 {
     if (*em->text != '\0')
         cli_complain(e, em);
-    err_set(em, "The outcome is unknown: a member may have applied the change. "
-                "Check its effect before you repeat the command.");
+    err_set(em,
+            "The outcome is unknown: %s may have applied the change. Check its "
+            "effect before you repeat the command.",
+            http_failover(c->http) != NULL ? "a member" : "the node");
     /* With a single URL, scripts rely on the exit code of the failure itself. */
     if (failover_has_list(c->http))
         c->exit_code = EXIT_OUTCOME_UNKNOWN;
@@ -184,7 +187,7 @@ static enum err run_command(const struct cmd *cmd, struct line *l,
     if (e == ERR_OK)
         summary_print(&c);
     else if (e != ERR_CANCELLED && c.exit_code == 0 && c.http != NULL &&
-             failover_is_in_doubt(c.http))
+             !doubt_is_empty(http_doubt(c.http)))
         report_doubt(&c, e, em);
     l->exit_code = c.exit_code;
     http_free(c.http);

@@ -1,4 +1,9 @@
-/* Calls of the node's REST interface. paths.c has the paths and the lists, http.c the calls.
+/* Calls of the node's REST interface. paths.c has the paths and the lists, api.c the calls.
+ *
+ * An error is never an answer. A request that informs a decision returns its error to the caller,
+ * and api_find() separates "absent" from the errors. Only a function with "hint" in its name may
+ * discard an error. Its result decorates the output or saves work, and its failure implies nothing.
+ * tests/lint/lint.py enforces this.
  *
  * Thread: the one that owns `c->http`. */
 #pragma once
@@ -51,7 +56,7 @@ const char *path_text(struct path *p);
 
 #define API_STALL_S 60 /* a node that sends nothing for so long is stuck */
 
-/* `path` begins with "/api/v1"; `body` and `out` may be NULL. An answer without
+/* `path` begins with "/api/v1"; `body` and `out` may be NULL. A write's response without
  * a body gives *out = NULL. The caller drops *out with json_decref(). Results
  * as http_send() and api_problem(). */
 ERR_RESULT enum err api_call(struct cli *c, const char *method,
@@ -92,11 +97,30 @@ ERR_RESULT enum err thing_call(struct cli *c, const struct thing *t,
                                const json_t *body, json_t **out,
                                struct errmsg *em);
 
+/* The problem codes that mean "absent" for one request, as in API_ABSENT("kv_not_found"). */
+#define API_ABSENT(...) ((const char *const[]){__VA_ARGS__, NULL})
+/* In that list: an older node lacks the route, or a parameter of the request. */
+#define API_UNSUPPORTED "unsupported"
+
+/* A GET that informs a decision. `*out` is NULL if the node has responded with a problem in
+ * `absent`. Any other failure is an error, as for api_call(). */
+ERR_RESULT enum err api_find(struct cli *c, const char *path,
+                             const char *const *absent, json_t **out,
+                             struct errmsg *em);
+
+/* Did the latest call, whose result is `e`, fail with a problem in `absent`? If so, `em` is cleared. */
+bool api_is_absent(const struct cli *c, enum err e, const char *const *absent,
+                   struct errmsg *em);
+
+/* A GET that only decorates. The caller releases the result. NULL means "unknown", never "absent". */
+json_t *api_hint(const struct cli *c, const char *path);
+json_t *thing_hint(const struct cli *c, const struct thing *t);
+
 /* An error for each status but 2xx, with a message and advice from problems.c:
  *   ERR_INVALID 400 about a hash, a ticket or the like
  *   ERR_NOT_FOUND 404, 410   ERR_MISMATCH 422 about content
  *   ERR_CONFLICT 409, 412    ERR_TIMEOUT 408, 504
- *   ERR_REFUSED  the rest */
+ *   ERR_REFUSED  the rest, and a proxy's response other than a timeout */
 ERR_RESULT enum err api_problem(const struct http_reply *r, struct errmsg *em);
 /* As api_problem(), and sets `c->problem`. If the request needs a cluster that the node is waiting
  * to join, or was removed from, the message says so. */
@@ -118,7 +142,7 @@ typedef enum err pages_fn(const json_t *item, void *arg);
 
 /* Call `fn` for each item of a list, page by page, so that a list of any length
  * takes the memory of one page. `path` has the filters; limit and cursor are
- * added here. */
+ * added here. ERR_OK means that `fn` has seen the complete list. */
 ERR_RESULT enum err pages_walk(struct cli *c, const struct path *path,
                                pages_fn *fn, void *arg, struct errmsg *em);
 
@@ -130,3 +154,9 @@ ERR_RESULT enum err pages_walk_all(struct cli *c, const char *list,
 ERR_RESULT enum err pages_walk_collection(struct cli *c, const char *hash,
                                           pages_fn *fn, void *arg,
                                           struct errmsg *em);
+
+/* pages_walk() and pages_walk_all() for decoration. They return whether the list was complete. */
+bool pages_hint(const struct cli *c, const struct path *path, pages_fn *fn,
+                void *arg);
+bool pages_hint_all(const struct cli *c, const char *list, pages_fn *fn,
+                    void *arg);

@@ -48,8 +48,8 @@ static bool takes_deltas(const struct http_reply *reply)
            (*code != '\0' && strcmp(code, "route_not_found") != 0);
 }
 
-static bool load_listing(struct cli *c, struct delta_body *d,
-                         const struct path *path, bool is_sample)
+static bool load_base_hint(struct cli *c, struct delta_body *d,
+                           const struct path *path, bool is_sample)
 {
     struct http_request rq = {.method = "GET",
                               .accept = "*/*",
@@ -85,14 +85,14 @@ static bool load_listing(struct cli *c, struct delta_body *d,
 bool delta_body_find_base(struct cli *c, struct delta_body *d,
                           const struct path *path)
 {
-    bool is_taken = load_listing(c, d, path, d->file != NULL);
+    bool is_taken = load_base_hint(c, d, path, d->file != NULL);
 
     if (d->base == NULL || d->file == NULL)
         return is_taken;
     if (!base_index_resembles(d->base, d->file->fd, d->file->size))
         delta_body_drop_base(d);
     else if (base_index_is_sample(d->base))
-        (void)load_listing(c, d, path, false);
+        (void)load_base_hint(c, d, path, false);
     return true;
 }
 

@@ -392,8 +392,10 @@ static enum err check_damage(struct cli *c, const struct download_attempt *r,
     json_auto_t *status = NULL;
     bool is_partial;
 
-    if (r->d->fetches || (e != ERR_RESET && s->retries == 0) ||
-        thing_call(c, &t, NULL, &status, NULL) != ERR_OK)
+    if (r->d->fetches || (e != ERR_RESET && s->retries == 0))
+        return e;
+    status = thing_hint(c, &t);
+    if (status == NULL)
         return e;
     is_partial = strcmp(api_str(status, "state"), "partial") == 0;
     if (r->done > s->furthest) {
@@ -484,16 +486,13 @@ enum err blob_query_status(struct cli *c, const char *hash, json_t **out,
     return thing_call(c, &t, NULL, out, em);
 }
 
-uint64_t fetch_held_bytes(struct cli *c, const char *hash)
+uint64_t blob_hint_held_bytes(struct cli *c, const char *hash)
 {
-    struct errmsg ignored = {0};
     json_auto_t *v = NULL;
-    uint64_t held =
-        blob_query_status(c, hash, &v, &ignored) == ERR_OK
-            ? api_u64(v, "allocated_bytes", api_u64(v, "held_bytes", 0))
-            : 0;
 
-    return held;
+    return blob_query_status(c, hash, &v, NULL) == ERR_OK
+               ? api_u64(v, "allocated_bytes", api_u64(v, "held_bytes", 0))
+               : 0;
 }
 
 enum err fetch_is_held(struct cli *c, const char *hash, bool *out,

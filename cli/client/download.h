@@ -76,4 +76,4 @@ ERR_RESULT enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
                                   struct errmsg *em);
 
 /* Returns the number of bytes that the node has of a blob, or 0 on error. */
-uint64_t fetch_held_bytes(struct cli *c, const char *hash);
+uint64_t blob_hint_held_bytes(struct cli *c, const char *hash);

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/rng.h"
+#include "cli/client/doubt.h"
 #include "cli/client/problems.h"
 #include "cli/util/cli.h"
 
@@ -80,9 +81,6 @@ struct failover {
     bool is_repeatable;
     uint64_t bytes, active_ms;
 
-    char doubtful
-        [1024]; /* the target of a write with an unknown outcome, or "" */
-    bool has_earlier_doubt; /* another target has replaced `doubtful` */
     char key[33];
     uint64_t key_ms; /* when the key was created */
 };
@@ -115,6 +113,7 @@ static enum member_state probe(struct listed_member *m, uint64_t timeout_ms)
     m->state = e == ERR_OK        ? read_state(&reply)
                : e == ERR_AUTH    ? MEMBER_UNVERIFIED
                : e == ERR_TIMEOUT ? MEMBER_SILENT
+               : e == ERR_PROTO   ? MEMBER_MISADDRESSED
                                   : MEMBER_DOWN;
     if (m->state >= MEMBER_CUT_OFF)
         m->is_idempotent = reply.is_idempotent;
@@ -373,11 +372,6 @@ enum attempt_result {
     ATTEMPT_LOST     /* the member has failed, possibly after the change */
 };
 
-static bool is_read(const struct http_request *rq)
-{
-    return strcmp(rq->method, "GET") == 0 || strcmp(rq->method, "HEAD") == 0;
-}
-
 /* These are the operations with the parameter IdempotencyKey in openapi.yaml. A PUT of an image has
  * it only for a channel; versions are added in FAILOVER_SEQUENCE. */
 static bool takes_key(const char *target)
@@ -415,8 +409,7 @@ static enum attempt_result judge_attempt(enum err e, const struct http_reply *r)
     for (size_t i = 0; i < sizeof problems / sizeof *problems; i++)
         if (r->status >= 400 && strcmp(code, problems[i].code) == 0)
             return problems[i].result;
-    /* A reverse proxy responds in place of its member. */
-    if (*code == '\0' && r->status >= 502 && r->status <= 504)
+    if (http_is_proxy_failure(r))
         return ATTEMPT_LOST;
     return r->status == 401    ? ATTEMPT_MISSING
            : *r->stale != '\0' ? ATTEMPT_STALE
@@ -440,31 +433,20 @@ bool failover_should_abort(struct failover *f, uint64_t bytes)
     return f->successor != NULL;
 }
 
-static bool is_target_in_doubt(const struct failover *f)
-{
-    return strcmp(f->doubtful, f->target) == 0;
-}
-
 static enum err attempt(struct failover *f, struct http_request rq,
                         struct http_reply *out, struct errmsg *em)
 {
-    bool has_key = f->mode == FAILOVER_REQUEST && !is_read(&rq) &&
+    bool has_key = f->mode == FAILOVER_REQUEST && !http_is_read(&rq) &&
                    f->current->is_idempotent && takes_key(f->target);
     enum err e;
 
-    f->is_repeatable = f->mode == FAILOVER_REQUEST && (has_key || is_read(&rq));
+    f->is_repeatable =
+        f->mode == FAILOVER_REQUEST && (has_key || http_is_read(&rq));
     f->active_ms = clock_mono_ms();
     rq.idempotency_key = has_key ? f->key : NULL;
-    rq.is_sent_once |= !is_read(&rq);
     e = http_attempt(f->http, &rq, out, em);
-    if (!is_read(&rq) && judge_attempt(e, out) == ATTEMPT_LOST) {
-        f->has_earlier_doubt |= *f->doubtful != '\0' && !is_target_in_doubt(f);
-        memcpy(f->doubtful, f->target, sizeof f->doubtful);
-    }
-    /* The member looks for the key before it reports a failed condition. */
-    if (e == ERR_OK && is_target_in_doubt(f) &&
-        (out->status < 300 || (has_key && out->status == 412)))
-        *f->doubtful = '\0';
+    if (!http_is_read(&rq) && judge_attempt(e, out) == ATTEMPT_LOST)
+        doubt_add(http_doubt(f->http), &rq);
     return e;
 }
 
@@ -502,7 +484,7 @@ static bool prepare_repetition(struct failover *f,
         (rq->read != NULL && rq->read != http_read_slice &&
          rq->rewind == NULL) ||
         (result == ATTEMPT_LOST && !f->is_repeatable) ||
-        (result == ATTEMPT_STALE && !(f->is_repeatable && is_read(rq))) ||
+        (result == ATTEMPT_STALE && !(f->is_repeatable && http_is_read(rq))) ||
         failing_ms >= (result == ATTEMPT_STALE ? ELECTION_MS : GIVE_UP_MS))
         return false;
     if (result == ATTEMPT_MISSING && !exclude_current(f))
@@ -512,7 +494,7 @@ static bool prepare_repetition(struct failover *f,
     if (!find_successor(f) && result == ATTEMPT_MISSING)
         return false;
     next = f->successor != NULL ? f->successor : f->current;
-    return !is_target_in_doubt(f) ||
+    return !doubt_contains(http_doubt(f->http), rq) ||
            (next->is_idempotent && clock_mono_ms() < f->key_ms + KEY_LIFE_MS);
 }
 
@@ -524,7 +506,7 @@ static enum err send_to_any(struct failover *f, const struct http_request *rq,
     uint64_t failed_ms = 0;
 
     /* A caller that sends a doubtful write in another form must not get a new key. */
-    if (!is_read(rq) && !is_target_in_doubt(f)) {
+    if (!http_is_read(rq) && !doubt_contains(http_doubt(f->http), rq)) {
         snprintf(f->key, sizeof f->key, "%016" PRIx64 "%016" PRIx64, rng_u64(),
                  rng_u64());
         f->key_ms = clock_mono_ms();
@@ -618,7 +600,7 @@ enum err failover_send(struct failover *f, const struct http_request *rq,
     out->is_broken = e != ERR_OK;
     if (e != ERR_OK)
         return e;
-    if (f->successor == NULL && is_read(rq) && fails_recheck(f))
+    if (f->successor == NULL && http_is_read(rq) && fails_recheck(f))
         (void)find_successor(f);
     e = f->mode == FAILOVER_SEQUENCE ? send_in_sequence(f, rq, out, em)
                                      : send_to_any(f, rq, out, em);
@@ -660,11 +642,4 @@ bool failover_move(struct http *h)
         return false;
     (void)probe(f->current, PROBE_MS); /* for the reason in the warning */
     return use_successor(f, NULL) == ERR_OK;
-}
-
-bool failover_is_in_doubt(const struct http *h)
-{
-    const struct failover *f = http_failover(h);
-
-    return f != NULL && (*f->doubtful != '\0' || f->has_earlier_doubt);
 }

@@ -46,9 +46,6 @@ bool failover_move(struct http *h);
 /* Has the user listed several URLs? */
 bool failover_has_list(const struct http *h);
 
-/* May a write have been applied although it has failed? */
-bool failover_is_in_doubt(const struct http *h);
-
 /* ---- for http.c ---- */
 
 void failover_free(struct failover *f); /* may be NULL */

@@ -292,8 +292,8 @@ static bool reserve_space(struct local_search *s, const struct local_file *f)
 }
 
 /* Returns whether the node now has the blob `f->hash`. */
-static bool give_file(struct local_search *s, struct pool_worker *w,
-                      struct local_file *f)
+static bool give_file_as_hint(struct local_search *s, struct pool_worker *w,
+                              struct local_file *f)
 {
     struct errmsg ignored = {0};
     struct infile in = {
@@ -326,7 +326,8 @@ static enum err add_identical(struct pool_worker *w, void *arg, size_t i,
     struct local_file *f = &s->files[i];
 
     if (f->may_be_identical && find_hash(s, f) &&
-        find_index(s->hashes, f->hash) != NO_INDEX && give_file(s, w, f))
+        find_index(s->hashes, f->hash) != NO_INDEX &&
+        give_file_as_hint(s, w, f))
         f->entry = find_index(s->hashes, f->hash);
     return ERR_OK;
 }
@@ -342,7 +343,7 @@ static enum err fetch_with_base(struct pool_worker *w, void *arg, size_t i,
     if (f->entry == NO_INDEX || !is_lacking(s, f->entry))
         return ERR_OK;
     blob = &s->config->list->blobs[f->entry];
-    if (!find_hash(s, f) || !give_file(s, w, f))
+    if (!find_hash(s, f) || !give_file_as_hint(s, w, f))
         return ERR_OK;
     if (strcmp(f->hash, blob->hash) != 0)
         e = s->config->fetch(s->config->arg, &w->cli, f->entry, f->hash, em);
@@ -379,7 +380,7 @@ static void choose_replaced(struct local_search *s, struct cli *c, size_t entry)
 
     if (target_hashes_replaced(s->config->hashes, entry, PREDECESSOR_MIN_BYTES,
                                hash) &&
-        fetch_held_bytes(c, hash) > 0)
+        blob_hint_held_bytes(c, hash) > 0)
         return;
     copy_path(s, entry, path);
     fd = open_local(s, path, &st);

@@ -300,7 +300,7 @@ static void choose_samples(struct copier *k, struct blob_batch *b,
     }
 }
 
-static void poll_batches(struct copier *k, struct pool_worker *w)
+static void poll_batch_hints(struct copier *k, struct pool_worker *w)
 {
     struct blob_batch b = {.omits_content = true};
     struct file_batch *sampled[BATCH_GET_MAX];
@@ -346,7 +346,7 @@ static struct file_batch *await_batch(struct copier *k, struct pool_worker *w)
         if (k->is_polling)
             pthread_cond_wait(&k->changed, &k->lock);
         else
-            poll_batches(k, w);
+            poll_batch_hints(k, w);
     }
     return NULL;
 }
@@ -398,7 +398,8 @@ static enum err plan_batches(struct copier *k, struct cli *c)
 
     for (size_t i = 0; i < config->len; i++)
         fitting += fits_batch(config, config->wanted[i]);
-    if (fitting < 2 || (config->origin == NULL && !blob_batch_is_supported(c)))
+    if (fitting < 2 ||
+        (config->origin == NULL && !blob_batch_hint_supported(c)))
         return ERR_OK;
     k->batch_len = config->len / BATCHES_MIN + 1;
     if (k->batch_len > BATCH_GET_MAX)

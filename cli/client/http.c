@@ -20,6 +20,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "base/ca_store.h"
@@ -28,6 +29,7 @@
 #include "base/redact.h"
 #include "base/shell.h"
 #include "cli/client/api.h"
+#include "cli/client/doubt.h"
 #include "cli/client/failover.h"
 #include "cli/client/fleet_view.h"
 #include "cli/client/http.h"
@@ -53,6 +55,9 @@
 #define DEFAULT_SOCKET "/run/firn/firn.sock"
 #define FORWARD_PATH "/api/v1/nodes/"
 
+/* Every node sends X-Request-Id, but a proxy may remove that header. */
+enum request_ids { IDS_UNKNOWN, IDS_ARRIVE, IDS_REMOVED };
+
 struct http {
     bool skips_fleet_view;
     const atomic_bool *stop;   /* see http_set_stop() */
@@ -73,6 +78,8 @@ struct http {
     struct http_login login;
     struct http_login found; /* `login` before any caller has changed it */
     bool may_have_restarted; /* the node, since the latest response */
+    struct write_doubt doubt;
+    enum request_ids request_ids;
     struct proxy_evidence proxy;
     bool
         has_connected; /* a request has succeeded, so a proxy is not at fault */
@@ -315,6 +322,7 @@ enum err http_new_worker(const struct http *from, struct http **out,
         return e;
     (*out)->is_worker = true;
     (*out)->stop = from->stop;
+    (*out)->request_ids = from->request_ids;
     if (from->login.is_proven)
         (*out)->login = from->login;
     if (from->node == NULL)
@@ -345,6 +353,7 @@ enum err http_change_node(struct http *h, const char *base, struct errmsg *em)
     h->stop = old.stop;
     h->is_for_output = old.is_for_output;
     h->failover = old.failover;
+    h->doubt = old.doubt;
     *other = old;
     other->failover = NULL;
     http_free(other);
@@ -435,6 +444,102 @@ static bool uses_cluster_token(const struct http *h)
     return h->login.is_cluster && h->login.token[0] != '\0';
 }
 
+struct write_doubt *http_doubt(struct http *h)
+{
+    return &h->doubt;
+}
+
+bool http_is_read(const struct http_request *rq)
+{
+    return strcmp(rq->method, "GET") == 0 || strcmp(rq->method, "HEAD") == 0;
+}
+
+/* ---- the sender of a response ---- */
+
+/* The value is valid until the next call; "" if the response has no such header. */
+static const char *reply_header(const struct http *h, const char *name)
+{
+    struct curl_header *header;
+
+    return curl_easy_header(h->curl, name, 0, CURLH_HEADER, -1, &header) ==
+                   CURLHE_OK
+               ? header->value
+               : "";
+}
+
+static bool has_type(const struct http *h, const char *type)
+{
+    return strncasecmp(reply_header(h, "Content-Type"), type, strlen(type)) ==
+           0;
+}
+
+/* Do the headers of a 2xx response show that another server has sent it? */
+static bool has_foreign_headers(const struct http *h)
+{
+    return *reply_header(h, "X-Request-Id") == '\0' &&
+           *reply_header(h, "X-Firn-Service-Node") == '\0' &&
+           (h->request_ids == IDS_ARRIVE || has_type(h, "text/html"));
+}
+
+/* Does a 2xx response to a request for JSON lack the node's object? A server that accepts every
+ * request often responds with an empty object, so that cannot be the first response. */
+static bool has_foreign_body(const struct http *h)
+{
+    const struct http_reply *r = h->reply;
+    json_auto_t *v = NULL;
+
+    if (h->rq->accept != NULL || h->rq->write != NULL ||
+        (r->body.len == 0 && r->status != 200) ||
+        (http_is_read(h->rq) &&
+         (r->body.len == 0 || !has_type(h, "application/json"))))
+        return false;
+    if (r->body.len > 0)
+        v = json_loadb((const char *)r->body.ptr, r->body.len, 0, NULL);
+    return h->request_ids == IDS_UNKNOWN ? json_object_size(v) == 0
+                                         : !json_is_object(v);
+}
+
+/* A response to HEAD has only the media type. */
+static bool is_problem(const struct http *h)
+{
+    static const char prefix[] = "urn:firn:problem:";
+    const struct buf *body = &h->reply->body;
+
+    return has_type(h, "application/problem+json") ||
+           (body->len > 0 &&
+            memmem(body->ptr, body->len, prefix, strlen(prefix)) != NULL);
+}
+
+/* Set `is_foreign` of a response. `is_complete`: its body has arrived. */
+static void identify_sender(struct http *h, bool is_complete)
+{
+    struct http_reply *r = h->reply;
+    bool has_id = *reply_header(h, "X-Request-Id") != '\0';
+
+    r->has_request_id = has_id;
+    if (r->status < 200 || r->is_from_service)
+        return;
+    /* A proxy may add the header to its own error pages. */
+    if (r->status >= 400)
+        r->is_foreign =
+            !is_problem(h) || (!has_id && h->request_ids == IDS_ARRIVE);
+    else if (r->status >= 300)
+        r->is_foreign = !has_id && r->status != 304;
+    else
+        r->is_foreign = has_foreign_headers(h) ||
+                        (!has_id && is_complete && has_foreign_body(h));
+    if (!r->is_foreign && (has_id || is_complete))
+        h->request_ids = has_id ? IDS_ARRIVE : IDS_REMOVED;
+}
+
+bool http_is_proxy_failure(const struct http_reply *r)
+{
+    /* Traefik reports its own timeout as 499, and Cloudflare uses 520 and above. */
+    return r->is_foreign &&
+           (r->status == 408 || r->status == 499 || r->status == 500 ||
+            (r->status >= 502 && r->status <= 504) || r->status >= 520);
+}
+
 /* ---- callbacks ---- */
 
 void http_reply_clear(struct http_reply *r)
@@ -490,6 +595,8 @@ static size_t on_write(char *bytes, size_t size, size_t n, void *arg)
     size_t len = size * n;
 
     if (h->rq->write != NULL && status_is_ok(h->curl)) {
+        if (has_foreign_headers(h))
+            return CURL_WRITEFUNC_ERROR;
         tell_size(h);
         h->cb_err = h->rq->write(h->rq->arg, bytes, len);
     } else {
@@ -705,12 +812,18 @@ static enum err close_connections(struct http *h)
     return ERR_OK;
 }
 
+static bool is_sent_once(const struct http *h, const struct http_request *rq)
+{
+    return rq->is_sent_once || (!http_is_read(rq) && !h->is_worker);
+}
+
 static void set_limits(struct http *h)
 {
     curl_easy_setopt(h->curl, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(h->curl, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
     curl_easy_setopt(h->curl, CURLOPT_NOPROGRESS, 0L);
-    curl_easy_setopt(h->curl, CURLOPT_FRESH_CONNECT, (long)h->rq->is_sent_once);
+    curl_easy_setopt(h->curl, CURLOPT_FRESH_CONNECT,
+                     (long)is_sent_once(h, h->rq));
     curl_easy_setopt(h->curl, CURLOPT_XFERINFOFUNCTION, on_tick);
     curl_easy_setopt(h->curl, CURLOPT_XFERINFODATA, h);
     if (h->is_loopback)
@@ -840,12 +953,28 @@ static bool explain_proxy(struct http *h, CURLcode rc, struct errmsg *em)
     return true;
 }
 
+/* The status is cleared, so that no caller takes the response for a success. */
+static enum err say_foreign(struct http *h, struct errmsg *em)
+{
+    err_set(em,
+            "The response of %s is %s; is it a firn node?\nA proxy may have "
+            "responded in its place, for example with a login page.",
+            h->base,
+            h->rq->accept == NULL && !has_type(h, "application/json")
+                ? "not JSON"
+                : "unexpected");
+    h->reply->status = 0;
+    return ERR_PROTO;
+}
+
 static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
 {
     h->has_proxy_failed = explain_proxy(h, rc, em);
     if (h->has_proxy_failed)
         return ERR_UNREACHABLE;
     h->has_connected |= rc == CURLE_OK;
+    if (h->reply->is_foreign && h->reply->status < 300)
+        return say_foreign(h, em);
     switch (rc) {
     case CURLE_OK:
         return ERR_OK;
@@ -901,17 +1030,6 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
         err_set(em, "request to %s: %s", h->base, curl_easy_strerror(rc));
         return ERR_IO;
     }
-}
-
-/* The value is valid until the next call; "" if the response has no such header. */
-static const char *reply_header(const struct http *h, const char *name)
-{
-    struct curl_header *header;
-
-    return curl_easy_header(h->curl, name, 0, CURLH_HEADER, -1, &header) ==
-                   CURLHE_OK
-               ? header->value
-               : "";
 }
 
 const char *http_node_status(const struct http *h)
@@ -1261,7 +1379,7 @@ static enum err begin_request(struct http *h, const struct http_request *rq,
     enum err e = bind_member(h, rq, out, NULL);
 
     /* A balancer that counts connections would avoid the member because of an idle one. */
-    if (e == ERR_OK && rq->is_sent_once && uses_cluster_token(h))
+    if (e == ERR_OK && is_sent_once(h, rq) && uses_cluster_token(h))
         e = close_connections(h);
     if (e != ERR_OK)
         return e;
@@ -1308,6 +1426,7 @@ enum err http_end(struct http *h, int result, struct errmsg *em)
     if (h->is_unpinned && rc == CURLE_OK)
         h->login.pin[0] = '\0';
     note_reply(h);
+    identify_sender(h, rc == CURLE_OK);
     h->may_have_restarted =
         rc != CURLE_OK || h->reply->status == 401 || h->reply->status == 429;
     curl_slist_free_all(h->headers);
@@ -1343,8 +1462,8 @@ static enum err perform(struct http *h, const struct http_request *rq,
     return http_end(h, result, em);
 }
 
-enum err http_attempt(struct http *h, const struct http_request *rq,
-                      struct http_reply *out, struct errmsg *em)
+static enum err perform_or_repeat(struct http *h, const struct http_request *rq,
+                                  struct http_reply *out, struct errmsg *em)
 {
     enum err e = perform(h, rq, out, em);
 
@@ -1362,6 +1481,15 @@ enum err http_attempt(struct http *h, const struct http_request *rq,
     return perform(h, rq, out, em);
 }
 
+enum err http_attempt(struct http *h, const struct http_request *rq,
+                      struct http_reply *out, struct errmsg *em)
+{
+    enum err e = perform_or_repeat(h, rq, out, em);
+
+    doubt_update(&h->doubt, rq, e, out);
+    return e;
+}
+
 static bool is_outage(enum err e, const struct http_reply *r)
 {
     static const char *const codes[] = {"shutting_down", "too_busy",
@@ -1376,9 +1504,7 @@ static bool is_outage(enum err e, const struct http_reply *r)
     for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
         if (strcmp(code, codes[i]) == 0)
             return true;
-    /* A response without a code comes from a reverse proxy. */
-    return r->status == 408 || r->status == 504 ||
-           (*code == '\0' && (r->status == 502 || r->status == 503));
+    return r->status == 408 || r->status == 504 || http_is_proxy_failure(r);
 }
 
 bool http_is_outage(const struct http *h)
@@ -1399,160 +1525,6 @@ enum err http_send(struct http *h, const struct http_request *rq,
     }
     h->is_outage = is_outage(e, out);
     return e;
-}
-
-/* ---- calls with JSON ---- */
-
-enum err api_parse(const struct http_reply *r, json_t **out, struct errmsg *em)
-{
-    json_t *v = NULL;
-
-    if (r->body.len > 0)
-        v = json_loadb((const char *)r->body.ptr, r->body.len, 0, NULL);
-    if (!json_is_object(v)) {
-        err_set(em, "the response is not JSON; is it a firn node?");
-        json_decref(v);
-        return ERR_PROTO;
-    }
-    *out = v;
-    return ERR_OK;
-}
-
-const char *api_waiting_reason(const json_t *cluster)
-{
-    const json_t *join = json_object_get(cluster, "join");
-
-    return strcmp(api_str(cluster, "state"), "none") == 0 &&
-                   strcmp(api_str(join, "state"), "joining") == 0
-               ? api_str(join, "reason")
-               : NULL;
-}
-
-static void explain_membership(struct cli *c, struct errmsg *em)
-{
-    struct http_request rq = {
-        .method = "GET", .path = "/api/v1/node", .stall_s = API_STALL_S};
-    reply_auto_t reply = {0};
-    char clean[ERRMSG_MAX];
-    json_auto_t *node = NULL;
-    const char *reason = NULL;
-
-    if (http_send(c->http, &rq, &reply, NULL) == ERR_OK &&
-        api_parse(&reply, &node, NULL) == ERR_OK)
-        reason = api_waiting_reason(json_object_get(node, "cluster"));
-    if (reason != NULL) {
-        term_clean(reason, clean, sizeof clean);
-        err_set(em, "This node has not joined its cluster yet.\n%s", clean);
-    } else if (strcmp(api_str(json_object_get(node, "cluster"), "state"),
-                      "removed") == 0) {
-        err_set(em, "This node was removed from its cluster.\nTo rejoin, run "
-                    "`firn cluster invite` on a member.");
-    }
-}
-
-enum err api_check_reply(struct cli *c, const struct http_reply *r,
-                         struct errmsg *em)
-{
-    enum err e = api_problem(r, em);
-
-    problem_read_code(r, c->problem);
-    if (strcmp(c->problem, "no_cluster") == 0 ||
-        strcmp(c->problem, "cluster_not_found") == 0)
-        explain_membership(c, em);
-    return e;
-}
-
-/* `etag` receives the ETag of a successful response; may be NULL. */
-static enum err call(struct cli *c, struct http_request *rq, const json_t *body,
-                     char *etag, json_t **out, struct errmsg *em)
-{
-    struct http_reply reply = {0};
-    char *text = NULL;
-    enum err e = ERR_NOMEM;
-
-    if (body != NULL) {
-        text = json_dumps(body, JSON_COMPACT);
-        if (text == NULL)
-            goto done;
-        rq->json = text;
-    }
-    e = http_send(c->http, rq, &reply, em);
-    if (e == ERR_OK)
-        e = api_check_reply(c, &reply, em);
-    else
-        problem_read_code(&reply, c->problem);
-    if (e == ERR_OK && etag != NULL)
-        memcpy(etag, reply.etag, sizeof reply.etag);
-    if (e != ERR_OK || out == NULL)
-        goto done;
-    *out = NULL;
-    if (reply.body.len > 0)
-        e = api_parse(&reply, out, em);
-done:
-    free(text);
-    http_reply_clear(&reply);
-    return e;
-}
-
-enum err api_call(struct cli *c, const char *method, const char *path,
-                  const json_t *body, json_t **out, struct errmsg *em)
-{
-    struct http_request rq = {
-        .method = method, .path = path, .stall_s = API_STALL_S};
-
-    return call(c, &rq, body, NULL, out, em);
-}
-
-enum err api_start_transfer(struct cli *c, const json_t *body,
-                            bool is_continued, json_t **out, struct errmsg *em)
-{
-    struct http_request rq = {.method = "POST",
-                              .path = "/api/v1/transfers",
-                              .stall_s = API_STALL_S,
-                              .is_continued = is_continued};
-
-    return call(c, &rq, body, NULL, out, em);
-}
-
-enum err api_read(struct cli *c, const char *path, char *etag, json_t **out,
-                  struct errmsg *em)
-{
-    struct http_request rq = {
-        .method = "GET", .path = path, .stall_s = API_STALL_S};
-
-    return call(c, &rq, NULL, etag, out, em);
-}
-
-enum err api_replace(struct cli *c, const char *path, const char *etag,
-                     const json_t *body, json_t **out, struct errmsg *em)
-{
-    struct http_request rq = {.method = "PUT",
-                              .path = path,
-                              .if_match = etag,
-                              .stall_s = API_STALL_S};
-
-    return call(c, &rq, body, NULL, out, em);
-}
-
-enum err api_call_slow(struct cli *c, const char *method, const char *path,
-                       const json_t *body, json_t **out, struct errmsg *em)
-{
-    struct http_request rq = {.method = method, .path = path};
-
-    return call(c, &rq, body, NULL, out, em);
-}
-
-enum err thing_call(struct cli *c, const struct thing *t, const json_t *body,
-                    json_t **out, struct errmsg *em)
-{
-    path_auto_t p = {0};
-
-    path_start(&p, t->prefix);
-    path_segment(&p, t->name);
-    path_fixed(&p, t->suffix != NULL ? t->suffix : "");
-    path_fixed(&p, t->query != NULL ? t->query : "");
-    return (t->is_slow ? api_call_slow : api_call)(c, t->method, path_text(&p),
-                                                   body, out, em);
 }
 
 enum err http_read_slice(void *arg, void *out, size_t cap, size_t *len_out)

@@ -14,6 +14,7 @@
 
 #define HTTP_LOCAL_URL "http://127.0.0.1:8420"
 
+struct write_doubt;
 struct failover;
 struct http;
 
@@ -58,11 +59,15 @@ struct http_request {
     uint32_t stall_s;     /* give up after so long without a byte; 0: never */
     uint64_t deadline_ms; /* on clock_mono_ms(); 0: none */
     const atomic_bool *stop; /* NULL, or ends the request when it is true */
-    /* Use a new connection: libcurl repeats a request if a reused one breaks. */
+    /* Use a new connection: libcurl repeats a request if a reused one breaks. This is implied for
+     * writes, except for those of workers, which only move content. */
     bool is_sent_once;
     /* Another request of this command counts as its hit or miss of the node's cache. */
     bool is_continued;
 };
+
+/* Is the method GET or HEAD? */
+bool http_is_read(const struct http_request *rq);
 
 #define HTTP_ETAG_SIZE 128
 #define HTTP_STATUS_SIZE 24
@@ -79,12 +84,19 @@ struct http_reply {
     bool used_stored_login;    /* see `is_stored` below */
     bool was_sent;             /* bytes of the request have left this process */
     bool is_from_service;      /* a service has responded, and not the node */
-    bool is_broken; /* the connection has failed, and not a callback */
+    bool has_request_id;       /* X-Request-Id, which every node sends */
+    bool
+        is_foreign; /* a proxy or another server has responded, and not the node */
+    bool
+        is_broken; /* the connection has failed or led elsewhere, and not a callback */
     char stale[16], member[16]; /* X-Firn-Stale and X-Firn-Member, or "" */
     char node_status[HTTP_STATUS_SIZE]; /* X-Firn-Status, or "" */
     bool is_idempotent;                 /* X-Firn-Idempotent */
     struct buf body; /* what `write` did not take; at most 64 MiB */
 };
+
+/* Has a proxy reported that it got no response from the node? The node may still have acted. */
+bool http_is_proxy_failure(const struct http_reply *r);
 
 /* The member that has proved that it knows a token of the cluster. */
 struct http_member {
@@ -177,6 +189,9 @@ bool http_has_proxy_failed(const struct http *h);
 /* Did the latest http_send() fail in a way that may pass soon, as during a restart or an election? */
 bool http_is_outage(const struct http *h);
 
+/* The writes of `h` that may have been applied although they have failed; see doubt.h. */
+struct write_doubt *http_doubt(struct http *h);
+
 /* X-Firn-Status of the response that is being received, or "". Valid during a `write` callback. */
 const char *http_node_status(const struct http *h);
 
@@ -205,7 +220,7 @@ void http_serve_output(struct http *h, bool is_on);
  *   ERR_CANCELLED    interrupt_seen(), or `stop`
  *   ERR_CLOSED       see http_serve_output()
  *   ERR_RESET        the connection broke in the middle
- *   ERR_PROTO        what answers does not speak HTTP
+ *   ERR_PROTO        the server does not speak HTTP, or a 2xx response is not the node's
  * or what `read` or `write` returned, then `em` is left to them. */
 ERR_RESULT enum err http_send(struct http *h, const struct http_request *rq,
                               struct http_reply *out, struct errmsg *em);

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "cli/client/problems.h"
 #include "cli/util/cli.h"
 
 static const struct {
@@ -41,10 +40,10 @@ bool legacy_lacks_route(const struct cli *c)
     return strcmp(c->problem, "route_not_found") == 0;
 }
 
-bool legacy_lacks_parameter(enum err e, struct errmsg *em)
+bool legacy_lacks_parameter(const struct cli *c, enum err e, struct errmsg *em)
 {
-    if (e != ERR_INVALID || em == NULL || !problem_is_too_old(em))
+    if (e == ERR_OK || !c->lacks_parameter)
         return false;
-    *em = (struct errmsg){0};
+    err_set(em, "%s", "");
     return true;
 }

@@ -16,9 +16,9 @@ struct cli;
 /* Did the latest request fail because the node lacks its route? */
 bool legacy_lacks_route(const struct cli *c);
 
-/* Did a request fail because the node knows no such parameter or field? `e` and `em` are its
- * results. If so, `em` is cleared for another attempt. Without `em`, the result is false. */
-bool legacy_lacks_parameter(enum err e, struct errmsg *em);
+/* Did the latest request fail because the node knows no such parameter or field? `e` and `em` are
+ * its results. If so, `em` is cleared for another attempt. */
+bool legacy_lacks_parameter(const struct cli *c, enum err e, struct errmsg *em);
 
 /* The flag `name` of a problem or of a transfer's error. `error` may be NULL. */
 bool legacy_flag(const json_t *error, const char *name);

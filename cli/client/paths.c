@@ -163,6 +163,10 @@ static enum err one_page(struct cli *c, const struct path *base, char **next,
     e = api_call(c, "GET", path_text(&p), NULL, &page, em);
     if (e != ERR_OK)
         return e;
+    if (!json_is_array(json_object_get(page, "items"))) {
+        err_set(em, "the response is not a list; is it a firn node?");
+        return ERR_PROTO;
+    }
     e = each_item(page, fn, arg);
     return e == ERR_OK ? take_cursor(page, next, em) : e;
 }
@@ -176,6 +180,10 @@ enum err pages_walk(struct cli *c, const struct path *path, pages_fn *fn,
     do {
         e = one_page(c, path, &next, fn, arg, em);
     } while (e == ERR_OK && next != NULL && !interrupt_seen());
+    if (e == ERR_OK && next != NULL) {
+        err_set(em, "interrupted");
+        e = ERR_CANCELLED;
+    }
     free(next);
     return e;
 }
@@ -197,4 +205,20 @@ enum err pages_walk_collection(struct cli *c, const char *hash, pages_fn *fn,
     path_start(&p, "/api/v1/collections/");
     path_segment(&p, hash);
     return pages_walk(c, &p, fn, arg, em);
+}
+
+bool pages_hint(const struct cli *c, const struct path *path, pages_fn *fn,
+                void *arg)
+{
+    struct cli own = *c;
+
+    return pages_walk(&own, path, fn, arg, NULL) == ERR_OK;
+}
+
+bool pages_hint_all(const struct cli *c, const char *list, pages_fn *fn,
+                    void *arg)
+{
+    struct cli own = *c;
+
+    return pages_walk_all(&own, list, fn, arg, NULL) == ERR_OK;
 }

@@ -90,12 +90,12 @@ static enum err add_name(const json_t *peer, void *arg)
                : ERR_NOMEM;
 }
 
-json_t *peer_names(struct cli *c)
+json_t *peer_hint_names(struct cli *c)
 {
     json_t *names = json_object();
 
     if (names != NULL)
-        (void)!pages_walk_all(c, "/api/v1/peers", add_name, names, NULL);
+        (void)pages_hint_all(c, "/api/v1/peers", add_name, names);
     return names;
 }
 
@@ -223,7 +223,7 @@ enum err peer_read_graph(struct cli *c, json_t **out, struct errmsg *em)
         api_call(c, "GET", "/api/v1/topology?flows=false", NULL, out, em);
 
     /* A node older than 0.7.0 refuses the parameter. */
-    return legacy_lacks_parameter(e, em)
+    return legacy_lacks_parameter(c, e, em)
                ? api_call(c, "GET", "/api/v1/topology", NULL, out, em)
                : e;
 }

@@ -49,7 +49,7 @@ void peer_label(const struct peer_view *p, char out[static PEER_LABEL_SIZE]);
 
 /* An object with the names of all peers by id, for the caller to drop. After an
  * error some are missing; NULL: no memory. */
-json_t *peer_names(struct cli *c);
+json_t *peer_hint_names(struct cli *c);
 
 /* "0.42 ms", "12.3 ms", "1.20 s"; "-" when not measured. */
 void peer_rtt_text(double ms, char *out, size_t cap);

@@ -320,11 +320,6 @@ void problem_reword(struct errmsg *em, const char *text)
     err_set(em, "%s%s", text, details != NULL ? details : "");
 }
 
-bool problem_is_too_old(const struct errmsg *em)
-{
-    return strncmp(em->text, TOO_OLD, strlen(TOO_OLD)) == 0;
-}
-
 static const struct advice *find_advice(const char *code)
 {
     for (size_t i = 0; i < sizeof advice_table / sizeof *advice_table; i++)
@@ -499,7 +494,8 @@ static enum err err_from_problem(long status, const char *code)
 
 static json_t *parse_problem(const struct http_reply *r)
 {
-    if (r->body.len == 0 || (r->status >= 200 && r->status <= 299))
+    if (r->body.len == 0 || r->is_foreign ||
+        (r->status >= 200 && r->status <= 299))
         return NULL;
     return json_loadb((const char *)r->body.ptr, r->body.len, 0, NULL);
 }
@@ -512,6 +508,25 @@ void problem_read_code(const struct http_reply *r,
     snprintf(out, PROBLEM_CODE_SIZE, "%s", api_str(doc, "code"));
 }
 
+bool problem_is_too_old(const struct http_reply *r)
+{
+    json_auto_t *doc = parse_problem(r);
+
+    return is_node_too_old(doc);
+}
+
+/* A proxy's 404 or 409 says nothing about the node's resources. */
+static enum err refuse_foreign(const struct http_reply *r, struct errmsg *em)
+{
+    err_set(
+        em,
+        "A proxy or another server responded with HTTP status %ld, in "
+        "place of the node.\nCheck the URL, the proxy, and that the node is "
+        "running.",
+        r->status);
+    return r->status == 408 || r->status == 504 ? ERR_TIMEOUT : ERR_REFUSED;
+}
+
 enum err api_problem(const struct http_reply *r, struct errmsg *em)
 {
     json_auto_t *doc = NULL;
@@ -519,6 +534,8 @@ enum err api_problem(const struct http_reply *r, struct errmsg *em)
 
     if (r->status >= 200 && r->status <= 299)
         return ERR_OK;
+    if (r->is_foreign)
+        return refuse_foreign(r, em);
     doc = parse_problem(r);
     e = err_from_problem(r->status, api_str(doc, "code"));
     if (em != NULL)

@@ -59,7 +59,7 @@ static void describe_match(struct cli *c, const json_t *match,
     json_auto_t *file = NULL;
 
     if (c != NULL)
-        (void)!thing_call(c, &t, NULL, &file, NULL);
+        file = thing_hint(c, &t);
     *out = (struct match_facts){.size = "?", .kind = "file"};
     if (is_collection(match) && strcmp(api_str(file, "kind"), "file") != 0)
         out->kind = file != NULL ? "folder" : "file or folder";
@@ -122,7 +122,7 @@ void resolve_note_senders(struct cli *c, const char *word,
 
     if (!resolved->is_foreign)
         return;
-    names = peer_names(c);
+    names = peer_hint_names(c);
     buf_init(&senders, SIZE_MAX / 2);
     list_nodes(resolved->peers, names, &senders);
     if (buf_add_u8(&senders, 0) == ERR_OK)
@@ -179,7 +179,7 @@ static enum err refuse_found(struct cli *c, const json_t *response,
 {
     const json_t *matches = json_object_get(response, "matches"), *v;
     bool from_members = api_flag(response, "from_members");
-    json_auto_t *names = peer_names(c);
+    json_auto_t *names = peer_hint_names(c);
     bool has_collection = false;
     size_t i;
 
@@ -208,39 +208,47 @@ static enum err refuse_found(struct cli *c, const json_t *response,
     return ERR_INVALID;
 }
 
-/* Does the collection `folder` contain only `file`? */
-static bool has_only(struct cli *c, const json_t *folder, const json_t *file)
+/* Does the collection `folder` contain only `file`? An incomplete collection does not count. */
+static enum err has_only(struct cli *c, const json_t *folder,
+                         const json_t *file, bool *out, struct errmsg *em)
 {
-    struct errmsg ignored = {0};
     json_auto_t *list = NULL;
     const json_t *items, *first;
     path_auto_t p = {0};
-    bool is_same = false;
+    enum err e;
 
     path_start(&p, "/api/v1/collections/");
     path_segment(&p, api_str(folder, "hash"));
     path_query(&p, "limit", "2");
-    if (api_call(c, "GET", path_text(&p), NULL, &list, &ignored) == ERR_OK) {
-        items = json_object_get(list, "items");
-        first = json_array_get(items, 0);
-        is_same = json_array_size(items) == 1 &&
-                  strchr(api_str(first, "path"), '/') == NULL &&
-                  strcmp(api_str(first, "hash"), api_str(file, "hash")) == 0;
-    }
-    return is_same;
+    e = api_find(
+        c, path_text(&p),
+        API_ABSENT("collection_not_found", "blob_not_found", "blob_partial"),
+        &list, em);
+    items = json_object_get(list, "items");
+    first = json_array_get(items, 0);
+    *out = json_array_size(items) == 1 &&
+           strchr(api_str(first, "path"), '/') == NULL &&
+           strcmp(api_str(first, "hash"), api_str(file, "hash")) == 0;
+    return e;
 }
 
 /* A file that was both added and sent matches twice: as a blob, and as the
  * only file of a collection. Both have the same content, so the collection
  * is dropped. */
-static void merge_sent(struct cli *c, json_t *matches)
+static enum err merge_sent(struct cli *c, json_t *matches, struct errmsg *em)
 {
-    for (size_t i = 0; json_array_size(matches) == 2 && i < 2; i++)
-        if (is_collection(json_array_get(matches, i)) &&
-            !is_collection(json_array_get(matches, 1 - i)) &&
-            has_only(c, json_array_get(matches, i),
-                     json_array_get(matches, 1 - i)))
-            json_array_remove(matches, i);
+    size_t at = is_collection(json_array_get(matches, 0)) ? 0 : 1;
+    const json_t *folder = json_array_get(matches, at);
+    const json_t *file = json_array_get(matches, 1 - at);
+    bool is_same = false;
+    enum err e = ERR_OK;
+
+    if (json_array_size(matches) == 2 && is_collection(folder) &&
+        !is_collection(file))
+        e = has_only(c, folder, file, &is_same, em);
+    if (is_same)
+        json_array_remove(matches, at);
+    return e;
 }
 
 /* At most this many members are named for each reason. */
@@ -485,7 +493,7 @@ static enum err query_matches(struct cli *c, const char *word, bool ask_peers,
     if (owner != NULL)
         return query_resolve(c, word, "owner", owner, out, em);
     e = query_resolve(c, word, ask_peers ? "newest" : NULL, "true", out, em);
-    if (!ask_peers || !legacy_lacks_parameter(e, em))
+    if (!ask_peers || !legacy_lacks_parameter(c, e, em))
         return e;
     e = query_resolve(c, word, "peers", "true", out, em);
     if (e == ERR_OK && is_local_name(*out))
@@ -531,7 +539,7 @@ static enum err resolve_word(struct cli *c, const char *word, bool ask_peers,
         e = ERR_NOT_FOUND;
     }
     if (e == ERR_OK && ask_peers)
-        merge_sent(c, json_object_get(response, "matches"));
+        e = merge_sent(c, json_object_get(response, "matches"), em);
     if (e == ERR_OK)
         e = choose_match(c, response, out, em);
     json_decref(response);
@@ -550,7 +558,7 @@ enum err resolve_newest(struct cli *c, const char *word, const char *owner,
     return resolve_word(c, word, true, owner, out, em);
 }
 
-bool resolve_is_folder(struct cli *c, const char *word)
+bool resolve_hint_is_folder(struct cli *c, const char *word)
 {
     json_auto_t *response = NULL;
     const json_t *v;

@@ -47,7 +47,7 @@ ERR_RESULT enum err resolve_newest(struct cli *c, const char *word,
                                    struct errmsg *em);
 
 /* Does `word` name a collection on this node or on another one? False after an error. */
-bool resolve_is_folder(struct cli *c, const char *word);
+bool resolve_hint_is_folder(struct cli *c, const char *word);
 
 /* If `resolved` is foreign, prints its senders on standard error. */
 void resolve_note_senders(struct cli *c, const char *word,

@@ -213,7 +213,7 @@ static bool append_file(struct send_batch *b, size_t entry)
 
 /* Hash the files, and set `is_held` for those that the node has. After an error,
  * the remaining files are uploaded. */
-static void find_batch(struct send_batch *b, bool *is_held)
+static void hint_held_files(struct send_batch *b, bool *is_held)
 {
     struct file_sender *s = b->sender;
     const uint8_t *at = b->body.ptr;
@@ -251,7 +251,7 @@ static void drop_held(struct send_batch *b)
     bool is_held[BATCH_PUT_MAX] = {0};
     size_t len = 0, from = 0, to = 0;
 
-    find_batch(b, is_held);
+    hint_held_files(b, is_held);
     for (size_t i = 0; i < b->len; i++) {
         size_t size = size_of(b->sender, b->entries[i]);
 
@@ -329,7 +329,7 @@ static void take_known(struct file_sender *s)
 
 /* Reset `is_known` for the files that the node lacks. After an error, and with a node that has no
  * batches, that is done for all of them. */
-static void check_known(struct cli *c, struct file_sender *s)
+static void hint_known_files(struct cli *c, struct file_sender *s)
 {
     size_t len = s->sent->list->len;
     enum err e = ERR_OK;
@@ -406,8 +406,8 @@ enum err send_files(struct cli *c, const struct sent_files *sent,
         s.is_known != NULL) {
         take_known(&s);
         if (sent->checks_known)
-            check_known(c, &s);
-        plan_jobs(&s, files > 1 && blob_batch_is_supported(c));
+            hint_known_files(c, &s);
+        plan_jobs(&s, files > 1 && blob_batch_hint_supported(c));
         config.total = s.bytes;
         config.len = s.large_len + s.batches_len;
         if (s.large_len < BATCH_CONNECTIONS)

@@ -239,27 +239,24 @@ static enum err fetch_trust(struct cli *c, struct signer *s, struct errmsg *em)
     return e;
 }
 
-/* Is one of the first `count` versions or revisions signed? The newest revision is the first.
- * A failed request counts as no; the change itself then reports the cause. */
-static bool was_signed(struct cli *c, bool is_config, const char *name,
-                       size_t count)
+/* The versions or revisions of `name`. The newest revision is the first. */
+static void start_history_path(struct path *p, bool is_config, const char *name)
 {
-    json_auto_t *list = NULL;
-    struct errmsg ignored = {0};
-    const json_t *items;
-    path_auto_t p = {0};
-
-    path_start(&p, is_config ? "/api/v1/configs/" : "/api/v1/images");
+    path_start(p, is_config ? "/api/v1/configs/" : "/api/v1/images");
     if (is_config) {
-        path_segment(&p, name);
-        path_fixed(&p, "/revisions");
+        path_segment(p, name);
+        path_fixed(p, "/revisions");
     } else {
-        path_query(&p, "name", name);
-        path_query(&p, "limit", "1000");
+        path_query(p, "name", name);
+        path_query(p, "limit", "1000");
     }
-    if (api_call(c, "GET", path_text(&p), NULL, &list, &ignored) != ERR_OK)
-        c->problem[0] = '\0';
-    items = json_object_get(list, "items");
+}
+
+/* Is one of the first `count` items of `list` signed? */
+static bool has_signed_item(const json_t *list, size_t count)
+{
+    const json_t *items = json_object_get(list, "items");
+
     for (size_t i = 0; i < json_array_size(items) && i < count; i++)
         if (json_array_size(
                 json_object_get(json_array_get(items, i), "signatures")) > 0)
@@ -286,7 +283,14 @@ enum err signer_refuse_empty_key(const char *name, struct errmsg *em)
 void signer_warn_unsigned(struct cli *c, const struct opts *o, bool is_config,
                           const char *name)
 {
-    if (!signer_is_requested(o) && was_signed(c, is_config, name, SIZE_MAX))
+    json_auto_t *history = NULL;
+    path_auto_t p = {0};
+
+    if (signer_is_requested(o))
+        return;
+    start_history_path(&p, is_config, name);
+    history = api_hint(c, path_text(&p));
+    if (has_signed_item(history, SIZE_MAX))
         cli_warn("%s was signed before, but this change is not. Hosts that "
                  "require a signature will ignore it. Give the key with --sign "
                  "or " SIGNER_ENV ".",
@@ -296,7 +300,18 @@ void signer_warn_unsigned(struct cli *c, const struct opts *o, bool is_config,
 enum err signer_check_revision(struct cli *c, const struct opts *o,
                                const char *name, struct errmsg *em)
 {
-    if (signer_has_empty_key(o) && was_signed(c, true, name, 1))
+    json_auto_t *history = NULL;
+    path_auto_t p = {0};
+    enum err e = ERR_OK;
+
+    start_history_path(&p, true, name);
+    if (signer_has_empty_key(o))
+        e = api_find(c, path_text(&p),
+                     API_ABSENT("config_not_found", API_UNSUPPORTED), &history,
+                     em);
+    if (e != ERR_OK)
+        return e;
+    if (has_signed_item(history, 1))
         return signer_refuse_empty_key(name, em);
     signer_warn_unsigned(c, o, true, name);
     return ERR_OK;

@@ -50,18 +50,17 @@ void space_open(struct space *s, struct cli *c, const char *target)
 
 /* If the node runs in a container, its `data_dir` is not the local folder of
  * that name, so the sizes of the file systems are compared too. */
-static bool shares_disk(const struct space *s, struct cli *c, uint64_t disk)
+static bool shares_disk(const struct space *s, const struct cli *c,
+                        uint64_t disk)
 {
     json_auto_t *node = NULL;
-    struct errmsg ignored = {0};
     struct addr here;
     struct stat st;
-    bool is_shared =
-        disk == s->disk && http_is_here(s->c->http, &here) &&
-        api_call(c, "GET", "/api/v1/node", NULL, &node, &ignored) == ERR_OK &&
-        stat(api_str(node, "data_dir"), &st) == 0 && st.st_dev == s->device;
 
-    return is_shared;
+    if (disk != s->disk || !http_is_here(s->c->http, &here))
+        return false;
+    node = api_hint(c, "/api/v1/node");
+    return stat(api_str(node, "data_dir"), &st) == 0 && st.st_dev == s->device;
 }
 
 /* Uses a separate connection, because the main one may be busy. Errors are
@@ -69,17 +68,16 @@ static bool shares_disk(const struct space *s, struct cli *c, uint64_t disk)
 static void query_node(struct space *s)
 {
     struct cli own = *s->c;
-    struct errmsg ignored = {0};
     json_auto_t *storage = NULL;
 
     if (s->has_queried)
         return;
     s->has_queried = true;
     s->node_free = UINT64_MAX;
-    if (http_new_worker(s->c->http, &own.http, &ignored) != ERR_OK)
+    if (http_new_worker(s->c->http, &own.http, NULL) != ERR_OK)
         return;
-    if (api_call(&own, "GET", "/api/v1/storage", NULL, &storage, &ignored) ==
-        ERR_OK) {
+    storage = api_hint(&own, "/api/v1/storage");
+    if (storage != NULL) {
         s->node_free = api_u64(storage, "free", UINT64_MAX);
         s->node_min_free = api_u64(storage, "min_free", 0);
         s->has_quota = api_u64(storage, "quota", 0) > 0;

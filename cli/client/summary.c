@@ -74,19 +74,16 @@ bool summary_format_saving(uint64_t data, uint64_t sent,
 /* The newest transfer of this blob, or NULL. The caller releases it. */
 static json_t *find_transfer(struct cli *c, const char *hash)
 {
-    json_t *list = NULL, *transfer, *found = NULL;
+    json_auto_t *list = api_hint(c, "/api/v1/transfers?limit=50");
+    json_t *transfer;
     size_t i;
 
-    if (api_call(c, "GET", "/api/v1/transfers?limit=50", NULL, &list, NULL) !=
-        ERR_OK)
-        return NULL;
     json_array_foreach(json_object_get(list, "items"), i, transfer)
     {
-        if (found == NULL && strcmp(api_str(transfer, "hash"), hash) == 0)
-            found = json_incref(transfer);
+        if (strcmp(api_str(transfer, "hash"), hash) == 0)
+            return json_incref(transfer);
     }
-    json_decref(list);
-    return found;
+    return NULL;
 }
 
 /* A reader can receive the last bytes just before the transfer has counted them. */

@@ -61,10 +61,15 @@ static enum err send_bare(struct tus_client *t, const char *method,
 
 static void delete_upload(struct tus_client *t)
 {
-    struct errmsg ignored = {0};
+    struct errmsg why = {0};
     struct cli c = *t->c;
+    enum err e = api_call(&c, "DELETE", t->address, NULL, NULL, &why);
 
-    (void)!api_call(&c, "DELETE", t->address, NULL, NULL, &ignored);
+    if (e != ERR_OK &&
+        !api_is_absent(&c, e, API_ABSENT("upload_not_found"), NULL))
+        cli_warn("An unfinished upload may remain on the node; see `firn "
+                 "uploads ls`.\n%s",
+                 why.text);
 }
 
 static bool has_problem(const struct tus_client *t, const char *code)
@@ -314,8 +319,9 @@ static enum err attempt(struct tus_client *t, bool is_resumed)
         /* A response to HEAD has no problem document, but the next request gets one. */
         if (e == ERR_OK && t->reply->status < 300)
             e = take_offset(t);
-        else if (e == ERR_OK && t->reply->status > 500 &&
-                 t->reply->status < 505)
+        else if (e == ERR_OK &&
+                 (t->reply->is_foreign ||
+                  (t->reply->status > 500 && t->reply->status < 505)))
             return ERR_OK;
         if (e == ERR_OK && t->reply->status < 300 && t->offset > 0 &&
             t->file->f->count == NULL)
@@ -332,26 +338,27 @@ static enum err attempt(struct tus_client *t, bool is_resumed)
     return e == ERR_OK ? read_result(t) : e;
 }
 
-/* A proxy, or a node that forwards, reports a broken connection as 502, 503 or 504. */
+/* A proxy, or a node that forwards, reports a broken connection as 502, 503 or 504. Traefik reports
+ * its own timeout as 499. */
 static bool is_transient(const struct tus_client *t, enum err e)
 {
     long status = t->reply->status;
 
     if (e != ERR_OK)
         return e == ERR_RESET || e == ERR_TIMEOUT || e == ERR_UNREACHABLE;
-    return (status >= 502 && status <= 504) ||
+    return (status >= 502 && status <= 504) || status == 499 ||
            has_problem(t, "upload_conflict");
 }
 
-/* Would the same upload be refused again? A full disk, a timeout, a rate limit and an expired login
- * all pass, and the upload can continue without the base of a delta. */
+/* Would the node refuse the same upload again? A full disk, a timeout, a rate limit and an expired
+ * login all pass, and the upload can continue without the base of a delta. */
 static bool is_final_refusal(const struct tus_client *t)
 {
     long status = t->reply->status;
 
-    return status >= 400 && status < 500 && status != 401 && status != 408 &&
-           status != 429 && !has_problem(t, "blob_partial") &&
-           !is_transient(t, ERR_OK);
+    return !t->reply->is_foreign && status >= 400 && status < 500 &&
+           status != 401 && status != 408 && status != 429 &&
+           !has_problem(t, "blob_partial") && !is_transient(t, ERR_OK);
 }
 
 /* Returns false if the command was interrupted. */

@@ -394,13 +394,11 @@ static bool is_local(const struct cli *c, const json_t *options)
 
 bool upload_is_local(struct cli *c)
 {
-    json_auto_t *options = NULL;
-    struct cli quiet = *c;
+    json_auto_t *options = http_is_here(c->http, &(struct addr){0})
+                               ? api_hint(c, OPTIONS_PATH)
+                               : NULL;
 
-    return http_is_here(c->http, &(struct addr){0}) &&
-           api_call(&quiet, "GET", OPTIONS_PATH, NULL, &options,
-                    &(struct errmsg){0}) == ERR_OK &&
-           is_local(c, options);
+    return options != NULL && is_local(c, options);
 }
 
 static bool offers_sparse(const json_t *options)
@@ -416,7 +414,6 @@ enum err upload_blob(struct cli *c, struct infile *f, const char *path,
                             .is_regular = f->size != HTTP_SIZE_UNKNOWN &&
                                           lseek(f->fd, 0, SEEK_CUR) == 0,
                             .channel = -1};
-    struct errmsg ignored = {0};
     json_auto_t *options = NULL;
     /* The timestamps of a device do not change with its content, so a resumed upload could mix
      * two contents. */
@@ -429,7 +426,7 @@ enum err upload_blob(struct cli *c, struct infile *f, const char *path,
 
     /* After an error, the plain upload meets the same error and reports it. */
     if (f->size >= ENCODE_MIN)
-        (void)!api_call(c, "GET", OPTIONS_PATH, NULL, &options, &ignored);
+        options = api_hint(c, OPTIONS_PATH);
     if (offers_sparse(options) || is_resumable || may_be_delta)
         u.allocated = u.is_regular ? estimate_data(f) : f->size;
     if (offers_sparse(options) && http_is_here(c->http, &here))
@@ -454,7 +451,6 @@ enum err upload_blob(struct cli *c, struct infile *f, const char *path,
 
 bool upload_may_be_needless(struct cli *c, const struct infile *f)
 {
-    struct errmsg ignored = {0};
     const json_t *item;
     json_auto_t *page = NULL;
     uint64_t size = UINT64_MAX;
@@ -463,8 +459,8 @@ bool upload_may_be_needless(struct cli *c, const struct infile *f)
 
     if (estimate_data(f) < f->size / 2)
         return false;
-    if (api_call(c, "GET", "/api/v1/blobs?sort=size&order=desc&limit=1000",
-                 NULL, &page, &ignored) != ERR_OK)
+    page = api_hint(c, "/api/v1/blobs?sort=size&order=desc&limit=1000");
+    if (page == NULL)
         return true;
     json_array_foreach(json_object_get(page, "items"), i, item)
     {

@@ -60,7 +60,7 @@ static void set_status(struct watch *w, const char *code)
 }
 
 /* The response to a plain query has no status, and neither has any response of version 0.6.0. */
-static void probe_status(struct watch *w, struct http *h)
+static void hint_status(struct watch *w, struct http *h)
 {
     uint64_t now = clock_mono_ms();
     const struct http_request rq = {.method = "GET",
@@ -168,7 +168,7 @@ static bool prepare_next(struct watch *w, bool is_outage, enum err *e,
         return false;
     if (*e == ERR_OK) {
         end_outage(w);
-        probe_status(w, w->c->http);
+        hint_status(w, w->c->http);
     } else if (is_outage && !w->needs_first_response) {
         pause_ms = count_failure(w, *e, em);
     } else {
@@ -284,7 +284,7 @@ static void on_tick(void *arg)
     if (r->lacks_status && r->watch->warns_if_stale &&
         (r->probe != NULL ||
          http_new_worker(r->watch->c->http, &r->probe, NULL) == ERR_OK))
-        probe_status(r->watch, r->probe);
+        hint_status(r->watch, r->probe);
     if (r->stream->on_tick != NULL)
         r->stream->on_tick(r->stream->arg);
 }

@@ -168,7 +168,7 @@ static enum err choose_shipped(struct cli *c, struct errmsg *em)
         e = request_newest(c, &page, em);
     if (e == ERR_OK) {
         logs_note_shipped(c, page, "");
-    } else if (legacy_lacks_parameter(e, em)) {
+    } else if (legacy_lacks_parameter(c, e, em)) {
         e = http_choose_node(c->http, c->node);
         c->node = NULL;
     }

@@ -52,23 +52,22 @@ static void ask_revision(struct cli *c, const json_t *node, struct backup *b)
 {
     const json_t *membership = json_object_get(node, "cluster"), *keys;
     json_auto_t *cluster = NULL, *list = NULL;
-    struct errmsg ignored = {0};
     const char *state;
 
     /* A recovery never uses the keys of a consumer. */
     if (api_flag(membership, "consumer") ||
         strcmp(api_str(membership, "state"), "member") != 0)
         return;
-    if (api_call(c, "GET", "/api/v1/cluster", NULL, &cluster, &ignored) !=
-        ERR_OK) {
+    cluster = api_hint(c, "/api/v1/cluster");
+    if (cluster == NULL) {
         b->may_lack_writes = true;
         return;
     }
     keys = json_object_get(cluster, "keys");
     state = api_str(keys, "state");
-    if (strcmp(state, "ready") != 0 ||
-        api_call(c, "GET", "/api/v1/cluster/kv?limit=1", NULL, &list,
-                 &ignored) != ERR_OK)
+    if (strcmp(state, "ready") == 0)
+        list = api_hint(c, "/api/v1/cluster/kv?limit=1");
+    if (list == NULL)
         b->may_lack_writes = true;
     /* In the other states, no Raft process saves the keys. */
     if (strcmp(state, "ready") == 0 || strcmp(state, "no_leader") == 0)

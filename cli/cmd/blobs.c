@@ -507,7 +507,7 @@ static void put_fields(struct table *t, const json_t *v)
 static enum err print_providers(struct cli *c, const json_t *items)
 {
     bool is_tty = term_is_tty(stdout);
-    json_auto_t *names = is_tty ? peer_names(c) : NULL;
+    json_auto_t *names = is_tty ? peer_hint_names(c) : NULL;
     const json_t *v;
     table_auto_t t = {0};
     size_t i;

@@ -25,10 +25,11 @@ enum err clones_refuse(struct cli *c, bool is_likely, struct errmsg *em)
 
     do {
         json_auto_t *node = NULL;
+        enum err e = api_call(c, "GET", NODE_PATH, NULL, &node, em);
         const char *at;
 
-        if (api_call(c, "GET", NODE_PATH, NULL, &node, NULL) != ERR_OK)
-            break;
+        if (e != ERR_OK)
+            return e;
         at = json_string_value(
             json_array_get(json_object_get(node, "clones"), 0));
         if (at == NULL)
@@ -47,11 +48,11 @@ enum err clones_refuse(struct cli *c, bool is_likely, struct errmsg *em)
 static bool reconnect(struct cli *c, const char *old_id)
 {
     struct cli probe = {0};
-    json_auto_t *node = NULL;
-    bool is_new =
-        http_new(http_base(c->http), &probe.http, NULL) == ERR_OK &&
-        api_call(&probe, "GET", NODE_PATH, NULL, &node, NULL) == ERR_OK &&
-        strcmp(api_str(node, "id"), old_id) != 0;
+    json_auto_t *node =
+        http_new(http_base(c->http), &probe.http, NULL) == ERR_OK
+            ? api_hint(&probe, NODE_PATH)
+            : NULL;
+    bool is_new = node != NULL && strcmp(api_str(node, "id"), old_id) != 0;
 
     http_free(is_new ? c->http : probe.http);
     if (is_new) {
@@ -76,7 +77,7 @@ enum err clones_renew_identity(struct cli *c, const char *invitation,
     if (e == ERR_OK)
         e = api_call(c, "DELETE", "/api/v1/cluster?new_identity=true", NULL,
                      NULL, em);
-    if (e != ERR_OK && problem_is_too_old(em))
+    if (e != ERR_OK && c->lacks_parameter)
         problem_reword(
             em, "The node is too old for --new-identity.\nStop it, run `firnd "
                 "--new-identity` with its settings, start it, and join again.");

@@ -29,16 +29,6 @@
 #define MAX_ADDRESSES 3     /* in an invitation */
 #define MAX_NAMESAKES 3     /* that a join names */
 
-/* NULL if the request fails; the result only selects a message. */
-static json_t *get_cluster(struct cli *c)
-{
-    json_t *cluster = NULL;
-
-    if (api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, NULL) != ERR_OK)
-        return NULL;
-    return cluster;
-}
-
 /* The code cluster_not_found also covers unknown members and invitations, so
  * the node's state decides the message. Returns `e`. */
 static enum err explain_no_cluster(struct cli *c, enum err e, struct errmsg *em)
@@ -47,7 +37,7 @@ static enum err explain_no_cluster(struct cli *c, enum err e, struct errmsg *em)
 
     if (strcmp(c->problem, "cluster_not_found") != 0)
         return e;
-    cluster = get_cluster(c);
+    cluster = api_hint(c, CLUSTER_PATH);
     if (strcmp(api_str(cluster, "state"), "none") == 0 &&
         api_waiting_reason(cluster) == NULL)
         err_set(em, "This node is not in a cluster.\n`firn cluster new` "
@@ -222,11 +212,11 @@ static enum err invite(struct cli *c, const json_t *body, json_t *created,
     json_auto_t *code = NULL;
     enum err e = api_call(c, "POST", CODES_PATH, body, &code, em);
 
-    if (e != ERR_OK && api_flag(body, "replace") && problem_is_too_old(em))
+    if (e != ERR_OK && api_flag(body, "replace") && c->lacks_parameter)
         problem_reword(em, "The node is too old for --replace.\nUpgrade all "
                            "members to Firn 0.6.0 or later.");
     else if (e != ERR_OK && json_object_get(body, "consumer") != NULL &&
-             problem_is_too_old(em))
+             c->lacks_parameter)
         problem_reword(em, "The node is too old for --consumer.\nUpgrade all "
                            "members to Firn 0.4.0 or later.");
     if (e == ERR_OK && created != NULL &&
@@ -261,20 +251,17 @@ static enum err cmd_cluster_invite(struct cli *c, const struct opts *o,
 /* `firn access anyone` outlasts a change of cluster. */
 static void warn_if_open(struct cli *c)
 {
-    json_auto_t *access = NULL;
+    json_auto_t *access = api_hint(c, ACCESS_PATH);
 
-    if (api_call(c, "GET", ACCESS_PATH, NULL, &access, NULL) == ERR_OK &&
-        strcmp(api_str(access, "peers"), "anyone") == 0)
+    if (strcmp(api_str(access, "peers"), "anyone") == 0)
         fputs("Warning: non-members can still download the files of this node. "
               "`firn access members` prevents that.\n",
               stderr);
 }
 
 /* `name` may be NULL for any cluster. */
-static bool is_member_of(struct cli *c, const char *name)
+static bool is_member_of(const json_t *cluster, const char *name)
 {
-    json_auto_t *cluster = get_cluster(c);
-
     return strcmp(api_str(cluster, "state"), "member") == 0 &&
            (name == NULL || strcmp(api_str(cluster, "name"), name) == 0);
 }
@@ -282,12 +269,15 @@ static bool is_member_of(struct cli *c, const char *name)
 static enum err cmd_cluster_new(struct cli *c, const struct opts *o,
                                 struct errmsg *em)
 {
-    json_auto_t *body = json_object(), *invitation = NULL;
+    json_auto_t *body = json_object(), *invitation = NULL, *cluster = NULL;
     /* A wrong command line must not leave a cluster behind. */
     enum err e = read_invitation(o, &invitation, em);
     bool may_exist = opts_has(o, "if-needed");
-    bool exists = e == ERR_OK && may_exist && is_member_of(c, opts_arg(o, 0));
+    bool exists;
 
+    if (e == ERR_OK && may_exist)
+        e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+    exists = is_member_of(cluster, opts_arg(o, 0));
     if (opts_arg(o, 0) != NULL)
         json_object_set_new(body, "name", json_string(opts_arg(o, 0)));
     if (exists)
@@ -422,7 +412,7 @@ static void report_namesakes(const struct cli *c, const json_t *cluster)
 
 static void report_join(struct cli *c, bool was_member)
 {
-    json_auto_t *cluster = get_cluster(c);
+    json_auto_t *cluster = api_hint(c, CLUSTER_PATH);
     const json_t *members = json_object_get(cluster, "members"), *m;
     size_t i, connected = 0, len = json_array_size(members);
     const char *name = api_str(cluster, "name"), *founder = "";
@@ -434,7 +424,8 @@ static void report_join(struct cli *c, bool was_member)
             founder = api_str(m, "name");
     }
     if (cluster == NULL)
-        cli_note(c, "Joined the cluster.");
+        cli_note(c, was_member ? "This node is already a member of the cluster."
+                               : "Joined the cluster.");
     else if (!was_member && *founder != '\0' && strcmp(name, DEFAULT_NAME) == 0)
         cli_note(c, "Joined the cluster of %s (%zu nodes).", founder, len);
     else if (!was_member)
@@ -511,14 +502,31 @@ static enum err read_code(const struct opts *o, json_t **body,
 }
 
 /* A membership that is older than the join suggests that another machine has obtained it. */
-static bool was_admitted_before(struct cli *c, uint64_t wall_ms)
+static bool was_admitted_before(const json_t *cluster, uint64_t wall_ms)
 {
-    json_auto_t *cluster = get_cluster(c);
     const char *since = api_str(find_self(cluster), "since");
     char time[CLOCK_RFC3339_SIZE];
 
     clock_rfc3339(wall_ms, time);
     return *since != '\0' && strcmp(since, time) < 0;
+}
+
+/* The check after a join that began at `start_ms`, on the wall clock. */
+static enum err check_identity(struct cli *c, bool was_member,
+                               uint64_t start_ms, struct errmsg *em)
+{
+    json_auto_t *cluster = NULL;
+    enum err e = was_member
+                     ? ERR_OK
+                     : api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+
+    if (e == ERR_OK)
+        e = clones_refuse(c, was_admitted_before(cluster, start_ms), em);
+    if (e != ERR_OK && e != ERR_CONFLICT)
+        err_append(em, "\nThis node has joined the cluster, but its identity "
+                       "was not checked for "
+                       "a copy on another machine. `firn doctor` checks that.");
+    return e;
 }
 
 /* Returns true if the invitation names an iroh relay. */
@@ -538,16 +546,18 @@ static enum err join(struct cli *c, const struct opts *o, const json_t *body,
                      struct errmsg *em)
 {
     uint64_t start_ms = clock_wall_ms();
-    json_auto_t *before = get_cluster(c);
-    bool was_member = strcmp(api_str(before, "state"), "member") == 0;
-    bool has_relay = note_relay(c, api_str(body, "code"));
-    json_auto_t *report = NULL;
-    enum err e = api_call_slow(c, "POST", CLUSTER_PATH "/join?report=true",
-                               body, &report, em);
+    json_auto_t *before = NULL, *report = NULL;
+    enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &before, em);
+    bool was_member = is_member_of(before, NULL), has_relay;
 
-    if (legacy_lacks_parameter(e, em))
+    if (e != ERR_OK)
+        return e;
+    has_relay = note_relay(c, api_str(body, "code"));
+    e = api_call_slow(c, "POST", CLUSTER_PATH "/join?report=true", body,
+                      &report, em);
+    if (legacy_lacks_parameter(c, e, em))
         e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
-    if (e != ERR_OK && opts_has(o, "address") && problem_is_too_old(em))
+    if (e != ERR_OK && opts_has(o, "address") && c->lacks_parameter)
         problem_reword(
             em, was_member
                     ? "The node is too old for --address.\nRun `firn connect "
@@ -562,8 +572,7 @@ static enum err join(struct cli *c, const struct opts *o, const json_t *body,
             em, "No member responds at the addresses in the invitation.\nIf a "
                 "member has another address, give it with --address.");
     if (e == ERR_OK)
-        e = clones_refuse(c, !was_member && was_admitted_before(c, start_ms),
-                          em);
+        e = check_identity(c, was_member, start_ms, em);
     if (e == ERR_OK) {
         report_join(c, was_member);
         report_unlisted(c, report);
@@ -593,29 +602,33 @@ bool cluster_confirm(const char *question)
            (answer[0] == 'y' || answer[0] == 'Y');
 }
 
-/* Errors are ignored here, because the request to leave reports them. */
-static bool leaving_opens_files(struct cli *c)
+/* Would the files become open to anyone when the node leaves its cluster? */
+static enum err check_opening(struct cli *c, bool *opens, struct errmsg *em)
 {
-    json_auto_t *cluster = get_cluster(c), *access = NULL;
+    json_auto_t *cluster = NULL, *access = NULL;
+    enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
     const char *state = api_str(cluster, "state");
-    bool opens = strcmp(state, "member") == 0 || strcmp(state, "removed") == 0;
 
+    *opens = false;
+    if (strcmp(state, "member") != 0 && strcmp(state, "removed") != 0)
+        return e;
+    e = api_find(c, ACCESS_PATH, API_ABSENT(API_UNSUPPORTED), &access, em);
     /* Older nodes report only `peers`. */
-    if (opens && api_call(c, "GET", ACCESS_PATH, NULL, &access, NULL) == ERR_OK)
-        opens = !json_is_array(json_object_get(access, "peers")) &&
-                !json_is_false(json_object_get(access, "open_without_cluster"));
-    return opens;
+    *opens = !json_is_array(json_object_get(access, "peers")) &&
+             !json_is_false(json_object_get(access, "open_without_cluster"));
+    return e;
 }
 
 static enum err cmd_cluster_leave(struct cli *c, const struct opts *o,
                                   struct errmsg *em)
 {
-    bool stays_closed = opts_has(o, "stay-closed");
-    bool opens = !stays_closed && leaving_opens_files(c);
+    bool stays_closed = opts_has(o, "stay-closed"), opens = false;
+    enum err e = stays_closed ? ERR_OK : check_opening(c, &opens, em);
     bool asks = opens && !opts_has(o, "yes") && term_is_tty(stdin) &&
                 term_is_tty(stderr);
-    enum err e = drain_confirm_loss(c, o, NULL, &(uint64_t){0}, em);
 
+    if (e == ERR_OK)
+        e = drain_confirm_loss(c, o, NULL, &(uint64_t){0}, em);
     if (e != ERR_OK)
         return e;
     if (asks &&
@@ -1054,7 +1067,7 @@ static enum err print_access(struct cli *c, const json_t *access,
     const json_t *peers = json_object_get(access, "peers"), *one;
     bool is_tty = term_is_tty(stdout);
     json_auto_t *names =
-        is_tty && json_array_size(peers) > 0 ? peer_names(c) : NULL;
+        is_tty && json_array_size(peers) > 0 ? peer_hint_names(c) : NULL;
     json_t *shares = NULL;
     table_auto_t t = {0};
     enum err e;

@@ -374,7 +374,7 @@ static enum err query_ticket(struct cli *c, const char *hash,
     if (is_for_members) {
         enum err e = thing_call(c, &t, NULL, out, em);
 
-        if (!legacy_lacks_parameter(e, em))
+        if (!legacy_lacks_parameter(c, e, em))
             return e;
     }
     t.suffix = "/ticket?sequence=true";

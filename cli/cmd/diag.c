@@ -135,8 +135,8 @@ static enum err read_log(struct cli *c, const struct opts *o, unsigned lines,
 }
 
 /* For a --node that is dead or removed. On failure the caller keeps its first error. */
-static bool read_shipped(struct cli *c, const struct opts *o, unsigned lines,
-                         uint64_t *since)
+static bool hint_shipped_log(struct cli *c, const struct opts *o,
+                             unsigned lines, uint64_t *since)
 {
     struct errmsg ignored = {0};
     json_auto_t *items = NULL;
@@ -247,7 +247,7 @@ static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
         has_more = false;
         if (cursors == NULL)
             e = request_all(c, o, lines, &doc, em);
-        if (e != ERR_OK && doc == NULL && problem_is_too_old(em)) {
+        if (e != ERR_OK && doc == NULL && c->lacks_parameter) {
             *em = (struct errmsg){0};
             cursors = json_object();
         }
@@ -279,7 +279,7 @@ static enum err cmd_logs(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = read_log(c, o, lines, NULL, &since, em);
     if (e != ERR_OK && c->node != NULL && logs_is_node_lost(c) &&
-        read_shipped(c, o, lines, &since)) {
+        hint_shipped_log(c, o, lines, &since)) {
         *em = (struct errmsg){0};
         e = ERR_OK;
     }

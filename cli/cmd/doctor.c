@@ -99,6 +99,35 @@ enum err doctor_get(struct doctor *d, const char *path,
     return http_send(d->c->http, &rq, reply, em);
 }
 
+/* A check does not apply if the node refuses its request. A missing response is a failure. */
+static void note_failed_request(struct doctor *d, const struct errmsg *why)
+{
+    if (*d->c->problem == '\0')
+        doctor_say(d, DOCTOR_FAIL, "node", "Run the command again.",
+                   "a check was skipped: %.*s", (int)strcspn(why->text, "\n"),
+                   why->text);
+}
+
+json_t *doctor_query(struct doctor *d, const char *path)
+{
+    struct errmsg why = {0};
+    json_t *v = NULL;
+
+    if (api_call(d->c, "GET", path, NULL, &v, &why) != ERR_OK)
+        note_failed_request(d, &why);
+    return v;
+}
+
+bool doctor_walk(struct doctor *d, const char *list, pages_fn *fn, void *arg)
+{
+    struct errmsg why = {0};
+    enum err e = pages_walk_all(d->c, list, fn, arg, &why);
+
+    if (e != ERR_OK && *why.text != '\0')
+        note_failed_request(d, &why);
+    return e == ERR_OK;
+}
+
 /* The node, and with it its clock. */
 static enum err ask_node(struct doctor *d, struct errmsg *em)
 {
@@ -135,9 +164,9 @@ static json_t *by_name(const json_t *items)
 
 static void ask_settings(struct doctor *d)
 {
-    json_auto_t *v = NULL;
+    json_auto_t *v = doctor_query(d, "/api/v1/config");
 
-    if (api_call(d->c, "GET", "/api/v1/config", NULL, &v, NULL) == ERR_OK)
+    if (v != NULL)
         d->settings = by_name(json_object_get(v, "items"));
     snprintf(d->settings_error, sizeof d->settings_error, "%s",
              api_str(v, "trouble"));
@@ -791,21 +820,23 @@ static void doctor_limits(struct doctor *d)
 static enum err probe_service(const json_t *offer, void *arg)
 {
     struct doctor *d = arg;
-    const struct thing probe = {.method = "GET",
-                                .prefix = "/api/v1/services/",
-                                .name = api_str(offer, "name"),
-                                .query = "?probe=true"};
+    const char *name = api_str(offer, "name");
     json_auto_t *v = NULL;
+    path_auto_t p = {0};
 
-    if (!api_flag(offer, "self") ||
-        thing_call(d->c, &probe, NULL, &v, NULL) != ERR_OK ||
-        *api_str(v, "problem") == '\0')
+    if (!api_flag(offer, "self"))
+        return ERR_OK;
+    path_start(&p, "/api/v1/services/");
+    path_segment(&p, name);
+    path_query(&p, "probe", "true");
+    v = doctor_query(d, path_text(&p));
+    if (*api_str(v, "problem") == '\0')
         return ERR_OK;
     d->has_broken_service = true;
     doctor_say(d, DOCTOR_WARN, "services",
                "Start the program, and let the node's account connect to it; "
                "or run `firn services rm`.",
-               "the node cannot connect to %s at %s: %s", probe.name,
+               "the node cannot connect to %s at %s: %s", name,
                api_str(v, "address"), api_str(v, "problem"));
     return ERR_OK;
 }
@@ -906,8 +937,7 @@ static void say_findings(struct doctor *d)
     size_t i;
 
     if (!http_is_forwarded(d->c->http))
-        (void)!pages_walk_all(d->c, "/api/v1/services", probe_service, d,
-                              &(struct errmsg){0});
+        (void)doctor_walk(d, "/api/v1/services", probe_service, d);
     snprintf(path, sizeof path, "/api/v1/findings?passed=true&time=%" PRIu64,
              clock_wall_ms());
     if (api_call(d->c, "GET", path, NULL, &d->findings, &why) != ERR_OK) {
@@ -1055,6 +1085,7 @@ static void say_refused(struct doctor *d, const struct errmsg *why)
                                "or run `firn login` first. As root or the "
                                "node's account, set FIRN_DATA_DIR instead.";
     const struct http_login *login = http_login(d->c->http);
+    struct errmsg cause = {0};
     reply_auto_t reply = {0};
 
     doctor_say(d, DOCTOR_OK, "node", NULL, "a node answers at %s",
@@ -1066,7 +1097,10 @@ static void say_refused(struct doctor *d, const struct errmsg *why)
     else
         doctor_say(d, DOCTOR_FAIL, "login", hint, "%.*s",
                    (int)strcspn(why->text, "\n"), why->text);
-    if (doctor_get(d, "/readyz", &reply, NULL) == ERR_OK && reply.status == 200)
+    if (doctor_get(d, "/readyz", &reply, &cause) != ERR_OK)
+        doctor_say(d, DOCTOR_FAIL, "health", hint, "%.*s",
+                   (int)strcspn(cause.text, "\n"), cause.text);
+    else if (reply.status == 200)
         doctor_say(d, DOCTOR_OK, "health", NULL, "the node is ready");
     else
         doctor_say(d, DOCTOR_FAIL, "health", hint, "the node is not ready");

@@ -44,6 +44,10 @@ typedef void doctor_check_fn(struct doctor *d);
 void doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
                 const char *hint, const char *fmt, ...)
     __attribute__((format(printf, 5, 6)));
+/* A GET, and pages_walk_all(), for a check. After a failure, the result is NULL or false. Unless the
+ * node has refused the request, the failure is reported. */
+json_t *doctor_query(struct doctor *d, const char *path);
+bool doctor_walk(struct doctor *d, const char *list, pages_fn *fn, void *arg);
 /* The errors are those of http_send(). The caller clears `reply`. */
 ERR_RESULT enum err doctor_get(struct doctor *d, const char *path,
                                struct http_reply *reply, struct errmsg *em);

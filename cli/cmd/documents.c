@@ -351,33 +351,18 @@ static enum err on_state(const json_t *v, void *arg)
     return ERR_OK;
 }
 
-static void walk_labels(struct authors *a, struct cli *c, const char *list,
-                        pages_fn *fn)
-{
-    struct errmsg ignored = {0};
-    path_auto_t p = {0};
-
-    path_start(&p, list);
-    if (pages_walk(c, &p, fn, a, &ignored) != ERR_OK)
-        ignored.text[0] = '\0';
-}
-
 /* Label this node's own authors, including the default one. */
 static void load_own(struct authors *a, struct cli *c)
 {
-    struct errmsg ignored = {0};
-    json_auto_t *node = NULL, *list = NULL;
+    json_auto_t *node = api_hint(c, "/api/v1/node"), *list = NULL;
     const json_t *v;
     size_t i;
 
-    if (api_call(c, "GET", "/api/v1/node", NULL, &node, &ignored) == ERR_OK &&
-        on_node(node, a) == ERR_OK &&
-        api_call(c, "GET", "/api/v1/authors", NULL, &list, &ignored) ==
-            ERR_OK) {
-        json_array_foreach(json_object_get(list, "items"), i, v)
-        {
-            set_label(a, api_str(v, "id"), api_str(node, "id"));
-        }
+    if (node != NULL && on_node(node, a) == ERR_OK)
+        list = api_hint(c, "/api/v1/authors");
+    json_array_foreach(json_object_get(list, "items"), i, v)
+    {
+        set_label(a, api_str(v, "id"), api_str(node, "id"));
     }
 }
 
@@ -387,8 +372,8 @@ static void authors_load(struct authors *a, struct cli *c)
 {
     a->labels = json_object();
     a->nodes = json_object();
-    walk_labels(a, c, "/api/v1/peers", on_node);
-    walk_labels(a, c, "/api/v1/docs/node-state/entries", on_state);
+    (void)pages_hint_all(c, "/api/v1/peers", on_node, a);
+    (void)pages_hint_all(c, "/api/v1/docs/node-state/entries", on_state, a);
     load_own(a, c);
 }
 

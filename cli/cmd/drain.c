@@ -181,15 +181,16 @@ static void warn_if_uninspected(const json_t *drain, const char *name)
 static bool has_last_configs(struct cli *c, const json_t *drain, const char *id,
                              const char *heading)
 {
+    struct errmsg why = {0};
     size_t count;
 
     if (json_object_get(drain, "configurations") != NULL)
         return print_configs(heading != NULL ? stderr : NULL, drain, heading) >
                0;
-    if (legacy_check_configs(c, id, heading, &count, NULL) != ERR_OK)
-        fputs("Warning: could not check whether the cluster loses "
-              "configurations.\n",
-              stderr);
+    if (legacy_check_configs(c, id, heading, &count, &why) != ERR_OK)
+        cli_warn(
+            "could not check whether the cluster loses configurations.\n%s",
+            why.text);
     return count > 0;
 }
 
@@ -274,13 +275,22 @@ void drain_warn_about_overlays(const json_t *loss, const char *name)
           stderr);
 }
 
-static void warn_unchecked(const struct cli *c)
+/* A member must remain removable when the node cannot assess the loss, so the node's own refusal is
+ * only a warning, and leaves `*out` NULL. */
+static enum err read_loss(struct cli *c, const char *id, json_t **out,
+                          struct errmsg *em)
 {
+    enum err e = call_drain(c, "GET", id, out, em);
+
+    if (e == ERR_OK || *c->problem == '\0')
+        return e;
     fprintf(stderr,
             "Warning: could not check whether the cluster loses images%s.\n",
             strcmp(c->problem, "route_not_found") == 0
                 ? ", because the node runs an older release"
                 : "");
+    err_set(em, "%s", "");
+    return ERR_OK;
 }
 
 static void name_member(const json_t *member, char *out, size_t size)
@@ -320,15 +330,12 @@ static const char *print_loss(struct cli *c, const json_t *drain,
     return loses_images ? "Continue without these images?" : question;
 }
 
-static const char *warn_about_loss(struct cli *c, const char *id,
-                                   const char *name, uint64_t *announced)
+static const char *warn_about_loss(struct cli *c, const json_t *drain,
+                                   const char *id, const char *name,
+                                   uint64_t *announced)
 {
-    json_auto_t *drain = NULL;
-    const char *question;
+    const char *question = print_loss(c, drain, id, name);
 
-    if (call_drain(c, "GET", id, &drain, NULL) != ERR_OK)
-        warn_unchecked(c);
-    question = print_loss(c, drain, id, name);
     *announced = api_u64(drain, "loss_count", api_u64(drain, "at_risk", 0));
     if (*announced > 0)
         fprintf(stderr,
@@ -354,23 +361,24 @@ void drain_report_removal(const json_t *loss, const char *name,
 enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
                             uint64_t *announced, struct errmsg *em)
 {
-    json_auto_t *cluster = NULL;
-    const json_t *member = NULL;
-    const char *question = NULL;
+    json_auto_t *cluster = NULL, *drain = NULL;
+    enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+    const json_t *member =
+        has_state(cluster, "member") ? find_leaver(cluster, id) : NULL;
+    const char *question;
     char name[80];
-    enum err e = ERR_OK;
 
-    if (api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, NULL) == ERR_OK &&
-        has_state(cluster, "member"))
-        member = find_leaver(cluster, id);
-    name_member(member, name, sizeof name);
     if (member != NULL)
-        question = warn_about_loss(c, api_str(member, "id"), name, announced);
-    if (question != NULL && is_interactive(o) && !cluster_confirm(question)) {
-        err_set(em, "%s is still a member of the cluster.", name);
-        e = ERR_CANCELLED;
-    }
-    return e;
+        e = read_loss(c, api_str(member, "id"), &drain, em);
+    if (e != ERR_OK || member == NULL)
+        return e;
+    name_member(member, name, sizeof name);
+    question =
+        warn_about_loss(c, drain, api_str(member, "id"), name, announced);
+    if (question == NULL || !is_interactive(o) || cluster_confirm(question))
+        return ERR_OK;
+    err_set(em, "%s is still a member of the cluster.", name);
+    return ERR_CANCELLED;
 }
 
 /* ---- before a demotion --------------------------------------------------*/
@@ -404,13 +412,11 @@ static bool warn_about_voters(const json_t *cluster, const json_t *member,
 
 /* A consumer still serves its files, so the members copy them after the demotion. Returns true after
  * a warning. */
-static bool note_copying(struct cli *c, const char *id, const char *name)
+static bool note_copying(struct cli *c, const json_t *drain, const char *id,
+                         const char *name)
 {
-    json_auto_t *drain = NULL;
     char heading[160 + SHELL_WORD_SIZE];
 
-    if (call_drain(c, "GET", id, &drain, NULL) != ERR_OK)
-        warn_unchecked(c);
     if (api_u64(drain, "at_risk", 0) > 0 ||
         has_last_configs(c, drain, id, NULL))
         cli_note(c,
@@ -431,23 +437,28 @@ enum err drain_confirm_demotion(struct cli *c, const struct opts *o,
                                 struct errmsg *em)
 {
     const json_t *member = find_leaver(cluster, id);
+    json_auto_t *drain = NULL;
     bool has_warned;
     char name[80];
+    enum err e;
 
     /* The node refuses to demote itself, and a consumer stays as it is. */
     if (member == NULL || api_flag(member, "self") ||
         api_flag(member, "consumer"))
         return ERR_OK;
+    e = read_loss(c, id, &drain, em);
+    if (e != ERR_OK)
+        return e;
     name_member(member, name, sizeof name);
     has_warned = warn_about_voters(cluster, member, name);
     if (!has_state(member, "offline")) {
-        has_warned |= note_copying(c, id, name);
+        has_warned |= note_copying(c, drain, id, name);
     } else {
         fprintf(stderr,
                 "Warning: %s is offline. Its changes that have not reached "
                 "another member will stay on that node.\n",
                 name);
-        (void)warn_about_loss(c, id, name, &(uint64_t){0});
+        (void)warn_about_loss(c, drain, id, name, &(uint64_t){0});
         has_warned = true;
     }
     if (!has_warned || !is_interactive(o) || cluster_confirm("Continue?"))

@@ -703,9 +703,8 @@ static enum err dump_all(struct dump *d, const struct opts *o,
     if (e == ERR_OK)
         e = walk_entries(d, &prefix, true, em);
     /* An older node refuses the parameter `values`. */
-    if (d->entry == NULL && legacy_lacks_parameter(e, em))
+    if (d->entry == NULL && legacy_lacks_parameter(d->c, e, em))
         e = walk_entries(d, &prefix, false, em);
-    /* An interrupted walk can return ERR_OK, but a partial export must fail. */
     if (e == ERR_OK)
         e = interrupt_seen() ? ERR_CANCELLED : flush(d);
     buf_clear(&prefix);

@@ -134,7 +134,7 @@ static enum err post_transfer(struct cli *c, json_t *rq,
     if (has_name || f->is_base_automatic) {
         enum err e = api_start_transfer(c, rq, f->is_continued, out, em);
 
-        if (!legacy_lacks_parameter(e, em))
+        if (!legacy_lacks_parameter(c, e, em))
             return e;
         json_object_del(rq, "name");
         json_object_del(rq, "automatic_base");
@@ -170,14 +170,25 @@ static enum err fetch_start(struct cli *c, const struct opts *o,
 
 /* ---- waiting for a transfer ---- */
 
-static void cancel_transfer(struct cli *c, const char *id)
+static void cancel_transfer(const struct cli *c, const char *id)
 {
     struct thing t = {
         .method = "DELETE", .prefix = "/api/v1/transfers/", .name = id};
+    struct errmsg why = {0};
+    struct cli own = *c;
+    enum err e;
 
     interrupt_clear();
     http_serve_output(c->http, false);
-    (void)!thing_call(c, &t, NULL, NULL, NULL);
+    e = thing_call(&own, &t, NULL, NULL, &why);
+    if (e != ERR_OK &&
+        !api_is_absent(
+            &own, e,
+            API_ABSENT("transfer_not_found", "transfer_ended", "scope_missing"),
+            NULL))
+        cli_warn("The transfer may continue on the node; `firn cancel %s` "
+                 "stops it.\n%s",
+                 id, why.text);
 }
 
 static enum err follow(struct cli *c, const struct opts *o,
@@ -344,9 +355,9 @@ static void note_missing(struct cli *c, const char *hash)
                       .prefix = "/api/v1/blobs/",
                       .name = hash,
                       .suffix = "/providers"};
-    json_auto_t *v = NULL;
+    json_auto_t *v = thing_hint(c, &t);
 
-    if (thing_call(c, &t, NULL, &v, NULL) == ERR_OK)
+    if (v != NULL)
         resolve_note_missing(c, v);
 }
 
@@ -362,7 +373,7 @@ static enum err get_write(struct cli *c, const char *hash, bool is_held,
         return e;
     out.download.fetches = !is_held;
     if (!is_held && out.space.free != UINT64_MAX)
-        out.held = fetch_held_bytes(c, hash);
+        out.held = blob_hint_held_bytes(c, hash);
     e = output_fill(&out, c, em);
     if (!is_held && atomic_load(&out.done) == 0 &&
         (e == ERR_NOT_FOUND || e == ERR_TIMEOUT))
@@ -642,7 +653,7 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
 
 /* For compatibility, a complete hash with -o names the blob itself, which a user who wanted the
  * folder does not expect. A short hash names the folder. */
-static void note_hash_list(struct cli *c, const char *hash, const char *to)
+static void hint_hash_list(struct cli *c, const char *hash, const char *to)
 {
     json_auto_t *v = NULL;
 
@@ -665,7 +676,7 @@ static void note_fetched_hash_list(struct cli *c, const char *hash,
     if (!outfile_names_stdout(to) && stat(to, &st) == 0 && st.st_size > 0 &&
         st.st_size < LIST_MAX_BYTES &&
         (size_t)st.st_size % sizeof(struct hash) == 0 &&
-        resolve_is_folder(c, hash))
+        resolve_hint_is_folder(c, hash))
         cli_warn("%s contains the hash list of a folder, not its files. To get "
                  "the files, use the folder's name, or: "
                  "firn get %s --keep --sequence --tag NAME && "
@@ -682,7 +693,7 @@ static enum err get_held(struct cli *c, const char *hash, const char *to,
     if (e == ERR_OK && c->json && (to == NULL || !outfile_names_stdout(to)))
         e = get_print_held(c, hash);
     else if (e == ERR_OK && to != NULL && strcmp(to, "-") != 0)
-        note_hash_list(c, hash, to);
+        hint_hash_list(c, hash, to);
     return e;
 }
 
@@ -789,25 +800,27 @@ static void read_ticket(const char *word, struct get_source *out)
     memcpy(out->name, t.name, sizeof out->name);
 }
 
+/* If no image has a similar name, the user probably did not mean an image. */
+static bool hint_is_no_image(struct cli *c, const struct image_ref *ref)
+{
+    char nearest[IMAGE_REF_SIZE], hash[HASH_TEXT_SIZE];
+
+    return image_nearest(c, ref->name, nearest, NULL) == ERR_OK &&
+           *nearest == '\0' &&
+           image_find_content(c, ref, "", hash, NULL) == ERR_NOT_FOUND;
+}
+
 /* Resolve an image such as "debian:12.4". Tags and file names take
  * precedence. */
 static enum err find_image(struct cli *c, const char *word,
                            struct get_source *out, struct errmsg *em)
 {
-    char nearest[IMAGE_REF_SIZE] = "";
     struct image_ref ref;
     enum err e = image_ref_read(word, NULL, &ref, em);
 
     if (e == ERR_OK)
         e = image_source(c, &ref, out, em);
-    if (e == ERR_NOT_FOUND)
-        image_nearest(c, ref.name, nearest);
-    /* If no image has a similar name, the user probably did not mean an
-     * image. */
-    if ((e == ERR_NOT_FOUND && *nearest == '\0' &&
-         image_find_content(c, &ref, "", (char[HASH_TEXT_SIZE]){0}, NULL) ==
-             ERR_NOT_FOUND) ||
-        e == ERR_INVALID) {
+    if (e == ERR_INVALID || (e == ERR_NOT_FOUND && hint_is_no_image(c, &ref))) {
         explain_word(word, em);
         e = ERR_NOT_FOUND;
     }
@@ -821,7 +834,7 @@ static void explain_path(struct cli *c, const char *word, struct errmsg *em)
     char *top =
         len > 0 && len < resolve_name_len(word) ? strndup(word, len) : NULL;
 
-    if (top != NULL && resolve_is_folder(c, top))
+    if (top != NULL && resolve_hint_is_folder(c, top))
         err_set(em,
                 "A part of a folder cannot be downloaded by its path. Run "
                 "`firn get %s` for the whole folder.",
@@ -954,10 +967,12 @@ static enum err find_base(struct cli *c, const char *word,
     struct get_source image = {0};
     enum err e = resolve_local(c, word, &resolved, em);
 
-    if (e == ERR_NOT_FOUND && strchr(word, ':') != NULL &&
-        find_image(c, word, &image, em) == ERR_OK) {
-        memcpy(out, image.hash, HASH_TEXT_SIZE);
-        return ERR_OK;
+    if (e == ERR_NOT_FOUND && strchr(word, ':') != NULL) {
+        e = find_image(c, word, &image, em);
+        if (e == ERR_OK) {
+            memcpy(out, image.hash, HASH_TEXT_SIZE);
+            return ERR_OK;
+        }
     }
     if (e == ERR_NOT_FOUND)
         err_set(em, "--base: nothing on the node has this name");

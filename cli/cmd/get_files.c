@@ -580,7 +580,7 @@ static enum err check_space(struct get_job *g, struct errmsg *em)
         if (g->sizes[entry] != TREE_SIZE_UNKNOWN && is_new_hash(seen, hash))
             g->held_bytes += g->list.blobs[entry].is_held
                                  ? g->sizes[entry]
-                                 : fetch_held_bytes(g->c, hash);
+                                 : blob_hint_held_bytes(g->c, hash);
     }
     need = sum_need(g);
     g->is_sized = !need.is_partial;
@@ -615,7 +615,7 @@ static enum err keep_size(const json_t *item, void *arg)
 
 /* Uses a separate connection, because the main one may be busy. After an error,
  * the sizes remain unknown. */
-static void query_sizes(struct get_job *g)
+static void hint_sizes(struct get_job *g)
 {
     uint64_t began_ms = clock_mono_ms();
     struct size_walk walk = {.g = g};
@@ -645,7 +645,7 @@ static enum err recheck_space(void *arg, const json_t *transfer,
         (g->is_sized ||
          (!transfer_is_over(&t) && clock_mono_ms() < g->relist_ms)))
         return ERR_OK;
-    query_sizes(g);
+    hint_sizes(g);
     need = sum_need(g);
     g->is_sized = !need.is_partial;
     need.unstarted = space_stopped(transfer) ? need.copy : 0;
@@ -791,7 +791,7 @@ static enum err fetch_entry(void *arg, struct cli *c, size_t entry,
     bool has_base = g->may_use_bases &&
                     target_hashes_replaced(&g->hashes, entry,
                                            PREDECESSOR_MIN_BYTES, base) &&
-                    fetch_held_bytes(c, base) > 0;
+                    blob_hint_held_bytes(c, base) > 0;
 
     return fetch_part(g, c, g->list.blobs[entry].hash, has_base ? base : NULL,
                       atomic_exchange(&g->is_counted, true), em);
@@ -979,7 +979,7 @@ static void describe_folder_size(const struct get_job *g, char *out, size_t cap)
     transfer_read(g->transfer, &view);
     if (g->list.files < 2 || view.sources == 0)
         return;
-    (void)!thing_call(g->c, &t, NULL, &file, NULL);
+    file = thing_hint(g->c, &t);
     bytes = api_u64(file, "size", 0);
     if (bytes <= fetched)
         return;
@@ -1167,10 +1167,16 @@ static enum err check_wanted(struct get_job *g, struct errmsg *em)
 static enum err retry_with_room(struct get_job *g, const char *label,
                                 struct errmsg *em)
 {
+    struct errmsg why = {0};
+    enum err e;
+
     g->has_run_out = true;
-    if (query_presence(g, &(struct errmsg){0}) != ERR_OK ||
-        check_wanted(g, &(struct errmsg){0}) != ERR_OK ||
-        (g->prune.bytes > 0 && !g->awaits_room))
+    e = query_presence(g, &why);
+    if (e == ERR_OK)
+        e = check_wanted(g, &why);
+    if (e != ERR_OK && e != ERR_NO_SPACE)
+        err_append(em, "\n%s", why.text);
+    if (e != ERR_OK || (g->prune.bytes > 0 && !g->awaits_room))
         return ERR_NO_SPACE;
     *em = (struct errmsg){0};
     json_decref(g->transfer);

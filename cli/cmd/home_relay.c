@@ -46,9 +46,9 @@ void home_relay_warn(struct cli *c, const char *ticket)
     const json_t *finding;
     size_t i;
 
-    if (c->quiet || c->json || !names_relay(ticket) ||
-        api_call(c, "GET", "/api/v1/findings", NULL, &v, NULL) != ERR_OK)
+    if (c->quiet || c->json || !names_relay(ticket))
         return;
+    v = api_hint(c, "/api/v1/findings");
     json_array_foreach(json_object_get(v, "items"), i, finding)
     {
         if (strcmp(api_str(finding, "code"), "iroh_relay_failed") == 0)

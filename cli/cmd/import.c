@@ -225,12 +225,14 @@ static enum err follow(struct cli *c, const char *route, json_t **transfer,
     const char *image = api_str(import, "image");
     struct transfer_view t;
     json_t *last = NULL;
+    bool lacks_scope = false;
     enum err e;
 
     transfer_read(*transfer, &t);
-    if (*image != '\0' && login_lacks_blobs(c))
+    e = *image != '\0' ? login_check_blobs(c, &lacks_scope, em) : ERR_OK;
+    if (lacks_scope)
         e = ERR_REFUSED;
-    else
+    else if (e == ERR_OK)
         e = follow_transfer(
             c,
             &(struct follow){.id = t.id,

@@ -159,7 +159,7 @@ static enum err cmd_kv_get(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = api_check_reply(c, &reply, em);
     problem_read_code(&reply, c->problem);
-    if (e == ERR_OK && *reply.etag == '\0') {
+    if (e == ERR_OK && *reply.etag == '\0' && !reply.has_request_id) {
         err_set(em, "the response has no ETag; is it a firn node?");
         e = ERR_PROTO;
     }
@@ -455,16 +455,16 @@ struct kv_lock {
     uint64_t ttl_ms;
     uint64_t sure_ms; /* when the last successful renewal was sent */
     struct supervisor supervisor;
+    struct errmsg renewal_error; /* of the latest renewal that has failed */
 };
 
 /* ---- getting it ---------------------------------------------------------*/
 
-static void say_who(const struct cli *c, const struct kv_lock *l)
+static void hint_holder(const struct cli *c, const struct kv_lock *l)
 {
-    struct errmsg ignored = {0};
     json_auto_t *item = NULL;
 
-    if (kv_read(l->c, l->key, &item, &ignored) == ERR_OK)
+    if (kv_read(l->c, l->key, &item, NULL) == ERR_OK)
         cli_note(c, "waiting for %s", api_str(item, "value"));
 }
 
@@ -527,7 +527,7 @@ static enum err get_lock(struct kv_lock *l, uint64_t until_ms,
 
     if (e != ERR_OK || (e = try_lock(l, holder, em)) != ERR_CONFLICT)
         return e;
-    say_who(l->c, l);
+    hint_holder(l->c, l);
     for (e = ERR_OK; watch_next(&w, &e, em);) {
         json_auto_t *changes = NULL;
 
@@ -583,8 +583,7 @@ static bool renew_lock(struct kv_lock *l, uint64_t end_ms)
                            .key = l->key,
                            .revision = l->revision,
                            .deadline_ms = clock_mono_ms() + left};
-    struct errmsg ignored = {0};
-    enum err e = kv_change(l->c, &call, NULL, &ignored);
+    enum err e = kv_change(l->c, &call, NULL, &l->renewal_error);
 
     if (e == ERR_OK)
         l->sure_ms = sent;
@@ -620,8 +619,14 @@ static int run_command(struct kv_lock *l)
     }
     if (!is_ending &&
         (is_lost || supervisor_now_ms() >= lease_deadlines(l).term_ms))
-        cli_note(l->c, "The command was ended because the lock could not be "
-                       "renewed.");
+        cli_note(l->c,
+                 "The command was ended because the lock could not be "
+                 "renewed.%s%.*s",
+                 is_lost || *l->renewal_error.text == '\0'
+                     ? ""
+                     : " The latest error: ",
+                 is_lost ? 0 : (int)strcspn(l->renewal_error.text, "\n"),
+                 l->renewal_error.text);
     return code;
 }
 
@@ -629,17 +634,18 @@ static void give_back(struct kv_lock *l)
 {
     struct kv_call call = {
         .method = "DELETE", .key = l->key, .revision = l->revision};
-    struct errmsg ignored = {0};
+    struct errmsg why = {0};
     enum err e;
 
     interrupt_clear();
     call.deadline_ms = clock_mono_ms() + CALL_MS;
-    e = kv_change(l->c, &call, NULL, &ignored);
+    e = kv_change(l->c, &call, NULL, &why);
     /* A lock that is gone or has another holder needs no release. */
     if (e != ERR_OK && e != ERR_CONFLICT && e != ERR_NOT_FOUND)
         cli_note(l->c,
-                 "the lock could not be released; it expires in %" PRIu64 " s",
-                 l->ttl_ms / 1000);
+                 "the lock could not be released; it expires in %" PRIu64
+                 " s: %.*s",
+                 l->ttl_ms / 1000, (int)strcspn(why.text, "\n"), why.text);
 }
 
 static bool read_time(const struct opts *o, const char *name, uint64_t *seconds,

@@ -21,13 +21,10 @@ void labels_warn_joined(const char *label)
 }
 
 /* The items of GET /nodes, or NULL. The caller releases them. */
-static json_t *fetch_nodes(struct cli *c)
+static json_t *hint_nodes(const struct cli *c)
 {
-    json_auto_t *list = NULL;
-    struct errmsg ignored = {0};
+    json_auto_t *list = api_hint(c, "/api/v1/nodes");
 
-    if (api_call(c, "GET", "/api/v1/nodes", NULL, &list, &ignored) != ERR_OK)
-        c->problem[0] = '\0';
     return json_incref(json_object_get(list, "items"));
 }
 
@@ -73,7 +70,7 @@ static bool find_other_case(const json_t *nodes, const char *key,
 
 void labels_warn_unmatched(struct cli *c, json_t *where)
 {
-    json_auto_t *nodes = json_object_size(where) > 0 ? fetch_nodes(c) : NULL;
+    json_auto_t *nodes = json_object_size(where) > 0 ? hint_nodes(c) : NULL;
     struct errmsg list = {0}, causes = {0}, other = {0};
     const char *key;
     json_t *value;
@@ -217,7 +214,7 @@ enum err cmd_cluster_label(struct cli *c, const struct opts *o,
     if (e != ERR_OK)
         return e;
     /* The list may not show the change yet. */
-    nodes = fetch_nodes(c);
+    nodes = hint_nodes(c);
     for (size_t i = json_array_size(nodes); i-- > 0;)
         if (strcmp(api_str(json_array_get(nodes, i), "name"),
                    api_str(result, "name")) == 0)

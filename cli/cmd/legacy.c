@@ -114,12 +114,9 @@ static enum err refuse_stalled(const json_t *image, void *arg)
     return !json_is_object(replicas) || is_stalled ? ERR_CONFLICT : ERR_OK;
 }
 
-static bool is_shortage_rollout(struct cli *c)
+static bool is_shortage_rollout(const struct cli *c)
 {
-    struct errmsg ignored = {0};
-
-    return pages_walk_all(c, "/api/v1/images", refuse_stalled, NULL,
-                          &ignored) == ERR_OK;
+    return pages_hint_all(c, "/api/v1/images", refuse_stalled, NULL);
 }
 
 /* The body of an answer of any status, NUL-terminated, for the caller to free;
@@ -127,11 +124,15 @@ static bool is_shortage_rollout(struct cli *c)
 static char *get_text(struct doctor *d, const char *path)
 {
     reply_auto_t reply = {0};
-    char *text = NULL;
+    struct errmsg why = {0};
 
-    if (doctor_get(d, path, &reply, NULL) == ERR_OK && reply.body.len > 0)
-        text = strndup((const char *)reply.body.ptr, reply.body.len);
-    return text;
+    if (doctor_get(d, path, &reply, &why) != ERR_OK)
+        doctor_say(d, DOCTOR_FAIL, "node", "Run the command again.",
+                   "a check was skipped: %.*s", (int)strcspn(why.text, "\n"),
+                   why.text);
+    else if (reply.body.len > 0)
+        return strndup((const char *)reply.body.ptr, reply.body.len);
+    return NULL;
 }
 
 /* A measurement of the node; false when not known. */
@@ -210,9 +211,8 @@ static void check_health(struct doctor *d)
                        "%s", line + strlen(images));
             /* The node names only the first few. */
             if (strstr(line, " more have no replica online") != NULL)
-                (void)!pages_walk_all(d->c, "/api/v1/images", say_if_unreadable,
-                                      &(struct unreadable_list){.doctor = d},
-                                      &(struct errmsg){0});
+                (void)doctor_walk(d, "/api/v1/images", say_if_unreadable,
+                                  &(struct unreadable_list){.doctor = d});
         }
         if (!is_told_here(line))
             continue;
@@ -439,10 +439,10 @@ static bool fails_now(const struct doctor *d, const json_t *task)
 static void check_tasks(struct doctor *d)
 {
     const json_t *items, *task;
-    json_auto_t *v = NULL;
+    json_auto_t *v = doctor_query(d, "/api/v1/diag/tasks");
     size_t i, failing = 0;
 
-    if (api_call(d->c, "GET", "/api/v1/diag/tasks", NULL, &v, NULL) != ERR_OK)
+    if (v == NULL)
         return;
     items = json_object_get(v, "items");
     json_array_foreach(items, i, task)
@@ -469,10 +469,10 @@ static void check_tasks(struct doctor *d)
 /* Prints nothing for a node that has no log holder and no problem. */
 static void check_logs(struct doctor *d)
 {
-    json_auto_t *v = NULL;
+    json_auto_t *v = doctor_query(d, "/api/v1/log-shipping");
     size_t holders;
 
-    if (api_call(d->c, "GET", "/api/v1/log-shipping", NULL, &v, NULL) != ERR_OK)
+    if (v == NULL)
         return;
     holders = json_array_size(json_object_get(v, "holders"));
     if (*api_str(v, "disk_error") != '\0')
@@ -574,10 +574,10 @@ static void check_proxy(struct doctor *d)
 static bool is_open_to_anyone(struct doctor *d)
 {
     const char *rule = doctor_setting(d, "access.peers");
-    json_auto_t *access = NULL;
+    json_auto_t *access = doctor_query(d, "/api/v1/access");
     bool is_open;
 
-    if (api_call(d->c, "GET", "/api/v1/access", NULL, &access, NULL) == ERR_OK)
+    if (access != NULL)
         is_open = strcmp(api_str(access, "peers"), "anyone") == 0;
     else
         is_open = *rule == '\0' || strcmp(rule, "anyone") == 0;
@@ -586,11 +586,11 @@ static bool is_open_to_anyone(struct doctor *d)
 
 static void say_offline(struct doctor *d)
 {
-    json_t *nodes = NULL, *items;
+    json_t *nodes = doctor_query(d, "/api/v1/nodes"), *items;
     char names[NODES_NAMES_SIZE];
     size_t offline;
 
-    if (api_call(d->c, "GET", "/api/v1/nodes", NULL, &nodes, NULL) != ERR_OK)
+    if (nodes == NULL)
         return;
     items = json_object_get(nodes, "items");
     offline = nodes_name_offline(items, names);
@@ -816,9 +816,8 @@ static void doctor_discovery(struct doctor *d)
     json_auto_t *v = NULL;
     size_t i;
 
-    if (!doctor_has_p2p(d) ||
-        api_call(d->c, "GET", "/api/v1/discovery", NULL, &v, NULL) != ERR_OK)
-        return;
+    if (doctor_has_p2p(d))
+        v = doctor_query(d, "/api/v1/discovery");
     sources = json_object_get(v, "sources");
     json_array_foreach(sources, i, source)
     {
@@ -950,15 +949,13 @@ static void say_own_clone(struct doctor *d)
 static void doctor_peers(struct doctor *d)
 {
     struct census n = {.d = d, .reasons = json_object()};
-    enum err e;
 
     if (!doctor_has_p2p(d) || n.reasons == NULL) {
         json_decref(n.reasons);
         return;
     }
     say_own_clone(d);
-    e = pages_walk_all(d->c, "/api/v1/peers", on_peer, &n, NULL);
-    if (e == ERR_OK)
+    if (doctor_walk(d, "/api/v1/peers", on_peer, &n))
         say_census(d, &n);
     json_decref(n.reasons);
 }
@@ -970,9 +967,9 @@ static void check_services(struct doctor *d)
     size_t i, names = 0, warnings = 0;
     const json_t *items, *offer;
     bool is_online = false;
-    json_auto_t *v = NULL;
+    json_auto_t *v = doctor_query(d, "/api/v1/services");
 
-    if (api_call(d->c, "GET", "/api/v1/services", NULL, &v, NULL) != ERR_OK)
+    if (v == NULL)
         return;
     items = json_object_get(v, "items");
     json_array_foreach(items, i, offer)
@@ -1004,21 +1001,21 @@ static void check_services(struct doctor *d)
 /* Returns whether a follower on an online node is late with the current revision of `config`. */
 static bool check_late_followers(struct doctor *d, const json_t *config)
 {
-    const struct thing followers = {.method = "GET",
-                                    .prefix = "/api/v1/configs/",
-                                    .name = api_str(config, "name"),
-                                    .suffix = "/followers"};
+    const char *name = api_str(config, "name");
     const json_t *item, *first = NULL;
+    path_auto_t p = {0};
     uint64_t published_ms;
     json_auto_t *list = NULL;
     size_t i, late = 0;
 
     if (api_u64(json_object_get(config, "followers"), "pending", 0) == 0 ||
         !when_parse(api_str(config, "published"), &published_ms) ||
-        clock_wall_ms() < published_ms + FOLLOWER_LATE_MS ||
-        thing_call(d->c, &followers, NULL, &list, &(struct errmsg){0}) !=
-            ERR_OK)
+        clock_wall_ms() < published_ms + FOLLOWER_LATE_MS)
         return false;
+    path_start(&p, "/api/v1/configs/");
+    path_segment(&p, name);
+    path_fixed(&p, "/followers");
+    list = doctor_query(d, path_text(&p));
     json_array_foreach(json_object_get(list, "items"), i, item)
     {
         if (strcmp(api_str(item, "state"), "pending") == 0 &&
@@ -1032,7 +1029,7 @@ static bool check_late_followers(struct doctor *d, const json_t *config)
                    "NAME NODE`.",
                    "the current revision of %s has not reached %zu of its "
                    "followers on online nodes, such as %s:%s",
-                   followers.name, late,
+                   name, late,
                    api_str(first, *api_str(first, "node_name") != '\0'
                                       ? "node_name"
                                       : "node"),
@@ -1044,10 +1041,9 @@ static void check_configs(struct doctor *d)
 {
     size_t i, warnings = 0;
     const json_t *items, *item;
-    json_auto_t *v = NULL;
+    json_auto_t *v = doctor_query(d, "/api/v1/configs?allow_stale=true");
 
-    if (api_call(d->c, "GET", "/api/v1/configs?allow_stale=true", NULL, &v,
-                 NULL) != ERR_OK)
+    if (v == NULL)
         return;
     items = json_object_get(v, "items");
     json_array_foreach(items, i, item)
@@ -1097,15 +1093,14 @@ static void say_signatures(struct doctor *d, bool is_verifying)
 
 static void check_trust(struct doctor *d)
 {
-    json_auto_t *v = NULL;
-    enum err e = api_call(d->c, "GET", "/api/v1/trust", NULL, &v, NULL);
+    json_auto_t *v = doctor_query(d, "/api/v1/trust");
     size_t publishers;
 
-    if (e == ERR_NOT_FOUND)
+    if (strstr(d->c->problem, "not_found") != NULL)
         doctor_say(d, DOCTOR_OK, "signatures", NULL,
                    "the node does not verify signatures, because that needs "
                    "firnd 0.4.0 or later");
-    if (e != ERR_OK)
+    if (v == NULL)
         return;
     publishers = json_array_size(json_object_get(v, "publishers"));
     say_signatures(d, publishers > 0);
@@ -1131,12 +1126,11 @@ static void check_trust(struct doctor *d)
 
 static void check_full_members(struct doctor *d)
 {
-    json_auto_t *v = NULL;
+    json_auto_t *v = doctor_query(d, "/api/v1/nodes");
     const json_t *node;
     size_t i;
 
-    if (api_call(d->c, "GET", "/api/v1/nodes", NULL, &v, &(struct errmsg){0}) !=
-        ERR_OK)
+    if (v == NULL)
         return;
     json_array_foreach(json_object_get(v, "items"), i, node)
     {
@@ -1203,11 +1197,10 @@ static void check_sites(struct doctor *d)
 {
     const json_t *items, *site;
     bool has_cost = false;
-    json_auto_t *v = NULL;
+    json_auto_t *v = doctor_query(d, "/api/v1/cluster/sites");
     size_t i;
 
-    if (api_call(d->c, "GET", "/api/v1/cluster/sites", NULL, &v, NULL) !=
-        ERR_OK)
+    if (v == NULL)
         return;
     items = json_object_get(v, "items");
     if (json_array_size(items) > 1) {
@@ -1338,6 +1331,18 @@ enum err legacy_read_problems(struct cli *c, const json_t *node,
  *
  * Such a node cannot merge the logs, so the client queries one member after the other. */
 
+/* After a failure, the result is NULL, and the caller reports why the node itself has not responded. */
+static json_t *hint_shipped_lines(struct cli *c, const struct opts *o,
+                                  unsigned limit, const char *id,
+                                  uint64_t *since)
+{
+    json_t *items = NULL;
+
+    return logs_request(c, o, limit, id, NULL, since, &items, NULL) == ERR_OK
+               ? items
+               : NULL;
+}
+
 /* Appends the new lines of `node`, an item of GET /nodes. `cursors` maps the id of each node to its
  * position in the log. An unreachable node is reported only once, with its shipped lines. */
 static void add_log(struct cli *c, const struct opts *o, const json_t *node,
@@ -1363,7 +1368,7 @@ static void add_log(struct cli *c, const struct opts *o, const json_t *node,
     (void)!http_choose_node(c->http, NULL);
     if (e != ERR_OK && !api_flag(cursor, "failed") &&
         ((e != ERR_UNREACHABLE && !logs_is_node_lost(c)) ||
-         logs_request(c, o, limit, id, NULL, &since, &items, NULL) != ERR_OK))
+         (items = hint_shipped_lines(c, o, limit, id, &since)) == NULL))
         cli_note(c, "%s: %s", api_str(node, "name"),
                  em.text[0] != '\0' ? em.text : err_text(e));
     json_object_set_new(cursors, id,
@@ -1534,13 +1539,10 @@ static json_t *plain_value(const json_t *setting, const char *text)
 
 bool legacy_make_plain(struct cli *c, json_t *values)
 {
-    json_t *config = NULL, *setting;
+    json_t *config = api_hint(c, "/api/v1/config"), *setting;
     bool is_changed = false;
-    struct errmsg em = {0};
     size_t i;
 
-    if (api_call(c, "GET", "/api/v1/config", NULL, &config, &em) != ERR_OK)
-        return false;
     json_array_foreach(json_object_get(config, "items"), i, setting)
     {
         const char *name = api_str(setting, "name");

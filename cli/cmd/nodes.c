@@ -205,8 +205,7 @@ static enum err print_table(struct cli *c, json_t *items)
 
     if (sorted == NULL)
         return ERR_NOMEM;
-    (void)!pages_walk_all(c, "/api/v1/peers", replace_relayed_address, items,
-                          NULL);
+    (void)pages_hint_all(c, "/api/v1/peers", replace_relayed_address, items);
     for (size_t i = 0; i < len; i++)
         sorted[i] = json_array_get(items, i);
     qsort(sorted, len, sizeof(json_t *), compare_nodes);

@@ -222,11 +222,10 @@ static void put_quality(const struct peer_view *p)
 
 static bool lacks_cluster(struct cli *c)
 {
-    json_auto_t *node = NULL;
+    json_auto_t *node = api_hint(c, "/api/v1/node");
 
-    return api_call(c, "GET", "/api/v1/node", NULL, &node, NULL) == ERR_OK &&
-           strcmp(api_str(json_object_get(node, "cluster"), "state"), "none") ==
-               0;
+    return strcmp(api_str(json_object_get(node, "cluster"), "state"), "none") ==
+           0;
 }
 
 /* Prints whether the peer is a member, and so has the shared documents. Scripts rely on those two values. */
@@ -428,22 +427,28 @@ static void print_path(const json_t *peer)
     }
 }
 
+static json_t *hint_peer(struct cli *c, const char *who)
+{
+    json_t *peer = NULL;
+
+    return peer_call(c, "GET", who, "", NULL, &peer, NULL) == ERR_OK ? peer
+                                                                     : NULL;
+}
+
 static void print_statistics(struct cli *c, const char *who, const json_t *v)
 {
     uint64_t sent = api_u64(v, "sent", 0), received = api_u64(v, "received", 0);
     uint64_t lost = sent > received ? sent - received : 0;
     bool is_quic = strcmp(api_str(v, "by"), "quic") == 0;
-    bool is_iroh = true;
-    json_t *peer = NULL;
+    json_auto_t *peer = hint_peer(c, who);
+    bool is_iroh =
+        peer != NULL && strncmp(api_str(peer, "agent"), "firn/", 5) != 0;
 
     term_put(stdout, who);
     fputs("  ", stdout);
     term_line(stdout, api_str(v, "peer"));
-    if (peer_call(c, "GET", who, "", NULL, &peer, NULL) == ERR_OK) {
+    if (peer != NULL)
         print_path(peer);
-        is_iroh = strncmp(api_str(peer, "agent"), "firn/", 5) != 0;
-        json_decref(peer);
-    }
     if (is_quic)
         printf("%s; these values were measured by QUIC instead\n",
                is_iroh ? "a stock iroh endpoint does not answer pings"

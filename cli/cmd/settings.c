@@ -179,10 +179,9 @@ static enum err send_trimmed(struct cli *c, const char *label, json_t *values,
  * write. The check covers only the node that responds. */
 static void note_trouble(struct cli *c)
 {
-    json_auto_t *v = NULL;
+    json_auto_t *v = api_hint(c, "/api/v1/config");
 
-    if (api_call(c, "GET", "/api/v1/config", NULL, &v, NULL) == ERR_OK &&
-        *api_str(v, "trouble") != '\0')
+    if (*api_str(v, "trouble") != '\0')
         cli_note(c,
                  "warning: the change is stored, but this node cannot apply "
                  "every shared setting: %s",
@@ -192,12 +191,10 @@ static void note_trouble(struct cli *c)
 /* The finding networks_ignored appears only after the node has applied the value. */
 static void note_ignored_networks(struct cli *c)
 {
-    json_auto_t *v = NULL;
+    json_auto_t *v = api_hint(c, "/api/v1/findings");
     const json_t *finding;
     size_t i;
 
-    if (api_call(c, "GET", "/api/v1/findings", NULL, &v, NULL) != ERR_OK)
-        return;
     json_array_foreach(json_object_get(v, "items"), i, finding)
     {
         if (strcmp(api_str(finding, "code"), "members_outdated") == 0)
@@ -229,7 +226,7 @@ static void advise_after_refusal(const struct cli *c, const char *label,
 /* A removal succeeds even if it removes nothing. */
 static void warn_of_absent(struct cli *c, const char *label, json_t *values)
 {
-    json_auto_t *list = NULL;
+    json_auto_t *list = api_hint(c, SHARED_PATH);
     struct errmsg em = {0};
     const json_t *item;
     char wanted[256], stored[256];
@@ -237,7 +234,7 @@ static void warn_of_absent(struct cli *c, const char *label, json_t *values)
     json_t *value;
     size_t i;
 
-    if (api_call(c, "GET", SHARED_PATH, NULL, &list, &em) != ERR_OK)
+    if (list == NULL)
         return;
     snprintf(wanted, sizeof wanted, "%s", label);
     label_trim(wanted);

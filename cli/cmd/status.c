@@ -261,10 +261,9 @@ static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
     if (e == ERR_OK)
         e = read_problems_and_storage(c, s, em);
     if (s->storage != NULL && (c->json || (term_is_tty(stdout) && !c->quiet)))
-        (void)!api_call(c, "GET", "/api/v1/cache", NULL, &s->cache, NULL);
+        s->cache = api_hint(c, "/api/v1/cache");
     if (s->storage != NULL && term_is_tty(stdout) && !c->json && !c->quiet)
-        (void)!api_call(c, "GET", "/api/v1/files?sort=hash&limit=1", NULL,
-                        &s->files, NULL);
+        s->files = api_hint(c, "/api/v1/files?sort=hash&limit=1");
     if (e == ERR_OK)
         e = api_call(c, "GET", "/api/v1/transfers/stats", NULL, &s->stats, em);
     if (e == ERR_OK)
@@ -540,37 +539,36 @@ static enum err on_peer(const json_t *peer, void *arg)
     return ERR_OK;
 }
 
-static void read_graph_states(struct machines *m)
+static enum err read_graph_states(struct machines *m, struct errmsg *em)
 {
-    json_t *graph = NULL, *node;
-    struct errmsg ignored = {0};
+    json_auto_t *graph = NULL;
+    json_t *node;
+    enum err e = peer_read_graph(m->c, &graph, em);
     size_t i;
 
-    if (peer_read_graph(m->c, &graph, &ignored) != ERR_OK)
-        return;
+    if (e != ERR_OK)
+        return e;
     m->states = json_object();
     json_array_foreach(json_object_get(graph, "nodes"), i, node)
     {
         if (strcmp(api_str(node, "state"), "lost") != 0)
             mark_online(m, api_str(node, "id"));
     }
-    json_decref(graph);
     /* A new link appears in the graph only with the next link record. */
-    (void)!pages_walk_all(m->c, "/api/v1/peers", on_peer, m, &ignored);
+    return pages_walk_all(m->c, "/api/v1/peers", on_peer, m, em);
 }
 
-/* Errors are ignored, because the scope docs:read is sufficient for the command. */
-static void read_states(struct machines *m)
+/* After a failure, the table shows no states. */
+static void hint_states(struct machines *m)
 {
-    json_auto_t *cluster = NULL;
+    json_auto_t *cluster = api_hint(m->c, "/api/v1/cluster");
 
-    if (api_call(m->c, "GET", "/api/v1/cluster", NULL, &cluster, NULL) !=
-        ERR_OK)
-        return;
-    if (strcmp(api_str(cluster, "state"), "member") == 0)
+    if (strcmp(api_str(cluster, "state"), "member") == 0) {
         read_member_states(m, json_object_get(cluster, "members"));
-    else
-        read_graph_states(m);
+    } else if (cluster != NULL && read_graph_states(m, NULL) != ERR_OK) {
+        json_decref(m->states);
+        m->states = NULL;
+    }
 }
 
 /* Add `state` and `last_seen` to the report of a node. Returns false if the node was removed. */
@@ -708,19 +706,22 @@ static enum err on_entry(const json_t *entry, void *arg)
                               .key = slice_of_string(key),
                               .write = take_state,
                               .arg = &text};
-    struct errmsg unheard = {0};
+    struct errmsg why = {0};
     json_auto_t *v = NULL;
     enum err e;
 
     if (slash == NULL || strcmp(slash, "/state") != 0)
         return ERR_OK;
     buf_init(&text, STATE_MAX);
-    e = doc_value_read(m->c, &value, &unheard);
+    e = doc_value_read(m->c, &value, &why);
     if (e == ERR_OK)
         v = json_loadb((const char *)text.ptr, text.len, 0, NULL);
     buf_clear(&text);
     if (e == ERR_UNREACHABLE || e == ERR_CANCELLED)
         return e;
+    if (e != ERR_OK && e != ERR_NOT_FOUND && e != ERR_TIMEOUT &&
+        e != ERR_TOO_LARGE && *why.text != '\0')
+        cli_warn("The report of the node %.10s is missing.\n%s", key, why.text);
     e = ERR_OK;
     /* The key identifies the node; a consumer could name another one in the value. */
     if (json_is_object(v) &&
@@ -736,7 +737,7 @@ static enum err print_machines(struct cli *c, struct errmsg *em)
     struct machines m = {.c = c, .is_tty = term_is_tty(stdout)};
     enum err e;
 
-    read_states(&m);
+    hint_states(&m);
     note_full_members(&m);
     table_init(&m.table, columns, COLUMNS, m.is_tty, stdout);
     e = pages_walk_all(c, "/api/v1/docs/" STATE_DOC "/entries", on_entry, &m,

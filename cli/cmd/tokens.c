@@ -61,12 +61,16 @@ enum err login_read(const char *text, bool is_private, struct http_login *out,
     return ERR_OK;
 }
 
-bool login_lacks_blobs(struct cli *c)
+enum err login_check_blobs(struct cli *c, bool *lacks_scope, struct errmsg *em)
 {
     json_auto_t *session = NULL;
-    enum err e = api_call(c, "GET", "/api/v1/session", NULL, &session, NULL);
+    enum err e = api_find(
+        c, "/api/v1/session",
+        API_ABSENT(API_UNSUPPORTED, "node_refused", "only_here"), &session, em);
 
-    return e == ERR_OK && !api_contains(session, "scopes", "blobs:read");
+    *lacks_scope =
+        session != NULL && !api_contains(session, "scopes", "blobs:read");
+    return e;
 }
 
 /* ---- commands -----------------------------------------------------------*/
@@ -114,10 +118,9 @@ enum err login_add_rules(struct cli *c, json_t *body, const char *list,
 /* If the node reports no external address, the port is the default of `firn remote enable`. */
 static void note_remote_use(struct cli *c)
 {
-    json_auto_t *remote = NULL;
+    json_auto_t *remote = api_hint(c, "/api/v1/remote");
     const char *url, *port;
 
-    (void)!api_call(c, "GET", "/api/v1/remote", NULL, &remote, NULL);
     url = json_string_value(json_array_get(json_object_get(remote, "urls"), 0));
     port = url != NULL ? strrchr(url, ':') : NULL;
     cli_note(c,

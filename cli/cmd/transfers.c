@@ -225,7 +225,7 @@ static bool explain_sources(struct cli *c, const struct transfer_view *t,
         strcmp(api_str(json_object_get(first, "error"), "code"),
                t->error_code) != 0)
         return false;
-    names = peer_names(c);
+    names = peer_hint_names(c);
     term_clean(api_str(names, id), name, sizeof name);
     if (*name == '\0')
         snprintf(name, sizeof name, "The node %.10s", id);

@@ -225,15 +225,19 @@ static enum err resolve_file_or_image(struct cli *c, const char *word,
                                       struct resolved *out, struct errmsg *em)
 {
     json_auto_t *image = NULL;
-    struct errmsg ignored = {0};
-    struct image_ref ref;
+    struct errmsg missing;
     enum err e = resolve_hash(c, word, out, em);
 
-    if (e != ERR_NOT_FOUND || strchr(word, ':') == NULL ||
-        image_ref_read(word, NULL, &ref, &ignored) != ERR_OK ||
-        image_find(c, &ref, &image, &ignored) != ERR_OK)
+    if (e != ERR_NOT_FOUND || strchr(word, ':') == NULL)
         return e;
-    return resolve_hash(c, api_str(image, "hash"), out, em);
+    missing = *em;
+    e = image_find_word(c, word, &image, em);
+    if (e != ERR_OK)
+        return e;
+    if (image != NULL)
+        return resolve_hash(c, api_str(image, "hash"), out, em);
+    *em = missing;
+    return ERR_NOT_FOUND;
 }
 
 enum err cmd_verify(struct cli *c, const struct opts *o, struct errmsg *em)

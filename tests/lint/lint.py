@@ -5,8 +5,9 @@
 
 Include arrows point down (docs/architecture.md); a foreign library is spoken
 to in its own place only; dangerous calls are not made; what a header declares
-is explained there; only server/hosts merges the state of hosts; nothing names
-the machine it was written on.
+is explained there; only server/hosts merges the state of hosts; the client
+discards the error of a request only in a hint; nothing names the machine it
+was written on.
 """
 import os
 import re
@@ -142,6 +143,11 @@ HOST_SOURCES = [
     (r"presence_(get|is_full|find_\w+)|catalogue_node_(labels|release)|"
      r"core_tracks_leaves|records_has_leaf|record_has_stall", r"hosts/"),
 ]
+
+# The client's requests all pass these functions.
+SENDS_REQUEST = ("http_send", "http_attempt", "http_bind")
+# These files probe the address, and then report the error of the request itself.
+SELECTS_MEMBER = ("cli/client/http.c", "cli/client/failover.c")
 
 SYSTEM = re.compile(r"(sys|net|netinet|arpa|linux|asm)/[a-z0-9_]+\.h$|"
     r"[a-z0-9]*intrin\.h$|arm_neon\.h$|cpuid\.h$|"
@@ -359,6 +365,71 @@ def check_host_sources(tree):
             tree.problem(path, line_of(text, match.start()),
                          f"{match.group(0)}() is a source of the view of "
                          "hosts; use server/hosts/hosts.h")
+
+
+def client_functions(tree):
+    """(path, line of the brace, name, head, body) of each function in cli/."""
+    for path, text in tree.sources("cli"):
+        lines = without_comments(text).split("\n")
+        for line, name, length in functions("\n".join(lines)):
+            head, _, body = "\n".join(
+                lines[line - 1:line - 1 + length]).partition("\n{\n")
+            yield path, line + head.count("\n") + 1, name, head.strip(), body
+
+
+def find_requests(every):
+    """The functions that return the error of a request, as (path, name). The
+    path is None unless the function is static."""
+    found = {(None, name) for name in SENDS_REQUEST}
+    left = [(path if head.startswith("static") else None, path, name,
+             set(CALL.findall(body)))
+            for path, _, name, head, body in every
+            if re.match(r"(static )?enum err\b", head)]
+    while added := {(scope, name) for scope, path, name, called in left
+                    if any((None, c) in found or (path, c) in found
+                           for c in called)} - found:
+        found |= added
+    return found
+
+
+def last_argument(body, at):
+    """The last argument of the call whose arguments begin at `at`."""
+    depth, start = 0, at
+    while depth > 0 or body[at] != ")":
+        depth += (body[at] in "([{") - (body[at] in ")]}")
+        at += 1
+        if depth == 0 and body[at - 1] == ",":
+            start = at
+    return body[start:at].strip()
+
+
+def check_discarded_errors(tree):
+    """See cli/client/api.h. A call discards an error if it drops the result,
+    or if nothing can read the message."""
+    every = list(client_functions(tree))
+    requests = find_requests(every)
+    has_message = {(path if head.startswith("static") else None, name)
+                   for path, _, name, head, _ in every
+                   if re.search(r"struct errmsg \*\w+\)$", head)}
+    for path, line, name, _, body in every:
+        if "hint" in name or path in SELECTS_MEMBER:
+            continue
+        calls = [(call, last_argument(body, call.end())
+                  if keys & has_message else "")
+                 for call in CALL.finditer(body)
+                 if (keys := {(None, call[1]), (path, call[1])} & requests)]
+        written = [last for _, last in calls]
+        unread = {f"&{local}" for local
+                  in re.findall(r"struct errmsg (\w+)", body)
+                  if len(re.findall(rf"\b{local}\b", body)) - 1 ==
+                  written.count(f"&{local}")}
+        for call, last in calls:
+            if (re.search(r"\(void\)\s*!?\s*$", body[:call.start()]) or
+                    last in unread or last == "NULL" or
+                    last.startswith("&(struct errmsg)")):
+                tree.problem(path, line + line_of(body, call.start()),
+                             f"the error of {call[1]}() is discarded; return "
+                             "it, or use api_find() or api_hint()")
 
 
 def outside_of_braces(text):
@@ -616,7 +687,7 @@ def report_longest(tree):
 CHECKS = [check_includes, check_cycles, check_calls, check_prototypes,
           check_headers, check_names, check_readmes, check_security_page,
           check_page_paths, check_anchors, check_places, check_host_sources,
-          check_conflict_markers]
+          check_discarded_errors, check_conflict_markers]
 
 
 def main(argv):

@@ -302,6 +302,24 @@ class Lint(unittest.TestCase):
         self.sees(page | {"scripts/x": "See docs/a.md" + "#nat.\n"},
                   "scripts/x:1: no section docs/a.md" + "#nat")
 
+    def test_only_a_hint_discards_the_error_of_a_request(self):
+        def client(name, statement):
+            return {"cli/cmd/a.c":
+                    "/* Sends. */\n"
+                    "static enum err query(int c, struct errmsg *em)\n{\n"
+                    "    return http_send(c, em);\n}\n\n"
+                    f"static void {name}(struct errmsg *em)\n{{\n"
+                    f"    struct errmsg why = {{0}};\n    {statement}\n}}\n"}
+
+        for statement in ("(void)!query(1, em);", "e = query(f(1, 2), NULL);",
+                          "e = query(1, &(struct errmsg){0});",
+                          "if (query(1, &why) == ERR_OK) act();"):
+            self.sees(client("decide", statement),
+                      "a.c:10: the error of query() is discarded")
+            self.passes(client("hint_name", statement))
+        self.passes(client("decide", "e = query(NULL, em);"))
+        self.passes(client("decide", "if (query(1, &why)) warn(why.text);"))
+
     def test_a_path_of_one_machine(self):
         self.sees({"docs/a.md": "see " + "/" + "home/me/main\n"},
                   "docs/a.md:1: a path of one machine")

@@ -17,7 +17,7 @@ enum err cluster_logins_get(struct cli *c, json_t **out, struct errmsg *em)
     enum err e =
         api_call(c, "GET", "/api/v1/remote?cluster=true", NULL, out, em);
 
-    if (!legacy_lacks_route(c) && !legacy_lacks_parameter(e, em))
+    if (!legacy_lacks_route(c) && !legacy_lacks_parameter(c, e, em))
         return e;
     err_set(em, "The node is too old for --cluster. Upgrade all members.");
     return ERR_UNSUPPORTED;

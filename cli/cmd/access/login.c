@@ -418,15 +418,16 @@ static enum err remove_and_warn(struct cli *c, const struct opts *o,
                                 const char *name, struct errmsg *em)
 {
     json_auto_t *list = NULL;
-    enum err listed = credentials_get(c, &list, NULL);
+    struct errmsg why = {0};
+    enum err listed = credentials_get(c, &list, &why);
     enum err e = remove_user(c, name, em);
 
     if (e != ERR_OK)
         return e;
     if (listed != ERR_OK)
         cli_warn("The tokens and invitations that %s created stay valid, and "
-                 "could not be listed.",
-                 name);
+                 "could not be listed.\n%s",
+                 name, why.text);
     credentials_warn_created(list, name);
     credentials_warn_unattributed(list);
     return ERR_OK;

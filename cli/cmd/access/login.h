@@ -21,7 +21,8 @@ ERR_RESULT enum err login_add_rules(struct cli *c, json_t *body,
 
 /* Does the node report that the login lacks blobs:read? Asking first keeps a refusal out of the
  * audit log. */
-bool login_lacks_blobs(struct cli *c);
+ERR_RESULT enum err login_check_blobs(struct cli *c, bool *lacks_scope,
+                                      struct errmsg *em);
 
 /* Add a cell with the role or the scopes of a user or token, followed by its rules. */
 void login_put_rights(struct table *t, const json_t *holder);

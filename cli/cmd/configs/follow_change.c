@@ -131,8 +131,10 @@ static void keep_fallback(struct follow_change *ch, struct cli *c,
                  "cannot be copied: %s",
                  em.text);
     }
-    if (revision_of_record(ch->fallback, &previous))
-        (void)!revision_list(c, &previous, &em);
+    if (revision_of_record(ch->fallback, &previous) &&
+        revision_list(c, &previous, &em) != ERR_OK && !interrupt_seen())
+        cli_note(c, "The node may lack the previous content for a return: %s",
+                 em.text);
     revision_clear(&previous);
 }
 

@@ -418,28 +418,49 @@ static const struct publish_action {
      publish_path},
 };
 
-static bool is_published(struct cli *c, const char *name)
+/* A token that may not read the configuration does not know it either. */
+static enum err is_published(struct cli *c, const char *name, bool *out,
+                             struct errmsg *em)
 {
     const struct thing t = {
         .method = "GET", .prefix = CONFIGS_PATH "/", .name = name};
-    struct errmsg ignored = {0};
-    enum err e = thing_call(c, &t, NULL, NULL, &ignored);
+    enum err e = thing_call(c, &t, NULL, NULL, em);
 
-    c->problem[0] = '\0';
-    return e == ERR_OK;
+    *out = e == ERR_OK;
+    return api_is_absent(c, e,
+                         API_ABSENT("config_not_found", "invalid_request",
+                                    "scope_missing", API_UNSUPPORTED),
+                         em)
+               ? ERR_OK
+               : e;
 }
 
 /* `firn publish rollback nginx` would publish the folder "nginx" as a new configuration "rollback". */
-static bool lacks_dashes(struct cli *c, const struct opts *o)
+static enum err check_dashes(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
 {
     const struct publish_action *a = actions;
+    bool has_path = false, has_action = true;
+    enum err e;
 
     if (opts_args(o) < 2)
-        return false;
+        return ERR_OK;
     while (a->option != NULL && strcmp(a->option, opts_arg(o, 0)) != 0)
         a++;
-    return a->option != NULL && is_published(c, opts_arg(o, 1)) &&
-           !is_published(c, a->option);
+    /* No name has a slash. */
+    if (a->option == NULL || strchr(opts_arg(o, 1), '/') != NULL)
+        return ERR_OK;
+    e = is_published(c, opts_arg(o, 1), &has_path, em);
+    if (e == ERR_OK && has_path)
+        e = is_published(c, a->option, &has_action, em);
+    if (e != ERR_OK || has_action)
+        return e;
+    err_set(em,
+            "%s is a configuration. Did you mean `firn publish --%s %s`?\n"
+            "To publish a path under the name \"%s\", write it as ./%s.",
+            opts_arg(o, 1), opts_arg(o, 0), opts_arg(o, 1), opts_arg(o, 0),
+            opts_arg(o, 1));
+    return ERR_INVALID;
 }
 
 static enum err cmd_publish(struct cli *c, const struct opts *o,
@@ -449,13 +470,11 @@ static enum err cmd_publish(struct cli *c, const struct opts *o,
 
     while (a->option != NULL && !opts_has(o, a->option))
         a++;
-    if (a->option == NULL && lacks_dashes(c, o)) {
-        err_set(em,
-                "%s is a configuration. Did you mean `firn publish --%s %s`?\n"
-                "To publish a path under the name \"%s\", write it as ./%s.",
-                opts_arg(o, 1), opts_arg(o, 0), opts_arg(o, 1), opts_arg(o, 0),
-                opts_arg(o, 1));
-        return ERR_INVALID;
+    if (a->option == NULL) {
+        enum err e = check_dashes(c, o, em);
+
+        if (e != ERR_OK)
+            return e;
     }
     for (const struct opt *other = publish_options; other->name != NULL;
          other++) {

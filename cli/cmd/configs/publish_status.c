@@ -122,16 +122,13 @@ static void put_configuration(struct table *t, const json_t *item)
         put_signers(t, item);
 }
 
-/* The list lacks a configuration of which the node serves no revision. Returns the number of refusals. */
-static size_t note_refusals(const struct cli *c)
+/* The list lacks a configuration of which the node serves no revision. */
+static void note_refusals(const struct cli *c, const json_t *list)
 {
-    struct cli quiet = *c;
-    json_auto_t *trust = NULL;
+    json_auto_t *trust = api_hint(c, "/api/v1/trust");
     const json_t *item;
     size_t i, count = 0;
 
-    /* An older node lacks the route, and refuses nothing. */
-    (void)!api_call(&quiet, "GET", "/api/v1/trust", NULL, &trust, NULL);
     json_array_foreach(json_object_get(trust, "refusals"), i, item)
     {
         count += strcmp(api_str(item, "kind"), "config") == 0;
@@ -142,7 +139,9 @@ static size_t note_refusals(const struct cli *c)
                  "The node refuses the newest revision of %zu configuration%s. "
                  "See `firn publisher refusals`.",
                  count, count == 1 ? "" : "s");
-    return count;
+    else if (json_array_size(json_object_get(list, "items")) == 0)
+        cli_note(c, "No configurations. On a member of a cluster, run `firn "
+                    "publish NAME PATH`.");
 }
 
 static void note_staged(const struct cli *c, const json_t *list)
@@ -184,10 +183,8 @@ enum err publish_list(struct cli *c, const struct opts *o, struct errmsg *em)
                        put_configuration);
     if (e == ERR_OK)
         note_staged(c, list);
-    if (e == ERR_OK && note_refusals(c) == 0 &&
-        json_array_size(json_object_get(list, "items")) == 0)
-        cli_note(c, "No configurations. On a member of a cluster, run `firn "
-                    "publish NAME PATH`.");
+    if (e == ERR_OK)
+        note_refusals(c, list);
     return e;
 }
 
@@ -508,7 +505,7 @@ static enum err poll_followers(struct cli *c, const struct opts *o,
 
 /* The latest earlier revision that a failed follower still has, if the history has it too and no
  * rollback has undone it; else 0. */
-static uint64_t find_fallback(struct cli *c, const char *name,
+static uint64_t hint_fallback(struct cli *c, const char *name,
                               const json_t *list)
 {
     uint64_t current = api_u64(list, "revision", 0), best = 0;
@@ -525,8 +522,7 @@ static uint64_t find_fallback(struct cli *c, const char *name,
             strstr(api_str(item, "error"), FOLLOW_UNDO_ADVICE) == NULL)
             best = has;
     }
-    if (best == 0 || get_list(c, name, "/revisions", &history,
-                              &(struct errmsg){0}) != ERR_OK)
+    if (best == 0 || get_list(c, name, "/revisions", &history, NULL) != ERR_OK)
         return 0;
     json_array_foreach(json_object_get(history, "items"), i, item)
     {
@@ -543,7 +539,7 @@ static enum err judge(struct cli *c, const char *name, const json_t *list,
     size_t pending = count_state(list, "pending");
 
     if (failed > 0) {
-        uint64_t fallback = find_fallback(c, name, list);
+        uint64_t fallback = hint_fallback(c, name, list);
 
         err_set(em, "Revision %" PRIu64 " of %s failed on %zu %s.",
                 api_u64(list, "revision", 0), name, failed,
@@ -653,22 +649,13 @@ enum err publish_pause(struct cli *c, const struct opts *o, struct errmsg *em)
     return ERR_OK;
 }
 
-/* Returns NULL after an error. An older node lacks the route. */
-static json_t *find_rollout(const struct cli *c, const struct opts *o)
+void publish_warn(const struct cli *c, const struct opts *o)
 {
-    struct cli quiet = *c;
-    json_t *rollout = NULL;
+    json_auto_t *rollout = NULL;
     path_auto_t p = {0};
 
     start_rollout_path(&p, o, NULL);
-    (void)!rollout_call(&quiet, "GET", &p, NULL, &rollout, &(struct errmsg){0});
-    return rollout;
-}
-
-void publish_warn(const struct cli *c, const struct opts *o)
-{
-    json_auto_t *rollout = find_rollout(c, o);
-
+    rollout = api_hint(c, path_text(&p));
     rollout_print_warnings(rollout);
 }
 
@@ -735,13 +722,22 @@ static enum err wait_for_newest(struct cli *c, const struct opts *o,
 static enum err print_status(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
-    json_auto_t *list = NULL;
-    /* The list comes first, because find_rollout() would wait out an outage and hide its error. */
+    json_auto_t *list = NULL, *rollout = NULL;
     enum err e = get_list(c, opts_arg(o, 0), "/followers", &list, em);
-    json_auto_t *rollout = e == ERR_OK ? find_rollout(c, o) : NULL;
-    struct published own = published_read(rollout);
-    bool is_staged = api_flag(rollout, "staged");
+    struct published own;
+    path_auto_t p = {0};
+    bool is_staged;
 
+    start_rollout_path(&p, o, NULL);
+    /* A busy node has not read all reports yet, and a cut-off one cannot. Its rows are still useful. */
+    if (e == ERR_OK)
+        e = api_find(c, path_text(&p),
+                     API_ABSENT(API_UNSUPPORTED, "config_not_found",
+                                "rollout_not_found", "too_busy",
+                                "kv_no_majority", "cluster_consumer"),
+                     &rollout, em);
+    own = published_read(rollout);
+    is_staged = api_flag(rollout, "staged");
     if (e == ERR_OK && api_flag(rollout, "cut_off"))
         cli_warn("The rows of other hosts may be missing or out of date.");
     if (e == ERR_OK && is_staged && !c->json && term_is_tty(stdout))

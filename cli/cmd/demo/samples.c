@@ -134,14 +134,14 @@ static enum err add_version(struct demo *d, struct errmsg *em)
 /* Keep the disk usage bounded. Versions that have a channel stay. */
 static void delete_old_versions(struct demo *d)
 {
+    const char *const keep[] = {"images", "keep", "webserver", "--last=2",
+                                NULL};
     struct errmsg ignored;
 
     for (int i = 0; i < DEMO_NODES; i++)
         (void)!demo_run(&d->nodes[i], (const char *const[]){"prune", NULL},
                         &ignored);
-    (void)!api_call(&d->nodes[ATLAS].cli, "DELETE",
-                    "/api/v1/images/webserver?keep_last=2", NULL, NULL,
-                    &ignored);
+    (void)!demo_run(&d->nodes[ATLAS], keep, &ignored);
 }
 
 /* Failures are ignored, because the user is free to remove a node or delete the image. */

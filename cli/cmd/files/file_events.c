@@ -37,11 +37,10 @@ static void remember_name(struct file_events *f, const json_t *file,
 /* The files of GET `p` by hash, or NULL if the node does not report them. */
 static json_t *query_files(struct file_events *f, struct path *p)
 {
-    json_t *page = NULL, *files = NULL, *file;
+    json_t *page = api_hint(&f->lookups, path_text(p)), *file;
+    json_t *files = page != NULL ? json_object() : NULL;
     size_t i;
 
-    if (api_call(&f->lookups, "GET", path_text(p), NULL, &page, NULL) == ERR_OK)
-        files = json_object();
     json_array_foreach(json_object_get(page, "items"), i, file)
     {
         json_object_set(files, api_str(file, "hash"), file);

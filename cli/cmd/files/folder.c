@@ -166,8 +166,9 @@ static enum err find_folder(struct cli *c, char *word, struct resolved *out,
     }
 }
 
-/* Does the folder `hash` have the top-level folder `name`? */
-static bool has_folder(struct cli *c, const char *hash, const char *name)
+/* ERR_NOT_FOUND: the folder `hash` has no top-level folder `name`, or is incomplete. */
+static enum err check_inner_folder(struct cli *c, const char *hash,
+                                   const char *name, struct errmsg *em)
 {
     path_auto_t p = {0};
     enum err e;
@@ -176,37 +177,43 @@ static bool has_folder(struct cli *c, const char *hash, const char *name)
     path_segment(&p, hash);
     path_fixed(&p, "/entries");
     path_query(&p, "path", name);
-    e = api_call(c, "GET", path_text(&p), NULL, NULL, NULL);
-    return e == ERR_OK;
+    e = api_call(c, "GET", path_text(&p), NULL, NULL, em);
+    return api_is_absent(c, e, API_ABSENT("blob_partial", "invalid_request"),
+                         em)
+               ? ERR_NOT_FOUND
+               : e;
 }
 
 /* `firn ls` also shows names that do not resolve: those that the node derives from the entries, and
  * the folders in "disk.qcow2, photos" if that was downloaded, or stored by an older version. The
  * newest match is used. `*is_inside` is set if `name` is a folder inside the match. */
-static bool search_folder(struct cli *c, const char *name, struct resolved *out,
-                          bool *is_inside)
+static enum err search_folder(struct cli *c, const char *name,
+                              struct resolved *out, bool *is_inside,
+                              struct errmsg *em)
 {
     const json_t *file;
     json_auto_t *page = NULL;
-    bool is_found = false;
     path_auto_t p = {0};
+    enum err e;
     size_t i;
 
     path_start(&p, "/api/v1/files");
     path_query(&p, "q", name);
     path_fixed(&p, "&sort=added&order=desc&limit=20");
-    if (*name != '\0')
-        (void)!api_call(c, "GET", path_text(&p), NULL, &page, NULL);
+    e = api_find(c, path_text(&p),
+                 API_ABSENT(API_UNSUPPORTED, "invalid_request"), &page, em);
     json_array_foreach(json_object_get(page, "items"), i, file)
     {
-        if (is_found || strcmp(api_str(file, "format"), "hash_seq") != 0)
+        if (strcmp(api_str(file, "format"), "hash_seq") != 0)
             continue;
         *out = (struct resolved){.is_collection = true};
         snprintf(out->hash, sizeof out->hash, "%s", api_str(file, "hash"));
         *is_inside = strcmp(api_str(file, "name"), name) != 0;
-        is_found = !*is_inside || has_folder(c, out->hash, name);
+        e = *is_inside ? check_inner_folder(c, out->hash, name, em) : ERR_OK;
+        if (e != ERR_NOT_FOUND)
+            return e;
     }
-    return is_found;
+    return e == ERR_OK ? ERR_NOT_FOUND : e;
 }
 
 enum err folder_list(struct cli *c, const char *word, struct errmsg *em)
@@ -222,10 +229,10 @@ enum err folder_list(struct cli *c, const char *word, struct errmsg *em)
     enum err e =
         name != NULL ? find_folder(c, name, &found, &below, em) : ERR_NOMEM;
 
-    if (e == ERR_NOT_FOUND && search_folder(c, name, &found, &is_inside)) {
+    if (e == ERR_NOT_FOUND && *name != '\0')
+        e = search_folder(c, name, &found, &is_inside, em);
+    if (e == ERR_OK)
         err_set(em, "%s", "");
-        e = ERR_OK;
-    }
     if (e == ERR_NOT_FOUND) {
         err_set(em, "No file or folder \"%s\" on this node. See `firn ls`.",
                 *name != '\0' ? name : word);

@@ -159,8 +159,8 @@ enum err legacy_walk_files(struct cli *c, const struct opts *o, pages_fn *fn,
     struct older_listing l = {collections, fn, arg};
     path_auto_t p = {0};
 
-    (void)!pages_walk_all(c, "/api/v1/collections", keep_collection,
-                          collections, NULL);
+    (void)pages_hint_all(c, "/api/v1/collections", keep_collection,
+                         collections);
     path_start(&p, "/api/v1/blobs");
     path_query(&p, "state", opts_value(o, "state"));
     path_query(&p, "tag", opts_value(o, "tag"));
@@ -177,9 +177,8 @@ static void name_older_share(struct cli *c, json_t *share)
                       .prefix = is_doc ? "/api/v1/docs/" : "/api/v1/blobs/",
                       .name = api_str(share, "id"),
                       .suffix = is_doc ? NULL : "/status"};
-    json_auto_t *v = NULL;
+    json_auto_t *v = thing_hint(c, &t);
 
-    (void)!thing_call(c, &t, NULL, &v, NULL);
     json_object_update_new(
         share,
         json_pack("{s:s, s:O?, s:O?, s:n}", "kind",

@@ -284,7 +284,6 @@ static int compare_rows(const void *a, const void *b)
 static json_t *query_holders(struct cli *c, const struct file_row *rows,
                              size_t len)
 {
-    json_t *page = NULL;
     path_auto_t p = {0};
 
     path_start(&p, "/api/v1/files?holders=true&hashes=");
@@ -292,8 +291,7 @@ static json_t *query_holders(struct cli *c, const struct file_row *rows,
         path_fixed(&p, i > 0 ? "," : "");
         path_segment(&p, rows[i].hash);
     }
-    (void)!api_call(c, "GET", path_text(&p), NULL, &page, NULL);
-    return page;
+    return api_hint(c, path_text(&p));
 }
 
 /* "  on atlas, birch, cedar and 2 more" */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/shell.h"
+#include "cli/client/download.h"
 #include "cli/client/legacy.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/files/files.h"
@@ -28,7 +29,7 @@ static enum err match_entry(const json_t *entry, void *arg)
     return --s->budget > 0 ? ERR_OK : ERR_LIMIT;
 }
 
-static enum err search_folder(const json_t *folder, void *arg)
+static enum err hint_search_folder(const json_t *folder, void *arg)
 {
     const char *name =
         json_string_value(json_array_get(json_object_get(folder, "names"), 0));
@@ -44,23 +45,22 @@ static enum err search_folder(const json_t *folder, void *arg)
 
 /* The error says that a file is in use, but not which folder uses it. The node reports no folder for
  * a file that is listed by itself, and 0.2.0 never does. The folders are then searched. */
-static void explain_in_use(struct cli *c, const char *hash, struct errmsg *em)
+static void hint_enclosing_folder(struct cli *c, const char *hash,
+                                  struct errmsg *em)
 {
     struct thing t = {
         .method = "GET", .prefix = "/api/v1/files/", .name = hash};
     struct folder_search s = {.c = c, .hash = hash, .budget = 20000};
-    json_auto_t *file = NULL;
-    const json_t *folder;
+    json_auto_t *file = thing_hint(c, &t);
+    const json_t *folder = json_object_get(file, "part_of");
 
-    (void)!thing_call(c, &t, NULL, &file, NULL);
-    folder = json_object_get(file, "part_of");
     if (json_is_object(folder))
         term_clean(
             api_str(folder, *api_str(folder, "name") != '\0' ? "name" : "hash"),
             s.folder, sizeof s.folder);
     if (json_is_object(folder) ||
-        pages_walk_all(c, "/api/v1/collections", search_folder, &s, NULL) ==
-            ERR_EXISTS)
+        pages_walk_all(c, "/api/v1/collections", hint_search_folder, &s,
+                       NULL) == ERR_EXISTS)
         err_set(em, "The %s is part of \"%s\". Remove that instead.",
                 strcmp(api_str(file, "kind"), "folder") == 0 ? "folder"
                                                              : "file",
@@ -88,7 +88,8 @@ static enum err remove_match(struct cli *c, const struct opts *o,
 {
     enum err e = request_removal(c, o, match->hash, name, em);
 
-    if (name == NULL || opts_has(o, "name") || !legacy_lacks_parameter(e, em))
+    if (name == NULL || opts_has(o, "name") ||
+        !legacy_lacks_parameter(c, e, em))
         return e;
     if (!match->has_many_names)
         return request_removal(c, o, match->hash, NULL, em);
@@ -99,17 +100,13 @@ static enum err remove_match(struct cli *c, const struct opts *o,
     return ERR_CONFLICT;
 }
 
-/* The caller releases the result. It is NULL if the node lacks the blob, or if the request fails. */
-static json_t *fetch_status(struct cli *c, const char *hash)
+/* `*out` is NULL if the node lacks the blob. */
+static enum err find_status(struct cli *c, const char *hash, json_t **out,
+                            struct errmsg *em)
 {
-    struct thing t = {.method = "GET",
-                      .prefix = "/api/v1/blobs/",
-                      .name = hash,
-                      .suffix = "/status"};
-    json_t *status = NULL;
+    enum err e = blob_query_status(c, hash, out, em);
 
-    (void)!thing_call(c, &t, NULL, &status, NULL);
-    return status;
+    return api_is_absent(c, e, API_ABSENT("blob_not_found"), em) ? ERR_OK : e;
 }
 
 static size_t count_names(const json_t *status)
@@ -139,7 +136,7 @@ static void note_shares(struct cli *c, const char *hash)
 
     path_start(&p, "/api/v1/shares");
     path_query(&p, "content", hash);
-    (void)!api_call(c, "GET", path_text(&p), NULL, &response, NULL);
+    response = api_hint(c, path_text(&p));
     shares = json_object_get(response, "items");
     if (json_array_size(shares) > 0)
         cli_note(c, "A ticket still delivers this content. To end that, run:");
@@ -180,14 +177,18 @@ static enum err remove_one(struct cli *c, const struct opts *o,
     const char *name = opts_has(o, "name")   ? opts_value(o, "name")
                        : match->is_file_name ? match->name
                                              : NULL;
-    json_auto_t *before =
-        match->has_many_names ? fetch_status(c, match->hash) : NULL;
-    json_auto_t *after = NULL;
-    enum err e = remove_match(c, o, match, name, em);
+    json_auto_t *before = NULL, *after = NULL;
+    struct errmsg why = {0};
+    enum err e = match->has_many_names
+                     ? find_status(c, match->hash, &before, em)
+                     : ERR_OK;
 
+    if (e != ERR_OK)
+        return e;
+    e = remove_match(c, o, match, name, em);
     /* Removing the folder would not remove the requested name. */
     if (strcmp(c->problem, "blob_tagged") == 0 && !opts_has(o, "name"))
-        explain_in_use(c, match->hash, em);
+        hint_enclosing_folder(c, match->hash, em);
     else if (e == ERR_NOT_FOUND && opts_has(o, "name"))
         err_set(em,
                 "The node does not have this content under the name \"%s\". "
@@ -195,10 +196,14 @@ static enum err remove_one(struct cli *c, const struct opts *o,
                 name, match->hash);
     if (e != ERR_OK)
         return e;
-    if (name != NULL && (after = fetch_status(c, match->hash)) != NULL) {
+    if (name != NULL && find_status(c, match->hash, &after, &why) != ERR_OK) {
+        cli_note(c,
+                 "Removed the name. It is unknown whether the content stays on "
+                 "the node: %.*s",
+                 (int)strcspn(why.text, "\n"), why.text);
+    } else if (after != NULL) {
         note_remainder(c, match->hash, name, after);
-    } else if (count_names(before) > 1 &&
-               (name == NULL || strcmp(c->problem, "blob_not_found") == 0)) {
+    } else if (count_names(before) > 1) {
         cli_note(c, "Removed the content with all its names:");
         note_names(c, before);
     }

@@ -13,20 +13,23 @@ static enum err find_content(struct cli *c, const char *word,
                              struct resolved *out, struct errmsg *em)
 {
     json_auto_t *image = NULL;
-    struct image_ref ref;
+    struct errmsg missing;
     char pin[256];
     enum err e = resolve_local(c, word, out, em);
 
     if (e != ERR_NOT_FOUND || strchr(word, ':') == NULL)
         return e;
+    missing = *em;
+    e = image_find_word(c, word, &image, em);
     /* A pin outlasts its version. */
     snprintf(pin, sizeof pin, IMAGE_PIN_TAG "%s", word);
-    if (image_ref_read(word, NULL, &ref, NULL) != ERR_OK ||
-        image_find(c, &ref, &image, NULL) != ERR_OK)
-        return resolve_local(c, pin, out, NULL) == ERR_OK ? ERR_OK : e;
-    snprintf(out->hash, sizeof out->hash, "%s", api_str(image, "hash"));
-    err_set(em, "%s", "");
-    return ERR_OK;
+    if (image != NULL)
+        snprintf(out->hash, sizeof out->hash, "%s", api_str(image, "hash"));
+    else if (e == ERR_OK)
+        e = resolve_local(c, pin, out, em);
+    if (e == ERR_NOT_FOUND)
+        *em = missing;
+    return e;
 }
 
 static enum err print_holds(const json_t *holds, const char *title)

@@ -273,11 +273,11 @@ static enum err check_version(struct cli *c, struct add_request *w,
     if (e != ERR_NOT_FOUND)
         return e;
     err_set(em, "%s", "");
-    image_nearest(c, w->ref.name, nearest);
+    e = image_nearest(c, w->ref.name, nearest, em);
     /* The names are equal if another client has added the image in the meantime. */
-    if (strcasecmp(nearest, w->ref.name) != 0 ||
+    if (e != ERR_OK || strcasecmp(nearest, w->ref.name) != 0 ||
         strcmp(nearest, w->ref.name) == 0)
-        return ERR_OK;
+        return e;
     err_set(em, "the existing image is spelled %s: %s", nearest,
             repeat_command(w, nearest, w->ref.version, &(struct errmsg){0}));
     return ERR_INVALID;
@@ -787,18 +787,19 @@ static bool becomes_latest(const char *version, const char *latest)
                : !is_prerelease;
 }
 
-/* A new version replaces content only under the name `latest`. If the query fails, the change itself
- * reports the cause. */
+/* A new version replaces content only under the name `latest`. */
 static enum err check_unsigned(struct cli *c, const struct opts *o,
                                const struct image_ref *ref, struct errmsg *em)
 {
     struct image_ref any = *ref;
     json_auto_t *latest = NULL;
+    enum err e = ERR_OK;
 
     any.version[0] = '\0';
-    if (signer_has_empty_key(o) &&
-        image_query(c, &any, &latest, &(struct errmsg){0}) != ERR_OK)
-        c->problem[0] = '\0';
+    if (signer_has_empty_key(o))
+        e = image_query(c, &any, &latest, em);
+    if (e != ERR_OK && !api_is_absent(c, e, API_ABSENT("image_not_found"), em))
+        return e;
     if (json_array_size(json_object_get(latest, "signatures")) > 0 &&
         becomes_latest(ref->version, api_str(latest, "version")))
         return signer_refuse_empty_key(ref->name, em);

@@ -55,7 +55,7 @@ static void find_base(struct cli *c, const json_t *image,
     path_start(&p, "/api/v1/images");
     path_query(&p, "name", api_str(image, "name"));
     path_query(&p, "format", api_str(image, "format"));
-    (void)!pages_walk(c, &p, compare_older, &v, NULL);
+    (void)pages_hint(c, &p, compare_older, &v);
 }
 
 static void read_source(const json_t *image, struct get_source *out)
@@ -182,7 +182,8 @@ static void explain_lost(struct cli *c, const struct image_ref *ref,
     image_path(&p, ref->name,
                *ref->version != '\0' ? ref->version : IMAGE_LATEST,
                "/placement");
-    if (api_call(c, "GET", path_text(&p), NULL, &placement, NULL) == ERR_OK) {
+    placement = api_hint(c, path_text(&p));
+    if (placement != NULL) {
         json_array_foreach(json_object_get(placement, "items"), i, item)
         {
             has_holder |= strcmp(api_str(item, "state"), "kept") == 0 ||
@@ -197,6 +198,7 @@ static void explain_lost(struct cli *c, const struct image_ref *ref,
 
 enum err cmd_images_get(struct cli *c, const struct opts *o, struct errmsg *em)
 {
+    bool lacks_scope = false;
     struct get_source src = {0};
     struct image_ref ref;
     enum err e;
@@ -207,7 +209,9 @@ enum err cmd_images_get(struct cli *c, const struct opts *o, struct errmsg *em)
         return ERR_INVALID;
     }
     e = image_ref_read(opts_arg(o, 0), opts_arg(o, 1), &ref, em);
-    if (e == ERR_OK && !needs_transfer(o) && login_lacks_blobs(c))
+    if (e == ERR_OK && !needs_transfer(o))
+        e = login_check_blobs(c, &lacks_scope, em);
+    if (lacks_scope)
         return cli_result(get_by_name(c, o, &ref, em), em, "images get %s",
                           opts_arg(o, 0));
     if (e == ERR_OK)

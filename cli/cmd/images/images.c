@@ -124,14 +124,17 @@ static enum err compare_name(const json_t *image, void *arg)
     return distance > 0 ? ERR_OK : ERR_EXISTS;
 }
 
-void image_nearest(struct cli *c, const char *name,
-                   char out[static IMAGE_REF_SIZE])
+enum err image_nearest(struct cli *c, const char *name,
+                       char out[static IMAGE_REF_SIZE], struct errmsg *em)
 {
     struct image_search s = {.best = out, .distance = 3};
+    struct cli own = *c;
+    enum err e;
 
     *out = '\0';
     copy_lower(name, s.wanted);
-    (void)!pages_walk_all(c, "/api/v1/images", compare_name, &s, NULL);
+    e = pages_walk_all(&own, "/api/v1/images", compare_name, &s, em);
+    return e == ERR_EXISTS ? ERR_OK : e;
 }
 
 struct content_search {
@@ -169,12 +172,13 @@ static enum err search_content(struct cli *c, const char *name, bool is_refused,
 }
 
 /* An older node rejects the request, and refuses no version. */
-static void search_refused(const struct cli *c, const char *name,
-                           struct content_search *s)
+static enum err search_refused(const struct cli *c, const char *name,
+                               struct content_search *s, struct errmsg *em)
 {
-    struct cli quiet = *c;
+    struct cli own = *c;
+    enum err e = search_content(&own, name, true, s, em);
 
-    (void)!search_content(&quiet, name, true, s, NULL);
+    return legacy_lacks_parameter(&own, e, em) ? ERR_OK : e;
 }
 
 enum err image_find_content(struct cli *c, const struct image_ref *ref,
@@ -184,9 +188,10 @@ enum err image_find_content(struct cli *c, const struct image_ref *ref,
     struct content_search s = {.version = ref->version, .digits = digits};
     enum err e = search_content(c, ref->name, false, &s, em);
 
+    if (e == ERR_OK)
+        e = search_refused(c, ref->name, &s, em);
     if (e != ERR_OK)
         return e;
-    search_refused(c, ref->name, &s);
     memcpy(out, s.hash, sizeof s.hash);
     if (s.len == 1)
         return ERR_OK;
@@ -207,17 +212,19 @@ enum err image_find_content(struct cli *c, const struct image_ref *ref,
     return s.len > 1 ? ERR_CONFLICT : ERR_NOT_FOUND;
 }
 
-bool image_channel_is_refused(const struct cli *c, const struct image_ref *ref,
-                              struct errmsg *em)
+enum err image_check_refusal(const struct cli *c, const struct image_ref *ref,
+                             bool *is_refused, struct errmsg *em)
 {
-    struct cli quiet = *c;
+    struct cli own = *c;
     json_auto_t *trust = NULL;
     const json_t *item;
-    bool is_refused = false;
     size_t i;
+    /* An older node refuses no channel. */
+    enum err e =
+        api_find(&own, "/api/v1/trust",
+                 API_ABSENT(API_UNSUPPORTED, "scope_missing"), &trust, em);
 
-    /* An older node lacks the route, and refuses no channel. */
-    (void)!api_call(&quiet, "GET", "/api/v1/trust", NULL, &trust, NULL);
+    *is_refused = false;
     json_array_foreach(json_object_get(trust, "refusals"), i, item)
     {
         if (*ref->version == '\0' ||
@@ -226,41 +233,53 @@ bool image_channel_is_refused(const struct cli *c, const struct image_ref *ref,
             continue;
         err_set(em, "the node refuses %s:%s, because %s", ref->name,
                 ref->version, api_str(item, "reason"));
-        is_refused = true;
+        *is_refused = true;
     }
-    return is_refused;
+    return e;
 }
 
-/* The message names a refusal, or else the most similar image that exists. */
-static void explain_missing(struct cli *c, const struct image_ref *ref,
-                            const char *nearest, struct errmsg *em)
+/* The message names a refusal, or else the most similar image that exists. Returns ERR_NOT_FOUND,
+ * unless a request fails. */
+static enum err explain_missing(struct cli *c, const struct image_ref *ref,
+                                const char *nearest, struct errmsg *em)
 {
     struct content_search refused = {
         .version = strcmp(ref->version, IMAGE_LATEST) != 0 ? ref->version : "",
         .digits = ""};
-    struct image_ref newest = {0};
     json_auto_t *image = NULL;
+    path_auto_t p = {0};
+    bool is_refused;
+    enum err e = image_check_refusal(c, ref, &is_refused, em);
 
-    snprintf(newest.name, sizeof newest.name, "%s", ref->name);
-    search_refused(c, ref->name, &refused);
-    if (refused.len > 0)
+    if (e == ERR_OK && !is_refused)
+        e = search_refused(c, ref->name, &refused, em);
+    if (e != ERR_OK || is_refused)
+        return e != ERR_OK ? e : ERR_NOT_FOUND;
+    if (refused.len > 0) {
         err_set(em,
                 "the node refuses %s:%s, because %s\n"
                 "`firn images ls --refused` lists the refused versions.",
                 ref->name, refused.found, refused.refusal);
-    else if (*nearest != '\0' && strcmp(nearest, ref->name) != 0)
+        return ERR_NOT_FOUND;
+    }
+    if (*nearest != '\0' && strcmp(nearest, ref->name) != 0) {
         err_set(em, "there is no image \"%s\"; did you mean \"%s\"?", ref->name,
                 nearest);
-    else if (image_query(c, &newest, &image, NULL) == ERR_OK)
+        return ERR_NOT_FOUND;
+    }
+    image_path(&p, ref->name, IMAGE_LATEST, "");
+    e = api_find(c, path_text(&p), API_ABSENT("image_not_found"), &image, em);
+    if (image != NULL)
         err_set(em,
                 "%s has no version or channel \"%s\"; the latest is %s\n"
                 "`firn images ls %s` lists them.",
                 ref->name, ref->version, api_str(image, "version"), ref->name);
-    else
+    else if (e == ERR_OK)
         err_set(em,
                 "there is no image \"%s\"\n"
                 "`firn images ls` lists all images.",
                 ref->name);
+    return e != ERR_OK ? e : ERR_NOT_FOUND;
 }
 
 enum err image_find(struct cli *c, struct image_ref *ref, json_t **out,
@@ -271,15 +290,36 @@ enum err image_find(struct cli *c, struct image_ref *ref, json_t **out,
 
     if (e != ERR_NOT_FOUND || strcmp(c->problem, "channel_unresolved") == 0)
         return e;
-    image_nearest(c, ref->name, nearest);
+    e = image_nearest(c, ref->name, nearest, em);
+    if (e != ERR_OK)
+        return e;
     if (strcmp(nearest, ref->name) != 0 &&
         strcasecmp(nearest, ref->name) == 0) {
         memcpy(ref->name, nearest, sizeof ref->name);
         e = image_query(c, ref, out, em);
+        if (e != ERR_NOT_FOUND)
+            return e;
     }
-    if (e == ERR_NOT_FOUND && !image_channel_is_refused(c, ref, em))
-        explain_missing(c, ref, nearest, em);
-    return e;
+    return explain_missing(c, ref, nearest, em);
+}
+
+enum err image_find_word(struct cli *c, const char *word, json_t **out,
+                         struct errmsg *em)
+{
+    struct image_ref ref;
+    enum err e;
+
+    *out = NULL;
+    if (image_ref_read(word, NULL, &ref, NULL) != ERR_OK)
+        return ERR_OK;
+    e = image_find(c, &ref, out, em);
+    if (e != ERR_NOT_FOUND &&
+        !api_is_absent(
+            c, e, API_ABSENT("invalid_request", "scope_missing", "no_cluster"),
+            em))
+        return e;
+    err_set(em, "%s", "");
+    return ERR_OK;
 }
 
 enum err image_find_for_vm(struct cli *c, struct image_ref *ref, json_t **out,
@@ -294,7 +334,7 @@ enum err image_find_for_vm(struct cli *c, struct image_ref *ref, json_t **out,
     path_query(&p, "fallback", "true");
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
     /* image_find() explains a missing image, and 0.6.0 refuses the parameter. */
-    if (e == ERR_NOT_FOUND || legacy_lacks_parameter(e, em)) {
+    if (e == ERR_NOT_FOUND || legacy_lacks_parameter(c, e, em)) {
         *em = (struct errmsg){0};
         return image_find(c, ref, out, em);
     }

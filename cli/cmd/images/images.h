@@ -51,9 +51,14 @@ ERR_RESULT enum err image_query(struct cli *c, const struct image_ref *ref,
 ERR_RESULT enum err image_find(struct cli *c, struct image_ref *ref,
                                json_t **out, struct errmsg *em);
 
-/* Does the node refuse this channel? If so, `em` says why; it may be NULL. */
-bool image_channel_is_refused(const struct cli *c, const struct image_ref *ref,
-                              struct errmsg *em);
+/* image_find() for a word that may mean something else. `*out` is NULL if it names no image. */
+ERR_RESULT enum err image_find_word(struct cli *c, const char *word,
+                                    json_t **out, struct errmsg *em);
+
+/* Does the node refuse this channel? If so, `em` says why. */
+ERR_RESULT enum err image_check_refusal(const struct cli *c,
+                                        const struct image_ref *ref,
+                                        bool *is_refused, struct errmsg *em);
 
 /* Find the only content of a version whose hash begins with `digits`, including content that the
  * node refuses. Errors are those of api_call(), ERR_NOT_FOUND, and ERR_CONFLICT if several match. */
@@ -151,8 +156,9 @@ void image_suggest_version(struct cli *c, const struct image_ref *ref,
 
 /* Find the image name most similar to `name`, ignoring case. `out` is "" if no
  * name is similar. */
-void image_nearest(struct cli *c, const char *name,
-                   char out[static IMAGE_REF_SIZE]);
+ERR_RESULT enum err image_nearest(struct cli *c, const char *name,
+                                  char out[static IMAGE_REF_SIZE],
+                                  struct errmsg *em);
 
 /* The URL of the node for programs that support only HTTP, such as qemu. Errors
  * are those of api_call(), and:

@@ -81,12 +81,10 @@ static void next_version(const char *last, char out[static IMAGE_REF_SIZE])
 void image_suggest_version(struct cli *c, const struct image_ref *ref,
                            char out[static IMAGE_REF_SIZE])
 {
-    struct image_ref newest = *ref;
     json_auto_t *image = NULL;
-    struct errmsg ignored = {0};
+    path_auto_t p = {0};
 
-    newest.version[0] = '\0';
-    if (image_query(c, &newest, &image, &ignored) != ERR_OK)
-        image = NULL;
+    image_path(&p, ref->name, IMAGE_LATEST, "");
+    image = api_hint(c, path_text(&p));
     next_version(api_str(image, "version"), out);
 }

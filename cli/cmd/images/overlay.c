@@ -167,17 +167,21 @@ static enum err use_http(struct cli *c, struct overlay *v, const json_t *image,
 }
 
 /* As in check_access(), the request makes the node keep the disk until the VM starts. */
-static void start_lease(struct cli *c, const json_t *image)
+static enum err start_lease(struct cli *c, const json_t *image,
+                            struct errmsg *em)
 {
     reply_auto_t reply = {0};
     path_auto_t p = {0};
+    enum err e;
 
     image_disk_url(&p, "", image, "0.1");
-    (void)!http_send(c->http,
-                     &(struct http_request){.method = "HEAD",
-                                            .path = path_text(&p),
-                                            .stall_s = API_STALL_S},
-                     &reply, NULL);
+    e = http_send(c->http,
+                  &(struct http_request){.method = "HEAD",
+                                         .path = path_text(&p),
+                                         .stall_s = API_STALL_S},
+                  &reply, em);
+    /* The node's own refusal concerns only HTTP. */
+    return e == ERR_OK && reply.is_foreign ? api_problem(&reply, em) : e;
 }
 
 /* The major version of the qemu-img in PATH, which stands for the qemu of this host; 0: unknown. */
@@ -202,6 +206,11 @@ static unsigned long find_qemu_version(void)
                : 0;
 }
 
+static bool hint_base_url(struct cli *c, struct overlay *v)
+{
+    return image_base_url(c, v->base, NULL) == ERR_OK;
+}
+
 static enum err use_nbd(struct cli *c, struct overlay *v, const json_t *image,
                         struct errmsg *em)
 {
@@ -217,13 +226,15 @@ static enum err use_nbd(struct cli *c, struct overlay *v, const json_t *image,
         e = image_nbd_check(&nbd, em);
     if (e != ERR_OK)
         return e;
-    start_lease(c, image);
     v->has_nbd = true;
+    e = start_lease(c, image, em);
+    if (e != ERR_OK)
+        return e;
     qemu = find_qemu_version();
     v->has_old_qemu = qemu > 0 && qemu < OPEN_TIMEOUT_QEMU;
     image_nbd_url(&v->nbd_url, &nbd);
     /* The JSON output also has the HTTP address, unless the node has none. */
-    if (c->json && image_base_url(c, v->base, NULL) == ERR_OK)
+    if (c->json && hint_base_url(c, v))
         image_disk_url(&v->url, v->base, image, NULL);
     else
         image_nbd_url(&v->url, &nbd);

@@ -239,31 +239,42 @@ static enum err end_preload(struct cli *c, const struct path *rule,
                         : ERR_NOMEM;
 }
 
+struct preload {
+    char version[VERSION_SIZE]; /* "": the channel has no preload */
+    bool is_wanted;
+};
+
 /* A preload is wanted if it is not part of a promotion, or if a job polls it within `wait_ms` from now.
- * An earlier poll may have been the job's last. If the node cannot know, the result is `if_unknown`.
- * `version` receives the preloaded version, or "". */
-static bool is_preload_wanted(const struct cli *c, struct path *rule,
-                              uint64_t wait_ms, bool if_unknown,
-                              char version[static VERSION_SIZE])
+ * An earlier poll may have been the job's last. If the node cannot know, the result is `if_unknown`. */
+static enum err find_preload(struct cli *c, struct path *rule, uint64_t wait_ms,
+                             bool if_unknown, struct preload *out,
+                             struct errmsg *em)
 {
     for (uint64_t began_ms = clock_mono_ms(), waited_ms = 0;;
          waited_ms = clock_mono_ms() - began_ms) {
         json_auto_t *v = NULL;
-        struct cli quiet = *c;
+        enum err e =
+            api_find(c, path_text(rule),
+                     API_ABSENT("rollout_not_found", API_UNSUPPORTED), &v, em);
 
-        (void)!rollout_call(&quiet, "GET", rule, NULL, &v, &(struct errmsg){0});
-        snprintf(version, VERSION_SIZE, "%s",
+        *out = (struct preload){0};
+        snprintf(out->version, sizeof out->version, "%s",
                  api_flag(v, "preloading") ? api_str(v, "version") : "");
-        if (*version == '\0' || waited_ms >= wait_ms)
-            return false;
+        if (*out->version == '\0' || waited_ms >= wait_ms)
+            return e;
         if (json_is_false(json_object_get(v, "promotion")))
-            return true;
-        if (json_is_false(json_object_get(v, "attended")))
-            return false;
-        if (!json_is_integer(json_object_get(v, "polled_ms")))
-            return if_unknown;
-        if (api_u64(v, "polled_ms", 0) + TRANSIT_MS < waited_ms)
-            return true;
+            out->is_wanted = true;
+        else if (json_is_false(json_object_get(v, "attended")))
+            return ERR_OK;
+        else if (json_is_integer(json_object_get(v, "polled_ms")))
+            out->is_wanted =
+                api_u64(v, "polled_ms", 0) + TRANSIT_MS < waited_ms;
+        else if (if_unknown)
+            out->is_wanted = true;
+        else
+            return ERR_OK;
+        if (out->is_wanted)
+            return ERR_OK;
         (void)poll(NULL, 0, 100);
     }
 }
@@ -272,13 +283,32 @@ static bool is_preload_wanted(const struct cli *c, struct path *rule,
 static void leave_preload(const struct cli *c, struct path *rule,
                           const char *own, bool has_moved)
 {
-    char version[VERSION_SIZE];
+    struct errmsg why = {0};
+    struct preload preload;
     struct cli quiet = *c;
+    enum err e;
 
     interrupt_clear();
-    if (!is_preload_wanted(c, rule, has_moved ? 0 : TWIN_MS, false, version) &&
-        strcmp(version, own) == 0)
-        (void)!end_preload(&quiet, rule, own, &(struct errmsg){0});
+    e = find_preload(&quiet, rule, has_moved ? 0 : TWIN_MS, false, &preload,
+                     &why);
+    if (e == ERR_OK && !preload.is_wanted && strcmp(preload.version, own) == 0)
+        e = end_preload(&quiet, rule, own, &why);
+    if (e != ERR_OK && !has_moved)
+        cli_warn("The preload of the version %s may continue; see `firn images "
+                 "rollout --status`.\n%s",
+                 own, why.text);
+}
+
+/* The channel has moved, so only the wait decides the result. */
+static void join_after_move(struct cli *c, const struct path *path,
+                            const struct rollout_wait *w)
+{
+    struct errmsg why = {0};
+
+    /* The node refuses the request if the release has already ended. */
+    if (join_release(c, path, w, NULL, &why) != ERR_OK && *c->problem == '\0')
+        cli_warn("The cluster may not record the outcome of this release.\n%s",
+                 why.text);
 }
 
 /* The node checks the rollout and --tolerate before anything changes. */
@@ -356,8 +386,7 @@ static enum err move_channel(struct cli *c, const struct opts *o,
         /* The targets only have to notice the move, which the timeout must not cut short. */
         wait.end_ms = max_u64(wait.end_ms, clock_mono_ms() + NOTICE_MS);
     } else if (e == ERR_OK && wait.tolerate != NULL) {
-        /* The channel has moved, so only the wait decides the result. */
-        (void)!join_release(c, &p, &wait, NULL, &(struct errmsg){0});
+        join_after_move(c, &p, &wait);
     }
     return e == ERR_OK ? rollout_wait(c, &p, &wait, em) : e;
 }
@@ -541,8 +570,7 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
 {
     const char *from = opts_value(o, "from");
     struct signer *signer = NULL;
-    char preloaded[VERSION_SIZE] = "";
-    bool is_wanted = false;
+    struct preload preload = {0};
     path_auto_t rule = {0};
     json_auto_t *current = NULL;
     struct image_ref ref;
@@ -557,13 +585,13 @@ enum err cmd_images_rollback(struct cli *c, const struct opts *o,
         e = open_signer(c, o, ref.name, ref.version, &signer, em);
     if (e == ERR_OK && from == NULL) {
         image_path(&rule, ref.name, ref.version, "/rollout");
-        is_wanted = is_preload_wanted(c, &rule, UINT64_MAX, true, preloaded);
+        e = find_preload(c, &rule, UINT64_MAX, true, &preload, em);
     }
     if (e == ERR_OK)
         e = image_find(c, &ref, &current, em);
-    if (e == ERR_OK && is_wanted &&
-        strcmp(preloaded, api_str(current, "version")) != 0)
-        e = cancel_preload(c, &rule, &ref, preloaded,
+    if (e == ERR_OK && preload.is_wanted &&
+        strcmp(preload.version, api_str(current, "version")) != 0)
+        e = cancel_preload(c, &rule, &ref, preload.version,
                            api_str(current, "version"), em);
     else if (e == ERR_OK)
         e = roll_back(c, o, signer, &ref, current,

@@ -108,7 +108,7 @@ enum err image_register_overlay(struct cli *c, const struct image_ref *base,
     e = body != NULL ? api_call(c, "POST", OVERLAYS_PATH, body, out, em)
                      : ERR_NOMEM;
     /* Version 0.6.0 refuses the field, and keeps no doubtful bases. */
-    if (is_temporary && legacy_lacks_parameter(e, em)) {
+    if (is_temporary && legacy_lacks_parameter(c, e, em)) {
         json_object_del(body, "temporary");
         e = api_call(c, "POST", OVERLAYS_PATH, body, out, em);
     }
@@ -182,19 +182,24 @@ static bool take_last_word(char *path, char *out, size_t size)
     return is_word;
 }
 
-/* Replace a channel or "latest" with its version. Returns false if the node lists no such image. */
-static bool resolve_version(struct cli *c, struct image_ref *ref)
+/* Replace a channel or "latest" with its version, if the node lists such an image. */
+static enum err resolve_version(struct cli *c, struct image_ref *ref,
+                                bool *is_listed, struct errmsg *em)
 {
-    char path[sizeof *ref + 32];
     json_auto_t *image = NULL;
+    path_auto_t p = {0};
+    enum err e;
 
-    snprintf(path, sizeof path, "/api/v1/images/%s/%s", ref->name,
-             ref->version);
-    if (api_call(c, "GET", path, NULL, &image, NULL) != ERR_OK)
-        return false;
-    snprintf(ref->version, sizeof ref->version, "%s",
-             api_str(image, "version"));
-    return true;
+    image_path(&p, ref->name, ref->version, "");
+    e = api_find(c, path_text(&p),
+                 API_ABSENT("image_not_found", "channel_unresolved",
+                            "invalid_request", "scope_missing"),
+                 &image, em);
+    *is_listed = image != NULL;
+    if (image != NULL)
+        snprintf(ref->version, sizeof ref->version, "%s",
+                 api_str(image, "version"));
+    return e;
 }
 
 /* The reverse of escape_word() in mount/proxmox.c, for the text before `end`. */
@@ -258,9 +263,14 @@ static enum err check_backing_path(struct cli *c, const struct image_ref *base,
     struct image_ref named = {0}, actual, wanted = *base;
     bool is_proxmox = parse_proxmox_path(backing, &named);
     bool is_image = is_proxmox || parse_mount_path(backing, &named);
+    bool is_listed = false;
+    enum err e;
 
     actual = named;
-    if (is_image && !resolve_version(c, &actual))
+    e = is_image ? resolve_version(c, &actual, &is_listed, em) : ERR_OK;
+    if (e != ERR_OK)
+        return e;
+    if (is_image && !is_listed)
         is_image = strcmp(named.name, base->name) == 0 &&
                    (is_proxmox || strcmp(named.version, base->version) == 0 ||
                     is_on_fuse(backing));
@@ -277,7 +287,9 @@ static enum err check_backing_path(struct cli *c, const struct image_ref *base,
                 file, named.name, named.version);
         return ERR_INVALID;
     }
-    (void)resolve_version(c, &wanted);
+    e = resolve_version(c, &wanted, &is_listed, em);
+    if (e != ERR_OK)
+        return e;
     return strcmp(actual.name, wanted.name) == 0 &&
                    strcmp(actual.version, wanted.version) == 0
                ? ERR_OK
@@ -354,7 +366,7 @@ static enum err walk_doubts(struct cli *c, struct path *p,
 
     path_query(p, "doubtful", "true");
     e = pages_walk(c, p, fn, arg, em);
-    return legacy_lacks_parameter(e, em) ? ERR_OK : e;
+    return legacy_lacks_parameter(c, e, em) ? ERR_OK : e;
 }
 
 enum err image_unregister_overlay(struct cli *c, const char *file_or_id,

@@ -52,19 +52,24 @@ static enum err find_overlays(struct cli *c, const struct image_ref *ref,
     return e;
 }
 
-static bool is_doubtful(const struct cli *c, const struct image_ref *ref)
+/* A second, forced removal ends the overlays and doubts that the first one kept. */
+static enum err find_remains(struct cli *c, const struct image_ref *ref,
+                             struct version_use *use, bool *exist,
+                             struct errmsg *em)
 {
-    struct cli quiet = *c;
-    json_auto_t *list = NULL;
+    json_auto_t *doubts = NULL;
     path_auto_t p = {0};
+    enum err e = find_overlays(c, ref, NULL, use, em);
 
     path_start(&p, "/api/v1/overlays");
     path_query(&p, "doubtful", "true");
     path_query(&p, "name", ref->name);
     path_query(&p, "version", ref->version);
-    return api_call(&quiet, "GET", path_text(&p), NULL, &list, NULL) ==
-               ERR_OK &&
-           json_array_size(json_object_get(list, "items")) > 0;
+    if (e == ERR_OK && json_array_size(use->overlays) == 0)
+        e = api_call(c, "GET", path_text(&p), NULL, &doubts, em);
+    *exist = json_array_size(use->overlays) > 0 ||
+             json_array_size(json_object_get(doubts, "items")) > 0;
+    return api_is_absent(c, e, API_ABSENT(API_UNSUPPORTED), em) ? ERR_OK : e;
 }
 
 static void warn_about_overlays(const struct cli *c,
@@ -130,7 +135,7 @@ static enum err delete_image(struct cli *c, const struct image_ref *ref,
     path_copy(&with_report, &p);
     path_query(&with_report, "report", "true");
     e = api_call(c, "DELETE", path_text(&with_report), NULL, report, em);
-    if (legacy_lacks_parameter(e, em))
+    if (legacy_lacks_parameter(c, e, em))
         e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
     return e;
 }
@@ -179,23 +184,52 @@ static void print_report(const struct cli *c, const json_t *report)
 }
 
 /* A channel exists even if it does not resolve, as after the deletion of its version. */
-static bool is_channel(struct cli *c, const struct image_ref *ref)
+static enum err find_channel(struct cli *c, const struct image_ref *ref,
+                             bool *exists, struct errmsg *em)
 {
-    struct cli quiet = *c;
     json_auto_t *history = NULL;
     const json_t *item;
-    bool is_found = false;
+    enum err e = image_check_refusal(c, ref, exists, em);
     size_t i;
 
-    if (image_channel_is_refused(c, ref, NULL))
-        return true;
-    (void)!image_read_history(&quiet, ref->name, &history, &(struct errmsg){0});
+    if (e == ERR_OK && !*exists)
+        e = image_read_history(c, ref->name, &history, em);
     json_array_foreach(json_object_get(history, "channels"), i, item)
     {
-        is_found |= strcmp(api_str(item, "channel"), ref->version) == 0 &&
-                    *api_str(item, "version") != '\0';
+        *exists |= strcmp(api_str(item, "channel"), ref->version) == 0 &&
+                   *api_str(item, "version") != '\0';
     }
-    return is_found;
+    return api_is_absent(c, e, API_ABSENT("image_not_found", API_UNSUPPORTED),
+                         em)
+               ? ERR_OK
+               : e;
+}
+
+/* Search for something to remove, after image_find() has failed with `missing`. Returns `missing`,
+ * and leaves its message, if there is nothing. `*is_refused` is set for a version that the node refuses. */
+static enum err find_unlisted(struct cli *c, const struct opts *o,
+                              const struct image_ref *ref, enum err missing,
+                              bool *is_refused, struct version_use *use,
+                              struct errmsg *em)
+{
+    bool may_be_version = missing == ERR_NOT_FOUND && *ref->version != '\0',
+         exists;
+    char hash[HASH_TEXT_SIZE];
+    struct errmsg why = {0};
+    enum err e = find_channel(c, ref, &exists, &why);
+
+    if (e == ERR_OK && !exists && may_be_version) {
+        e = image_find_content(c, ref, "", hash, &why);
+        exists = *is_refused = e == ERR_OK || e == ERR_CONFLICT;
+        if (exists || e == ERR_NOT_FOUND)
+            e = ERR_OK;
+    }
+    if (e == ERR_OK && !exists && may_be_version && opts_has(o, "force") &&
+        !opts_has(o, "hash"))
+        e = find_remains(c, ref, use, &exists, &why);
+    if (e != ERR_OK)
+        *em = why;
+    return e != ERR_OK || exists ? e : missing;
 }
 
 static enum err remove_ref(struct cli *c, const struct opts *o,
@@ -211,20 +245,8 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
 
     if (e == ERR_OK)
         e = image_find(c, ref, &image, em);
-    if ((e == ERR_NOT_FOUND || e == ERR_NO_SPACE) && is_channel(c, ref))
-        e = ERR_OK;
-    /* The version may exist although the node refuses it. */
-    if (e == ERR_NOT_FOUND && *ref->version != '\0') {
-        e = image_find_content(c, ref, "", side, NULL);
-        e = e == ERR_CONFLICT ? ERR_OK : e;
-        is_refused = e == ERR_OK;
-    }
-    /* A second, forced removal ends the overlays and doubts that the first one kept. */
-    if (e == ERR_NOT_FOUND && is_forced && digits == NULL &&
-        *ref->version != '\0' &&
-        find_overlays(c, ref, NULL, &use, NULL) == ERR_OK &&
-        (json_array_size(use.overlays) > 0 || is_doubtful(c, ref)))
-        e = ERR_OK;
+    if (e == ERR_NOT_FOUND || e == ERR_NO_SPACE)
+        e = find_unlisted(c, o, ref, e, &is_refused, &use, em);
     if (e == ERR_OK && *ref->version == '\0') {
         err_set(
             em,

@@ -164,11 +164,18 @@ static void restore_where(const struct cli *c, struct path *p,
 {
     json_auto_t *body =
         json_pack("{s:O}", "where", json_object_get(before, "where"));
+    struct errmsg why = {0};
     struct cli quiet = *c;
 
-    if (body != NULL && rollout_call(&quiet, "PATCH", p, body, NULL,
-                                     &(struct errmsg){0}) == ERR_OK)
-        err_set(em, "%s\nThe rollout keeps its previous targets.", em->text);
+    if (body == NULL)
+        return;
+    if (rollout_call(&quiet, "PATCH", p, body, NULL, &why) == ERR_OK)
+        err_append(em, "\nThe rollout keeps its previous targets.");
+    else
+        err_append(em,
+                   "\nThe previous targets of the rollout may not have been "
+                   "restored: %s",
+                   why.text);
 }
 
 /* The node also checks --tolerate here, before anything changes. `*out` stays NULL for a new rule. */

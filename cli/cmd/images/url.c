@@ -85,11 +85,11 @@ void image_disk_url(struct path *p, const char *base, const json_t *image,
 /* The client may have a token although the node requires none: the owner of a
  * node always has one. The check therefore sends a request without the
  * token. */
-static bool needs_login(const struct cli *c, const char *base)
+static bool hint_needs_login(const struct cli *c, const char *base)
 {
     struct cli anonymous = {0};
     json_auto_t *session = NULL;
-    bool is_open = false;
+    bool is_needed;
 
     if (http_login(c->http)->token[0] == '\0')
         return false;
@@ -98,9 +98,11 @@ static bool needs_login(const struct cli *c, const char *base)
     http_login(anonymous.http)->token[0] = '\0';
     if (api_call(&anonymous, "GET", "/api/v1/session", NULL, &session, NULL) ==
         ERR_OK)
-        is_open = strcmp(api_str(session, "kind"), "local") == 0;
+        is_needed = strcmp(api_str(session, "kind"), "local") != 0;
+    else
+        is_needed = *anonymous.problem != '\0';
     http_free(anonymous.http);
-    return !is_open;
+    return is_needed;
 }
 
 /* Clears `p`. */
@@ -135,7 +137,7 @@ static enum err print_http_url(struct cli *c, const json_t *image,
         return e;
     image_disk_url(&p, base, image, NULL);
     e = print_url(c, image, &p);
-    if (e == ERR_OK && needs_login(c, base))
+    if (e == ERR_OK && hint_needs_login(c, base))
         cli_note(c, "This node requires a login: insert NAME:TOKEN@ after "
                     "\"//\". Create a token with\n"
                     "firn token new NAME --scope images:read");

@@ -70,12 +70,12 @@ static enum err call_registration(struct cli *c, const char *method,
     return thing_call(c, &t, body, out, em);
 }
 
-/* Returns NULL if the request fails. */
-static json_t *get_or_null(struct cli *c, const char *path)
+static json_t *hint_registration(const struct cli *c, const char *name,
+                                 const char *query)
 {
-    json_t *v = NULL;
-
-    return api_call(c, "GET", path, NULL, &v, NULL) == ERR_OK ? v : NULL;
+    return thing_hint(c, &(struct thing){.prefix = SERVICES_PATH "/",
+                                         .name = name,
+                                         .query = query});
 }
 
 static bool refuses_calls(const json_t *settings)
@@ -93,20 +93,25 @@ static bool refuses_calls(const json_t *settings)
 
 static const char *describe_callers(struct cli *c)
 {
-    json_auto_t *node = get_or_null(c, "/api/v1/node");
-    json_auto_t *settings = get_or_null(c, "/api/v1/config");
-    json_auto_t *access = get_or_null(c, "/api/v1/access");
+    json_auto_t *node = api_hint(c, "/api/v1/node");
+    json_auto_t *settings = api_hint(c, "/api/v1/config");
+    json_auto_t *access = api_hint(c, "/api/v1/access");
     const json_t *cluster = json_object_get(node, "cluster");
     const char *state = api_str(cluster, "state"), *text;
     bool is_consumer = api_flag(cluster, "consumer");
 
-    if (strcmp(state, "member") != 0 && strcmp(state, "secret") != 0)
+    if (node == NULL)
+        text = "";
+    else if (strcmp(state, "member") != 0 && strcmp(state, "secret") != 0)
         text = "Only this node can call it until the node is in a cluster.";
     else if (refuses_calls(settings))
         text =
             is_consumer
                 ? "No node can call it, because access.calls is none."
                 : "Only this node can call it, because access.calls is none.";
+    else if (settings == NULL || access == NULL)
+        text = "`firn access` and the setting access.calls decide who can call "
+               "it.";
     else if (json_is_array(json_object_get(access, "peers")))
         text = is_consumer
                    ? "The full members that `firn access` lists can call it by "
@@ -139,9 +144,8 @@ static void report_registration(struct cli *c, const json_t *before,
     units_format_ms(ttl_s * 1000, ttl);
     if (ttl_s > 0)
         cli_note(c, "The registration ends in %s unless you repeat it.", ttl);
-    if (call_registration(c, "GET", name, "?probe=true", NULL, &probed, NULL) ==
-            ERR_OK &&
-        *api_str(probed, "problem") != '\0')
+    probed = hint_registration(c, name, "?probe=true");
+    if (*api_str(probed, "problem") != '\0')
         cli_note(c, "Warning: the node cannot connect to the service: %s.",
                  api_str(probed, "problem"));
 }
@@ -163,10 +167,8 @@ static enum err cmd_services_register(struct cli *c, const struct opts *o,
     if (e == ERR_OK && ttl_s > 0 &&
         json_object_set_new(body, "ttl_s", json_integer(ttl_s)) != 0)
         e = ERR_NOMEM;
-    if (e == ERR_OK && reports &&
-        call_registration(c, "GET", opts_arg(o, 0), NULL, NULL, &before,
-                          NULL) != ERR_OK)
-        before = NULL;
+    if (e == ERR_OK && reports)
+        before = hint_registration(c, opts_arg(o, 0), NULL);
     if (e == ERR_OK)
         e = call_registration(c, "PUT", opts_arg(o, 0), NULL, body, &made, em);
     if (e == ERR_OK && reports)

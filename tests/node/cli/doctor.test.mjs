@@ -317,6 +317,12 @@ test('kv get does not print the page of another server', async (t) => {
   assert.match(got.err, /is it a firn node/);
 });
 
+test('kv get works behind a proxy that removes the ETag', async (t) => {
+  const fake = await fakeNode(t, {
+    'GET /api/v1/cluster/kv/k': { type: 'application/octet-stream', text: '<html>', headers: { 'X-Request-Id': '1' } } });
+  assert.equal((await fake.succeed(['kv', 'get', 'k'])).out, '<html>');
+});
+
 test('in a pipe, status warns of a full disk, and keeps its output and exit code', async (t) => {
   const { url } = await fakeNode(t, {
     'GET /api/v1/node': { json: healthyNode },

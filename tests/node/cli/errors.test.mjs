@@ -51,6 +51,24 @@ test('a server that is not a node is reported', async (t) => {
   await fake.fails(['node'], code.failed, /not JSON; is it a firn node/);
 });
 
+test('the response of a proxy is neither a success nor a missing item', async (t) => {
+  const page = { type: 'text/html', text: '<html>Sign in</html>' };
+  for (const answer of [page, { text: '' }, { json: {} }, { ...page, status: 404 }, { ...page, status: 302 }]) {
+    const fake = await fakeNode(t, { other: () => answer });
+    for (const args of [['kv', 'rm', 'k'], ['untag', 'a'], ['tags'], ['kv', 'get', 'k']])
+      await fake.fails(args, code.failed, /is it a firn node|in place of the node/);
+  }
+});
+
+test('a write whose response is lost is sent once, and has an unknown outcome', async (t) => {
+  const fake = await fakeNode(t, {
+    'GET /api/v1/cluster': { json: { state: 'none' } },
+    'POST /api/v1/cluster': (request) => request.socket.destroy(),
+  });
+  await fake.fails(['cluster', 'new', '--if-needed'], code.failed, /The outcome is unknown: the node may have/);
+  assert.deepEqual(fake.requests.map(({ method }) => method), ['GET', 'POST']);
+});
+
 test('the command line is checked before any request is sent', async (t) => {
   const fake = await fakeNode(t, {});
   const wrong = [

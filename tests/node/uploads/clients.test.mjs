@@ -139,11 +139,12 @@ test('firn shows, lists and deletes unfinished uploads', async (t) => {
   }
 });
 
-/** Resolves to the URL of a proxy that responds to each part of an upload with `status`. */
-async function refusingProxy(t, node, status) {
+/** Resolves to the URL of a proxy that responds to the first `count` parts of an upload with `status`. */
+async function refusingProxy(t, node, status, { count = Infinity, fields = {}, body } = {}) {
   const server = createServer((incoming, response) => {
     const { method, url, headers } = incoming;
-    if (method === 'PATCH') incoming.resume().on('end', () => response.writeHead(status).end());
+    if (method === 'PATCH' && count-- > 0)
+      incoming.resume().on('end', () => response.writeHead(status, fields).end(body));
     else {
       incoming.pipe(request(node.url(url), { method, headers }, (reply) =>
         reply.pipe(response.writeHead(reply.statusCode, reply.headers))));
@@ -178,13 +179,18 @@ test('firn add resumes in a later run, unless the file has changed or is refused
   }
   await interrupt();
   assert.ok((await node.api('GET', '/uploads')).items[0].offset > 7 * MIB);
-  for (const status of [507, 408, 429, 500]) {
+  for (const status of [507, 408, 429, 500, 403, 404, 405, 413]) {
     const { err } = await firn(['add', path], { url: await refusingProxy(t, node, status) });
     assert.match(err, /Run the command again to resume\./, `${status}`);
   }
   assert.ok(await finish() < DATA - 7 * MIB);
   await interrupt();
-  await firn(['add', path], { url: await refusingProxy(t, node, 413) });
+  const retried = await succeed(['add', path], { url: await refusingProxy(t, node, 499, { count: 1 }) });
+  assert.match(retried.err, /interrupted; retrying\.\nResuming the upload at [1-9]/);
+  await node.remove(/[0-9a-f]{64}/.exec(retried.out)[0]);
+  await interrupt();
+  await firn(['add', path], { url: await refusingProxy(t, node, 413, {
+    fields: { 'Content-Type': 'application/problem+json', 'X-Request-Id': '1' }, body: '{"code":"too_large"}' }) });
   assert.deepEqual(uploadFiles(node, '.data'), []);
   await interrupt();
   writeFileSync(path, 'changed', { flag: 'r+' });
