@@ -146,7 +146,7 @@ HOST_SOURCES = [
 
 # The client's requests all pass these functions.
 SENDS_REQUEST = ("http_send", "http_attempt", "http_bind")
-# These files probe the address, and then report the error of the request itself.
+# These files probe the address, and then report the error of the request.
 SELECTS_MEMBER = ("cli/client/http.c", "cli/client/failover.c")
 
 SYSTEM = re.compile(r"(sys|net|netinet|arpa|linux|asm)/[a-z0-9_]+\.h$|"
