@@ -10,9 +10,9 @@
 
 /* Initialize it with {0}. */
 struct write_doubt {
-    char target
-        [DOUBT_TARGET_SIZE]; /* "METHOD PATH" of the latest such write, or "" */
-    bool has_earlier;        /* another write has replaced `target` */
+    /* "METHOD PATH" of the latest such write, or "" */
+    char target[DOUBT_TARGET_SIZE];
+    bool has_earlier; /* another write has replaced `target` */
 };
 
 /* Update the record with the result `e` and the reply `r` of a request. */

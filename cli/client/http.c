@@ -824,6 +824,8 @@ static void set_limits(struct http *h)
     curl_easy_setopt(h->curl, CURLOPT_NOPROGRESS, 0L);
     curl_easy_setopt(h->curl, CURLOPT_FRESH_CONNECT,
                      (long)is_sent_once(h, h->rq));
+    /* A new connection replaces the previous one, because the node limits their number. */
+    curl_easy_setopt(h->curl, CURLOPT_MAXCONNECTS, 1L);
     curl_easy_setopt(h->curl, CURLOPT_XFERINFOFUNCTION, on_tick);
     curl_easy_setopt(h->curl, CURLOPT_XFERINFODATA, h);
     if (h->is_loopback)

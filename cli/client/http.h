@@ -14,9 +14,9 @@
 
 #define HTTP_LOCAL_URL "http://127.0.0.1:8420"
 
-struct write_doubt;
 struct failover;
 struct http;
+struct write_doubt;
 
 /* Up to `cap` bytes of the body to send; *len_out = 0 at its end. */
 typedef enum err http_read_fn(void *arg, void *out, size_t cap,
@@ -85,10 +85,9 @@ struct http_reply {
     bool was_sent;             /* bytes of the request have left this process */
     bool is_from_service;      /* a service has responded, and not the node */
     bool has_request_id;       /* X-Request-Id, which every node sends */
-    bool
-        is_foreign; /* a proxy or another server has responded, and not the node */
-    bool
-        is_broken; /* the connection has failed or led elsewhere, and not a callback */
+    bool is_foreign;           /* a proxy or another server has responded */
+    /* The connection has failed or led to another server, and no callback has failed. */
+    bool is_broken;
     char stale[16], member[16]; /* X-Firn-Stale and X-Firn-Member, or "" */
     char node_status[HTTP_STATUS_SIZE]; /* X-Firn-Status, or "" */
     bool is_idempotent;                 /* X-Firn-Idempotent */

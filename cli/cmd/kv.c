@@ -591,6 +591,17 @@ static bool renew_lock(struct kv_lock *l, uint64_t end_ms)
     return e != ERR_CONFLICT && e != ERR_NOT_FOUND;
 }
 
+static void note_ended_command(const struct kv_lock *l, bool is_lost)
+{
+    const char *why = l->renewal_error.text;
+
+    if (!is_lost && *why != '\0')
+        cli_note(l->c, "A renewal has failed: %.*s", (int)strcspn(why, "\n"),
+                 why);
+    cli_note(l->c,
+             "The command was ended because the lock could not be renewed.");
+}
+
 /* Renew the lease until the command has ended. Returns its exit code. */
 static int run_command(struct kv_lock *l)
 {
@@ -619,14 +630,7 @@ static int run_command(struct kv_lock *l)
     }
     if (!is_ending &&
         (is_lost || supervisor_now_ms() >= lease_deadlines(l).term_ms))
-        cli_note(l->c,
-                 "The command was ended because the lock could not be "
-                 "renewed.%s%.*s",
-                 is_lost || *l->renewal_error.text == '\0'
-                     ? ""
-                     : " The latest error: ",
-                 is_lost ? 0 : (int)strcspn(l->renewal_error.text, "\n"),
-                 l->renewal_error.text);
+        note_ended_command(l, is_lost);
     return code;
 }
 

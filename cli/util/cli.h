@@ -20,9 +20,8 @@ struct cli {
     bool json;         /* --json: one JSON object a line */
     bool quiet;        /* --quiet: only names, no notes, no progress bars */
     char problem[PROBLEM_CODE_SIZE]; /* code of the latest api_call(), or "" */
-    bool
-        lacks_parameter; /* `problem` says that the node does not know a field or parameter */
-    const char *node; /* --node, or NULL */
+    bool lacks_parameter; /* that problem is an unknown field or parameter */
+    const char *node;     /* --node, or NULL */
     int exit_code; /* of a failed command, if exit_from_err() does not fit; else 0 */
 };
 

@@ -732,9 +732,8 @@ static enum err print_status(struct cli *c, const struct opts *o,
     /* A busy node has not read all reports yet, and a cut-off one cannot. Its rows are still useful. */
     if (e == ERR_OK)
         e = api_find(c, path_text(&p),
-                     API_ABSENT(API_UNSUPPORTED, "config_not_found",
-                                "rollout_not_found", "too_busy",
-                                "kv_no_majority", "cluster_consumer"),
+                     API_ABSENT(API_UNSUPPORTED, "config_not_found", "too_busy",
+                                "kv_no_majority"),
                      &rollout, em);
     own = published_read(rollout);
     is_staged = api_flag(rollout, "staged");

@@ -128,12 +128,11 @@ enum err image_nearest(struct cli *c, const char *name,
                        char out[static IMAGE_REF_SIZE], struct errmsg *em)
 {
     struct image_search s = {.best = out, .distance = 3};
-    struct cli own = *c;
     enum err e;
 
     *out = '\0';
     copy_lower(name, s.wanted);
-    e = pages_walk_all(&own, "/api/v1/images", compare_name, &s, em);
+    e = pages_walk_all(c, "/api/v1/images", compare_name, &s, em);
     return e == ERR_EXISTS ? ERR_OK : e;
 }
 
@@ -172,13 +171,12 @@ static enum err search_content(struct cli *c, const char *name, bool is_refused,
 }
 
 /* An older node rejects the request, and refuses no version. */
-static enum err search_refused(const struct cli *c, const char *name,
+static enum err search_refused(struct cli *c, const char *name,
                                struct content_search *s, struct errmsg *em)
 {
-    struct cli own = *c;
-    enum err e = search_content(&own, name, true, s, em);
+    enum err e = search_content(c, name, true, s, em);
 
-    return legacy_lacks_parameter(&own, e, em) ? ERR_OK : e;
+    return legacy_lacks_parameter(c, e, em) ? ERR_OK : e;
 }
 
 enum err image_find_content(struct cli *c, const struct image_ref *ref,
@@ -212,16 +210,15 @@ enum err image_find_content(struct cli *c, const struct image_ref *ref,
     return s.len > 1 ? ERR_CONFLICT : ERR_NOT_FOUND;
 }
 
-enum err image_check_refusal(const struct cli *c, const struct image_ref *ref,
+enum err image_check_refusal(struct cli *c, const struct image_ref *ref,
                              bool *is_refused, struct errmsg *em)
 {
-    struct cli own = *c;
     json_auto_t *trust = NULL;
     const json_t *item;
     size_t i;
     /* An older node refuses no channel. */
     enum err e =
-        api_find(&own, "/api/v1/trust",
+        api_find(c, "/api/v1/trust",
                  API_ABSENT(API_UNSUPPORTED, "scope_missing"), &trust, em);
 
     *is_refused = false;

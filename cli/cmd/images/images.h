@@ -56,7 +56,7 @@ ERR_RESULT enum err image_find_word(struct cli *c, const char *word,
                                     json_t **out, struct errmsg *em);
 
 /* Does the node refuse this channel? If so, `em` says why. */
-ERR_RESULT enum err image_check_refusal(const struct cli *c,
+ERR_RESULT enum err image_check_refusal(struct cli *c,
                                         const struct image_ref *ref,
                                         bool *is_refused, struct errmsg *em);
 

@@ -253,9 +253,11 @@ static enum err find_preload(struct cli *c, struct path *rule, uint64_t wait_ms,
     for (uint64_t began_ms = clock_mono_ms(), waited_ms = 0;;
          waited_ms = clock_mono_ms() - began_ms) {
         json_auto_t *v = NULL;
-        enum err e =
-            api_find(c, path_text(rule),
-                     API_ABSENT("rollout_not_found", API_UNSUPPORTED), &v, em);
+        bool is_undecided = false;
+        enum err e = api_find(
+            c, path_text(rule),
+            API_ABSENT("rollout_not_found", "no_cluster", API_UNSUPPORTED), &v,
+            em);
 
         *out = (struct preload){0};
         snprintf(out->version, sizeof out->version, "%s",
@@ -265,15 +267,14 @@ static enum err find_preload(struct cli *c, struct path *rule, uint64_t wait_ms,
         if (json_is_false(json_object_get(v, "promotion")))
             out->is_wanted = true;
         else if (json_is_false(json_object_get(v, "attended")))
-            return ERR_OK;
-        else if (json_is_integer(json_object_get(v, "polled_ms")))
-            out->is_wanted =
-                api_u64(v, "polled_ms", 0) + TRANSIT_MS < waited_ms;
-        else if (if_unknown)
+            out->is_wanted = false;
+        else if (!json_is_integer(json_object_get(v, "polled_ms")))
+            out->is_wanted = if_unknown;
+        else if (api_u64(v, "polled_ms", 0) + TRANSIT_MS < waited_ms)
             out->is_wanted = true;
         else
-            return ERR_OK;
-        if (out->is_wanted)
+            is_undecided = true;
+        if (!is_undecided)
             return ERR_OK;
         (void)poll(NULL, 0, 100);
     }

@@ -192,8 +192,9 @@ static enum err find_channel(struct cli *c, const struct image_ref *ref,
     enum err e = image_check_refusal(c, ref, exists, em);
     size_t i;
 
-    if (e == ERR_OK && !*exists)
-        e = image_read_history(c, ref->name, &history, em);
+    if (e != ERR_OK || *exists)
+        return e;
+    e = image_read_history(c, ref->name, &history, em);
     json_array_foreach(json_object_get(history, "channels"), i, item)
     {
         *exists |= strcmp(api_str(item, "channel"), ref->version) == 0 &&
