@@ -100,7 +100,8 @@ set(programs)
 foreach(pair FIRND=firnd FIRN=firn EVIL=evil_provider AHEAD_CLOCK=ahead_clock
     SLOW_DISK=slow_disk REFUSE=refuse CHECK_DOCS=check_docs EVIL_DOC=evil_doc_peer
     EVIL_NODE=evil_node RAW_PEER=raw_peer PREEMPT=preempt EMBEDDED=embedded_node
-    LOG_EVICTIONS=log_evictions WAN_LINK=wan_link DISCOVER=discover CHATTER=chatter)
+    LOG_EVICTIONS=log_evictions WAN_LINK=wan_link DISCOVER=discover CHATTER=chatter
+    FAIL_FLUSH=fail_flush)
   string(REGEX MATCH "(.*)=(.*)" pair ${pair})
   list(APPEND environment ${CMAKE_MATCH_1}=$<TARGET_FILE:${CMAKE_MATCH_2}>)
   list(APPEND programs ${CMAKE_MATCH_2})

@@ -578,6 +578,7 @@ static enum err open_process(struct consensus *c)
     struct process_config open = {.id = c->member.id,
                                   .node = c->cfg.self,
                                   .is_first = c->member.is_first,
+                                  .must_truncate = c->must_truncate,
                                   .election_ms = c->election_ms,
                                   .heartbeat_ms = HEARTBEAT_MS,
                                   .level = c->level};
@@ -651,6 +652,7 @@ static void take_new_id(struct consensus *c, uint64_t epoch, bool is_first)
     if (c->pid != 0 || !move_former_data(c))
         return;
     prepare_raft_dir(c, is_first);
+    c->must_truncate = false;
     c->comparison.result = KEYS_AGREE;
     c->comparison.read_revision = 0;
     c->member.epoch = epoch;
@@ -714,6 +716,8 @@ static void on_exit_code(struct consensus *c, int status)
 {
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 
+    if (c->has_started)
+        c->must_truncate = code == PROCESS_NOT_TRUNCATED;
     if (c->next_epoch != 0 && code != PROCESS_OK && c->has_started &&
         c->member.id != 0) {
         log_error(LOG_CLUSTER, "the recovery has failed, because the keys were "

@@ -173,8 +173,9 @@ struct consensus {
     /* The socket to the Raft process of a former cluster. The socket stays open until that process
      * exits. */
     struct frames *ending;
-    pid_t pid;        /* 0: none */
-    bool has_started; /* the process has reported its state */
+    pid_t pid;          /* 0: none */
+    bool has_started;   /* the process has reported its state */
+    bool must_truncate; /* as in struct process_config */
     char exit_reason[CONSENSUS_WHY_SIZE]; /* from FRAME_FAILURE */
     enum process_exit failure;            /* PROCESS_OK: the process can run */
     char failure_reason[CONSENSUS_WHY_SIZE];

@@ -28,7 +28,6 @@
 
 #define SNAPSHOT_MS 5000 /* timeout for installing a snapshot */
 /* Size of a log segment; three are preallocated. */
-#define SEGMENT_BYTES (4u << 20)
 /* Messages are dropped while this many bytes are queued for the node. */
 #define UNSENT_MAX (64u << 20)
 #define NON_VOTER_TIMER_MS 1000
@@ -1490,7 +1489,7 @@ static int start_raft(struct raft_process *proc)
                       &proc->transport);
     if (rc != 0)
         return rc;
-    raft_uv_set_segment_size(&proc->io, SEGMENT_BYTES);
+    raft_uv_set_segment_size(&proc->io, PROCESS_SEGMENT_BYTES);
     raft_uv_set_disk_retry(&proc->io, DISK_RETRY_MS);
     process_guard_snapshots(proc);
     process_guard_metadata(proc);

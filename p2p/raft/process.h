@@ -87,6 +87,9 @@ struct process_config {
      * process_state.is_complete. */
     bool is_first;
     uint64_t first_revision; /* of that log, at least; 0 in a new cluster */
+    /* The last process that started Raft has failed to truncate the log. Raft starts again only when
+     * the disk allows that. */
+    bool must_truncate;
     uint64_t election_ms, heartbeat_ms;
     uint32_t level; /* base/feature_level.h */
 };
@@ -173,6 +176,7 @@ enum process_exit {
     PROCESS_FAILED = 1,
     /* The log is truncated or missing; the member must rejoin with a new id. */
     PROCESS_LOST_LOG = 3,
+    PROCESS_NOT_TRUNCATED = 4, /* see process_config.must_truncate */
     PROCESS_DISK_FULL = 5,
     /* A system feature is missing, perhaps temporarily. */
     PROCESS_UNSUPPORTED = 6,

@@ -1,5 +1,5 @@
-/* The disk requirements of the Raft process. libraft retries a failed disk operation forever and
- * reports nothing, so this file detects missing features and lack of space. */
+/* The disk requirements of the Raft process. libraft ignores a failed disk operation or retries it
+ * forever, so this file detects missing features, lack of space and failed changes to the log. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/aio_abi.h>
@@ -23,6 +23,8 @@
 /* If Raft fails to start and the disk has less free space than this, the failure is reported as a
  * full disk. */
 #define START_BYTES (1u << 20)
+/* libraft allocates two segments at its start, and a truncation copies a third. */
+#define TRUNCATION_BYTES (3 * PROCESS_SEGMENT_BYTES)
 
 /* ---- at start -------------------------------------------------------------*/
 
@@ -43,10 +45,35 @@ static bool can_write_snapshots(const char *dir)
     return error == 0 || error == ENOSPC || error == EDQUOT;
 }
 
+/* The leader repeats its request to truncate the log, so without this check the process would start
+ * and fail several times a second. Unlike statvfs(), a real file also shows quotas and I/O errors. */
+static void probe_truncation(struct raft_process *proc)
+{
+    char path[PATH_MAX + 16];
+    int fd, error;
+
+    snprintf(path, sizeof path, "%s/tmp-probe", proc->cfg.dir);
+    fd = open(path, O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
+    error = fd < 0 ? errno : posix_fallocate(fd, 0, TRUNCATION_BYTES);
+    if (error == 0 && fsync(fd) != 0)
+        error = errno;
+    (void)unlink(path);
+    if (fd >= 0)
+        close(fd);
+    if (error != 0)
+        process_fail(proc,
+                     err_from_errno(error) == ERR_NO_SPACE ? PROCESS_DISK_FULL
+                                                           : PROCESS_FAILED,
+                     "Raft needs %u MiB in %s to truncate its log: %s",
+                     TRUNCATION_BYTES >> 20, proc->cfg.dir, strerror(error));
+}
+
 void process_probe_disk(struct raft_process *proc)
 {
     aio_context_t context = 0;
 
+    if (proc->cfg.must_truncate)
+        probe_truncation(proc);
     /* On tmpfs and ZFS libraft skips its own probe, but libraft still needs asynchronous I/O for
      * every segment. The context is not destroyed, because io_destroy() would delay startup. */
     if (syscall(SYS_io_setup, 1, &context) != 0)
@@ -118,26 +145,93 @@ void process_guard_metadata(struct raft_process *proc)
     proc->io.set_vote = store_vote;
 }
 
-/* ---- the log --------------------------------------------------------------*/
+/* ---- the log ----------------------------------------------------------------
+ *
+ * libraft 0.22 reports the following failures only as trace messages. It closes and truncates segments
+ * on a worker thread, one at a time. A handler on that thread only records the result. The handler of
+ * the next message on the loop exits, before libraft changes the log any further.
+ *
+ * Each handler receives the rest of its message. */
 
-/* Even a write to a preallocated segment can fail, as on a full Btrfs. libraft 0.22 then starts the
- * wrong timer for its retry, and crashes when that timer fires. Its only report of the failure is a
- * trace message, on the loop. The entries do not count as stored yet, so an exit loses nothing. */
-static void check_trace(struct raft_tracer *tracer, int type, const void *arg)
+/* Even a write to a preallocated segment can fail, as on a full Btrfs. libraft then starts the wrong
+ * timer for its retry, and crashes when that timer fires. The entries do not count as stored yet, so an
+ * exit loses nothing. */
+static void on_write_failed(struct raft_process *proc, const char *rest)
 {
-    static const char retry[] = "retry failed write",
-                      failed[] = "write failed: -";
-    const struct raft_tracer_info *info = arg;
-    struct raft_process *proc = tracer->impl;
+    static const char failed[] = "write failed: -";
     const char *reason = proc->io.errmsg;
 
-    if (type != RAFT_TRACER_DIAGNOSTIC ||
-        strncmp(info->diagnostic.message, retry, strlen(retry)) != 0)
-        return;
     if (strncmp(reason, failed, strlen(failed)) == 0)
         reason = strerror((int)strtol(reason + strlen(failed), NULL, 10));
     process_fail(proc, PROCESS_FAILED, "Raft cannot write its log in %s: %s",
                  proc->cfg.dir, reason);
+}
+
+/* If only the flush of the directory has failed, the file exists, and each retry would fail to create
+ * it. The file has no entries yet. */
+static void on_creation_retried(struct raft_process *proc, const char *name)
+{
+    char path[PATH_MAX + 32];
+
+    snprintf(path, sizeof path, "%s/%s", proc->cfg.dir, name);
+    (void)unlink(path);
+}
+
+/* [worker] Two failures are harmless: the next start deletes an unused segment, and the next segment
+ * flushes the directory. */
+static void on_close_failed(struct raft_process *proc, const char *reason)
+{
+    if (strstr(reason, ": unlink: ") == NULL &&
+        strstr(reason, " directory: ") == NULL)
+        snprintf(proc->close_error, sizeof proc->close_error, "%s", reason);
+}
+
+/* A start loads the open segments after all closed ones, so no later segment may be closed. The start
+ * closes this segment itself, and fails for as long as the disk does. */
+static void on_close_ended(struct raft_process *proc, const char *rest)
+{
+    if (proc->close_error[0] != '\0')
+        process_fail(proc, PROCESS_FAILED,
+                     "Raft cannot close a segment of its log in %s: %s",
+                     proc->cfg.dir, proc->close_error);
+}
+
+/* [worker] Some failures of a truncation have no message, but its success has one. */
+static void on_truncated(struct raft_process *proc, const char *rest)
+{
+    proc->has_truncated = true;
+}
+
+/* libraft would store the leader's entries after those that they replace, and acknowledge them. */
+static void on_truncation_ended(struct raft_process *proc, const char *rest)
+{
+    if (!proc->has_truncated)
+        process_fail(proc, PROCESS_NOT_TRUNCATED,
+                     "Raft cannot truncate its log in %s", proc->cfg.dir);
+    proc->has_truncated = false;
+}
+
+static void check_trace(struct raft_tracer *tracer, int type, const void *arg)
+{
+    static const struct {
+        const char *prefix;
+        void (*handle)(struct raft_process *proc, const char *rest);
+    } traces[] = {{"retry failed write", on_write_failed},
+                  {"retry creating segment ", on_creation_retried},
+                  {"truncate segment ", on_close_failed},
+                  {"uv finalize after work", on_close_ended},
+                  {"uv truncate work cb ok", on_truncated},
+                  {"uv truncate after work", on_truncation_ended}};
+    const struct raft_tracer_info *info = arg;
+
+    if (type != RAFT_TRACER_DIAGNOSTIC)
+        return;
+    for (size_t i = 0; i < sizeof traces / sizeof *traces; i++) {
+        size_t len = strlen(traces[i].prefix);
+
+        if (strncmp(info->diagnostic.message, traces[i].prefix, len) == 0)
+            traces[i].handle(tracer->impl, info->diagnostic.message + len);
+    }
 }
 
 void process_guard_log(struct raft_process *proc)

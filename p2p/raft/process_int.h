@@ -20,6 +20,7 @@ struct loop;
 struct timer;
 
 #define PROCESS_TIMER_MS 100
+#define PROCESS_SEGMENT_BYTES (4u << 20)
 #define PROCESS_LOG_ENTRIES_MIN 64 /* retained for members that lag */
 #define PROCESS_NO_MEMORY "the Raft process is out of memory"
 
@@ -47,6 +48,9 @@ struct raft_process {
     struct raft_fsm fsm;
     struct raft_uv_transport transport;
     struct raft_tracer tracer;
+    /* A worker of libraft writes these two, and the loop reads them after that work. */
+    char close_error[RAFT_ERRMSG_BUF_SIZE]; /* of a segment; "": none */
+    bool has_truncated;
     /* The original functions of libraft, which the process wraps. */
     int (*start)(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
                  raft_io_recv_cb receive);
@@ -201,7 +205,7 @@ _Noreturn void process_fail_start(struct raft_process *proc, int rc);
 /* Make the running process exit with an explanation if it cannot store its term or vote. Call
  * this before raft_init(). */
 void process_guard_metadata(struct raft_process *proc);
-/* The same if a write to the log fails. */
+/* The same if it cannot write or truncate the log, or close a segment. */
 void process_guard_log(struct raft_process *proc);
 /* Record the free log space that a server reports in `m`, an AppendEntries result. */
 void process_note_capacity(struct raft_process *proc,

@@ -16,6 +16,10 @@ add_library(slow_disk MODULE slow_disk.c)
 target_compile_options(slow_disk PRIVATE -fno-sanitize=all)
 target_link_options(slow_disk PRIVATE -fno-sanitize=all)
 
+add_library(fail_flush MODULE fail_flush.c)
+target_compile_options(fail_flush PRIVATE -fno-sanitize=all)
+target_link_options(fail_flush PRIVATE -fno-sanitize=all)
+
 add_library(preempt MODULE preempt.c)
 target_compile_options(preempt PRIVATE -fno-sanitize=all)
 target_link_options(preempt PRIVATE -fno-sanitize=all)

@@ -1,0 +1,93 @@
+// Consistent keys on a disk that fails (`FAIL_FLUSH`) while libraft creates, closes or truncates a
+// segment of its log.
+
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+
+import { startCluster } from '../lib/cluster.mjs';
+import { callKey, leaderOf, untilLocal } from '../lib/kv.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const FILLER = Buffer.alloc(65536);
+
+const put = (node, key, body, ms) => callKey(node, 'PUT', key, { body, ms }).catch(() => ({}));
+const untilWritten = (node, key, body) => until(`"${key}" is written`, async () =>
+  (await put(node, key, body)).status === 200);
+const segmentsOf = (node, pattern) => readdirSync(join(node.dir, 'raft')).filter((name) => pattern.test(name));
+const countLogged = (node, text) => node.log.split(text).length - 1;
+
+/** A cluster, and functions that make the flushes of matching paths fail and work again. */
+async function startWithDisks(t, count) {
+  const link = join(tempDir(t), 'pattern');
+  const nodes = await startCluster(t, count, { env: () => ({
+    LD_PRELOAD: process.env.FAIL_FLUSH ?? assert.fail('FAIL_FLUSH must name the tool'),
+    FAILING_PATHS: link,
+    ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0`,
+  }) });
+  await untilWritten(nodes[0], 'before', 'kept');
+  return { nodes, fail: (node, pattern) => symlinkSync(join(node.dir, pattern), link), repair: () => rmSync(link) };
+}
+
+const fillUntil = (node, what, condition) => until(what, async () => {
+  for (let i = 0; i < 16 && !condition(); i++)
+    if ((await put(node, 'filler', FILLER, 1000)).status !== 200) break;
+  return condition();
+});
+
+describe('a failed flush', { concurrency: true }, () => {
+  test('of a complete segment stops Raft until the disk works, and loses no key', async (t) => {
+    const { nodes: [node], fail, repair } = await startWithDisks(t, 1);
+    const [first] = segmentsOf(node, /^open-/).sort();
+
+    fail(node, `raft/${first}`);
+    await fillUntil(node, 'the failure is logged', () => /Raft cannot close a segment .*no space/.test(node.log));
+    await node.untilLogged(/cannot take part in Raft: Raft cannot start/);
+    repair();
+    await untilWritten(node, 'after', 'new');
+    assert.equal(countLogged(node, 'Raft cannot close'), 1, 'Raft does not start while the disk fails');
+    await node.stopAndRestart();
+    assert.deepEqual([await untilLocal(node, 'before'), await untilLocal(node, 'after')], ['kept', 'new']);
+    await untilWritten(node, 'after', 'the restart');
+  });
+
+  test('of the directory does not keep the log from growing afterwards', async (t) => {
+    const { nodes: [node], fail, repair } = await startWithDisks(t, 1);
+
+    fail(node, 'raft');
+    await fillUntil(node, 'the log is full', () => /too many voters have a full disk/.test(node.log));
+    repair();
+    await untilWritten(node, 'after', FILLER);
+    assert.doesNotMatch(node.log, /Raft cannot/);
+  });
+
+  test('of a truncated segment stops Raft until the disk works, and revives no replaced entry', async (t) => {
+    const { nodes, fail, repair } = await startWithDisks(t, 3);
+    const deposed = await leaderOf(nodes);
+    const others = nodes.filter((node) => node !== deposed);
+
+    for (const node of others) node.freeze(true);
+    const write = put(deposed, 'uncommitted', 'lost');
+    await until('only the leader has the entry', () => segmentsOf(deposed, /^open-/).some((name) =>
+      readFileSync(join(deposed.dir, 'raft', name)).includes('uncommitted')));
+    await Promise.all([write, ...nodes.map((node) => node.kill9())]);
+    await Promise.all(others.map((node) => node.restart({ samePort: true })));
+    await untilWritten(others[0], 'after', 'new');
+
+    fail(deposed, 'raft/tmp-*');
+    await deposed.restart({ samePort: true });
+    await deposed.untilLogged(/cannot take part in Raft: Raft needs 12 MiB .*No space/);
+    assert.equal((await callKey(deposed, 'GET', 'after')).value, 'new', 'the node forwards requests');
+    assert.equal(countLogged(deposed, 'Raft cannot truncate its log'), 1, 'Raft does not start while the disk fails');
+    repair();
+    await until('the member takes part again', async () =>
+      !/Raft needs/.test((await deposed.call('GET', '/readyz?verbose')).body));
+    await untilWritten(others[0], 'last', 'one');
+    assert.equal(await untilLocal(deposed, 'last'), 'one');
+    await deposed.stopAndRestart({ samePort: true });
+    assert.equal(await untilLocal(deposed, 'after'), 'new');
+    assert.equal((await callKey(deposed, 'GET', 'uncommitted', { query: '?consistency=local' })).status, 404);
+  });
+});
