@@ -328,6 +328,18 @@ static const struct advice *find_advice(const char *code)
     return NULL;
 }
 
+/* The node marks an unconfirmed read as retryable. */
+static const struct advice *choose_advice(const json_t *doc)
+{
+    static const struct advice for_read = {"kv_unknown", SHOW,
+                                           "Try again, or run `firn doctor`."};
+    const char *code = api_str(doc, "code");
+
+    return strcmp(code, for_read.code) == 0 && api_flag(doc, "retryable")
+               ? &for_read
+               : find_advice(code);
+}
+
 static bool has_full_stop(const char *text)
 {
     return *text != '\0' && strchr(".?", text[strlen(text) - 1]) != NULL;
@@ -425,7 +437,7 @@ void problem_add_request(struct errmsg *em, const char *id)
 static void write_message(const struct http_reply *r, const json_t *doc,
                           struct errmsg *em)
 {
-    const struct advice *a = find_advice(api_str(doc, "code"));
+    const struct advice *a = choose_advice(doc);
     char title[100], detail[256], hint[200];
     bool shows_detail;
 

@@ -1317,10 +1317,9 @@ static void expire_call(struct local_call *w)
 {
     enum err e = ERR_UNREACHABLE;
 
-    /* The leader may still apply a pending request. */
-    if (w->was_sent ||
-        (w->kind == RAFT_REQUEST_WRITE &&
-         (w->call.number != 0 || links_request_was_sent(w->request))))
+    /* The leader may still apply a pending write. A read in the process waits for its barrier. */
+    if (w->was_sent || w->call.number != 0 ||
+        (w->kind == RAFT_REQUEST_WRITE && links_request_was_sent(w->request)))
         e = ERR_TIMEOUT;
     else if (w->kind == RAFT_REQUEST_WRITE &&
              predict_write(w->c) == ERR_NO_SPACE)
@@ -1511,6 +1510,8 @@ static struct local_call *new_call(struct consensus *c,
 
 static void start_call(struct local_call *w, enum err e)
 {
+    /* The timer also enforces the deadline, if the log cannot grow and the process never responds. */
+    schedule_retry(w->c);
     if (e != ERR_OK)
         finish_call(w, e, &(struct consensus_result){0}, (struct slice){0});
     else

@@ -233,7 +233,8 @@ bool consensus_is_responsive(const struct consensus *c,
 /* If the leader has processed the call, `e` is the status from struct kv_result. Otherwise `e` is
  * one of:
  *   ERR_UNREACHABLE  no leader was reached in time; nothing was done
- *   ERR_TIMEOUT      the write may have been applied, or may still be applied
+ *   ERR_TIMEOUT      the write may have been applied, or may still be applied; for a read, this
+ *                    node's process has not confirmed it in time
  *   ERR_LIMIT        too many calls are pending
  *   ERR_ACCESS       this node is a consumer, and may not write the key (consumer_keys.h)
  *   ERR_NO_SPACE     the disks of most voters are full

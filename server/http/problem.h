@@ -243,10 +243,11 @@
       "GET /api/v1/cluster/kv lists all keys.")                                \
     X(KV_NO_MAJORITY, "kv_no_majority", 503, true,                             \
       "A majority of the cluster's voters is not reachable",                   \
-      "Nothing was written. Start the missing nodes. If they are lost "        \
+      "Nothing was written. Unless `detail` names another cause, start the "   \
+      "missing nodes. If they are lost "                                       \
       "permanently, run `firn cluster recover` to continue without them.")     \
     X(KV_UNKNOWN, "kv_unknown", 504, false,                                    \
-      "The cluster did not confirm the change in time",                        \
+      "The cluster did not confirm the request in time",                       \
       "The change may have been applied. Read the key again to find out.")     \
     X(KV_FULL, "kv_full", 507, false, "The cluster's key store is full",       \
       "Delete some keys, or store large values as blobs.")                     \

@@ -129,12 +129,30 @@ static void describe_full(struct http_job *job, bool is_own)
             &job->em);
 }
 
+/* A read needs space too, because the leader confirms it with an entry in the log. */
+static void describe_unconfirmed(struct http_job *job, enum err e)
+{
+    struct consensus_info info;
+
+    consensus_get_info(node_kv_consensus(job->daemon->kv), &info);
+    if (info.write == ERR_NO_SPACE && info.has_leader)
+        err_set(&job->em,
+                "The cluster cannot confirm the request, because too many "
+                "voters have a full disk. Run `firn doctor` on each voter, and "
+                "free some space.");
+    else if (e == ERR_TIMEOUT && node_kv_is_leader(job->daemon->kv))
+        err_set(&job->em, "the voters have not stored the Raft log's latest "
+                          "entry; their disks may be full or too slow");
+    else
+        kv_describe_missing(job->daemon, &job->em);
+}
+
 void kv_describe_err(struct http_job *job, enum err e, bool is_own)
 {
     if (!job_is_open(job))
         return;
     if (e == ERR_UNREACHABLE || e == ERR_TIMEOUT)
-        kv_describe_missing(job->daemon, &job->em);
+        describe_unconfirmed(job, e);
     else if (e == ERR_TOO_LARGE)
         describe_full(job, is_own);
 }
@@ -219,6 +237,14 @@ static void kv_release(void *arg)
 
 /* ---- http: errors -------------------------------------------------------*/
 
+/* A read changes nothing, so a client may repeat it. */
+static json_t *json_unconfirmed_read(void)
+{
+    return json_pack("{s:b, s:s}", "retryable", true, "hint",
+                     "Try again. A read of a key with `consistency=local` "
+                     "needs no confirmation.");
+}
+
 void reply_kv_err(struct call *c, const struct http_job *job)
 {
     switch (job->err) {
@@ -233,7 +259,10 @@ void reply_kv_err(struct call *c, const struct http_job *job)
         reply_problem(c, PROBLEM_KV_NO_MAJORITY, "%s", job->em.text);
         break;
     case ERR_TIMEOUT:
-        reply_problem(c, PROBLEM_KV_UNKNOWN, "%s", job->em.text);
+        reply_problem_with(c, PROBLEM_KV_UNKNOWN,
+                           route_is_write(c->route) ? NULL
+                                                    : json_unconfirmed_read(),
+                           "%s", job->em.text);
         break;
     case ERR_NO_SPACE:
         reply_problem(c, PROBLEM_NO_SPACE, CONSENSUS_NO_SPACE);

@@ -1,12 +1,13 @@
 // Consistent keys on a disk that fails (`FAIL_FLUSH`) while libraft creates, closes or truncates a
-// segment of its log.
+// segment of its log, and on a disk that is too full for another segment.
 
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
-import { startCluster } from '../lib/cluster.mjs';
+import { code } from '../lib/cli.mjs';
+import { addMember, startCluster } from '../lib/cluster.mjs';
 import { callKey, leaderOf, untilLocal } from '../lib/kv.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -90,4 +91,36 @@ describe('a failed flush', { concurrency: true }, () => {
     assert.equal(await untilLocal(deposed, 'after'), 'new');
     assert.equal((await callKey(deposed, 'GET', 'uncommitted', { query: '?consistency=local' })).status, 404);
   });
+});
+
+test('a read that finds no space in the log names the full disk, and claims no change', async (t) => {
+  const dir = tempDir(t);
+  const [flag, file] = [join(dir, 'full'), join(dir, 'file')];
+  // No file can reach the 4 MiB of a segment. The unit of the limit is 512 or 1024 bytes.
+  const shell = `[ -e ${flag} ] && ulimit -f 4000; exec "$0" "$@"`;
+  const [leader] = await startCluster(t, 1, { options: { shell } });
+  const other = await addMember(t, leader);
+  writeFileSync(file, 'content');
+  await untilWritten(leader, 'k', 'kept');
+  await leader.succeed(['publish', 'app', file]);
+  await leader.succeed(['images', 'add', 'web:1', file]);
+  await leader.succeed(['images', 'promote', 'web:1', 'stable']);
+  writeFileSync(flag, '');
+  await leader.stopAndRestart({ samePort: true });
+  await leader.untilLogged(/too many voters have a full disk/);
+
+  const [response, ...commands] = await Promise.all([
+    callKey(leader, 'GET', 'k'),
+    leader.fails(['kv', 'get', 'k'], code.timeout, /full disk/),
+    leader.fails(['kv', 'ls'], code.timeout, /full disk/),
+    other.fails(['kv', 'get', 'k'], code.failed, /full disk/),
+  ]);
+  assert.deepEqual([response.status, response.code, JSON.parse(response.value).retryable], [504, 'kv_unknown', true]);
+  for (const text of [response.value, ...commands.map(({ err }) => err)])
+    assert.doesNotMatch(text, /change|written|recover/);
+  assert.deepEqual(await Promise.all([
+    untilLocal(leader, 'k'),
+    leader.api('GET', '/configs/app').then(({ revision }) => revision),
+    leader.api('GET', '/images/web/stable').then(({ version }) => version),
+  ]), ['kept', 1, '1']);
 });
