@@ -3205,7 +3205,8 @@ paths:
         `no_cluster` outside a cluster, and `kv_no_majority` without a leader.
 
         If `trust.publishers` protects the name, all routes omit the revisions that the node refuses.
-        If it refuses all of them, the response is `404`, and the problem has the member `refused`.
+        If it serves no current revision, the response is `404`, and the problem has the members `refused` and
+        `delivery`. The node still serves a staged revision that it trusts.
       parameters:
         - {name: after, in: query, description: The revision that the client already has., schema: {type: integer, format: int64, minimum: 0, default: 0}, example: 6}
         - {name: attempt, in: query, description: "The `attempt` of that revision. Unless it is 0, another attempt also ends the wait.", schema: {type: integer, format: int64, minimum: 0, default: 0}, example: 1}
@@ -10555,7 +10556,7 @@ components:
         epoch: {type: integer, format: int64, minimum: 0, description: "Only in `getConfiguration`. Increases with each recovery of the cluster, which also ends a wait."}
         sequence: {type: integer, format: int64, minimum: 0, description: "Only in `getConfiguration`. Changes with each change of the configuration."}
         instance: {type: string, description: "Only in `getConfiguration`. Changes with each start of the node, after which a follower must report again."}
-        fallbacks: {type: array, items: {$ref: "#/components/schemas/Hash"}, description: "Only in `getConfiguration`. The content in the history that no rollback has undone."}
+        fallbacks: {type: array, items: {$ref: "#/components/schemas/Hash"}, description: "Only in `getConfiguration`. The content in the history that no rollback has undone, and that of an expired current revision."}
         release: {$ref: "#/components/schemas/Release"}
         staged:
           type: [object, "null"]
@@ -10585,7 +10586,7 @@ components:
             offered: {type: boolean, description: The followers of this node should apply it.}
         refused:
           type: [object, "null"]
-          description: The newest revision of the cluster, if this node refuses it because of `trust.publishers`.
+          description: The newest revision of the cluster, or else the current one, if this node refuses it because of `trust.publishers`.
           required: [revision, reason]
           properties:
             revision: {type: integer, format: int64, minimum: 1}
@@ -11133,6 +11134,7 @@ components:
         rollout: {$ref: "#/components/schemas/Rollout", description: "For `rollout_failed`, and for `wait_timeout` of a rollout."}
         configuration: {$ref: "#/components/schemas/Configuration", description: "The published revision, for `config_unreplicated`."}
         refused: {type: object, description: "As in `Configuration`, for `config_not_found`.", properties: {revision: {type: integer, format: int64}, reason: {type: string}, attempt: {type: integer, format: int64}, counter: {type: integer, format: int64}}}
+        delivery: {type: object, description: "With `refused`, from `getConfiguration`: the members `staged`, `release`, `refused`, `attempt`, `confirmed`, `instance`, `fallbacks`, `epoch` and `sequence` of `Configuration`."}
         statement: {type: string, description: "The text that the node expected to be signed, for `signature_rejected`."}
         nodes: {type: array, maxItems: 16, description: "Ids, for `node_ambiguous`.", items: {$ref: "#/components/schemas/NodeId"}}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}

@@ -102,7 +102,7 @@ static void update_served(struct configs *k, struct configuration *c)
     const struct config_revision *now;
 
     config_verify(k->cfg.node, c);
-    now = config_record_find(&c->record, 0);
+    now = configuration_current(c);
     if (now != NULL && k->is_loaded &&
         (now->has_stages || config_is_protected(k->cfg.node, c->name)) &&
         (now->number != number || !hash_equal(&now->hash, &hash)))
@@ -240,6 +240,12 @@ const struct config_revision *configs_find_revision(const struct configs *k,
 }
 
 const struct config_revision *
+configuration_current(const struct configuration *c)
+{
+    return config_record_find(&c->record, 0);
+}
+
+const struct config_revision *
 configuration_staged(const struct configuration *c)
 {
     return c->record.current > 0 && c->record.last == c->stored.last
@@ -253,7 +259,8 @@ struct config_goal configuration_goal(const struct configuration *c,
     bool is_staged =
         node == NULL || release_stage_of(&c->stored.release, node) > 0;
     const struct config_record *r =
-        c->refusal.revision >= c->record.last && c->refusal.revision != 0
+        c->refusal.revision != 0 && (c->refusal.revision >= c->record.last ||
+                                     configuration_current(c) == NULL)
             ? &c->stored
             : &c->record;
     const struct config_revision *revision = &r->at[is_staged ? 0 : r->current];

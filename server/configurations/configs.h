@@ -33,7 +33,7 @@ struct config_holder {
     uint64_t pass; /* private: the latest read of all keys that found it */
 };
 
-/* The newest stored revision, if this node does not serve it. */
+/* The newest stored revision, or else the current one, if this node does not serve it. */
 struct config_refusal {
     uint64_t revision;              /* 0: none */
     uint64_t attempt, counter;      /* as in struct config_goal */
@@ -97,6 +97,9 @@ const struct configuration *configs_next(const struct configs *k, size_t *it);
 const struct config_revision *configs_find_revision(const struct configs *k,
                                                     const char *name,
                                                     uint64_t number);
+/* NULL if the configuration is deleted, or this node serves no current revision. */
+const struct config_revision *
+configuration_current(const struct configuration *c);
 /* The revision whose stages are under way, or NULL if there is none or this node refuses it. The
  * stages are in `stored`. */
 const struct config_revision *

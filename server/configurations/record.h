@@ -108,7 +108,8 @@ struct config_record {
     size_t len;                                /* 0: deleted */
     struct config_revision at[CONFIG_HISTORY]; /* newest first */
     /* The index of the current revision. If it is not 0, at[0] is staged, and the revisions
-     * in between are abandoned. Versions before 0.5.0 see none of those. */
+     * in between are abandoned. Versions before 0.5.0 see none of those. In the record that a node
+     * serves, the index equals `len` if the node refuses the current revision. */
     size_t current;
     struct release release; /* of at[0] */
     bool is_amended;        /* the latest write has added no revision */

@@ -233,7 +233,7 @@ static bool has_source(struct config_replicas *k, struct replica *r,
     r->sources = sources;
     /* The current revision is worth a search even without a holder, because followers cache it. */
     return sources > 0 || revision->number == c->record.last ||
-           revision == config_record_find(&c->record, 0);
+           revision == configuration_current(c);
 }
 
 /* ---- placement ------------------------------------------------------------*/
@@ -473,10 +473,9 @@ static void list_revision(const struct config_replicas *k,
             : (struct chosen){0};
     struct config_drain_item item = {
         .name = c->name,
-        .is_current =
-            at == 0 || (c->record.len > 0 &&
-                        hash_equal(&revision->hash,
-                                   &config_record_find(&c->record, 0)->hash)),
+        .is_current = at == 0 || (configuration_current(c) != NULL &&
+                                  hash_equal(&revision->hash,
+                                             &configuration_current(c)->hash)),
         .bytes = revision->bytes,
         .has_source = hosts_is_online(k->cfg.hosts, id)};
 

@@ -119,6 +119,7 @@ static void serve_revision(struct configuration *c,
                            const struct config_revision *r)
 {
     config_record_push(&c->record, r);
+    c->record.attempt = c->stored.attempt;
     c->valid_until_ms = min_u64(c->valid_until_ms, expiry_ms(r));
 }
 
@@ -145,7 +146,6 @@ static void serve_with_history(const struct node *n, struct configuration *c,
             serve_revision(c, &r);
     }
     serve_revision(c, current);
-    c->record.attempt = c->stored.attempt;
 }
 
 static void refuse_revision(struct node *n, struct configuration *c,
@@ -170,18 +170,22 @@ static void refuse_revision(struct node *n, struct configuration *c,
 }
 
 /* A staged revision does not raise the node's counter, so that the node still serves the current
- * one. No unsigned field can thus make an older revision current. */
-static void serve_staged(struct node *n, struct configuration *c)
+ * one. No unsigned field can thus make an older revision current. The staged revision must supersede
+ * `before`, which may be NULL. */
+static void serve_staged(struct node *n, struct configuration *c,
+                         const struct config_revision *before)
 {
+    uint64_t counter = before != NULL ? before->signature.counter : 0;
+
     for (size_t i = c->stored.current; i-- > 0;) {
         const struct config_revision *r = &c->stored.at[i];
         struct statement s = config_statement(n, c->name, r);
 
-        if (r->number > c->record.last &&
-            r->signature.counter > c->record.at[0].signature.counter &&
+        if (r->number > c->record.last && r->signature.counter > counter &&
             node_trust_check(n, &s, r->signature.text, NULL, NULL) == ERR_OK) {
             serve_revision(c, r);
             c->record.current++;
+            counter = r->signature.counter;
         } else if (i == 0) {
             refuse_revision(n, c, r);
         }
@@ -190,7 +194,8 @@ static void serve_staged(struct node *n, struct configuration *c)
 
 static void choose_revisions(struct node *n, struct configuration *c)
 {
-    const struct config_revision *current = find_highest_counter(&c->stored);
+    const struct config_revision *highest = find_highest_counter(&c->stored);
+    const struct config_revision *current = highest;
     struct last_accepted last;
     const struct config_revision *saved;
     bool is_behind, is_superseded;
@@ -221,8 +226,9 @@ static void choose_revisions(struct node *n, struct configuration *c)
     if (current != &c->stored.at[c->stored.current] && !is_superseded &&
         (!is_behind || current == NULL))
         refuse_revision(n, c, &c->stored.at[c->stored.current]);
-    if (c->stored.current > 0 && current != NULL && !is_behind)
-        serve_staged(n, c);
+    /* Stages are also the remedy for an expired signature or a replaced key. */
+    if (!is_behind)
+        serve_staged(n, c, current != NULL ? current : highest);
 }
 
 static void note_unverified(struct node *n, const struct configuration *c)

@@ -4,7 +4,8 @@
  * trusted counter, provided that the node accepts it. Otherwise it is the revision that the node
  * accepted last, which is saved with its counter because a member can overwrite the record. The
  * history consists of the trusted, unexpired revisions before the current one. A staged revision
- * needs a higher counter than the current one.
+ * needs a higher counter than the current one. The node serves a staged revision even if it has no
+ * current one, so `record` can consist of staged and abandoned revisions alone.
  *
  * Thread: the loop. */
 #pragma once

@@ -374,7 +374,7 @@ static json_t *advise_publishing(json_t *item)
 /* Returns whether the configuration has a problem. */
 static bool check_config(struct findings *f, const struct configuration *c)
 {
-    const struct config_revision *r = config_record_find(&c->record, 0);
+    const struct config_revision *r = configuration_current(c);
     struct config_replica_count count = config_replicas_count(
         f->stats.job.daemon->config_replicas, c, &r->hash);
     const json_t *tally = json_object_get(f->followers, c->name);
@@ -434,7 +434,7 @@ static void on_followers_counted(enum err e, void *arg)
     if (job_is_open(&f->stats.job)) {
         config_replicas_survey(d->config_replicas);
         for (size_t it = 0; (c = configs_next(d->configs, &it)) != NULL;)
-            problems += c->record.len > 0 && check_config(f, c);
+            problems += configuration_current(c) != NULL && check_config(f, c);
         if (e == ERR_OK && problems == 0 && !f->reaches_no_full_member &&
             findings_may_show(f, SCOPE_CONFIGS_READ))
             findings_pass(f, "configs",
@@ -596,7 +596,7 @@ static void check_config_expiry(struct findings *f, const struct configs *k)
     const struct configuration *c;
 
     for (size_t it = 0; k != NULL && (c = configs_next(k, &it)) != NULL;) {
-        const struct config_revision *r = config_record_find(&c->record, 0),
+        const struct config_revision *r = configuration_current(c),
                                      *staged = configuration_staged(c);
 
         if (r != NULL)

@@ -583,6 +583,16 @@ void follow_on_save(struct follow_core *f, bool is_ok, uint64_t now_ms)
 
 /* ---- reports ---- */
 
+/* The node refuses the current revision until the last stage has ended. That no longer concerns a
+ * follower whose stage has started. */
+static bool is_past_refusal(const struct follow_core *f)
+{
+    const struct follow_offer *o = &f->offer;
+
+    return o->staged > o->refused && (o->revision.number == o->staged ||
+                                      f->content.revision.number > o->refused);
+}
+
 static void describe_failure(const struct follow_core *f,
                              struct follow_status *s)
 {
@@ -610,7 +620,8 @@ static void describe_failure(const struct follow_core *f,
         s->cause = FOLLOW_CAUSE_DRIFT;
         s->failed = c->revision;
     }
-    if (f->offer.refused > 0 && f->offer.refused >= s->failed.number) {
+    if (f->offer.refused > 0 && f->offer.refused >= s->failed.number &&
+        !is_past_refusal(f)) {
         s->cause = FOLLOW_CAUSE_REFUSAL;
         s->failed = (struct follow_revision){.number = f->offer.refused};
         s->attempt = f->offer.attempt;

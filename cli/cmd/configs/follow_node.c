@@ -44,7 +44,8 @@ static void read_refusal(const json_t *v, struct node_refusal *out)
             out->revision, api_str(refused, "reason"));
 }
 
-/* As api_call(), but also reads the refusal from a problem. */
+/* As api_call(), but also reads the refusal from a problem. `*out` is then the problem's `delivery`,
+ * which has the fields of a configuration without a current revision. An older node omits it. */
 static enum err get_configuration(struct cli *c, const char *path, json_t **out,
                                   struct node_refusal *refusal,
                                   struct errmsg *em)
@@ -68,6 +69,8 @@ static enum err get_configuration(struct cli *c, const char *path, json_t **out,
         read_refusal(problem, refusal);
     else
         refusal->is_supported = false; /* an older node may respond next */
+    if (problem != NULL)
+        *out = json_incref(json_object_get(problem, "delivery"));
     return e;
 }
 
@@ -152,6 +155,21 @@ static void query_change(struct path *p, const struct node_response *r)
         query_number(p, "sequence", r->offer.sequence);
 }
 
+static enum err offer_revision(const json_t *v, struct node_response *r,
+                               struct errmsg *em)
+{
+    struct follow_offer *o = &r->offer;
+
+    read_revision(v, &r->revision);
+    o->revision = (struct follow_revision){r->revision.number,
+                                           r->revision.statement.hash};
+    o->is_rollback = r->revision.is_rollback;
+    o->counter = r->revision.statement.counter;
+    return o->revision.number > 0 && text_is_hash(r->revision.hash)
+               ? ERR_OK
+               : fail_response(em);
+}
+
 enum err revision_read(struct cli *c, const char *name, bool takes_stages,
                        struct node_response *r, struct errmsg *em)
 {
@@ -159,6 +177,7 @@ enum err revision_read(struct cli *c, const char *name, bool takes_stages,
     const json_t *staged;
     json_auto_t *v = NULL;
     path_auto_t p = {0};
+    bool has_current;
     enum err e;
 
     path_start(&p, "/api/v1/configs/");
@@ -167,32 +186,24 @@ enum err revision_read(struct cli *c, const char *name, bool takes_stages,
         query_change(&p, r);
     e = get_configuration(c, path_text(&p), &v, &r->refusal, em);
     r->revision = (struct revision){.origin.config = name};
-    *o = (struct follow_offer){.refused = r->refusal.revision,
-                               .attempt = r->refusal.attempt};
-    if (e == ERR_NOT_FOUND && o->refused > 0)
-        return ERR_OK;
+    *o = (struct follow_offer){.refused = r->refusal.revision};
+    has_current = e != ERR_NOT_FOUND || o->refused == 0;
     if (e != ERR_OK && strcmp(c->problem, "scope_missing") == 0)
         err_set(em,
                 "%s\nTo report its status too, a follower needs the scope "
                 "configs:follow.",
                 em->text);
-    if (e != ERR_OK)
+    if (e != ERR_OK && has_current)
         return translate(legacy_explain_configs(c, e, em));
-    staged = json_object_get(v, "staged");
-    read_revision(takes_stages && api_flag(staged, "offered") ? staged : v,
-                  &r->revision);
-    o->revision = (struct follow_revision){r->revision.number,
-                                           r->revision.statement.hash};
-    o->is_rollback = r->revision.is_rollback;
     o->is_confirmed = api_flag(v, "confirmed");
-    o->attempt = (int64_t)api_u64(v, "attempt", 0);
-    o->counter = r->revision.statement.counter;
+    o->attempt = (int64_t)api_u64(v, "attempt", (uint64_t)r->refusal.attempt);
     o->epoch = api_u64(v, "epoch", 0);
     o->sequence = api_u64(v, "sequence", 0);
     read_release(v, o);
-    return o->revision.number > 0 && text_is_hash(r->revision.hash)
-               ? ERR_OK
-               : fail_response(em);
+    staged = json_object_get(v, "staged");
+    if (takes_stages && api_flag(staged, "offered"))
+        return offer_revision(staged, r, em);
+    return has_current ? offer_revision(v, r, em) : ERR_OK;
 }
 
 /* stage_revision() then verifies the written files against the list. A follower without keys also

@@ -37,7 +37,7 @@ struct revision {
     bool is_signed;                          /* set by follow_trust_check() */
 };
 
-/* The newest revision of the cluster, if the node does not serve it. */
+/* The newest or the current revision of the cluster, if the node does not serve it. */
 struct node_refusal {
     bool is_supported;   /* by the node */
     json_int_t revision; /* 0: none */
@@ -56,7 +56,7 @@ struct node_response {
 
 /* Replace `r` with the node's next response. In a long poll, the node first waits for a difference
  * from `r`, and reads only its own copy of the keys. With `takes_stages`, a staged revision may replace
- * the current one. A node that refuses all revisions offers none, which is not an error. */
+ * the current one. A node that refuses the current revision may offer none, which is not an error. */
 ERR_RESULT enum err revision_read(struct cli *c, const char *name,
                                   bool takes_stages, struct node_response *r,
                                   struct errmsg *em);

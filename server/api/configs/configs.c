@@ -26,6 +26,7 @@ static void config_job_release(void *arg)
     struct configuration_job *j = arg;
 
     json_decref(j->result);
+    json_decref(j->delivery);
     receipt_clear(&j->receipt);
     free(j->tally.list.at);
 }
@@ -194,12 +195,13 @@ bool config_job_succeeded(struct call *c)
         reply_problem(c, PROBLEM_CONFIG_NOT_FOUND, "%s", j->job.em.text);
     else if (j->job.err == ERR_NOT_FOUND && j->refusal.revision != 0 &&
              (j->revision == 0 || j->revision == j->refusal.revision))
-        reply_problem_with(
-            c, PROBLEM_CONFIG_NOT_FOUND,
-            json_pack("{s:o}", "refused", json_config_refusal(&j->refusal)),
-            "This node refuses revision %" PRIu64
-            " of %s, because %s. See `firn publisher refusals`.",
-            j->refusal.revision, j->name, j->refusal.reason);
+        reply_problem_with(c, PROBLEM_CONFIG_NOT_FOUND,
+                           json_pack("{s:o, s:O*}", "refused",
+                                     json_config_refusal(&j->refusal),
+                                     "delivery", j->delivery),
+                           "This node refuses revision %" PRIu64
+                           " of %s, because %s. See `firn publisher refusals`.",
+                           j->refusal.revision, j->name, j->refusal.reason);
     else if (j->job.err == ERR_NOT_FOUND && j->revision != 0)
         reply_problem(c, PROBLEM_CONFIG_NOT_FOUND,
                       "The configuration %s has no revision %" PRIu64
@@ -289,13 +291,19 @@ static json_t *json_holders(const struct daemon *d,
     return list;
 }
 
-static json_t *json_fallbacks(const struct config_record *record)
+/* A follower keeps the files of a revision that has only expired, so it may also return to them. */
+static json_t *json_fallbacks(const struct configuration *c)
 {
+    const struct config_record *record = &c->record;
+    const struct config_revision *refused = &c->stored.at[c->stored.current];
     json_t *list = json_array();
 
     for (size_t i = 0; i < record->len; i++)
         if (config_record_is_fallback(record, &record->at[i].hash))
             list = json_push(list, json_hash(&record->at[i].hash));
+    if (configuration_current(c) == NULL && refused->signature.signer != NULL &&
+        config_record_is_fallback(&c->stored, &refused->hash))
+        list = json_push(list, json_hash(&refused->hash));
     return list;
 }
 
@@ -316,9 +324,19 @@ static json_t *json_staged(const struct daemon *d,
                                 (int)release_is_offered(s, &d->node->key.id)));
 }
 
+static json_t *json_delivery(const struct daemon *d,
+                             const struct configuration *c)
+{
+    return json_pack("{s:o, s:o, s:o, s:o}", "release",
+                     json_release(&c->stored.release), "staged",
+                     json_staged(d, c), "refused",
+                     json_config_refusal(&c->refusal), "attempt",
+                     json_u64(c->stored.attempt));
+}
+
 json_t *json_configuration(struct daemon *d, const struct configuration *c)
 {
-    return json_configuration_at(d, c, config_record_find(&c->record, 0));
+    return json_configuration_at(d, c, configuration_current(c));
 }
 
 json_t *json_configuration_at(struct daemon *d, const struct configuration *c,
@@ -327,15 +345,14 @@ json_t *json_configuration_at(struct daemon *d, const struct configuration *c,
     struct config_replica_count count =
         config_replicas_count(d->config_replicas, c, &r->hash);
 
-    return json_merge(
-        json_pack(
-            "{s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "name", c->name,
-            "release", json_release(&c->stored.release), "staged",
-            json_staged(d, c), "refused", json_config_refusal(&c->refusal),
-            "attempt", json_u64(c->record.attempt), "replicas",
-            json_u64(count.online), "replicas_wanted", json_u64(count.wanted),
-            "holders", json_holders(d, c, &r->hash)),
-        json_revision(d, r));
+    json_t *object =
+        json_merge(json_pack("{s:s}", "name", c->name), json_delivery(d, c));
+
+    object = json_merge(
+        object, json_pack("{s:o, s:o, s:o}", "replicas", json_u64(count.online),
+                          "replicas_wanted", json_u64(count.wanted), "holders",
+                          json_holders(d, c, &r->hash)));
+    return json_merge(object, json_revision(d, r));
 }
 
 /* ---- GET /configs/{name} --------------------------------------------------*/
@@ -377,10 +394,14 @@ static bool has_news(struct long_poll *p)
         (refusal.revision != 0 && get->attempt != 0 &&
          refusal.attempt != get->attempt))
         return true;
+    if (r != NULL || refusal.revision != 0) {
+        if ((get->sequence != 0 && get->sequence != c->key_revision) ||
+            (get->seen_epoch != 0 && get->seen_epoch != c->epoch))
+            return true;
+        get->seen_epoch = c->epoch;
+    }
     if (r == NULL)
         return config_copy_fault(get->config.job.daemon) == ERR_UNSUPPORTED;
-    if (get->sequence != 0 && get->sequence != c->key_revision)
-        return true;
     if (r->number > get->after || r->number < get->seen_number ||
         (r->number == get->seen_number &&
          !hash_equal(&r->hash, &get->seen_hash)))
@@ -388,9 +409,6 @@ static bool has_news(struct long_poll *p)
     if (r->number == get->after && get->attempt != 0 &&
         get->attempt != c->record.attempt)
         return true;
-    if (get->seen_epoch != 0 && c->epoch != get->seen_epoch)
-        return true;
-    get->seen_epoch = c->epoch;
     get->seen_number = r->number;
     get->seen_hash = r->hash;
     return false;
@@ -406,6 +424,17 @@ static bool note_presence(struct long_poll *p)
     return false;
 }
 
+static json_t *json_for_follower(const struct current_job *get,
+                                 const struct configuration *c)
+{
+    return json_pack(
+        "{s:b, s:s, s:o, s:o, s:o}", "confirmed", (int)get->is_confirmed,
+        "instance",
+        config_followers_instance(get->config.job.daemon->config_followers),
+        "fallbacks", json_fallbacks(c), "epoch", json_u64(c->epoch), "sequence",
+        json_u64(c->key_revision));
+}
+
 static void take_current(struct long_poll *p)
 {
     struct current_job *get = LIST_ENTRY(p, struct current_job, poll);
@@ -414,24 +443,20 @@ static void take_current(struct long_poll *p)
 
     if (!job_is_open(&get->config.job))
         return;
-    if (c == NULL || c->record.len == 0) {
-        get->config.refusal = find_refusal(&get->config);
-        get->absence = get->is_confirmed || get->config.refusal.revision != 0
-                           ? ERR_OK
-                           : config_copy_fault(d);
+    if (c != NULL && configuration_current(c) != NULL) {
+        config_replicas_survey(d->config_replicas);
+        get->current = c->record.last;
+        get->config.result =
+            json_merge(json_configuration(d, c), json_for_follower(get, c));
+    } else if (c != NULL && c->refusal.revision != 0) {
+        /* Followers still take part in the stages that replace the refused revision. */
+        get->config.refusal = c->refusal;
+        get->config.delivery =
+            json_merge(json_delivery(d, c), json_for_follower(get, c));
+    } else {
+        get->absence = get->is_confirmed ? ERR_OK : config_copy_fault(d);
         kv_describe_err(&get->config.job, get->absence, true);
-        return;
     }
-    config_replicas_survey(d->config_replicas);
-    get->current = c->record.last;
-    get->config.result = json_put(json_configuration(d, c), "confirmed",
-                                  json_boolean(get->is_confirmed));
-    get->config.result = json_merge(
-        get->config.result,
-        json_pack("{s:s, s:o, s:o, s:o}", "instance",
-                  config_followers_instance(d->config_followers), "fallbacks",
-                  json_fallbacks(&c->record), "epoch", json_u64(c->epoch),
-                  "sequence", json_u64(c->key_revision)));
 }
 
 static void start_poll(enum err e, void *arg)

@@ -24,6 +24,7 @@ struct configuration_job {
     bool is_unconfirmed; /* config_job_find() has not reached the leader */
     json_t *result;
     struct config_refusal refusal; /* explains ERR_NOT_FOUND */
+    json_t *delivery; /* NULL, or that member of the refusal's problem */
     /* From config_job_tally(): the followers of the newest revision. */
     struct {
         uint64_t revision, applied, failed;

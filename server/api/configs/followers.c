@@ -183,7 +183,7 @@ static void list_copy(struct followers_job *j)
     j->config.result = json_object();
     config_replicas_survey(d->config_replicas);
     for (size_t it = 0; (c = configs_next(d->configs, &it)) != NULL;)
-        if (c->record.len > 0)
+        if (configuration_current(c) != NULL)
             j->config.result = json_put(
                 j->config.result, c->name,
                 json_put(json_configuration(d, c), "followers",
@@ -220,7 +220,7 @@ static bool has_configuration(const struct configs *k)
     const struct configuration *c;
 
     for (size_t it = 0; (c = configs_next(k, &it)) != NULL;)
-        if (c->record.len > 0)
+        if (configuration_current(c) != NULL)
             return true;
     return false;
 }

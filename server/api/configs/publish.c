@@ -139,7 +139,10 @@ static enum err check_signature(struct revision_job *j)
 static bool is_renewal(const struct revision_job *j,
                        const struct config_revision *current)
 {
-    return is_signed(current) && find_served(j)->refusal.revision == 0 &&
+    const struct configuration *c = find_served(j);
+
+    return is_signed(current) &&
+           (c->refusal.revision == 0 || configuration_staged(c) != NULL) &&
            hash_equal(&current->hash, &j->revision.hash);
 }
 

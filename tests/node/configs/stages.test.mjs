@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, rmdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
@@ -93,7 +93,8 @@ describe('stages', { concurrency: 3 }, () => {
     assert.match((await job.succeed(['publish', '--status', 'app', '--wait'])).err, /not waited for h2 \(offline\)/);
 
     canary.child.kill('SIGKILL');
-    await job.succeed(publish('four', ...staged, '--timeout', '1s'));
+    // The timeout also limits the wait for a replica.
+    assert.ok([0, code.timeout].includes((await job.cli(publish('four', ...staged, '--timeout', '1s'))).code));
     await job.fails(['publish', '--status', 'app', '--wait'], code.failed, /h0 has not applied the revision within 1 s/);
     await job.fails(publish('five', '--stages', 'role=typo', '--wait'), code.failed, /No online follower has the label role=typo/);
     await job.fails(publish('six', '--stages', '1,0'), code.usage, /the stage "0" must be/);
@@ -233,6 +234,59 @@ describe('stages', { concurrency: 3 }, () => {
 
     mkdirSync(join(site.cwd, 'broken'));
     await until('the follower has returned', () => site.runs().at(-1) === 'one');
+  });
+
+  test('stages replace a revision whose signature has expired, or whose key was replaced', async (t) => {
+    const [stolen, fresh] = [newPublisher(t), newPublisher(t)];
+    const settings = join(tempDir(t), 'firn.yaml');
+    const trust = (key) => writeFileSync(settings, `trust.publishers: ["${key.entry()}"]\n`);
+    trust(stolen);
+    const [hub] = await startCluster(t, 1, { options: { args: [`--config=${settings}`] } });
+    const hosts = [await addConsumer(t, hub, 'h0', `--config=${settings}`, '--node.labels=role=canary'),
+      await addConsumer(t, hub, 'h1', `--config=${settings}`)];
+    const publish = (a, key, ...args) => ['publish', 'app', folderOf({ a }), '--sign', key.file, ...args];
+    const staged = ['--stages', 'role=canary,100%', '--settle', '0', '--wait'];
+    const untilRefused = (why) => until(`both followers report ${why}`, async () =>
+      (await hub.api('GET', '/configs/app/followers')).items.filter(({ error }) => why.test(error)).length === 2);
+    await hub.succeed(publish('one', stolen));
+    const [canary, other] = hosts.map((host) => follow(t, host));
+    await untilTargets(hub, 2);
+
+    await until('the signature is renewed', async () => (await hub.cli(publish('one', stolen, '--expires', '2s'))).code === 0);
+    await untilRefused(/expired/);
+    canary.child.kill('SIGKILL');
+    await canary.child.done;
+    canary.start();
+    for (const runs of [['one', 'bad', 'one'], ['one', 'bad', 'one', 'bad', 'one']]) {
+      await hub.fails(publish('bad', stolen, ...staged), code.failed, /revision 2 has halted\. h0: .*returned to revision 1/);
+      assert.deepEqual([canary.runs(), other.runs()], [runs, ['one']]);
+    }
+    for (const host of hosts)
+      await host.fails(['follow', 'app', join(tempDir(t), 'conf'), '--once'], code.failed, /refuses revision 1, .*expired/);
+    await hub.api('GET', '/findings');
+    await hub.succeed(publish('two', stolen, ...staged));
+    assert.deepEqual([canary.runs().at(-1), other.runs()], ['two', ['one', 'two']]);
+
+    trust(fresh);
+    for (const node of [hub, ...hosts]) await node.stopAndRestart({ samePort: true, sameHttp: true });
+    await untilRefused(/refuses revision 3/);
+    await hub.fails(publish('bad', fresh, ...staged), code.failed, /revision 4 has halted\. h0: .*--health/);
+    assert.deepEqual([canary.runs().at(-1), other.runs()], ['bad', ['one', 'two']], 'no return to what the key has signed');
+    await hub.succeed(publish('two', fresh, ...staged));
+    assert.deepEqual([canary.runs().at(-1), other.runs()], ['two', ['one', 'two']]);
+  });
+
+  test('stages replace a refused revision on a host that still serves the one before', async (t) => {
+    const [ci, intruder] = [newPublisher(t), newPublisher(t)];
+    const [hub] = await startCluster(t, 1);
+    const publish = (a, key, ...args) => hub.succeed(['publish', 'app', folderOf({ a }), '--sign', key.file, ...args]);
+    await publish('one', ci);
+    const site = follow(t, await addConsumer(t, hub, 'host', `--trust.publishers=${ci.entry()}`));
+    await untilTargets(hub, 1);
+    await publish('forged', intruder);
+    await until('the follower reports the refusal', async () => (await rolloutOf(hub)).counts.failed === 1);
+    await publish('two', ci, '--stages', '1', '--settle', '0', '--wait', '--timeout', '30s');
+    assert.deepEqual(site.runs(), ['one', 'two']);
   });
 
   test('followers of 0.4.0 get a revision after its stages, also under a leader of 0.4.0', { skip: released.skip }, async (t) => {
