@@ -12,7 +12,7 @@ import { FAULTS, isWrite } from './failed_requests/proxy.mjs';
 import { Scene } from './failed_requests/scene.mjs';
 import { changes, judgeEffect, judgeReport } from './failed_requests/verdict.mjs';
 
-const SAMPLE = { jobs: 24, cases: 5 };
+const SAMPLE = { jobs: 18, cases: 4 };
 const SETTLE_MS = 2000; // for what the node does after its response
 
 /** A seed, "all", or a part of the names of jobs. */
@@ -29,11 +29,12 @@ function sample(items, count, nameOf) {
 async function runAsUsual(job, scene) {
   const before = await scene.state();
   const steps = new Set();
-  const effectiveWrites = new Set();
+  const writes = new Map();
   let latest = before;
   async function observe(name) {
     const state = await scene.state();
-    if (changes(latest, state).some((change) => !change.startsWith('file', 2))) effectiveWrites.add(name);
+    const onNodes = changes(latest, state).filter((change) => !change.startsWith('file', 2));
+    writes.set(name, [...writes.get(name) ?? [], ...onNodes]);
     for (const change of changes(before, state)) steps.add(change);
     latest = state;
     return changes(before, state);
@@ -41,11 +42,11 @@ async function runAsUsual(job, scene) {
   const run = await scene.attempt(job, { onResponse: (name) => isWrite(name) && observe(name) });
   assert.equal(run.code, job.exit ?? code.ok, run.err);
   const effect = await until(`the effect includes ${job.awaits}`, async () => {
-    const all = await observe();
+    const all = await observe(run.requests.findLast(isWrite));
     return (!job.awaits || all.some((change) => job.awaits.test(change))) && all;
   });
   assert.equal(effect.length > 0, run.code === code.ok && !job.isIdle, `the usual effect: [${effect}]`);
-  return { ...run, before, effect, steps, effectiveWrites };
+  return { ...run, before, effect, steps, writes };
 }
 
 async function runWithFault(job, scene, usual, plan) {

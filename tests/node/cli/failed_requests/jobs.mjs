@@ -54,6 +54,7 @@ const signedRevision = [cluster, files, key, 'publish app motd --sign $key'];
 
 const follower = {
   ignore: /\.copy\.firn/,
+  mayDiffer: /reported/, // the exit code of --once describes only the folder and the commands
   observe: async ({ atlas }) => (await atlas.api('GET', '/configs/app/followers')).items.map(({ revision: number }) => `reported ${number}`),
 };
 
@@ -66,6 +67,8 @@ const PASSWORD = { input: 'correct horse\n' };
 const user = (line) => (scene) => scene.run(`passwd ${line}`, PASSWORD);
 const asUser = { env: { FIRN_TOKEN: '' } };
 const login = [user('admin'), (scene) => scene.run('login $url', { ...PASSWORD, ...asUser })];
+
+const tokenOfAda = [(scene) => scene.run('login --user ada', { ...PASSWORD, ...asUser }), (scene) => scene.run('token new ci', asUser)];
 
 /** A web server at $origin. It never ends its response for /slow, and counts the POST requests. */
 async function origin(scene) {
@@ -115,7 +118,7 @@ const drainOfBirch = async ({ atlas, nodes: { birch } }) =>
  *   isIdle      the job usually succeeds without a change
  *   observe     returns further facts about the scene; `ignore` matches facts that differ between runs
  *   awaits      matches a change that may follow the end of the command
- *   mayLeave    matches further changes that a fault may cause
+ *   mayDiffer   matches changes that may be added or missing if the command reports the failure
  *   mayPrint    matches further lines that a successful command may print after a fault
  */
 const job = (line, given = [], options = {}) =>
@@ -123,6 +126,7 @@ const job = (line, given = [], options = {}) =>
 
 export const JOBS = [
   job('add motd --tag t', [files]),
+  job('add motd notes', [files]),
   job('add site', [files]),
   job('add site', [files, 'add site', write({ 'site/index': 'changed\n' })], { when: 'again' }),
   job('add -', [], { input: 'piped' }),
@@ -138,14 +142,17 @@ export const JOBS = [
   job('rm motd', [files, write({ copy: 'hello\n' }), 'add motd copy'], { when: 'the content has two names' }),
   job('rm motd', [files, 'add motd', write({ motd: 'newer\n' }), 'add motd'], { when: 'the name has two versions', exit: code.usage }),
   job('rm motd', [files, 'add motd --tag t'], { when: 'tagged', exit: code.failed }),
+  job('rm $hash --name motd', [files, write({ copy: 'hello\n' }), 'add copy', save('hash', 'add -q motd')]),
   job('rm --force t', [files, 'add site --tag t']),
   job('prune --untagged', [files, 'add motd --tag t', 'add notes']),
   job('uploads rm $upload', [unfinishedUpload]),
 
   job('get motd -o copy', [files, 'add motd']),
   job('get t -o copy', [files, 'add motd --tag t', write({ t: 'a file with the name of the tag\n' }), 'add t'], { when: 'a tag hides a name' }),
+  job('get $hash -o notes', [files, save('hash', 'add -q motd')]),
   job('get site -o copy', [files, 'add site']),
   job('get site --delete', [files, 'add site', write({ 'site/index': 'edited\n', 'site/extra': 'extra\n' })]),
+  job('get site --delete --max-delete 1', [files, 'add site', write({ 'site/a': 'a', 'site/b': 'b' })], { exit: code.failed }),
   job('get site', [files, 'add site', write({ 'site/index': 'edited\n' })], { when: 'a file differs', exit: code.failed }),
   job('get $ticket -o copy --tag t', [other, files, save('ticket', 'birch: send -q site')]),
   job('get motd -o copy', [member, files, 'add motd', write({ motd: 'newer\n' }), 'birch: add motd'], { when: 'a member has a newer version' }),
@@ -166,6 +173,7 @@ export const JOBS = [
   job('images add web:2 disk', [put('/images/web/1', pattern(5 << 20)), write({ disk: pattern(5 << 20).fill(7, 0, 99) })], { when: 'as a delta' }),
   job('images add web:1 t', [write({ disk: disk(1) }), 'add disk --tag t']),
   job('images import web:1 $origin/disk', [origin], importer),
+  job('images import web:2 $origin/disk --if-changed', [origin, 'images import web:1 $origin/disk'], { ...importer, isIdle: true }),
   job('images get web:stable -o disk', [channel]),
   job('images overlay web:stable vm.qcow2', [channel]),
   job('images overlay --unregister vm.qcow2', [overlay]),
@@ -181,6 +189,7 @@ export const JOBS = [
   job('images promote web:2 stable', [signedChannel], { when: 'with an empty key', ...emptyKey }),
   job('images rollback web:stable', [channel]),
   job('images rollback web:stable --from 2', [channel]),
+  job('images rollback web:stable --sign $key', [signedChannel, 'images promote web:2 stable --sign $key']),
   job('images rollback web:stable', [preload], { when: 'during a preload' }),
   job('images rollout web:stable --where site=a', [channel]),
   job('images rollout web:stable --background', [channel, 'images rollout web:stable --where site=a']),
@@ -203,6 +212,7 @@ export const JOBS = [
   job('publish app notes', [signedRevision], { when: 'with an empty key', ...emptyKey }),
   job('publish app notes --stages 1', [revision]),
   job('publish app --rollback', [revisions]),
+  job('publish app --rollback --sign $key', [signedRevision, 'publish app notes --sign $key']),
   job('publish app --delete', [revision]),
   job('follow app copy --once', [cluster, files, 'publish app site'], follower),
   job('follow app copy --once', [revision, 'follow app copy --once', 'publish app notes'], { when: 'a later revision', ...follower }),
@@ -227,9 +237,10 @@ export const JOBS = [
   job('kv rm a', [keys]),
   job('kv rm a --prefix', [keys]),
   job('kv txn', [keys], { input: '{"conditions": [{"key": "a", "value": "1"}], "writes": [{"key": "a", "value": "3"}]}' }),
-  job('kv lock job -- touch done', [cluster]),
+  job('kv lock job -- touch done', [cluster], { mayDiffer: /locks\/job/ }),
   job('config set log.level=debug', [cluster]),
   job('config set --all log.level=debug', [cluster]),
+  job('config set --label site=a log.level=debug', [cluster, 'cluster label atlas site=a']),
   job('config rm --all log.level', [cluster, 'config set --all log.level=debug']),
 
   job('connect $birch_address', [other]),
@@ -244,7 +255,7 @@ export const JOBS = [
   job('cluster new --if-needed', [cluster]),
   job('cluster invite', [cluster]),
   job('cluster withdraw $id', [cluster, invitation]),
-  job('cluster join $code', [other, save('code', 'birch: cluster new -q')]),
+  job('cluster join $code', [other, save('code', 'birch: cluster new -q')], { mayPrint: /^Joined the cluster\.$/ }),
   job('cluster label atlas rack=2', [cluster, 'cluster label atlas site=a']),
   job('cluster drain birch', [member], { observe: drainOfBirch }),
   job('cluster drain birch --undo', [member, 'cluster drain birch'], { observe: drainOfBirch }),
@@ -256,15 +267,17 @@ export const JOBS = [
   job('cluster leave', [cluster]),
   job('cluster leave', [cluster], declined),
   job('cluster leave --stay-closed', [cluster]),
+  job('cluster leave --stay-closed', [member, versions(1)], { ...declined, when: 'an image has no other replica' }),
 
   job('access anyone', [cluster]),
+  job('access --withdraw $hash', [cluster, files, save('hash', 'add -q motd'), 'ticket motd']),
   job('dashboard', [], { isIdle: true }),
   job('remote enable --listen 0.0.0.0:$port', [port], PASSWORD),
   job('remote disable', [port, user('admin'), 'remote enable --listen 0.0.0.0:$port']),
   job('passwd', [], PASSWORD),
   job('passwd ada', [user('admin'), user('ada --role operator')], { when: 'keeps the role', isIdle: true, input: 'another password\n' }),
   job('passwd ada --cluster --role operator', [cluster, user('admin --cluster')], PASSWORD),
-  job('user rm ada --revoke', [user('admin'), user('ada')]),
+  job('user rm ada --revoke', [user('admin'), user('ada --role admin'), tokenOfAda]),
   job('login $url --default', [user('admin')], { ...PASSWORD, ...asUser }),
   job('logout $url', [login], asUser),
   job('use $url', [login], asUser),

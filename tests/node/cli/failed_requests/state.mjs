@@ -19,6 +19,7 @@ const isReserved = (tag) => /^(config|image[a-z-]*|replica):/.test(tag);
 function describeValue({ key, value, ttl_s: ttl }) {
   if (key.startsWith('firn/history/')) return `${JSON.parse(value).moves.length} moves`;
   if (key.startsWith('firn/rollouts/')) return pick(JSON.parse(value), 'where site paused background preload version');
+  if (value?.includes('"signature"')) return `signed ${pick(JSON.parse(value), 'version')}`;
   return ttl ? 'expires' : JSON.stringify(value);
 }
 

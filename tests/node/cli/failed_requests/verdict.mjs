@@ -1,10 +1,21 @@
 // What a command may do and say when one of its requests fails.
+//
+// A run has the result of Scene.attempt(), and `effect`, its changes(). A run with a fault names the `failing` request.
+// The `usual` run has no fault. Its `steps` include the changes that it has undone again, and `writes` maps each of its
+// write requests to the changes on the node.
 
 import { code } from '../../lib/cli.mjs';
 
-const CLAIMS_NO_CHANGE = /\bnothing (was|has been) \w+|\b(was|were|has|have) not (changed|moved|left|published|demoted|revoked|removed)|\bunchanged\b/i;
 const ADMITS_DOUBT = /may have (been )?(applied|acted)|outcome is unknown/i;
-const REPORTS_FAILURE = /interrupted; retrying|Resuming the upload|\b502\b|closed the connection|is it a firn node|using \S+ instead/i;
+const REPORTS_FAILURE = /\b502\b|is it a firn node|closed the connection|using \S+ instead|interrupted; retrying|Resuming the upload/;
+const TRAFFIC = /^Uploaded \d/; // a repeated request counts too
+
+/** Statements of an error, each with the changes that contradict it. */
+const DENIALS = [
+  [/channel .*was not (moved|changed)/, /firn\/channels\//],
+  [/(were not revoked|is still valid)/, /^- \/credentials/],
+  [/\bnothing (was|has been) \w+|\b(was|has) not (left|published|demoted|removed)|did not start|is still a member|\bunchanged\b/i, /./],
+];
 
 /** These exit codes state a fact, which a failed request does not establish. */
 const CLAIMS = {
@@ -14,48 +25,55 @@ const CLAIMS = {
   [code.notDelivered]: 'that the call was not delivered',
 };
 
-const without = (set, other) => [...set].filter((fact) => !other.has(fact));
+const without = (items, others) => [...items].filter((item) => ![...others].includes(item));
 const linesOf = (text) => text.split('\n').filter(Boolean);
+/** The further lines of a warning or an error are indented. */
+const messagesOf = (text) => text.split(/\n(?! {6})/).filter(Boolean);
+const sentencesOf = (message) => message.split(/(?<=\.)\s+/);
 
 /** The facts that were removed and added, as in a diff. */
 export const changes = (before, after) =>
   [...without(before, after).map((fact) => `- ${fact}`), ...without(after, before).map((fact) => `+ ${fact}`)];
 
-/**
- * The objections to the effect of a run. `usual` is the run without a fault; its `effect` is the result of changes(),
- * and its `steps` also have the changes that were undone before its end.
- */
+/** The objections to the effect of a run. */
 export function judgeEffect(job, usual, run) {
-  const unexpected = without(run.effect, new Set(run.code === code.ok ? usual.effect : usual.steps))
-    .filter((change) => !job.mayLeave?.test(change));
-  const missing = run.code === code.ok ? without(usual.effect, new Set(run.effect)) : [];
-  return [...unexpected.map((change) => `unusual effect: ${change}`), ...missing.map((change) => `success without: ${change}`)];
+  const counts = (change) => !(job.mayDiffer?.test(change) && REPORTS_FAILURE.test(run.err));
+  const hasSucceeded = run.code === code.ok;
+  return [
+    ...without(run.effect, hasSucceeded ? usual.effect : usual.steps).filter(counts).map((change) => `unusual effect: ${change}`),
+    ...without(hasSucceeded ? usual.effect : [], run.effect).filter(counts).map((change) => `success without: ${change}`),
+  ];
 }
 
 function judgeSuccess(job, usual, run) {
   if (usual.code !== code.ok) return [`success, although the usual exit code is ${usual.code}`];
-  const isAllowed = (line) => job.mayPrint?.test(line);
-  const unusual = (stream) => without(linesOf(run[stream]), new Set(linesOf(usual[stream]))).filter((line) => !isAllowed(line));
-  return [
-    ...[...unusual('out'), ...unusual('err').filter((line) => !REPORTS_FAILURE.test(line))]
-      .map((line) => `unusual statement: ${line}`),
-    ...linesOf(run.out).length < linesOf(usual.out).length ? ['success without the usual result'] : [],
+  const notes = messagesOf(run.err).filter((message) => !REPORTS_FAILURE.test(message) && !TRAFFIC.test(message));
+  const unusual = [
+    ...without(linesOf(run.out), linesOf(usual.out)),
+    ...without(notes.flatMap(sentencesOf), messagesOf(usual.err).flatMap(sentencesOf)),
   ];
-}
-
-function judgeError(usual, run) {
-  const isUsualError = run.code === usual.code && run.err === usual.err;
-  const isInDoubt = usual.effectiveWrites.has(run.failing);
-  const claim = CLAIMS_NO_CHANGE.exec(run.err)?.[0];
-  return isUsualError ? [] : [
-    run.err === '' && 'an error without a message',
-    run.code in CLAIMS && `the exit code claims ${CLAIMS[run.code]}`,
-    claim && (run.effect.length > 0 || isInDoubt) && `the error claims "${claim}"`,
-    isInDoubt && !ADMITS_DOUBT.test(run.err) && 'the error does not say that the outcome is unknown',
+  return [
+    ...unusual.filter((text) => !job.mayPrint?.test(text)).map((text) => `unusual statement: ${text}`),
+    linesOf(run.out).length < linesOf(usual.out).length && 'success without the usual result',
   ].filter(Boolean);
 }
 
-/** The objections to the exit code and the output of a run. `usual.effectiveWrites` names the requests that changed the state. */
+function judgeError(usual, run) {
+  if (run.code === usual.code && run.err === usual.err) return [];
+  // The command learns the outcome of a failed write only from a later write to the same resource.
+  const isSuperseded = run.requests.slice(run.requests.indexOf(run.failing) + 1)
+    .some((name) => name.startsWith(`${run.failing.split(' #')[0]} #`));
+  const doubtful = isSuperseded ? [] : usual.writes.get(run.failing) ?? [];
+  const isFalse = ([denial, contradiction]) => denial.test(run.err) && [...run.effect, ...doubtful].some((it) => contradiction.test(it));
+  return [
+    run.err === '' && 'an error without a message',
+    run.code in CLAIMS && `the exit code claims ${CLAIMS[run.code]}`,
+    ...DENIALS.filter(isFalse).map(([denial]) => `the error claims "${denial.exec(run.err)[0]}"`),
+    doubtful.length > 0 && !ADMITS_DOUBT.test(run.err) && 'the error does not say that the outcome is unknown',
+  ].filter(Boolean);
+}
+
+/** The objections to the exit code and the output of a run. */
 export function judgeReport(job, usual, run) {
   if (run.signal) return [`the command ends with ${run.signal}`];
   return run.code === code.ok ? judgeSuccess(job, usual, run) : judgeError(usual, run);
