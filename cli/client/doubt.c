@@ -24,6 +24,11 @@ void doubt_add(struct write_doubt *d, const struct http_request *rq)
     format_target(rq, d->target);
 }
 
+void doubt_merge(struct write_doubt *d, const struct write_doubt *other)
+{
+    d->has_earlier |= !doubt_is_empty(other);
+}
+
 void doubt_update(struct write_doubt *d, const struct http_request *rq,
                   enum err e, const struct http_reply *r)
 {

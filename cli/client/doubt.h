@@ -22,6 +22,9 @@ void doubt_update(struct write_doubt *d, const struct http_request *rq,
 /* Record a write whose outcome the node itself has left open. */
 void doubt_add(struct write_doubt *d, const struct http_request *rq);
 
+/* Add the doubts of another connection of the same command. No later request resolves them. */
+void doubt_merge(struct write_doubt *d, const struct write_doubt *other);
+
 /* May an earlier attempt of this write have been applied? */
 bool doubt_contains(const struct write_doubt *d, const struct http_request *rq);
 

@@ -6,6 +6,7 @@
 
 #include "base/addr.h"
 #include "base/shell.h"
+#include "cli/client/doubt.h"
 #include "cli/client/logins.h"
 #include "cli/cmd/access/cluster_logins.h"
 #include "cli/cmd/access/credentials.h"
@@ -338,7 +339,8 @@ static enum err log_out(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK && sent != ERR_OK)
         return cli_result(
             sent, em,
-            "the stored login was removed, but it is still valid on the node");
+            "the stored login was removed, but it %s valid on the node",
+            doubt_is_empty(http_doubt(c->http)) ? "is still" : "may still be");
     return e;
 }
 
@@ -357,6 +359,7 @@ static enum err with_url(struct cli *c, const struct opts *o,
     if (e != ERR_OK)
         return e;
     e = run(&other, o, em);
+    doubt_merge(http_doubt(c->http), http_doubt(other.http));
     http_free(other.http);
     return e;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/shell.h"
+#include "cli/client/doubt.h"
 #include "cli/cmd/files/files.h"
 #include "cli/cmd/transfers.h"
 #include "cli/util/opts.h"
@@ -130,6 +131,8 @@ enum err send_to_nodes(struct cli *c, const struct opts *o, const json_t *sent,
         report_delivery(c, d, sent);
         first = first != ERR_OK ? first : d->e;
         json_decref(d->transfer);
+        if (d->there.http != NULL)
+            doubt_merge(http_doubt(c->http), http_doubt(d->there.http));
         http_free(d->there.http);
     }
     if (all == NULL) {

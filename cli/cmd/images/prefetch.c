@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/client/doubt.h"
 #include "cli/cmd/images/images.h"
 #include "cli/cmd/transfers.h"
 #include "cli/util/table.h"
@@ -126,8 +127,10 @@ enum err cmd_images_prefetch(struct cli *c, const struct opts *o,
         e = prefetch_all(&f, o, em);
     }
     if (e == ERR_OK && f.failed > 0) {
-        err_set(em, "The transfer did not start on %zu of %zu nodes.", f.failed,
-                f.failed + f.started);
+        err_set(em, "The transfer %s on %zu of %zu nodes.",
+                doubt_is_empty(http_doubt(c->http)) ? "did not start"
+                                                    : "may not have started",
+                f.failed, f.failed + f.started);
         e = f.err;
     }
     return cli_result(e, em, "images prefetch %s", opts_arg(o, 0));
