@@ -14,7 +14,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/shell.h"
 #include "base/subprocess.h"
+#include "cli/client/doubt.h"
 #include "cli/client/fleet_view.h"
 #include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
@@ -421,10 +423,10 @@ static enum err read_disk(struct cli *c, struct overlay *v, const json_t *image,
     return ERR_OK;
 }
 
-/* The overlay works without a registration, so a failure is a warning. It appears even with --quiet
- * and --json. */
-static void register_overlay(struct cli *c, struct overlay *v,
-                             const json_t *image)
+/* The overlay works without a registration, so the node's refusal is a warning, which appears even with
+ * --quiet and --json. A lost response is an error: the caller expects a base that is protected. */
+static enum err register_overlay(struct cli *c, struct overlay *v,
+                                 const json_t *image, struct errmsg *em)
 {
     struct errmsg why = {0};
     struct image_ref base;
@@ -436,11 +438,20 @@ static void register_overlay(struct cli *c, struct overlay *v,
     e = image_register_overlay(c, &base, api_str(image, "hash"), v->file,
                                v->is_temporary, &v->registration, &why);
     if (e == ERR_OK)
-        return;
+        return ERR_OK;
+    if (!doubt_is_empty(http_doubt(c->http))) {
+        err_set(em,
+                "%s was created, but may not be registered: %s\nTo protect its "
+                "base, run `firn images overlay --register %s:%s %s`.",
+                v->file, why.text, base.name, base.version,
+                shell_word(v->file).text);
+        return e;
+    }
     cli_warn("`firn images keep` can delete %s:%s until you register the "
              "overlay with --register.\n%s",
              base.name, base.version,
              *why.text != '\0' ? why.text : err_text(e));
+    return ERR_OK;
 }
 
 static enum err print_overlay(struct cli *c, struct overlay *v,
@@ -530,7 +541,7 @@ static enum err create_overlay(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = write_overlay(&v, em);
     if (e == ERR_OK)
-        register_overlay(c, &v, image);
+        e = register_overlay(c, &v, image, em);
     if (e == ERR_OK)
         e = print_overlay(c, &v, image);
     path_clear(&v.url);
