@@ -413,8 +413,12 @@ static enum err upload_on_any_member(struct tus_client *t)
         bool is_resumed = t->address[0] != '\0';
         enum err e;
 
-        if (!is_resumed && !create_upload(t))
+        if (!is_resumed && !create_upload(t)) {
+            /* The node may have created an upload, whose space would stay reserved. */
+            if (t->reply->is_broken || http_is_proxy_failure(t->reply))
+                continue;
             break;
+        }
         e = send_with_retries(t, is_resumed);
         if (e != ERR_OK || !has_problem(t, "upload_not_found") ||
             t->was_dismissed)
