@@ -473,12 +473,19 @@ static bool has_type(const struct http *h, const char *type)
            0;
 }
 
+static bool is_unwanted_json(const struct http *h)
+{
+    return h->rq->accept != NULL && strstr(h->rq->accept, "*/*") == NULL &&
+           has_type(h, "application/json");
+}
+
 /* Do the headers of a 2xx response show that another server has sent it? */
 static bool has_foreign_headers(const struct http *h)
 {
     return *reply_header(h, "X-Request-Id") == '\0' &&
            *reply_header(h, "X-Firn-Service-Node") == '\0' &&
-           (h->request_ids == IDS_ARRIVE || has_type(h, "text/html"));
+           (h->request_ids == IDS_ARRIVE || has_type(h, "text/html") ||
+            is_unwanted_json(h));
 }
 
 /* Does a 2xx response to a request for JSON lack the node's object? A server that accepts every
