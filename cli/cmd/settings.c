@@ -110,24 +110,30 @@ static enum err cmd_config_ls(struct cli *c, const struct opts *o,
 
 /* ---- firn config set, rm ------------------------------------------------*/
 
-/* Returns the nodes to change: JSON null for all nodes, and this node if no
- * option is given. Returns NULL and sets `em` on an error. */
-static json_t *read_label(struct cli *c, const struct opts *o,
-                          struct errmsg *em)
+/* `*out` selects the nodes to change: JSON null for all nodes, and this node if no option is given. */
+static enum err read_label(struct cli *c, const struct opts *o, json_t **out,
+                           struct errmsg *em)
 {
     const char *label = opts_value(o, "label");
-    json_t *node = NULL, *out = NULL;
+    json_auto_t *node = NULL;
 
-    if (label != NULL && opts_has(o, "all"))
+    if (label != NULL && opts_has(o, "all")) {
         err_set(em, "--all and --label cannot be used together");
-    else if (label != NULL)
-        out = json_string(label);
-    else if (opts_has(o, "all"))
-        out = json_null();
-    else if (api_call(c, "GET", "/api/v1/node", NULL, &node, em) == ERR_OK)
-        out = json_sprintf("id=%s", api_str(node, "id"));
-    json_decref(node);
-    return out;
+        return ERR_INVALID;
+    }
+    if (label != NULL) {
+        *out = json_string(label);
+    } else if (opts_has(o, "all")) {
+        *out = json_null();
+    } else {
+        enum err e = api_call(c, "GET", "/api/v1/node", NULL, &node, em);
+
+        if (e != ERR_OK)
+            return e;
+        *out = json_sprintf("id=%s", api_str(node, "id"));
+    }
+    /* A label that is not UTF-8 has no JSON form. */
+    return *out != NULL ? ERR_OK : ERR_INVALID;
 }
 
 /* "NAME=VALUE", or "NAME" to remove it. */
@@ -272,9 +278,8 @@ static enum err change_settings(struct cli *c, const struct opts *o,
                     is_removed ? "the name of a setting" : "NAME=VALUE");
             e = ERR_INVALID;
         }
-    label = e == ERR_OK ? read_label(c, o, em) : NULL;
-    if (e == ERR_OK && label == NULL)
-        e = ERR_INVALID;
+    if (e == ERR_OK)
+        e = read_label(c, o, &label, em);
     if (e == ERR_OK && opts_nth(o, "label", 1) != NULL)
         cli_note(c, "warning: only the last --label applies: %s",
                  opts_value(o, "label"));

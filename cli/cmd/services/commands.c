@@ -131,11 +131,13 @@ static void report_registration(struct cli *c, const json_t *before,
     const char *name = api_str(made, "name"),
                *address = api_str(made, "address");
     uint64_t ttl_s = api_u64(made, "ttl_s", 0);
+    const char *callers = describe_callers(c);
     bool had_lease = api_u64(before, "ttl_s", 0) > 0;
     char ttl[UNITS_TEXT_SIZE];
     json_auto_t *probed = NULL;
 
-    cli_note(c, "Registered %s at %s. %s", name, address, describe_callers(c));
+    cli_note(c, "Registered %s at %s.%s%s", name, address,
+             *callers != '\0' ? " " : "", callers);
     if (before != NULL && (had_lease != (ttl_s > 0) ||
                            strcmp(api_str(before, "address"), address) != 0))
         cli_note(c, "This replaces the %s registration at %s.",
