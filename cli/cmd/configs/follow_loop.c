@@ -498,10 +498,11 @@ static bool awaits_owner_token(struct follower *f)
            f->owner_retries++ < OWNER_RETRIES;
 }
 
-/* The reader may have changed from the node's port to its socket. */
+/* The reader may have changed from the node's port to its socket. With its first response, it has also
+ * learned how to distinguish the node from a proxy. */
 static enum err choose_node(struct follower *f, struct errmsg *em)
 {
-    if (f->node != NULL &&
+    if (f->node != NULL && f->response.is_long_poll &&
         strcmp(http_base(f->node), http_base(f->c->http)) == 0)
         return ERR_OK;
     http_free(f->node);

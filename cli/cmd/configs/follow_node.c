@@ -68,7 +68,8 @@ static enum err get_configuration(struct cli *c, const char *path, json_t **out,
              api_parse(&reply, &problem, &(struct errmsg){0}) == ERR_OK)
         read_refusal(problem, refusal);
     else
-        refusal->is_supported = false; /* an older node may respond next */
+        *refusal =
+            (struct node_refusal){0}; /* an older node may respond next */
     if (problem != NULL)
         *out = json_incref(json_object_get(problem, "delivery"));
     return e;
@@ -81,6 +82,7 @@ static void read_revision(const json_t *v, struct revision *r)
 
     r->number = (json_int_t)api_u64(v, "revision", 0);
     r->is_rollback = api_u64(v, "rollback_of", 0) > 0;
+    r->file_count = api_u64(v, "files", 0);
     r->is_file = strcmp(api_str(v, "kind"), "file") == 0;
     r->mode = ((*mode != '\0' ? (unsigned)strtoul(mode, NULL, 8) : ~0u) &
                MANIFEST_FOLDER_MODE) |
@@ -228,14 +230,16 @@ enum err revision_list(struct cli *c, struct revision *r, struct errmsg *em)
 
     blob_origin_path(&p, &r->origin, "/content", NULL);
     e = pages_walk(c, &p, file_list_add, &r->list, em);
-    /* pages_walk() also succeeds if a signal has ended it early. */
-    if (e != ERR_OK || interrupt_seen())
-        return e != ERR_OK ? translate(e) : ERR_CANCELLED;
+    if (e != ERR_OK)
+        return translate(e);
     if (r->is_file && (r->list.len != 1 || r->list.files != 1))
         return fail_response(em);
     if ((*r->signature != '\0' || r->is_signed) &&
         (e = verify_list(r, em)) != ERR_OK)
         return e;
+    /* The follower would delete the files that a foreign list omits. */
+    if (r->list.files < r->file_count)
+        return fail_response(em);
     /* The node has fetched all files before it listed them. */
     for (size_t i = 0; i < r->list.len; i++)
         r->list.blobs[i].is_held = true;
@@ -341,13 +345,20 @@ enum err follow_report_send(struct cli *c, const struct follow_report *report,
                             .prefix = "/api/v1/configs/",
                             .name = report->name,
                             .suffix = "/followers"};
-    json_auto_t *body = pack_outcome(report);
+    json_auto_t *body = pack_outcome(report), *response = NULL;
+    enum err e;
 
     if (body == NULL ||
         (report->offer.instance != 0 &&
          json_object_update_new(body, pack_health(report)) != 0))
         return ERR_NOMEM;
-    return translate(thing_call(c, &t, body, NULL, em));
+    e = thing_call(c, &t, body, &response, em);
+    /* A report that counts as delivered is not repeated. The node's response has no body. */
+    if (response != NULL) {
+        err_set(em, "the response is unexpected; is it a firn node?");
+        return ERR_PROTO;
+    }
+    return translate(e);
 }
 
 enum err follow_presence_send(struct cli *c, const char *name, const char *path,

@@ -30,6 +30,7 @@ struct revision {
     unsigned local_mode; /* from stage_revision(): the path's own mode, or 0 */
     unsigned owner,
         group; /* from stage_revision(): the ids that new entries got */
+    uint64_t file_count; /* as the node has announced it; 0 if unknown */
     struct file_list list;
     json_t *files;                           /* the inventory of `list` */
     struct statement statement;              /* rebuilt from the same fields */

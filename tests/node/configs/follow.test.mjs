@@ -643,6 +643,35 @@ test('unavailable content and a refused report are retried, and a failed check i
   assert.deepEqual([lists, reports, read(join(cwd, 'log'))], [2, 2, 'ran\n']);
 });
 
+test('a proxy that responds in place of the node causes no deletion, and no report is lost', async (t) => {
+  const cwd = tempDir(t);
+  const { hash } = await publisher.api('POST', '/blobs', { body: 'good' });
+  const list = { json: { items: [{ path: 'a', kind: 'file', hash, size: 4 }], next: null } };
+  const empty = { json: { items: [], next: null } };
+  // The node's header shows the difference, unless the proxy removes it.
+  for (const [path, headers, files, swallowed] of [
+    ['with-ids', { 'X-Request-Id': 'abcdef-1' }, undefined, { status: 204 }],
+    ['without', {}, 1, { json: { ok: true } }],
+  ]) {
+    const [lists, reports] = [[empty], [swallowed]];
+    const fromNode = (answer) => ({ ...answer, headers });
+    let delivered = 0;
+    const fake = await serveEntries(t, [], '', {
+      'GET /api/v1/configs/x': (request, response, url) => url.searchParams.has('wait') ||
+        fake.answer(response, fromNode({ json: { revision: 1, hash: 'a'.repeat(64), kind: 'folder', files } })),
+      'GET /api/v1/configs/x/content': (request, response) => fake.answer(response, lists.shift() ?? fromNode(list)),
+      'POST /api/v1/configs/x/followers': (request, response) =>
+        fake.answer(response, reports.shift() ?? (delivered++, fromNode({ status: 204 }))),
+      other: (request) => (request.url.includes('/blobs/') ? fromNode({ type: 'application/octet-stream', text: 'good' }) : null),
+    });
+    const follower = fake.spawn(['follow', 'x', path, '--exec', `ls ${path} >>${path}.log`], { cwd });
+    t.after(() => follower.kill('SIGKILL'));
+    await until('the follower has run its command', () => reports.length === 0);
+    assert.equal(read(join(cwd, `${path}.log`)), 'a\n');
+    await until('the report reaches the node', () => delivered > 0);
+  }
+});
+
 test('an earlier revision is applied only if the leader confirms it', async (t) => {
   const cwd = tempDir(t);
   let current;
