@@ -6,14 +6,14 @@ import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
 import { commandNames } from '../lib/options.mjs';
-import { until } from '../lib/wait.mjs';
+import { STEP_MS, until } from '../lib/wait.mjs';
 import { JOBS, NOT_TESTED, READERS, READERS_GIVEN } from './failed_requests/jobs.mjs';
 import { FAULTS, isWrite } from './failed_requests/proxy.mjs';
 import { Scene } from './failed_requests/scene.mjs';
 import { changes, judgeEffect, judgeReport } from './failed_requests/verdict.mjs';
 
 const SAMPLE = { jobs: 18, cases: 4 };
-const SETTLE_MS = 2000; // for what the node does after its response
+const SETTLE_MS = STEP_MS / 5; // for what the node does after its response
 
 /** A seed, "all", or a part of the names of jobs. */
 const selection = process.env.FAILED_REQUESTS ?? '1';

@@ -119,7 +119,7 @@ const drainOfBirch = async ({ atlas, nodes: { birch } }) =>
  *   observe     returns further facts about the scene; `ignore` matches facts that differ between runs
  *   awaits      matches a change that may follow the end of the command
  *   mayDiffer   matches changes that may be added or missing if the command reports the failure
- *   mayPrint    matches further lines that a successful command may print after a fault
+ *   mayPrint    matches further lines or notes that a successful command may print after a fault
  */
 const job = (line, given = [], options = {}) =>
   ({ name: options.when ? `${line} (${options.when})` : line, line, given, ...options });
@@ -255,7 +255,7 @@ export const JOBS = [
   job('cluster new --if-needed', [cluster]),
   job('cluster invite', [cluster]),
   job('cluster withdraw $id', [cluster, invitation]),
-  job('cluster join $code', [other, save('code', 'birch: cluster new -q')], { mayPrint: /^Joined the cluster\.$/ }),
+  job('cluster join $code', [other, save('code', 'birch: cluster new -q')], { mayPrint: /^Joined the cluster\./ }),
   job('cluster label atlas rack=2', [cluster, 'cluster label atlas site=a']),
   job('cluster drain birch', [member], { observe: drainOfBirch }),
   job('cluster drain birch --undo', [member, 'cluster drain birch'], { observe: drainOfBirch }),

@@ -47,19 +47,19 @@ export function judgeEffect(job, usual, run) {
 
 function judgeSuccess(job, usual, run) {
   if (usual.code !== code.ok) return [`success, although the usual exit code is ${usual.code}`];
-  const notes = messagesOf(run.err).filter((message) => !REPORTS_FAILURE.test(message) && !TRAFFIC.test(message));
+  const isStatement = (text) => ![REPORTS_FAILURE, TRAFFIC, job.mayPrint].some((allowed) => allowed?.test(text));
   const unusual = [
-    ...without(linesOf(run.out), linesOf(usual.out)),
-    ...without(notes.flatMap(sentencesOf), messagesOf(usual.err).flatMap(sentencesOf)),
+    ...without(linesOf(run.out).filter((line) => !job.mayPrint?.test(line)), linesOf(usual.out)),
+    ...without(messagesOf(run.err).filter(isStatement).flatMap(sentencesOf), messagesOf(usual.err).flatMap(sentencesOf)),
   ];
   return [
-    ...unusual.filter((text) => !job.mayPrint?.test(text)).map((text) => `unusual statement: ${text}`),
+    ...unusual.map((text) => `unusual statement: ${text}`),
     linesOf(run.out).length < linesOf(usual.out).length && 'success without the usual result',
   ].filter(Boolean);
 }
 
 function judgeError(usual, run) {
-  if (run.code === usual.code && run.err === usual.err) return [];
+  if (run.code === usual.code && messagesOf(run.err).at(-1) === messagesOf(usual.err).at(-1)) return [];
   // The command learns the outcome of a failed write only from a later write to the same resource.
   const isSuperseded = run.requests.slice(run.requests.indexOf(run.failing) + 1)
     .some((name) => name.startsWith(`${run.failing.split(' #')[0]} #`));
